@@ -96,6 +96,16 @@ impl Capture {
         &self.pieces().flat_map(|piece| names(&piece.content, is_import)).collect() - &names(&linked, |symbol| !symbol.is_undefined())
     }
 
+    /// The symbols that generated code finds in `linked`, the output of this link: those that a program defines or a library exports.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn visible_symbols(&self, linked: &Path) -> BTreeSet<String> {
+        let content = fs::read(linked).unwrap_or_default();
+        let Ok(file) = object::File::parse(&*content) else { return BTreeSet::new() };
+        let symbols = if self.record.output == OutputKind::Shared { file.dynamic_symbols() } else { file.symbols() };
+        symbols.filter(|symbol| !symbol.is_undefined()).filter_map(|symbol| Some(symbol.name().ok()?.to_owned())).collect()
+    }
+
     /// The user's objects and archive members.
     pub(super) fn pieces(&self) -> impl Iterator<Item = &Piece> {
         self.parts.iter().flat_map(|part| match part {

@@ -13,6 +13,10 @@ pub const MODULE: &str = "struct atomfix_module";
 #[doc(hidden)]
 pub const MODULE_DEFINITION: &str = "struct atomfix_module { char unused; };\n";
 
+/// The spelling of a type that stands for what an integer or a `void *` is a handle of. Calls cast pointers to it.
+#[doc(hidden)]
+pub const OPAQUE: &str = "struct atomfix_opaque";
+
 /// The language in which a header is read, and tests are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Language {
@@ -164,7 +168,7 @@ pub struct Declared {
     pub subject: Type,
     /// Its public members, and the free functions that take or return it.
     pub functions: Vec<Function>,
-    /// The other free functions that return a pointer which one of those takes.
+    /// The other free functions that give a pointer which one of those takes.
     pub suppliers: Vec<Function>,
 }
 
@@ -196,6 +200,15 @@ pub struct Function {
     pub parameters: Vec<Parameter>,
     /// Its result.
     pub result: Type,
+}
+
+impl Function {
+    /// Its result, and the pointers that it may store through its parameters.
+    #[doc(hidden)]
+    pub fn given(&self) -> impl Iterator<Item = &Type> {
+        let outputs = self.parameters.iter().filter_map(|parameter| parameter.of.target()).filter(|of| of.target().is_some());
+        [&self.result].into_iter().chain(outputs)
+    }
 }
 
 /// A parameter.

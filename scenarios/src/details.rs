@@ -5,17 +5,23 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use crate::declarations::Type;
+use crate::declarations::{Function, Type};
 
 /// Only the fields of the question's topic are filled.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Details {
     /// Of an outline: for each type, the classes whose methods it has, and the free functions that take it first.
     pub members: BTreeMap<String, BTreeSet<String>>,
-    /// Of an outline: for each header, the free functions that neither take nor return a pointer to a structure.
+    /// Of an outline: the types whose functions are mostly inline.
+    pub inline: BTreeSet<String>,
+    /// Of an outline: for each header, the free functions that take no structure.
     pub modules: BTreeMap<String, BTreeSet<String>>,
-    /// Of an API: the pure virtual methods of the abstract classes that its functions take.
+    /// Of an API: the pure virtual methods of the abstract classes that it is or that its functions take.
     pub interfaces: BTreeMap<String, Vec<PureMethod>>,
+    /// Of an API: for the spelling of each class or pointer that a method returns, the name of the class and its methods.
+    pub returned: BTreeMap<String, (String, Vec<Function>)>,
+    /// Of an API: the other free functions without parameters that return no pointer.
+    pub procedures: Vec<String>,
     /// Of an API: the comment of each function.
     pub comments: Vec<(String, String)>,
     /// Of a client: what it includes, in order. Each list has the name to include, and then the files that come with it.

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::{SyncOp, plain};
 use model::ids::PointerId;
 use model::pointer::{Flow, Pointers};
-use model::program::{Callee, Function, Node, NodeKind, Program};
+use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 
 use crate::declarations::Resolved;
 
@@ -19,7 +19,7 @@ const HAZARDS: [(&str, &[&str]); 3] = [
     ]),
     ("the network", &[
         "socket", "connect", "bind", "listen", "sendto", "sendmsg", "sendmmsg", "getaddrinfo", "getaddrinfo_a", "getnameinfo", "gethostbyname*",
-        "gethostbyaddr*", "res_query", "res_search", "syslog", "vsyslog",
+        "gethostbyaddr*", "res_query", "res_search",
     ]),
     ("a removal of files", &[
         "unlink", "unlinkat", "remove", "rmdir", "rename", "renameat", "renameat2", "truncate", "truncate64", "shm_unlink", "sem_unlink",
@@ -40,6 +40,7 @@ const OPENS: &[&str] = &[
 ];
 const INITIALIZES: &[&str] =
     &["pthread_mutex_init", "pthread_rwlock_init", "pthread_spin_init", "pthread_cond_init", "sem_init", "mtx_init", "cnd_init"];
+const TIMED_WAITS: &[&str] = &["pthread_cond_timedwait", "pthread_cond_clockwait", "cnd_timedwait", "sem_timedwait", "sem_clockwait"];
 const DESTROYS: &[&str] = &[
     "pthread_mutex_destroy",
     "pthread_rwlock_destroy",
@@ -118,12 +119,10 @@ impl<'a> CallGraph<'a> {
         let mut tries = false;
         for function in self.closure(names, |_| &[], |function| self.hooks(function)) {
             reach.callees.insert(function.name.clone());
-            let counts_references = counts_references(function);
+            reach.synchronizes |= synchronizes(function);
             for node in &function.nodes {
-                reach.synchronizes |= !counts_references && node.accesses().iter().any(|access| access.atomic);
                 let NodeKind::Call(call) = &node.kind else { continue };
                 let sync = call.sync.as_ref().map(|(operation, _)| *operation);
-                reach.synchronizes |= sync.is_some();
                 reach.locks |= matches!(sync, Some(SyncOp::Lock | SyncOp::ReadLock));
                 reach.starts_threads |= sync == Some(SyncOp::Create);
                 tries |= matches!(sync, Some(SyncOp::TryLock | SyncOp::TryReadLock));
@@ -131,7 +130,7 @@ impl<'a> CallGraph<'a> {
             }
         }
         reach.only_tries = tries && !reach.locks;
-        let all = self.closure(names, |signature| self.taken.get(signature).map_or(&[], Vec::as_slice), |function| self.routines(function));
+        let all = self.all(names);
         let homes = Vec::from_iter(names.iter().filter_map(|name| Some(&self.by_name.get(*name)?.module)));
         for (function, callee) in all.iter().flat_map(|function| callees(function).map(move |callee| (function, callee))) {
             let Callee::Direct(callee) = callee else { continue };
@@ -159,6 +158,47 @@ impl<'a> CallGraph<'a> {
     pub fn destroys(&self, name: &str) -> bool {
         let mut called = self.closure(&[name], |_| &[], |_| Vec::new()).into_iter().flat_map(callees);
         called.any(|callee| matches!(callee, Callee::Direct(callee) if is_among(DESTROYS, callee)))
+    }
+
+    /// Whether the function with this name may wait with a timeout.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn waits_with_timeout(&self, name: &str) -> bool {
+        self.calls(name).any(|call| matches!(&call.callee, Callee::Direct(callee) if is_among(TIMED_WAITS, callee)))
+    }
+
+    /// Whether it may initialize a lock, a condition, a semaphore or a key of thread-local data.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sets_up(&self, name: &str) -> bool {
+        let is_set_up = |callee: &str| is_among(INITIALIZES, callee) || is_among(&["pthread_key_create", "tss_create"], callee);
+        self.calls(name).any(|call| matches!(&call.callee, Callee::Direct(callee) if is_set_up(callee)))
+    }
+
+    /// Whether it may take a lock, and whether it may release one. `None` if an indirect call, as of a clean-up handler, may do either.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn locks_and_unlocks(&self, name: &str) -> Option<(bool, bool)> {
+        use SyncOp::{Lock, ReadLock, TryLock, TryReadLock, Unlock};
+        let operations = Vec::from_iter(self.calls(name).filter_map(|call| Some(call.sync.as_ref()?.0)));
+        let is_known = self.calls(name).all(|call| matches!(call.callee, Callee::Direct(_)));
+        is_known.then(|| ([Lock, ReadLock, TryLock, TryReadLock].iter().any(|own| operations.contains(own)), operations.contains(&Unlock)))
+    }
+
+    fn calls(&self, name: &str) -> impl Iterator<Item = &'a Call> {
+        let nodes = self.closure(&[name], |_| &[], |function| self.hooks(function)).into_iter().flat_map(|function| &function.nodes);
+        nodes.filter_map(|node| if let NodeKind::Call(call) = &node.kind { Some(call) } else { None })
+    }
+
+    /// As [`Reach::synchronizes`], but through any indirect call too.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn may_synchronize(&self, name: &str) -> bool {
+        self.all(&[name]).into_iter().any(synchronizes)
+    }
+
+    fn all(&self, names: &[&str]) -> Vec<&'a Function> {
+        self.closure(names, |signature| self.taken.get(signature).map_or(&[], Vec::as_slice), |function| self.routines(function))
     }
 
     /// What a function may call through a global that it names, as long as that has its initial value. Portable code often locks so.
@@ -266,6 +306,11 @@ fn dead<'a>(program: &'a Program, by_name: &BTreeMap<String, &'a Function>, held
 #[must_use]
 pub fn counts_references(function: &Function) -> bool {
     ["_Sp_counted", "__gnu_cxx"].iter().any(|part| function.name.contains(part))
+}
+
+fn synchronizes(function: &Function) -> bool {
+    function.nodes.iter().any(|node| matches!(&node.kind, NodeKind::Call(call) if call.sync.is_some()))
+        || (function.nodes.iter().flat_map(Node::accesses).any(|access| access.atomic) && !counts_references(function))
 }
 
 fn callees(function: &Function) -> impl Iterator<Item = &Callee> {

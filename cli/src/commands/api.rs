@@ -45,9 +45,9 @@ pub(crate) struct Arguments {
     /// Stop after N scenarios of each type
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     max_scenarios: Option<u64>,
-    /// Explore N scenarios at a time
-    #[arg(short = 'j', long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: u16,
+    /// Work on N threads [default: 1; for a build folder the cores, up to 8]
+    #[arg(short = 'j', long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: Option<u16>,
     /// Search in N Slurm jobs, each with -j CPUs and the whole --timeout
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1000))]
     slurm: Option<u32>,
@@ -71,6 +71,9 @@ pub(crate) struct Arguments {
     reports: Reports,
 }
 
+/// Each thread holds a copy of the library's code in memory.
+const MOST_CORES: usize = 8;
+
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     let mut options = Options::new(arguments.target);
@@ -78,7 +81,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     options.scenarios = arguments.scenario;
     options.atomfix = std::env::current_exe().context("cannot find atomfix")?;
     let suite = &mut options.suite;
-    (suite.arguments, suite.timeout, suite.jobs) = (arguments.arguments, arguments.timeout, arguments.jobs.into());
+    // A search that ends at a count repeats exactly only on one thread.
+    let is_parallel = suite.target.is_dir() && arguments.max_scenarios.is_none() && arguments.slurm.is_none();
+    let cores = std::thread::available_parallelism().ok().filter(|_| is_parallel).map_or(1, |cores| cores.get().min(MOST_CORES));
+    (suite.arguments, suite.timeout, suite.jobs) = (arguments.arguments, arguments.timeout, arguments.jobs.map_or(cores, usize::from));
     (suite.seed, suite.races, suite.memory_model) = (arguments.seed, arguments.races, arguments.memory_model.unwrap_or_default());
     arguments.reports.set(suite);
     suite.cluster = arguments.slurm.map(Cluster::of_this_command).transpose()?;

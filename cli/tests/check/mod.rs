@@ -28,6 +28,7 @@ mod evidence;
 mod files;
 mod fix;
 mod generated;
+mod generated_reach;
 mod hangs;
 mod injected;
 mod judge;

@@ -1,14 +1,20 @@
 //! Divides the time. Searches get the timeout, and in a build directory reading, building and reporting get as much again.
+//!
+//! Each thread that tests types has a clock of its own.
 
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use super::options::Options;
 
 /// The share of the timeout for reading units, and the least time for it.
 const READING: (u32, Duration) = (8, Duration::from_secs(5));
-/// Ranked types get at least one of so many parts of the time that is left, so the best get the most.
-const MOST_PARTS: u32 = 6;
+/// A ranked type gets at least one of so many parts of the timeout. Most bugs show in the first seconds.
+const MOST_PARTS: u32 = 20;
+/// So many types are tested if the command has no end in time, unless the user names them. Each takes seconds to build.
+const MOST_TYPES: usize = 16;
 
+#[derive(Clone)]
 pub(super) struct Clock {
     /// When the command is to end.
     end: Option<Instant>,
@@ -33,26 +39,30 @@ impl Clock {
         self.end.is_some_and(|end| Instant::now() > end)
     }
 
-    /// Whether another type can be built and searched in time.
-    pub(super) fn has_room(&self) -> bool {
-        self.end.is_none_or(|end| Instant::now() + self.overhead() < end && !self.left.is_zero())
+    /// Whether another type can be built and searched, after so many have been.
+    pub(super) fn has_room(&self, searched: usize) -> bool {
+        self.end.map_or(searched < MOST_TYPES, |end| Instant::now() + self.overhead() + self.timeout / MOST_PARTS < end)
     }
 
-    /// The time for the next of so many searches. Those that there is no time to build leave theirs to the others.
-    pub(super) fn share(&mut self, waiting: usize) -> Duration {
+    /// The least and the most time for the next of so many searches. Of ranked types the first gets twice the mean, and the last the least.
+    pub(super) fn share(&mut self, waiting: usize) -> Range<Duration> {
         let (now, waiting) = (Instant::now(), u32::try_from(waiting).unwrap_or(u32::MAX).max(1));
         if self.first.is_none() {
             // However long the library took to instrument, the searches keep their time.
             (self.first, self.end) = (Some(now), self.end.map(|end| end.max(now + self.timeout)));
         }
-        let Some(rest) = self.end.map(|end| end.saturating_duration_since(now)) else { return self.left / waiting };
-        let time = self.left.min(rest);
-        let fits = |count: &u32| self.overhead() * (count - 1) <= (rest - time).max(rest / 2);
-        let count = (1..=waiting.min(MOST_PARTS)).take_while(fits).last().unwrap_or(1);
-        time.min(rest.saturating_sub(self.overhead() * (count - 1))) / count
+        let least = self.timeout / MOST_PARTS;
+        let Some(end) = self.end else {
+            // A thread may get a type that it has left to another.
+            let share = if self.left.is_zero() { least } else { self.left / waiting };
+            return share..share;
+        };
+        let rest = end.saturating_duration_since(now + self.overhead()).max(least);
+        let share = (self.left.min(rest.saturating_sub(self.overhead() * (waiting - 1))) / (waiting + 1) * 2).max(least);
+        if waiting == 1 { share..share } else { share / 2..(share * 3 / 2).min(rest) }
     }
 
-    /// Counts a search that had this share.
+    /// Counts a search that had at most this share.
     pub(super) fn searched(&mut self, time: Duration, share: Duration) {
         (self.left, self.searches) = (self.left.saturating_sub(time.min(share)), (self.searches.0 + 1, self.searches.1 + time.min(share)));
     }

@@ -8,6 +8,7 @@ use explorer::target::surroundings::Surroundings;
 use scenarios::calls::Api;
 use scenarios::code::protocol::{CONFINE_VARIABLE, CONFINEMENT};
 use scenarios::rules::Mark;
+use scenarios::scenario::NAMES;
 
 use crate::base::error::Failure;
 use crate::base::input;
@@ -29,8 +30,10 @@ pub(super) fn is_enforced(api: &Api) -> bool {
     is_confined(api) && sandbox::is_on() && *HAS_LANDLOCK
 }
 
-/// Those of a search in a scratch folder.
+/// Those of a search in a scratch folder, where the first string of scenarios names a folder.
 pub(super) fn surroundings(api: &Api, folder: &Path) -> Surroundings {
+    // Without it, only a call that needs a folder fails.
+    let _ = std::fs::create_dir(folder.join(NAMES[0]));
     let mut surroundings = Surroundings::default();
     surroundings.folder = Some(folder.to_owned());
     surroundings.variables = ["HOME", "TMPDIR"].map(|name| (name.into(), folder.into())).into();

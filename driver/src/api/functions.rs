@@ -23,7 +23,7 @@ pub(super) fn leading_to<'p>(functions: &'p Functions<'_>, ends: impl IntoIterat
 fn counting<'p>(
     functions: &'p Functions<'_>,
     ends: impl IntoIterator<Item = &'p String>,
-    counts: fn(&Function) -> bool,
+    counts: impl Fn(&Function) -> bool,
 ) -> BTreeMap<&'p str, i32> {
     let mut callers = BTreeMap::<&str, Vec<&str>>::new();
     for (caller, function) in functions {
@@ -40,10 +40,16 @@ fn counting<'p>(
     found
 }
 
-/// The same for the functions that take a lock or use an atomic. A wrapper, which makes one call and nothing else, does not count.
+/// The same for the functions that take a lock or use an atomic. A wrapper does not count: it makes one call and nothing else, or
+/// takes a lock and releases none.
 pub(super) fn leading_to_locks<'p>(functions: &'p Functions<'_>) -> BTreeMap<&'p str, i32> {
     let locking = functions.iter().filter(|(_, function)| !counts_references(function) && function.nodes.iter().any(is_lock_or_atomic));
-    counting(functions, locking.map(|(name, _)| name), |function| is_of_project(function) && !is_wrapper(function))
+    let [taking, releasing] = [&[SyncOp::Lock, SyncOp::ReadLock][..], &[SyncOp::Unlock]].map(|wanted| {
+        let does = |node: &Node| matches!(&node.kind, NodeKind::Call(Call { sync: Some((own, _)), .. }) if wanted.contains(own));
+        leading_to(functions, functions.iter().filter(|(_, function)| function.nodes.iter().any(does)).map(|(name, _)| name))
+    });
+    let keeps_lock = |name: &str| taking.contains_key(name) && !releasing.contains_key(name);
+    counting(functions, locking.map(|(name, _)| name), |own| is_of_project(own) && !is_wrapper(own) && !keeps_lock(&own.call_name()))
 }
 
 fn is_wrapper(function: &Function) -> bool {

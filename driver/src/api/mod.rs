@@ -43,6 +43,7 @@ mod regressions;
 
 mod cluster;
 
+mod generated;
 mod reports;
 
 mod stage;

@@ -69,7 +69,7 @@ pub(super) fn test<'s, 'u>(
 
 /// The types of a test's entries, or else their module; `None` if its source cannot be read. Files that they need go to `folder`.
 pub(super) fn types(test: &Source<'_>, entries: &[Entry], folder: &Path) -> Result<Option<Vec<Read>>, Failure> {
-    let Some((dialect, mut outline, _)) = test.outline(&[]) else { return Ok(None) };
+    let Some((dialect, mut outline, _)) = test.outline(&[], &[]) else { return Ok(None) };
     let (header, source) = (folder.join("test.h"), includes(std::slice::from_ref(&dialect.home)));
     input::write(&header, format!("#define main atomfix_test_main\n{source}#undef main\n").as_bytes())?;
     let (headers, test) = (vec![header.display().to_string()], Test::new(dialect.clone()));

@@ -86,7 +86,7 @@ pub(super) fn confirm(options: &Options, prepared: &Prepared, cause: &Cause, tes
         stored.map(|()| checked)
     })?;
     let mark = if kind == FailureKind::OutputMismatch { "not-atomic" } else { "not-concurrent" };
-    let is_concurrent = finding.scenario.threads.len() > 1;
+    let is_concurrent = finding.scenario.threads.len() > usize::from(kind != FailureKind::OutputMismatch);
     let rule = format!("\"{}\" = \"{}\"", suspects.join("|"), if is_concurrent { mark } else { "skip" });
     let (function, place, scenario) = (suspect.name.clone(), suspect.place.clone(), table(api, finding));
     let (also_beside, program) = (also_beside.clone(), runner.subject.program.clone());
@@ -101,6 +101,9 @@ pub(super) fn title(api: &Api, finding: &Finding) -> (String, FailureKind) {
     others.dedup();
     let beside = if finding.scenario.threads.len() < 2 { "the object's own threads".to_owned() } else { others.join(" and ") };
     match finding.symptom {
+        Symptom::Results(_) if finding.scenario.observers.iter().any(|call| api[call.operation].awaits_callback()) => {
+            (format!("after {name}, a callback may never run"), FailureKind::OutputMismatch)
+        }
         Symptom::Results(_) => (format!("{name} is not atomic beside {beside}"), FailureKind::OutputMismatch),
         Symptom::Fault { kind: FailureKind::DataRace, .. } => (format!("{name} races with {beside}"), FailureKind::DataRace),
         Symptom::Fault { kind, .. } => {

@@ -1,6 +1,6 @@
 //! From a type to its interpreter: drops the calls that do not compile or link, and builds the rest with the gate.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
@@ -8,6 +8,7 @@ use capture::cache::Cache;
 use model::program::Program;
 use model::report::Build;
 use scenarios::calls::{Api, Callee, Candidates, Examples, LeftOut, Operation, OperationId, Purpose, Role, candidates_for};
+use scenarios::code::compiled::{add_endless_timeouts, add_reach, is_plain_method, set_life_cycle_apart, started_makers};
 use scenarios::code::interpreter::{PREFIX, RUNTIME, Source, function_name, interpreter, probe};
 use scenarios::declarations::{Answer, Language, MODULE, Shape, Topic};
 use scenarios::reach::CallGraph;
@@ -40,6 +41,14 @@ pub(super) struct Prepared {
 }
 
 impl Prepared {
+    /// Whether a call may use a lock, a thread or an atomic, if only behind a virtual method or another pointer.
+    pub(super) fn may_synchronize(&self) -> bool {
+        self.api.synchronizes() || {
+            let graph = CallGraph::of(&self.program, PREFIX);
+            self.api.numbered().any(|(id, own)| own.role == Role::Call && graph.may_synchronize(&function_name(id)))
+        }
+    }
+
     pub(super) fn gated(&self) -> Result<Gated, Failure> {
         self.subject.gated(Build::Original, &|_| ())
     }
@@ -87,10 +96,13 @@ fn build(
     let (program, runtime) = (own.join("interpreter"), own.join("runtime.o"));
     let (file, object) = (program.with_extension(api.language.extension()), program.with_extension("o"));
     let (mut last, mut is_confined) = (String::new(), None);
+    let mut procedures: &[String] = if purpose == Purpose::Search && api.language == Language::C { &details.procedures } else { &[] };
     for round in 0..MOST_ROUNDS {
         api.operations = all.iter().filter_map(|one| one.ways.as_ref().ok()?.first()).cloned().collect();
-        for resolved in api.operations.iter_mut().flat_map(|own| &mut own.resolved).filter(|_| purpose == Purpose::Comparison) {
-            resolved.result = resolved.result.clone().by_contents();
+        for resolved in api.operations.iter_mut().flat_map(|own| &mut own.resolved) {
+            if purpose == Purpose::Comparison || matches!(resolved.result.shape, Shape::Pointer { is_const: true, .. }) {
+                resolved.result = resolved.result.clone().by_contents();
+            }
         }
         refuse_without_maker(&api, &all)?;
         // An example may be an address or a command.
@@ -126,19 +138,18 @@ fn build(
         let subject = open(&program, root)?;
         let extracted = subject.extracted(&|_| ())?;
         let mut graph = CallGraph::of(&extracted, PREFIX);
-        let symbol = |id: OperationId| api[id].resolved.as_ref().filter(|resolved| !resolved.is_virtual)?.symbol.as_ref();
-        let unseen = |id: OperationId| {
-            let mut suppliers = api[id].arguments.iter().filter_map(|argument| argument.supplier.as_ref()).filter(|_| linked.is_err());
-            let supplier =
-                suppliers.find(|name| !graph.defines(name)).map(|name| format!("nothing defines {name}, which gives an argument"));
-            symbol(id).filter(|symbol| !graph.defines(symbol)).map(|_| "no code that atomfix built defines it".to_owned()).or(supplier)
-        };
-        match (drop_ways(&mut all, unseen), &linked) {
+        let visible = linked.is_err().then(|| visible(&subject, &extracted));
+        match (drop_uncallable(&mut all, &api, &graph, visible.as_ref(), purpose), &linked) {
             (true, _) => continue,
             (false, Err(said)) => return Err(unlinked(said)),
             (false, Ok(())) => {}
         }
         add_reach(&mut api, &graph);
+        let started = started_makers(&api, &graph, std::mem::take(&mut procedures), &extracted.constructors);
+        if !started.is_empty() {
+            all.splice(..0, started);
+            continue;
+        }
         if api.operations.iter().any(|own| own.reach.opens_files || own.reach.hazard.is_some()) {
             if examples.forget_paths(&api.operations) {
                 continue;
@@ -151,6 +162,9 @@ fn build(
         if api.is_module() && purpose == Purpose::Search {
             left_out.extend(set_life_cycle_apart(&mut api, &graph));
         }
+        if purpose == Purpose::Search {
+            add_endless_timeouts(&mut api, &graph);
+        }
         return Ok(Prepared { api, flags: dialect.flags.clone(), folder: own, subject, program: extracted, left_out });
     }
     Err(Failure::usage(
@@ -159,25 +173,35 @@ fn build(
     ))
 }
 
-fn add_reach(api: &mut Api, graph: &CallGraph<'_>) {
-    for (id, operation) in (0..).map(OperationId).zip(&mut api.operations) {
-        operation.reach = graph.of_operation(&function_name(id), operation.resolved.as_ref());
-    }
+/// Drops the ways that the compiled code shows to be of no use. `visible` is given if the link lacks a symbol. Whether there was any.
+fn drop_uncallable(all: &mut [Candidates], api: &Api, graph: &CallGraph<'_>, visible: Option<&BTreeSet<String>>, purpose: Purpose) -> bool {
+    let is_missing = |name: &&String| visible.is_some_and(|visible| !visible.contains(*name));
+    let ways = all.iter_mut().flat_map(|one| &mut one.ways).zip((0..).map(OperationId));
+    ways.filter(|(_, id)| is_plain_method(api, *id, graph)).for_each(|(ways, _)| ways.truncate(1));
+    drop_ways(all, |id| {
+        let symbol = api[id].resolved.as_ref().filter(|resolved| !resolved.is_virtual).and_then(|resolved| resolved.symbol.as_ref());
+        let mut suppliers = api[id].arguments.iter().filter_map(|argument| argument.supplier.as_ref());
+        // A handle may stand for a lock that is held.
+        let must_balance =
+            purpose == Purpose::Search && api[id].role == Role::Call && api[id].needs().next().is_none() && !api.is_kept(&api[id]);
+        let balance = must_balance.then(|| graph.locks_and_unlocks(&function_name(id))).flatten();
+        Some(match symbol {
+            Some(symbol) if !graph.defines(symbol) => "no code that atomfix built defines it".to_owned(),
+            Some(symbol) if is_missing(&symbol) => "its library does not export it".to_owned(),
+            _ if let Some(name) = suppliers.find(is_missing) => format!("nothing defines {name}, which gives an argument"),
+            _ if is_plain_method(api, id, graph) => "it uses no lock and no atomic".to_owned(),
+            _ if balance == Some((true, false)) => "it returns holding a lock".to_owned(),
+            _ if balance == Some((false, true)) => "its caller must hold a lock".to_owned(),
+            _ => return None,
+        })
+    })
 }
 
-/// A function that initializes or destroys a lock starts or ends its module, unless the lock may be that of a handle. Returns those that end it.
-fn set_life_cycle_apart(api: &mut Api, graph: &CallGraph<'_>) -> Vec<LeftOut> {
-    let with_handles = api.operations.iter().filter(|own| own.gives().is_some() || own.needs().next().is_some());
-    let (with_handles, mut ending) = (Vec::from_iter(with_handles.map(|own| own.name.clone())), Vec::new());
-    for (id, operation) in (0..).map(OperationId).zip(&mut api.operations) {
-        if with_handles.contains(&operation.name) {
-            operation.reach.initializes = false;
-        } else if operation.role == Role::Call && !operation.reach.initializes && graph.destroys(&function_name(id)) {
-            operation.role = Role::Delete;
-            ending.push(LeftOut { name: operation.name.clone(), why: "it ends the module".to_owned() });
-        }
-    }
-    ending
+/// The functions that an interpreter can call. Those of its own unit may have been inlined.
+fn visible(subject: &Subject, program: &Program) -> BTreeSet<String> {
+    let unit = program.functions.iter().find(|own| own.name.starts_with(PREFIX)).map(|own| &own.module);
+    let own = program.functions.iter().filter(|own| Some(&own.module) == unit).map(|own| own.name.clone());
+    subject.linked.iter().flat_map(|linked| linked.capture.visible_symbols(&linked.path)).chain(own).collect()
 }
 
 /// Makes the folder of a type.
@@ -256,7 +280,7 @@ fn refuse_without_maker(api: &Api, all: &[Candidates]) -> Result<(), Failure> {
     let left_out = left_out(all);
     let first =
         |is_fit: &dyn Fn(&LeftOut) -> bool| left_out.iter().find(|one| is_fit(one)).map(|one| format!("; {}: {}", one.name, one.why));
-    if !has(&[Role::Call]) {
+    if !all.iter().filter(|one| one.is_declared).flat_map(|one| one.ways.iter().flatten()).any(|way| way.role == Role::Call) {
         let what = format!("{}: none of its functions can be called{}", api.name, first(&|_| true).unwrap_or_default());
         return Err(Failure::usage(what, "name its sources after `--`, or its libraries as built with `atomfix cc`"));
     }

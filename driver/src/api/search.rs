@@ -1,6 +1,7 @@
 //! The search of one type, on several workers.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -42,12 +43,23 @@ pub(super) struct Searched {
     pub(super) reached: BTreeSet<usize>,
 }
 
+/// What the workers of a search share.
+struct Shared<'a> {
+    campaign: Campaign<'a>,
+    draws: u64,
+    /// When a scenario last reached new code.
+    progress: Duration,
+    /// The functions of the failures that do not count.
+    unsynchronized: BTreeSet<&'a str>,
+}
+
+/// Within its range of time, it ends once its last two thirds have reached no new code.
 pub(super) fn search(
     options: &Options,
     prepared: &Prepared,
     (suspects, sites): (&[Suspect], &Sites),
     seed: u64,
-    time: Duration,
+    (Range { start: least, end: time }, workers): (Range<Duration>, usize),
 ) -> Result<Searched, Failure> {
     let (api, suite) = (&prepared.api, &options.suite);
     let program = prepared.subject.process(&prepared.gated()?, &[]);
@@ -69,26 +81,30 @@ pub(super) fn search(
     let (mut campaign, aims) =
         (Campaign::new(api, calibrated, seed), Vec::from_iter(suspects.iter().map(|own| reached::operations(api, own))));
     aims.iter().for_each(|aim| campaign.aim_at(aim));
-    let campaign = Mutex::new((campaign, 0, BTreeSet::new()));
+    let campaign = Mutex::new(Shared { campaign, draws: 0, progress: Duration::ZERO, unsynchronized: BTreeSet::new() });
     let is_chosen_by_user = !suite.target.is_dir() || !options.types.is_empty();
     let locked = || campaign.lock().unwrap_or_else(PoisonError::into_inner);
-    let concurrent = locked().0.concurrent.clone();
+    let concurrent = locked().campaign.concurrent.clone();
     let draw = || {
-        let (campaign, count, _) = &mut *locked();
-        *count += 1;
-        let has_room = options.max_scenarios.is_none_or(|most| *count <= most);
+        let Shared { campaign, draws, progress, .. } = &mut *locked();
+        *draws += 1;
+        let has_room = options.max_scenarios.map_or(begin.elapsed() < least.max(*progress * 3), |most| *draws <= most);
         (has_room && begin.elapsed() < time && !(suite.stop)()).then(|| campaign.draw())?
     };
-    let ended = in_parallel(&vec![(); suite.jobs.max(1)], suite.jobs, |()| {
-        let mut worker = worker()?;
+    let ended = in_parallel(&vec![(); workers], workers, |()| {
+        let (mut worker, mut marks) = (worker()?, sites.marks());
         while let Some(scenario) = worker.failure.is_none().then(draw).flatten() {
             let verdict = judge(api, &scenario, Mode::Concurrent, &mut worker);
-            locked().0.count(&scenario, &verdict);
+            locked().campaign.count(&scenario, &verdict);
+            if std::mem::replace(&mut marks, sites.marks()) < marks && verdict != Verdict::Illegal {
+                locked().campaign.vary(&scenario);
+                locked().progress = begin.elapsed();
+            }
             // A failure that does not count must not become a finding, which would keep its calls from meeting others.
             let counts = |scenario: &Scenario, worker: &Worker<'_>| {
                 let is_suspect = scenario.concurrent().any(|call| aims.iter().any(|[leading, _]| leading.contains(&call.operation)));
                 let counts = is_chosen_by_user || is_meant_for_threads(prepared, scenario, is_suspect, worker);
-                locked().2.extend(scenario.concurrent().filter(|_| !counts).map(|call| api[call.operation].short_name()));
+                locked().unsynchronized.extend(scenario.concurrent().filter(|_| !counts).map(|call| api[call.operation].short_name()));
                 counts
             };
             if matches!(verdict, Verdict::Failed { .. })
@@ -96,13 +112,13 @@ pub(super) fn search(
                 && let Some(finding) = minimize(api, &concurrent, scenario, verdict, &mut worker)
                 && counts(&finding.scenario, &worker)
             {
-                locked().0.add(finding);
+                locked().campaign.add(finding);
             }
         }
         Ok((worker.schedules, worker.failure))
     });
     let (schedules, failures): (Vec<u64>, Vec<_>) = ended.into_iter().collect::<Result<Vec<_>, Failure>>()?.into_iter().unzip();
-    let (campaign, _, unsynchronized) = campaign.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let Shared { campaign, unsynchronized, .. } = campaign.into_inner().unwrap_or_else(PoisonError::into_inner);
     match failures.into_iter().flatten().next() {
         Some(failure) if campaign.findings.is_empty() => return Err(failure),
         failure => notes.extend(failure.map(|failure| format!("the search ended early: {}", failure.what))),

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use capture::Unit;
 use capture::cache::Cache;
+use scenarios::code::interpreter::includes;
 use scenarios::declarations::{Answer, Language, Outlined, Topic};
 use scenarios::details::Details;
 
@@ -12,6 +13,7 @@ use super::target::Dialect;
 use crate::base::error::Failure;
 use crate::build::units;
 
+#[derive(Clone)]
 pub(super) struct Source<'a> {
     pub(super) unit: &'a Unit,
     /// Canonical, if it still exists.
@@ -61,10 +63,11 @@ impl<'a> Source<'a> {
         Dialect { language, flags, home: self.path.display().to_string() }
     }
 
-    /// The types that it sees, each with the headers that declare it.
-    pub(super) fn outline(&self, more: &[String]) -> Option<(Dialect, Vec<Outlined>, Details)> {
+    /// The types that it sees, with more flags and headers. Each has the headers that declare it.
+    pub(super) fn outline(&self, more: &[String], headers: &[String]) -> Option<(Dialect, Vec<Outlined>, Details)> {
         let dialect = self.dialect(more);
-        let (Answer { mut outline, .. }, mut details) = dialect.ask_of_home(Topic::Outline).ok()?;
+        let source = includes(std::slice::from_ref(&dialect.home)) + &includes(headers);
+        let (Answer { mut outline, .. }, mut details) = dialect.ask_in_detail(source, Topic::Outline).ok()?;
         details.modules.retain(|file, _| language_of(file.as_ref()).is_none());
         outline.iter_mut().for_each(|outlined| outlined.files.retain(|file| language_of(file.as_ref()).is_none()));
         outline.retain(|outlined| !outlined.files.is_empty());

@@ -21,8 +21,6 @@ const TEMPLATE_ARGUMENTS: [&str; 9] =
     ["<int>", "<int, int>", "<int, 2>", "<void(int)>", "<int, void(int)>", "<2>", "<int, int, int>", "<int, int, 2>", "<>"];
 /// The namespaces that are private by convention.
 const PRIVATE: [&str; 5] = ["detail", "details", "internal", "impl", "priv"];
-/// So many types are tested unless the user names them. Each takes seconds to build.
-pub(super) const MOST_TYPES: usize = 16;
 /// An error lists so many types.
 const TYPES_SHOWN: usize = 12;
 

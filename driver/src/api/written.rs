@@ -60,7 +60,7 @@ pub(super) fn test(
     let mut prepared = build(context, &written, written.api(file.display().to_string(), dialect.language, context.rules.clone()), dialect)?;
     let notes = add_reach(&written, &mut prepared);
     prepared.gated()?;
-    let share = clock.share(waiting);
+    let share = clock.share(waiting).end;
     let searched = match search(context, &prepared, &written.scenario(), share)? {
         Ok(searched) => Searched { notes, ..searched },
         Err(why) => return Ok(TestedType::untested(&prepared.api.name, Status::Inconclusive, &why)),

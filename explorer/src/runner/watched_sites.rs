@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::vec::Vec;
 
 use model::ids::SiteKey;
@@ -12,11 +12,15 @@ use crate::protocol::sites::{FUNCTION, KEY, MET, MOST_SLOTS, RAN, SLOTS, TABLE, 
 
 /// Clones share their marks.
 #[derive(Clone, Debug)]
-pub struct Sites(Arc<Mutex<Vec<[u8; 8]>>>);
+pub struct Sites {
+    table: Arc<Mutex<Vec<[u8; 8]>>>,
+    /// The pages that have a copy.
+    pages: Arc<Mutex<Vec<Weak<File>>>>,
+}
 
 /// The copy in one page.
 #[derive(Debug)]
-pub(super) struct Lent(Sites, File);
+pub(super) struct Lent(Sites, Arc<File>);
 
 impl Sites {
     /// From the sites of each function. `None` if they are too many.
@@ -30,7 +34,7 @@ impl Sites {
                 table[slot] = site.0 & KEY | number << FUNCTION.trailing_zeros();
             }
         }
-        Some(Self(Arc::new(Mutex::new(table.into_iter().map(u64::to_ne_bytes).collect()))))
+        Some(Self { table: Arc::new(Mutex::new(table.into_iter().map(u64::to_ne_bytes).collect())), pages: Arc::default() })
     }
 
     /// Whether a thread has come to a site.
@@ -45,11 +49,32 @@ impl Sites {
         self.content(site) & MET != 0
     }
 
+    /// How many marks there are, with those of processes that still run.
+    #[must_use]
+    pub fn marks(&self) -> u32 {
+        let pages = self.pages.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        pages.iter().filter_map(Weak::upgrade).for_each(|page| self.add(&page));
+        self.table().iter().map(|own| (u64::from_ne_bytes(*own) & (RAN | MET)).count_ones()).sum()
+    }
+
     pub(super) fn lend(&self, page: &File) -> io::Result<Lent> {
         let table = self.table();
         page.write_all_at(table.as_flattened(), TABLE as u64)?;
         page.write_all_at(&table.len().to_ne_bytes(), SLOTS as u64)?;
-        Ok(Lent(self.clone(), page.try_clone()?))
+        let (page, mut pages) = (Arc::new(page.try_clone()?), self.pages.lock().unwrap_or_else(PoisonError::into_inner));
+        pages.retain(|own| own.strong_count() > 0);
+        pages.push(Arc::downgrade(&page));
+        Ok(Lent(self.clone(), page))
+    }
+
+    fn add(&self, page: &File) {
+        let mut table = self.table();
+        let mut marked = std::vec![[0; 8]; table.len()];
+        // A file in memory reads whole.
+        let _ = page.read_exact_at(marked.as_flattened_mut(), TABLE as u64);
+        for (own, marked) in table.iter_mut().zip(marked).filter(|(own, _)| **own != [0; 8]) {
+            *own = (u64::from_ne_bytes(*own) | u64::from_ne_bytes(marked) & (RAN | MET)).to_ne_bytes();
+        }
     }
 
     fn content(&self, site: SiteKey) -> u64 {
@@ -58,13 +83,13 @@ impl Sites {
     }
 
     fn table(&self) -> MutexGuard<'_, Vec<[u8; 8]>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl PartialEq for Sites {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
+        Arc::ptr_eq(&self.table, &other.table)
     }
 }
 
@@ -72,12 +97,6 @@ impl Eq for Sites {}
 
 impl Drop for Lent {
     fn drop(&mut self) {
-        let mut table = self.0.table();
-        let mut marked = std::vec![[0; 8]; table.len()];
-        // A file in memory reads whole.
-        let _ = self.1.read_exact_at(marked.as_flattened_mut(), TABLE as u64);
-        for (own, marked) in table.iter_mut().zip(marked).filter(|(own, _)| **own != [0; 8]) {
-            *own = (u64::from_ne_bytes(*own) | u64::from_ne_bytes(marked) & (RAN | MET)).to_ne_bytes();
-        }
+        self.0.add(&self.1);
     }
 }

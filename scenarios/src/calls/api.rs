@@ -5,7 +5,7 @@ use std::ops::Index;
 use serde::{Deserialize, Serialize};
 
 use super::operation::{Callee, Operation, OperationId, Role};
-use crate::declarations::{Language, MODULE};
+use crate::declarations::{Language, MODULE, OPAQUE};
 use crate::rules::{Mark, Rules};
 
 /// A function that no scenario calls.
@@ -59,7 +59,7 @@ impl Api {
     #[doc(hidden)]
     #[must_use]
     pub fn title(&self) -> &str {
-        if self.is_module() { &self.name } else { &self.spelling }
+        if self.is_module() || self.spelling == OPAQUE { &self.name } else { &self.spelling }
     }
 
     /// Whether a rule gives an operation this mark.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::declarations::{Function, Language, Parameter, Shape, Type};
+use crate::declarations::{Function, Language, OPAQUE, Parameter, Shape, Type};
 use crate::details::PureMethod;
 
 /// Stands for the value in an argument's code.
@@ -12,6 +12,10 @@ pub const HOLE: &str = "$";
 const ZEROED: &str = "calloc(8, ";
 /// The code of a handle that the call cannot change. `support.h` has the macro.
 const SHARED: &str = "API_SHARED($)";
+/// Begins the code of a structure that the library may keep. `support.h` has the macro.
+const GIVEN: &str = "API_GIVEN";
+/// The codes of a handle whose own method is called.
+pub(super) const RECEIVERS: [&str; 2] = ["$.", "$->"];
 
 /// What scenarios are generated for.
 #[doc(hidden)]
@@ -93,11 +97,16 @@ impl Argument {
     }
 
     /// Whether it is a handle that the call copies or only reads.
-    pub(super) fn is_shared(&self) -> bool {
+    pub(crate) fn is_shared(&self) -> bool {
         self.code == SHARED
     }
 
-    fn within(self, wrap: impl Fn(&str) -> String) -> Self {
+    /// Whether another thread may free it as soon as the call returns, so that it is read only after the threads.
+    pub(crate) fn is_given(&self) -> bool {
+        self.code.starts_with(GIVEN)
+    }
+
+    pub(super) fn within(self, wrap: impl Fn(&str) -> String) -> Self {
         Self { code: wrap(&self.code), ..self }
     }
 
@@ -150,7 +159,7 @@ fn dependent() -> Vec<Argument> {
         .collect()
 }
 
-fn values(context: Context<'_>, of: &Type) -> Vec<Argument> {
+pub(super) fn values(context: Context<'_>, of: &Type) -> Vec<Argument> {
     let (name, is_cxx) = (&of.spelling, context.language == Language::Cxx);
     let one = |domain, code: &str| vec![Argument::new(domain, code)];
     let inside = |inner: &Type, wrap: &dyn Fn(&str) -> String| -> Vec<Argument> {
@@ -187,13 +196,17 @@ fn values(context: Context<'_>, of: &Type) -> Vec<Argument> {
         }
         Shape::Record { is_complete: true, .. } if is_cxx => {
             let made = [
-                (Domain::Name, "($)"),
+                // A literal must decay, as the interpreter's string does.
+                (Domain::Name, "(+$)"),
                 (Domain::Number, "{$}"),
                 (Domain::Fixed, "()"),
                 (Domain::Name, "($, $)"),
                 (Domain::Name, "($, $, $)"),
             ];
-            made.map(|(domain, rest)| Argument::new(domain, format!("{name}{rest}"))).into()
+            // A template of a signature is mostly the library's own `std::function`.
+            let callbacks = [(Domain::Callback, "(api_callback<void>{$})"), (Domain::Callback, "(api_callback<int>{$})")];
+            let ways = if name.contains('(') { [&callbacks[..], &made].concat() } else { [&made[..], &callbacks[..1]].concat() };
+            ways.into_iter().map(|(domain, rest)| Argument::new(domain, format!("{name}{rest}"))).collect()
         }
         Shape::Record { is_complete: true, .. } => one(Domain::Fixed, &format!("({name}){{0}}")),
         Shape::Dependent => dependent(),
@@ -203,7 +216,7 @@ fn values(context: Context<'_>, of: &Type) -> Vec<Argument> {
 
 /// A pointer to a new implementation of an abstract class, whose methods are callbacks. One that would have to make up an object ends the
 /// execution without a verdict.
-fn mock(context: Context<'_>, of: &Type) -> Option<Argument> {
+pub(super) fn mock(context: Context<'_>, of: &Type) -> Option<Argument> {
     let method = |PureMethod { declarator, result, has_plain_result }: &PureMethod| {
         let body = if *has_plain_result { format!("return api_called(api_number), ({result})0;") } else { "_exit(0);".to_owned() };
         format!("auto {declarator} noexcept -> {result} override {{ {body} }} ")
@@ -215,20 +228,43 @@ fn mock(context: Context<'_>, of: &Type) -> Option<Argument> {
     Some(Argument::new(Domain::Callback, format!("[](int n) -> {name} * {{ {class} return new mock(n); }}({HOLE})")))
 }
 
-/// A new structure of another type, from the factory with the fewest parameters among those that need only constants.
+/// A new structure of another type, from the factory with the fewest parameters among those that need only constants. If nothing else
+/// can make one, a search also passes null pointers.
 fn supplied(context: Context<'_>, of: &Type) -> Option<Argument> {
+    const OUTPUT: &str = "&made";
+    let is_wanted = |given: &Type| given.target().is_some_and(|given| given.spelling == of.spelling);
+    let is_last_resort = context.purpose == Purpose::Search && matches!(of.shape, Shape::Record { is_complete: false, .. });
     let constant = |parameter: &Parameter| match &parameter.of.shape {
         Shape::Bool | Shape::Byte | Shape::Integer | Shape::Real => Some("1"),
         Shape::Pointer { target, is_const: true } if target.shape == Shape::Byte => Some("\"a\""),
+        Shape::Pointer { target, .. } if is_wanted(target) => is_last_resort.then_some(OUTPUT),
+        Shape::Pointer { .. } | Shape::FunctionPointer { .. } | Shape::Enum(_) => is_last_resort.then_some("0"),
         _ => None,
     };
     let call = |supplier: &Function| {
         let constants: Vec<_> = supplier.parameters.iter().map(constant).collect::<Option<_>>()?;
-        let argument = Argument::new(Domain::Fixed, format!("{}({})", supplier.name, constants.join(", ")));
-        Some((constants.len(), Argument { supplier: Some(supplier.name.clone()), ..argument }))
+        let (call, stores) = (format!("{}({})", supplier.name, constants.join(", ")), constants.contains(&OUTPUT));
+        let code = if stores { format!("({{ {} *made = 0; {call}; made; }})", of.spelling) } else { call };
+        // Among the guesses the first counts: a header declares a factory before a destructor or a getter of the same signature.
+        let rank = if stores || constants.contains(&"0") { usize::MAX } else { constants.len() };
+        Some((rank, Argument { supplier: Some(supplier.name.clone()), ..Argument::new(Domain::Fixed, code) }))
     };
-    let fitting = context.suppliers.iter().filter(|supplier| supplier.result.target().is_some_and(|given| given.spelling == of.spelling));
-    fitting.filter_map(call).min_by_key(|(parameters, _)| *parameters).map(|(_, argument)| argument)
+    let fitting = context.suppliers.iter().filter(|supplier| supplier.given().any(is_wanted));
+    fitting.filter_map(call).min_by_key(|(rank, _)| *rank).map(|(_, argument)| argument)
+}
+
+/// The code of a pointer to a new C structure, if `value` has code for any of its fields. The others are zero.
+pub(super) fn filled(of: &Type, value: impl Fn(&Shape) -> Option<&'static str>) -> Option<String> {
+    let Shape::Record { fields, .. } = &of.shape else { return None };
+    let set = |(name, of): &(String, Type)| Some(format!("made->{name} = ({}){}; ", of.spelling, value(&of.shape)?));
+    let fields: String = fields.iter().filter_map(set).collect();
+    (!fields.is_empty()).then(|| format!("({{ {} *made = {ZEROED}sizeof *made); {fields}made; }})", of.spelling))
+}
+
+/// The code that passes an object as this pointer or handle.
+pub(super) fn as_pointer(of: &Type, code: &str) -> String {
+    let is_opaque = std::iter::successors(Some(of), |of| of.target()).any(|of| of.spelling == OPAQUE);
+    if is_opaque { format!("({}){code}", of.spelling) } else { code.to_owned() }
 }
 
 fn pointers(context: Context<'_>, of: &Type, target: &Type, is_const: bool) -> Vec<Argument> {
@@ -238,7 +274,7 @@ fn pointers(context: Context<'_>, of: &Type, target: &Type, is_const: bool) -> V
     // The library may keep the pointer, or take it for an array with a small length.
     let zeroed = || Argument::new(Domain::Fixed, format!("({name}){ZEROED}sizeof({}))", target.spelling));
     match &target.shape {
-        Shape::Subject => vec![Argument::new(Domain::Other, HOLE)],
+        Shape::Subject => vec![Argument::new(Domain::Other, as_pointer(of, HOLE))],
         Shape::Byte if is_const && target.spelling == "char" => vec![Argument::new(Domain::Name, HOLE)],
         Shape::Void | Shape::Byte if !is_const && context.purpose == Purpose::Comparison => {
             cast(Domain::Item).into_iter().map(|item| item.stored(name, Some(&Type::contents()))).collect()
@@ -258,11 +294,25 @@ fn pointers(context: Context<'_>, of: &Type, target: &Type, is_const: bool) -> V
             let way = |(domain, filled)| Argument::new(domain, format!("({{ {} *made = {new}; {filled}made; }})", target.spelling));
             [(Domain::Number, &*filled), (Domain::Fixed, "")].map(|own| way(own).stored(name, Some(of))).into()
         }
-        Shape::Record { .. } if is_cxx => vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling))],
+        Shape::Record { .. } if is_cxx => {
+            ["", "1", "\"a\""].map(|given| Argument::new(Domain::Fixed, format!("new {}({given})", target.spelling))).into()
+        }
         Shape::Text | Shape::Sequence(_) | Shape::Optional(_) | Shape::Owner(_) | Shape::Pair(_) | Shape::Callable(_) => {
             vec![Argument::new(Domain::Fixed, format!("new {}()", target.spelling)).stored(name, Some(of).filter(|_| !is_const))]
         }
-        Shape::Record { .. } => supplied(context, target).into_iter().chain([zeroed()]).collect(),
+        Shape::Record { .. } => {
+            let task = filled(target, |field| matches!(field, Shape::FunctionPointer { .. }).then_some("($ % 2 ? api_g : api_f)"));
+            let content = |field: &Shape| match field {
+                Shape::Pointer { .. } => Some("api_block($)"),
+                Shape::Record { .. } => None,
+                _ => Some(HOLE),
+            };
+            let value =
+                filled(target, content).filter(|_| target.is_plain()).map(|code| Argument::new(Domain::Number, format!("{GIVEN}({code})")));
+            let value = value.map(|value| value.stored(name, Some(of).filter(|_| !is_const)));
+            let task = task.map(|code| Argument::new(Domain::Callback, code)).or(value).filter(|_| context.purpose == Purpose::Search);
+            supplied(context, target).into_iter().chain(task).chain([zeroed()]).collect()
+        }
         _ => vec![zeroed().stored(name, Some(of).filter(|_| !is_const))],
     }
 }

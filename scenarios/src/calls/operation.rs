@@ -2,10 +2,18 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::argument::{Argument, Domain};
+use super::argument::{Argument, Domain, RECEIVERS};
 use crate::declarations::{Resolved, Shape};
 use crate::reach::Reach;
 use crate::set_up::SetUp;
+
+/// The function of `support.h` that says whether the callback `g` has run, or runs within seconds.
+pub(super) const AWAIT: &str = "api_g_runs";
+/// The spelling of a block of memory, as an allocator gives it.
+pub(super) const BLOCK: &str = "void *";
+
+/// Begins the name of a factory that first starts its library. `support.h` has the macro.
+const AFTER: &str = "API_AFTER(";
 
 /// The number of an operation in its [`Api`](super::Api).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -87,18 +95,56 @@ impl Operation {
         self.reach.locks && self.resolved.as_ref().is_some_and(|resolved| resolved.is_reference)
     }
 
+    /// If it is a function that makes an object: the same, after a call of `start`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn after(&self, start: &str) -> Option<Self> {
+        let (Callee::Function(name), Role::Make | Role::Initialize) = (&self.callee, self.role) else { return None };
+        Some(Self { callee: Callee::Function(format!("{AFTER}{start}, {name})")), ..self.clone() })
+    }
+
+    /// The two functions of such an operation.
+    pub(crate) fn after_start(&self) -> Option<(&str, &str)> {
+        let Callee::Function(name) = &self.callee else { return None };
+        name.strip_prefix(AFTER)?.strip_suffix(')')?.split_once(", ")
+    }
+
+    /// Whether it only says if the callback `g` runs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn awaits_callback(&self) -> bool {
+        self.name == AWAIT
+    }
+
+    /// Whether it is a method of a handle, which is its first argument.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_of_handle(&self) -> bool {
+        self.arguments.first().is_some_and(|first| RECEIVERS.contains(&&*first.code))
+    }
+
+    /// The position of the argument through which it gives a pointer to a structure, with the type of that.
+    pub(crate) fn stores_handle(&self) -> Option<(usize, &str)> {
+        self.resolved.as_ref().filter(|resolved| resolved.result.target().is_none())?;
+        self.arguments.iter().enumerate().find_map(|(at, argument)| {
+            let given = argument.output.as_ref()?.target()?;
+            matches!(given.target()?.shape, Shape::Record { .. }).then_some((at, &*given.spelling))
+        })
+    }
+
     /// The types of the handles that it needs.
     pub fn needs(&self) -> impl Iterator<Item = &str> {
         self.arguments.iter().filter_map(|argument| if let Domain::Handle(of) = &argument.domain { Some(of.as_str()) } else { None })
     }
 
-    /// The type of its result, if that can serve as a handle.
+    /// The type of its result or output, if that can serve as a handle.
     #[must_use]
     pub fn gives(&self) -> Option<&str> {
         let resolved = self.resolved.as_ref().filter(|resolved| !resolved.is_reference && self.role == Role::Call)?;
         let record = resolved.result.target().unwrap_or(&resolved.result);
         let is_handle = matches!(record.shape, Shape::Record { .. })
             || matches!(&record.shape, Shape::Owner(inner) if matches!(inner.shape, Shape::Record { .. }));
-        is_handle.then_some(&resolved.result.spelling)
+        let is_block = resolved.result.spelling == BLOCK && !self.takes(&Domain::Item) && !self.takes(&Domain::Name);
+        self.stores_handle().map(|(_, of)| of).or((is_handle || is_block).then_some(&resolved.result.spelling))
     }
 }

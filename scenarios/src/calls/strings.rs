@@ -14,6 +14,8 @@ use crate::details::Details;
 const CHOICE: &str = "API_STRING($, \"";
 const BETWEEN: &str = "\", \"";
 const END: &str = "\")";
+/// Stands in for an example of a parameter. A `std::string` keeps it on the heap.
+const LONG: &str = "c_of_another_length";
 const LONGEST: usize = 64;
 
 /// The strings that stand beside each function's name.
@@ -59,12 +61,12 @@ impl Examples {
         let is_taken = |example: &&Example| operations.iter().any(|own| own.short_name() == example.function && own.takes(&Domain::Name));
         let mut taken: Vec<&Example> = self.0.iter().filter(is_taken).collect();
         taken.sort_by_cached_key(|example| Reverse(self.0.iter().filter(|other| other.text == example.text).count()));
-        let Some(common) = taken.first().map(|example| &example.text) else { return };
+        let common = taken.first().map_or("b", |example| &example.text);
         for operation in operations {
             let name = operation.short_name().to_owned();
             for (position, argument) in operation.arguments.iter_mut().filter(|argument| argument.domain == Domain::Name).enumerate() {
                 let own = taken.iter().find(|own| own.function == name && own.position == position && own.text != *common);
-                argument.code = argument.code.replace(HOLE, &choice([common, own.map_or("c", |own| &own.text)]));
+                argument.code = argument.code.replace(HOLE, &choice([common, own.map_or(LONG, |own| &own.text)]));
             }
         }
     }

@@ -26,6 +26,10 @@ enum { LOAD_NUMBER = 0x20, SKIP_UNLESS = 0x15, RETURN = 0x06, WITH_ERRNO = 0x500
 /* By this, atomfix knows the program as one that it must not run outside the sandbox. */
 __attribute__((section("atomfix_api"), used, retain)) static const char mark = 1;
 
+/* Many functions log on the path of an error. These stand in for the C library's, and do nothing. */
+#define SILENT(name) __attribute__((weak, visibility("default"))) void name(void) {}
+SILENT(openlog) SILENT(syslog) SILENT(vsyslog) SILENT(__syslog_chk) SILENT(__vsyslog_chk)
+
 /* Relative paths among the arguments begin here. */
 static char first_folder[4096];
 
@@ -43,6 +47,7 @@ static void enter_own_folder(char **environment) {
     static char spare[] = "/tmp/atomfix-api-XXXXXX", home[4096 + 8] = "HOME=", temporary[4096 + 8] = "TMPDIR=";
     mkdir(API_FOLDER, 0777);
     if (chdir(API_FOLDER) && (!mkdtemp(spare) || chdir(spare))) _exit(2);
+    mkdir("a", 0700); /* The first string of scenarios names a folder. */
     if (!getcwd(strchr(home, 0), 4096) || !getcwd(strchr(temporary, 0), 4096)) _exit(2);
     char **own_home = entry(environment, "HOME="), **own_temporary = entry(environment, "TMPDIR=");
     if (*own_home) *own_home = home;

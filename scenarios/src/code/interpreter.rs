@@ -94,6 +94,9 @@ fn body(api: &Api, operation: &Operation, written: &Written) -> String {
     let show = |of, result: &str| showing(api, of, result, outputs, "out");
     let statements = match (operation.role, of) {
         (Role::Delete, _) => format!("{expression};"),
+        (Role::Call, _) if let Some((at, _)) = operation.stores_handle().filter(|_| api.is_kept(operation)) => {
+            format!("{variables}{} return (void *)out{at};", show(of, expression))
+        }
         (Role::Call, Some(result)) if api.is_kept(operation) => {
             let keep = match api.language {
                 Language::Cxx => format!("auto *kept = new auto({expression});"),

@@ -8,6 +8,8 @@ pub mod interpreter;
 
 pub mod protocol;
 
+#[doc(hidden)]
+pub mod compiled;
 pub mod test;
 
 pub mod table;

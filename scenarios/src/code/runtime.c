@@ -184,7 +184,7 @@ static void run(void) {
     if (page->opens_files) {
         char name[32];
         snprintf(name, sizeof name, "%012lld", page->folders++);
-        if (mkdir(name, 0700) || chdir(name)) _exit(0);
+        if (mkdir(name, 0700) || chdir(name) || mkdir("a", 0700)) _exit(0);
     }
     if (page->mode == LATE) sleep(4000);
     atomfix_api_prepare((int)page->items, nested);

@@ -2,7 +2,7 @@
 
 use super::support::{callbacks, shown};
 use crate::calls::{Api, Argument, Callee, Domain, HOLE, Operation, Role};
-use crate::declarations::{Language, Type};
+use crate::declarations::{Language, OPAQUE, Type};
 use crate::scenario::{Call, NAMES};
 
 /// The parts of a call.
@@ -27,13 +27,17 @@ pub(super) fn written(operation: &Operation, object: &str, suffix: &str, value: 
         let name = format!("out{at}{suffix}");
         let of = if of.contains(['(', '[']) { format!("__typeof__({of})") } else { of.clone() };
         variables += &if code == "{}" { format!("{of} {name}{{}}; ") } else { format!("{of} {name} = {code}; ") };
+        let read =
+            |of: &Type| if argument.is_given() { format!("api_observed ? *{name} : ({}){{0}}", of.spelling) } else { format!("*{name}") };
         outputs.extend(
-            argument.output.iter().map(|of| of.target().map_or((of.clone(), name.clone()), |target| (target.clone(), format!("*{name}")))),
+            argument.output.iter().map(|of| of.target().map_or((of.clone(), name.clone()), |target| (target.clone(), read(target)))),
         );
         arguments.push(name);
     }
+    let receiver = operation.is_of_handle().then(|| arguments.remove(0));
     let arguments = arguments.join(", ");
     let expression = match &operation.callee {
+        Callee::Method(name) if let Some(receiver) = receiver => format!("{receiver}{name}({arguments})"),
         Callee::Method(name) if name == "operator()" => format!("(*{object})({arguments})"),
         Callee::Method(name) => format!("{object}->{name}({arguments})"),
         Callee::Function(name) => format!("{name}({arguments})"),
@@ -54,6 +58,7 @@ pub(super) fn making(api: &Api, operation: &Operation, written: &Written, object
     match operation.role {
         Role::Initialize => format!("{variables}{object} = ({0} *)calloc(1, sizeof({0})); {expression};", api.spelling),
         _ if operation.takes(&Domain::Object) => format!("{variables}{expression};"),
+        _ if api.spelling == OPAQUE => format!("{variables}{object} = ({OPAQUE} *)({expression});"),
         Role::Lend if api.language == Language::Cxx && matches!(operation.callee, Callee::Function(_)) => {
             format!("{variables}{object} = api_object({expression});")
         }

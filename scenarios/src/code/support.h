@@ -4,11 +4,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#ifdef __cplusplus
+#include <unistd.h>
+#else
+int usleep(unsigned), chdir(const char *);
+char *mkdtemp(char *);
+#endif
 
 enum { API_TEXT = 400, API_ITEMS = 120 };
 
 /* A handle that other threads may use too. */
 #define API_SHARED(handle) handle
+/* A structure that the library may keep. */
+#define API_GIVEN(...) __VA_ARGS__
+/* A factory, after the function that starts its library has been called once. */
+#define API_AFTER(start, factory) (api_is_started++ ? (void)0 : (void)start(), factory)
+static int api_is_started;
 /* Examples in place of "b" and "c". A call may take any small number for their length. */
 #define API_ZEROS "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
 #define API_STRING(name, b, c) (*(name) == 'b' ? b API_ZEROS : *(name) == 'c' ? c API_ZEROS : (name))
@@ -17,11 +29,10 @@ enum { API_TEXT = 400, API_ITEMS = 120 };
 static void *api_item[API_ITEMS];
 static int api_item_count;
 
+static inline void *api_block(int number) { return memset(calloc(1, 256), 'a' + number % 3, 1); }
+
 static inline void api_make_items(int count) {
-    for (; api_item_count < count; api_item_count++) {
-        api_item[api_item_count] = calloc(1, 256);
-        *(char *)api_item[api_item_count] = (char)('a' + api_item_count % 3);
-    }
+    for (; api_item_count < count; api_item_count++) api_item[api_item_count] = api_block(api_item_count);
 }
 
 static inline void api_text(char *out, const char *text) {
@@ -66,13 +77,27 @@ static __thread char *api_observed;
 static __thread int api_is_nested;
 static void (*api_nested)(int object);
 
-static inline void api_called(int callback) {
+static volatile int api_g_has_run;
+
+/* Whether the callback `g` has run, or runs within four seconds. */
+__attribute__((no_sanitize("thread"))) static inline int api_g_runs(void) {
+    unsigned turn;
+    for (turn = 0; turn < 16 && !api_g_has_run; turn++) usleep(1000u << (turn < 9 ? turn : 9));
+    return api_g_has_run;
+}
+
+__attribute__((no_sanitize("thread"))) static inline void api_called(int callback) {
+    if (API_AWAITS_G && callback == 1) api_g_has_run = 1;
     if (api_observed && !api_is_nested) api_text(api_observed, callback % 2 ? "g()" : "f()");
     if (callback < 2 || api_is_nested || !api_nested) return;
     api_is_nested = 1;
     api_nested(callback - 2);
     api_is_nested = 0;
 }
+
+/* The callbacks in structures, whatever their parameters. */
+static inline long api_f(void) { return api_called(0), 0; }
+static inline long api_g(void) { return api_called(1), 0; }
 
 /* Replaces the addresses in a text by numbers from 1. */
 static inline void api_number_pointers(char *text) {
@@ -106,7 +131,6 @@ static inline int api_is_one_of(char (*results)[API_TEXT], int count, const char
 #include <memory>
 #include <string>
 #include <thread>
-#include <unistd.h>
 
 /* The callback `g` adds one to a number that it is given to change. */
 template <class T> void api_change(const T &) {}
@@ -127,16 +151,15 @@ template <class R, class... A> struct api_function {
 
 template <class T> T *api_object(T *object) { return object; }
 template <class T> T *api_object(T &object) { return &object; }
+template <class T> T *api_object(const T &&object) { return new T(const_cast<T &&>(object)); }
 template <class T> T *api_object(std::shared_ptr<T> &&object) { return (new std::shared_ptr<T>(object))->get(); }
 template <class T, class D> T *api_object(std::unique_ptr<T, D> &&object) { return object.release(); }
-#else
-int usleep(unsigned), chdir(const char *);
-char *mkdtemp(char *);
 #endif
 
+/* The string "a" names a folder in it. */
 static inline void api_enter_new_folder(void) {
     char name[] = "scratch-XXXXXX";
-    if (!mkdtemp(name) || chdir(name)) abort();
+    if (!mkdtemp(name) || chdir(name) || mkdir("a", 0700)) abort();
 }
 
 #ifdef __cpp_exceptions

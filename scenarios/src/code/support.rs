@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::calls::{Api, Argument};
+use crate::calls::{Api, Argument, Operation};
 use crate::declarations::{Language, MODULE_DEFINITION, Shape, Type};
 
 /// The header's file name.
@@ -11,7 +11,8 @@ pub const SUPPORT_NAME: &str = "api_support.h";
 /// The header's text.
 #[must_use]
 pub fn support(api: &Api) -> String {
-    let mut text = ["#ifndef API_SUPPORT\n#define API_SUPPORT\n", include_str!("support.h"), MODULE_DEFINITION].concat();
+    let awaits = format!("#define API_AWAITS_G {}\n", u8::from(api.operations.iter().any(Operation::awaits_callback)));
+    let mut text = ["#ifndef API_SUPPORT\n#define API_SUPPORT\n", &awaits, include_str!("support.h"), MODULE_DEFINITION].concat();
     // Writing to a string cannot fail.
     for (number, (result, parameters)) in signatures(api).into_iter().enumerate() {
         let list: Vec<_> = parameters.iter().enumerate().map(|(at, of)| format!("__typeof__({of}) a{at}")).collect();

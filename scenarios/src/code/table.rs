@@ -36,7 +36,8 @@ fn lines(api: &Api, finding: &Finding, plan: &Plan, [nested, gives]: [&str; 2]) 
             .into_iter()
             .chain(statements)
     });
-    let mut lines = [set_up.collect(), made, cells(Lane::Prefix)].concat();
+    let start = api[finding.scenario.make.operation].after_start().map(|(start, _)| format!("{start}()"));
+    let mut lines = [set_up.chain(start).collect(), made, cells(Lane::Prefix)].concat();
     lines.extend(cells(Lane::Nested).into_iter().map(|call| format!("where the callback `nested` {nested} {call}")));
     let columns: Vec<Vec<String>> = (0..finding.scenario.threads.len())
         .map(|thread| [vec![format!("thread {}", thread + 1)], cells(Lane::Thread(thread))].concat())
@@ -81,6 +82,7 @@ fn call(api: &Api, plan: &Plan, at: usize, Step { lane, call }: &Step) -> String
         Domain::Fixed if argument.output.is_some() => "out".to_owned(),
         Domain::Fixed if argument.supplier.is_some() => argument.code.clone(),
         Domain::Choice(_) if let Some(supplier) = argument.supplier.as_ref().filter(|_| *value == 1) => format!("{supplier}(...)"),
+        Domain::Choice(_) if argument.is_null(0) && *value > 1 => "{...}".to_owned(),
         Domain::Fixed => "{}".to_owned(),
         Domain::Name => string(argument, *value),
         Domain::Item => format!("item {value}"),
@@ -93,17 +95,20 @@ fn call(api: &Api, plan: &Plan, at: usize, Step { lane, call }: &Step) -> String
         }
         .to_owned(),
         Domain::Handle(_) => format!("h{value}"),
-        Domain::Number if argument.code.ends_with('}') || argument.output.is_some() => format!("{{{value}}}"),
+        Domain::Number if argument.code.ends_with('}') || argument.variable.is_some() => format!("{{{value}}}"),
         Domain::Number | Domain::Choice(_) => value.to_string(),
     };
-    let arguments = operation.arguments.iter().zip(&call.values).map(argument).collect::<Vec<_>>().join(", ");
+    let mut arguments = Vec::from_iter(operation.arguments.iter().zip(&call.values).map(argument));
+    let receiver = if operation.is_of_handle() { arguments.remove(0) } else { object.to_owned() };
+    let arguments = arguments.join(", ");
     let text = match (&operation.callee, operation.role) {
-        (_, Role::Delete) => format!("delete {object}"),
+        _ if operation.awaits_callback() => "has g run, seconds later?".to_owned(),
+        (Callee::Expression(_), Role::Delete) => format!("delete {object}"),
         (Callee::Expression(code), _) => code.clone(),
         (Callee::Copied(set_up), _) => set_up.object.clone(),
         (Callee::Method(_), _) if *lane == Lane::Nested => format!("{}({arguments})", operation.short_name()),
-        (Callee::Method(_), _) => format!("{object}.{}({arguments})", operation.short_name()),
-        (Callee::Function(name), _) => format!("{name}({arguments})"),
+        (Callee::Method(_), _) => format!("{receiver}.{}({arguments})", operation.short_name()),
+        (Callee::Function(name), _) => format!("{}({arguments})", operation.after_start().map_or(&**name, |(_, factory)| factory)),
     };
     match lane {
         Lane::Make if !operation.takes(&Domain::Object) && !api.is_module() => format!("{object} = {text}"),

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::interpreter::includes;
 use super::statement::{constant, making, object_name, reading, showing, written};
 use super::support::SUPPORT_NAME;
-use crate::calls::{Api, Domain};
-use crate::declarations::Language;
+use crate::calls::{Api, Argument, Domain};
+use crate::declarations::{Language, Type};
 use crate::scenario::{Call, Lane, Plan, Step};
 use crate::search::{Finding, Outcome, Symptom};
 
@@ -137,6 +137,8 @@ impl Test<'_> {
         }
         let (mut text, mut result) = (written.variables.clone(), written.expression.clone());
         let is_kept = api.is_kept(operation) && (self.plan.is_handle(api, at) || !self.throwing.contains(&at));
+        let stored = operation.stores_handle().filter(|_| is_kept);
+        let is_kept = is_kept && stored.is_none();
         if is_kept {
             // The interpreter never destroys a handle, which might undo the call.
             text += &if api.language == Language::C { format!("h{at} = {result};") } else { format!("auto &h{at} = *new auto({result});") };
@@ -155,8 +157,12 @@ impl Test<'_> {
         if self.throwing.contains(&at) || (*lane == Lane::Nested && api.language == Language::Cxx) {
             rest = out.as_ref().map_or_else(|| format!("try {{ {rest} }} catch (...) {{}}"), |out| format!("API_TRY({out}, {rest})"));
         }
-        let counts_callbacks = *lane == Lane::Observer && api.operations.iter().any(|other| other.takes(&Domain::Callback));
-        match out.filter(|_| counts_callbacks) {
+        let declared = if api.language == Language::C { "" } else { "auto " };
+        rest.extend(stored.map(|(index, _)| format!(" {declared}h{at} = *out{index}_{at};")));
+        let shows_more = api.operations.iter().any(|other| other.takes(&Domain::Callback) || other.awaits_callback())
+            || operation.arguments.iter().any(Argument::is_given)
+            || resolved.is_some_and(|resolved| resolved.result == Type::contents());
+        match out.filter(|_| *lane == Lane::Observer && shows_more) {
             Some(out) => format!("api_observed = {out}; {text}{rest} api_observed = NULL;"),
             None => text + &rest,
         }

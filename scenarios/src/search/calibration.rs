@@ -36,7 +36,7 @@ pub struct Calibrated {
 pub fn calibrate(api: &Api, engine: &mut dyn Engine, is_late: &dyn Fn() -> bool) -> Calibrated {
     let mut found = Calibrated::default();
     let mut usable = Vec::new();
-    for (id, operation) in api.numbered() {
+    for (id, operation) in api.numbered().filter(|(_, operation)| !operation.awaits_callback()) {
         match api.hazard(id) {
             Some(why) => found.left_out.push(LeftOut { name: operation.name.clone(), why }),
             None => usable.push(id),
@@ -48,6 +48,8 @@ pub fn calibrate(api: &Api, engine: &mut dyn Engine, is_late: &dyn Fn() -> bool)
     let Some(make) = found.makers.first().cloned() else { return found };
     let mut run = |calls: &[OperationId]| alone(api, &make, calls.iter().map(|id| uniform(api, *id, 1)).collect(), engine);
     let mut destroyers: Vec<_> = with_role(Role::Delete).filter(|_| api[make.operation].role == Role::Make).collect();
+    // A factory may have the signature of a destructor.
+    destroyers.retain(|id| !api[*id].takes(&Domain::Object) || run(&[*id, *id]).fault.is_some());
     let (mut returning, mut first) = (Vec::new(), BTreeMap::new());
     for id in with_role(Role::Call) {
         let (operation, once) = (&api[id], run(&[id]));

@@ -1,5 +1,5 @@
-//! The search of one type: rounds in which each pair of functions gets one new scenario, with any of their overloads. Every other scenario
-//! goes to a suspect, if there are any.
+//! The search of one type: rounds in which each pair of functions gets one new scenario, with any of their overloads. As many scenarios
+//! go to suspects, and as many vary one that has reached new code.
 //!
 //! No later scenario has all the operations of a finding in its threads, so a bug that is easy to hit does not take the time of others.
 
@@ -13,12 +13,17 @@ use super::calibration::Calibrated;
 use super::finding::Finding;
 use super::generator::Generator;
 use super::oracle::Verdict;
-use crate::calls::{Api, Domain, LeftOut, OperationId};
+use crate::calls::{Api, Callee, Domain, LeftOut, OperationId};
 use crate::rules::Mark;
 use crate::scenario::Scenario;
 
 /// After so many draws without a new scenario, there is taken to be none.
 const MOST_REPEATS: u32 = 2000;
+
+/// So many scenarios are drawn before any is varied. At first all code is new.
+const PLAIN: usize = 30;
+/// If the object has threads, one scenario in so many has only one of its own.
+const FOR_EACH_ALONE: usize = 5;
 
 /// So many scenarios that passed are kept.
 const MOST_PASSED: usize = 200;
@@ -49,6 +54,8 @@ pub struct Campaign<'a> {
     /// For each suspect, the pairs that may show it.
     aims: Vec<Vec<[OperationId; 2]>>,
     draws: usize,
+    /// The scenarios that have reached new code, each with how often it was varied.
+    corpus: Vec<(u32, Scenario)>,
     seen: BTreeSet<Scenario>,
     /// What it has done.
     pub counts: Counts,
@@ -73,6 +80,7 @@ impl<'a> Campaign<'a> {
             rounds: 0,
             aims: Vec::new(),
             draws: 0,
+            corpus: Vec::new(),
             seen,
             counts: Counts::default(),
             passed,
@@ -83,6 +91,11 @@ impl<'a> Campaign<'a> {
     /// Aims at a suspect, given the operations that reach it and those that reach its conflict.
     #[doc(hidden)]
     pub fn aim_at(&mut self, [some, others]: &[BTreeSet<OperationId>; 2]) {
+        // A function without an object that lacks the lock of its neighbors may have forgotten it.
+        let is_added = |id: &&OperationId| {
+            self.calibrated.calls.contains(id) && !self.concurrent.contains(id) && !self.api.is(**id, Mark::NotConcurrent)
+        };
+        self.concurrent.extend(Vec::from_iter(some.iter().filter(is_added)));
         let usable = Vec::from_iter(pairs(some, others).into_iter().filter(|pair| pair.iter().all(|id| self.concurrent.contains(id))));
         self.aims.extend((!usable.is_empty()).then_some(usable));
     }
@@ -110,13 +123,38 @@ impl<'a> Campaign<'a> {
         Some((pair, self.rounds - 1))
     }
 
+    fn generator(&mut self) -> Generator<'_> {
+        Generator { api: self.api, calibrated: &self.calibrated, concurrent: &self.concurrent, random: &mut self.random }
+    }
+
+    /// A variation of the scenario that has had the fewest, if it is their turn.
+    fn varied(&mut self) -> Option<Scenario> {
+        let is_turn = self.seen.len() >= PLAIN && self.random.u8(..if self.aims.is_empty() { 2 } else { 3 }) == 0;
+        let (uses, base) = self.corpus.iter_mut().rev().filter(|_| is_turn).min_by_key(|(uses, _)| *uses)?;
+        *uses += 1;
+        let base = base.clone();
+        self.generator().varied(&base)
+    }
+
+    /// Keeps a scenario that has run some code for the first time, or for the first time beside a conflict.
+    #[doc(hidden)]
+    pub fn vary(&mut self, scenario: &Scenario) {
+        if scenario.nested.is_none() && scenario.prefix.iter().chain(scenario.concurrent()).all(|call| call.object == 0) {
+            self.corpus.push((0, scenario.clone()));
+        }
+    }
+
     /// A scenario that was not drawn before.
     pub fn draw(&mut self) -> Option<Scenario> {
+        let has_threads = self.api.operations.iter().any(|operation| operation.reach.starts_threads);
         for _ in 0..MOST_REPEATS {
-            let (pair, round) = self.aimed_pair().or_else(|| self.next_pair())?;
-            let mut generator =
-                Generator { api: self.api, calibrated: &self.calibrated, concurrent: &self.concurrent, random: &mut self.random };
-            let scenario = generator.scenario(pair, round);
+            let mut scenario = self.varied().or_else(|| {
+                let (pair, round) = self.aimed_pair().or_else(|| self.next_pair())?;
+                Some(self.generator().scenario(pair, round))
+            })?;
+            if has_threads && self.seen.len() >= PLAIN && self.random.usize(..FOR_EACH_ALONE) == 0 {
+                scenario = self.generator().beside_own_threads(scenario);
+            }
             let operations = scenario.concurrent().map(|call| call.operation).collect();
             let is_known = self.findings.iter().any(|finding| finding.is_within(self.api, &operations));
             if !is_known && scenario.plan(self.api).is_some() && self.seen.insert(scenario.clone()) {
@@ -188,8 +226,9 @@ impl<'a> Campaign<'a> {
     }
 }
 
-/// A header need not be one abstraction, so a function of a module is meant for threads only if it synchronizes.
+/// A header need not be one abstraction, so a function without an object is meant for threads only if it synchronizes.
 fn why_not_concurrent(api: &Api, id: OperationId) -> Option<&'static str> {
     let by_rule = api.is(id, Mark::NotConcurrent).then_some("atomfix.toml says that it is not concurrent");
-    by_rule.or((api.is_module() && !api[id].reach.synchronizes).then_some("it has no object, and uses no lock and no atomic"))
+    let is_free = matches!(api[id].callee, Callee::Function(_)) && !api[id].takes(&Domain::Object);
+    by_rule.or((is_free && !api[id].reach.synchronizes).then_some("it has no object, and uses no lock and no atomic"))
 }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::alone::uniform;
 use super::engine::{Engine, Mode};
+use super::generator::LONGEST_FILL;
 use super::oracle::{Symptom, Verdict, judge};
 use crate::calls::{Api, Domain, OperationId};
 use crate::declarations::Language;
@@ -142,7 +143,7 @@ pub(super) fn smaller(api: &Api, calls_allowed: &[OperationId], scenario: &Scena
     (0..scenario.observers.len()).for_each(|at| add(&|own| _ = own.observers.remove(at)));
     // A smaller capacity fills up with one call less.
     add(&|own| {
-        lower(api, &mut own.make, |value| value - 1);
+        lower(api, &mut own.make, |value| (value - 1).min(LONGEST_FILL));
         own.prefix.pop();
     });
     add(&|own| lower(api, &mut own.make, |_| 1));

@@ -26,7 +26,7 @@ const SHAPES: [&[&str]; 12] = [
 const WAITING_SHAPES: [&[&str]; 3] = [&["a", "a", "bb"], &["aa", "bb"], &["a", "a", "b"]];
 const SIMPLE_ROUNDS: u64 = 3;
 /// The longest prefix that fills a container.
-const LONGEST_FILL: i64 = 17;
+pub(super) const LONGEST_FILL: i64 = 17;
 const MOST_OBSERVERS: usize = 4;
 const LONGEST_SEQUENCE: usize = 12;
 /// Numbers that lead to the paths of errors.
@@ -77,6 +77,11 @@ impl Generator<'_> {
         if has_two && !self.api.is_module() {
             self.use_two_objects(&mut scenario, nests, pair[0]);
         }
+        self.finish(scenario, key)
+    }
+
+    /// Adds the handles, the calls after the threads, and perhaps the destructor.
+    pub(super) fn finish(&mut self, mut scenario: Scenario, key: Option<i64>) -> Scenario {
         self.give_handles(&mut scenario, key);
         // A call that changes the object may block, which costs the whole scenario.
         let (Calibrated { readers, writers, .. }, may_write) = (self.calibrated, self.random.bool());
@@ -139,15 +144,15 @@ impl Generator<'_> {
         Some(scenario)
     }
 
-    fn pick<T: Clone>(&mut self, among: &[T]) -> Option<T> {
+    pub(super) fn pick<T: Clone>(&mut self, among: &[T]) -> Option<T> {
         self.random.choice(among).cloned()
     }
 
-    fn pick_where(&mut self, among: &[OperationId], is_fit: impl Fn(&Api, OperationId) -> bool) -> Option<OperationId> {
+    pub(super) fn pick_where(&mut self, among: &[OperationId], is_fit: impl Fn(&Api, OperationId) -> bool) -> Option<OperationId> {
         self.pick(&among.iter().copied().filter(|id| is_fit(self.api, *id)).collect::<Vec<_>>())
     }
 
-    fn call(&mut self, operation: OperationId, key: Option<i64>) -> Call {
+    pub(super) fn call(&mut self, operation: OperationId, key: Option<i64>) -> Call {
         let mut call = uniform(self.api, operation, key.unwrap_or(0));
         for (value, argument) in call.values.iter_mut().zip(&self.api[operation].arguments) {
             *value = match &argument.domain {

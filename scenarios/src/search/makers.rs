@@ -12,7 +12,7 @@ use crate::set_up::SetUp;
 
 /// The values that constructors are tried with. A capacity of one or two fills up soon, and zero often selects another mode.
 const SIZES: [i64; 5] = [2, 1, 0, 4, 16];
-const MOST_COMBINATIONS: usize = 64;
+const MOST_COMBINATIONS: usize = 128;
 /// So many functions are tried as the initializer of a structure without a lock.
 const MOST_INITIALIZERS: usize = 4;
 
@@ -38,7 +38,9 @@ pub(super) fn makers(api: &Api, usable: &[OperationId], engine: &mut dyn Engine,
     let initializers: Vec<_> = with_role(Role::Initialize).filter(|id| api[*id].reach.initializes).collect();
     let constructors = if initializers.is_empty() { with_role(Role::Make).chain(with_role(Role::Lend)).collect() } else { initializers };
     let operations: Vec<_> = with_role(Role::Call).collect();
-    let mut found = Makers { calls: generated(api, &constructors, &operations, engine, is_late), constructors, set_up: Vec::new() };
+    let (started, plain): (Vec<_>, Vec<_>) = constructors.iter().partition(|id| api[**id].after_start().is_some());
+    let calls = [started, plain].iter().map(|some| generated(api, some, &operations, engine, is_late)).find(|calls| !calls.is_empty());
+    let mut found = Makers { calls: calls.unwrap_or_default(), constructors, set_up: Vec::new() };
     if let Some(zeroed) = found.calls.first().filter(|make| api.is_guess(make.operation)) {
         // Without a lock, an initializer shows only in that fewer calls crash after it.
         let mut fewest = answers(api, zeroed, &operations, engine).crashes;
@@ -100,23 +102,38 @@ fn generated(
     }
     let mut working: Vec<Call> = calls.iter().skip(1).take_while(|_| !is_late()).filter(|make| works(make)).cloned().collect();
     if working.is_empty() {
-        working.extend(constructors.iter().flat_map(|maker| unequal(api, *maker)).take_while(|_| !is_late()).find(|make| works(make)));
+        working.extend(
+            constructors
+                .iter()
+                .flat_map(|maker| unequal(api, *maker))
+                .take_while(|_| calls.is_empty() || !is_late())
+                .find(|make| works(make)),
+        );
     }
     if working.is_empty() { calls } else { working }
 }
 
-/// The calls of a constructor with all combinations of a few numbers, the smallest first.
+/// The calls of a constructor with all combinations of a few values, the smallest first.
 fn unequal(api: &Api, maker: OperationId) -> Vec<Call> {
     // A number may be that of threads.
-    let numbers = if api[maker].reach.starts_threads { &[1, 2, 4][..] } else { &[1, 2, 4, 1024] };
-    let mut calls = vec![uniform(api, maker, 1)];
-    for (at, _) in api[maker].arguments.iter().enumerate().filter(|(_, argument)| argument.domain == Domain::Number) {
-        calls = calls.iter().flat_map(|call| vec![call.clone(); numbers.len()]).collect();
-        calls.iter_mut().zip(numbers.iter().cycle()).for_each(|(call, number)| call.values[at] = *number);
-        calls.sort_by_key(|call| call.values.iter().fold(0_i64, |sum, value| sum.saturating_add(*value)));
+    let numbers = if api[maker].reach.starts_threads { &[1, 2, 4][..] } else { &[1, 2, 4, 1024, 1 << 20] };
+    let mut calls = vec![(0, uniform(api, maker, 1))];
+    for (at, argument) in api[maker].arguments.iter().enumerate() {
+        let values: Vec<i64> = match &argument.domain {
+            Domain::Number => numbers.into(),
+            Domain::Choice(values) => values.iter().copied().cycle().skip(1).take(values.len().min(2)).collect(),
+            // The first string names a folder, and the second nothing yet.
+            Domain::Name => vec![1, 0],
+            _ => continue,
+        };
+        calls = calls.iter().flat_map(|call| vec![call.clone(); values.len()]).collect();
+        for ((sum, call), (rank, value)) in calls.iter_mut().zip(values.iter().enumerate().cycle()) {
+            (*sum, call.values[at]) = (*sum + rank, *value);
+        }
+        calls.sort_by_key(|(sum, _)| *sum);
         calls.truncate(MOST_COMBINATIONS);
     }
-    calls.split_off(1)
+    calls.into_iter().skip(1).map(|(_, call)| call).collect()
 }
 
 fn answers(api: &Api, make: &Call, operations: &[OperationId], engine: &mut dyn Engine) -> Answers {

@@ -12,6 +12,8 @@ mod calibration;
 
 mod generator;
 
+mod variation;
+
 mod finding;
 
 mod causes;

@@ -4,6 +4,8 @@
 //! give the results of some order. Orders are run only until they explain what was seen.
 //!
 //! An order may also end with blocked calls that would return if they began only then. That is a lost wake-up, and no misuse.
+//!
+//! The object's own threads may lag behind, but they may not sleep on a task that it has accepted.
 
 use std::collections::BTreeSet;
 
@@ -11,9 +13,9 @@ use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use super::engine::{Engine, Mode, Outcome, Pace};
-use crate::calls::Api;
+use crate::calls::{Api, Domain};
 use crate::rules::Mark;
-use crate::scenario::{Lane, Plan, Scenario};
+use crate::scenario::{Lane, Plan, Scenario, Step};
 
 /// What a schedule does and no sequential order does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,7 +86,7 @@ fn verdict(api: &Api, scenario: &Scenario, plan: &Plan, mode: Mode<'_>, engine: 
         expected.extend(settled(plan, order, engine)?);
     }
     if let Some(fault) = fault {
-        if awaits_a_call(fault.kind) && run.has_own_threads && !is_robust(plan, &orders, engine) {
+        if awaits_a_call(fault.kind) && run.has_own_threads && !is_robust(api, plan, (&fault.open, &orders), engine) {
             return None;
         }
         return Some(Verdict::Failed {
@@ -93,7 +95,10 @@ fn verdict(api: &Api, scenario: &Scenario, plan: &Plan, mode: Mode<'_>, engine: 
             expected,
         });
     }
-    let mut timed = BTreeSet::new();
+    if let Some(outcome) = unexplained.iter().find(|outcome| loses_callback(api, scenario, &outcome.results, &expected, engine)) {
+        return Some(Verdict::Failed { symptom: Symptom::Results(outcome.results.clone()), interrupted: outcome.interrupted, expected });
+    }
+    let mut ignored = given_back(api, plan);
     for order in &orders {
         let eager = engine.run(plan, Mode::Ordered(order, Pace::Eager));
         expected.extend(eager.outcomes.into_iter().map(|outcome| outcome.results));
@@ -104,11 +109,12 @@ fn verdict(api: &Api, scenario: &Scenario, plan: &Plan, mode: Mode<'_>, engine: 
         }
         let [settled, late] = [Pace::Settled, Pace::Late].map(|pace| ordered(plan, order, pace, engine));
         for (settled, late) in settled?.iter().zip(&late?) {
-            timed.extend((0..settled.len()).filter(|&step| settled.get(step) != late.get(step)));
+            ignored.extend((0..settled.len()).filter(|&step| settled.get(step) != late.get(step)));
         }
     }
     let masked = |results: &Vec<String>| -> Vec<String> {
-        results.iter().enumerate().map(|(step, result)| if timed.contains(&step) { String::new() } else { result.clone() }).collect()
+        let results = results.iter().enumerate().map(|(step, result)| if ignored.contains(&step) { String::new() } else { result.clone() });
+        Outcome { results: results.collect(), interrupted: None }.numbered().results
     };
     let expected: BTreeSet<_> = expected.iter().map(masked).collect();
     Some(match unexplained.into_iter().find(|outcome| !expected.contains(&masked(&outcome.results))) {
@@ -119,15 +125,40 @@ fn verdict(api: &Api, scenario: &Scenario, plan: &Plan, mode: Mode<'_>, engine: 
     })
 }
 
+/// The steps whose pointer a later call may free. Which other result has its address then is the allocator's choice.
+fn given_back(api: &Api, plan: &Plan) -> BTreeSet<usize> {
+    let arguments = plan.steps.iter().flat_map(|step| api[step.call.operation].arguments.iter().zip(&step.call.values));
+    let freed = arguments.filter(|(own, _)| matches!(&own.domain, Domain::Handle(of) if of.ends_with('*')) && !own.is_shared());
+    freed.filter_map(|(_, giver)| usize::try_from(*giver).ok()).collect()
+}
+
+/// Whether the last call has the callback `g` run in every order, and here gives the same result but never has it run.
+fn loses_callback(api: &Api, scenario: &Scenario, seen: &[String], expected: &BTreeSet<Vec<String>>, engine: &mut dyn Engine) -> bool {
+    let is_last = matches!(&scenario.observers[..], [only] if api[only.operation].awaits_callback())
+        && scenario.destroy.is_none()
+        && scenario.concurrent().collect::<BTreeSet<_>>().len() == 1;
+    let Some((answer, rest)) = seen.split_last().filter(|(answer, _)| is_last && *answer == "0") else { return false };
+    let without = Scenario { threads: Vec::new(), ..scenario.clone() };
+    expected.iter().any(|results| results.starts_with(rest))
+        && without.plan(api).and_then(|plan| ordered(&plan, &[], Pace::Settled, engine)?.pop()?.pop()).as_ref() == Some(answer)
+}
+
 /// Whether a hang of this kind may be a call that rightly waits for another one.
 fn awaits_a_call(kind: FailureKind) -> bool {
     matches!(kind, FailureKind::DeadlockCondition | FailureKind::LostWakeUp | FailureKind::Livelock)
 }
 
 /// Whether the orders also end if the object's own threads lag behind. If not, the scenario may rely on their speed, as one does that
-/// queues a job, pauses the pool and awaits the job. One call at a time cannot rely on that.
-fn is_robust(plan: &Plan, orders: &[Vec<u8>], engine: &mut dyn Engine) -> bool {
-    let operations: BTreeSet<_> = plan.steps.iter().skip(1).map(|step| step.call.operation).collect();
+/// queues a job, pauses the pool and awaits the job. Calls of one function and then of another cannot rely on that.
+fn is_robust(api: &Api, plan: &Plan, (open, orders): (&[usize], &[Vec<u8>]), engine: &mut dyn Engine) -> bool {
+    let has_begun = |(at, step): &(usize, &Step)| matches!(step.lane, Lane::Thread(_)) || open.last().is_none_or(|last| at <= last);
+    let is_start = |step: &&Step| {
+        let operation = &api[step.call.operation];
+        step.lane == Lane::Prefix && operation.reach.starts_threads && !operation.takes(&Domain::Callback)
+    };
+    let steps = plan.steps.iter().enumerate().filter(has_begun).map(|(_, step)| step).skip(1).skip_while(is_start);
+    let mut operations = Vec::from_iter(steps.map(|step| step.call.operation));
+    operations.dedup();
     operations.len() <= 2 || orders.iter().all(|order| engine.run(plan, Mode::Ordered(order, Pace::Eager)).passes())
 }
 

@@ -8,7 +8,7 @@ use std::time::Instant;
 use capture::Unit;
 use capture::cache::Cache;
 use model::program::Program;
-use scenarios::declarations::Outlined;
+use scenarios::declarations::{Language, Outlined, Synchronized};
 use scenarios::details::Details;
 
 use super::files::Files;
@@ -29,6 +29,8 @@ use crate::coverage;
 const MOST_UNITS: [usize; 2] = [200, 24];
 /// One unit of a program is read for so many of the libraries.
 const FOR_EACH_PROGRAM: usize = 3;
+/// So many units are read again, each with so many further headers.
+const MOST_FURTHER: [usize; 2] = [4, 200];
 
 /// What one unit sees.
 pub(super) struct Outline<'a> {
@@ -64,7 +66,7 @@ pub(super) fn outlines<'a>(
             return None;
         }
         let source = Source::of(&[unit], cache).ok()?.pop()?;
-        let (dialect, types, details) = source.outline(&flags)?;
+        let (dialect, types, details) = source.outline(&flags, &[])?;
         let is_wished = |own: &Outlined, wish: &String| Target::of(own, Vec::new(), dialect.clone()).named(wish).is_some();
         missing().retain(|wish| !types.iter().any(|own| wish.map_or_else(|| is_likely(own), |wish| is_wished(own, wish))));
         Some(Outline { source, is_library, dialect, types, details })
@@ -79,7 +81,37 @@ pub(super) fn outlines<'a>(
     }
     // A library of headers has its code in the programs.
     let ranking = if libraries.is_empty() { ranked(&Vec::from_iter(read.iter().map(|own| own.source.unit)), cache)?.1 } else { ranking };
+    let further = in_parallel(&further_headers(&read), options.suite.jobs, |(source, headers)| {
+        let (dialect, mut types, mut details) = source.outline(&flags, headers)?;
+        // A header may be of another platform, or of a part that was not built.
+        let has_code = |own: &Outlined| {
+            ranking.weight(&details.members[&own.name]) > 0.0
+                || (own.synchronized == Synchronized::Yes && (own.is_template || details.inline.contains(&own.name)))
+        };
+        types.retain(|own| own.files.iter().any(|file| headers.contains(file)) && has_code(own));
+        details.modules.retain(|file, _| headers.contains(file));
+        Some(Outline { source: source.clone(), is_library: true, dialect, types, details })
+    });
+    read.extend(further.into_iter().flatten());
     Ok((read, ranking))
+}
+
+/// The headers that no unit has shown, beside those of types to test. Each comes with a unit that reads its neighbors.
+fn further_headers<'a>(read: &[Outline<'a>]) -> Vec<(Source<'a>, Vec<String>)> {
+    let shown = read.iter().flat_map(|own| own.types.iter().flat_map(|outlined| &outlined.files).chain(own.details.modules.keys()));
+    let (shown, mut listed): (BTreeSet<&String>, _) = (shown.collect(), BTreeSet::new());
+    let mut further = Vec::new();
+    for Outline { source, dialect, types, .. } in read {
+        let folders = types.iter().filter(|own| is_likely(own)).flat_map(|own| &own.files).filter_map(|file| Path::new(file).parent());
+        let entries = folders.filter(|folder| listed.insert(*folder)).flat_map(std::fs::read_dir).flatten().flatten();
+        let extensions: &[&str] = if dialect.language == Language::C { &[".h"] } else { &[".h", ".hh", ".hpp", ".hxx"] };
+        let is_new =
+            |file: &String| extensions.iter().any(|end| file.ends_with(end)) && !shown.contains(file) && !file.contains(['"', '\n']);
+        let headers = BTreeSet::from_iter(entries.map(|entry| entry.path().display().to_string()).filter(is_new));
+        further.extend((!headers.is_empty()).then(|| (source.clone(), headers.into_iter().take(MOST_FURTHER[1]).collect())));
+    }
+    further.truncate(MOST_FURTHER[0]);
+    further
 }
 
 /// The units, best first.

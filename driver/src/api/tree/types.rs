@@ -82,7 +82,9 @@ fn seen(read: &[Outline<'_>], ranking: &Ranking) -> Vec<Seen> {
                 |target| Seen { outlined: outlined.clone(), target, members: BTreeSet::new(), used: BTreeSet::new(), tests: Vec::new() };
             let known = all.entry(target.name.clone()).or_insert_with(|| new(target));
             // Only the unit that implements an opaque type sees its parts.
-            if known.outlined.synchronized == Synchronized::Perhaps {
+            if known.outlined.synchronized == Synchronized::Perhaps
+                && (outlined.synchronized == Synchronized::Yes || !ranking.is_near_lock(members))
+            {
                 known.outlined.synchronized = outlined.synchronized;
             }
             known.outlined.is_base |= outlined.is_base;
@@ -102,15 +104,20 @@ fn seen(read: &[Outline<'_>], ranking: &Ranking) -> Vec<Seen> {
 
 /// All types, and those to test, the likeliest first.
 fn chosen(types: Vec<Seen>, ranking: &Ranking, tree: &Path) -> (Vec<Target>, Vec<Target>) {
-    // Public are the headers in a folder `include`; where there is none, those that programs use; and without programs, all.
+    // Public are the headers in a folder `include`; where there is none, those in the folders that programs use; and without programs, all.
     let is_installed =
         |file: &String| Path::new(file).components().any(|part| part.as_os_str() == "include") && !Path::new(file).starts_with(tree);
     let has_installed = types.iter().any(|Seen { outlined, .. }| is_likely(outlined) && outlined.files.iter().any(is_installed));
     let has_programs = types.iter().any(|Seen { outlined, used, .. }| is_likely(outlined) && !used.is_empty());
+    let folder = |file: &String| Path::new(file).with_file_name("");
+    let used_folders = BTreeSet::from_iter(types.iter().flat_map(|seen| &seen.used).map(folder));
     let (mut all, mut likely) = (Vec::new(), Vec::new());
     for Seen { outlined, mut target, members, used, mut tests } in types {
         let public: Vec<String> = match () {
             () if has_installed => outlined.files.iter().filter(|file| is_installed(file)).cloned().collect(),
+            () if has_programs && used.is_empty() => {
+                outlined.files.iter().filter(|file| used_folders.contains(&folder(file))).cloned().collect()
+            }
             () if has_programs => used.iter().cloned().collect(),
             () => outlined.files.clone(),
         };

@@ -4,13 +4,12 @@ use clang::{Entity, EntityKind, TypeKind};
 use scenarios::declarations::Shape;
 use scenarios::details::PureMethod;
 
-use super::library::{base, pointee};
+use super::library::{base, target};
 use super::types::{Subjects, without_reference};
 
-/// The abstract class that a parameter refers to, points to or owns.
-pub(super) fn interface(parameter: Entity<'_>) -> Option<(String, Vec<PureMethod>)> {
-    let of = without_reference(parameter.get_type()?);
-    let of = pointee(of).or_else(|| *of.get_template_argument_types()?.first()?).unwrap_or(of).get_canonical_type();
+/// The abstract class that a type is, refers to, points to or owns.
+pub(super) fn interface(of: clang::Type<'_>) -> Option<(String, Vec<PureMethod>)> {
+    let of = target(without_reference(of));
     let class = of.get_declaration()?.get_definition().filter(Entity::is_abstract_record)?;
     let all = methods(class);
     let overridden: Vec<_> = all.iter().filter_map(Entity::get_overridden_methods).flatten().collect();

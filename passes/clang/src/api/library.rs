@@ -20,7 +20,7 @@ pub(super) fn parse<'i>(index: &'i Index<'_>, question: &Question, more: &str) -
     let arguments: Vec<&str> = question.arguments.iter().map(String::as_str).chain(own).collect();
     let mut parser = index.parser(SOURCE);
     parser.arguments(&arguments).unsaved(&[Unsaved::new(SOURCE, format!("{}{more}", question.source))]);
-    parser.skip_function_bodies(matches!(question.topic, Topic::Outline));
+    parser.skip_function_bodies(matches!(question.topic, Topic::Outline)).keep_going(matches!(question.topic, Topic::Outline));
     parser.detailed_preprocessing_record(matches!(question.topic, Topic::Client));
     parser.parse().map_err(|why| ClangError::Parse { file: question.home.clone(), why })
 }
@@ -126,6 +126,13 @@ pub(super) fn parameters(function: Entity<'_>) -> Vec<Entity<'_>> {
 /// libclang gives an undeduced `auto` as its own target.
 pub(super) fn pointee(of: clang::Type<'_>) -> Option<clang::Type<'_>> {
     of.get_pointee_type().filter(|target| *target != of)
+}
+
+/// The type that a pointer or a smart pointer leads to, or else the type itself.
+pub(super) fn target(of: clang::Type<'_>) -> clang::Type<'_> {
+    let of = of.get_canonical_type();
+    let is_smart = of.get_declaration().is_some_and(|class| matches!(&*qualified(class), "std::shared_ptr" | "std::unique_ptr"));
+    pointee(of).or_else(|| *of.get_template_argument_types().filter(|_| is_smart)?.first()?).unwrap_or(of).get_canonical_type()
 }
 
 /// The class behind any references, pointers and arrays.

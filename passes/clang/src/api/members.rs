@@ -7,11 +7,12 @@
 use std::collections::{BTreeSet, HashSet};
 
 use clang::{Accessibility, Availability, Entity, EntityKind, EntityVisitResult, Index, TranslationUnit, TypeKind};
-use scenarios::declarations::{Answer, Declared, Form, Function, Language, MODULE, Parameter, Question, Shape};
+use scenarios::declarations::{Answer, Declared, Form, Function, Language, MODULE, OPAQUE, Parameter, Question, Shape, Type};
 use scenarios::details::Details;
 
 use super::interfaces::interface;
-use super::library::{base, declarations, definitions, errors, parameters, parse, place, primary, qualified};
+use super::library::{base, declarations, definitions, errors, is_class, parameters, parse, place, primary, qualified, target};
+use super::opaque;
 use super::types::{Subjects, without_reference};
 use crate::unit::ClangError;
 
@@ -28,6 +29,13 @@ pub(super) fn api(index: &Index<'_>, question: &Question, spellings: &[String]) 
     let first = parse(index, question, &spellings.iter().enumerate().map(alias).collect::<String>())?;
     let (errors, lines) = (errors(&first), question.source.lines().count());
     let is_usable = |number: &usize| errors.iter().all(|error| error.line.is_none_or(|line| line as usize != lines + 1 + number));
+    if let Some(handle) = named(&first, "atomfix_type_0").and_then(|own| opaque::alias(own.get_typedef_underlying_type()?)) {
+        let describe = |of| opaque::describe(of, handle).unwrap_or_else(|| Subjects(&[]).describe(of));
+        let subject = Type { spelling: OPAQUE.to_owned(), shape: Shape::Record { fields: Vec::new(), is_complete: false } };
+        let all = declarations(&first, &question.home);
+        let (api, details) = described((OPAQUE.to_owned(), subject), all.iter().copied().filter(is_free), &all, &describe);
+        return Ok((Answer { errors, api: Some(api), ..Answer::default() }, details));
+    }
     let Some((number, class)) =
         (0..spellings.len()).filter(is_usable).find_map(|number| Some((number, aliased(&first, number)?.get_declaration()?)))
     else {
@@ -130,36 +138,69 @@ fn declared(unit: &TranslationUnit<'_>, question: &Question, (number, spelling):
         constructors.extend(definitions(class, &all).iter().flat_map(Entity::get_children).filter(is_constructor));
     }
     let friends = members.iter().filter(|member| member.get_kind() == EntityKind::FriendDecl).flat_map(Entity::get_children);
-    let free = all.iter().copied().chain(friends).filter(|function| kind(*function) == EntityKind::FunctionDecl && is_call(*function));
+    let free = all.iter().copied().chain(friends).filter(is_free);
+    let is_pointer =
+        named(unit, &format!("atomfix_type_{number}"))?.get_typedef_underlying_type()?.get_canonical_type().get_kind() == TypeKind::Pointer;
+    let subject = Subjects(&[]).describe(of);
+    let spelling = if is_pointer { subject.spelling.clone() } else { spelling.clone() };
+    let entities = constructors.into_iter().chain(methods).chain(free);
+    let (api, mut details) = described((spelling, subject), entities, &all, &|of| subjects.describe(of));
+    details.interfaces.extend(interface(of));
+    Some((api, details))
+}
+
+fn is_free(function: &Entity<'_>) -> bool {
+    kind(*function) == EntityKind::FunctionDecl && is_call(*function)
+}
+
+type Describe<'d, 'u> = &'d dyn Fn(clang::Type<'u>) -> Type;
+
+/// The API among some functions.
+fn described<'u>(
+    (spelling, subject): (String, Type),
+    entities: impl Iterator<Item = Entity<'u>>,
+    all: &[Entity<'u>],
+    describe: Describe<'_, 'u>,
+) -> (Declared, Details) {
     let (mut seen, mut functions, mut suppliers, mut details) = (HashSet::new(), Vec::new(), Vec::new(), Details::default());
-    for entity in constructors.into_iter().chain(methods).chain(free).map(|function| function.get_canonical_entity()) {
-        match (is_public(entity) && seen.insert(entity)).then(|| function(entity, subjects)).flatten() {
+    for entity in entities.map(|function| function.get_canonical_entity()) {
+        match (is_public(entity) && seen.insert(entity)).then(|| function(entity, describe)).flatten() {
             Some(function) if spelling == MODULE || is_relevant(&function) => {
-                details.interfaces.extend(parameters(entity).into_iter().filter_map(interface));
+                details.interfaces.extend(parameters(entity).iter().filter_map(Entity::get_type).filter_map(interface));
                 details.comments.extend(entity.get_name().zip(entity.get_comment()));
+                details.returned.extend(returned(entity, all, describe).map(|class| (function.result.spelling.clone(), class)));
                 functions.push(function);
             }
             other => suppliers.extend(other),
         }
     }
+    let procedures = suppliers.iter().filter(|own| own.parameters.is_empty() && own.result.target().is_none());
+    details.procedures = procedures.map(|own| own.name.clone()).collect();
     let taken: Vec<_> = functions.iter().flat_map(|function| &function.parameters).filter_map(|parameter| parameter.of.target()).collect();
-    suppliers.retain(|supplier| supplier.result.target().is_some_and(|given| taken.iter().any(|of| of.spelling == given.spelling)));
-    let is_pointer =
-        named(unit, &format!("atomfix_type_{number}"))?.get_typedef_underlying_type()?.get_canonical_type().get_kind() == TypeKind::Pointer;
-    let subject = Subjects(&[]).describe(of);
-    let spelling = if is_pointer { subject.spelling.clone() } else { spelling.clone() };
-    Some((Declared { spelling, subject, functions, suppliers }, details))
+    suppliers
+        .retain(|supplier| supplier.given().filter_map(Type::target).any(|given| taken.iter().any(|of| of.spelling == given.spelling)));
+    (Declared { spelling, subject, functions, suppliers }, details)
+}
+
+/// The class of the library that a function returns, with its methods. One with `->` is a guard, which must not outlive its call.
+fn returned<'u>(entity: Entity<'u>, all: &[Entity<'u>], describe: Describe<'_, 'u>) -> Option<(String, Vec<Function>)> {
+    let result = entity.get_result_type().filter(|result| without_reference(*result) == result.get_canonical_type())?;
+    let class = target(result).get_declaration().filter(|class| is_class(*class) && !qualified(*class).starts_with("std::"))?;
+    let members = members(class, all);
+    let is_guard = members.iter().any(|member| member.get_name().is_some_and(|name| name == "operator->"));
+    let methods = members.into_iter().filter(|member| is_method(*member) && !member.is_static_method());
+    (!is_guard).then(|| (qualified(class), methods.filter_map(|method| function(method, describe)).collect()))
 }
 
 fn is_relevant(function: &Function) -> bool {
-    let mentions = |of: &scenarios::declarations::Type| {
+    let mentions = |of: &Type| {
         let is_owner = matches!(&of.shape, Shape::Owner(inner) if inner.shape == Shape::Subject);
         is_owner || std::iter::successors(Some(of), |of| of.target()).any(|of| of.shape == Shape::Subject)
     };
     function.form != Form::Free || mentions(&function.result) || function.parameters.iter().any(|parameter| mentions(&parameter.of))
 }
 
-fn function<'u>(entity: Entity<'u>, subjects: Subjects<'_, 'u>) -> Option<Function> {
+fn function<'u>(entity: Entity<'u>, describe: Describe<'_, 'u>) -> Option<Function> {
     let form = match kind(entity) {
         EntityKind::Constructor => Form::Constructor,
         EntityKind::Method if entity.is_static_method() => Form::Static,
@@ -170,9 +211,9 @@ fn function<'u>(entity: Entity<'u>, subjects: Subjects<'_, 'u>) -> Option<Functi
         let of = parameter.get_type()?.get_canonical_type();
         let has_default = parameter.get_range().is_some_and(|range| range.tokenize().iter().any(|token| token.get_spelling() == "="));
         let is_output = of.get_kind() == TypeKind::LValueReference && !without_reference(of).is_const_qualified();
-        Some(Parameter { of: subjects.describe(of), is_output, has_default })
+        Some(Parameter { of: describe(parameter.get_type()?), is_output, has_default })
     };
-    let is_friend = entity.get_lexical_parent().is_some_and(super::library::is_class);
+    let is_friend = entity.get_lexical_parent().is_some_and(is_class);
     let name = entity.get_name()?;
     Some(Function {
         name: if form == Form::Free && !is_friend && !name.starts_with("operator") { qualified(entity) } else { name },
@@ -180,6 +221,6 @@ fn function<'u>(entity: Entity<'u>, subjects: Subjects<'_, 'u>) -> Option<Functi
         form,
         is_template: entity.get_kind() == EntityKind::FunctionTemplate,
         parameters: parameters(entity).into_iter().map(parameter).collect::<Option<_>>()?,
-        result: entity.get_result_type().map(|result| subjects.describe(result)).unwrap_or_default(),
+        result: entity.get_result_type().map(describe).unwrap_or_default(),
     })
 }

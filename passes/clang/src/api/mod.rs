@@ -2,6 +2,7 @@
 
 mod library;
 
+mod opaque;
 mod types;
 
 mod outline;

@@ -7,10 +7,11 @@ use proposer::facts::MUTEXES;
 use scenarios::declarations::{Language, Outlined, Synchronized};
 use scenarios::details::Details;
 
-use super::library::{base, class_behind, definitions, file, is_class, parameters, pointee, primary, qualified};
+use super::library::{base, class_behind, definitions, file, is_class, parameters, pointee, primary, qualified, target};
+use super::opaque;
 
 /// Parts of a type are followed through so many levels.
-const DEEPEST: u32 = 5;
+const DEEPEST: u32 = 8;
 /// Besides the mutexes.
 const SYNCHRONIZERS: [&str; 7] = ["sem_t", "pthread_cond_t", "atomic", "atomic_flag", "condition_variable", "counting_semaphore", "thread"];
 
@@ -26,13 +27,17 @@ pub(super) fn outline(declarations: &[Entity<'_>], language: Language) -> (Vec<O
         classes.extend((!classes.contains(&class)).then_some(class));
     }
     let (mut details, mut takers, mut aliases) = (Details::default(), HashMap::<_, Vec<_>>::new(), HashMap::new());
+    let mut given = Vec::new();
     for &entity in declarations {
         if entity.get_kind() == EntityKind::FunctionDecl {
             let taken: Vec<_> = parameters(entity).iter().filter_map(Entity::get_type).collect();
-            let mut behind = taken.iter().copied().chain(entity.get_result_type()).filter_map(class_behind);
+            let is_output = |of: &clang::Type<'_>| pointee(of.get_canonical_type()).and_then(pointee).is_some();
+            let mut behind = taken.iter().copied().filter(|of| !is_output(of)).filter_map(class_behind);
+            given.extend(entity.get_result_type().map(target).and_then(class_behind));
             if let Some(file) = behind.all(|class| !classes.contains(&class)).then(|| file(entity)).flatten() {
                 details.modules.entry(file).or_default().insert(qualified(entity));
-            } else if let Some(class) = taken.first().and_then(|first| class_behind(*first)) {
+            }
+            if let Some(class) = taken.first().and_then(|first| class_behind(*first)) {
                 takers.entry(class).or_default().push(entity);
             }
         } else if let Some(of) = entity.get_typedef_underlying_type().filter(|of| of.get_canonical_type().get_kind() == TypeKind::Record) {
@@ -55,10 +60,20 @@ pub(super) fn outline(declarations: &[Entity<'_>], language: Language) -> (Vec<O
             Language::C => aliases.get(&Some(class)).and_then(Entity::get_name).unwrap_or_else(|| format!("struct {}", qualified(class))),
             Language::Cxx => qualified(class),
         };
+        let methods =
+            class.get_definition().into_iter().flat_map(|own| own.get_children()).filter(|own| own.get_kind() == EntityKind::Method);
+        let (inline, others): (Vec<_>, Vec<_>) = methods.chain(takers.iter().copied()).partition(Entity::is_inline_function);
+        details.inline.extend((inline.len() > others.len()).then(|| name.clone()));
         details.members.insert(name.clone(), [vec![class], bases(class, all), takers].concat().into_iter().map(qualified).collect());
         let (is_template, is_base) = (class.get_kind() == EntityKind::ClassTemplate, derived_from.contains(&class));
-        let synchronized = of_class(class, &mut parts, DEEPEST);
+        let is_hidden = given.contains(&class) && class.get_definition().is_some_and(|own| own.is_abstract_record());
+        let synchronized = of_class(class, &mut parts, DEEPEST).max(if is_hidden { Synchronized::Perhaps } else { Synchronized::No });
         outline.push(Outlined { name, files: files.into_iter().collect(), is_template, is_base, synchronized });
+    }
+    for (name, takers) in opaque::handles(declarations) {
+        let files = takers.iter().copied().filter_map(file).collect::<BTreeSet<_>>().into_iter().collect();
+        details.members.insert(name.clone(), takers.into_iter().map(qualified).collect());
+        outline.push(Outlined { name, files, is_template: false, is_base: false, synchronized: Synchronized::Perhaps });
     }
     (outline, details)
 }
@@ -89,6 +104,9 @@ fn of_members<'u>(class: Entity<'u>, all: &mut Parts<'_, 'u>, depth: u32) -> Syn
     let members = definitions.iter().flat_map(Entity::get_children);
     let parts = members.filter_map(|member| match member.get_kind() {
         EntityKind::FieldDecl | EntityKind::VarDecl => Some(of_type(member.get_type()?, all, depth)),
+        EntityKind::BaseSpecifier if base(member).is_some_and(|base| qualified(base).starts_with("std::")) => {
+            Some(of_type(member.get_type()?, all, depth))
+        }
         EntityKind::BaseSpecifier => Some(base(member).map_or(Synchronized::Perhaps, |base| of_class(base, all, depth))),
         // An interface with a factory hides its implementation.
         EntityKind::Method if member.is_static_method() && class.get_definition().is_some_and(|own| own.is_abstract_record()) => {

@@ -61,8 +61,8 @@ impl<'u> Subjects<'_, 'u> {
             Enum => {
                 Shape::Enum(of.get_declaration()?.get_children().iter().filter_map(|one| Some(one.get_enum_constant_value()?.0)).collect())
             }
-            Pointer | ConstantArray | IncompleteArray => {
-                let target = of.get_pointee_type().or_else(|| of.get_element_type())?;
+            Pointer | ConstantArray | IncompleteArray | TypeKind::FunctionPrototype => {
+                let target = of.get_pointee_type().or_else(|| of.get_element_type()).unwrap_or(of);
                 match target.get_result_type() {
                     Some(result) => Shape::FunctionPointer {
                         result: result.get_display_name(),

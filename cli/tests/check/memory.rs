@@ -284,3 +284,16 @@ int main(void) {{
         assert!(said.out.contains("note: copies: a bulk access"), "{strategy}: {}", said.out);
     }
 }
+
+#[test]
+fn an_allocation_right_after_a_free_hides_no_use_of_the_old_block() {
+    let sandbox = Sandbox::new();
+    let source = "#include <pthread.h>\n#include <stdlib.h>
+        int *old, *new;
+        void *use(void *unused) { *old = 1; return unused; }
+        int main(void) { pthread_t t; old = malloc(80); pthread_create(&t, 0, use, 0); free(old); new = malloc(80); pthread_join(t, 0); }";
+    sandbox.write("app.c", source);
+    sandbox.shell("atomfix cc -g -pthread app.c -o app; atomfix check ./app --max-schedules 1000").has(1, &["use-after-free"]);
+    sandbox.shell("atomfix replay app.atomfix/schedules/*use-after-free*").has(1, &["the same failure as recorded"]);
+    sandbox.shell("atomfix test ./app --max-schedules 1000").has(1, &["use-after-free"]);
+}

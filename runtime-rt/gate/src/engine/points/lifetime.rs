@@ -2,7 +2,7 @@
 //! afterwards, giving it back twice, and giving back what is no block are failures, even if nothing else comes of them.
 //!
 //! An access counts by its first byte. Once a block was handed out again, who still uses it by its old name is not told from its new
-//! owner: a schedule in which that comes before shows it.
+//! owner: a schedule in which that comes before shows it. Allocating is no step, so a block that another thread is about to use is not reused.
 //! Not handled: memory that was mapped, stacks of threads that have ended, and use by code without hooks.
 
 use alloc::format;
@@ -99,7 +99,17 @@ pub(crate) fn free(engine: &Engine, block: *mut u8) {
     }
     engine.shadow.borrow_mut().mark(range, true);
     engine.points.lifetimes.add(GivenBack { block: range, by: engine.current(), site });
-    heap::free(block);
+    if is_about_to_be_used(engine, range) { heap::retire(block) } else { heap::free(block) }
+}
+
+/// Whether the next step of another thread lies in a block.
+fn is_about_to_be_used(engine: &Engine, block: Range) -> bool {
+    let model = engine.model.borrow();
+    let uses = |thread: ThreadId| match model.threads[thread.index()].request.ask {
+        Ask::Access { range, .. } | Ask::CompareAndSwap { range, .. } => block.overlaps(range),
+        ask => ask.objects().into_iter().flatten().any(|object| block.overlaps(object)),
+    };
+    model.alive().filter(|thread| *thread != engine.current()).any(uses)
 }
 
 /// Asks for the write to all of the block, or of the pages that are taken away, where others may see it.

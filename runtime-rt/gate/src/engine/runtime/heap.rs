@@ -335,6 +335,13 @@ pub(crate) fn free(block: *mut u8) {
     free.store(at, Relaxed);
 }
 
+/// As [`free`], but the block is never handed out again.
+pub(crate) fn retire(block: *mut u8) {
+    if let Some(header) = header(block) {
+        Header { state: GIVEN_BACK, word: 0, ..header }.write(block.addr());
+    }
+}
+
 /// Whether a block may stay where it is if it is to have so many bytes.
 pub(crate) fn fits(block: *mut u8, bytes: usize) -> bool {
     let usable = usable(block);

@@ -31,10 +31,10 @@ impl Aim {
         self.threads.iter().flatten().copied().collect()
     }
 
-    /// Whether a failure is the test's own in another client: it is of that kind, and among the calls that the test makes concurrently.
+    /// Whether a failure is the test's own in another client: it is of that kind, and among the calls that the test makes beside each other.
     /// Calls that race may be meant for one thread each, so then the test must have each two of them in different threads.
     pub(super) fn is_same_bug(&self, failure: &Difference, race: Option<&Difference>) -> bool {
-        let (scenario, tested) = (&failure.finding.scenario, self.tested());
+        let (scenario, tested) = (&failure.finding.scenario, BTreeSet::from_iter(meetings(&self.threads).into_iter().flatten()));
         let own = scenario.threads.iter().map(|calls| calls.iter().map(|call| call.operation).collect()).collect::<Vec<_>>();
         failure.finding.symptom.is_hang() == self.hangs
             && scenario.threads.len() > 1
@@ -53,4 +53,24 @@ fn meetings(threads: &[BTreeSet<OperationId>]) -> BTreeSet<[OperationId; 2]> {
 /// Each of some operations with each of the others, the lower number first.
 pub(super) fn pairs(some: &BTreeSet<OperationId>, others: &BTreeSet<OperationId>) -> BTreeSet<[OperationId; 2]> {
     some.iter().flat_map(|one| others.iter().map(move |other| [*one.min(other), *one.max(other)])).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::{Call, Plan, Scenario};
+    use crate::search::finding::Finding;
+    use crate::search::oracle::Symptom;
+
+    #[test]
+    fn a_test_that_calls_from_one_thread_promises_nothing_for_two() {
+        let (id, own) = (OperationId(0), BTreeSet::from([OperationId(0)]));
+        let make = Call { operation: id, object: 0, values: Vec::new() };
+        let scenario =
+            Scenario { threads: vec![vec![make.clone()]; 2], make, prefix: Vec::new(), observers: Vec::new(), nested: None, destroy: None };
+        let finding = Finding { scenario, symptom: Symptom::Results(Vec::new()), expected: BTreeSet::new(), suspect: id };
+        let failure = Difference { finding, plan: Plan { steps: Vec::new(), items: 0 }, is_ordered: false };
+        let aim = |threads| Aim { changed: own.clone(), threads: vec![own.clone(); threads], ..Aim::default() };
+        assert_eq!([1, 2].map(|threads| aim(threads).is_same_bug(&failure, None)), [false, true]);
+    }
 }

@@ -472,3 +472,15 @@ endif()";
     sandbox.shell(&format!("mkdir inner; mv inner.mk inner/Makefile; atomfix test . {BOUNDED} --json out.json")).has(0, &[]);
     assert_eq!(statuses(&sandbox), ["app passed", "inner/smoke.sh skipped"]);
 }
+
+#[test]
+fn check_names_the_callers_of_a_wrapper_in_a_deadlock() {
+    let sandbox = Sandbox::new();
+    sandbox.write("port.h", "#include <pthread.h>\nstatic void take(pthread_mutex_t *m) { pthread_mutex_lock(m); }");
+    let source = "#include \"port.h\"\npthread_mutex_t m;
+        void *work(void *unused) { take(&m); return unused; }
+        int main(void) { pthread_t t; take(&m); pthread_create(&t, 0, work, 0); pthread_join(t, 0); }";
+    sandbox.write("app.c", source);
+    let lines = ["t1 waits in take, called from work (app.c:3", "t0 took the lock in take, called from main (app.c:4"];
+    sandbox.shell("atomfix cc -g -pthread app.c -o app; atomfix check ./app --until-failure").has(1, &lines);
+}

@@ -17,6 +17,9 @@ use crate::build::sources::Sources;
 use crate::check::traced::disposed_at;
 use crate::check::verdict::is_deadlock;
 
+/// A guard, a portable mutex and its backend may lie between a lock and the code that wants it.
+const CALLERS_SHOWN: usize = 4;
+
 /// The call stacks of one failure.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CallStacks {
@@ -102,6 +105,17 @@ pub(super) fn of(explanation: &Explanation<'_>, sources: &Sources<'_>) -> Vec<Ba
     }
     all.sort_by_key(|&(rank, _)| rank);
     merged(all.into_iter().map(|(_, backtrace)| backtrace))
+}
+
+/// For a report without stacks: the callers of each wait and lock of a deadlock, if they lie in other files, as those of a wrapper do.
+pub(super) fn callers_in_deadlock(explanation: &Explanation<'_>, sources: &Sources<'_>) -> Vec<String> {
+    let line = |Backtrace { threads, role, stack, .. }: Backtrace| {
+        let callers = stack[1..].iter().take(CALLERS_SHOWN).map(|frame| format!("{} ({})", frame.function, frame.location));
+        let does = if role == Role::Locked { "took the lock" } else { "waits" };
+        let is_apart = stack.iter().any(|frame| frame.location.split(':').next() != stack[0].location.split(':').next());
+        is_apart.then(|| format!("t{} {does} in {}, called from {}", threads[0], stack[0].function, Vec::from_iter(callers).join(", ")))
+    };
+    if is_deadlock(explanation.found.kind) { of(explanation, sources).into_iter().filter_map(line).collect() } else { Vec::new() }
 }
 
 /// The records whose stacks are shown, by their indices.

@@ -96,6 +96,9 @@ pub(crate) fn diagnose<'t>(
                 }
             });
         }
+        if depth == Depth::Cause && is_replayed {
+            diagnosis.details.extend(backtraces::callers_in_deadlock(&explanation, sources));
+        }
         let backtraces = if depth == Depth::Stacks { backtraces::of(&explanation, sources) } else { Vec::new() };
         (diagnosis, CallStacks { backtraces, caller: caller.map(|site| sources.position(site).unwrap_or("?").to_owned()) })
     };

@@ -49,7 +49,6 @@ struct Comparing<'a> {
     /// For an operation and a way to make the object, the shortest sequence at whose end it waits.
     blocked: BTreeMap<(OperationId, Call), Scenario>,
     generator: Generator<'a>,
-    spent: &'a dyn Fn() -> f64,
     seen: BTreeSet<Scenario>,
     found: Comparison,
 }
@@ -63,11 +62,10 @@ pub fn compare(api: &Api, aim: &Aim, seed: u64, [before, after]: [&mut dyn Versi
     let concurrent: Vec<_> = calibrated.calls.iter().copied().filter(|id| !api.is(*id, Mark::NotConcurrent)).collect();
     let generator = Generator { api, calibrated: &calibrated, concurrent: &concurrent, random: &mut Rng::with_seed(seed) };
     let mut comparing = Comparing {
-        pair: Pair { api, before, after },
+        pair: Pair { api, spent, before, after },
         aim,
         blocked: BTreeMap::new(),
         generator,
-        spent,
         seen: BTreeSet::new(),
         found: Comparison::default(),
     };
@@ -200,6 +198,6 @@ impl Comparing<'_> {
     }
 
     fn is_over(&self, share: f64) -> bool {
-        self.found.regression.is_some() || self.found.same_bug.is_some() || (self.spent)() > share
+        self.found.regression.is_some() || self.found.same_bug.is_some() || (self.pair.spent)() > share
     }
 }

@@ -49,6 +49,8 @@ pub(super) enum Compared {
 /// The original and the patched build.
 pub(super) struct Pair<'a> {
     pub(super) api: &'a Api,
+    /// The share of the budget that is used; infinite once the time is over.
+    pub(super) spent: &'a dyn Fn() -> f64,
     pub(super) before: &'a mut dyn Version,
     pub(super) after: &'a mut dyn Version,
 }
@@ -169,6 +171,7 @@ impl Pair<'_> {
             let is_doubtful = difference.is_doubtful(api);
             let next = smaller(api, &[], &difference.finding.scenario)
                 .into_iter()
+                .take_while(|_| (self.spent)().is_finite())
                 .find_map(|smaller| kept(self.compare(&smaller)).filter(|own| is_doubtful || !own.is_doubtful(api)));
             let Some(next) = next else { break };
             difference = next;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::{SyncOp, plain};
 use model::ids::PointerId;
 use model::pointer::{Flow, Pointers};
-use model::program::{Call, Callee, Function, Node, NodeKind, Program};
+use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 
 use crate::declarations::Resolved;
 
@@ -308,9 +308,13 @@ pub fn counts_references(function: &Function) -> bool {
     ["_Sp_counted", "__gnu_cxx"].iter().any(|part| function.name.contains(part))
 }
 
+/// The compiler's guard of a local static does not count.
 fn synchronizes(function: &Function) -> bool {
-    function.nodes.iter().any(|node| matches!(&node.kind, NodeKind::Call(call) if call.sync.is_some()))
-        || (function.nodes.iter().flat_map(Node::accesses).any(|access| access.atomic) && !counts_references(function))
+    let is_guard = |place: &Place| matches!(place, Place::Global { name, .. } if name.starts_with("_ZGV"));
+    let is_of_guard = |call: &Call| matches!(&call.callee, Callee::Direct(name) if name.starts_with("__cxa_guard_"));
+    function.nodes.iter().any(|node| matches!(&node.kind, NodeKind::Call(call) if call.sync.is_some() && !is_of_guard(call)))
+        || (function.nodes.iter().flat_map(Node::accesses).any(|access| access.atomic && !is_guard(&access.place))
+            && !counts_references(function))
 }
 
 fn callees(function: &Function) -> impl Iterator<Item = &Callee> {

@@ -206,3 +206,44 @@ fn a_constructor_is_no_suspect_and_fields_of_a_nameless_structure_have_names() {
     let said = api(&library(header, source), 6, "lib.h --coverage -- lib.c").has(0, &["ids_clear uses Ids::count without Ids::lock"]);
     assert!(!said.out.contains("ids_new uses"), "{}", said.out);
 }
+
+#[test]
+fn a_test_framework_has_no_suspects_and_no_types_to_test() {
+    let class = "#include <atomic>\nclass NAME { std::atomic<int> n{0}; public: int up() { return n = n + 1; } };\n";
+    let sandbox = library(&class.replace("NAME", "Own"), "#include \"frame.h\"");
+    sandbox.write("frame.h", class.replace("NAME", "Reporter") + "int main() { return (new Reporter)->up() - (new Own)->up(); }");
+    sandbox.shell("mkdir build; atomfix c++ -g lib.cpp -o build/test").has(0, &[]);
+    let said = api(&sandbox, 2, "build --coverage").has(1, &["Own::up loads and then stores"]);
+    assert!(!said.out.contains("Reporter"), "{}", said.out);
+}
+
+#[test]
+fn a_private_key_a_store_of_progress_and_a_local_static_give_no_report_whatever_the_name_and_the_dialect() {
+    let header = "#include <atomic>
+        class NAME {
+            struct Key {};
+            std::atomic<int> progress{0};
+            __int64 count = 0, step = 0;
+          public:
+            NAME() {}
+            NAME(Key) : step(1) {}
+            int read() { progress = 1; return count++; }
+            int skip() { return step ? progress++ + progress : 0; }
+            static int serial() { static int *last = new int(); return ++*last; }
+        };";
+    let sandbox = library(&header.replace("NAME", &"Long".repeat(70)), "");
+    sandbox.shell("mkdir build; atomfix c++ -g -fms-extensions -shared -fPIC lib.cpp -o build/liblong.so").has(0, &[]);
+    api(&sandbox, 20, "build").has(0, &["(--class reports them): read", "serial: it has no object, and uses no lock"]);
+}
+
+#[test]
+fn an_object_that_was_told_not_to_lock_gets_no_report() {
+    let header = "struct ids; struct ids *ids_new(int locks); int ids_next(struct ids *ids), ids_last(struct ids *ids);";
+    let source = "struct ids { int locks, count, calls; };
+        struct ids *ids_new(int locks) { struct ids *ids = calloc(1, sizeof *ids); return ids->locks = locks, ids; }
+        int ids_last(struct ids *ids) { LOCK; ids->calls++; return UNLOCK; }
+        int ids_next(struct ids *ids) { ids->calls++; if (ids->locks) LOCK; int id = ids->count++; if (ids->locks) UNLOCK; return id; }";
+    let sandbox = library(header, source);
+    sandbox.shell("mkdir build; atomfix cc -g -shared -fPIC lib.c -o build/libids.so").has(0, &[]);
+    api(&sandbox, 200, "build").has(0, &["(--class reports them): ids_"]);
+}

@@ -24,6 +24,8 @@ pub(super) struct Clock {
     /// When the first search began, with the count and the time of the searches since.
     first: Option<Instant>,
     searches: (u32, Duration),
+    /// What the last type took to build, if that failed.
+    pub(super) wasted: Duration,
 }
 
 impl Clock {
@@ -32,7 +34,7 @@ impl Clock {
         let (suite, timeout) = (&options.suite, options.suite.timeout);
         let is_limited = suite.target.is_dir() && options.types.is_empty() && suite.cluster.is_none();
         let end = Instant::now().checked_add(timeout.saturating_mul(2)).filter(|_| is_limited);
-        Self { end, timeout, left: timeout, first: None, searches: Default::default() }
+        Self { end, timeout, left: timeout, first: None, searches: Default::default(), wasted: Duration::ZERO }
     }
 
     pub(super) fn is_over(&self) -> bool {
@@ -41,7 +43,7 @@ impl Clock {
 
     /// Whether another type can be built and searched, after so many have been.
     pub(super) fn has_room(&self, searched: usize) -> bool {
-        self.end.map_or(searched < MOST_TYPES, |end| Instant::now() + self.overhead() + self.timeout / MOST_PARTS < end)
+        self.end.map_or(searched < MOST_TYPES, |end| Instant::now() + self.overhead().max(self.wasted) + self.timeout / MOST_PARTS < end)
     }
 
     /// The least and the most time for the next of so many searches. Of ranked types the first gets twice the mean, and the last the least.

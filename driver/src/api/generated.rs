@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, Once, PoisonError, mpsc};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use scenarios::calls::{Purpose, Role};
 use scenarios::code::test::plain_test;
@@ -126,13 +126,16 @@ impl Searches<'_> {
             Some((progress.begun - 1, progress.searched))
         };
         while let Some((at, searched)) = next() {
-            let (target, mut drafts) = (&targets[at], Vec::new());
+            let (target, mut drafts, begin) = (&targets[at], Vec::new(), Instant::now());
             let has_room = !stop() && (at == 0 || target.is_named || clock.has_room(searched));
             let built = if has_room { self.build(target) } else { Ok(Err("there was no room for it; name it with --class")) };
             let tested = built.and_then(|built| match built {
                 Ok(built) => self.test(built, &mut clock, observer, &mut drafts),
                 Err(why) => Ok(TestedType::untested(&target.name, Status::Skipped, why)),
             });
+            if has_room {
+                clock.wasted = if tested.is_err() { begin.elapsed() } else { Duration::ZERO };
+            }
             self.progress().ended += 1;
             match tested.or_else(|failure| self.untested(at, failure, &drafts)) {
                 Ok(tested) => tell(News::Ended(at, TestedType { drafts, ..tested }.into())),
@@ -165,8 +168,10 @@ impl Searches<'_> {
             return Ok(Err("atomfix.toml skips it"));
         }
         let read = target.read()?;
-        let (prepared, mut suspects) =
-            (prepare(&read, Purpose::Search, compiler, rules, root), drafts::suspects_of(&read, &self.library.suspects));
+        let (prepared, mut suspects) = (
+            prepare(&read, Purpose::Search, compiler, rules, root, options.suite.stop),
+            drafts::suspects_of(&read, &self.library.suspects),
+        );
         if let Ok(prepared @ Prepared { api, subject, .. }) = &prepared {
             if !target.is_named && !prepared.may_synchronize() {
                 return Ok(Err("its functions use no lock and no atomic; --class tests it all the same"));

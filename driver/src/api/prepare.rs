@@ -5,10 +5,11 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
+use model::ids::fnv1a;
 use model::program::Program;
 use model::report::Build;
 use scenarios::calls::{Api, Callee, Candidates, Examples, LeftOut, Operation, OperationId, Purpose, Role, candidates_for};
-use scenarios::code::compiled::{add_endless_timeouts, add_reach, is_plain_method, set_life_cycle_apart, started_makers};
+use scenarios::code::compiled::{add_endless_timeouts, add_reach, set_life_cycle_apart, started_makers, why_unfit};
 use scenarios::code::interpreter::{PREFIX, RUNTIME, Source, function_name, interpreter, probe};
 use scenarios::declarations::{Answer, Language, MODULE, Shape, Topic};
 use scenarios::reach::CallGraph;
@@ -27,6 +28,8 @@ use crate::project::Project;
 const MOST_ROUNDS: usize = 12;
 /// After so many rounds a function that does not compile gets no further try.
 const PATIENT_ROUNDS: usize = 4;
+/// The bytes of a file name.
+const LONGEST_NAME: usize = 255;
 
 /// A type with its interpreter.
 pub(super) struct Prepared {
@@ -55,7 +58,14 @@ impl Prepared {
 }
 
 /// The type gets a folder in `root`.
-pub(super) fn prepare(read: &Read, purpose: Purpose, compiler: &Compiler, rules: &Rules, root: &Path) -> Result<Prepared, Failure> {
+pub(super) fn prepare(
+    read: &Read,
+    purpose: Purpose,
+    compiler: &Compiler,
+    rules: &Rules,
+    root: &Path,
+    stop: fn() -> bool,
+) -> Result<Prepared, Failure> {
     let Read { target, declared, details } = read;
     let clients: Vec<_> = target.tests.iter().filter_map(Test::client).collect();
     let mut set_ups = match (&*declared.spelling, purpose) {
@@ -69,8 +79,8 @@ pub(super) fn prepare(read: &Read, purpose: Purpose, compiler: &Compiler, rules:
     // A comparison includes the test, with all its headers.
     set_ups.iter_mut().filter(|_| purpose == Purpose::Comparison).for_each(|set_up| set_up.headers.clear());
     // A set-up may need a header that conflicts with the type's, or a helper that only its test is linked with.
-    let with = |set_ups: &[SetUp]| build(read, (set_ups, Examples::of(&clients, details)), purpose, compiler, rules, root);
-    with(&set_ups).or_else(|failure| if set_ups.is_empty() { Err(failure) } else { with(&[]) })
+    let with = |set_ups: &[SetUp]| build(read, (set_ups, Examples::of(&clients, details)), purpose, compiler, rules, root, stop);
+    with(&set_ups).or_else(|failure| if set_ups.is_empty() || stop() { Err(failure) } else { with(&[]) })
 }
 
 fn build(
@@ -80,6 +90,7 @@ fn build(
     compiler: &Compiler,
     rules: &Rules,
     root: &Path,
+    stop: fn() -> bool,
 ) -> Result<Prepared, Failure> {
     let (dialect, name) = (&target.dialect, &target.name);
     let mut all = candidates_for(purpose, name, (declared, details), dialect.language, rules, set_ups);
@@ -97,7 +108,7 @@ fn build(
     let (file, object) = (program.with_extension(api.language.extension()), program.with_extension("o"));
     let (mut last, mut is_confined) = (String::new(), None);
     let mut procedures: &[String] = if purpose == Purpose::Search && api.language == Language::C { &details.procedures } else { &[] };
-    for round in 0..MOST_ROUNDS {
+    for round in (0..MOST_ROUNDS).take_while(|_| !stop()) {
         api.operations = all.iter().filter_map(|one| one.ways.as_ref().ok()?.first()).cloned().collect();
         for resolved in api.operations.iter_mut().flat_map(|own| &mut own.resolved) {
             if purpose == Purpose::Comparison || matches!(resolved.result.shape, Shape::Pointer { is_const: true, .. }) {
@@ -165,7 +176,7 @@ fn build(
         if purpose == Purpose::Search {
             add_endless_timeouts(&mut api, &graph);
         }
-        return Ok(Prepared { api, flags: dialect.flags.clone(), folder: own, subject, program: extracted, left_out });
+        return Ok(Prepared { api, flags, folder: own, subject, program: extracted, left_out });
     }
     Err(Failure::usage(
         format!("{name}: its generated calls do not compile{last}"),
@@ -176,23 +187,17 @@ fn build(
 /// Drops the ways that the compiled code shows to be of no use. `visible` is given if the link lacks a symbol. Whether there was any.
 fn drop_uncallable(all: &mut [Candidates], api: &Api, graph: &CallGraph<'_>, visible: Option<&BTreeSet<String>>, purpose: Purpose) -> bool {
     let is_missing = |name: &&String| visible.is_some_and(|visible| !visible.contains(*name));
-    let ways = all.iter_mut().flat_map(|one| &mut one.ways).zip((0..).map(OperationId));
-    ways.filter(|(_, id)| is_plain_method(api, *id, graph)).for_each(|(ways, _)| ways.truncate(1));
+    let unfit = Vec::from_iter(api.numbered().map(|(id, _)| (purpose == Purpose::Search).then(|| why_unfit(api, id, graph)).flatten()));
+    // Other arguments would not change that.
+    all.iter_mut().flat_map(|one| &mut one.ways).zip(&unfit).filter(|(_, why)| why.is_some()).for_each(|(ways, _)| ways.truncate(1));
     drop_ways(all, |id| {
         let symbol = api[id].resolved.as_ref().filter(|resolved| !resolved.is_virtual).and_then(|resolved| resolved.symbol.as_ref());
         let mut suppliers = api[id].arguments.iter().filter_map(|argument| argument.supplier.as_ref());
-        // A handle may stand for a lock that is held.
-        let must_balance =
-            purpose == Purpose::Search && api[id].role == Role::Call && api[id].needs().next().is_none() && !api.is_kept(&api[id]);
-        let balance = must_balance.then(|| graph.locks_and_unlocks(&function_name(id))).flatten();
         Some(match symbol {
             Some(symbol) if !graph.defines(symbol) => "no code that atomfix built defines it".to_owned(),
             Some(symbol) if is_missing(&symbol) => "its library does not export it".to_owned(),
             _ if let Some(name) = suppliers.find(is_missing) => format!("nothing defines {name}, which gives an argument"),
-            _ if is_plain_method(api, id, graph) => "it uses no lock and no atomic".to_owned(),
-            _ if balance == Some((true, false)) => "it returns holding a lock".to_owned(),
-            _ if balance == Some((false, true)) => "its caller must hold a lock".to_owned(),
-            _ => return None,
+            _ => unfit[id.0]?.to_owned(),
         })
     })
 }
@@ -206,7 +211,11 @@ fn visible(subject: &Subject, program: &Program) -> BTreeSet<String> {
 
 /// Makes the folder of a type.
 pub(super) fn folder_of(title: &str, root: &Path) -> Result<PathBuf, Failure> {
-    folder(&root.join(title.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-").trim_matches('-')))
+    let mut name = title.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-").trim_matches('-').to_owned();
+    if name.len() > LONGEST_NAME {
+        name = format!("{}-{:016x}", &name[..name.floor_char_boundary(LONGEST_NAME / 2)], fnv1a(title.as_bytes()));
+    }
+    folder(&root.join(name))
 }
 
 /// Where all programs below `root` keep their units.

@@ -115,7 +115,7 @@ pub(crate) fn compare(patch: &Patch<'_>, tracer: &mut dyn Traces) -> Result<Vec<
         let target = &read.target;
         let result = match () {
             () if rules.marks(&target.name, Mark::Skip) => Err("atomfix.toml skips it".to_owned()),
-            () => prepare(&read, Purpose::Comparison, &compiler, &rules, folder.path())
+            () => prepare(&read, Purpose::Comparison, &compiler, &rules, folder.path(), patch.stop)
                 .and_then(|prepared| of_type(&options, prepared, &usage, patch, tracer))
                 .map_err(|failure| failure.what.trim_start_matches(&format!("{}: ", target.name)).to_owned()),
         };
@@ -179,6 +179,8 @@ fn of_type(
         let kinds = found.samples.iter().zip([Mode::Ordered(&[], Pace::Settled), Mode::Concurrent]);
         let samples =
             kinds.flat_map(|(plans, mode)| plans.iter().step_by(plans.len().div_ceil(MOST_TRACED).max(1)).map(move |plan| (plan, mode)));
+        // Without a trace, a line only counts as not run.
+        let samples = samples.take_while(|_| begin.elapsed() < MOST_TIME * 3 / 2 && !(patch.stop)());
         tracer.sampled(&built[1].1, &mut samples.zip(0..).filter_map(|((plan, mode), seed)| after.worker.trace(plan, mode, seed).ok()))?;
     }
     let [regression, doubtful, same_bug, other_bug] =

@@ -6,6 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use model::event::EventKind;
+use model::pair::Rw;
 use model::trace::Record;
 use scenarios::calls::{LeftOut, Role};
 use scenarios::scenario::Scenario;
@@ -102,7 +103,9 @@ pub(super) fn search(
             }
             // A failure that does not count must not become a finding, which would keep its calls from meeting others.
             let counts = |scenario: &Scenario, worker: &Worker<'_>| {
-                let is_suspect = scenario.concurrent().any(|call| aims.iter().any(|[leading, _]| leading.contains(&call.operation)));
+                // A call that has a lock and does not take it was told not to, as by a flag of its constructor.
+                let mut unlocked = scenario.concurrent().filter(|call| !api[call.operation].reach.locks);
+                let is_suspect = unlocked.any(|call| aims.iter().any(|[leading, _]| leading.contains(&call.operation)));
                 let counts = is_chosen_by_user || is_meant_for_threads(prepared, scenario, is_suspect, worker);
                 locked().unsynchronized.extend(scenario.concurrent().filter(|_| !counts).map(|call| api[call.operation].short_name()));
                 counts
@@ -167,6 +170,8 @@ fn is_meant_for_threads(prepared: &Prepared, scenario: &Scenario, is_suspect: bo
         let Some(main) = done.next().map(|first| first.thread) else { return true };
         // An allocator may set the count of references of a new block.
         done.clone().filter(|own| own.thread != main).any(|own| match own.kind.kind() {
+            // Stores alone, as of a counter of progress, order nothing.
+            Access { rw: Rw::Write, .. } => false,
             CompareAndSwap { .. } | Access { atomic: true, .. } => {
                 done.clone().any(|other| other.thread != own.thread && other.range == own.range)
             }

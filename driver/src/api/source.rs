@@ -13,6 +13,13 @@ use super::target::Dialect;
 use crate::base::error::Failure;
 use crate::build::units;
 
+/// The options that change how a header parses or lays out its types, and that the driver spells as the front end does.
+#[rustfmt::skip]
+const OF_LANGUAGE: &[&str] = &[
+    "-fno-rtti", "-fblocks", "-fchar8_t", "-fno-char8_t", "-fdeclspec", "-fdelayed-template-parsing", "-fgnu89-inline", "-fms-extensions",
+    "-fno-operator-names", "-fno-signed-char", "-fpack-struct=", "-fshort-enums",
+];
+
 #[derive(Clone)]
 pub(super) struct Source<'a> {
     pub(super) unit: &'a Unit,
@@ -53,7 +60,7 @@ impl<'a> Source<'a> {
                 "-D" | "-U" => flags.extend(rest.next().map(|name| format!("{word}{name}"))),
                 "-target-feature" => flags.extend([word].into_iter().chain(rest.next()).map(|word| format!("-Xclang={word}"))),
                 _ if let Some(path) = word.strip_prefix("-I") => flags.push(format!("-I{}", absolute(path))),
-                _ if ["-D", "-U", "-std=", "-fno-rtti"].iter().any(|start| word.starts_with(start)) => flags.push(word.clone()),
+                _ if ["-D", "-U", "-std="].iter().chain(OF_LANGUAGE).any(|start| word.starts_with(start)) => flags.push(word.clone()),
                 _ => {}
             }
         }

@@ -29,6 +29,9 @@ impl Survey<'_> {
         };
         let splits = self.functions().flat_map(|function| self.split_sections(function).into_iter().chain(self.split_atomics(function)));
         let mut leads: Vec<Lead> = splits.chain(self.unguarded()).chain(self.notifications()).collect();
+        // A header with `main` is a test framework.
+        let frameworks = Vec::from_iter(mains.iter().filter(|file| file.ends_with(".h") || file.ends_with(".hpp")));
+        leads.retain(|lead| !frameworks.contains(&&&*code.functions[lead.frames[0].function].outline.file));
         for lead in &mut leads {
             lead.score *= if state(lead) == Some(State::Concurrent) { COVERED } else { 1.0 };
             lead.score *= if mains.contains(&*code.functions[lead.frames[0].function].outline.file) { IN_CLIENT } else { 1.0 };

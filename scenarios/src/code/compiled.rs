@@ -40,10 +40,21 @@ pub fn set_life_cycle_apart(api: &mut Api, graph: &CallGraph<'_>) -> Vec<LeftOut
     ending
 }
 
+/// Why a search must not make a call, if so.
+#[must_use]
+pub fn why_unfit(api: &Api, id: OperationId, graph: &CallGraph<'_>) -> Option<&'static str> {
+    // A handle may stand for a lock that is held.
+    let must_balance = api[id].role == Role::Call && api[id].needs().next().is_none() && !api.is_kept(&api[id]);
+    match must_balance.then(|| graph.locks_and_unlocks(&function_name(id))).flatten() {
+        Some((true, false)) => Some("it returns holding a lock"),
+        Some((false, true)) => Some("its caller must hold a lock"),
+        _ => is_plain_method(api, id, graph).then_some("it uses no lock and no atomic"),
+    }
+}
+
 /// Whether an operation is a method of a returned object, and nothing shows that it is meant for threads. Two pointers may lead to one object,
 /// so behind a pointer it must be sure to synchronize.
-#[must_use]
-pub fn is_plain_method(api: &Api, id: OperationId, graph: &CallGraph<'_>) -> bool {
+fn is_plain_method(api: &Api, id: OperationId, graph: &CallGraph<'_>) -> bool {
     match api[id].arguments.first().filter(|_| api[id].is_of_handle()) {
         Some(handle) if handle.code.ends_with('.') => !graph.may_synchronize(&function_name(id)),
         Some(_) => !graph.of_operation(&function_name(id), api[id].resolved.as_ref()).synchronizes,

@@ -55,10 +55,6 @@ impl Ranking {
         self.distances(members).any(|distance| distance == 0)
     }
 
-    pub(super) fn is_near_lock(&self, members: &BTreeSet<String>) -> bool {
-        self.distances(members).any(|distance| distance < NEAR)
-    }
-
     pub(super) fn has_global_state(&self, functions: &BTreeSet<String>) -> bool {
         !self.with_global_state.is_disjoint(functions)
     }

@@ -82,9 +82,7 @@ fn seen(read: &[Outline<'_>], ranking: &Ranking) -> Vec<Seen> {
                 |target| Seen { outlined: outlined.clone(), target, members: BTreeSet::new(), used: BTreeSet::new(), tests: Vec::new() };
             let known = all.entry(target.name.clone()).or_insert_with(|| new(target));
             // Only the unit that implements an opaque type sees its parts.
-            if known.outlined.synchronized == Synchronized::Perhaps
-                && (outlined.synchronized == Synchronized::Yes || !ranking.is_near_lock(members))
-            {
+            if known.outlined.synchronized == Synchronized::Perhaps {
                 known.outlined.synchronized = outlined.synchronized;
             }
             known.outlined.is_base |= outlined.is_base;
@@ -99,7 +97,9 @@ fn seen(read: &[Outline<'_>], ranking: &Ranking) -> Vec<Seen> {
     for seen in all.values_mut().filter(|seen| seen.target.spellings != [MODULE] && ranking.synchronizes(&seen.members)) {
         seen.outlined.synchronized = Synchronized::Yes;
     }
-    all.into_values().collect()
+    // A header with `main` is a test framework.
+    let is_framework = |file: &String| read.iter().any(|own| own.details.modules.get(file).is_some_and(|names| names.contains("main")));
+    all.into_values().filter(|seen| !seen.outlined.files.iter().all(is_framework)).collect()
 }
 
 /// All types, and those to test, the likeliest first.

@@ -137,6 +137,12 @@ fn declared(unit: &TranslationUnit<'_>, question: &Question, (number, spelling):
         // Nothing derives from a final class.
         constructors.extend(definitions(class, &all).iter().flat_map(Entity::get_children).filter(is_constructor));
     }
+    // A parameter of a private type keeps clients from calling a public constructor.
+    let is_key = |parameter: Entity<'_>| {
+        let of = parameter.get_type().map(|of| of.get_pointee_type().unwrap_or(of));
+        of.and_then(|of| of.get_declaration()).is_some_and(|own| is_class(own) && !is_public(own))
+    };
+    constructors.retain(|constructor| !parameters(*constructor).into_iter().any(is_key));
     let friends = members.iter().filter(|member| member.get_kind() == EntityKind::FriendDecl).flat_map(Entity::get_children);
     let free = all.iter().copied().chain(friends).filter(is_free);
     let is_pointer =

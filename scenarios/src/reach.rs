@@ -161,27 +161,22 @@ impl<'a> CallGraph<'a> {
     }
 
     /// Whether the function with this name may wait with a timeout.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn waits_with_timeout(&self, name: &str) -> bool {
+    pub(crate) fn waits_with_timeout(&self, name: &str) -> bool {
         self.calls(name).any(|call| matches!(&call.callee, Callee::Direct(callee) if is_among(TIMED_WAITS, callee)))
     }
 
     /// Whether it may initialize a lock, a condition, a semaphore or a key of thread-local data.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn sets_up(&self, name: &str) -> bool {
+    pub(crate) fn sets_up(&self, name: &str) -> bool {
         let is_set_up = |callee: &str| is_among(INITIALIZES, callee) || is_among(&["pthread_key_create", "tss_create"], callee);
         self.calls(name).any(|call| matches!(&call.callee, Callee::Direct(callee) if is_set_up(callee)))
     }
 
     /// Whether it may take a lock, and whether it may release one. `None` if an indirect call, as of a clean-up handler, may do either.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn locks_and_unlocks(&self, name: &str) -> Option<(bool, bool)> {
+    pub(crate) fn locks_and_unlocks(&self, name: &str) -> Option<(bool, bool)> {
         use SyncOp::{Lock, ReadLock, TryLock, TryReadLock, Unlock};
-        let operations = Vec::from_iter(self.calls(name).filter_map(|call| Some(call.sync.as_ref()?.0)));
-        let is_known = self.calls(name).all(|call| matches!(call.callee, Callee::Direct(_)));
+        let calls = Vec::from_iter(self.calls(name));
+        let operations = Vec::from_iter(calls.iter().filter_map(|call| Some(call.sync.as_ref()?.0)));
+        let is_known = calls.iter().all(|call| matches!(call.callee, Callee::Direct(_)));
         is_known.then(|| ([Lock, ReadLock, TryLock, TryReadLock].iter().any(|own| operations.contains(own)), operations.contains(&Unlock)))
     }
 

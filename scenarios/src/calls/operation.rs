@@ -96,9 +96,7 @@ impl Operation {
     }
 
     /// If it is a function that makes an object: the same, after a call of `start`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn after(&self, start: &str) -> Option<Self> {
+    pub(crate) fn after(&self, start: &str) -> Option<Self> {
         let (Callee::Function(name), Role::Make | Role::Initialize) = (&self.callee, self.role) else { return None };
         Some(Self { callee: Callee::Function(format!("{AFTER}{start}, {name})")), ..self.clone() })
     }
@@ -117,9 +115,7 @@ impl Operation {
     }
 
     /// Whether it is a method of a handle, which is its first argument.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_of_handle(&self) -> bool {
+    pub(crate) fn is_of_handle(&self) -> bool {
         self.arguments.first().is_some_and(|first| RECEIVERS.contains(&&*first.code))
     }
 

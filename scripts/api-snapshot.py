@@ -16,7 +16,7 @@ from pathlib import Path
 SNAPSHOTS = Path(__file__).resolve().parent.parent / "cli/tests/api"
 # By library name, the name that cli/Cargo.toml gives it.
 CRATES = """archives benchmarks capture driver explorer inference judge model monitors outline passes passes_clang predictor profiler
-            properties proposer report scenarios""".split()
+            properties proposer report sandbox scenarios""".split()
 STD = {"core", "alloc", "std"}
 # The public modules of the standard library that lie inside another.
 STD_INNER = {"atomic", "fd", "mpsc", "unix"}

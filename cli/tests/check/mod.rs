@@ -52,6 +52,7 @@ mod races;
 mod random_numbers;
 mod released;
 mod released_repairs;
+mod released_settings;
 mod released_traces;
 mod renaming;
 mod repairs;

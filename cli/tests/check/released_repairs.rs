@@ -11,6 +11,13 @@ fn golden(name: &str) -> String {
     fs::read_to_string(format!("{GOLDEN}/{name}")).expect("a golden file")
 }
 
+/// A stored plan for the program in the sandbox, since the identity of a build depends on its paths.
+fn plan_for(sandbox: &Sandbox, name: &str) -> String {
+    let plan = golden(name);
+    let old = plan.parse::<toml::Table>().expect("TOML")["build"].as_str().expect("a build").to_owned();
+    plan.replace(&old, &capture::open(&sandbox.path("app")).expect("a program").build)
+}
+
 #[test]
 fn implicated_pairs_are_repaired() {
     let sandbox = compiled(include_str!("golden/app.c"));
@@ -23,9 +30,7 @@ fn implicated_pairs_are_repaired() {
 #[test]
 fn memory_orders_are_strengthened_from_their_file_and_from_a_plan() {
     let sandbox = compiled(include_str!("golden/orders.c"));
-    let plan = golden("6b490c0e/memory-orders.plan.toml");
-    let old = plan.parse::<toml::Table>().expect("TOML")["build"].as_str().expect("a build").to_owned();
-    sandbox.write("old.toml", plan.replace(&old, &capture::open(&sandbox.path("app")).expect("a program").build));
+    sandbox.write("old.toml", plan_for(&sandbox, "6b490c0e/memory-orders.plan.toml"));
     let from_file = format!(
         "atomfix profile ./app --runs 2 --seed 1 --no-experiments
          cp '{GOLDEN}/6b490c0e/memory-orders.toml' app.atomfix; atomfix harden ./app -o hard --max-overhead 0"
@@ -94,4 +99,37 @@ fn properties_are_enforced() {
         sandbox.shell(&format!("atomfix enforce ./app --property '{GOLDEN}/74368fe/properties/{name}.prop' -o safe")).has(0, &[]);
         sandbox.shell("atomfix check ./safe --strategy dpor").has(0, GONE);
     }
+}
+
+/// The plan keeps one mutex, takes another, and has a lock by type for a reader-writer lock. No failure is behind any of them.
+#[test]
+fn repairs_of_the_locking_discipline_stay_repairs_in_a_stored_plan() {
+    let sandbox = compiled(include_str!("golden/discipline.c"));
+    let plan = plan_for(&sandbox, "b2e0a6b0/discipline.plan.toml");
+    sandbox.write("old.toml", &plan);
+    sandbox.shell("atomfix harden ./app -o hard --plan old.toml; ./hard").has(0, &[]);
+    assert_eq!(capture::open(&sandbox.path("hard")).expect("a program").record.hardened.expect("a plan").plan, plan);
+    for part in ["stock", "tank", "label"] {
+        sandbox.shell(&format!("./hard {part}; atomfix check ./hard --strategy dpor -- {part}")).has(0, GONE);
+    }
+}
+
+#[test]
+fn a_stored_profile_of_one_worker_still_shows_the_breaks_of_the_discipline() {
+    let sandbox = compiled(include_str!("golden/discipline.c"));
+    let script = format!("mkdir app.atomfix; cp '{GOLDEN}/b2e0a6b0/discipline.profile' app.atomfix/profile; atomfix infer -v ./app");
+    sandbox.shell(&script).has(0, &["(take)", "(refill)", "(retitle)"]);
+}
+
+#[test]
+fn constraints_that_profile_stored_are_repairs_and_a_schedule_replays() {
+    let sandbox = compiled(include_str!("golden/constrained.c"));
+    let script = format!(
+        "mkdir app.atomfix; cp '{GOLDEN}/b2e0a6b0/constrained.profile' app.atomfix/profile
+         cp '{GOLDEN}/b2e0a6b0/constraints.toml' app.atomfix; atomfix harden ./app -o hard --max-overhead 0 --no-experiments"
+    );
+    sandbox.shell(&script).has(0, &["2 repairs"]);
+    sandbox.shell("atomfix check ./hard --strategy dpor").has(0, GONE);
+    let replay = format!("atomfix replay '{GOLDEN}/b2e0a6b0/deadlock.schedule' --program ./app");
+    sandbox.shell(&replay).has(1, &["the same failure", "deadlock-lock"]);
 }

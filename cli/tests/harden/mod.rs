@@ -7,6 +7,7 @@ mod blocking;
 mod bypasses;
 mod certificate;
 mod containers;
+mod correct;
 mod discipline;
 mod discipline_library;
 mod early;

@@ -12,8 +12,8 @@ packages="$packages dpkg-dev libevent-dev libbz2-dev libmemcached-tools perl"
 packages="$packages zlib1g-dev bzip2 libgmock-dev tcl nasm pkg-config redis-tools time"
 # The codecs that Debian takes out of htslib, OpenMP for libb2, and what GLib needs.
 packages="$packages libhtscodecs-dev libomp-22-dev libpcre2-dev libffi-dev"
-# What apr-util and wayland need.
-packages="$packages libapr1-dev libexpat1-dev"
+# What apr-util, wayland and ag need.
+packages="$packages libapr1-dev libexpat1-dev libpcre3-dev"
 # The test suites of whole projects.
 packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute2 libzmq3-dev libfmt-dev catch2"
 # The solver of `check --strategy mcr`, and git for `check --changed-since`.

@@ -77,7 +77,7 @@ enum Command {
     },
     /// Count schedules to the first bug with each change-aware heuristic
     Changes,
-    /// Measure what hardening and profiling cost on eight real programs
+    /// Measure what hardening and profiling cost on real programs
     Cost(cost::report::Options),
     /// Measure three programs under load that were profiled with a test-sized input
     Load {

@@ -19,7 +19,7 @@ pub(super) fn command(environment: &Environment, workload: &Workload<'_>, origin
     let profile = session::atomfix(environment, original.parent().context("a program lies in a folder")?, "profile");
     let profile = profile.arg(original).args(["--seed", &seed.to_string()]).args(flags);
     Ok(match workload.program.kind {
-        Kind::Server { .. } => profile.args(["--swap", "--"]).args(driver(environment, workload.program, original)?),
+        Kind::Server { .. } | Kind::Creator { .. } => profile.args(["--swap", "--"]).args(driver(environment, workload.program, original)?),
         Kind::Batch | Kind::Filter => profile.arg("--").args(workload.words(workload.program.arguments)?),
     })
 }
@@ -41,7 +41,7 @@ pub(super) fn against_tsan(environment: &Environment, program: &Program, origina
     let profiled = profile(1).and_then(|_| profile(RUNS))?;
     let driver = driver(environment, program, &sanitized)?;
     let mut run = || match program.kind {
-        Kind::Server { .. } => session::cost(Child::new(&driver[0], session::LIMIT).args(&driver[1..])),
+        Kind::Server { .. } | Kind::Creator { .. } => session::cost(Child::new(&driver[0], session::LIMIT).args(&driver[1..])),
         Kind::Batch | Kind::Filter => workload.run(&sanitized, "").map(Cost::from),
     };
     let tsan = alternate(rounds, &mut [&mut run])?[0];

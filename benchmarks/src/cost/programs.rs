@@ -9,18 +9,18 @@ use crate::real::session::shell;
 use crate::real::{Environment, source};
 
 /// A program and its workload. In arguments, `{threads}`, `{size}` and `{port}` are numbers, `{each}` is one thread's
-/// share of `size`, and `{text}` is a file of `size` MiB.
+/// share of `size`, `{text}` is a file of `size` MiB, and `{tree}` is the folder of the build.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Program {
     pub name: &'static str,
     package: (&'static str, &'static str),
-    /// A bash script that builds `executable` by `$CC` and `$CXX`.
+    /// A bash script that builds `executable` by `$CC` and `$CXX`, and any input for the two `$SIZES`.
     build: &'static str,
     executable: &'static str,
     pub arguments: &'static str,
     /// The size of a test.
     pub size: u64,
-    /// The size that is timed: about a second on two cores.
+    /// The size that is timed: one to three seconds on two cores.
     pub load: u64,
     /// A bash script that profiles it under the project's own tests, with `$SEED`. Without one, the workload is profiled at the size of a test.
     pub suite: Option<&'static str>,
@@ -33,6 +33,8 @@ pub(crate) enum Kind {
     Batch,
     /// Also judged by its output, which does not depend on the schedule.
     Filter,
+    /// Judged by its exit status. It creates this file, which must not exist before.
+    Creator { file: &'static str },
     /// Listens on loopback, is loaded by a client command, and ends on a request.
     Server { client: &'static str, shutdown: &'static str },
 }
@@ -43,7 +45,7 @@ pub(crate) enum Compiler {
     ThreadSanitizer,
 }
 
-pub(crate) const PROGRAMS: [Program; 8] = [
+pub(crate) const PROGRAMS: [Program; 15] = [
     Program {
         name: "leveldb",
         package: ("leveldb", "1.23"),
@@ -71,7 +73,7 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         executable: "memcached",
         arguments: "-u root -A -t {threads} -l 127.0.0.1 -U 0 -p {port}",
         size: 8000,
-        load: 80_000,
+        load: 300_000,
         // The suite starts `memcached-debug`, with an option that only that build has. These tests use Unix sockets.
         suite: Some(
             r#"cc timedrun.c -o timedrun; ln -sf memcached memcached-debug; sed -i 's/-o relaxed_privileges//' t/lib/MemcachedTest.pm
@@ -125,7 +127,7 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         executable: "src/xz/xz",
         arguments: "-1 -T{threads} --block-size=256KiB -c {text}",
         size: 1,
-        load: 12,
+        load: 64,
         suite: None,
         kind: Kind::Filter,
     },
@@ -150,11 +152,97 @@ pub(crate) const PROGRAMS: [Program; 8] = [
         executable: "pbzip2",
         arguments: "-p{threads} -b2 -c {text}",
         size: 1,
-        load: 12,
+        load: 80,
         suite: None,
         kind: Kind::Filter,
     },
+    Program {
+        name: "lbzip2",
+        package: ("lbzip2", "2.5"),
+        // Its copy of gnulib recognizes glibc by a macro that glibc has dropped.
+        build: r#"CC=cc ./configure CPPFLAGS=-D_IO_ftrylockfile; make CC="$CC""#,
+        executable: "src/lbzip2",
+        arguments: "-n{threads} -2 -c {text}",
+        size: 1,
+        load: 96,
+        suite: None,
+        kind: Kind::Filter,
+    },
+    Program {
+        name: "zpaq",
+        package: ("zpaq", "7.15"),
+        build: r#"make zpaq CXX="$CXX" CXXFLAGS="$CFLAGS""#,
+        executable: "zpaq",
+        arguments: "add out.zpaq {text} -method 20 -threads {threads}",
+        size: 2,
+        load: 32,
+        suite: None,
+        kind: Kind::Creator { file: "out.zpaq" },
+    },
+    Program {
+        name: "mksquashfs",
+        package: ("squashfs-tools", "4.5.1"),
+        build: "make -C squashfs-tools mksquashfs",
+        executable: "squashfs-tools/mksquashfs",
+        arguments: "{text} out.sqfs -noappend -quiet -no-progress -mem 64M -processors {threads}",
+        size: 1,
+        load: 64,
+        suite: None,
+        kind: Kind::Batch,
+    },
+    Program {
+        name: "minimap2",
+        package: ("minimap2", "2.24"),
+        build: r#"make minimap2 sse2only=1
+                for size in $SIZES; do yes "$(head -n 30 test/MT-orang.fa)" | head -n $((30 * size)) >reads-$size.fa; done"#,
+        executable: "minimap2",
+        arguments: "-t {threads} -K 200k -c {tree}/test/MT-human.fa {tree}/reads-{size}.fa",
+        size: 4,
+        load: 18_000,
+        suite: None,
+        kind: Kind::Filter,
+    },
+    Program {
+        name: "mktorrent",
+        package: ("mktorrent", "1.1"),
+        build: "make USE_PTHREADS=1 USE_LARGE_FILES=1; for size in $SIZES; do truncate -s ${size}M zeros-$size; done",
+        executable: "mktorrent",
+        arguments: "-t {threads} -d -o out.torrent {tree}/zeros-{size}",
+        size: 1,
+        load: 2400,
+        suite: None,
+        kind: Kind::Creator { file: "out.torrent" },
+    },
+    Program {
+        name: "ag",
+        package: ("silversearcher-ag", "2.2.0"),
+        build: r#"autoreconf -fi; CC=cc ./configure; make CC="$CC"
+                for size in $SIZES; do mkdir files-$size; seq ${size}0000 | split -a 4 -l 10000 - files-$size/; done"#,
+        executable: "ag",
+        arguments: "--workers {threads} --count ([0-9]+)[0-9]*([0-9]+)[0-9]*\\2\\1\\2 {tree}/files-{size}",
+        size: 4,
+        load: 400,
+        suite: None,
+        kind: Kind::Batch,
+    },
+    Program {
+        name: "blosc",
+        package: ("c-blosc", "1.21.3"),
+        build: r#"$CC $CFLAGS -DSHUFFLE_SSE2_ENABLED -Iblosc blosc/!(*avx2).c "$CLIENTS/blosc-load.c" -pthread -o load"#,
+        executable: "load",
+        arguments: "{threads} {size}",
+        size: 2,
+        load: 8000,
+        suite: None,
+        kind: Kind::Batch,
+    },
 ];
+
+/// The ten that are quickest to build and profile. Their loads take at least two seconds.
+pub(super) const QUICK: [&str; 10] = ["memcached", "xz", "zpaq", "minimap2", "mksquashfs", "lbzip2", "pbzip2", "ag", "blosc", "mktorrent"];
+
+/// Packages that are built as upstream released them. Not every mirror has Debian's patches of the first two, and those of the last need SIMDe.
+const UNPATCHED: [&str; 3] = ["lbzip2", "silversearcher-ag", "minimap2"];
 
 impl Program {
     pub(crate) fn named(name: &str) -> Result<&'static Self> {
@@ -180,10 +268,12 @@ impl Program {
             Compiler::ThreadSanitizer => "CC='clang-22 -fsanitize=thread' CXX='clang++-22 -fsanitize=thread'",
         };
         let folder = self.folder(&environment.work, compiler);
-        let script = format!("export {compilers} CFLAGS='-O2 -g'\n{}", self.build);
+        let script =
+            format!("export {compilers} CFLAGS='-O2 -g'\n{}", self.build.replace("$SIZES", &format!("{} {}", self.size, self.load)));
         let stamp = folder.join("built-by.sh");
         if !fs::read_to_string(&stamp).is_ok_and(|earlier| earlier == script) {
-            source::copy(&source::fetch(&environment.work, self.package.0, self.package.1)?, &folder)?;
+            let fetch = if UNPATCHED.contains(&self.package.0) { source::fetch_tarball } else { source::fetch };
+            source::copy(&fetch(&environment.work, self.package.0, self.package.1)?, &folder)?;
             shell(environment, &folder, &script)
                 .env("CLIENTS", Path::new(env!("CARGO_MANIFEST_DIR")).join("clients"))
                 .run()?

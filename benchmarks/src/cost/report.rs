@@ -3,13 +3,14 @@
 //! Times are reported, not judged. A failing run, a different output, and a cycle through a certified lock are errors.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use model::hardening::{Class, Hardening};
+use rayon::prelude::*;
 
 use super::prepare::{self, Prepared};
-use super::programs::{Compiler, Kind, PROGRAMS, Program};
+use super::programs::{Compiler, Kind, PROGRAMS, Program, QUICK};
 use super::workload::Workload;
 use super::{profiling, revocations};
 use crate::measure::{Cost, alternate, ratio};
@@ -38,7 +39,13 @@ pub struct Options {
     /// Profile again, although an earlier run has kept its hardened builds
     #[arg(long)]
     profile_again: bool,
-    /// Programs to take: leveldb, memcached, sqlite, redis, x264, xz, zstd, pbzip2; all if none is named
+    /// Build, profile and harden this many programs at a time; timing starts when all are done
+    #[arg(long, default_value = "1")]
+    jobs: std::num::NonZeroUsize,
+    /// Take the ten programs that are quickest to build
+    #[arg(long, conflicts_with = "names")]
+    quick: bool,
+    /// Programs to take, as benchmarks/README.md names them; all if none is named
     names: Vec<String>,
 }
 
@@ -49,24 +56,55 @@ certified: repairs whose pairs are all certified, in the first plan.
 profile/TSan: one profiled run of the small input against one under ThreadSanitizer, wall (CPU).
 seconds, MiB: the original's wall time and peak memory. wall, CPU: hardened / original, the median over the profiles (the worst).
 off=1: the first build with all locks off, wall (CPU). MiB more: in the worst profile.
-stayed on: precautions that never paused in a run. time on: their mean share of a run. revoked: holds. All three are of all runs.";
+stayed on: precautions that never paused in a run. time on: their mean share of a run. revoked: holds. All three are of all runs.
+always-on repairs: their number and variables, in the plan that has the most.";
 
 const OF_PROGRAM: [&str; 5] = ["program", "test", "plans", "certified", "profile/TSan"];
 const OF_LOAD: [&str; 10] = ["threads", "seconds", "wall", "CPU", "off=1", "MiB", "MiB more", "stayed on", "time on", "revoked"];
 
 /// The table, and what went wrong.
 pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
-    let named = options.names.iter().map(|name| Program::named(name)).collect::<Result<Vec<_>>>()?;
+    let programs: Vec<_> = match &options.names[..] {
+        [] if options.quick => QUICK.into_iter().map(Program::named).collect::<Result<_>>()?,
+        [] => PROGRAMS.iter().collect(),
+        names => names.iter().map(|name| Program::named(name)).collect::<Result<_>>()?,
+    };
+    let pool = rayon::ThreadPoolBuilder::new().num_threads(options.jobs.get()).build()?;
+    let built: Vec<_> = pool.install(|| programs.par_iter().with_max_len(1).map(|program| builds(environment, options, program)).collect());
     let mut report = Report { environment, options, table: Table::default(), problems: Vec::new() };
     let of_load = OF_LOAD.iter().filter(|_| !options.no_load);
-    report.table.push(OF_PROGRAM.iter().chain(of_load).map(|&head| head.to_owned()).collect());
-    for program in if named.is_empty() { PROGRAMS.iter().collect() } else { named } {
+    report.table.push(OF_PROGRAM.iter().chain(of_load).chain(&["always-on repairs"]).map(|&head| head.to_owned()).collect());
+    for (program, builds) in programs.into_iter().zip(built) {
         progress(program.name);
-        if let Err(error) = report.add(program) {
+        if let Err(error) = builds.and_then(|builds| report.add(program, builds)) {
             report.problems.push(format!("{}: {error:#}", program.name));
         }
     }
     Ok((report.table, report.problems))
+}
+
+/// A program's original, and what its profiles gave.
+struct Builds {
+    original: PathBuf,
+    /// The hardened builds that differ.
+    builds: Vec<Prepared>,
+    /// For each profile, the index of its build.
+    of_profiles: Vec<usize>,
+}
+
+fn builds(environment: &Environment, options: &Options, program: &Program) -> Result<Builds> {
+    let original = program.build(environment, Compiler::Atomfix)?;
+    let (mut builds, mut of_profiles): (Vec<Prepared>, _) = (Vec::new(), Vec::new());
+    for seed in 1..=options.profiles {
+        if options.profile_again {
+            prepare::forget(environment, program, seed)?;
+        }
+        let new = prepare::prepare(environment, program, &original, seed).with_context(|| format!("seed {seed}"))?;
+        let known = builds.iter().position(|build| build.is_like(&new));
+        of_profiles.push(known.unwrap_or(builds.len()));
+        builds.extend(known.is_none().then_some(new));
+    }
+    Ok(Builds { original, builds, of_profiles })
 }
 
 struct Report<'a> {
@@ -77,20 +115,8 @@ struct Report<'a> {
 }
 
 impl Report<'_> {
-    fn add(&mut self, program: &Program) -> Result<()> {
+    fn add(&mut self, program: &Program, Builds { original, builds, of_profiles }: Builds) -> Result<()> {
         let (environment, options) = (self.environment, self.options);
-        let original = program.build(environment, Compiler::Atomfix)?;
-        // The builds that differ, and for each profile the number of its own among them.
-        let (mut builds, mut of_profiles): (Vec<Prepared>, _) = (Vec::new(), Vec::new());
-        for seed in 1..=options.profiles {
-            if options.profile_again {
-                prepare::forget(environment, program, seed)?;
-            }
-            let new = prepare::prepare(environment, program, &original, seed).with_context(|| format!("seed {seed}"))?;
-            let known = builds.iter().position(|build| build.is_like(&new));
-            of_profiles.push(known.unwrap_or(builds.len()));
-            builds.extend(known.is_none().then_some(new));
-        }
         let profiling = match options.no_tsan {
             true => "-".to_owned(),
             false => profiling::against_tsan(environment, program, &original, options.rounds.into())?,
@@ -98,14 +124,15 @@ impl Report<'_> {
         let test = if program.suite.is_some() { "suite" } else { "input" };
         let certified = revocations::certified_repairs(&builds[0].plan);
         let mut of_program = [program.name.to_owned(), test.to_owned(), builds.len().to_string(), certified, profiling];
+        let mut repairs = repairs(&builds);
         if options.no_load {
-            self.table.row(of_program);
+            self.table.push(of_program.into_iter().chain([repairs]).collect());
             return Ok(());
         }
         for &threads in &options.threads {
             let load = Workload { program, work: &environment.work, threads, size: program.load };
             let of_load = self.compare(&load, &original, &builds, &of_profiles).with_context(|| format!("{threads} threads"))?;
-            self.table.push(std::mem::take(&mut of_program).into_iter().chain(of_load).collect());
+            self.table.push(std::mem::take(&mut of_program).into_iter().chain(of_load).chain([std::mem::take(&mut repairs)]).collect());
         }
         Ok(())
     }
@@ -160,6 +187,13 @@ impl Report<'_> {
             revocations::parse(&all).iter().map(|revoked| revoked.count).sum::<u64>().to_string(),
         ])
     }
+}
+
+/// The number and the variables of the repairs, in the plan that has the most.
+fn repairs(builds: &[Prepared]) -> String {
+    let variables = builds.iter().map(|build| build.plan.of_class(Class::Repair).map(|lock| lock.variable.as_str()).collect::<Vec<_>>());
+    let most = variables.max_by_key(Vec::len).unwrap_or_default();
+    if most.is_empty() { "0".to_owned() } else { format!("{}: {}", most.len(), most.join("; ")) }
 }
 
 /// What the counters of a build's runs show to be wrong.

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use model::abi::ENV_OPTIONS;
 
-use super::programs::{Kind, Program};
+use super::programs::{Compiler, Kind, Program};
 use crate::child::{Child, Finished};
 use crate::real::corpus;
 
@@ -25,7 +25,7 @@ pub(super) struct Workload<'a> {
     pub size: u64,
 }
 
-/// Runs a program's profiling workload: the command that `profile --swap` is given for a server.
+/// Runs a program's profiling workload: the command that `profile --swap` is given where one command line is not enough.
 pub fn drive(work: &Path, name: &str, executable: &Path) -> Result<()> {
     Workload::profiled(Program::named(name)?, work).run(executable, "").map(drop)
 }
@@ -39,9 +39,10 @@ impl<'a> Workload<'a> {
     pub(super) fn words(&self, command: &str) -> Result<Vec<String>> {
         let threads = u64::from(self.threads);
         let numbers = [("{threads}", threads), ("{size}", self.size), ("{each}", self.size / threads)];
+        let tree = self.program.folder(self.work, Compiler::Atomfix).display().to_string();
         let word = |word: &str| match word {
             "{text}" => Ok(corpus::file(self.work, self.size)?.display().to_string()),
-            _ => Ok(numbers.iter().fold(word.to_owned(), |word, (name, number)| word.replace(name, &number.to_string()))),
+            _ => Ok(numbers.iter().fold(word.replace("{tree}", &tree), |word, (name, number)| word.replace(name, &number.to_string()))),
         };
         command.split_whitespace().map(word).collect()
     }
@@ -57,8 +58,13 @@ impl<'a> Workload<'a> {
             .stdout(&executable.with_added_extension("out"))
             .env(ENV_OPTIONS, options)
             .env("TSAN_OPTIONS", "report_bugs=0:atexit_sleep_ms=0");
+        if let Kind::Creator { file } = self.program.kind
+            && executable.with_file_name(file).exists()
+        {
+            fs::remove_file(executable.with_file_name(file))?;
+        }
         let end = match self.program.kind {
-            Kind::Batch | Kind::Filter => child.args(self.words(self.program.arguments)?).run()?.succeeded(),
+            Kind::Batch | Kind::Filter | Kind::Creator { .. } => child.args(self.words(self.program.arguments)?).run()?.succeeded(),
             Kind::Server { client, shutdown } => self.serve(child, client, shutdown),
         }?;
         let kibibytes: u64 = fs::read_to_string(&peak)?.trim().parse().with_context(|| peak.display().to_string())?;

@@ -18,6 +18,9 @@ pub fn file(work: &Path, mebibytes: u64) -> Result<PathBuf> {
     fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
     let path = folder.join(format!("log-{mebibytes}.txt"));
     let length = mebibytes << 20;
+    // Programs that are profiled side by side ask for the same file.
+    let turn = fs::File::open(&folder).with_context(|| folder.display().to_string())?;
+    turn.lock()?;
     if fs::metadata(&path).is_ok_and(|data| data.len() == length) {
         return Ok(path);
     }

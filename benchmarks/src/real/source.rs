@@ -40,6 +40,26 @@ pub fn fetch_upstream(work: &Path, package: &str, version: &str) -> Result<PathB
     Ok(tree)
 }
 
+/// Upstream's tarball alone, unpacked. Unlike [`fetch_upstream`], it needs no other file of the source package.
+pub(crate) fn fetch_tarball(work: &Path, package: &str, version: &str) -> Result<PathBuf> {
+    let folder = work.join("src");
+    let tree = folder.join(format!("tarball-{package}-{version}"));
+    if !tree.is_dir() {
+        fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
+        // apt keeps the files that it got, even if it fails for another.
+        let downloaded = download(&folder, package, version);
+        let is_tarball = |name: &str| is_of(name, &format!("{package}_{version}")) && name.contains(".orig.tar.");
+        let Some(tarball) = files_of(&folder)?.into_iter().find(|path| is_tarball(&path.file_name().unwrap_or_default().to_string_lossy()))
+        else {
+            bail!("{} names no tarball of upstream", downloaded?.display());
+        };
+        let partial = tempfile::tempdir_in(&folder)?;
+        Child::new("tar", LIMIT).within(partial.path()).args(["--strip-components=1", "-xf"]).arg(tarball).run()?.succeeded()?;
+        fs::rename(partial.path(), &tree).with_context(|| tree.display().to_string())?;
+    }
+    Ok(tree)
+}
+
 /// The files of a binary package that holds a library as source, unpacked and not installed.
 pub fn fetch_binary(work: &Path, package: &str, version: &str) -> Result<PathBuf> {
     let folder = work.join("src");

@@ -9,6 +9,7 @@ use model::budget::Pending;
 use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
 
+use super::check::{Merge, is_bounded};
 use super::gap::{Gap, is_unlock, suffice};
 use super::scope::{Scopes, calls, reachable};
 use crate::PassError;
@@ -37,8 +38,17 @@ pub(crate) fn merge_sections<'m>(
             module.run_passes_on(Some(function), SIMPLIFY)?;
             let Some(scopes) = Scopes::of(function, address) else { continue };
             let gaps: Vec<Gap<'m>> = inside(function, &scopes).filter_map(|one| Gap::after(one, &scopes)).collect();
+            let merge = Merge {
+                unlocks: gaps.iter().map(|gap| gap.unlock).collect(),
+                relocks: gaps.iter().flat_map(|gap| &gap.relocks).copied().collect(),
+                exits: gaps.iter().flat_map(|gap| &gap.exits).copied().collect(),
+            };
+            // An earlier merge has left a branch around each call that it may skip, so the proof covers the two together.
+            if gaps.is_empty() || !is_bounded(function, &merge) {
+                continue;
+            }
             let mut needless = Vec::new();
-            if !gaps.is_empty() && suffice(&gaps, &scopes) {
+            if suffice(&gaps, &scopes) {
                 // A scope in a caller would need the pins.
                 let is_pin = |one: &Instruction<'m>| keys.len() == 1 && calls(*one, abi::SCOPE_PIN) && one.argument(0) == Some(address);
                 needless.extend(inside(function, &scopes).filter(is_pin).chain(scopes.hooks.iter().copied()));

@@ -4,8 +4,10 @@
 //! that it drops, the thread runs straight-line code that synchronizes with nobody. Where that cannot be shown, the runtime reserves the
 //! mutex as before. Gated builds keep the scope, which forbids the same schedules.
 //!
-//! `scope` finds the code in a lock's scopes, `gap` the unlocks in it that can wait, and `defer` changes them.
+//! `scope` finds the code in a lock's scopes, `gap` the unlocks in it that can be put off, `check` proves that the joined holds end,
+//! and `defer` changes the code.
 
+mod check;
 mod defer;
 mod gap;
 mod scope;

@@ -113,7 +113,7 @@ pub fn repaired_failures(program: &Path, inferred: &Inferred) -> Vec<String> {
     let plan = &inferred.plan;
     let lacks_one = plan.refused.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget));
     let stored = Project::of(program).constraints().ok().filter(|_| inferred.unused.is_empty() && !lacks_one);
-    stored.into_iter().flatten().map(|known| known.failure).collect::<BTreeSet<_>>().into_iter().collect()
+    stored.into_iter().flatten().filter(|known| !known.precaution).map(|known| known.failure).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// Explains what inference makes of the accesses at `place`: `FILE:LINE`, `FILE:LINE:COLUMN` or a site key. Stores no plan.
@@ -123,7 +123,7 @@ pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result
     let Inputs { program, observations, .. } = &inputs;
     if !inputs.paper {
         let sites = sites_at(program, place, |_| true)?;
-        return inputs.locating(|target| readable(&decide::explain_for(program, observations, &inputs.options(&[]), target, &sites)));
+        return inputs.locating(&[], |target| readable(&decide::explain_for(program, observations, &inputs.options(&[]), target, &sites)));
     }
     let inferred = inputs.by_paper();
     Ok(sites_at(program, place, |node| !node.accesses().is_empty())?
@@ -160,6 +160,8 @@ pub(crate) struct Inputs {
     borrowed: Vec<Stored>,
     /// The frontiers of the pairs that forced interleavings have implicated.
     implicated: BTreeSet<[SiteKey; 2]>,
+    /// The accesses of confirmed witnesses, and the calls on their stacks.
+    witnessed: BTreeSet<SiteKey>,
     given: Options,
     settings: Settings,
     /// Linkage names, from the options and the settings.
@@ -211,6 +213,7 @@ impl Inputs {
             borrowed,
             max_overhead: options.max_overhead.or(settings.max_overhead).unwrap_or(options.repair.max_overhead),
             implicated,
+            witnessed: BTreeSet::new(),
             given: options.clone(),
             build: linked.capture.build.clone(),
             linked: linked.clone(),
@@ -239,12 +242,39 @@ impl Inputs {
         }
     }
 
+    /// The stored precautions that no failure asks for as well. Further constraints are on trial, and count as repairs.
+    fn tentative(&self, more: &[&Stored]) -> Vec<Constraint> {
+        let (weak, mut firm): (Vec<&Stored>, Vec<&Stored>) =
+            self.constraints.iter().chain(&self.borrowed).partition(|known| known.precaution);
+        firm.extend(more);
+        let pairs: BTreeSet<_> =
+            firm.iter().flat_map(|known| known.pairs()).chain(&self.implicated | &self.given.repair.implicated).collect();
+        let is_needed = |enforce: &Constraint| {
+            let has_pair =
+                matches!(enforce, Constraint::Exclusive(regions) if regions.iter().any(|one| pairs.contains(&[one.from, one.to])));
+            has_pair || firm.iter().any(|known| known.enforce == *enforce)
+        };
+        weak.into_iter().map(|known| known.enforce.clone()).filter(|enforce| !is_needed(enforce)).collect()
+    }
+
+    /// Makes repairs of the stored precautions, for a search that is not to find their results again.
+    pub(crate) fn keep_precautions_on(&mut self) {
+        self.constraints.iter_mut().chain(&mut self.borrowed).for_each(|known| known.precaution = false);
+    }
+
+    /// Whether the results that a new constraint excludes are ones that no serial order gives.
+    pub(crate) fn is_unserializable(&self, constraint: &Constraint) -> bool {
+        decide::is_unserializable(&self.program, &self.observations, &self.options(&[]), constraint)
+    }
+
     /// Runs inference with the passes at hand for its questions.
-    fn locating<T>(&self, run: impl FnOnce(Target<'_>) -> T) -> Result<T, Failure> {
+    fn locating<T>(&self, more: &[&Stored], run: impl FnOnce(Target<'_>) -> T) -> Result<T, Failure> {
         let failed = Cell::new(None);
         let locator =
             |sought: &[Sought]| locate(&self.linked, sought, &self.cache).map_err(|error| failed.set(Some(error))).unwrap_or_default();
-        let result = run(Target::new(&locator, self.mutex_calls));
+        let (mut target, tentative) = (Target::new(&locator, self.mutex_calls), self.tentative(more));
+        (target.witnessed, target.tentative) = (&self.witnessed, &tentative);
+        let result = run(target);
         failed.into_inner().map_or(Ok(result), Err)
     }
 
@@ -302,8 +332,8 @@ impl Inputs {
                 has_more.then(|| "the paper's algorithm uses neither the rules of atomfix.toml nor the constraints of `fix`".to_owned());
             (Repair::from(inferred.plan).into(), inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
-            let decision =
-                self.locating(|target| decide::infer_for(&self.program, &self.observations, &self.build, &self.options(more), target))?;
+            let decision = self
+                .locating(more, |target| decide::infer_for(&self.program, &self.observations, &self.build, &self.options(more), target))?;
             let (findings, unused) = ([&decision.findings[..], &decision.certificate.limits].concat(), self.unused(&decision));
             let statistics = Statistics::of_plan(&self.program, &decision.plan.plan());
             (decision.plan, decision.certificate, findings, statistics, unused)

@@ -4,18 +4,19 @@ use std::collections::BTreeSet;
 
 use model::constraint::Constraint;
 use model::ids::VariableId;
-use model::observation::Observations;
+use model::observation::{Observations, Outcome};
 use model::program::{Call, Program};
 
-use crate::locate::{Locator, MutexCalls, NOWHERE};
+use crate::locate::{Locator, MutexCalls, NOWHERE, Target};
 use crate::observed::code::{Code, Point};
 use crate::observed::execution::Execution;
 use crate::observed::foreign::foreign_waits;
 use crate::observed::operands::Operands;
-use crate::observed::shared::Shared;
+use crate::observed::shared::{Shared, WeakOrder};
 use crate::observed::totals::Totals;
 use crate::options::Options;
 use crate::pointers::points_to::PointsTo;
+use crate::rules::Rule;
 
 /// A program and its profile.
 pub(crate) struct Context<'a> {
@@ -33,22 +34,52 @@ pub(crate) struct Context<'a> {
     pub(crate) foreign_waits: BTreeSet<Point>,
     /// A variable for each of the options' constraints.
     pub(crate) constrained: Vec<VariableId>,
+    /// See [`Target::witnessed`].
+    pub(crate) witnessed: BTreeSet<Point>,
 }
 
 impl<'a> Context<'a> {
+    /// For experiments, which find out whether an order that the runs saw was chance.
     pub(crate) fn of(program: &'a Program, points_to: &PointsTo, observations: &Observations, options: &'a Options) -> Self {
+        Self::new((program, points_to), observations, options, Target::new(NOWHERE, MutexCalls::Seen), WeakOrder::Doubted)
+    }
+
+    /// For a plan. It trusts the orders that the runs saw, unless the program has failed or the user asks for locks.
+    pub(crate) fn for_plan(
+        analyzed: (&'a Program, &PointsTo),
+        observations: &Observations,
+        options: &'a Options,
+        target: Target<'a>,
+    ) -> Self {
+        let has_failed = !options.constraints.is_empty()
+            || !options.implicated.is_empty()
+            || observations.runs.values().any(|run| run.outcome == Outcome::Failed);
+        let is_asked = options.rules.list.iter().any(|rule| !matches!(rule, Rule::Ignore(_)));
+        Self::new(analyzed, observations, options, target, if has_failed || is_asked { WeakOrder::Doubted } else { WeakOrder::Trusted })
+    }
+
+    fn new(
+        (program, points_to): (&'a Program, &PointsTo),
+        observations: &Observations,
+        options: &'a Options,
+        Target { locator, mutex_calls, witnessed, .. }: Target<'a>,
+        order: WeakOrder,
+    ) -> Self {
         let code = Code::of(program);
         let totals = Totals::of(&code, observations);
-        let execution = Execution::of(&code, observations, &totals);
+        let mut execution = Execution::of(&code, observations, &totals);
+        let witnessed: BTreeSet<Point> = witnessed.iter().filter_map(|&site| code.point(site)).collect();
+        let excluded = options.constraints.iter().filter(|one| !one.is_order()).flat_map(Constraint::sites);
+        let mut concurrent = excluded.filter_map(|site| code.point(site)).chain(witnessed.iter().copied());
+        execution.is_overlapped = concurrent.any(|point| !execution.at(point).threaded);
         let operands = Operands::of(&code, &totals, points_to);
-        let mut shared = Shared::of(&code, &totals, &execution, &operands);
+        let mut shared = Shared::of(&code, &totals, &execution, &operands, order);
         let points = |constraint: &Constraint| constraint.sites().into_iter().filter_map(|site| code.point(site)).collect();
         let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
         let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).ran);
         let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));
         let foreign_waits = foreign_waits(&code, &execution, &shared);
-        let (locator, mutex_calls) = (NOWHERE, MutexCalls::Seen);
-        Self { options, locator, mutex_calls, code, totals, execution, operands, shared, callbacks, foreign_waits, constrained }
+        Self { options, locator, mutex_calls, code, totals, execution, operands, shared, callbacks, foreign_waits, constrained, witnessed }
     }
 
     /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.

@@ -14,12 +14,12 @@ use crate::calls::program_lock::ProgramLocks;
 use crate::check::judge_hardening;
 use crate::context::Context;
 pub use crate::locate::{Locator, MutexCalls, NOWHERE, Sought, Target};
-use crate::locks::select::{Chosen, select};
+use crate::locks::select::{Selection, select};
 use crate::observed::lock_callbacks::with_lock_callbacks;
 pub use crate::options::Options;
 use crate::pairs::candidate::Candidate;
 use crate::pairs::loops::Loops;
-use crate::pairs::{self, constrained, ruled};
+use crate::pairs::{self, constrained, ruled, tentative};
 use crate::plan::{emit, orders};
 use crate::pointers::indirect::resolved;
 use crate::pointers::points_to::PointsTo;
@@ -61,11 +61,11 @@ pub fn infer(program: &Program, observations: &Observations, build: &str, option
 /// The same for a build in which some mechanisms may not work.
 #[must_use]
 pub fn infer_for(program: &Program, observations: &Observations, build: &str, options: &Options, target: Target<'_>) -> Decided {
-    with_locks(program, observations, (options, target), |analyzed, context, loops, locks, candidates| {
-        let mut plan = emit::plan(context, locks, candidates, build);
+    with_locks(program, observations, (options, target), |analyzed, context, loops, selection, candidates| {
+        let mut plan = emit::plan(context, &selection.locks, candidates, build);
         let certificate = certify(analyzed, &mut plan);
         let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, loops, &options.constraints[n])).collect();
-        let (findings, unused_rules) = (emit::covered_callbacks(context, locks), ruled::unused(context, candidates));
+        let (findings, unused_rules) = (emit::findings(context, selection), ruled::unused(context, candidates));
         Decided { plan, certificate, findings, unused_rules, unenforced }
     })
 }
@@ -108,6 +108,15 @@ pub fn operations(program: &Program, observations: &Observations, options: &Opti
     found
 }
 
+/// Whether a result that a constraint excludes is one that no serial order gives. The options must not have the constraint yet.
+#[doc(hidden)]
+#[must_use]
+pub fn is_unserializable(program: &Program, observations: &Observations, options: &Options, constraint: &Constraint) -> bool {
+    let (program, points_to) = analyzed(program);
+    let context = Context::of(&program, &points_to, observations, options);
+    tentative::is_unserializable(&context, &pairs::candidates(&context, &Loops::of(&context)), constraint)
+}
+
 fn can_enforce(context: &Context<'_>, loops: &Loops, constraint: &Constraint) -> bool {
     orders::order(&context.code, constraint).is_some() || constrained::regions(context, loops, constraint).is_some()
 }
@@ -121,8 +130,8 @@ pub fn explain(program: &Program, observations: &Observations, options: &Options
 /// The same for the plan of [`infer_for`].
 #[must_use]
 pub fn explain_for(program: &Program, observations: &Observations, options: &Options, target: Target<'_>, sites: &[SiteKey]) -> String {
-    with_locks(program, observations, (options, target), |_, context, _, locks, candidates| {
-        sites.iter().map(|&site| crate::plan::explain::explain(context, locks, candidates, site)).collect()
+    with_locks(program, observations, (options, target), |_, context, _, selection, candidates| {
+        sites.iter().map(|&site| crate::plan::explain::explain(context, &selection.locks, candidates, site)).collect()
     })
 }
 
@@ -177,20 +186,21 @@ pub(crate) fn analyzed(program: &Program) -> (Program, PointsTo) {
 fn with_locks<T>(
     program: &Program,
     observations: &Observations,
-    (options, Target { locator, mutex_calls }): (&Options, Target<'_>),
-    report: impl FnOnce(&Program, &Context<'_>, &Loops, &[Chosen], &[Candidate]) -> T,
+    (options, target): (&Options, Target<'_>),
+    report: impl FnOnce(&Program, &Context<'_>, &Loops, &Selection, &[Candidate]) -> T,
 ) -> T {
     let (program, points_to) = analyzed(program);
-    let plain = Context { locator, mutex_calls, ..Context::of(&program, &points_to, observations, options) };
+    let plain = Context::for_plan((&program, &points_to), observations, options, target);
     let marked = with_lock_callbacks(&plain.code, &plain.totals, &plain.execution);
-    // The runtime does not see what a callback locks.
-    let context = marked.as_ref().map_or(plain, |marked| Context {
-        locator,
-        mutex_calls: if marked.has_callbacks && mutex_calls == MutexCalls::Seen { MutexCalls::OwnSeen } else { mutex_calls },
-        ..Context::of(&marked.program, &points_to, observations, options)
+    let context = marked.as_ref().map_or(plain, |marked| {
+        // The runtime does not see what a callback locks.
+        let is_hidden = marked.has_callbacks && target.mutex_calls == MutexCalls::Seen;
+        let mutex_calls = if is_hidden { MutexCalls::OwnSeen } else { target.mutex_calls };
+        Context::for_plan((&marked.program, &points_to), observations, options, Target { mutex_calls, ..target })
     });
     let loops = Loops::of(&context);
     let mut candidates = pairs::candidates(&context, &loops);
+    tentative::mark(&context, target.tentative, &mut candidates);
     let program_locks = ProgramLocks::of(context.code.program, &context.code.calls, &context.code.flows);
     let locks = select(&context, &program_locks, &loops, &mut candidates);
     report(&program, &context, &loops, &locks, &candidates)

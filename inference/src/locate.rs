@@ -1,8 +1,11 @@
 //! What inference must know of the build: whether a node can compute the address of a mutex or of an object, and whether the lock runtime
 //! sees the program's mutexes.
 
+use std::collections::BTreeSet;
+
 use model::address::Address;
-use model::ids::{FunctionKey, NodeId};
+use model::constraint::Constraint;
+use model::ids::{FunctionKey, NodeId, SiteKey};
 use model::repair::Key;
 
 /// An address at one node.
@@ -33,7 +36,7 @@ pub enum MutexCalls {
     Seen,
     /// Some may not, so no lock keeps or takes a mutex.
     Unseen,
-    /// The file's own do, and those of the libraries that it links may not. Only repairs of the locking discipline, which is read from the
+    /// The file's own do, and those of the libraries that it links may not. Only the locks of the locking discipline, which is read from the
     /// file's own code, keep or take a mutex.
     OwnSeen,
 }
@@ -46,12 +49,19 @@ pub struct Target<'a> {
     pub locator: Locator<'a>,
     /// Whether mutexes can be reserved.
     pub mutex_calls: MutexCalls,
+    /// The accesses of confirmed witnesses, and the calls on their stacks. A break of the locking discipline that has one gets a repair.
+    #[doc(hidden)]
+    pub witnessed: &'a BTreeSet<SiteKey>,
+    /// Those of the options' constraints that exclude only a result which may be right. They get precautions.
+    #[doc(hidden)]
+    pub tentative: &'a [Constraint],
 }
 
 impl<'a> Target<'a> {
     /// A target with these two.
     #[must_use]
     pub fn new(locator: Locator<'a>, mutex_calls: MutexCalls) -> Self {
-        Self { locator, mutex_calls }
+        static NO_SITES: BTreeSet<SiteKey> = BTreeSet::new();
+        Self { locator, mutex_calls, witnessed: &NO_SITES, tentative: &[] }
     }
 }

@@ -18,3 +18,4 @@ mod ranges;
 mod repair;
 mod spin;
 mod support;
+mod witnesses;

@@ -354,9 +354,9 @@ fn an_experiment_makes_a_pair_a_repair_with_the_same_mechanism() {
 }
 
 #[test]
-fn a_gap_with_no_call_is_a_repair_unless_passing_runs_excuse_it() {
+fn a_gap_with_no_call_is_a_precaution_unless_passing_runs_excuse_it() {
     let case = sections_around("-", "read", "read", "");
-    assert_eq!(classes(&case, &Options::default()), ["precaution Lock Mutex: 2..5 certified", "repair Lock Mutex: 3..4 certified"]);
+    assert_eq!(classes(&case, &Options::default()), ["precaution Lock Mutex: 2..5 certified", "precaution Lock Mutex: 3..4 certified"]);
     let runs = [2, 3].map(|node| interleaved(&case, Undisturbed, key("f", 2, 5), ("g", node), 1000));
     expect(&case, &runs, &["x: it was interleaved without harm"]);
 }

@@ -10,7 +10,10 @@ use model::repair::Risk;
 pub(super) fn gains(failures: &[String], plan: &Hardening) -> Vec<String> {
     // Earlier schemas may name no risk for any pair.
     let known = |risk: Option<Risk>| risk.or((plan.schema < HARDENING_SCHEMA).then_some(Risk::Opportunity));
-    let of_class = |class| by_evidence(plan.of_class(class).flat_map(|lock| &lock.pairs).map(|pair| known(pair.risk)));
+    // A precaution has such a risk if it excludes a result that may be right.
+    let shown = |class, risk: Risk| if class == Class::Precaution && risk.ignores_budget() { Risk::Opportunity } else { risk };
+    let of_class =
+        |class| by_evidence(plan.of_class(class).flat_map(|lock| &lock.pairs).map(|pair| known(pair.risk).map(|risk| shown(class, risk))));
     let mut lines: Vec<String> = failures.iter().map(|failure| format!("repaired: {failure}")).collect();
     let orders = plan.of_class(Class::Repair).filter(|lock| !lock.order.is_empty()).count();
     let mut always = of_class(Class::Repair);

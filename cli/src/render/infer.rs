@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use driver::fix::{Repaired, unrepaired_failures};
+use driver::fix::{Justified, Repaired, unrepaired_failures};
 use driver::infer::{Inferred, Options, Planned, repaired_failures};
 use driver::wording::{counted, not_covered, pasted, readable, span};
 use inference::repair::DEFAULT_OVERHEAD;
@@ -38,15 +38,19 @@ pub(crate) fn show_unrepaired(options: &Options) {
 }
 
 /// Prints what the stored failures have led to, if anything.
-pub(crate) fn show_repaired(options: &Options, Repaired { added, unverified, left, .. }: &Repaired) {
+pub(crate) fn show_repaired(options: &Options, Repaired { added, unverified, precautions, left, .. }: &Repaired) {
     let repairs = [("", added), (", not verified by a search", unverified)].into_iter().flat_map(|(caveat, list)| {
         list.iter().map(move |repair| format!("  repair{caveat}: {}, against {}\n", repair.summary, repair.failure))
     });
     let left = left.iter().map(|failure| format!("  not repaired: {failure}; try `atomfix fix {} -o OUT`\n", pasted(&options.program)));
-    let lines: String = repairs.chain(left).collect();
+    let lines: String = repairs.chain(precautions.iter().map(|one| precaution_line(one) + "\n")).chain(left).collect();
     if !lines.is_empty() {
         print!("stored failures:\n{lines}");
     }
+}
+
+pub(super) fn precaution_line(constraint: &Justified) -> String {
+    format!("  precaution: {}, against a result that differs, but that no test has rejected", constraint.summary)
 }
 
 /// What was inferred. The plan has it in full, and `failures` are those that it repairs.
@@ -158,15 +162,19 @@ fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
         Key::Mutex => ", by keeping the program's mutex",
     };
     let cost = if plan.baseline_ns > 0 { format!("; costs {}", cost(plan, lock.predicted_ns)) } else { String::new() };
-    let mut pairs: Vec<String> = lock.pairs.iter().map(|pair| pair_line(pair, detail)).collect();
+    let mut pairs: Vec<String> = lock.pairs.iter().map(|pair| pair_line(pair, plan.class(lock.id), detail)).collect();
     pairs.dedup();
     let mut lines = vec![format!("{} protects {}{by}{cost}", lock.id, lock.variable)];
     lines.extend(listed(pairs.into_iter(), "    ", "more pair", detail));
     lines.join("\n")
 }
 
-fn pair_line(pair: &Pair, detail: Detail) -> String {
-    let mut parts: Vec<String> = pair.risk.iter().map(ToString::to_string).collect();
+fn pair_line(pair: &Pair, class: Class, detail: Detail) -> String {
+    let mut parts = Vec::from_iter(match (class, pair.risk) {
+        (Class::Precaution, None) => Some("no test has shown it to fail".to_owned()),
+        (Class::Precaution, Some(risk)) if risk.ignores_budget() => Some("interleaving it changes a result".to_owned()),
+        (_, risk) => risk.map(|risk| risk.to_string()),
+    });
     // Only pairs on one address have threads and opportunities counted.
     if pair.threads > 0 && (detail == Detail::Full || pair.risk.is_none()) {
         parts.push(format!("observed {} ({}, {})", counted(pair.seen, "time"), counted(pair.threads, "thread"), counted(pair.runs, "run")));

@@ -31,6 +31,7 @@ pub(crate) fn profiled(options: &profile::Options, profiled: &Profiled, Done { e
             "failed": failed.collect::<Value>(),
             "added": done.repaired.added,
             "unverified": done.repaired.unverified,
+            "precautions": done.repaired.precautions,
             "left": done.repaired.left,
         })
     });

@@ -4,6 +4,7 @@ use driver::fix::{Recorded, Repaired};
 use driver::wording::counted;
 
 use super::Detail;
+use super::infer::precaution_line;
 use super::test::plain;
 
 pub(super) fn show(recorded: &Recorded, detail: Detail) {
@@ -25,6 +26,7 @@ pub(super) fn show(recorded: &Recorded, detail: Detail) {
     for (caveat, repairs) in [("", added), (", not verified by a search", unverified)] {
         lines.extend(repairs.iter().map(|repair| format!("  repair{caveat}: {}, against {}", repair.summary, repair.failure)));
     }
+    lines.extend(recorded.repaired.precautions.iter().map(precaution_line));
     lines.extend(left.iter().map(|failure| format!("  not repaired: {failure}")));
     lines.iter().for_each(|line| println!("{}", plain(line)));
 }

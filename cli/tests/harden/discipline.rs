@@ -1,4 +1,4 @@
-//! Repairs that the program's own locks call for, although its test runs one worker only and so shows no race.
+//! Precautions that the program's own locks call for, although its test runs one worker only and so shows no race.
 
 use crate::check::sandbox::Sandbox;
 
@@ -58,26 +58,33 @@ static int is_right(long operations) { return total == operations; }";
 fn hardened(code: &str) -> (Sandbox, String) {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", &PROGRAM.replace("CODE", code), &[]);
-    let said = sandbox.shell("atomfix profile ./app --runs 3 --no-experiments -- 1 2 && atomfix harden ./app -o app.hard").has(0, &[]);
+    let said = sandbox.shell("atomfix profile ./app --runs 3 --no-experiments -- 1 2 && atomfix harden ./app -v -o app.hard").has(0, &[]);
     (sandbox, said.out)
 }
 
-/// With two workers the original fails in some schedule, and the hardened file in none and not under load.
-fn is_repaired(code: &str, repair: &str) {
+/// How many locks of the discipline a summary lists. None may be a repair.
+pub(super) fn suspects(summary: &str) -> usize {
+    assert!(!summary.contains("always on"), "{summary}");
+    let locks = summary.lines().filter(|line| line.starts_with("lock"));
+    locks.filter(|line| line.contains("which is locked elsewhere") || line.contains("a split critical section")).count()
+}
+
+/// With two workers the original fails in some schedule, and the hardened file in none and not under load, while its precautions are on.
+fn is_protected(code: &str, lock: &str) {
     let (sandbox, summary) = hardened(code);
-    assert!(summary.contains(repair) && summary.contains("1 repair, always on"), "{summary}");
-    sandbox.shell("atomfix check ./app.hard -- 2 1").has(0, &["no failure found (complete search)", " gone"]);
-    sandbox.shell("./app.hard 2 100000").has(0, &[]);
+    assert!(summary.contains(lock) && suspects(&summary) == 1, "{summary}");
+    sandbox.shell("atomfix check ./app.hard -- 2 1").has(0, &["no failure found (complete search)", "only precautions"]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none ./app.hard 2 100000").has(0, &[]);
 }
 
 #[test]
 fn a_call_that_lacks_the_mutex_of_its_callee_takes_it() {
-    is_repaired(STACK, "which is locked elsewhere, by taking the program's mutex");
+    is_protected(STACK, "which is locked elsewhere, by taking the program's mutex");
 }
 
 #[test]
 fn a_call_that_lacks_a_stripe_excludes_the_holders_of_all_stripes() {
-    is_repaired(STRIPES, "which is locked elsewhere;");
+    is_protected(STRIPES, "which is locked elsewhere;");
 }
 
 #[test]
@@ -92,17 +99,17 @@ fn no_stripe_is_taken_in_place_of_another() {
         ("*stripes", "(pthread_mutex_t[4]){0}", "&table->stripes[key]"),
         ("*stripes[2]", "{&(pthread_mutex_t){0}, &mutex}", "table->stripes[key]"),
     ] {
-        is_repaired(&code.replace("FIELD", field).replace("MUTEXES", mutexes).replace("STRIPE", stripe), "which is locked elsewhere;");
+        is_protected(&code.replace("FIELD", field).replace("MUTEXES", mutexes).replace("STRIPE", stripe), "which is locked elsewhere;");
     }
 }
 
 #[test]
 fn a_section_that_is_split_for_nothing_is_joined() {
-    is_repaired(SPLIT, "a split critical section, by keeping the program's mutex");
+    is_protected(SPLIT, "a split critical section, by keeping the program's mutex");
 }
 
 #[test]
-fn a_gap_in_a_loop_that_does_its_own_work_is_closed() {
+fn a_gap_in_a_loop_stays_open_though_the_loop_does_its_own_work() {
     let code = "static long queued, done;
         static void operation(long round) {
             pthread_mutex_lock(&mutex);
@@ -110,7 +117,8 @@ fn a_gap_in_a_loop_that_does_its_own_work_is_closed() {
             pthread_mutex_unlock(&mutex);
         }
         static int is_right(long operations) { return done == operations; }";
-    is_repaired(code, "a split critical section, by keeping the program's mutex");
+    let (_, summary) = hardened(code);
+    assert_eq!(suspects(&summary), 0, "{summary}");
 }
 
 #[test]
@@ -146,7 +154,7 @@ fn a_reader_that_unlocks_in_order_to_write_leaves_no_gap() {
         }
         static int is_right(long operations) { return entries[0] == 2; }";
     let (_, summary) = hardened(code);
-    assert!(!summary.contains("always on"), "{summary}");
+    assert_eq!(suspects(&summary), 0, "{summary}");
     let (_, summary) = hardened(&code.replace("rdlock", "wrlock"));
     assert!(summary.contains("split critical section"), "{summary}");
 }
@@ -182,7 +190,7 @@ fn the_way_around_work_that_is_done_unlocked_is_no_gap() {
         }
         static int is_right(long operations) { return done == 2 * operations; }";
     let (_, summary) = hardened(&code.replace("WHEN", "1"));
-    assert!(!summary.contains("always on"), "{summary}");
+    assert_eq!(suspects(&summary), 0, "{summary}");
     let (_, summary) = hardened(&code.replace("WHEN", "-1"));
     assert!(summary.contains("split critical section"), "work that no run did shows nothing: {summary}");
 }
@@ -197,7 +205,7 @@ fn a_global_that_its_function_sets_once_has_no_guard() {
         static void operation(long round) { static long calls; if (++calls > rounds) add(), is_stable(); }
         static int is_right(long operations) { return 1; }";
     let (_, summary) = hardened(code);
-    assert!(!summary.contains("always on"), "{summary}");
+    assert_eq!(suspects(&summary), 0, "{summary}");
 }
 
 #[test]
@@ -212,7 +220,7 @@ fn an_initialization_and_a_private_use_in_several_functions_are_no_faults() {
         static int is_right(long operations) { return shared.length == operations; }";
     for code in [code.to_owned(), code.replace("add(&own);", "").replace("one() < two()", "one() == 0")] {
         let (_, summary) = hardened(&code);
-        assert!(!summary.contains("always on"), "{summary}");
+        assert_eq!(suspects(&summary), 0, "{summary}");
     }
 }
 
@@ -253,7 +261,7 @@ static int is_right(long n) { return length(&queue->ready) == 0 && queue->ready.
 
 #[test]
 fn a_member_that_a_shared_container_changes_gets_the_mutex_of_its_record() {
-    is_repaired(&WRAPPED.replace("GIVE", "add(&queue->ready, 1);"), "which is locked elsewhere, by taking the program's mutex");
+    is_protected(&WRAPPED.replace("GIVE", "add(&queue->ready, 1);"), "which is locked elsewhere, by taking the program's mutex");
 }
 
 #[test]
@@ -268,20 +276,20 @@ fn what_a_field_points_to_gets_the_mutex_of_its_record() {
         static int is_right(long operations) { return store->tree->size == operations; }";
     let (sandbox, summary) = hardened(code);
     assert!(summary.contains("store.tree, which is locked elsewhere, by taking the program's mutex"), "{summary}");
-    sandbox.shell("./app.hard 2 100000").has(0, &[]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none ./app.hard 2 100000").has(0, &[]);
 }
 
 #[test]
 fn a_gap_between_nested_wrappers_is_closed() {
     let give = "lock(&queue->lock); long seen = length(&queue->ready); unlock(&queue->lock);
         lock(&queue->lock); queue->ready.length = seen + 1; queue->ready.sum++; unlock(&queue->lock);";
-    is_repaired(&WRAPPED.replace("GIVE", give), "a split critical section, by keeping the program's mutex");
+    is_protected(&WRAPPED.replace("GIVE", give), "a split critical section, by keeping the program's mutex");
 }
 
 #[test]
 fn wrappers_and_a_container_that_are_used_rightly_get_no_repair() {
     let (_, summary) = hardened(&WRAPPED.replace("GIVE", "lock(&queue->lock); add(&queue->ready, 1); unlock(&queue->lock);"));
-    assert!(!summary.contains("always on"), "{summary}");
+    assert_eq!(suspects(&summary), 0, "{summary}");
 }
 
 #[test]
@@ -292,12 +300,12 @@ fn a_reader_of_two_fields_takes_the_mutex_of_their_object() {
         static long width(struct span *span) { return span->to - span->from; }
         static void operation(long round) { move(span); if (width(span)) abort(); }
         static int is_right(long operations) { return start(span) == operations; }";
-    is_repaired(code, "span.from, which is locked elsewhere, by taking the program's mutex");
+    is_protected(code, "span.from, which is locked elsewhere, by taking the program's mutex");
 }
 
 /// The library locks through its host's callbacks, and only where the host has asked for it. Its test uses one thread.
 #[test]
-fn a_library_that_locks_through_callbacks_is_repaired_by_a_test_without_threads() {
+fn a_library_that_locks_through_callbacks_is_protected_by_a_test_without_threads() {
     let library = "struct hooks { void (*lock)(void *), (*unlock)(void *); } hooks;
         struct counter { void *mutex; long value, changes; };
         #define LOCK(c) if (c->mutex) hooks.lock(c->mutex)
@@ -328,8 +336,8 @@ fn a_library_that_locks_through_callbacks_is_repaired_by_a_test_without_threads(
         let build = "atomfix cc -g -O1 -shared -fPIC counter.c -o libcounter.so && cc -pthread host.c -L. -lcounter -o host && mkdir hard";
         let harden = "LD_LIBRARY_PATH=. atomfix profile libcounter.so --no-experiments -- ./host &&
             atomfix harden libcounter.so --no-experiments -o hard/libcounter.so";
-        sandbox.shell(&format!("{build} && {harden}")).has(0, &[repair, "1 repair, always on"]);
-        sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+        sandbox.shell(&format!("{build} && {harden}")).has(0, &[repair, "1 precaution,"]);
+        sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
     }
 }
 
@@ -422,7 +430,14 @@ fn a_function_that_wakes_a_futex_lacks_no_mutex() {
         static void operation(long round) { turn(); leave(); }
         static int is_right(long operations) { return gate.turns == operations; }";
     let (_, summary) = hardened(&code.replace("WAKE", "syscall(SYS_futex, &gate->word, 1, 1, 0, 0, 0)"));
-    assert!(!summary.contains("always on"), "{summary}");
+    assert_eq!(suspects(&summary), 0, "{summary}");
     let (_, summary) = hardened(&code.replace("WAKE", ""));
     assert!(summary.contains("which is locked elsewhere"), "{summary}");
+}
+
+#[test]
+fn a_rule_makes_a_repair_of_a_suspect() {
+    let (sandbox, _) = hardened(STACK);
+    sandbox.write("atomfix.toml", "[[require]]\nfunction = \"pop\"\n");
+    sandbox.shell("atomfix harden ./app -o app.hard --max-overhead 0; ./app.hard 2 100000").has(0, &["always on", "locked elsewhere"]);
 }

@@ -1,5 +1,6 @@
 //! Missing locks in C++ libraries whose test has no threads.
 
+use super::discipline::suspects;
 use crate::check::sandbox::Sandbox;
 
 /// What `harden` says of a C++ library that a host without threads has profiled. The host's `load` then runs `operation` in two threads.
@@ -21,7 +22,7 @@ fn hardened_library(library: &str, setup: &str) -> (Sandbox, String) {
     sandbox.write("host.cpp", host);
     let build = "atomfix c++ -g -O1 -shared -fPIC part.cpp -o libpart.so && c++ -pthread host.cpp -L. -lpart -o host && mkdir hard";
     let harden = "LD_LIBRARY_PATH=. atomfix profile libpart.so --no-experiments -- ./host &&
-        atomfix harden libpart.so --no-experiments --max-overhead 0 -o hard/libpart.so";
+        atomfix harden libpart.so --no-experiments -v -o hard/libpart.so";
     let said = sandbox.shell(&format!("{build} && {harden}")).has(0, &[]);
     (sandbox, said.out)
 }
@@ -44,7 +45,7 @@ fn the_callers_of_a_constructor_do_not_lack_the_mutex_of_its_fields() {
         bool is_right(long) { return root->children.empty(); }";
     let (sandbox, summary) = hardened_library(library, "root = new Node; root->copy(), one(), two(), three();");
     assert!(summary.contains("Node.children, which is locked elsewhere, by taking the program's mutex"), "{summary}");
-    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
 #[test]
@@ -60,8 +61,8 @@ fn two_functions_that_lack_a_mutex_which_as_many_hold_both_take_it() {
         void operation(long) { span->right(), span->left(), span->back(); }
         bool is_right(long operations) { return span->start() == 2 * operations; }";
     let (sandbox, summary) = hardened_library(library, "span = new Span;");
-    assert!(summary.contains("2 repairs, always on") && summary.contains("Span::left") && summary.contains("Span::back"), "{summary}");
-    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    assert!(suspects(&summary) == 2 && summary.contains("Span::left") && summary.contains("Span::back"), "{summary}");
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
 /// `undo` cannot name the mutex. A field that the holder only sets belongs to the message's sender.
@@ -81,13 +82,10 @@ fn an_update_is_excluded_from_those_under_a_mutex_that_its_object_points_to() {
         bool is_right(long operations) { return queue->waiting == 0 && queue->done == 0; }";
     let (sandbox, summary) = hardened_library(library, "queue = new Queue{new Pool};");
     assert!(
-        summary.contains("2 repairs, always on")
-            && summary.contains("(undo)")
-            && summary.contains("(is_right)")
-            && !summary.contains("(grow)"),
+        suspects(&summary) == 2 && summary.contains("(undo)") && summary.contains("(is_right)") && !summary.contains("(grow)"),
         "{summary}"
     );
-    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
 #[test]
@@ -102,7 +100,7 @@ fn a_reader_keeps_the_mutex_while_it_iterates() {
         bool is_right(long) { return true; }";
     let (sandbox, summary) = hardened_library(library, "list = new List;");
     assert!(summary.contains("List.items, which is locked elsewhere, by taking the program's mutex"), "{summary}");
-    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
 /// In a `Wide`, the mutex is not where it is in a `Counter`.
@@ -120,7 +118,7 @@ fn a_mutex_in_a_virtual_base_is_not_taken_at_a_fixed_offset() {
         bool is_right(long operations) { return counter->changes == 2 * operations; }";
     let (sandbox, summary) = hardened_library(library, "counter = new Wide;");
     assert!(summary.contains("which is locked elsewhere;"), "{summary}");
-    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
 #[test]
@@ -137,7 +135,7 @@ fn a_container_behind_a_pointer_gets_the_mutex_of_its_other_users() {
             bool is_right(long) { return stack->items->empty(); }";
         let (sandbox, summary) = hardened_library(&library.replace("POINTER", pointer), "stack = new Stack;");
         assert!(summary.contains("Stack.items, which is locked elsewhere"), "{summary}");
-        sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+        sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
     }
 }
 
@@ -162,7 +160,7 @@ fn a_lock_in_place_of_a_global_rwlock_covers_the_whole_sections_of_its_readers()
         bool is_right(long) { return listeners->empty(); }";
     let (sandbox, summary) = hardened_library(library, "listeners = new std::vector<void (*)()>; std::thread(listen).join();");
     assert!(summary.contains("listeners, which is locked elsewhere;"), "{summary}");
-    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
 #[test]
@@ -182,8 +180,8 @@ fn a_helper_of_a_function_that_locks_two_objects_by_address_lacks_no_mutex() {
         void operation(long) { put(left), move(left, right), take(right); }
         bool is_right(long) { return count(left) == 0 && count(right) == 0; }";
     let (sandbox, summary) = hardened_library(library, "left = new Box, right = new Box;");
-    assert!(summary.contains("1 repair, always on") && summary.contains("(take)") && !summary.contains("(shift)"), "{summary}");
-    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    assert!(suspects(&summary) == 1 && summary.contains("(take)") && !summary.contains("(shift)"), "{summary}");
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
 /// Neither `close` nor `expire` can name the mutex, and `flush` only seems to call `drop` with it.
@@ -205,7 +203,7 @@ fn an_update_that_several_callers_reach_without_its_mutex_takes_it_itself() {
         bool is_right(long) { return registry->size() == 0; }";
     let (sandbox, summary) = hardened_library(library, "registry = new Registry;");
     assert!(summary.contains("by taking the program's mutex") && summary.contains("(Registry::drop)"), "{summary}");
-    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
 /// `take` waits for `journal` with the injected lock. Only the load calls `put` under `journal`.
@@ -227,7 +225,7 @@ fn a_lock_comes_before_a_mutex_under_which_no_run_has_taken_it() {
         bool is_right(long) { return count(stock) == 0; }";
     let (sandbox, summary) = hardened_library(library, "stock = new Stock;");
     assert!(summary.contains("(take)") && summary.contains("0 guarded"), "{summary}");
-    sandbox.shell("LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
 /// The host's callback waits, under the library's read lock, for a thread that calls the function at fault.
@@ -252,8 +250,26 @@ fn a_lock_in_place_of_a_global_one_ends_before_a_callback_that_was_seen_to_wait(
     sandbox.write("host.c", host);
     let build = "atomfix cc -g -O1 -shared -fPIC part.c -o libpart.so && cc -pthread host.c -L. -lpart -o host && mkdir hard";
     let harden = "LD_LIBRARY_PATH=. atomfix profile libpart.so --no-experiments -- ./host &&
-        atomfix harden libpart.so --no-experiments --max-overhead 0 -o hard/libpart.so";
-    sandbox.shell(&format!("{build} && {harden}")).has(0, &["1 repair, always on", "(drop)"]);
-    let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1 LD_LIBRARY_PATH=hard ./host").has(0, &["atomfix"]);
+        atomfix harden libpart.so --no-experiments -v -o hard/libpart.so";
+    sandbox.shell(&format!("{build} && {harden}")).has(0, &["which is locked elsewhere", "(drop)"]);
+    let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1:max_overhead=none LD_LIBRARY_PATH=hard ./host").has(0, &["atomfix"]);
     assert!(!said.err.contains("timeout") && !said.err.contains("blocked"), "{}", said.err);
+}
+
+#[test]
+fn an_inversion_of_two_members_that_guards_lock_is_named() {
+    let library = "struct Board {
+            std::mutex marks_lock, tiles_lock;
+            long marks = 0, tiles = 0;
+            void mark() { std::lock_guard<std::mutex> hold(marks_lock); marks++; }
+            void redraw() { std::lock_guard<std::mutex> ORDER; tiles = marks; }
+            void wipe() { std::lock_guard<std::mutex> hold(tiles_lock); mark(); tiles = 0; }
+        } *board;
+        void operation(long) { board->redraw(), board->wipe(); }
+        bool is_right(long) { return true; }";
+    for (order, notes) in [("outer(marks_lock), inner(tiles_lock)", 1), ("outer(tiles_lock), inner(marks_lock)", 0)] {
+        let (_, summary) = hardened_library(&library.replace("ORDER", order), "board = new Board;");
+        assert_eq!(summary.matches("possible deadlock").count(), notes, "{summary}");
+        assert!(summary.contains("no test runs this concurrently"), "{summary}");
+    }
 }

@@ -1,5 +1,6 @@
 //! Missing locks and split sections in the ways in which real libraries lock. The libraries are in `idioms/`, and their test has no threads.
 
+use super::discipline::suspects;
 use crate::check::sandbox::Sandbox;
 
 struct Library {
@@ -66,30 +67,30 @@ fn hardened(&Library { compiler, file, source, .. }: &Library, flags: &str) -> (
     (sandbox, said.out)
 }
 
-fn each_fault_is_repaired(library: &Library) {
+fn each_fault_is_protected(library: &Library) {
     assert_eq!(library.source.matches("\nIDIOM(").count(), library.faults.len());
     let (sandbox, summary) = hardened(library, "-DBUGGY");
-    assert!(summary.contains(&format!("\n{} repairs, always on", library.faults.len())), "{summary}");
+    assert_eq!(suspects(&summary), library.faults.len(), "{summary}");
     for (idiom, function) in library.faults {
         assert!(summary.contains(&format!("({function})")), "{function}: {summary}");
-        sandbox.shell(&format!("LD_LIBRARY_PATH=hard ./host {idiom}")).has(0, &[]);
+        sandbox.shell(&format!("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host {idiom}")).has(0, &[]);
     }
 }
 
 #[test]
-fn each_fault_of_a_c_library_is_repaired() {
-    each_fault_is_repaired(&C);
+fn each_fault_of_a_c_library_is_protected() {
+    each_fault_is_protected(&C);
 }
 
 #[test]
-fn each_fault_of_a_cxx_library_is_repaired() {
-    each_fault_is_repaired(&CXX);
+fn each_fault_of_a_cxx_library_is_protected() {
+    each_fault_is_protected(&CXX);
 }
 
 #[test]
-fn the_libraries_get_no_repair_without_their_faults() {
+fn the_libraries_get_no_lock_without_their_faults() {
     for library in [C, CXX] {
         let (_, summary) = hardened(&library, "");
-        assert!(!summary.contains("always on"), "{summary}");
+        assert_eq!(suspects(&summary), 0, "{summary}");
     }
 }

@@ -22,6 +22,7 @@ mod mechanisms;
 mod memory_kinds;
 mod merged;
 mod misaligned;
+mod needless;
 mod overlap;
 mod released;
 mod sandbox;

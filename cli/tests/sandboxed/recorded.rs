@@ -55,3 +55,10 @@ fn a_test_that_sleeps_for_longer_than_a_tenth_of_the_time_is_explored() {
     place.shell("atomfix cc -w -O1 -g -pthread sum.c pause.c -o app; printf ab >in").has(0, &[]);
     place.shell("atomfix profile ./app --swap --runs 3 --explore 10 -- sh -c './app in'").has(0, &["explored: 1 of 1"]);
 }
+
+#[test]
+fn another_order_of_completion_gets_only_a_precaution() {
+    let said = profile(&Place::with(Who::Own, "free_order.c"), "./app --swap", "./app");
+    let said = said.has(0, &["the output differs", "  precaution: ", "interleaving it changes a result"]);
+    assert!(!said.out.contains("always on") && !said.out.contains("repaired: "), "{}", said.out);
+}

@@ -6,6 +6,7 @@ use explorer::target::watch::Explored;
 use inference::decide::Proposal;
 use inference::remedy::UserCode;
 
+use super::differences::is_difference;
 use super::parts::Part;
 use super::proposals;
 use super::search::{Goal, schedule_name};
@@ -32,14 +33,15 @@ pub(super) fn blame(original: &Runner<'_>, parts: &[Part], replayed: &Explored, 
         let (code, stored) = (UserCode::of(&part.inputs.program), part.project.constraints()?);
         let Some(proposals) = untried(original, part, &code, replayed)? else { return Ok(Blame::Repaired) };
         let Some(best) = proposals.into_iter().next().filter(|best| !best.pairs.is_empty()) else { continue };
-        let new: Vec<&Stored> = stored.iter().filter(|known| !part.inputs.constraints.contains(known)).collect();
+        let new: Vec<&Stored> = stored.iter().filter(|known| !known.precaution && !part.inputs.constraints.contains(known)).collect();
         let repaired = part.repaired(&part.inputs.infer_with(&new)?.plan);
         if best.pairs.iter().all(|pair| repaired.contains(pair)) {
             return Ok(Blame::Repaired);
         }
         let text = conclusion::schedule(original, replayed, found, &original.sources()).to_string();
         let (summary, schedule) = (proposals::summary(&code, &best.constraint), schedule_name(&text));
-        let entry = Stored { summary, failure: title.to_owned(), schedule, as_pairs: true, enforce: best.constraint };
+        let precaution = is_difference(found.kind) && !part.inputs.is_unserializable(&best.constraint);
+        let entry = Stored { summary, failure: title.to_owned(), schedule, as_pairs: true, precaution, enforce: best.constraint };
         part.store(stored, [(&entry, text.as_str())].into_iter())?;
         return Ok(Blame::Stored(entry));
     }
@@ -60,6 +62,7 @@ pub(super) fn is_excluded(original: &Runner<'_>, parts: &[Part], replayed: &Expl
 fn untried(original: &Runner<'_>, part: &Part, code: &UserCode<'_>, replayed: &Explored) -> Result<Option<Vec<Proposal>>, Failure> {
     let locks = proposals::locks(code, &Explanation::of(original, replayed, &replayed.found.failures[0]))?;
     let (proposals, stored) = (part.inputs.proposals(locks), part.project.constraints()?);
-    let is_stored = proposals.iter().any(|proposal| stored.iter().any(|known| known.enforce == proposal.constraint));
+    let suffices = |known: &&Stored| !known.precaution || is_difference(replayed.found.failures[0].kind);
+    let is_stored = proposals.iter().any(|proposal| stored.iter().filter(suffices).any(|known| known.enforce == proposal.constraint));
     Ok((!is_stored).then_some(proposals))
 }

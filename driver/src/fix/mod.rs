@@ -17,6 +17,8 @@ pub(crate) mod repair;
 
 pub(crate) mod proposals;
 
+mod differences;
+
 pub(crate) mod parts;
 
 mod forcing;

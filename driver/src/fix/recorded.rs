@@ -1,7 +1,8 @@
 //! The experiments under a command: each process whose threads shared data is started again in the sandbox, explored as `test` does,
 //! and repaired as a stored failure is.
 //!
-//! Many tests check little. So where plain runs all give the same output or files, a schedule that gives others fails too.
+//! Many tests check little. So where plain runs all give the same output or files, a schedule that gives others is excluded too:
+//! by a repair if no serial order gives its result, and otherwise by a precaution.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -88,13 +89,14 @@ pub fn explore_recorded(
         let (own, is_foreign) = (Project::of(program), !options.tree && !Project::of(program).is_profiled());
         let profiles = Vec::from_iter(is_foreign.then(|| project.folder.clone()));
         let known = own.constraints()?;
-        let Repaired { added, unverified, left } =
+        let Repaired { added, unverified, precautions, left } =
             repair_stored(&infer::Options { profiles, ..infer::Options::new(program) }, stop, observer)?;
         if options.tree {
             share(&own, known.len(), &project)?;
         }
         done.repaired.added.extend(added);
         done.repaired.unverified.extend(unverified);
+        done.repaired.precautions.extend(precautions);
         done.repaired.left.extend(left);
     }
     Ok(Some(done))

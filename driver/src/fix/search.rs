@@ -15,6 +15,7 @@ use model::ids::fnv1a;
 use model::memory::Strengthened;
 use model::report::{Build, FailureKind};
 
+use super::differences::is_difference;
 use super::forcing::Forcing;
 use super::memory_orders::Trials;
 use super::options::Unrepaired;
@@ -251,7 +252,8 @@ impl<'a> Search<'a> {
         let goal = if self.beyond_atomicity.contains(&against) { Goal::Everything } else { self.problem.goal };
         let (part, proposal) = match self.choose(goal, runner, failing)? {
             Ok(chosen) => chosen,
-            Err(_) if goal == Goal::Atomicity => {
+            // An order cannot pause, so it takes a real failure.
+            Err(_) if goal == Goal::Atomicity && !is_difference(found.kind) => {
                 self.beyond_atomicity.insert(against);
                 return self.next(runner, failing);
             }
@@ -267,7 +269,8 @@ impl<'a> Search<'a> {
         self.tried.insert(proposal, against.clone());
         let text = self.schedule(runner, failing);
         let schedule = schedule_name(&text);
-        let entry = Stored { summary, failure, schedule, as_pairs, enforce };
+        let precaution = is_difference(found.kind) && !self.problem.parts[part].inputs.is_unserializable(&enforce);
+        let entry = Stored { summary, failure, schedule, as_pairs, precaution, enforce };
         Ok(Some(Added { part, entry, schedule: text, against, found_after: Some(found.first) }))
     }
 
@@ -303,7 +306,9 @@ impl<'a> Search<'a> {
         }
         for (n, constraints) in if self.locks_in_a_row < LOCKS_FIRST { [locks, orders] } else { [orders, locks] }.concat() {
             let inputs = &parts[n].inputs;
-            let is_stored = |new: &Proposal| inputs.constraints.iter().any(|old| old.enforce == new.constraint && old.pairs() == new.pairs);
+            let is_stored = |new: &Proposal| {
+                inputs.constraints.iter().any(|old| !old.precaution && old.enforce == new.constraint && old.pairs() == new.pairs)
+            };
             let is_new = |new: &Proposal| !self.tried.contains_key(new) && !is_stored(new);
             let is_late = goal == Goal::Atomicity && tried + OPERATIONS >= goal.most_tried();
             let narrow = if is_late { None } else { inputs.proposals(constraints.clone()).into_iter().find(is_new) };

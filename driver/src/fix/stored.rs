@@ -16,6 +16,7 @@ use model::report::{Build, FailureKind};
 use model::schedule::Schedule;
 
 use super::blame::{Blame, blame, is_excluded};
+use super::differences::{is_difference, without_comparison};
 use super::parts::{Part, parts_without_statistics};
 use super::repair::State;
 use super::rounds::Rounds;
@@ -47,6 +48,8 @@ pub struct Repaired {
     pub added: Vec<Justified>,
     /// Those that were stored for a failure that only its own schedule shows. They exclude that schedule.
     pub unverified: Vec<Justified>,
+    /// Those that were stored against a result which differs from that of plain runs, and may be right. Their locks can pause.
+    pub precautions: Vec<Justified>,
     /// The failures that no repair excludes.
     pub left: Vec<String>,
 }
@@ -146,12 +149,19 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
         }
     }
     // One bug often fails several tests. A repair that a search has just verified needs no further search.
-    let mut is_open = !replayed.is_empty() && done.added.is_empty();
+    let mut is_open = !replayed.is_empty() && done.added.is_empty() && done.precautions.is_empty();
     for replayed in &replayed {
         is_open = is_open || !is_excluded(&original, &parts, replayed)?;
     }
     if is_open {
-        exclude(conditions, &original, &parts, &replayed, done)?;
+        // Real failures come first, or a precaution against a difference could hide one that needs a repair.
+        let (differences, failures): (Vec<_>, Vec<_>) = replayed.into_iter().partition(|one| is_difference(one.found.failures[0].kind));
+        without_comparison().unwrap_or_else(Surroundings::current).enter(|| exclude(conditions, &original, &parts, &failures, done))?;
+        if without_comparison().is_some() {
+            let mut parts = parts_without_statistics(&original.subject, options, quiet)?;
+            parts.iter_mut().for_each(|part| part.inputs.keep_precautions_on());
+            exclude(conditions, &original, &parts, &differences, done)?;
+        }
     }
     if rounds.has_timed_out() {
         observer(Event::Warning("a search for the repair of a stored failure hit its time limit; `atomfix fix` searches for longer"));
@@ -186,13 +196,18 @@ fn exclude(
     if !searched.is_empty() {
         let State { added, build: best } = search.repair_and_store()?;
         searched.extend(best.failures().map(|found| search.title(found)).chain(added.iter().map(|added| added.entry.failure.clone())));
-        done.left.extend(best.failures().map(|found| search.title(found)));
-        done.added.extend(added.into_iter().map(|added| added.entry.into()));
+        let left: Vec<String> = best.failures().map(|found| search.title(found)).filter(|title| !done.left.contains(title)).collect();
+        done.left.extend(left);
+        for entry in added.into_iter().map(|added| added.entry) {
+            let list = if entry.precaution { &mut done.precautions } else { &mut done.added };
+            list.push(entry.into());
+        }
     }
     for replayed in replayed {
         let title = search.title(&replayed.found.failures[0]);
         if !searched.contains(&title) {
             match blame(original, parts, replayed, &title)? {
+                Blame::Stored(entry) if entry.precaution => done.precautions.push(entry.into()),
                 Blame::Stored(entry) => done.unverified.push(entry.into()),
                 Blame::Repaired => {}
                 Blame::NoPair => done.left.push(title),

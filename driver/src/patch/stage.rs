@@ -24,6 +24,7 @@ use crate::base::event::{Event, Observer};
 use crate::base::input::{self, root};
 use crate::base::settings::SearchSettings;
 use crate::build::gated::Subject;
+use crate::build::reliance::is_of_discipline;
 use crate::build::units::own_version;
 use crate::check::explanation::Explanation;
 use crate::check::exploration::{fails, without_cuts};
@@ -249,7 +250,12 @@ impl Opened {
     }
 
     pub(super) fn verifier<'a>(&'a self, conditions: Conditions<'a>) -> Verifier<'a> {
-        let (workspace, repairs) = (&self.workspace, self.plans.iter().flat_map(|plan| plan.of_class(Class::Repair)).collect());
+        // A break of the locking discipline is tried only if the failure involves it, and that is a witness.
+        let suspects = self
+            .plans
+            .iter()
+            .flat_map(|plan| plan.of_class(Class::Precaution).filter(|lock| is_of_discipline(lock)).chain(plan.of_class(Class::Repair)));
+        let (workspace, repairs) = (&self.workspace, suspects.collect());
         Verifier { workspace, reader: Reader::new(workspace), author: Author::Atomfix, conditions, goal: Goal::Failures, repairs }
     }
 }

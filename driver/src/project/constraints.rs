@@ -34,6 +34,9 @@ pub(crate) struct Stored {
     /// Whether its regions are observed pairs, each to be kept atomic by the cheapest mechanism.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) as_pairs: bool,
+    /// Whether it excludes only a result that differs from that of plain runs, and may be right. Its lock can then pause.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) precaution: bool,
     pub(crate) enforce: Constraint,
 }
 

@@ -100,7 +100,12 @@ impl<'a> Nesting<'a> {
 
     /// Whether other threads count as running beside a node.
     pub(super) fn has_rivals(&self, point: Point) -> bool {
-        self.context.execution.at(point).threaded || (self.paths == Paths::Named && self.context.execution.may_have_rivals(point))
+        let execution = &self.context.execution;
+        match self.paths {
+            Paths::Executed => execution.at(point).threaded,
+            Paths::Possible => execution.at(point).threaded || execution.is_overlapped,
+            Paths::Named => execution.may_have_rivals(point),
+        }
     }
 
     /// The calls of a function that ran, and those in the user's code that name it.

@@ -20,7 +20,9 @@ use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};
 /// Pairs of one rank may share a lock.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Rank {
-    /// Harmful data races and their chains. They get a lock however hot they are.
+    /// Pairs whose interleaving changed the result of a test. They get a lock however hot they are.
+    Tentative,
+    /// Harmful data races and their chains, likewise.
     Harmful,
     /// The other data races that runs have shown.
     Race,
@@ -46,7 +48,8 @@ pub(super) fn precautions(
     }
     let (mut ordered, mut keys) = (repairs.locks.clone(), keys.to_vec());
     let races = left.iter().copied().filter(|&n| candidates[n].risk == Risk::Race).collect();
-    for (rank, wanted) in [(Rank::Harmful, harmful), (Rank::Race, races), (Rank::Weak, left.clone())] {
+    let tentative = left.iter().copied().filter(|&n| candidates[n].is_tentative).collect();
+    for (rank, wanted) in [(Rank::Tentative, tentative), (Rank::Harmful, harmful), (Rank::Race, races), (Rank::Weak, left.clone())] {
         // A keyed lock cannot be hoisted above a lock by type that is taken within it.
         let typed = nesting.with_callers(ordered.iter().filter(|group| group.key == Key::Type).flat_map(Group::acquirers));
         for &n in left.iter().filter(|&&n| candidates[n].region.iter().flat_map(Region::points).any(|point| typed.contains(&point))) {
@@ -75,7 +78,7 @@ fn locks_of(
     loop {
         let (mut locks, mut hot) = (Locks::new(context, candidates, keys), Vec::new());
         match rank {
-            Rank::Harmful => locks.add(&(wanted & left), left.iter().copied()),
+            Rank::Tentative | Rank::Harmful => locks.add(&(wanted & left), left.iter().copied()),
             Rank::Race | Rank::Weak => hot = locks.add_within(&(wanted & left), allowance),
         }
         let groups = resolve(nesting, locks.into_groups(), inner, allowance);

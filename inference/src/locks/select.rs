@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use model::hardening::{Class, Mechanism};
 use model::ids::FunctionId;
 
-use super::discipline::{Holds, gaps, unguarded, uses};
+use super::discipline::{Holds, gaps, inversions, unguarded, uses};
 use super::group::{Allowance, Group};
 use super::mechanism::keys;
 use super::nesting::{Nesting, Paths};
@@ -34,8 +34,15 @@ pub(crate) struct Chosen {
     pub(crate) placements: BTreeMap<FunctionId, Placement>,
 }
 
+/// The locks of the plan.
+pub(crate) struct Selection {
+    pub(crate) locks: Vec<Chosen>,
+    /// The program's lock-order inversions that no repair covers, and that the checker does not see.
+    pub(crate) inversions: Vec<[Point; 2]>,
+}
+
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
-pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<Chosen> {
+pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops: &Loops, candidates: &mut Vec<Candidate>) -> Selection {
     let [possible, executed, named] =
         [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, loops, paths));
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
@@ -44,12 +51,19 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     let holds = Holds::of(&possible);
     let (named, uses) = (named.with_sections(|function| holds.sections(function)), uses(&holds));
     let mut deviations = unguarded(&holds, &uses, loops, candidates, &repairs.locks.iter().chain(&repairs.atomic).collect::<Vec<_>>());
-    deviations.extend(gaps(&holds, &uses, candidates, &repairs.locks));
-    let deviations = resolve(&named, deviations, &repairs.locks, Allowance::UNLIMITED);
-    let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&deviations[..], &repairs.locks].concat() };
+    deviations.extend(gaps(&holds, candidates, &repairs.locks));
+    let mut of_class = |class| deviations.extract_if(.., |one| one.0 == class).map(|(_, group)| group).collect();
+    let witnessed = resolve(&named, of_class(Class::Repair), &repairs.locks, Allowance::UNLIMITED);
+    let always_on = [&witnessed[..], &repairs.locks].concat();
+    let mut suspects = resolve(&named, of_class(Class::Precaution), &always_on, Allowance::UNLIMITED);
+    let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&suspects[..], &always_on].concat() };
     let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);
     if context.options.max_overhead <= 0.0 {
-        precautions.drain(..).flat_map(|group| group.candidates).for_each(|n| candidates[n].region = Err(Refusal::NoBudget));
+        precautions
+            .drain(..)
+            .chain(suspects.drain(..))
+            .flat_map(|group| group.candidates)
+            .for_each(|n| candidates[n].region = Err(Refusal::NoBudget));
     }
 
     for sequence in repairs.locks.iter().filter_map(|group| sequences(context, group)).flatten() {
@@ -59,7 +73,8 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     let mut chosen = Vec::new();
     for (groups, nesting, class, mechanism) in [
         (precautions, &executed, Class::Precaution, Mechanism::Lock),
-        (deviations, &named, Class::Repair, Mechanism::Lock),
+        (suspects, &named, Class::Precaution, Mechanism::Lock),
+        (witnessed, &named, Class::Repair, Mechanism::Lock),
         (repairs.locks, &possible, Class::Repair, Mechanism::Lock),
         (repairs.atomic, &possible, Class::Repair, Mechanism::Atomic),
     ] {
@@ -70,7 +85,8 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
             chosen[n].mechanism = Mechanism::Atomic;
         }
     }
-    chosen
+    let is_gated = |points: &[Point; 2]| always_on.iter().any(|group| points.iter().all(|point| group.usage.contains_key(point)));
+    Selection { locks: chosen, inversions: inversions(&holds).into_iter().filter(|points| !is_gated(points)).collect() }
 }
 
 /// Whether a lock has only sequences, and no other lock is acquired in the middle of one.

@@ -63,6 +63,8 @@ pub(crate) struct Execution {
     from_outside: Set<FunctionId>,
     /// Whether it is a library, or a program whose `main` was not profiled.
     is_open: bool,
+    /// Whether a witness has run code concurrently that the profiled runs did not. Then any code may run so.
+    pub(crate) is_overlapped: bool,
     pub(crate) cpu_ns: f64,
     /// How many processes a run of the workload has. All other figures are of an average process.
     pub(crate) processes: f64,
@@ -80,8 +82,18 @@ impl Execution {
         let seeds: BTreeSet<u64> = passing.iter().map(|observed| observed.run.seed).collect();
         let processes = passing.len().max(1) as f64 / seeds.len().max(1) as f64;
         let (callers, from_outside) = (vec![Vec::new(); code.flows.len()], Set::default());
-        let mut execution =
-            Self { nodes, callers, from_outside, is_open: false, cpu_ns: 0.0, wall_ns: 0.0, events: 0.0, sections: 0.0, processes };
+        let mut execution = Self {
+            nodes,
+            callers,
+            from_outside,
+            is_open: false,
+            is_overlapped: false,
+            cpu_ns: 0.0,
+            wall_ns: 0.0,
+            events: 0.0,
+            sections: 0.0,
+            processes,
+        };
         let entries: BTreeMap<SiteKey, Point> =
             code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).collect();
         let work = execution.count(code, &entries, &passing);
@@ -109,7 +121,7 @@ impl Execution {
 
     /// Whether a node can run beside another thread under any load. A library's callers may have threads where its tests have none.
     pub(crate) fn may_have_rivals(&self, point: Point) -> bool {
-        self.is_open || self.at(point).threaded
+        self.is_open || self.is_overlapped || self.at(point).threaded
     }
 
     /// Whether code of another linked file has called a function.

@@ -40,6 +40,15 @@ pub(crate) struct Conflicts {
     pub(crate) races: bool,
 }
 
+/// What to make of two accesses that a mutex or an atomic ordered in every run. That is how data is published, but it may be chance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WeakOrder {
+    /// They conflict only if their memory is also in a data race.
+    Trusted,
+    /// They conflict if they look like a missing lock.
+    Doubted,
+}
+
 /// All shared variables.
 #[derive(Debug, Default)]
 pub(crate) struct Shared {
@@ -52,7 +61,7 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    pub(crate) fn of<'a>(code: &Code<'a>, totals: &Totals, execution: &Execution, operands: &Operands<'a>) -> Self {
+    pub(crate) fn of<'a>(code: &Code<'a>, totals: &Totals, execution: &Execution, operands: &Operands<'a>, order: WeakOrder) -> Self {
         let mut shared = Self::default();
         let is_cold = |site: &Site| execution.at(site.point).count < f64::from(ENOUGH_EXECUTIONS);
         let is_global = |site: &Site| matches!(operands.of_site(code, *site)[..], [memory] if is_global(operands, memory));
@@ -75,9 +84,14 @@ impl Shared {
         }
         // An order that is made by chance hides a race. But it also passes objects through queues, so it must look like a missing lock.
         let is_locked = |site: &Site| totals.is_locked(site);
+        let neighbors =
+            totals.together.iter().chain(totals.conflicts.keys()).filter(|(a, b)| a.effect != Effect::Free && b.effect != Effect::Free);
+        let racy: BTreeSet<Site> =
+            neighbors.flat_map(|&(a, b)| [(a, b), (b, a)]).filter(|&(a, _)| shared.conflicts(a).races).map(|(_, b)| b).collect();
         for (a, b) in totals.weakly_ordered.iter().filter(|sites @ (a, b)| is_cold(a) && is_cold(b) && matters(sites)) {
             let lacks_lock = is_locked(a) != is_locked(b) && [a, b].into_iter().all(|site| !is_first(site) && site.effect != Effect::Free);
-            if is_global(a) || is_global(b) || lacks_lock {
+            let is_doubted = order == WeakOrder::Doubted || racy.contains(a) || racy.contains(b);
+            if is_doubted && (is_global(a) || is_global(b) || lacks_lock) {
                 shared.conflict(*a, *b, Meeting::Unordered);
             }
         }

@@ -80,6 +80,8 @@ pub(crate) struct Candidate {
     pub(crate) risk: Risk,
     /// Whether it is two reads of which the second leads to an update, as in `if (n < limit) n++`.
     pub(crate) precedes_update: bool,
+    /// Whether its risk comes only from a result that may be right.
+    pub(crate) is_tentative: bool,
     pub(crate) region: Result<Region, Refusal>,
 }
 
@@ -109,6 +111,7 @@ impl Candidate {
             remotes: Remotes::new(),
             risk: Risk::UnrunWrite,
             precedes_update: false,
+            is_tentative: false,
             region: Err(Refusal::SpansIterations),
         }
     }
@@ -179,7 +182,7 @@ impl Candidate {
 
     /// Whether a failure or the user asks for it.
     pub(crate) fn is_demonstrated(&self) -> bool {
-        self.risk.ignores_budget()
+        self.risk.ignores_budget() && !self.is_tentative
     }
 
     /// Whether it is a data race that is wrong on its face: plain memory is read and then written, by the program or in a library call.

@@ -20,4 +20,6 @@ mod links;
 
 mod collect;
 
+pub(super) mod tentative;
+
 pub(super) use collect::candidates;

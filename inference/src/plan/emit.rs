@@ -10,7 +10,7 @@ use model::repair::{Lock, LockedAccess, Pair, RefusedPair, Repair, Risk, Share, 
 use super::orders::order;
 use crate::context::Context;
 use crate::locks::cost::INTERPOSED_NS;
-use crate::locks::select::Chosen;
+use crate::locks::select::{Chosen, Selection};
 use crate::pairs::candidate::{Candidate, Refusal, Region, Unit};
 use crate::pairs::verdict::unexplained_failures;
 use crate::place::actions::{Labels, operations_of};
@@ -77,8 +77,19 @@ fn repairs(locks: &[Chosen]) -> impl Iterator<Item = &Chosen> {
     locks.iter().filter(|lock| lock.class == Class::Repair)
 }
 
+/// What a user should know about a plan.
+pub(crate) fn findings(context: &Context<'_>, Selection { locks, inversions }: &Selection) -> Vec<String> {
+    let is_sequential = context.totals.sites.values().all(|seen| seen.shared == 0);
+    let untested = "no test runs this concurrently: no two threads used the same memory, so the profile cannot show that the code is safe";
+    let deadlocks = inversions.iter().map(|points| {
+        let [one, other] = points.map(|point| context.code.text(point));
+        format!("possible deadlock that hardening leaves as it is: {one} and {other} take two mutexes in opposite orders")
+    });
+    is_sequential.then(|| untested.to_owned()).into_iter().chain(deadlocks).chain(covered_callbacks(context, locks)).collect()
+}
+
 /// A sentence for each callback that runs under a repair.
-pub(crate) fn covered_callbacks(context: &Context<'_>, locks: &[Chosen]) -> Vec<String> {
+fn covered_callbacks(context: &Context<'_>, locks: &[Chosen]) -> Vec<String> {
     let points = repairs(locks).flat_map(|lock| &lock.group.regions).flat_map(Region::points);
     let places: BTreeSet<String> = points.filter(|&point| context.code.is_callback(point)).map(|point| context.code.text(point)).collect();
     places
@@ -101,6 +112,11 @@ pub(crate) fn name<'v>(context: &Context<'_>, variables: impl IntoIterator<Item 
         Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
         _ => names.join(", "),
     }
+}
+
+/// What a candidate accesses. The data of the discipline is no variable unless the runs shared it.
+pub(crate) fn subject(context: &Context<'_>, candidate: &Candidate) -> String {
+    if candidate.variables.is_empty() { "data that the program locks".to_owned() } else { name(context, &candidate.variables) }
 }
 
 fn pair(context: &Context<'_>, candidate: &Candidate) -> Option<Pair> {
@@ -130,9 +146,9 @@ fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<RefusedPair> 
         candidates.iter().filter_map(|candidate| Some((candidate, candidate.region.as_ref().err()?))).collect();
     all.sort_by_key(|(candidate, why)| (is_not_atomic(why), **why == Refusal::Waits, candidate.risk, candidate.frontier));
     let refused = |(candidate, why): (&Candidate, &Refusal)| RefusedPair {
-        risk: Some(candidate.risk),
+        risk: Some(if candidate.is_tentative { Risk::Opportunity } else { candidate.risk }),
         why: why.to_string(),
-        variable: name(context, &candidate.variables),
+        variable: subject(context, candidate),
         from: context.code.text(candidate.head()),
         to: context.code.text(candidate.tail()),
         seen: candidate.counts.seen,

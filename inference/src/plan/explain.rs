@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use model::ids::{LockId, SiteKey};
 use model::operation::Effect;
 
-use super::emit::name;
+use super::emit::{name, subject};
 use crate::context::Context;
 use crate::locks::select::Chosen;
 use crate::observed::code::{Point, Site};
-use crate::pairs::candidate::Candidate;
+use crate::pairs::candidate::{Candidate, Unit};
 
 /// Conflicting accesses that are listed.
 const RIVALS_SHOWN: usize = 5;
@@ -41,13 +41,25 @@ pub(crate) fn explain(context: &Context<'_>, locks: &[Chosen], candidates: &[Can
             Ok(_) => locks.iter().filter(|(_, group)| group.candidates.contains(&n)).map(|(id, _)| format!("enforced by {id}")).collect(),
             Err(refusal) => format!("no lock: {refusal}"),
         };
-        let (from, to, variables) = (code.text(candidate.head()), code.text(candidate.tail()), name(context, &candidate.variables));
-        lines.push(format!("pair on {variables}, {from} .. {to} ({}): {fate}", candidate.risk));
+        let (from, to, variables) = (code.text(candidate.head()), code.text(candidate.tail()), subject(context, candidate));
+        lines.push(format!("pair on {variables}, {from} .. {to} ({}): {fate}", evidence(candidate)));
     }
     if lines.len() == explained {
         lines.push(format!("no lock: {}", harmless(context, point, &sites)));
+    } else if !context.execution.at(point).ran || !context.execution.at(point).threaded {
+        lines.push("no test runs this concurrently".to_owned());
     }
     lines.join("\n  ") + "\n"
+}
+
+fn evidence(candidate: &Candidate) -> String {
+    if candidate.is_tentative {
+        "interleaving it changes a result that no test rejects".to_owned()
+    } else if candidate.unit == Unit::Discipline && !candidate.is_demonstrated() {
+        "against the program's own locking".to_owned()
+    } else {
+        candidate.risk.to_string()
+    }
 }
 
 /// Why a node is in no candidate.
@@ -59,13 +71,13 @@ fn harmless(context: &Context<'_>, point: Point, sites: &[Site]) -> String {
     let why = if !node.ran {
         "no profiled run executed it, and it conflicts with no enforced pair"
     } else if !node.threaded {
-        "it runs before the first thread is created"
+        "no test runs this concurrently: it ran only while the process had one thread"
     } else if sites.iter().any(|&site| !context.shared.of_site(site).is_empty()) {
         "it is a single access, or the program's own locks already make its pairs atomic"
     } else if sites.iter().filter_map(|site| context.totals.sites.get(site)).any(|seen| seen.shared > 0) {
-        "other threads only read this memory, or synchronization orders their accesses"
+        "other threads only read this memory, or synchronization orders their accesses; no test runs this concurrently with a conflicting access"
     } else if node.callees.is_empty() {
-        "no other thread had accessed its memory"
+        "no test runs this concurrently on the same memory: no other thread had accessed it"
     } else {
         "no pair that can be interleaved begins or ends at this call; ask about a line in the callee"
     };

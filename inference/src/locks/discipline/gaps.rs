@@ -1,20 +1,20 @@
 //! Critical sections that a function ends and at once begins again. To keep the mutex in between costs no more than to give it up.
 //!
-//! The code between them must be straight and call nothing but accessors. A gap that a loop passes without another release, a write or a count is left
+//! The code between them must be straight and call nothing but accessors. A gap that a loop passes without another release is left
 //! open: the loop may wait for what other threads do in it. So is one in a section that the caller began, and one that passing runs show to be harmless.
 //! A reader has to unlock before it can write, so that gap is no break of the discipline. Nor is the way around work that is done in the
 //! gap at other times, as in `unlock(); if (callback) callback(); lock();`.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use model::external::SyncOp;
+use model::hardening::Class;
 use model::ids::NodeId;
 use model::operation::Effect;
 use model::repair::{Key, Risk};
 
 use super::holds::{Holds, Operation, straight};
 use super::paths::Path;
-use super::uses::Uses;
 use crate::base::sets::Set;
 use crate::locks::group::Group;
 use crate::locks::mechanism::can_reserve;
@@ -22,12 +22,11 @@ use crate::locks::mutexes::lock_pointer;
 use crate::observed::code::{Point, Site};
 use crate::observed::totals::Frontier;
 use crate::pairs::candidate::{Candidate, Refusal, Region, Unit};
-use crate::pairs::loops::is_counted;
 use crate::pairs::region::{measured, single};
 use crate::pairs::ruled;
 
 /// A lock for the gaps of each function that no lock of `known` closes. Their candidates are added.
-pub(crate) fn gaps(holds: &Holds<'_>, uses: &[Uses<'_>], candidates: &mut Vec<Candidate>, known: &[Group]) -> Vec<Group> {
+pub(crate) fn gaps(holds: &Holds<'_>, candidates: &mut Vec<Candidate>, known: &[Group]) -> Vec<(Class, Group)> {
     let context = holds.nesting.context;
     let is_closed = |region: &Region| known.iter().any(|group| region.points().all(|point| group.usage.contains_key(&point)));
     let excused = candidates.iter().filter(|candidate| matches!(candidate.region, Err(Refusal::Excused(_))));
@@ -37,35 +36,48 @@ pub(crate) fn gaps(holds: &Holds<'_>, uses: &[Uses<'_>], candidates: &mut Vec<Ca
         excused.iter().any(|pair| pair.function == gap.function && rank(pair.head) <= rank(gap.head) && rank(gap.tail) <= rank(pair.tail))
     };
     let (code, mut groups, can_reserve) = (&context.code, Vec::new(), can_reserve(context));
-    let writes: BTreeSet<Point> = uses.iter().flat_map(Uses::writes).collect();
     for function in code.functions() {
         let new = |key| Group { key, title: Some("a split critical section".to_owned()), ..Group::default() };
-        let (mut keeping, mut excluding) = (new(Key::Mutex), new(Key::Type));
+        let mut own = BTreeMap::new();
         for unlock in code.points(function) {
             let [(Operation::Unlock, mutex)] = holds.steps(unlock) else { continue };
-            let regions = after(holds, &writes, mutex, unlock);
-            let group = match mutex.name {
+            let regions = after(holds, mutex, unlock);
+            let key = match mutex.name {
                 _ if regions.is_empty() => continue,
-                _ if can_reserve && holds.is_reservable(unlock) => &mut keeping,
+                _ if can_reserve && holds.is_reservable(unlock) => Key::Mutex,
                 // After such a wait the lock would come after the mutex, in a cycle that the runtime does not see.
                 Some(_) if code.points(function).any(|point| holds.waits_unseen(point)) => continue,
-                Some(_) => &mut excluding,
+                Some(_) => Key::Type,
                 None => continue,
             };
-            for region in regions.into_iter().filter(|region| !is_closed(region) && !is_excused(region)) {
+            for region in regions.into_iter().filter(|region| !is_closed(region)) {
+                let has_witness = has_witness(holds, mutex, &region);
+                if !has_witness && is_excused(&region) {
+                    continue;
+                }
                 let mut candidate = Candidate::new(Unit::Discipline, region.frontier);
                 (candidate.risk, candidate.region) = (Risk::Opportunity, Ok(region.clone()));
                 ruled::apply(context, &mut candidate);
                 if candidate.region.is_ok() {
+                    let class = if has_witness || candidate.is_demonstrated() { Class::Repair } else { Class::Precaution };
+                    let group = own.entry((class, key)).or_insert_with(|| new(key));
                     close(holds, group, mutex, region);
                     group.candidates.push(candidates.len());
                 }
                 candidates.push(candidate);
             }
         }
-        groups.extend([keeping, excluding].into_iter().filter(|group| !group.regions.is_empty()));
+        groups.extend(own.into_iter().map(|((class, _), group)| (class, group)));
     }
     groups
+}
+
+/// Whether a witnessed site lies in a gap, or in one of the critical sections that it separates.
+fn has_witness(holds: &Holds<'_>, mutex: &Path, gap: &Region) -> bool {
+    let Frontier { function, head, tail } = gap.frontier;
+    let begins = Vec::from_iter(holds.at((function, head)).filter(|hold| hold.1.is(mutex)).map(|hold| hold.0).chain([tail]));
+    let mut witnessed = holds.nesting.context.witnessed.iter().copied().filter(|point| point.0 == function);
+    witnessed.any(|point| gap.points().any(|own| own == point) || holds.at(point).any(|hold| begins.contains(&hold.0)))
 }
 
 /// Adds a gap to a lock. One by type is exclusive there, and shared while any function locks a mutex of that name.
@@ -94,7 +106,7 @@ fn shares(holds: &Holds<'_>, point: Point) -> bool {
 }
 
 /// The regions from a node that unlocks to each that locks the same mutex again.
-fn after(holds: &Holds<'_>, writes: &BTreeSet<Point>, mutex: &Path, unlock @ (function, head): Point) -> Vec<Region> {
+fn after(holds: &Holds<'_>, mutex: &Path, unlock @ (function, head): Point) -> Vec<Region> {
     let context = holds.nesting.context;
     let is_shared = |node: NodeId| shares(holds, (function, node));
     let begins = Vec::from_iter(holds.at(unlock).filter(|(since, held)| since.index() != 0 && held.is(mutex)).map(|hold| hold.0));
@@ -130,8 +142,7 @@ fn after(holds: &Holds<'_>, writes: &BTreeSet<Point>, mutex: &Path, unlock @ (fu
     };
     let is_gap = |tail: NodeId| relocks(tail) && !is_for_work(holds, mutex, Frontier { function, head, tail }, &between);
     let tails = Vec::from_iter(reached.iter().filter(|&tail| is_gap(tail) && (!is_element || shares_memory(tail))));
-    let does_not_poll = |point: Point| lets_in(point) || writes.contains(&point) || is_counted(context, point);
-    let open: Set<NodeId> = code.points(function).filter(|&point| !tails.is_empty() && does_not_poll(point)).map(|point| point.1).collect();
+    let open: Set<NodeId> = code.points(function).filter(|&point| !tails.is_empty() && lets_in(point)).map(|point| point.1).collect();
     let regions = tails.into_iter().filter(|&tail| flow.between(tail, head, &open).is_none()).map(|tail| {
         let interior = flow.inside(head, tail, &between);
         let next = interior.iter().chain([head]).flat_map(|node| flow.successors(node)).copied();

@@ -6,11 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
+use model::hardening::Class;
 use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
 use model::repair::{Key, Risk};
 
 use super::class::{Contexts, Held};
+use super::evidence::{Evidence, Seen};
 use super::extent::{extent, global_sections, spanning};
 use super::fault::{Fault, Lack, calls_in, lacks};
 use super::guard::{closest, guarded, is_changed, is_entry};
@@ -36,6 +38,7 @@ struct Deviation<'a> {
     function: FunctionId,
     fault: Fault,
     is_sole: bool,
+    evidence: Evidence,
     /// The memory that shows it best.
     uses: &'a Uses<'a>,
     /// Its nodes that show it.
@@ -66,7 +69,7 @@ pub(crate) fn unguarded(
     loops: &Loops,
     candidates: &mut Vec<Candidate>,
     known: &[&Group],
-) -> Vec<Group> {
+) -> Vec<(Class, Group)> {
     let (nesting, context) = (holds.nesting, holds.nesting.context);
     let mut calls = vec![Vec::new(); context.code.flows.len()];
     for callee in context.code.functions() {
@@ -83,22 +86,32 @@ pub(crate) fn unguarded(
         let whole: Vec<&Group> = known.iter().copied().filter(is_whole).collect();
         deviation.faulty.iter().all(|&point| is_within(nesting, &whole, point, &mut BTreeSet::new()))
     };
-    let found = deviations(&guarded).into_iter().filter(|(_, one)| is_open(context, one.function) && !is_covered(one));
+    let found = deviations(&Seen::of(context, candidates), &guarded)
+        .into_iter()
+        .filter(|(_, one)| is_open(context, one.function) && !is_covered(one));
     let found: Vec<_> = found.filter_map(|((guard, _), one)| Some((&guards[guard], regions(&guards[guard], loops, &one)?, one))).collect();
     let routes: Vec<Vec<Address>> = found.iter().map(|(held, _, one)| one.routes(held)).collect();
     let ways = found.iter().zip(&routes).flat_map(|((.., one), routes)| routes.iter().map(move |route| (route, &one.bare)));
     let namers = namers(context, ways.flat_map(|(route, points)| points.iter().map(move |&point| (route, point))).collect());
-    let (mut taking, mut replacing) = (Vec::new(), BTreeMap::<&Address, Group>::new());
+    let (mut taking, mut replacing) = (Vec::new(), BTreeMap::<(&Address, Class), Group>::new());
     for ((held, regions, one), routes) in found.into_iter().zip(&routes) {
         let by = |route: &Address| Some((route.clone(), takers(&one.bare, &regions, |point| namers.contains(&(route, point)))?));
         let takers = routes.iter().find_map(by);
         match lock(held, (loops, uses), (&one, regions, takers), candidates) {
             // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.
-            Some(group) if group.key == Key::Type => replacing.entry(held.guard).or_default().absorb(context, group),
+            Some((class, group)) if group.key == Key::Type => replacing.entry((held.guard, class)).or_default().absorb(context, group),
             group => taking.extend(group),
         }
     }
-    replacing.into_values().chain(taking).collect()
+    // No lock serves both classes, so a suspect excludes a repaired function only if that takes the precaution too.
+    for &guard in guards.keys() {
+        if let Some(repair) = replacing.get(&(guard, Class::Repair)).cloned()
+            && let Some(precaution) = replacing.get_mut(&(guard, Class::Precaution))
+        {
+            precaution.absorb(context, Group { candidates: Vec::new(), title: None, ..repair });
+        }
+    }
+    replacing.into_iter().map(|((_, class), group)| (class, group)).chain(taking).collect()
 }
 
 /// Whether locks can be placed in a function.
@@ -115,15 +128,26 @@ fn is_within(nesting: &Nesting<'_>, locks: &[&Group], point: Point, seen: &mut B
 }
 
 /// By guard and function.
-fn deviations<'u, 'a>(guarded: &[(&'u Uses<'u>, &Held<'a>)]) -> BTreeMap<(&'a Address, FunctionId), Deviation<'u>> {
+fn deviations<'u, 'a>(seen: &Seen<'_>, guarded: &[(&'u Uses<'u>, &Held<'a>)]) -> BTreeMap<(&'a Address, FunctionId), Deviation<'u>> {
     let mut found = BTreeMap::<_, Deviation<'u>>::new();
     let all = guarded.iter().flat_map(|&(uses, held)| lacks(held, uses).into_iter().map(move |lack| (uses, held, lack)));
     for (uses, held, Lack { fault, function, points, is_sole }) in all {
-        let new = || Deviation { function, fault, is_sole, uses, faulty: BTreeSet::new(), bare: BTreeSet::new(), aliased: BTreeSet::new() };
+        let evidence = seen.evidence(held, uses, &points);
+        let new = || Deviation {
+            function,
+            fault,
+            is_sole,
+            evidence,
+            uses,
+            faulty: BTreeSet::new(),
+            bare: BTreeSet::new(),
+            aliased: BTreeSet::new(),
+        };
         let deviation = found.entry((held.guard, function)).or_insert_with(new);
         if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
             (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
         }
+        deviation.evidence = evidence.max(deviation.evidence);
         deviation.faulty.extend(points);
     }
     for (&(guard, function), deviation) in &mut found {
@@ -203,18 +227,29 @@ fn lock(
     (loops, all): (&Loops, &[Uses<'_>]),
     (deviation, regions, takers): (&Deviation<'_>, Vec<Region>, Option<Taking>),
     candidates: &mut Vec<Candidate>,
-) -> Option<Group> {
+) -> Option<(Class, Group)> {
     let (context, function) = (held.holds.nesting.context, deviation.function);
-    if takers.is_none() && !is_clear(held, deviation) {
+    let has_witness = regions.iter().flat_map(Region::points).any(|point| context.witnessed.contains(&point));
+    if takers.is_none() && !has_witness && !is_clear(held, deviation) {
         return None;
     }
     let name = source_name(&context.code, deviation.uses.place);
     let mut group = Group { title: Some(format!("{name}, which is locked elsewhere")), ..Group::default() };
+    let mut own = Vec::new();
     for region in regions.iter().filter(|region| region.is_single() && region.points().any(|point| deviation.faulty.contains(&point))) {
         let mut candidate = Candidate::new(Unit::Discipline, region.frontier);
         candidate.variables.extend(deviation.uses.all.iter().flat_map(|&site| context.shared.of_site(site)));
         (candidate.risk, candidate.region) = (Risk::Opportunity, Ok(region.clone()));
         ruled::apply(context, &mut candidate);
+        own.push(candidate);
+    }
+    let class = match deviation.evidence {
+        _ if has_witness || own.iter().any(Candidate::is_demonstrated) => Class::Repair,
+        Evidence::Witnessed => Class::Repair,
+        Evidence::Suspect => Class::Precaution,
+        Evidence::Cleared => return None,
+    };
+    for candidate in own {
         group.candidates.extend(candidate.region.is_ok().then_some(candidates.len()));
         candidates.push(candidate);
     }
@@ -223,7 +258,7 @@ fn lock(
     group.regions = regions;
     if let Some((address, takers)) = takers {
         takers.into_iter().for_each(|point| group.add_access(context, Site { point, effect: Effect::Write }));
-        return Some(Group { key: Key::Mutex, address: Some(address), ..group });
+        return Some((class, Group { key: Key::Mutex, address: Some(address), ..group }));
     }
     let mut rivals = &deviation.aliased | &held.virtual_calls();
     for contexts in all.iter().map(|uses| held.contexts(uses.points())) {
@@ -242,7 +277,7 @@ fn lock(
         group.add_region(context, &section, |_| false);
         group.hoists.push(section);
     }
-    Some(group)
+    Some((class, group))
 }
 
 /// Those of some nodes that can name their mutex. The passes are asked once, since they read the code anew each time.

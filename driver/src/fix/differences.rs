@@ -1,0 +1,17 @@
+//! Schedules that fail only in that their output or files differ from those of plain runs. No test has rejected such a result.
+
+use explorer::expectations::{ENV_SAME_FILES, ENV_SAME_OUTPUT};
+use explorer::target::surroundings::Surroundings;
+use model::report::FailureKind;
+
+/// The calling thread's surroundings without the comparison, if they have one.
+pub(super) fn without_comparison() -> Option<Surroundings> {
+    let mut surroundings = Surroundings::current();
+    let removed = surroundings.variables.extract_if(.., |(name, _)| name == ENV_SAME_OUTPUT || name == ENV_SAME_FILES).count();
+    (removed > 0).then_some(surroundings)
+}
+
+/// Whether a failure in the calling thread's surroundings is such a difference.
+pub(super) fn is_difference(kind: FailureKind) -> bool {
+    kind == FailureKind::OutputMismatch && without_comparison().is_some()
+}

@@ -1,0 +1,155 @@
+//! What the runs saw of the accesses that lack a guard. The code alone cannot tell a forgotten lock from data that needs none.
+//!
+//! Creating and joining threads clears no access: that is also how a test makes its calls one after another.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::external::SyncOp;
+use model::ids::{FunctionId, NodeId};
+use model::operation::Effect;
+
+use super::class::Held;
+use super::uses::Uses;
+use crate::base::sets::Set;
+use crate::context::Context;
+use crate::observed::code::{Point, Site};
+use crate::pairs::candidate::Candidate;
+
+/// The weakest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Evidence {
+    /// The data was published, handed over or private.
+    Cleared,
+    /// Only the discipline speaks against the code.
+    Suspect,
+    /// A failure, a harmful data race or a rule does too.
+    Witnessed,
+}
+
+/// The recorded order and ownership.
+pub(super) struct Seen<'a> {
+    context: &'a Context<'a>,
+    /// The accesses of harmful races, and of pairs behind a failure.
+    harmful: BTreeSet<Site>,
+    /// Accesses that a release and an acquire ordered with a conflicting one of another thread.
+    ordered: BTreeSet<Site>,
+    /// For each access, those that came next to it on the same memory.
+    neighbors: BTreeMap<Site, Vec<Site>>,
+    /// Those of them that followed each other in one thread, with the most threads of one run that did so.
+    threads: BTreeMap<(Site, Site), u32>,
+    /// The functions that a created thread ran.
+    in_threads: Set<FunctionId>,
+}
+
+impl<'a> Seen<'a> {
+    pub(super) fn of(context: &'a Context<'a>, candidates: &[Candidate]) -> Self {
+        let Context { code, totals, execution, .. } = context;
+        let is_harmful = |one: &&Candidate| one.region.is_ok() && (one.is_demonstrated() || one.is_harmful_race(context));
+        let ends = |one: &Candidate| [one.head(), one.tail()].into_iter().flat_map(|point| recorded(context, point));
+        let harmful = candidates.iter().filter(is_harmful).flat_map(|one| one.sites().chain(ends(one))).collect();
+        let mut threads = BTreeMap::<_, u32>::new();
+        for (pair, counts) in &totals.pairs {
+            for sites in [(pair.first, pair.second), (pair.second, pair.first)] {
+                threads.entry(sites).and_modify(|most| *most = counts.threads.max(*most)).or_insert(counts.threads);
+            }
+        }
+        let mut ordered: BTreeSet<Site> = totals.weakly_ordered.iter().flat_map(|&(a, b)| [a, b]).collect();
+        let (mut neighbors, woken) = (BTreeMap::<_, Vec<_>>::new(), after_waits(context));
+        for (a, b) in totals.together.iter().flat_map(|&(a, b)| [(a, b), (b, a)]) {
+            neighbors.entry(a).or_default().push(b);
+            let is_received = woken.contains(&b.point) && execution.at(b.point).migrates > 0.0 && !threads.contains_key(&(a, b));
+            if is_received && (a.effect.writes() || b.effect.writes()) {
+                ordered.extend([a, b]);
+            }
+        }
+        let starts_thread = |&function: &FunctionId| {
+            let (body, entry) = (code.program.function(function), execution.at((function, NodeId(0))));
+            entry.ran
+                && entry.threaded
+                && execution.callers(function).is_empty()
+                && (body.local || !execution.is_open())
+                && body.name != "main"
+        };
+        let parallel = totals.pairs.iter().filter(|(_, counts)| counts.threads > 1).map(|(pair, _)| pair.frontier.function);
+        let in_threads = called_from(context, code.functions().filter(starts_thread).chain(parallel).collect());
+        Self { context, harmful, ordered, neighbors, threads, in_threads }
+    }
+
+    /// That for the nodes of one function which use some data without its guard.
+    pub(super) fn evidence(&self, held: &Held<'_>, uses: &Uses<'_>, points: &BTreeSet<Point>) -> Evidence {
+        let context = self.context;
+        let reached = with_callees(context, points.iter().copied());
+        let bare = self.accesses(uses.points().filter(|&point| reached.contains(&point) && !held.holds.has(held.guard, point)));
+        // A helper may also run under the guard, and be ordered by that.
+        let is_ordered = |site: &Site| self.ordered.contains(site) && !context.totals.is_locked(site);
+        if !bare.is_disjoint(&self.harmful) {
+            Evidence::Witnessed
+        } else if bare.is_empty() || bare.iter().any(|&site| context.shared.conflicts(site).races) {
+            Evidence::Suspect
+        } else if points.iter().any(|&point| context.execution.at(point).ran && context.execution.at(point).threaded)
+            && (bare.iter().any(is_ordered) || self.is_private(held, uses, &bare))
+        {
+            Evidence::Cleared
+        } else {
+            Evidence::Suspect
+        }
+    }
+
+    /// Whether threads shared data under the guard, but never the memory of these accesses. One thread alone shows nothing.
+    fn is_private(&self, held: &Held<'_>, uses: &Uses<'_>, bare: &BTreeSet<Site>) -> bool {
+        let Context { totals, shared, .. } = self.context;
+        let is_shared = |site: &Site| totals.sites.get(site).is_some_and(|seen| seen.shared > 0);
+        let among_threads = bare.iter().any(|site| is_shared(site) || self.in_threads.contains(site.point.0));
+        if !among_threads || !totals.conflicts.keys().any(|(a, b)| !held.is_bare(a.point) && !held.is_bare(b.point)) {
+            return false;
+        }
+        let (all, mut same_memory, mut work) = (self.accesses(uses.points()), bare.clone(), Vec::from_iter(bare.iter().copied()));
+        let mut changes_threads = false;
+        while let Some(site) = work.pop() {
+            changes_threads |= !shared.conflicts(site).rivals.is_empty();
+            for &next in self.neighbors.get(&site).into_iter().flatten().filter(|next| all.contains(next)) {
+                changes_threads |= is_shared(&next) && self.threads.get(&(site, next)) != Some(&1);
+                work.extend(same_memory.insert(next).then_some(next));
+            }
+        }
+        !changes_threads || same_memory.iter().all(|site| held.is_bare(site.point))
+    }
+
+    /// The recorded accesses of some uses. A call that is given the data stands for those of its callees.
+    fn accesses(&self, uses: impl Iterator<Item = Point>) -> BTreeSet<Site> {
+        with_callees(self.context, uses).into_iter().flat_map(|point| recorded(self.context, point)).collect()
+    }
+}
+
+fn recorded(context: &Context<'_>, point: Point) -> impl Iterator<Item = Site> {
+    Effect::ALL.into_iter().map(move |effect| Site { point, effect }).filter(|site| context.totals.sites.contains_key(site))
+}
+
+/// The nodes that follow an executed wait for a condition, a semaphore or a barrier.
+fn after_waits(context: &Context<'_>) -> BTreeSet<Point> {
+    let mut work = Vec::from_iter(context.executed_calls(|call| matches!(call.sync, Some((SyncOp::Wait | SyncOp::Meet, _)))));
+    let mut after = BTreeSet::new();
+    while let Some((function, node)) = work.pop() {
+        work.extend(context.code.flow(function).successors(node).iter().map(|&next| (function, next)).filter(|&next| after.insert(next)));
+    }
+    with_callees(context, after.into_iter())
+}
+
+/// These nodes, and those of the functions that they were seen to lead to.
+fn with_callees(context: &Context<'_>, points: impl Iterator<Item = Point>) -> BTreeSet<Point> {
+    let mut points: BTreeSet<Point> = points.collect();
+    let callees = called_from(context, points.iter().flat_map(|&point| context.execution.at(point).callees.keys().copied()).collect());
+    points.extend(callees.iter().flat_map(|function| context.code.points(function)));
+    points
+}
+
+/// These functions, and those that they were seen to lead to.
+fn called_from(context: &Context<'_>, mut work: Vec<FunctionId>) -> Set<FunctionId> {
+    let mut found = Set::default();
+    while let Some(function) = work.pop() {
+        if found.insert(function) {
+            work.extend(context.code.points(function).flat_map(|point| context.execution.at(point).callees.keys()));
+        }
+    }
+    found
+}

@@ -1,0 +1,81 @@
+//! Only a witness makes a lock permanent, also in code that the profile saw in one thread.
+
+use std::collections::BTreeSet;
+
+use inference::decide::{self, MutexCalls, Options, Target};
+use model::constraint::{Constraint, Region};
+use model::ids::{RunId, SiteKey};
+use model::observation::{Observations, Observed};
+
+use crate::support::observed::run;
+use crate::support::{Case, parse, site};
+
+/// An update in two critical sections, and a write in one.
+const SPLIT: &str = "fn f\n1: lock m -> 2\n2: read x -> 3\n3: unlock m -> 4\n4: lock m -> 5\n5: write x -> 6\n6: unlock m -> 7\n7: return
+    fn g\n1: lock m -> 2\n2: write x -> 3\n3: unlock m -> 4\n4: return\nheld f 2 m\nheld f 5 m\nheld g 2 m\npair f 2 5 X\n";
+
+const FORGOTTEN: &str = "fn f\n1: read x -> 2\n2: write x -> 3\n3: return
+    fn g\n1: lock m -> 2\n2: read x -> 3\n3: write x -> 4\n4: unlock m -> 5\n5: return\nheld g 2 m\nheld g 3 m\npair f 1 2 X\n";
+
+fn profile(observed: Observed) -> Observations {
+    Observations { runs: [(RunId(0), observed)].into(), ..Observations::default() }
+}
+
+fn sequential(case: &Case) -> Observations {
+    let mut observed = run(case);
+    observed.run.met.clear();
+    observed.run.sites.values_mut().for_each(|seen| seen.shared = 0);
+    observed.activity.values_mut().for_each(|activity| activity.threaded = false);
+    profile(observed)
+}
+
+/// The class of each lock, with the worst tier of its pairs.
+fn locks(case: &Case, observations: &Observations, options: &Options, witnessed: &[SiteKey], tentative: &[Constraint]) -> Vec<String> {
+    let witnessed: BTreeSet<SiteKey> = witnessed.iter().copied().collect();
+    let mut target = Target::new(decide::NOWHERE, MutexCalls::Seen);
+    (target.witnessed, target.tentative) = (&witnessed, tentative);
+    let plan = decide::infer_for(&case.program, observations, "test", options, target).plan;
+    assert_eq!(decide::check(&case.program, &plan).wrong, []);
+    let worst = |lock: &model::repair::Lock| lock.pairs.iter().map(|pair| pair.tier).max().expect("a pair");
+    plan.locks.iter().map(|lock| format!("{} {}", plan.class(lock.id), worst(lock))).collect()
+}
+
+fn exclusion() -> Constraint {
+    let region = |function, from, to| Region { from: site(function, from), to: site(function, to), iterates: false };
+    Constraint::Exclusive(vec![region("f", 2, 5), region("g", 2, 2)])
+}
+
+#[test]
+fn a_break_of_the_discipline_is_a_repair_only_with_a_witness_in_it() {
+    for case in [parse(SPLIT), parse(FORGOTTEN)] {
+        let with = |witnessed: &[SiteKey]| locks(&case, &sequential(&case), &Options::default(), witnessed, &[]);
+        assert_eq!(with(&[]), ["precaution certified"]);
+        assert_eq!(with(&[site("g", 2)]), ["precaution certified"]);
+        assert_eq!(with(&[site("f", 2), site("g", 2)]), ["repair certified"]);
+    }
+}
+
+#[test]
+fn a_constraint_on_sequential_code_is_taken_before_the_mutex_of_the_program() {
+    let options = Options { constraints: vec![exclusion()], ..Options::default() };
+    for main in ["", "fn main\n1: call f -> 2\n2: call g -> 3\n3: return"] {
+        let case = parse(&format!("{SPLIT}{main}"));
+        assert_eq!(locks(&case, &sequential(&case), &options, &[], &[]), ["repair certified"]);
+    }
+}
+
+#[test]
+fn a_constraint_against_a_result_that_may_be_right_is_a_precaution() {
+    let case = parse(&SPLIT.replace("3: unlock m -> 4\n4: lock", "3: unlock m -> 8\n8: icall t -> 4\n4: lock"));
+    let options = Options { constraints: vec![exclusion()], ..Options::default() };
+    let found = locks(&case, &sequential(&case), &options, &[], &[exclusion()]);
+    assert!(matches!(&found[..], [only] if only.starts_with("precaution")), "{found:?}");
+}
+
+#[test]
+fn no_serial_order_loses_an_update_but_one_may_come_between_two_reads() {
+    for (second, expected) in [("5: write x", true), ("5: read x", false)] {
+        let case = parse(&SPLIT.replace("5: write x", second));
+        assert_eq!(decide::is_unserializable(&case.program, &profile(run(&case)), &Options::default(), &exclusion()), expected);
+    }
+}

@@ -10,8 +10,8 @@ use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
 
 use super::check::{Merge, is_bounded};
-use super::gap::{Gap, is_unlock, suffice};
-use super::scope::{Scopes, calls, reachable};
+use super::gap::{Gap, are_only_way_in, calls_from, is_unlock, suffice};
+use super::scope::{Scopes, calls};
 use crate::PassError;
 use crate::inject::switches::{clear, is_on};
 use crate::inject::table::{address_of, joins_sections};
@@ -38,6 +38,13 @@ pub(crate) fn merge_sections<'m>(
             module.run_passes_on(Some(function), SIMPLIFY)?;
             let Some(scopes) = Scopes::of(function, address) else { continue };
             let gaps: Vec<Gap<'m>> = inside(function, &scopes).filter_map(|one| Gap::after(one, &scopes)).collect();
+            let pins: Vec<_> =
+                inside(function, &scopes).filter(|&one| calls(one, abi::SCOPE_PIN) && one.argument(0) == Some(address)).collect();
+            // A reservation in each turn would starve other threads too. Without a failure or a rule behind it, the gap stays open.
+            if lock.pairs.iter().all(|pair| pair.risk.is_none()) && are_only_way_in(&gaps) {
+                pins.into_iter().for_each(Instruction::erase);
+                continue;
+            }
             let merge = Merge {
                 unlocks: gaps.iter().map(|gap| gap.unlock).collect(),
                 relocks: gaps.iter().flat_map(|gap| &gap.relocks).copied().collect(),
@@ -50,8 +57,7 @@ pub(crate) fn merge_sections<'m>(
             let mut needless = Vec::new();
             if suffice(&gaps, &scopes) {
                 // A scope in a caller would need the pins.
-                let is_pin = |one: &Instruction<'m>| keys.len() == 1 && calls(*one, abi::SCOPE_PIN) && one.argument(0) == Some(address);
-                needless.extend(inside(function, &scopes).filter(is_pin).chain(scopes.hooks.iter().copied()));
+                needless.extend(pins.into_iter().filter(|_| keys.len() == 1).chain(scopes.hooks.iter().copied()));
             }
             defer(module, function, &gaps, (plan, lock.id));
             needless.into_iter().for_each(Instruction::erase);
@@ -68,7 +74,7 @@ fn inside<'a, 'm>(function: Function<'m>, scopes: &'a Scopes<'m>) -> impl Iterat
 /// Inlines the calls in a function's scopes, first those that unlock. False, with no change, if this module shows no unlock in them.
 fn inline_unlocks<'m>(function: Function<'m>, lock: Value<'m>) -> bool {
     let body = |call: Instruction<'m>| call.called().as_function().into_iter().flat_map(Function::instructions);
-    let unlocks = |call| reachable(vec![call], |call| body(call).filter(|one| one.is_call()).collect()).into_iter().any(is_unlock);
+    let unlocks = |call| calls_from(call).into_iter().any(is_unlock);
     let (mut room, mut has_unlock) = (MOST_INLINED, false);
     while let Some(scopes) = Scopes::of(function, lock) {
         let (first, others): (Vec<_>, Vec<_>) = inside(function, &scopes).filter(|one| one.is_call()).partition(|&call| unlocks(call));

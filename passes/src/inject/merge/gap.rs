@@ -10,9 +10,10 @@ use std::collections::HashSet;
 
 use model::abi;
 use model::budget::{METERED, TABLE};
+use model::external::{SyncOp, is_of_libraries, lookup};
 
 use super::scope::{Scopes, calls, following, reachable, reaching};
-use crate::llvm::{Instruction, Opcode, Value};
+use crate::llvm::{Function, Instruction, Opcode, Value};
 
 /// The functions that lock and unlock each family of mutexes.
 const FAMILIES: [[&str; 2]; 2] = [["pthread_mutex_lock", "pthread_mutex_unlock"], ["mtx_lock", "mtx_unlock"]];
@@ -50,6 +51,31 @@ pub(super) fn suffice(gaps: &[Gap<'_>], scopes: &Scopes<'_>) -> bool {
     let merged: HashSet<_> = gaps.iter().map(|gap| gap.unlock).collect();
     let is_known = |one: Instruction<'_>| !one.is_call() || is_quiet(one) || FAMILIES.iter().any(|[lock, _]| is_call_of(one, lock));
     scopes.inside.iter().all(|&one| is_known(one) || merged.contains(&one))
+}
+
+/// Whether a loop passes some of these gaps, and surely unlocks nowhere else. Other threads then get the mutex only in a gap.
+pub(super) fn are_only_way_in<'m>(gaps: &[Gap<'m>]) -> bool {
+    let may_unlock = |call: Instruction<'m>| {
+        let is_known = |callee: Function<'m>| callee.is_defined() || is_of_libraries(&callee.name());
+        is_unlock(call) || !(is_quiet(call) || call.called().as_function().is_some_and(is_known))
+    };
+    let onward = |one: Instruction<'m>| match gaps.iter().find(|gap| gap.unlock == one) {
+        Some(gap) => gap.relocks.clone(),
+        None if one.is_call() && calls_from(one).into_iter().any(|call| may_unlock(call) || is_condition_wait(call)) => Vec::new(),
+        None => following(one),
+    };
+    gaps.iter().any(|gap| reachable(gap.relocks.clone(), onward).contains(&gap.unlock))
+}
+
+/// A call, and those that it leads to in this module.
+pub(super) fn calls_from(call: Instruction<'_>) -> Vec<Instruction<'_>> {
+    reachable(vec![call], |call| {
+        call.called().as_function().into_iter().flat_map(Function::instructions).filter(|one| one.is_call()).collect()
+    })
+}
+
+fn is_condition_wait(call: Instruction<'_>) -> bool {
+    lookup(&call.called().name()).is_some_and(|known| matches!(known.sync, Some((SyncOp::Wait, _))))
 }
 
 pub(super) fn is_unlock(one: Instruction<'_>) -> bool {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use inference::decide::{self, MutexCalls, Options, Target};
+use inference::repair::{Rule, Selector};
 use model::constraint::{Constraint, Region};
 use model::ids::{RunId, SiteKey};
 use model::observation::{Observations, Observed};
@@ -77,5 +78,14 @@ fn no_serial_order_loses_an_update_but_one_may_come_between_two_reads() {
     for (second, expected) in [("5: write x", true), ("5: read x", false)] {
         let case = parse(&SPLIT.replace("5: write x", second));
         assert_eq!(decide::is_unserializable(&case.program, &profile(run(&case)), &Options::default(), &exclusion()), expected);
+    }
+}
+
+#[test]
+fn a_rule_of_the_user_counts_as_a_witness() {
+    let mut options = Options::default();
+    options.rules.list.push(Rule::Require(Selector { function: Some("f".to_owned()), ..Selector::default() }));
+    for case in [parse(SPLIT), parse(FORGOTTEN)] {
+        assert_eq!(locks(&case, &sequential(&case), &options, &[], &[]), ["repair certified"]);
     }
 }

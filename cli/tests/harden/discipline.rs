@@ -434,10 +434,3 @@ fn a_function_that_wakes_a_futex_lacks_no_mutex() {
     let (_, summary) = hardened(&code.replace("WAKE", ""));
     assert!(summary.contains("which is locked elsewhere"), "{summary}");
 }
-
-#[test]
-fn a_rule_makes_a_repair_of_a_suspect() {
-    let (sandbox, _) = hardened(STACK);
-    sandbox.write("atomfix.toml", "[[require]]\nfunction = \"pop\"\n");
-    sandbox.shell("atomfix harden ./app -o app.hard --max-overhead 0; ./app.hard 2 100000").has(0, &["always on", "locked elsewhere"]);
-}

@@ -26,8 +26,11 @@ fn takes_no_lock(file: &str, function: &str) {
 }
 
 #[test]
-fn a_reader_of_published_data_takes_no_lock() {
-    takes_no_lock("published.c", "find");
+fn published_data_gets_no_lock() {
+    // The threads do conflict on the atomic count.
+    let (_, summary) = hardened("published.c");
+    assert_eq!(suspects(&summary), 0, "{summary}");
+    assert!(!summary.contains("keys") && !summary.contains("values"), "{summary}");
 }
 
 #[test]

@@ -9,6 +9,7 @@ use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
 
 use super::class::Held;
+use super::guard::functions;
 use super::uses::Uses;
 use crate::base::sets::Set;
 use crate::context::Context;
@@ -78,21 +79,23 @@ impl<'a> Seen<'a> {
     /// That for the nodes of one function which use some data without its guard.
     pub(super) fn evidence(&self, held: &Held<'_>, uses: &Uses<'_>, points: &BTreeSet<Point>) -> Evidence {
         let context = self.context;
-        let reached = with_callees(context, points.iter().copied());
-        let bare = self.accesses(uses.points().filter(|&point| reached.contains(&point) && !held.holds.has(held.guard, point)));
+        let (own, reached) = (functions(points), with_callees(context, points.iter().copied()));
+        let is_meant = |point: &Point| (own.contains(&point.0) || reached.contains(point)) && !held.holds.has(held.guard, *point);
+        let (bare, at) = (self.accesses(uses.points().filter(is_meant)), |point: &Point| context.execution.at(*point));
+        if !bare.is_disjoint(&self.harmful) {
+            return Evidence::Witnessed;
+        }
         // A helper may also run under the guard, and be ordered by that.
         let is_ordered = |site: &Site| self.ordered.contains(site) && !context.totals.is_locked(site);
-        if !bare.is_disjoint(&self.harmful) {
-            Evidence::Witnessed
-        } else if bare.is_empty() || bare.iter().any(|&site| context.shared.conflicts(site).races) {
-            Evidence::Suspect
-        } else if points.iter().any(|&point| context.execution.at(point).ran && context.execution.at(point).threaded)
-            && (bare.iter().any(is_ordered) || self.is_private(held, uses, &bare))
-        {
-            Evidence::Cleared
+        let is_cleared = if bare.is_empty() {
+            // An access that ran and left no record has no hook: the passes have proved that its memory stays in one thread.
+            points.iter().all(|point| at(point).ran && context.code.call(*point).is_none())
         } else {
-            Evidence::Suspect
-        }
+            points.iter().any(|point| at(point).ran && at(point).threaded)
+                && !bare.iter().any(|&site| context.shared.conflicts(site).races)
+                && (bare.iter().any(is_ordered) || self.is_private(held, uses, &bare))
+        };
+        if is_cleared { Evidence::Cleared } else { Evidence::Suspect }
     }
 
     /// Whether threads shared data under the guard, but never the memory of these accesses. One thread alone shows nothing.
@@ -104,10 +107,12 @@ impl<'a> Seen<'a> {
             return false;
         }
         let (all, mut same_memory, mut work) = (self.accesses(uses.points()), bare.clone(), Vec::from_iter(bare.iter().copied()));
+        // A copy of a whole object joins no fields, and is made under the mutex of another object.
+        let is_followed = |site: &&Site| all.contains(site) || self.context.code.call(site.point).is_none();
         let mut changes_threads = false;
         while let Some(site) = work.pop() {
             changes_threads |= !shared.conflicts(site).rivals.is_empty();
-            for &next in self.neighbors.get(&site).into_iter().flatten().filter(|next| all.contains(next)) {
+            for &next in self.neighbors.get(&site).into_iter().flatten().filter(is_followed) {
                 changes_threads |= is_shared(&next) && self.threads.get(&(site, next)) != Some(&1);
                 work.extend(same_memory.insert(next).then_some(next));
             }

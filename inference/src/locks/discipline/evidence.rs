@@ -107,8 +107,8 @@ impl<'a> Seen<'a> {
             return false;
         }
         let (all, mut same_memory, mut work) = (self.accesses(uses.points()), bare.clone(), Vec::from_iter(bare.iter().copied()));
-        // A copy of a whole object joins no fields, and is made under the mutex of another object.
-        let is_followed = |site: &&Site| all.contains(site) || self.context.code.call(site.point).is_none();
+        // A holder may know the memory by another name. A call that copies a whole object holds the mutex of the original, and is left out.
+        let is_followed = |site: &&Site| all.contains(site) || (self.context.code.call(site.point).is_none() && !held.is_bare(site.point));
         let mut changes_threads = false;
         while let Some(site) = work.pop() {
             changes_threads |= !shared.conflicts(site).rivals.is_empty();

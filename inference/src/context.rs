@@ -36,6 +36,7 @@ pub(crate) struct Context<'a> {
     pub(crate) constrained: Vec<VariableId>,
     /// See [`Target::witnessed`].
     pub(crate) witnessed: BTreeSet<Point>,
+    pub(crate) order: WeakOrder,
 }
 
 impl<'a> Context<'a> {
@@ -79,7 +80,21 @@ impl<'a> Context<'a> {
         let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).ran);
         let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));
         let foreign_waits = foreign_waits(&code, &execution, &shared);
-        Self { options, locator, mutex_calls, code, totals, execution, operands, shared, callbacks, foreign_waits, constrained, witnessed }
+        Self {
+            options,
+            locator,
+            mutex_calls,
+            code,
+            totals,
+            execution,
+            operands,
+            shared,
+            callbacks,
+            foreign_waits,
+            constrained,
+            witnessed,
+            order,
+        }
     }
 
     /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.

@@ -27,10 +27,7 @@ fn takes_no_lock(file: &str, function: &str) {
 
 #[test]
 fn published_data_gets_no_lock() {
-    // The threads do conflict on the atomic count.
-    let (_, summary) = hardened("published.c");
-    assert_eq!(suspects(&summary), 0, "{summary}");
-    assert!(!summary.contains("keys") && !summary.contains("values"), "{summary}");
+    takes_no_lock("published.c", "find");
 }
 
 #[test]

@@ -52,6 +52,7 @@ pub(crate) enum Refusal {
     Waits,
     SpansIterations,
     SpansJob,
+    Synchronizes,
     /// In how many passing runs.
     Excused(usize),
     /// It would be a precaution, and those may cost nothing.
@@ -230,6 +231,7 @@ impl fmt::Display for Refusal {
             Self::Waits => f.write_str("the thread waits between the two accesses"),
             Self::SpansIterations => f.write_str("it spans iterations of a loop, so it is not one unit of work"),
             Self::SpansJob => f.write_str("it encloses work that threads do in parallel"),
+            Self::Synchronizes => f.write_str("it ends at the atomic load by which its function receives published data"),
             Self::Excused(runs) => write!(f, "it was interleaved without harm (passing runs: {runs})"),
             Self::NoBudget => f.write_str("over the time budget: it is no repair, and --max-overhead 0 allows no precaution"),
             Self::OverBudget(percent) => write!(f, "over the time budget: its lock would add {percent:.2}% (--max-overhead)"),

@@ -11,6 +11,8 @@ use model::repair::Risk;
 use super::candidate::{Candidate, Refusal, Unit};
 use super::jobs::{is_straight, spans_job};
 use crate::context::Context;
+use crate::observed::code::Site;
+use crate::observed::shared::WeakOrder;
 use crate::observed::totals::Interleaved;
 use crate::policy::{ENOUGH_RUNS, MOST_IMPLICATED, ROUTINE_INTERLEAVINGS};
 
@@ -85,6 +87,9 @@ pub(super) fn objection(context: &Context<'_>, candidate: &Candidate) -> Option<
     if candidate.risk == Risk::Race || candidate.checks_then_acts(context) {
         return None;
     }
+    if context.order == WeakOrder::Trusted && candidate.seconds.iter().all(|&site| receives_data(context, site)) {
+        return Some(Refusal::Synchronizes);
+    }
     let is_excused = |seen: &Interleaved| {
         let is_routine =
             seen.harmless >= ROUTINE_INTERLEAVINGS && (!seen.undisturbed.is_empty() || context.totals.runs(Outcome::Undisturbed) == 0);
@@ -101,4 +106,12 @@ pub(super) fn objection(context: &Context<'_>, candidate: &Candidate) -> Option<
     });
     let is_legal = !excused.is_empty() && (overlaps_itself || rivals.all(|rival| excused.contains(&rival.point)));
     is_legal.then_some(Refusal::Excused(passes.len()))
+}
+
+/// Whether an access is an atomic load after which its function, with no lock, used what another thread had released.
+fn receives_data(context: &Context<'_>, Site { point: (function, load), effect }: Site) -> bool {
+    let flow = context.code.flow(function);
+    let follows =
+        |later: &Site| later.point.0 == function && flow.rank(load) < flow.rank(later.point.1) && !context.totals.is_locked(later);
+    effect.is_atomic() && !effect.writes() && context.totals.weakly_ordered.iter().any(|(_, later)| follows(later))
 }

@@ -157,7 +157,7 @@ fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<RefusedPair> 
 }
 
 fn is_not_atomic(refusal: &Refusal) -> bool {
-    matches!(refusal, Refusal::SpansIterations | Refusal::SpansJob | Refusal::Excused(_))
+    matches!(refusal, Refusal::SpansIterations | Refusal::SpansJob | Refusal::Synchronizes | Refusal::Excused(_))
 }
 
 fn shares(candidates: &[Candidate]) -> Vec<Share> {

@@ -1,6 +1,6 @@
 //! The output of `atomfix check`: the verdict, what was searched, the failures, and notes.
 
-use driver::check::{Checked, CheckedBuild, Options};
+use driver::check::{Checked, CheckedBuild, Options, rests_on_precautions};
 use driver::wording::{about, counted, readable};
 use explorer::compare::{self, Fate};
 use model::report::{CheckResult, Estimate, Failure};
@@ -24,7 +24,8 @@ pub(crate) fn show(options: &Options, checked: &Checked, detail: Detail) {
     for before in others {
         say(&format!("\ncompared with {}\n", verdict(before)));
         show_build(options, before, detail.room(0), &named.result.notes, detail);
-        print!("\n{}", compare::table(&with_known_places(before, named), &with_known_places(named, before)));
+        let table = compare::table(&with_known_places(before, named), &with_known_places(named, before));
+        print!("\n{}", table.replace("  gone\n", &format!("  {}\n", absence(&before.result, &named.result))));
     }
 }
 
@@ -57,14 +58,20 @@ pub(super) fn verdict(build: &CheckedBuild) -> String {
     format!("{}: {verdict}", result.program)
 }
 
+/// The words for a failure that only the first build shows.
+fn absence(before: &CheckResult, after: &CheckResult) -> &'static str {
+    match () {
+        () if rests_on_precautions(after) => "not found while precautions are on",
+        () if compare::proves_gone(before, after) => "gone",
+        () => "no longer found",
+    }
+}
+
 /// What became of the other build's failures. Only a complete search shows that one is gone, or new.
 pub(super) fn change(before: &CheckResult, after: &CheckResult) -> String {
     let classes = compare::classes(before, after);
-    let fates = [
-        (Fate::Gone, if compare::proves_gone(before, after) { "gone" } else { "no longer found" }),
-        (Fate::Left, "left"),
-        (Fate::New, if before.complete { "new" } else { "not found before" }),
-    ];
+    let fates =
+        [(Fate::Gone, absence(before, after)), (Fate::Left, "left"), (Fate::New, if before.complete { "new" } else { "not found before" })];
     // The verdict counts failures, and several may be of one class.
     let count = |fate: Fate| {
         let has_fate = |failure: &&Failure| {

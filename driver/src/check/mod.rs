@@ -35,6 +35,7 @@ pub use explanation::diagnosis::{Critical, Diagnosis, Interleaving, Step};
 pub use explanation::unprotected::Unprotected;
 pub use marking::Heuristic;
 pub use options::{Cluster, Guide, Job, Options, STEP_TIMEOUT};
+pub use precautions::rests_on_precautions;
 pub use prediction::{Method, Prediction, Units};
 pub use stage::{Checked, check, check_with};
 pub use summary::CheckedBuild;

@@ -1,9 +1,10 @@
 //! Tells when a failure is kept out by precautions alone. They pause under load, so such a failure may come back in production.
 
+use explorer::compare::{self, Fate};
 use explorer::target::machine::MaxStall;
 use explorer::target::setup::End;
 use model::hardening::Class;
-use model::report::Build;
+use model::report::{Build, CheckResult};
 
 use super::exploration::{is_failure, location};
 use super::options::Options;
@@ -16,21 +17,40 @@ use crate::build::gated::Subject;
 const EFFORT: u64 = 3;
 const LEAST_EXECUTIONS: u64 = 1000;
 
-/// Explores a hardened program in which no failure was found again, with its precautions off. `effort` is the number of executions that
-/// found the last failure of its original. Returns a note if a failure comes back.
+/// How the two notes begin. A result has no other place for this, since its fields are fixed.
+const KEPT_OUT: &str = "only precautions keep out";
+const UNEXPLORED: &str = "not explored without precautions";
+
+/// Whether a failure that this result lacks may come back when precautions pause.
+#[must_use]
+pub fn rests_on_precautions(result: &CheckResult) -> bool {
+    result.notes.iter().any(|note| note.starts_with(KEPT_OUT) || note.starts_with(UNEXPLORED))
+}
+
+/// If a hardened program lacks a failure of its original, explores it again with its precautions off. `effort` is the number of executions
+/// that found the original's last failure. Returns a note if a failure comes back, or if that is not known.
 pub(super) fn note(
     options: &Options,
     max_stall: MaxStall,
     subject: &Subject,
+    [before, after]: [&CheckResult; 2],
     effort: u64,
     observer: Observer<'_>,
-) -> Result<Option<String>, Failure> {
-    let Some(plan) = subject.plan.as_ref().filter(|plan| plan.of_class(Class::Precaution).next().is_some()) else { return Ok(None) };
-    let repaired =
-        options.runner(Subject { plan: Some(plan.repairs()), ..subject.clone() }.into(), Build::Hardened, max_stall, observer)?;
-    let runner = repaired.asking(repaired.setup().until(End::FirstFailure).times(effort.saturating_mul(EFFORT).max(LEAST_EXECUTIONS)));
-    Ok(prediction::portfolio(&runner)?.explored.found.failures.iter().find(|found| is_failure(found)).map(|found| {
-        let place = location(found, &runner.sources());
-        format!("only precautions keep out {} at {place}, and they pause under load; `atomfix fix` makes that a repair", found.kind)
-    }))
+) -> Option<String> {
+    let plan = subject.plan.as_ref().filter(|plan| plan.of_class(Class::Precaution).next().is_some())?;
+    compare::classes(before, after).iter().find(|class| class.fate() == Fate::Gone)?;
+    if options.job.is_some() || (options.stop)() {
+        return Some(UNEXPLORED.to_owned());
+    }
+    let search = || -> Result<Option<String>, Failure> {
+        let repaired =
+            options.runner(Subject { plan: Some(plan.repairs()), ..subject.clone() }.into(), Build::Hardened, max_stall, observer)?;
+        let end = if after.failures.is_empty() { End::FirstFailure } else { End::Strategy };
+        let runner = repaired.asking(repaired.setup().until(end).times(effort.saturating_mul(EFFORT).max(LEAST_EXECUTIONS)));
+        let (failures, sources) = (prediction::portfolio(&runner)?.explored.found.failures, runner.sources());
+        let mut found = failures.iter().filter(|found| is_failure(found)).map(|found| (found.kind, location(found, &sources)));
+        let back = found.find(|(kind, place)| !after.failures.iter().any(|left| left.kind == *kind && left.location == *place));
+        Ok(back.map(|(kind, place)| format!("{KEPT_OUT} {kind} at {place}, and they pause under load; `atomfix fix` makes that a repair")))
+    };
+    search().unwrap_or_else(|failure| Some(format!("{UNEXPLORED}: {}", failure.what)))
 }

@@ -92,9 +92,8 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
         let effort = checked.builds.first().and_then(|original| {
             original.explored.found.failures.iter().filter(|found| exploration::is_failure(found)).map(|found| found.first).max()
         });
-        if let Some(effort) = effort.filter(|_| build.result.failures.is_empty() && options.job.is_none() && !(options.stop)()) {
-            let note = precautions::note(options, settings.max_stall, subject, effort, observer);
-            let note = note.unwrap_or_else(|failure| Some(format!("not explored without precautions: {}", failure.what)));
+        if let Some((original, effort)) = checked.builds.first().zip(effort) {
+            let note = precautions::note(options, settings.max_stall, subject, [&original.result, &build.result], effort, observer);
             // The brief form shows only the first notes, and this one qualifies the verdict.
             build.result.notes.splice(..0, note);
         }

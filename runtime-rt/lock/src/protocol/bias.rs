@@ -18,9 +18,9 @@
 use model::pair::Mode;
 
 use super::atomic::Ordering;
-use super::hold::{Slot, Ticket};
+use super::hold::{Slot, Ticket, View};
 use super::last;
-use super::lock::{Lock, Me, holders};
+use super::lock::{Lock, Me};
 use super::wait;
 use super::word::{Exclusive, FAIR, LIGHT, OFF, READERS, WAITERS, Word};
 
@@ -75,7 +75,7 @@ pub fn end(me: Me, lock: &Lock) {
     let given = hand_over(lock, (me.slot(), ticket), found.map(|(exclusive, ticket)| (exclusive, favored, ticket)));
     if let Some((_, ticket)) = found {
         (me.domain.barrier)();
-        if !holders(me.domain, lock).any(|(slot, view)| slot == favored && view.ticket == ticket) {
+        if !holds_of(me, lock, favored).any(|view| view.ticket == ticket) {
             hand_over(lock, (favored, ticket), None);
         }
     }
@@ -84,9 +84,13 @@ pub fn end(me: Me, lock: &Lock) {
     }
 }
 
+fn holds_of(me: Me, lock: &Lock, slot: Slot) -> impl Iterator<Item = View> {
+    me.domain.thread(slot).entries_of(lock.address()).filter(|view| view.in_force)
+}
+
 /// The exclusive part that this thread's entries ask for.
 fn strongest(me: Me, lock: &Lock, slot: Slot) -> Option<(Exclusive, Ticket)> {
-    let (_, view) = holders(me.domain, lock).filter(|(holder, _)| *holder == slot).max_by_key(|(_, view)| view.mode)?;
+    let view = holds_of(me, lock, slot).max_by_key(|view| view.mode)?;
     match view.mode {
         Mode::R => None,
         Mode::U => Some((Exclusive::U, view.ticket)),

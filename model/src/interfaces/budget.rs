@@ -4,9 +4,11 @@
 //!
 //! | lines | content |
 //! |---|---|
-//! | 1 | word 0: 1. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`] |
+//! | 1 | word 0: 2, or 1 without the last two parts. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`] |
 //! | as many as needed | a *switch* for each lock: one byte, 0 while the lock is on. Hardened code tests it before it calls a hook |
 //! | 1 for each lock | its *meter*. Word 0: 0 for a repair, else the *weight* of a precaution, which its cost is divided by when one must pause. Word 1 of a repair: a byte for each [`Pending`] |
+//! | as many as needed | a *live bit* for each lock, in 32-bit words: 1 while its switch is on. One instruction tests all locks of a function |
+//! | as many as needed | a byte for each lock: what it needs to see of the program's mutexes |
 
 use super::abi::{self, Archive, Hook};
 
@@ -75,4 +77,35 @@ impl Pending {
 #[must_use]
 pub const fn meters(locks: usize) -> usize {
     SWITCHES + locks.next_multiple_of(LINE)
+}
+
+/// Word 0 of a table that has all parts.
+#[doc(hidden)]
+pub const VERSION: u64 = 2;
+
+/// Where the live bits are, in bytes.
+#[doc(hidden)]
+#[must_use]
+pub const fn live_bits(locks: usize) -> usize {
+    meters(locks) + locks * LINE
+}
+
+/// Where the [`Need`] of the first lock is, in bytes.
+#[doc(hidden)]
+#[must_use]
+pub const fn needs(locks: usize) -> usize {
+    live_bits(locks) + locks.div_ceil(8).next_multiple_of(LINE)
+}
+
+/// What a lock needs to see of the calls on the program's mutexes, the most first.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub enum Need {
+    /// Every call, since it reserves mutexes.
+    Calls = 0,
+    /// Those that wait, since a cycle may pass through them.
+    Waits = 1,
+    /// None: it has no holds in the runtime.
+    Nothing = 2,
 }

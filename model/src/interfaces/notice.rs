@@ -11,6 +11,10 @@ pub const HOOK: Hook = Hook {
     archives: &[Archive::Gate, Archive::Record],
 };
 
+/// `library_mutex(address, what)`: the notices from `Locks` to `Waited`, for the lock runtime.
+pub const LOCK_HOOK: Hook =
+    Hook { name: "__atomfix_library_mutex", result: Type::Void, arguments: &[Type::Pointer, Type::U32], archives: &[Archive::Lock] };
+
 /// A bit of `what`: the address is that of a pointer to the mutex, which may be null.
 pub const BEHIND: u32 = 1 << 8;
 

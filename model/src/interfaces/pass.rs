@@ -16,6 +16,11 @@ use crate::code::program::Module;
 /// `Vec<Result<Unlowered, PassError>>`, unit by unit.
 pub const MECHANISMS: &[u8] = b"mechanisms";
 
+/// Before whether to announce libraries' mutexes, a plan's text and all units that it changes, asks for them as they ship. The answer is
+/// an [`Answer::Transformed`].
+#[doc(hidden)]
+pub const HARDENED: &[u8] = b"hardened";
+
 /// Before a list of units, asks for their [`Symbols`]. The answer is a `Vec<Result<Symbols, PassError>>`, unit by unit.
 pub const SYMBOLS: &[u8] = b"symbols";
 /// Before the names of a program's functions and a list of some of its units, asks for those units with the gate's hooks. The answer is a

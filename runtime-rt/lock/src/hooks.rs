@@ -291,6 +291,10 @@ fn weaken_to(lock: &'static Lock, mode: Mode, origin: Origin) {
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_unwind(frame: usize) {
     let Some(me) = process::rouse() else { return };
+    // The exception may come from the lock function of a library.
+    if me.thread.library_mutex.swap(0, Ordering::Relaxed) != 0 {
+        deadlock::unblock(me);
+    }
     leave_frames(me, |of| of == Frame(frame));
 }
 
@@ -342,6 +346,7 @@ pub fn give_up(me: Me, cause: Cause) {
 /// has of the lock that the hook was at work on only what its entries say.
 pub fn repair(me: Me) {
     me.thread.recount();
+    me.thread.library_mutex.store(0, Ordering::Relaxed);
     me.thread.stall.blocker.store(0, Ordering::Release);
     deadlock::unblock(me);
     if me.thread.scopes.state().depth() == 0 {

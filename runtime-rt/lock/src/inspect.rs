@@ -6,7 +6,7 @@
 //! | waits for something unknown, directly or not | `blocked` |
 //! | used the processor for an interval since it was first watched | `spinning` |
 //! | sleeps in the kernel, in a program that calls other libraries than C's and C++'s | `blocked` |
-//! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown; at the 3rd in a library |
+//! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown; from the 3rd in a library, if it sleeps |
 //!
 //! A watch belongs to the hold, not to a waiter: any number of holders can be watched, and many waiters cost no more than one.
 //! Inspections are counted, not seconds, so stopping the whole process revokes nothing. Cycles are found earlier, in `deadlock`.
@@ -27,7 +27,7 @@ use crate::sys::clock::{Nanoseconds, cpu_of, now};
 
 pub(crate) const PATIENCE: u32 = 50;
 const PATIENCE_WITHOUT_CLOCK: u32 = 5;
-/// A library's runtime does not see waits in the host's code, so it must take a holder that stands still for blocked.
+/// A library's runtime does not see waits in the host's code, so it must take a holder that sleeps for blocked.
 const PATIENCE_IN_LIBRARY: u32 = 3;
 
 /// Why this hold of a type-wide lock has to end now, if it has to.
@@ -84,7 +84,7 @@ pub(crate) fn judge(tid: u32, fate: Fate, inspections: u32, cpu: Nanoseconds) ->
         (Fate::Runs, Some(ran)) if ran >= options::inspection() => Some(Cause::Spinning),
         (Fate::Runs, _) if sys::linkage::calls_libraries() && sys::thread::sleeps(tid) => Some(Cause::Blocked),
         (Fate::Runs, None) if inspections >= PATIENCE_WITHOUT_CLOCK => Some(Cause::Timeout),
-        _ if sys::linkage::is_library() => (inspections >= PATIENCE_IN_LIBRARY).then_some(Cause::Timeout),
+        _ if sys::linkage::is_library() && inspections >= PATIENCE_IN_LIBRARY && sys::thread::sleeps(tid) => Some(Cause::Timeout),
         _ => (inspections >= PATIENCE).then_some(Cause::Timeout),
     }
 }

@@ -14,6 +14,10 @@ const RWLOCK_WRITER: usize = 24;
 const RWLOCK_KIND: usize = 48;
 const PREFERS_WRITERS: u32 = 2;
 
+/// Bits beside the address of a `Blocked::Rwlock`: it is a library's mutex, which may have any alignment, and it is wanted or held shared.
+pub(crate) const OF_LIBRARY: usize = 1 << 59;
+pub(crate) const SHARED: usize = 1 << 58;
+
 /// As `Domain::needed`. A lock that `blocked` names must be alive: `graph::edges` keeps its waiter from going on meanwhile.
 pub fn needed(domain: &'static Domain, blocked: Blocked, go: &mut dyn FnMut(Slot)) -> Needed {
     match blocked {
@@ -21,6 +25,7 @@ pub fn needed(domain: &'static Domain, blocked: Blocked, go: &mut dyn FnMut(Slot
         Blocked::Join(handle) => every(domain, |slot| domain.thread(slot).handle.load(Ordering::Relaxed) == handle, go),
         // SAFETY: a thread is blocked in it, so it is alive.
         Blocked::Mutex(address) => owner(unsafe { Mutex::at(address) }.owner(), go),
+        Blocked::Rwlock(wanted) if wanted & OF_LIBRARY != 0 => return owners_of_library_mutex(domain, wanted, go),
         Blocked::Rwlock(wanted) => {
             let address = wanted & !TO_READ;
             owner(field(address + RWLOCK_WRITER), go);
@@ -32,6 +37,17 @@ pub fn needed(domain: &'static Domain, blocked: Blocked, go: &mut dyn FnMut(Slot
         }
     }
     Needed::Threads
+}
+
+fn owners_of_library_mutex(domain: &'static Domain, wanted: usize, go: &mut dyn FnMut(Slot)) -> Needed {
+    let mut needed = Needed::Unknown;
+    // Shared holds are in the way of an exclusive one only.
+    for slot in domain.slots().filter(|&slot| [wanted & !SHARED, wanted ^ SHARED].iter().any(|&held| domain.thread(slot).is_reading(held)))
+    {
+        needed = Needed::Threads;
+        go(slot);
+    }
+    needed
 }
 
 fn owner(tid: u32, go: &mut dyn FnMut(Slot)) {

@@ -9,12 +9,14 @@
 use core::sync::atomic::AtomicU64;
 use core::sync::atomic::Ordering::Relaxed;
 
-use model::budget::PERCENT;
+use model::budget::{PERCENT, RACE};
 
 use super::meter::{Precaution, WINDOW};
 
 /// What the precautions of data races may cost at once. A short program never gets to the end of it.
 pub(super) const ALLOWANCE: u64 = 20_000_000;
+/// The part of that for a precaution that ranks above a race and exceeds the budget alone. Its code may be correct.
+const UNPROVEN: u64 = ALLOWANCE / 4;
 /// The least time between two reviews.
 const PERIOD: u64 = 1_000_000;
 
@@ -43,12 +45,12 @@ impl Account {
         Some(self.due.load(Relaxed)).filter(|&due| due != 0)
     }
 
-    /// Pauses and resumes precautions, unless that was done a moment ago. `budget` is in millionths.
-    pub(super) fn review<'a>(&self, all: impl Iterator<Item = Precaution<'a>> + Clone, budget: u64, now: u64) {
+    /// Pauses and resumes precautions, unless that was done a moment ago. `budget` is in millionths. Returns whether it did review.
+    pub(super) fn review<'a>(&self, all: impl Iterator<Item = Precaution<'a>> + Clone, budget: u64, now: u64) -> bool {
         let last = self.reviewed.load(Relaxed);
         let elapsed = now.saturating_sub(last);
         if elapsed < PERIOD || self.reviewed.compare_exchange(last, now, Relaxed, Relaxed).is_err() {
-            return;
+            return false;
         }
         let share = |time: u64| (time / PERCENT).saturating_mul(budget) / 100;
         let cost: u64 = all.clone().map(|one| one.review(elapsed)).sum();
@@ -58,11 +60,13 @@ impl Account {
         while rates.clone().map(|(_, rate)| rate).sum::<u64>() > affordable {
             match rates.clone().max_by_key(|&(one, rate)| (rate > affordable, rate / one.meter.weight.max(1))) {
                 Some((dearest, _)) if spent == self.allowance || dearest.is_on_trial(now) => dearest.pause(now),
+                Some((dearest, rate)) if dearest.meter.weight > RACE && rate > affordable && spent >= UNPROVEN => dearest.pause(now),
                 _ => break,
             }
         }
         all.clone().filter(|one| one.due().is_some_and(|due| due <= now)).for_each(|one| one.resume(now));
         self.due.store(all.filter_map(Precaution::due).min().unwrap_or(0), Relaxed);
+        true
     }
 }
 
@@ -107,6 +111,13 @@ mod tests {
         let (each, cost) = run(&[1, 1], 60_000, |index, _| [500, 1][index]);
         assert_eq!(each, [(0, 11), (100, 0)]);
         assert!(cost < 60 + 20 + 11 * 5, "{cost} ms");
+    }
+
+    #[test]
+    fn a_lock_of_the_discipline_comes_before_a_race_but_pauses_soon_if_it_is_hot() {
+        let (each, _) = run(&[4 * RACE, RACE], 60_000, |index, _| [40, 30][index]);
+        assert!(each[0] == (100, 0) && each[1].1 > 0, "{each:?}");
+        assert_eq!([RACE, 4 * RACE].map(|weight| run(&[weight], 20, |_, _| 1000).1), [20, 6]);
     }
 
     #[test]

@@ -13,6 +13,7 @@ use model::budget::{self, DEFAULT, PERCENT, UNLIMITED};
 
 use super::account::{ALLOWANCE, Account};
 use super::meter::{Meter, OFF, ON, Precaution};
+use super::summary;
 use crate::protocol::lock::{Cause, Lock};
 use crate::protocol::word::PRECAUTION;
 use crate::sys::clock::{Nanoseconds, cpu_of_process, now};
@@ -78,6 +79,7 @@ pub(crate) fn start() {
     if BUDGET.load(Relaxed) == 0 {
         precautions().for_each(|one| one.switch.store(OFF, Relaxed));
     }
+    summary::update();
 }
 
 /// Tells hardened code whether an option has disabled a lock of any class.
@@ -144,7 +146,8 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     hook();
     if FLICKERS.load(Relaxed) {
         Countdown::Sample.set(1);
-        return of(lock).into_iter().filter(|_| random.is_multiple_of(4)).for_each(|one| one.pause(began.0));
+        of(lock).into_iter().filter(|_| random.is_multiple_of(4)).for_each(|one| one.pause(began.0));
+        return summary::update();
     }
     let ended = now();
     // A thread's first call registers it, and stands for no others.
@@ -194,6 +197,7 @@ pub(crate) fn revoked(lock: &Lock) {
     let stalls: u32 = Cause::ALL.iter().zip(lock.counts()).filter(|(cause, _)| is_stall(cause)).map(|(_, count)| u32::from(count)).sum();
     if let Some(one) = of(lock).filter(|_| stalls >= STALLS && BUDGET.load(Relaxed) != UNLIMITED) {
         one.retire(now().0);
+        summary::update();
     }
 }
 
@@ -224,7 +228,8 @@ fn resume() {
         return;
     }
     if FLICKERS.load(Relaxed) {
-        return precautions().for_each(|one| one.resume(now().0));
+        precautions().for_each(|one| one.resume(now().0));
+        return summary::update();
     }
     Countdown::Resume.set(Call::Wait as u32);
     if let Some(now) = ACCOUNTS.iter().filter_map(Account::due).min().and_then(|due| Some(now()).filter(|now| now.0 >= due)) {
@@ -238,7 +243,9 @@ fn review(now: Nanoseconds) {
     if budget != UNLIMITED {
         for (account, is_speculative) in ACCOUNTS.iter().zip([false, true]) {
             let own = precautions().filter(move |one| (one.meter.weight < budget::RACE) == is_speculative);
-            account.review(own, if is_speculative { budget / SPECULATIVE.0 } else { budget - budget / SPECULATIVE.0 }, now.0);
+            if account.review(own, if is_speculative { budget / SPECULATIVE.0 } else { budget - budget / SPECULATIVE.0 }, now.0) {
+                summary::update();
+            }
         }
     }
 }

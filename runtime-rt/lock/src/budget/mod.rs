@@ -8,3 +8,4 @@
 pub(crate) mod account;
 pub(crate) mod live;
 pub(crate) mod meter;
+pub(crate) mod summary;

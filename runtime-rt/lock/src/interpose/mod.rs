@@ -24,6 +24,8 @@ pub mod yielding;
 #[cfg(panic = "abort")]
 pub mod variadic;
 
+#[doc(hidden)]
+pub mod library_mutex;
 pub mod mutex;
 pub mod program_lock;
 pub mod take;
@@ -64,6 +66,9 @@ fn begin_blocking(blocked: Option<Blocked>) -> Option<Me> {
     let blocked = blocked?;
     live::expect(if blocked == Blocked::Stream { Call::Stream } else { Call::Wait });
     let me = process::me()?;
+    if let Some(mutex) = library_mutex::wanted(me) {
+        return begin_lock(mutex);
+    }
     if me.thread.can_block_others() {
         hooks::give_up(me, cause(blocked));
     }
@@ -102,7 +107,7 @@ fn show_blocking(blocked: Blocked) -> Option<Me> {
 #[inline(never)]
 fn end_blocking(blocking: Option<Me>) {
     if let Some(me) = blocking {
-        me.thread.blocked.store(0, Ordering::Release);
+        me.thread.blocked.store(library_mutex::wanted(me).map_or(0, Blocked::pack), Ordering::Release);
         process::rouse();
     }
     live::tick(Call::Lock);

@@ -5,15 +5,18 @@
 //! such a passing owner.
 //!
 //! A thread without holds calls libc's lock directly if the mutex looks free. If it loses the race, its wait is not shown, and a cycle
-//! through it ends by the time limit.
+//! through it ends by the time limit. While no lock that is on reserves mutexes, that call is a jump, and so are `unlock` and `trylock`.
 
 use core::ffi::c_int;
 use core::sync::atomic::Ordering;
+
+use model::budget::Need;
 
 use super::define::{interpose, original};
 use super::take::await_owner;
 use super::{begin_lock, end_lock, is_involved};
 use crate::budget::live::{self, Call};
+use crate::budget::summary::need_is;
 use crate::process;
 use crate::protocol::entry::Entry;
 use crate::protocol::graph::Blocked;
@@ -79,11 +82,24 @@ impl Family {
     /// The program's call of the lock function.
     #[inline(always)]
     fn lock_for_program(&self, mutex: Mutex) -> c_int {
+        if need_is(Need::Nothing) {
+            return call(self.lock, mutex);
+        }
         if !mutex.seems_free() || is_involved() || live::is_due(Call::Lock) {
             return Self::lock_carefully(mutex, self);
         }
-        let result = call(self.lock, mutex);
-        if reserve::is_possible(mutex) { Self::finish_hinted(mutex, result, self) } else { result }
+        // A hint from before a pause has to be cleared, or a later `trylock` would take this thread for a passing owner.
+        if !need_is(Need::Calls) && !mutex.may_have_hint() {
+            return call(self.lock, mutex);
+        }
+        Self::lock_and_look(mutex, self)
+    }
+
+    /// A function of its own, so that the paths before it need no stack frame.
+    #[inline(never)]
+    extern "C" fn lock_and_look(mutex: Mutex, family: &Self) -> c_int {
+        let result = call(family.lock, mutex);
+        if reserve::is_possible(mutex) { Self::finish_hinted(mutex, result, family) } else { result }
     }
 
     /// The mutex comes first, here and below, so that it stays in its register.
@@ -96,6 +112,9 @@ impl Family {
     /// The program's call of `trylock`, which a spinning lock makes in a loop.
     #[inline(always)]
     fn try_lock_for_program(&self, mutex: Mutex) -> c_int {
+        if !need_is(Need::Calls) && !mutex.may_have_hint() {
+            return call(self.try_lock, mutex);
+        }
         let result = call(self.try_lock, mutex);
         let is_settled = match result {
             0 => reserve::pinned().is_none() && reserve::is_clear(process::me(), mutex),
@@ -215,7 +234,7 @@ macro_rules! interpose_family {
             fn $unlock(mutex: usize) -> c_int {
                 // SAFETY: the caller's mutex, which is not used after it was unlocked.
                 let mutex = unsafe { Mutex::at(mutex) };
-                if reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
+                if !need_is(Need::Calls) || reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
                     $family.unlock(mutex)
                 } else {
                     Family::unlock_pinned(mutex, &$family)

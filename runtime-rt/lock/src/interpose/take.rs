@@ -4,19 +4,24 @@
 //! The taker joins the `takers` and then waits until the mutex is unlocked; a locker locks and then looks for takers. Each begins with an
 //! atomic instruction, so one of them sees the other. An owner that reserves the mutex as it unlocks goes first, and the taker starts again.
 //! Of two takers, the later to join sees the other's reservation, and withdraws its own.
+//!
+//! A precaution is charged for the hook and for its wait for an owner. When it pauses, its takers go on without the mutex.
 
+use core::cell::Cell;
 use core::sync::atomic::Ordering;
 
 use model::abi::TAKE_UNPROVEN;
 
 use super::{begin_lock, end_lock};
 use crate::block::MOMENT;
+use crate::budget::live;
 use crate::held::{self, HEAD_START};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::Bits;
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::thread::Thread;
+use crate::protocol::word::PRECAUTION;
 use crate::scopes::hooks::__atomfix_scope_pin;
 use crate::scopes::wait::{Wait, spin};
 use crate::scopes::{reserve, stuck, takers};
@@ -30,6 +35,27 @@ use crate::{events, inspect, options, process, sys};
 /// `lock` is an entry of the table of locks. `address` is null, unproven, or that of a mutex of an object that the thread is about to access.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_take(lock: &'static Lock, address: usize) {
+    if lock.word().has(PRECAUTION) && live::is_sampled() {
+        // SAFETY: the caller's address.
+        return unsafe { take_sampled(lock, address) };
+    }
+    // SAFETY: as above.
+    unsafe { take_once(lock, address) };
+}
+
+/// # Safety
+/// As the hook.
+#[cold]
+#[inline(never)]
+unsafe extern "C" fn take_sampled(lock: &'static Lock, address: usize) {
+    // SAFETY: the caller's address.
+    live::sample(lock, &mut || unsafe { take_once(lock, address) });
+}
+
+/// # Safety
+/// As the hook.
+#[inline(always)]
+unsafe fn take_once(lock: &'static Lock, address: usize) {
     let Some(me) = process::me().filter(|_| address != 0) else { return };
     // Each access of a region comes here, and all but the first need no stack frame.
     if !me.thread.scopes.has_last(lock, Entry::reservation(address & !TAKE_UNPROVEN)) {
@@ -62,19 +88,28 @@ unsafe extern "C" fn take(lock: &'static Lock, given: usize, thread: &'static Th
         match reserve::hinted(me, mutex).map_or_else(|| attempt(me, lock, mutex), Outcome::Behind) {
             Outcome::Taken => return,
             Outcome::BesideOwner(cause) => {
-                lock.count(cause);
-                return events::note(lock, scopes.label(lock), cause);
+                return count(me, lock, cause);
             }
             Outcome::Behind(blocker) => wait.until_released(me, blocker, Entry::reservation(address)),
             Outcome::Revoked => {}
         }
+        if live::is_paused(lock) {
+            return;
+        }
     }
+}
+
+#[cold]
+fn count(me: Me, lock: &Lock, cause: Cause) {
+    lock.count(cause);
+    events::note(lock, me.thread.scopes.label(lock), cause);
+    live::revoked(lock);
 }
 
 /// The result of one attempt.
 enum Outcome {
     Taken,
-    /// It is reserved, but its owner keeps it too.
+    /// Its owner keeps it. It is reserved too, unless the lock has paused.
     BesideOwner(Cause),
     /// Another thread has reserved it.
     Behind(Blocker),
@@ -90,27 +125,36 @@ fn attempt(me: Me, lock: &'static Lock, mutex: Mutex) -> Outcome {
     scopes.cell(index).store(wanted.0, Ordering::Release);
     scopes.commit(state);
     let taker = takers::join(me.slot(), wanted);
-    let cause = if taker.is_none() && mutex.is_locked() { outlast_owner(me, mutex) } else { None };
+    let cause = if taker.is_none() && mutex.is_locked() { outlast_owner(me, lock, mutex) } else { None };
     let earlier = taker.or_else(|| reserve::hinted(me, mutex));
-    if earlier.is_none() && scopes.entry(index).covers(wanted) {
+    // Nothing is known against the owner when a pause ends the wait, and other threads' `trylock` would wait for it while the mutex is reserved.
+    let is_abandoned = cause.is_some() && live::is_paused(lock);
+    if !is_abandoned && earlier.is_none() && scopes.entry(index).covers(wanted) {
         return cause.map_or(Outcome::Taken, Outcome::BesideOwner);
     }
     scopes.commit(scopes.state().without(index));
     held::release(me, index);
-    earlier.map_or(Outcome::Revoked, Outcome::Behind)
+    cause.filter(|_| is_abandoned).map_or_else(|| earlier.map_or(Outcome::Revoked, Outcome::Behind), Outcome::BesideOwner)
 }
 
 /// Waits until the mutex is unlocked, or says why not.
 #[cold]
-fn outlast_owner(me: Me, mutex: Mutex) -> Option<Cause> {
-    let is_in_the_way = || mutex.is_locked() && stuck::cause(mutex).is_none();
-    if is_in_the_way()
-        && let Some((owner, cause)) = await_owner(me, mutex, &is_in_the_way)
-    {
+fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
+    let (began, has_paused, mut verdict) = (now(), Cell::new(false), None);
+    let is_in_the_way = || {
+        let is_owned = mutex.is_locked() && stuck::cause(mutex).is_none();
+        has_paused.set(is_owned && lock.word().has(PRECAUTION) && now().since(began) >= MOMENT && live::is_paused_by_wait(lock, began));
+        is_owned && !has_paused.get()
+    };
+    if is_in_the_way() {
+        live::waiting(lock, &mut || verdict = await_owner(me, mutex, &is_in_the_way));
+    }
+    if let Some((owner, cause)) = verdict {
         stuck::give_up_on(owner, cause);
         return Some(cause);
     }
-    stuck::cause(mutex).filter(|_| mutex.is_locked())
+    // A pause is no verdict on the owner: repairs still wait for it.
+    if has_paused.get() { Some(Cause::Timeout) } else { stuck::cause(mutex).filter(|_| mutex.is_locked()) }
 }
 
 /// Waits for as long as the mutex's owner is in the way. An owner cannot be made to unlock, so the wait ends where a hold would be revoked,

@@ -26,7 +26,7 @@ fn awaited(me: Me) -> Option<u32> {
 
 #[inline(never)]
 fn before_yield() {
-    let Some(me) = process::me() else { return };
+    let Some(me) = process::me().filter(|&me| super::library_mutex::wanted(me).is_none()) else { return };
     let Some(hold) = awaited(me).map(u64::from) else { return };
     let before = me.thread.yields.load(Ordering::Relaxed);
     let count = if before >> 32 == hold { before % YIELDS + 1 } else { 1 };

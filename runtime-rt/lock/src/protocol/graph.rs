@@ -12,7 +12,7 @@
 //!
 //! The graph is read while threads change it: an answer may be out of date. Only `cycle` proves a cycle.
 //!
-//! Not here: owners of locks that are not pthread's; they look like running threads.
+//! Not here: owners of locks that are neither pthread's nor announced; they look like running threads.
 
 use super::atomic::Ordering;
 use super::domain::Domain;

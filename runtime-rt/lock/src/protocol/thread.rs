@@ -53,7 +53,7 @@ pub struct Thread {
     pub handle: AtomicUsize,
     /// What it is blocked in, as `graph::Blocked` packs it; 0: nothing.
     pub blocked: AtomicU64,
-    /// Reader-writer locks of the program that it has for reading, as far as there is room; 0: none.
+    /// Reader-writer locks of the program that it has for reading and mutexes of libraries that it owns, as far as there is room; 0: none.
     reading: [AtomicUsize; 4],
     /// Its wait, for cycle detection.
     pub stall: Stall,
@@ -64,6 +64,8 @@ pub struct Thread {
     /// The mutex of its last condition wait with holds that resume (`hand_over`).
     #[cfg(not(feature = "loom"))]
     pub(crate) wait_mutex: AtomicUsize,
+    /// The mutex of a library that it is locking, with the bits of `owner`; 0: none.
+    pub(crate) library_mutex: AtomicUsize,
     /// Written by the threads that wait for it.
     #[cfg(not(feature = "loom"))]
     pub(crate) watches: [Watch; WATCHES],
@@ -73,32 +75,33 @@ const _: () = assert!(cfg!(feature = "loom") || core::mem::offset_of!(Thread, ho
 
 impl Thread {
     constructor! {
-        /// A record in use by nobody.
-        #[must_use]
-        pub fn new() -> Self {
-            Self {
-                used: AtomicU32::new(0),
-                ticket: AtomicU32::new(0),
-                busy: AtomicUsize::new(0),
-                slot: AtomicU32::new(0),
-                mark: AtomicU32::new(0),
-                fenced: AtomicU32::new(0),
-                holds: array![Hold::new(); MAX_HOLDS],
-                tid: AtomicU32::new(0),
-                park: AtomicU32::new(0),
-                handle: AtomicUsize::new(0),
-                blocked: AtomicU64::new(0),
-                reading: array![AtomicUsize::new(0); 4],
-                stall: Stall::new(),
-                yields: AtomicU64::new(0),
-                scopes: Scopes::new(),
-                #[cfg(not(feature = "loom"))]
-                wait_mutex: AtomicUsize::new(0),
-                #[cfg(not(feature = "loom"))]
-                watches: [const { Watch::new() }; WATCHES],
+            /// A record in use by nobody.
+            #[must_use]
+            pub fn new() -> Self {
+                Self {
+                    used: AtomicU32::new(0),
+                    ticket: AtomicU32::new(0),
+                    busy: AtomicUsize::new(0),
+                    slot: AtomicU32::new(0),
+                    mark: AtomicU32::new(0),
+                    fenced: AtomicU32::new(0),
+                    holds: array![Hold::new(); MAX_HOLDS],
+                    tid: AtomicU32::new(0),
+                    park: AtomicU32::new(0),
+                    handle: AtomicUsize::new(0),
+                    blocked: AtomicU64::new(0),
+                    reading: array![AtomicUsize::new(0); 4],
+                    stall: Stall::new(),
+                    yields: AtomicU64::new(0),
+                    scopes: Scopes::new(),
+                    #[cfg(not(feature = "loom"))]
+                    wait_mutex: AtomicUsize::new(0),
+    library_mutex: AtomicUsize::new(0),
+                    #[cfg(not(feature = "loom"))]
+                    watches: [const { Watch::new() }; WATCHES],
+                }
             }
         }
-    }
 
     /// Whether it has no entry at all.
     #[inline(always)]
@@ -460,6 +463,7 @@ impl Thread {
         self.used.store(0, Ordering::Release);
         self.busy.store(0, Ordering::Relaxed);
         self.blocked.store(0, Ordering::Relaxed);
+        self.library_mutex.store(0, Ordering::Relaxed);
         self.scopes.clear();
         self.stall.blocker.store(0, Ordering::Relaxed);
         self.stall.end();

@@ -103,7 +103,7 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
 /// There is no such run without a sandbox or a stored command, or if the file has no lock that calls the runtime.
 pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hardened, Option<Tried>), Failure> {
     let hardened = harden(options, observer)?;
-    let (project, mut plan) = (Project::open(&options.infer.program, &|_| ())?, project::plan_in(&options.output)?);
+    let (project, plan) = (Project::open(&options.infer.program, &|_| ())?, project::plan_in(&options.output)?);
     let others = profiles::owners(&project, &options.infer.profiles);
     // A command that was profiled for another program does not run this one.
     let owners = [&project].into_iter().chain(others.iter().filter(|other| other.program.is_dir()));
@@ -112,26 +112,25 @@ pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hard
     let Some(command) = command.filter(|_| sandbox::is_on()) else { return Ok((hardened, None)) };
     observer(Event::Running);
     let trial = Trial { command: &command, original: &project.program, hardened: &options.output };
-    let tried = trial.run(&plan)?;
-    let stalling = needless_stalls(&plan, &tried);
-    let Some(inferred) = hardened.inferred.as_ref().filter(|_| !stalling.is_empty()) else { return Ok((hardened, Some(tried))) };
-    for id in &stalling {
-        let name = &plan.locks[id.index()].variable;
-        observer(Event::Warning(&format!("{id} ({name}) stalled other threads and removes no known fault, so it becomes a precaution")));
-    }
-    let linked = Linked::open(&project.program)?;
-    let mut program = extracted(&project, std::slice::from_ref(&linked), &|_| ())?;
-    let _ = program.mark_blocking(&plan.blocking);
-    let certificate = inference::decide::demote(&program, &mut plan, &stalling);
-    let inferred = Inferred { plan: plan.clone().into(), certificate, ..inferred.clone() };
-    let again = apply(&project, &linked, Decision { plan: plan.clone(), inferred }, &options.output, observer)?;
-    Ok((Hardened { measured: hardened.measured, ..again }, Some(trial.run(&plan)?)))
+    Ok((hardened, Some(trial.run(&plan)?)))
 }
 
-/// The repairs that have stalled the program, and that only its locking discipline speaks for.
-fn needless_stalls(plan: &Hardening, tried: &Tried) -> Vec<LockId> {
-    let stalled = tried.doubts.iter().filter(|(_, doubt)| matches!(doubt, Doubt::Stalled(_))).map(|(id, _)| *id);
-    stalled.filter(|id| reliance::is_of_discipline(&plan.locks[id.index()])).collect()
+/// Where the repairs of a plan for `program` may not hold in production, each as words that follow the lock's name.
+///
+/// They come from the code that a repair is held over, and else from the holds that ended early when the file was `tried`.
+pub fn limits(program: &Path, plan: &Hardening, tried: Option<&Tried>) -> Result<Vec<(LockId, String)>, Failure> {
+    if inference::limits::locking_repairs(plan).next().is_none() {
+        return Ok(Vec::new());
+    }
+    let project = Project::open(program, &|_| ())?;
+    let program = extracted(&project, &[Linked::open(&project.program)?], &|_| ())?;
+    let mut limits: Vec<_> = inference::limits::limits(&program, plan).into_iter().map(|(lock, limit)| (lock, limit.to_string())).collect();
+    for &(lock, cause) in tried.iter().flat_map(|tried| &tried.ended_early) {
+        if limits.iter().all(|(known, _)| *known != lock) {
+            limits.push((lock, format!("was, under the profiled command, {}", cause.story())));
+        }
+    }
+    Ok(limits)
 }
 
 /// Refuses an output that cannot be written, or would replace something else than a hardened program.

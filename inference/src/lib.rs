@@ -40,6 +40,9 @@ mod plan;
 
 pub mod decide;
 
+#[doc(hidden)]
+pub mod limits;
+
 pub mod pauses;
 
 // The engine behind `--paper`.

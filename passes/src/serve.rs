@@ -6,14 +6,15 @@ use std::collections::BTreeSet;
 
 use model::external::mutexes::added;
 use model::hardening::Hardening;
-use model::pass::{Answer, FINISHED, GATED, MECHANISMS, Order, PARTS, RUST, SYMBOLS, Work};
+use model::pass::{Answer, FINISHED, GATED, HARDENED, MECHANISMS, Order, PARTS, RUST, SYMBOLS, Work};
 use model::weave;
 use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
 
+use crate::inject::LibraryMutexes;
 use crate::instrument::Cancellation;
 use crate::llvm::{defined, symbols};
-use crate::transform::{finish_part, gate_in_parts, rewrite_unit};
+use crate::transform::{finish_hardened, finish_part, gate_in_parts, harden_unit, rewrite_unit};
 use crate::weave::{Survey, Weaver};
 use crate::{Hooks, PassError, Rewrite, extract, inject, rewrite, rust};
 
@@ -66,6 +67,11 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         let parts: Vec<&Bytes> = postcard::from_bytes(parts).map_err(unreadable)?;
         return postcard::to_stdvec(&parts.par_iter().map(|part| finish_part(part)).collect::<Vec<_>>()).map_err(unwritable);
     }
+    if let Some(order) = order.strip_prefix(HARDENED) {
+        let (announces, plan, units): (bool, String, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
+        let mutexes = if announces { LibraryMutexes::Announced } else { LibraryMutexes::Ignored };
+        return postcard::to_stdvec(&hardened(&units, &parsed(Some(plan))?.unwrap_or_default(), mutexes)).map_err(unwritable);
+    }
     if let Some(order) = order.strip_prefix(MECHANISMS) {
         let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;
         let plan = if let Work::Transform { plan, .. } = work { parsed(plan)? } else { None }.unwrap_or_default();
@@ -84,6 +90,14 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         }
     };
     postcard::to_stdvec(&answer).map_err(unwritable)
+}
+
+fn hardened(units: &[&Bytes], plan: &Hardening, mutexes: LibraryMutexes) -> Answer {
+    let cancellation = cancellation(units);
+    let done: Vec<_> = units.par_iter().map(|unit| harden_unit(unit, plan, cancellation, mutexes)).collect();
+    let scoped = done.iter().flatten().flat_map(|(_, scoped)| scoped).copied().collect();
+    let table = inject::table_with_scopes(plan, &scoped).map(ByteBuf::from);
+    Answer::Transformed(done.into_par_iter().map(|unit| finish_hardened(unit?.0, plan, &scoped)).collect(), Some(table))
 }
 
 fn woven(weave::Order { pointcuts, plan, hooks, units, code, neighbors }: weave::Order) -> Result<weave::Answer, PassError> {

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::hardening::Hardening;
+use model::ids::LockId;
 use model::operation::is_standard_library;
 use model::pass::Divided;
 use model::plan::Plan;
@@ -14,7 +15,7 @@ use model::repair::Repair;
 use serde_bytes::ByteBuf;
 
 use crate::extract::{self, Body, Calls};
-use crate::inject::{Atomics, Glances, PlannedBody, operations_of};
+use crate::inject::{Atomics, Glances, LibraryMutexes, PlannedBody, operations_of};
 use crate::instrument::{
     Bare, Cancellation, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_jumps, cover_suspensions,
     cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, takes_several, uncaptured_locals,
@@ -90,6 +91,30 @@ pub(crate) fn rewrite_unit(
     })
 }
 
+/// A unit of a file that ships, and the repairs of which it opens scopes.
+pub(crate) fn harden_unit(
+    bitcode: &[u8],
+    plan: &Hardening,
+    cancellation: Cancellation,
+    mutexes: LibraryMutexes,
+) -> Result<(Transformed, Vec<LockId>), PassError> {
+    with_module(bitcode, |module| {
+        let what = Rewrite { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
+        let done = transform_announcing(module, &what, Some(plan), None, Some(cancellation), mutexes)?;
+        let scoped = inject::locks_with_scopes(module, plan);
+        Ok((Transformed { bitcode: module.bitcode(), ..done }, scoped))
+    })
+}
+
+/// Gives such a unit its idle bodies, once the `scoped` repairs of all units are known.
+pub(crate) fn finish_hardened(unit: Transformed, plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<Transformed, PassError> {
+    if unit.operations == 0 || !inject::has_switches(plan) {
+        return Ok(unit);
+    }
+    let bitcode = with_module(&unit.bitcode, |module| inject::add_idle_bodies(module, plan, scoped).map(|()| module.bitcode()))?;
+    Ok(Transformed { bitcode, ..unit })
+}
+
 /// As [`rewrite_unit`] with only the gate's hooks, except that a Rust program is divided and its parts are left to [`finish_part`].
 pub(crate) fn gate_in_parts(bitcode: &[u8], own: &BTreeSet<String>) -> Result<Divided, PassError> {
     with_module(bitcode, |module| {
@@ -123,6 +148,26 @@ pub(crate) fn transform_module(
     terms: Option<&Hardening>,
     weaver: Option<&Weaver>,
     cancellation: Option<Cancellation>,
+) -> Result<Transformed, PassError> {
+    // All units of a file with monitors come here, with no word on whether a repair needs this.
+    let announces = weaver.is_some() && what.hooks.is_none() && what.plan.is_some();
+    transform_announcing(
+        module,
+        what,
+        terms,
+        weaver,
+        cancellation,
+        if announces { LibraryMutexes::Announced } else { LibraryMutexes::Ignored },
+    )
+}
+
+fn transform_announcing(
+    module: Module<'_>,
+    what: &Rewrite<'_>,
+    terms: Option<&Hardening>,
+    weaver: Option<&Weaver>,
+    cancellation: Option<Cancellation>,
+    mutexes: LibraryMutexes,
 ) -> Result<Transformed, PassError> {
     let hooks = what.hooks;
     let cancellation = cancellation.unwrap_or_else(|| Cancellation::of(module.functions().map(Function::name)));
@@ -182,6 +227,9 @@ pub(crate) fn transform_module(
             inject::add_switches(module, body.function, planned, plan);
         }
         own_locals.into_iter().for_each(|locals| locals.keep_others_on_stack(module));
+    }
+    if mutexes == LibraryMutexes::Announced {
+        done.operations += inject::announce_library_mutexes(module)?;
     }
     leaves.realign(module);
     if what.hooks.is_some() {

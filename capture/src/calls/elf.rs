@@ -10,6 +10,7 @@ use object::pod::{self, Pod};
 use object::read::elf::FileHeader;
 
 /// An object in memory.
+#[derive(Clone)]
 pub(super) struct Object {
     content: Vec<u8>,
     pub(super) sections: Vec<SectionHeader64<LE>>,

@@ -3,6 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use model::abi::{self, Hook};
+use model::budget::METERED;
+
 use super::elf::Object;
 use super::interpose::{self, NEXT};
 use super::prune::prune;
@@ -43,17 +46,21 @@ pub(crate) fn lead(
     lock.hide("__atomfix_");
 
     let mut survey = Survey::of(inputs, &mut names)?;
+    let redirected = without_needless(&names, &survey.callers.imports);
     let (mut wanted, mut changed) = (survey.callers.imports.clone(), BTreeMap::new());
     for (number, (input, mut file)) in std::mem::take(&mut survey.statics).into_iter().enumerate() {
         let mut is_changed = false;
         for member in &mut file.members {
             let Some(mut object) = Object::parse(&member.content) else { continue };
-            let done = redirect(&mut object, &names, STAND_IN, Extent::Calls);
-            if !done.targets.is_empty() {
+            // What is interposed does not depend on the plan: `bypass` predicts it.
+            survey.callers.addresses.extend(redirect(&mut object.clone(), &names, STAND_IN, Extent::Calls).addresses);
+            let done = redirect(&mut object, &redirected, STAND_IN, Extent::Calls);
+            // Code that runs while no lock needs to see a call names the original.
+            if !done.targets.is_empty() || object.imports().any(|(_, name)| name.starts_with(NEXT)) {
+                object.shorten_imports(NEXT);
                 (member.content, is_changed) = (object.into_bytes(), true);
             }
             wanted.extend(done.targets);
-            survey.callers.addresses.extend(done.addresses);
         }
         if is_changed {
             changed.insert(input.clone(), write(input, &file, &folder.join(format!("calls{number}")))?);
@@ -73,6 +80,15 @@ pub(crate) fn lead(
     prune(&mut lock, &wanted);
     store(&path, &lock.into_bytes())?;
     Ok(changed)
+}
+
+/// The functions whose calls are redirected in a file with these imports. Only a reservation needs the calls on a mutex that cannot wait.
+fn without_needless(names: &BTreeSet<String>, imports: &BTreeSet<String>) -> BTreeSet<String> {
+    const NEVER_WAIT: [&str; 4] = ["pthread_mutex_unlock", "pthread_mutex_trylock", "mtx_unlock", "mtx_trylock"];
+    let calls =
+        |hook: Hook| imports.contains(hook.name) || METERED.iter().any(|(plain, metered)| *plain == hook && imports.contains(metered.name));
+    let reserves = calls(abi::SCOPE_OPEN) && (calls(abi::SCOPE_PIN) || calls(abi::SCOPE_TAKE));
+    names.iter().filter(|name| reserves || !NEVER_WAIT.contains(&name.as_str())).cloned().collect()
 }
 
 /// Writes the changed form of an input, under its name.

@@ -117,7 +117,8 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
     let fixed =
         progress::shown(|observer| driver::fix::fix_with(&named, settings, &|event| Some(event).filter(is_shown).map_or((), observer)));
     let fixed = fixed.map_err(interruption::explain)?;
-    render::fix::show(options, &fixed, &driver::infer::plan_in(&options.output)?, detail);
+    let plan = driver::infer::plan_in(&options.output)?;
+    render::fix::show(options, &fixed, &plan, &driver::harden::limits(&named.infer.program, &plan, None)?, detail);
     if interruption::requested() {
         eprintln!("atomfix: interrupted; {} has the best plan so far, and the same command goes on from it", options.output.display());
     }

@@ -63,6 +63,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     .map_err(interruption::explain)?;
     let plan = driver::infer::plan_in(&options.output)?;
     arguments.json.write(|| render::json::hardened(&options, &hardened, tried.as_ref(), &plan))?;
-    render::harden::show(&options, &hardened, tried.as_ref(), &plan, detail);
+    let limits = driver::harden::limits(&options.infer.program, &plan, tried.as_ref())?;
+    render::harden::show(&options, &hardened, tried.as_ref(), &plan, &limits, detail);
     Ok(Exit::Clean.into())
 }

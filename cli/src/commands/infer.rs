@@ -44,7 +44,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         let planned = progress::shown(|observer| driver::infer(&options, observer))?;
         let plan = driver::infer::plan_in(&planned.plan_path)?;
         arguments.json.write(|| render::json::planned(&options, &planned, &plan))?;
-        render::infer::show(&options, &planned, &plan, if arguments.stats { Detail::Full } else { detail });
+        let limits = driver::harden::limits(&options.program, &plan, None)?;
+        render::infer::show(&options, &planned, &plan, &limits, if arguments.stats { Detail::Full } else { detail });
     }
     Ok(Exit::Clean.into())
 }

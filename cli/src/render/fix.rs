@@ -6,12 +6,13 @@ use explorer::compare;
 use model::hardening::Hardening;
 
 use super::check::{change, say, show_alike, show_rest, show_search, verdict};
+use super::gains::Limits;
 use super::{Detail, failure, infer};
 
 /// Lost outcomes in the brief form.
 const OUTCOMES_SHOWN: usize = 3;
 
-pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, detail: Detail) {
+pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, limits: &Limits, detail: Detail) {
     let (before, after) = (&fixed.before.result, &fixed.after.result);
     say(&format!("{}{}\n", verdict(&fixed.after), change(before, after)));
     show_search(&fixed.after, &[], detail);
@@ -36,7 +37,7 @@ pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, detail: D
     }
     println!();
     if let Some(inferred) = &fixed.hardened.inferred {
-        say(&infer::summary(&driver::infer::repaired_failures(&options.infer.program, inferred), inferred, plan, detail));
+        say(&infer::summary(&driver::infer::repaired_failures(&options.infer.program, inferred), inferred, plan, limits, detail));
     }
     if !fixed.added.is_empty() {
         println!("`atomfix harden` keeps the {} from now on.", counted(fixed.added.len(), "added constraint"));

@@ -4,23 +4,28 @@
 
 use driver::wording::counted;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
-use model::repair::Risk;
+use model::ids::LockId;
+use model::repair::{Lock, Risk};
+
+/// Where repairs may not hold (`driver::harden::limits`).
+pub(crate) type Limits = [(LockId, String)];
 
 /// `failures` are those that the plan's constraints were made against.
-pub(super) fn gains(failures: &[String], plan: &Hardening) -> Vec<String> {
+pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> Vec<String> {
     // Earlier schemas may name no risk for any pair.
     let known = |risk: Option<Risk>| risk.or((plan.schema < HARDENING_SCHEMA).then_some(Risk::Opportunity));
-    // A precaution has such a risk if it excludes a result that may be right.
-    let shown = |class, risk: Risk| if class == Class::Precaution && risk.ignores_budget() { Risk::Opportunity } else { risk };
-    let of_class =
-        |class| by_evidence(plan.of_class(class).flat_map(|lock| &lock.pairs).map(|pair| known(pair.risk).map(|risk| shown(class, risk))));
-    let mut lines: Vec<String> = failures.iter().map(|failure| format!("repaired: {failure}")).collect();
+    let of_locks = |locks: Vec<&Lock>| by_evidence(locks.iter().flat_map(|lock| &lock.pairs).map(|pair| known(pair.risk)));
+    let (limited, firm): (Vec<&Lock>, _) = plan.of_class(Class::Repair).partition(|lock| limits.iter().any(|(id, _)| *id == lock.id));
+    let is_limited = limited.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none_or(Risk::ignores_budget));
+    let (limited, caveat) = (of_locks(limited), if is_limited { ", within the limits below" } else { "" });
+    let mut lines: Vec<String> = failures.iter().map(|failure| format!("repaired: {failure}{caveat}")).collect();
     let orders = plan.of_class(Class::Repair).filter(|lock| !lock.order.is_empty()).count();
-    let mut always = of_class(Class::Repair);
+    let mut always = of_locks(firm);
     always.extend((orders > 0).then(|| counted(orders, "order")));
-    let (precautions, refused) = (of_class(Class::Precaution), by_evidence(plan.refused.iter().map(|pair| known(pair.risk))));
+    let (precautions, refused) =
+        (of_locks(plan.of_class(Class::Precaution).collect()), by_evidence(plan.refused.iter().map(|pair| known(pair.risk))));
     // A repair of memory orders alone needs no pair.
-    if always.is_empty() && precautions.is_empty() && plan.memory_orders.is_empty() {
+    if always.is_empty() && limited.is_empty() && precautions.is_empty() && plan.memory_orders.is_empty() {
         let why = if refused.is_empty() {
             ": the profile shows no pair of accesses in this file that another thread could interleave"
         } else {
@@ -28,9 +33,19 @@ pub(super) fn gains(failures: &[String], plan: &Hardening) -> Vec<String> {
         };
         lines.push(format!("NOTHING IS PROTECTED{why}"));
     }
-    let classes = [("protected under any load", always), ("protected only while that is cheap", precautions), ("not protected", refused)];
+    let classes = [
+        ("protected under any load", always),
+        ("protected within the limits below", limited),
+        ("protected only while that is cheap", precautions),
+        ("not protected", refused),
+    ];
     lines.extend(classes.into_iter().filter(|(_, parts)| !parts.is_empty()).map(|(title, parts)| format!("{title}: {}", parts.join(", "))));
+    lines.extend(limit_lines(plan, limits));
     lines
+}
+
+pub(super) fn limit_lines(plan: &Hardening, limits: &Limits) -> Vec<String> {
+    limits.iter().map(|(lock, words)| format!("limit: {lock} ({}) {words}", plan.locks[lock.index()].variable)).collect()
 }
 
 /// Counts pairs by what speaks against them.
@@ -59,7 +74,7 @@ mod tests {
 
     #[test]
     fn a_plan_without_locks_says_so_first() {
-        assert!(gains(&[], &Hardening::default())[0].starts_with("NOTHING IS PROTECTED"));
+        assert!(gains(&[], &Hardening::default(), &[])[0].starts_with("NOTHING IS PROTECTED"));
     }
 
     #[test]

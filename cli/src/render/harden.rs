@@ -2,21 +2,27 @@
 
 use driver::harden::{Hardened, Options, Tried};
 use driver::infer::repaired_failures;
-use driver::wording::{counted, pasted};
+use driver::wording::{counted, pasted, readable};
 use model::hardening::Hardening;
 
+use super::gains::{Limits, limit_lines};
 use super::paths::relative;
 use super::{Detail, hardened_run, infer};
 
 /// Prints what was inferred and injected.
-pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>, plan: &Hardening, detail: Detail) {
+pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>, plan: &Hardening, limits: &Limits, detail: Detail) {
     if let Some(inferred) = &hardened.inferred {
         infer::show_unrepaired(&options.infer);
         let mut failures = repaired_failures(&options.infer.program, inferred);
         if tried.is_some_and(|tried| hardened_run::puts_repairs_in_doubt(tried, plan)) {
             failures.drain(..).for_each(|failure| println!("not confirmed by a run of the file (see below): {failure}"));
         }
-        print!("{}", infer::summary(&failures, inferred, plan, detail));
+        print!("{}", infer::summary(&failures, inferred, plan, limits, detail));
+    } else {
+        limit_lines(plan, limits).iter().for_each(|line| println!("{}", readable(line)));
+    }
+    if inference::limits::locking_repairs(plan).next().is_some() {
+        println!("note: to avoid a hang, a repair may give way once a single hold has kept a thread waiting for 100 ms (inspect_ms)");
     }
     for (n, overhead) in hardened.measured.iter().enumerate() {
         let verdict = match (

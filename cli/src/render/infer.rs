@@ -12,7 +12,7 @@ use model::plan::confidence;
 use model::repair::{Key, Lock, Pair, RefusedPair, Repair, Share, Tier};
 
 use super::Detail;
-use super::gains::gains;
+use super::gains::{Limits, gains};
 
 /// Entries of each list that are shown without `-v`.
 const SHOWN: usize = 3;
@@ -20,9 +20,9 @@ const SHOWN: usize = 3;
 const LEAST_TIMED_NS: u64 = 60_000_000;
 
 /// Prints the plan's summary.
-pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, detail: Detail) {
+pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, limits: &Limits, detail: Detail) {
     show_unrepaired(options);
-    print!("{}", summary(&repaired_failures(&options.program, &planned.inferred), &planned.inferred, plan, detail));
+    print!("{}", summary(&repaired_failures(&options.program, &planned.inferred), &planned.inferred, plan, limits, detail));
     let hardened = format!("{}.hard", options.program.display());
     println!(
         "The plan is in {}. Next: atomfix harden {} -o {}",
@@ -54,8 +54,8 @@ pub(super) fn precaution_line(constraint: &Justified) -> String {
 }
 
 /// What was inferred. The plan has it in full, and `failures` are those that it repairs.
-pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening, detail: Detail) -> String {
-    let mut lines = gains(failures, plan);
+pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening, limits: &Limits, detail: Detail) -> String {
+    let mut lines = gains(failures, plan, limits);
     lines.extend(unexplained(plan));
     for class in [Class::Repair, Class::Precaution] {
         let mut locks: Vec<&Lock> = plan.of_class(class).collect();

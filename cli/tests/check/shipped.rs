@@ -193,7 +193,7 @@ int main(void) { pthread_t t[2]; for (int i = 0; i < 2; i++) pthread_create(&t[i
 }
 
 #[test]
-fn a_repair_that_stalls_and_removes_no_known_fault_becomes_a_precaution() {
+fn data_that_the_owner_of_its_mutex_lends_gets_no_repair() {
     // The owner of the mutex lends its data to a helper.
     let source = "#include <pthread.h>\n#include <semaphore.h>
 pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -212,7 +212,7 @@ int main(void) {
   pthread_t t[2]; sem_init(&lent, 0, 0); sem_init(&back, 0, 0);
   pthread_create(t, 0, help, 0); pthread_create(t + 1, 0, own, 0); pthread_join(t[0], 0); pthread_join(t[1], 0);
 }\n";
-    // No hoist spans the spin, so the new precaution is on a cycle with another.
+    // No hoist spans the spin, so a precaution there would be on a cycle with another.
     let spins = source
         .replace("sem_t lent, back;", "#include <unistd.h>\nsem_t lent;\n_Atomic int back;")
         .replace(" sem_init(&back, 0, 0);", "")
@@ -220,9 +220,7 @@ int main(void) {
         .replace("sem_post(&lent), sem_wait(&back);", "{ sem_post(&lent); while (!back) {} total++; }");
     for source in [source, &spins] {
         let sandbox = built("app.c", source, &[]);
-        sandbox
-            .shell("atomfix profile ./app --seed 1 --no-experiments; atomfix harden ./app -o hard && ./hard")
-            .has(0, &["so it becomes a precaution"]);
+        sandbox.shell("atomfix profile ./app --seed 1 --no-experiments; atomfix harden ./app -o hard && ./hard").has(0, &[]);
         assert!(!sandbox.read("app.atomfix/plan.toml").contains("class = \"repair\""));
     }
 }

@@ -11,7 +11,7 @@ use capture::Unit;
 use capture::cache::Cache;
 use model::external::mutexes::added;
 use model::hardening::Hardening;
-use model::pass::{Answer, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
+use model::pass::{Answer, HARDENED, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
 use model::program::Module;
 use model::weave;
 use serde::Serialize;
@@ -88,7 +88,22 @@ pub(super) fn transform<'u>(
     plan: Option<&Hardening>,
     hooks: Option<Hooks>,
 ) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
-    let answer = ask(units, Work::Transform { plan: plan.map(plan_text), hooks })?;
+    transformed(units, plan, ask(units, Work::Transform { plan: plan.map(plan_text), hooks })?)
+}
+
+/// The same for a file that ships. Calls on libraries' mutexes are announced if there are `announcing` units.
+pub(super) fn harden<'u>(
+    planned: &[&'u Unit],
+    announcing: &[&'u Unit],
+    plan: &Hardening,
+) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
+    let mut seen = BTreeSet::new();
+    let units: Vec<&Unit> = planned.iter().chain(announcing).copied().filter(|unit| seen.insert(&unit.bitcode)).collect();
+    let order = (!announcing.is_empty(), plan_text(plan), units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect::<Vec<_>>());
+    transformed(&units, Some(plan), exchange(postcard::to_extend(&order, HARDENED.to_vec()).expect("an order has a binary form"))?)
+}
+
+fn transformed<'u>(units: &[&'u Unit], plan: Option<&Hardening>, answer: Answer) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
     let Answer::Transformed(done, table) = answer else { return Err(of_another_build()) };
     if done.len() != units.len() || table.is_some() != plan.is_some() {
         return Err(of_another_build());

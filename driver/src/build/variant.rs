@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
 use capture::{Capture, Hardened, Relink, Unit, relink_cached};
+use inference::limits::{locking_repairs, spans_library_mutex, uses_library_mutex};
 use model::external::SETS_CANCEL_TYPE;
 use model::hardening::{Hardening, Mechanism};
 use model::ids::FunctionKey;
 use model::pass::Hooks;
-use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Uncovered};
+use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Program, Uncovered};
 
 use super::monitors::{Monitors, Woven};
 use super::runtime::Runtime;
@@ -47,7 +48,11 @@ fn is_all_atomic(plan: &Hardening) -> bool {
 pub(crate) fn monitored(linked: &Linked, plan: Option<&Hardening>, woven: Woven<'_>, origin: Hardened, out: &Path) -> Result<(), Failure> {
     let (scratch, cache) = (scratch()?, Project::of(&origin.original).cache());
     let mut request = match plan {
-        Some(plan) => with_locks(linked, plan, &cache, scratch.path(), out)?.0,
+        Some(plan) => {
+            // Woven units have no merged sections, so they need the table that assumes none.
+            let table = units::transform(&[], Some(plan), None)?.1.map(|table| (TABLE.to_owned(), table));
+            Relink { extra_bitcode: table.into_iter().collect(), ..with_locks(linked, plan, &cache, scratch.path(), out)?.0 }
+        }
         None => Relink {
             bitcode: vec![None; linked.capture.units.len()],
             extra_bitcode: Vec::new(),
@@ -65,7 +70,7 @@ pub(crate) fn monitored(linked: &Linked, plan: Option<&Hardening>, woven: Woven<
 fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, out: &Path) -> Result<(Relink, u64), Failure> {
     let capture = &linked.capture;
     let runtime = if linked.is_library() { Runtime::HiddenLock } else { Runtime::Lock };
-    let (transformed, table) = units::transform(&planned_units(capture, plan, cache)?, Some(plan), None)?;
+    let (transformed, table) = units::harden(&planned_units(capture, plan, cache)?, &announcing_units(capture, plan, cache)?, plan)?;
     // A unit in which nothing was inserted keeps the object that the user's build made.
     let changed = capture.units.iter().map(|unit| transformed.get(&*unit.bitcode).filter(|done| done.operations > 0));
     let request = Relink {
@@ -77,6 +82,17 @@ fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, 
         out: out.to_owned(),
     };
     Ok((request, changed.flatten().map(|done| done.operations).sum()))
+}
+
+/// The units with calls on libraries' mutexes, if a repair is held over any: the runtime then has to know their waiters and owners.
+fn announcing_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
+    if locking_repairs(plan).next().is_none() {
+        return Ok(Vec::new());
+    }
+    let modules = units::extract(&capture.units.iter().collect::<Vec<_>>(), cache)?;
+    let using = capture.units.iter().zip(&modules).filter(|(_, module)| module.functions.iter().any(uses_library_mutex));
+    let using: Vec<&Unit> = using.map(|(unit, _)| unit).collect();
+    Ok(if !using.is_empty() && spans_library_mutex(&Program::link(modules), plan) { using } else { Vec::new() })
 }
 
 /// The units that a plan may change, and those that allow asynchronous cancellation, which the passes must know of.

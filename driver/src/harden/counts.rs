@@ -1,6 +1,6 @@
 //! Reads what hardened processes print under `stats=1`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::budget::Pending;
 use model::cause::Cause;
@@ -14,6 +14,8 @@ pub(super) struct Counts {
     pub(super) processes: usize,
     /// The locks that were revoked because their holder kept others waiting, each with how often.
     pub(super) stalls: BTreeMap<LockId, u64>,
+    /// Each cause for which a hold of a lock ended early.
+    pub(super) causes: BTreeSet<(LockId, Cause)>,
     /// The repairs that no process has engaged, each with how far the best one got.
     pub(super) idle: BTreeMap<LockId, Pending>,
 }
@@ -27,6 +29,9 @@ impl Counts {
             for lock in &plan.locks {
                 let (id, name) = (lock.id, &lock.variable);
                 let event = line.strip_prefix(&format!("{id} {name}: ")).and_then(|event| event.split_once(' '));
+                counts
+                    .causes
+                    .extend(event.and_then(|(word, _)| Cause::ALL.into_iter().find(|cause| cause.name() == word)).map(|cause| (id, cause)));
                 if let Some((_, count)) = event.filter(|(cause, _)| Cause::STALLS.iter().any(|stall| stall.name() == *cause)) {
                     *counts.stalls.entry(id).or_default() += count.parse().unwrap_or(1);
                 }
@@ -61,6 +66,7 @@ mod tests {
                    atomfix: 8: 1 lock, 1 event\n\
                    atomfix: 8: lock0 other: timeout 1\n";
         let (stalls, idle) = ([(LockId::new(0), 2)].into(), [(LockId::new(2), Pending::Reservation)].into());
-        assert_eq!(Counts::read(log, &plan), Counts { processes: 2, stalls, idle });
+        let causes = [Cause::Blocked, Cause::Condition].map(|cause| (LockId::new(0), cause)).into();
+        assert_eq!(Counts::read(log, &plan), Counts { processes: 2, stalls, causes, idle });
     }
 }

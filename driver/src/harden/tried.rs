@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use explorer::target::surroundings::Surroundings;
 use model::abi::ENV_OPTIONS;
 use model::budget::Pending;
+use model::cause::Cause;
 use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::LockId;
 
@@ -44,6 +45,8 @@ pub struct Tried {
     pub doubts: Vec<(LockId, Doubt)>,
     /// The repair without which it loses most of the time that it takes longer than the original, and that time.
     pub dearest: Option<(LockId, Duration)>,
+    /// The repairs of which a hold ended early, with each cause.
+    pub ended_early: Vec<(LockId, Cause)>,
 }
 
 /// How the profiled command ended with the hardened file.
@@ -88,7 +91,7 @@ struct Run {
 impl Trial<'_> {
     pub(super) fn run(&self, plan: &Hardening) -> Result<Tried, Failure> {
         let run = self.once(self.hardened, "")?;
-        let Counts { processes, mut stalls, idle } = Counts::read(&run.log, plan);
+        let Counts { processes, mut stalls, causes, idle } = Counts::read(&run.log, plan);
         stalls.retain(|&lock, _| plan.class(lock) == Class::Repair);
         let ending = match () {
             () if run.has_passed => Ending::Passed,
@@ -100,7 +103,8 @@ impl Trial<'_> {
         let idle = idle.map(|(lock, what)| (lock, if what == Pending::Entry { Doubt::NeverEntered } else { Doubt::NeverReserved }));
         let dearest = if run.has_passed && stalls.is_empty() { self.dearest(plan, run.time)? } else { None };
         let doubts = stalls.into_iter().map(|(lock, count)| (lock, Doubt::Stalled(count))).chain(idle).collect();
-        Ok(Tried { ending, processes, doubts, dearest })
+        let ended_early = causes.into_iter().filter(|&(lock, _)| plan.class(lock) == Class::Repair).collect();
+        Ok(Tried { ending, processes, doubts, dearest, ended_early })
     }
 
     /// The repair that causes most of an overhead beyond the budget.

@@ -25,7 +25,7 @@ use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Ordering, Value};
 
 /// What a hook counts for the inliner: it makes up for its test, so that a function is inlined about where the original was.
-const INLINE_COST: i32 = -15;
+pub(super) const INLINE_COST: i32 = -15;
 
 /// Whether a plan's hardened build has switches. Plans of earlier schemas apply as they always did.
 pub(crate) fn has_switches(plan: &Hardening) -> bool {
@@ -100,7 +100,7 @@ fn load<'m>(module: Module<'m>, builder: &Builder<'m>, place: usize) -> Value<'m
     load.into()
 }
 
-fn byte(module: Module<'_>, place: usize) -> Value<'_> {
+pub(super) fn byte(module: Module<'_>, place: usize) -> Value<'_> {
     let table = module.global(TABLE, module.array(module.integer(8), 0));
     module.hide(table);
     module.constant_address(table, place as u64)

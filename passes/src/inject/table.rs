@@ -1,7 +1,9 @@
 //! The module that defines a plan's locks: the table, their number, their names for statistics, and their switches and meters.
 
-use model::abi::{LOCK_BYTES, LOCK_COUNT, LOCK_NAMES, LOCK_TABLE};
-use model::budget::{self, Pending};
+use std::collections::BTreeSet;
+
+use model::abi::{LOCK_BYTES, LOCK_COUNT, LOCK_NAMES, LOCK_TABLE, SCOPE_OPEN};
+use model::budget::{self, Need, Pending};
 use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::LockId;
 use model::plan::Plan;
@@ -24,6 +26,18 @@ pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
 
 /// The same for modules that went through [`crate::harden`]: it also defines what lets their locks pause.
 pub fn hardening_table(plan: &Hardening) -> Result<Vec<u8>, PassError> {
+    table_with_scopes(plan, &plan.locks.iter().map(|lock| lock.id).collect())
+}
+
+/// The repairs of which a module opens scopes. One whose sections are all merged has none.
+pub(crate) fn locks_with_scopes(module: Module<'_>, plan: &Hardening) -> Vec<LockId> {
+    let opens = module.function(SCOPE_OPEN.name).into_iter().flat_map(|hook| Value::from(hook).users());
+    let opened: Vec<_> = opens.filter_map(|call| call.operand(0)).collect();
+    plan.locks.iter().map(|lock| lock.id).filter(|&lock| opened.contains(&address_of(module, lock))).collect()
+}
+
+/// As [`hardening_table`], for a file in which only these repairs have scopes.
+pub(crate) fn table_with_scopes(plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<Vec<u8>, PassError> {
     let count = count(plan);
     with_new_module("atomfix-locks", |module| {
         let bytes = module.array(module.integer(8), u64::from(count.max(1)) * LOCK_BYTES as u64);
@@ -48,7 +62,7 @@ pub fn hardening_table(plan: &Hardening) -> Result<Vec<u8>, PassError> {
         let array = module.constant_array(module.pointer(), &names);
         module.define(module.global(LOCK_NAMES, array.ty()), array);
         if has_switches(plan) {
-            define_budget(module, plan, count as usize);
+            define_budget(module, plan, scoped, count as usize);
         }
         module.link_text(CET_MARKS)?;
         module.verify()?;
@@ -70,13 +84,19 @@ fn is_injected_repair(plan: &Hardening, lock: &Lock) -> bool {
     lock.enabled && !lock.operations.is_empty() && plan.class(lock.id) == Class::Repair && plan.mechanism(lock.id) == Mechanism::Lock
 }
 
-fn define_budget(module: Module<'_>, plan: &Hardening, count: usize) {
+fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>, count: usize) {
     const WORD: usize = size_of::<u64>();
     let meter = |number: usize| (budget::meters(count) + number * budget::LINE) / WORD;
-    let mut words = vec![0; meter(count)];
-    words[..2].copy_from_slice(&[1, millionths(plan.max_overhead)]);
+    let mut words = vec![0; (budget::needs(count) + count).next_multiple_of(budget::LINE) / WORD];
+    words[..2].copy_from_slice(&[budget::VERSION, millionths(plan.max_overhead)]);
+    words[budget::live_bits(count) / WORD..budget::needs(count) / WORD].fill(u64::MAX);
+    for lock in &plan.locks {
+        let place = budget::needs(count) + lock.id.index();
+        words[place / WORD] |= (need(plan, lock, scoped) as u64) << (8 * (place % WORD));
+    }
     for lock in plan.of_class(Class::Precaution) {
-        let risk = lock.pairs.iter().filter_map(|pair| pair.risk).min().unwrap_or(Risk::Opportunity);
+        // A pair without a risk breaks the locking discipline, which comes before a race.
+        let risk = lock.pairs.iter().map(|pair| pair.risk.unwrap_or(Risk::Implicated)).min().unwrap_or(Risk::Opportunity);
         words[meter(lock.id.index())] = weight(risk);
     }
     for lock in plan.locks.iter().filter(|lock| is_injected_repair(plan, lock)) {
@@ -91,6 +111,16 @@ fn define_budget(module: Module<'_>, plan: &Hardening, count: usize) {
     module.define(table, array);
     module.align(table, u32::try_from(budget::LINE).expect("a cache line"));
     module.hide(table);
+}
+
+pub(super) fn need(plan: &Hardening, lock: &Lock, scoped: &BTreeSet<LockId>) -> Need {
+    let is_atomic = plan.mechanism(lock.id) == Mechanism::Atomic && plan.class(lock.id) == Class::Repair;
+    let is_merged = joins_sections(plan, lock) && !scoped.contains(&lock.id);
+    match lock.by {
+        _ if !lock.enabled || lock.operations.is_empty() || is_atomic || is_merged => Need::Nothing,
+        Key::Mutex => Need::Calls,
+        Key::Type | Key::Object => Need::Waits,
+    }
 }
 
 /// Each class of risk may cost four times as much as the next weaker one.

@@ -94,6 +94,18 @@ impl<'m> Function<'m> {
         llvm!(shim::atomfix_split_indirect_edges(self.raw)) != 0
     }
 
+    /// A local copy that is never inlined. There is none of a function with variable arguments or addresses of labels.
+    pub(crate) fn copy(self) -> Option<Self> {
+        Self::maybe(llvm!(shim::atomfix_copy_function(self.raw)))
+    }
+
+    /// The instructions of each of its outermost loops.
+    pub(crate) fn loops(self) -> Vec<Vec<Instruction<'m>>> {
+        let mut all: Vec<LLVMValueRef> = Vec::new();
+        llvm!(shim::atomfix_loops(self.raw, push, (&raw mut all).cast()));
+        all.split_inclusive(|one| one.is_null()).map(|each| each.iter().copied().filter_map(Instruction::maybe).collect()).collect()
+    }
+
     /// Gives it this personality routine, unless it has one.
     pub(crate) fn default_to_personality(self, module: Module<'m>, routine: &str) {
         if llvm!(core::LLVMHasPersonalityFn(self.raw)) == 0 {

@@ -5,7 +5,7 @@
 use inkwell::llvm_sys::{LLVMAtomicOrdering, LLVMAtomicRMWBinOp, LLVMIntPredicate, LLVMTypeKind, LLVMVisibility, core};
 
 use super::build::{Builder, Signature};
-use super::handles::{Instruction, Type, Value};
+use super::handles::{Function, Instruction, Type, Value};
 use super::module::Module;
 use super::shim;
 
@@ -30,6 +30,10 @@ impl<'m> Builder<'m> {
 
     pub(crate) fn or(&self, a: Value<'m>, b: Value<'m>) -> Value<'m> {
         Value::new(llvm!(core::LLVMBuildOr(self.raw, a.raw, b.raw, c"".as_ptr())))
+    }
+
+    pub(crate) fn and(&self, a: Value<'m>, b: Value<'m>) -> Value<'m> {
+        Value::new(llvm!(core::LLVMBuildAnd(self.raw, a.raw, b.raw, c"".as_ptr())))
     }
 
     pub(crate) fn not(&self, value: Value<'m>) -> Value<'m> {
@@ -97,6 +101,16 @@ impl<'m> Instruction<'m> {
     /// elsewhere: it is zero if they do not run.
     pub(crate) fn only_if(self, last: Self, condition: Value<'m>, odds: Odds) {
         llvm!(shim::atomfix_only_if(self.raw, last.raw, condition.raw, (odds == Odds::Rarely).into()));
+    }
+
+    /// Has its function jump to a copy of itself before this instruction, if the condition holds. Returns the call.
+    pub(crate) fn divert(self, condition: Value<'m>, copy: Function<'m>) -> Self {
+        Self::new(llvm!(shim::atomfix_divert(self.raw, condition.raw, copy.raw)))
+    }
+
+    /// Whether it is a call that may write memory.
+    pub(crate) fn is_writing_call(self) -> bool {
+        self.is_call() && llvm!(shim::atomfix_may_write(self.raw)) != 0
     }
 
     /// Replaces a call by its callee's body, if that is allowed. The handle is then dead.

@@ -3,11 +3,13 @@
 // Nothing here decides what to instrument.
 
 #include "llvm-c/Core.h"
+#include "llvm/ADT/SCCIterator.h"
 #include "llvm/Analysis/CaptureTracking.h"
 #include "llvm/Analysis/InlineCost.h"
 #include "llvm/Analysis/TargetLibraryInfo.h"
 #include "llvm/Analysis/ValueTracking.h"
 #include "llvm/Demangle/Demangle.h"
+#include "llvm/IR/CFG.h"
 #include "llvm/IR/Constants.h"
 #include "llvm/IR/DataLayout.h"
 #include "llvm/IR/DebugInfoMetadata.h"
@@ -332,6 +334,57 @@ LLVMBool atomfix_inline(LLVMValueRef callRef) {
   InlineFunctionInfo info;
   return InlineFunction(*call, info, /*MergeAttributes=*/true).isSuccess();
 }
+
+/// A local copy of a function that is never inlined, or null if a copy could not do its work.
+LLVMValueRef atomfix_copy_function(LLVMValueRef function) {
+  Function *f = unwrap<Function>(function);
+  if (f->isVarArg() || any_of(*f, [](BasicBlock &block) { return block.hasAddressTaken(); }))
+    return nullptr;
+  // The entry block will be split behind its leading allocas.
+  Instruction *start = firstInsertionPoint(f->getEntryBlock());
+  for (Instruction &one : make_early_inc_range(make_range(start->getIterator(), f->getEntryBlock().end())))
+    if (auto *local = dyn_cast<AllocaInst>(&one); local && local->isStaticAlloca())
+      local->moveBefore(start->getIterator());
+  ValueToValueMapTy map;
+  Function *copy = CloneFunction(f, map);
+  copy->setName(f->getName() + ".locked");
+  copy->setLinkage(GlobalValue::InternalLinkage);
+  copy->setComdat(nullptr);
+  copy->addFnAttr(Attribute::NoInline);
+  return wrap(copy);
+}
+
+/// Has a function jump to its copy before an instruction, if the condition holds. Returns the call.
+LLVMValueRef atomfix_divert(LLVMValueRef before, LLVMValueRef condition, LLVMValueRef copy) {
+  Instruction *end = SplitBlockAndInsertIfThen(unwrap(condition), unwrap<Instruction>(before), /*Unreachable=*/true);
+  Function *f = end->getFunction();
+  IRBuilder<> builder(end);
+  if (DISubprogram *scope = f->getSubprogram())
+    builder.SetCurrentDebugLocation(DILocation::get(f->getContext(), scope->getScopeLine(), 0, scope));
+  CallInst *call = builder.CreateCall(unwrap<Function>(copy), SmallVector<Value *>(make_pointer_range(f->args())));
+  call->setCallingConv(f->getCallingConv());
+  call->setAttributes(f->getAttributes().removeFnAttributes(f->getContext()));
+  if (none_of(f->args(), [](Argument &one) { return one.hasPassPointeeByValueCopyAttr(); }))
+    call->setTailCallKind(CallInst::TCK_MustTail);
+  call->getType()->isVoidTy() ? builder.CreateRetVoid() : builder.CreateRet(call);
+  end->eraseFromParent();
+  return wrap(call);
+}
+
+/// Reports the instructions of each outermost loop, and then null.
+void atomfix_loops(LLVMValueRef function, void (*report)(void *, LLVMValueRef), void *context) {
+  for (auto component = scc_begin(unwrap<Function>(function)); !component.isAtEnd(); ++component) {
+    if (!component.hasCycle())
+      continue;
+    for (BasicBlock *block : *component)
+      for (Instruction &one : *block)
+        report(context, wrap(&one));
+    report(context, nullptr);
+  }
+}
+
+/// Whether a call may write memory, as attributes say.
+LLVMBool atomfix_may_write(LLVMValueRef call) { return !unwrap<CallBase>(call)->onlyReadsMemory(); }
 
 /// Repeats what stands between an atomic load and `before` until a compare-and-swap has replaced the loaded value by `next`. The
 /// load's users get the value that was replaced. If there is a `condition` and it is false, nothing is written.

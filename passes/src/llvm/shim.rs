@@ -93,6 +93,10 @@ unsafe extern "C" {
     );
     pub(super) fn atomfix_only_if(first: LLVMValueRef, last: LLVMValueRef, condition: LLVMValueRef, rarely: LLVMBool);
     pub(super) fn atomfix_inline(call: LLVMValueRef) -> LLVMBool;
+    pub(super) fn atomfix_copy_function(function: LLVMValueRef) -> LLVMValueRef;
+    pub(super) fn atomfix_divert(before: LLVMValueRef, condition: LLVMValueRef, copy: LLVMValueRef) -> LLVMValueRef;
+    pub(super) fn atomfix_loops(function: LLVMValueRef, report: Report, context: *mut c_void);
+    pub(super) fn atomfix_may_write(call: LLVMValueRef) -> LLVMBool;
     pub(super) fn atomfix_swap_in_loop(load: LLVMValueRef, next: LLVMValueRef, condition: LLVMValueRef, before: LLVMValueRef);
     pub(super) fn atomfix_edge(from: LLVMBasicBlockRef, to: LLVMBasicBlockRef) -> LLVMValueRef;
     pub(super) fn atomfix_ways_out(function: LLVMValueRef, report: Report, context: *mut c_void);

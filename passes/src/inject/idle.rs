@@ -1,0 +1,194 @@
+//! Gives a function its original body back for the time in which its locks are off or paused.
+//!
+//! Hooks that are never called still cost: each has its test, and the function saves registers for them. So the function is copied. At its
+//! entry one test of the live bits (`model::budget`) jumps to the copy, and in the function itself the switches read as off, which lets LLVM
+//! delete the hooks. That is sound, since hardened code allows for a switch that changes at any time.
+//!
+//! The module is inlined first. Otherwise each accessor would have a test of its own, and hand its caller's locals to a copy.
+//!
+//! Its calls on mutexes go straight to libc as well. The test then also covers every other lock that needs to see them.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use model::abi::{self, LOCK_BYTES, LOCK_TABLE};
+use model::budget::{self, Need, Pending, SWITCHES, TABLE};
+use model::external::{self, SyncOp};
+use model::hardening::{Class, Hardening};
+use model::ids::LockId;
+
+use super::switches::{INLINE_COST, byte};
+use super::table::{count, need};
+use crate::PassError;
+use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Signature, Value};
+
+const INLINE: &str = "inferattrs,function(lower-expect),\
+                      cgscc(inline,function(sroa,early-cse,simplifycfg,instcombine<no-verify-fixpoint>,jump-threading,simplifycfg),function-attrs)";
+
+/// The functions that an idle body calls without a stand-in, by this prefix, which relinking takes off (`capture::calls`).
+const DIRECT: [&str; 4] = ["pthread_mutex_lock", "pthread_mutex_unlock", "mtx_lock", "mtx_unlock"];
+const ORIGINAL: &str = "__atomfix_next_";
+
+/// An instruction that does nothing while its lock is off.
+#[derive(Clone, Copy)]
+enum Idle {
+    /// A load from the table, which can then be this value.
+    Load(u64),
+    /// A hook of a repair's scope, which may have no test.
+    Hook,
+}
+
+/// Does that to a hardened module of a file in which only the `scoped` repairs have scopes. All handles of instructions and functions are dead afterwards.
+pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<(), PassError> {
+    let mut loads = HashMap::new();
+    for lock in &plan.locks {
+        loads.insert(SWITCHES + lock.id.index(), (lock.id, Idle::Load(1)));
+        loads.extend(Pending::ALL.map(|what| (what.place(lock.id.index(), count(plan) as usize), (lock.id, Idle::Load(0)))));
+    }
+    let unit = Unit { module, plan, loads };
+    // The front end marks each function as one or the other when it does not optimize.
+    let is_optimized = |function: Function<'_>| function.is_defined() && !function.has("optnone") && !function.has("alwaysinline");
+    if !module.functions().any(|function| is_optimized(function) && function.instructions().any(|one| unit.classify(one).is_some())) {
+        return Ok(());
+    }
+    // A callee that is only inlined later has a test of its own. So a hook also makes up for the label that its frame keeps.
+    let calls = module.functions().flat_map(Function::instructions).filter(|one| one.is_call());
+    calls.filter(|call| is_hook(call.called())).for_each(|hook| hook.set_inline_cost(module, 2 * INLINE_COST));
+    module.run_passes(INLINE)?;
+    let watching: Vec<LockId> = plan.locks.iter().filter(|lock| need(plan, lock, scoped) != Need::Nothing).map(|lock| lock.id).collect();
+    // A paused precaution leaves hints in the mutexes that it reserved, which the stand-ins have to clear.
+    let leaves_hints = plan.of_class(Class::Precaution).any(|lock| need(plan, lock, scoped) == Need::Calls);
+    for function in module.functions().filter(|&function| is_optimized(function) && can_be_copied(function)).collect::<Vec<_>>() {
+        let idle = unit.idle_in(function);
+        let direct = if leaves_hints { Vec::new() } else { mutex_calls(function) };
+        let mut locks = locks_of(&idle);
+        locks.extend(watching.iter().filter(|_| !direct.is_empty()));
+        let Some(copy) = unit.split(function, &idle, &locks) else { continue };
+        for call in direct {
+            call.redirect(Signature::declare(
+                module,
+                &format!("{ORIGINAL}{}", call.called().name()),
+                module.integer(32),
+                &[module.pointer()],
+            ));
+        }
+        // While a repair or another function's lock is on, its own precautions may still be paused.
+        let mut own = unit.idle_in(copy);
+        own.retain(|&(_, lock, _)| plan.class(lock) == Class::Precaution);
+        if locks_of(&own) != locks {
+            unit.split(copy, &own, &locks_of(&own));
+        }
+    }
+    module.verify()
+}
+
+fn is_hook(callee: Value<'_>) -> bool {
+    callee.name().starts_with("__atomfix_")
+}
+
+fn locks_of(idle: &[(Instruction<'_>, LockId, Idle)]) -> BTreeSet<LockId> {
+    idle.iter().map(|&(_, lock, _)| lock).collect()
+}
+
+/// Those outside of loops. Within one, a lock may resume before the next call.
+fn mutex_calls(function: Function<'_>) -> Vec<Instruction<'_>> {
+    let looping: HashSet<_> = function.loops().into_iter().flatten().collect();
+    let is_direct = |callee: Function<'_>| !callee.is_defined() && DIRECT.contains(&callee.name().as_str());
+    function
+        .instructions()
+        .filter(|one| one.is_call() && one.called().as_function().is_some_and(is_direct) && !looping.contains(one))
+        .collect()
+}
+
+/// Assembly may define a symbol, and a copy may have another frame.
+fn can_be_copied(function: Function<'_>) -> bool {
+    let is_unique = |callee: Value<'_>| {
+        callee.assembly().is_some_and(|text| !text.is_empty())
+            || ["llvm.returnaddress", "llvm.frameaddress"].iter().any(|intrinsic| callee.name().starts_with(intrinsic))
+    };
+    let is_plain = !function.is_coroutine() && !function.calls_returning_twice() && !function.is_for_inlining();
+    is_plain && !function.instructions().any(|one| one.is_call() && is_unique(one.called()))
+}
+
+/// The loops that may last as long as their thread: those that wait, or call other code outside of a critical section.
+fn lasting_loops(function: Function<'_>) -> HashSet<Instruction<'_>> {
+    let known = |one: Instruction<'_>| one.is_call().then(|| external::lookup(&one.called().name())).flatten();
+    let does = |one: Instruction<'_>, operation| known(one).and_then(|known| known.sync).is_some_and(|(own, _)| own == operation);
+    let mut work: Vec<_> =
+        function.instructions().take(1).chain(function.instructions().filter(|&one| does(one, SyncOp::Unlock))).collect();
+    let mut unlocked = HashSet::new();
+    while let Some(one) = work.pop() {
+        if unlocked.insert(one) && !does(one, SyncOp::Lock) {
+            work.extend(one.next().into_iter().chain(one.successors().into_iter().filter_map(|block| block.start())));
+        }
+    }
+    let calls_out = |one: Instruction<'_>| {
+        one.is_writing_call() && !is_hook(one.called()) && !one.called().as_function().is_some_and(Function::is_intrinsic)
+    };
+    let waits = |one| does(one, SyncOp::Wait) || known(one).is_some_and(|known| known.blocking.is_some());
+    function
+        .loops()
+        .into_iter()
+        .filter(|all| all.iter().any(|&one| waits(one) || unlocked.contains(&one) && calls_out(one)))
+        .flatten()
+        .collect()
+}
+
+struct Unit<'a, 'm> {
+    module: Module<'m>,
+    plan: &'a Hardening,
+    /// By their place in the table.
+    loads: HashMap<usize, (LockId, Idle)>,
+}
+
+impl<'m> Unit<'_, 'm> {
+    /// A precaution keeps its tests in a lasting loop, so that it also resumes for a thread that never leaves the loop.
+    fn idle_in(&self, function: Function<'m>) -> Vec<(Instruction<'m>, LockId, Idle)> {
+        let lasting = lasting_loops(function);
+        let found = function.instructions().filter_map(|one| self.classify(one).map(|(lock, idle)| (one, lock, idle)));
+        found.filter(|(one, lock, _)| self.plan.class(*lock) == Class::Repair || !lasting.contains(one)).collect()
+    }
+
+    fn classify(&self, one: Instruction<'m>) -> Option<(LockId, Idle)> {
+        let place_in = |table: &str| {
+            let address = Value::from(one).operand(0)?;
+            let (base, offset) =
+                address.step(self.module).filter(|step| !step.computed).map_or((address, 0), |step| (step.base, step.constant));
+            usize::try_from(offset).ok().filter(|_| base.name() == table)
+        };
+        match one.opcode() {
+            Opcode::LLVMLoad if one.is_atomic() => self.loads.get(&place_in(TABLE)?).copied(),
+            Opcode::LLVMCall if [abi::SCOPE_OPEN.name, abi::SCOPE_CLOSE.name].contains(&one.called().name().as_str()) => {
+                let lock = LockId::new(place_in(LOCK_TABLE)? / LOCK_BYTES);
+                (self.plan.class(lock) == Class::Repair).then_some((lock, Idle::Hook))
+            }
+            _ => None,
+        }
+    }
+
+    /// Removes these instructions from a function, and returns the copy that keeps them and runs while one of `locks` is on.
+    fn split(&self, function: Function<'m>, idle: &[(Instruction<'m>, LockId, Idle)], locks: &BTreeSet<LockId>) -> Option<Function<'m>> {
+        let copy = Some(function).filter(|_| !idle.is_empty())?.copy()?;
+        let (builder, start) = (Builder::new(self.module, function), function.blocks().next()?.start()?);
+        builder.before(start);
+        start.divert(self.is_any_live(&builder, locks)?, copy).set_inline_cost(self.module, INLINE_COST);
+        for &(one, _, idle) in idle {
+            match idle {
+                Idle::Load(value) => one.give_way_to(self.module.constant(self.module.integer(8), value)),
+                Idle::Hook => one.erase(),
+            }
+        }
+        Some(copy)
+    }
+
+    fn is_any_live(&self, builder: &Builder<'m>, locks: &BTreeSet<LockId>) -> Option<Value<'m>> {
+        let (word, mut masks) = (self.module.integer(32), BTreeMap::<usize, u64>::new());
+        locks.iter().for_each(|lock| *masks.entry(lock.index() / 32).or_default() |= 1 << (lock.index() % 32));
+        let live = masks.into_iter().map(|(number, mask)| {
+            let bits = builder.load(word, byte(self.module, budget::live_bits(count(self.plan) as usize) + number * size_of::<u32>()));
+            // LLVM would not fold an atomic load into the test.
+            bits.make_volatile();
+            builder.and(bits.into(), self.module.constant(word, mask))
+        });
+        live.reduce(|any, more| builder.or(any, more)).map(|any| builder.is_not_null(any))
+    }
+}

@@ -29,6 +29,13 @@ fn project(build: &str) -> Sandbox {
     sandbox
 }
 
+/// The lock is a repair only if enough profiled runs happened to fail, and `check` must say what follows from its class.
+#[track_caller]
+fn lacks_the_failure(said: &str) {
+    let fate = if said.contains("1 repair, always on") { "gone" } else { "not found while precautions are on" };
+    assert!(said.contains(&format!("(complete search); 1 failure {fate}")), "{said}");
+}
+
 #[test]
 fn a_hardened_library_is_a_drop_in_that_protects_a_foreign_host() {
     let sandbox = project(SHARED);
@@ -40,7 +47,7 @@ fn a_hardened_library_is_a_drop_in_that_protects_a_foreign_host() {
         face() { nm -Dj --defined-only libcount.so; readelf -d libcount.so | grep SONAME; }
         face >before; atomfix harden libcount.so -o hard.so; mv hard.so libcount.so; face | diff before -
         ATOMFIX_OPTIONS=stats=1:max_overhead=none ./host 20000; atomfix check ./unit --require-complete -- 1";
-    sandbox.shell(script).has(0, &["protects n", "(complete search); 1 failure not found while precautions are on"]);
+    lacks_the_failure(&sandbox.shell(script).has(0, &["protects n"]).out);
 }
 
 #[test]
@@ -61,7 +68,7 @@ fn a_profile_hardens_other_programs_and_names_what_an_edit_costs() {
     let sandbox = project(build);
     let script = "for machine in one two; do atomfix profile ./unit --seed 1 --no-experiments --runs 3 -- 1; mv unit.atomfix $machine; done
         atomfix harden ./product --profile one --profile two -o hard; atomfix check ./hard -- 1";
-    sandbox.shell(script).has(0, &["(complete search); 1 failure not found while precautions are on"]);
+    lacks_the_failure(&sandbox.shell(script).has(0, &[]).out);
     sandbox.write("count.c", LIBRARY.replace("old + 1", "old + 2; n--"));
     sandbox.shell(&format!("{build}; atomfix infer ./product --profile one")).has(0, &["lost protection; profile again: bump (count.c)"]);
     sandbox.compile("app.c", "int x; int main(void) { return x; }", &[]);
@@ -82,7 +89,7 @@ fn cmake_installs_what_ctest_taught_although_one_test_fails() {
     let script = "atomfix profile --project 'b d' --seed 1 --no-experiments -- ctest --test-dir 'b d'; cmake --install 'b d' --prefix out
         atomfix check out/bin/product --require-complete -- 1; DESTDIR=staged cmake --install 'b d' --prefix /usr --strip
         rm -r 'b d'; ATOMFIX_OPTIONS=max_overhead=none staged/usr/bin/unit 20000";
-    sandbox.shell(script).has(0, &["Hardening: ", "(complete search); 1 failure not found while precautions are on"]);
+    lacks_the_failure(&sandbox.shell(script).has(0, &["Hardening: "]).out);
 }
 
 #[test]

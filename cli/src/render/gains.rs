@@ -14,7 +14,12 @@ pub(crate) type Limits = [(LockId, String)];
 pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> Vec<String> {
     // Earlier schemas may name no risk for any pair.
     let known = |risk: Option<Risk>| risk.or((plan.schema < HARDENING_SCHEMA).then_some(Risk::Opportunity));
-    let of_locks = |locks: Vec<&Lock>| by_evidence(locks.iter().flat_map(|lock| &lock.pairs).map(|pair| known(pair.risk)));
+    // A precaution has such a risk if it excludes a result that may be right.
+    let shown =
+        |lock: &Lock, risk: Risk| if plan.class(lock.id) == Class::Precaution && risk.ignores_budget() { Risk::Opportunity } else { risk };
+    let of_locks = |locks: Vec<&Lock>| {
+        by_evidence(locks.into_iter().flat_map(|lock| lock.pairs.iter().map(move |pair| known(pair.risk).map(|risk| shown(lock, risk)))))
+    };
     let (limited, firm): (Vec<&Lock>, _) = plan.of_class(Class::Repair).partition(|lock| limits.iter().any(|(id, _)| *id == lock.id));
     let is_limited = limited.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none_or(Risk::ignores_budget));
     let (limited, caveat) = (of_locks(limited), if is_limited { ", within the limits below" } else { "" });

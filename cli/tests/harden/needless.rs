@@ -77,3 +77,13 @@ fn a_polling_loop_lets_others_in_even_if_a_plan_joins_its_sections() {
     sandbox.write("joined.toml", sandbox.read("polling.toml").replace("BUILD", &inferred.build));
     sandbox.shell("atomfix harden ./app --plan joined.toml -o joined; nm joined; ./joined poll").has(0, &["__atomfix_scope_open"]);
 }
+
+#[test]
+fn an_order_through_a_descriptor_or_assembly_is_no_race() {
+    for (by, races) in [('p', false), ('e', false), ('a', false), ('n', true)] {
+        let build = format!("atomfix cc -g -O2 -w -pthread -DBY={} unseen_order.c -o app", u32::from(by));
+        let said =
+            sources().shell(&format!("{build}; atomfix profile ./app --seed 1 --no-experiments >log; atomfix infer ./app")).has(0, &[]);
+        assert_eq!(said.out.contains("always on"), races, "{by}: {}", said.out);
+    }
+}

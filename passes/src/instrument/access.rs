@@ -292,7 +292,7 @@ impl<'m> Context<'_, 'm> {
         if operation::waits(call) {
             announce(instruction, nowhere, by_operation::LENGTH_WAIT, 0);
         }
-        Ok(())
+        super::channels::announce(call, self.builder, self.declared)
     }
 
     fn handed(&self, pointer: &Pointer<'m>, call: &CallPoint<'m>, site: SiteKey) {

@@ -8,6 +8,7 @@ mod access;
 mod annotations;
 mod assembly;
 mod cancellation;
+mod channels;
 mod escape;
 mod frame;
 mod handed;

@@ -4,6 +4,7 @@
 //! Not handled: calls inside the C library that do not go through the symbol.
 
 mod c11;
+mod channels;
 mod condition;
 mod heap;
 mod lock;

@@ -74,6 +74,11 @@ pub(crate) fn may_have_handed_over(call: SiteKey) -> bool {
 }
 
 extern "C" fn notice(address: *mut c_void, what: u32, site: u64) {
+    match Notice::from_abi(what).filter(|_| address.is_null()) {
+        Some(Notice::Releases) => return super::channels::order(site, Rw::Update),
+        Some(Notice::Acquires) => return super::channels::order(site, Rw::Read),
+        _ => {}
+    }
     // SAFETY: the program has passed the structure with that pointer to its library.
     let object = if what & BEHIND == 0 { address } else { unsafe { address.cast::<*mut c_void>().read() } };
     let Some(notice) = Notice::from_abi(what).filter(|_| !object.is_null()) else { return };

@@ -1,0 +1,34 @@
+//! Tells the recorder of calls that order threads through a descriptor, and of inline assembly that synchronizes.
+//!
+//! Their notice has a null address, and in place of its site the descriptor or the address of the assembly's operand.
+
+use model::notice::{self, Notice};
+
+use super::access::behind;
+use super::assembly::{self, Purpose};
+use super::hooks::Declared;
+use crate::PassError;
+use crate::extract::{CallPoint, Target};
+use crate::llvm::Builder;
+
+const SENDERS: [&str; 6] = ["write", "writev", "send", "sendto", "sendmsg", "eventfd_write"];
+const RECEIVERS: [&str; 8] = ["read", "__read_chk", "readv", "recv", "__recv_chk", "recvfrom", "recvmsg", "eventfd_read"];
+
+pub(super) fn announce<'m>(call: &CallPoint<'m>, builder: &Builder<'m>, declared: Declared<'m>) -> Result<(), PassError> {
+    let (instruction, module) = (call.instruction, declared.module());
+    let descriptor = || instruction.argument(0).filter(|first| first.ty().integer_bits().is_some());
+    let (channel, notices): (_, &[Notice]) = match call.target {
+        Target::External(callee) if SENDERS.contains(&&*callee.name()) => (descriptor(), &[Notice::Releases]),
+        Target::External(callee) if RECEIVERS.contains(&&*callee.name()) => (descriptor(), &[Notice::Acquires]),
+        Target::Assembly if assembly::purpose(instruction) == Purpose::Synchronizes => {
+            (assembly::memory(instruction, module).first().map(|&(address, _)| address), &[Notice::Releases, Notice::Acquires])
+        }
+        _ => (None, &[]),
+    };
+    let Some(channel) = channel else { return Ok(()) };
+    for &what in notices {
+        builder.before(if what == Notice::Acquires { behind(instruction)? } else { instruction });
+        builder.call(declared.hook(&notice::HOOK), &[module.zero(module.pointer()), declared.u32(what as u32), builder.word(channel)]);
+    }
+    Ok(())
+}

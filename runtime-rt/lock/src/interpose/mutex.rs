@@ -175,6 +175,11 @@ impl Family {
         let mut wait = Wait::default();
         while let Some(blocker) = reserve::of_another_thread(mutex) {
             let Some(me) = process::me_or_register().filter(|me| me.slot() != blocker.slot) else { break };
+            // A loop that reserves the mutex anew before each unlock would keep this thread out for ever.
+            if wait.is_starved() {
+                crate::revoke::revoke_entry(me.domain, blocker, crate::protocol::lock::Cause::Timeout);
+                break;
+            }
             self.unlock(mutex);
             wait.until_released(me, blocker, Entry::reservation(mutex.address()));
             let result = lock();

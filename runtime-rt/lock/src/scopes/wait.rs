@@ -84,6 +84,11 @@ fn pause(times: u32) {
 }
 
 impl Wait {
+    /// Whether it has waited for as long in all as a single hold may last.
+    pub(crate) fn is_starved(&self) -> bool {
+        self.parked.is_some_and(|first| now().since(first).0 / u64::from(inspect::PATIENCE) >= options::inspection().0)
+    }
+
     /// Returns when the entry has changed, if need be by revoking it. The wait is charged to the holder's lock.
     pub(crate) fn until_released(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
         live::waiting(me.domain.thread(blocker.slot).scopes.lock_of(blocker.index), &mut || self.uncharged(me, blocker, wanted));

@@ -1,5 +1,6 @@
 //! Applies a unified diff that someone else wrote to the texts of its files. No file is written.
 
+mod hunks;
 mod parts;
 mod paths;
 
@@ -130,8 +131,8 @@ fn without_returns(text: &[u8]) -> Vec<u8> {
 }
 
 /// Line ends need not match: only the compiler reads the result.
-fn with_hunks(old: &[u8], hunks: &diffy::Patch<'_, [u8]>) -> Result<Vec<u8>, diffy::ApplyError> {
-    diffy::apply_bytes(old, hunks).or_else(|_| diffy::apply_bytes(&without_returns(old), hunks))
+fn with_hunks(old: &[u8], hunks: &diffy::Patch<'_, [u8]>) -> Result<Vec<u8>, String> {
+    hunks::apply(old, hunks).or_else(|_| hunks::apply(&without_returns(old), hunks))
 }
 
 #[cfg(test)]

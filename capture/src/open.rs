@@ -130,6 +130,13 @@ pub struct Unit {
 }
 
 impl Unit {
+    /// Whether it comes from a static library: its origin is then `ARCHIVE(MEMBER)`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_in_archive(&self) -> bool {
+        self.origin.ends_with(')')
+    }
+
     /// What tells it from others: BLAKE3 of its bitcode, in hex.
     pub(super) fn identity(&self) -> String {
         blake3::hash(&self.bitcode).to_hex().to_string()

@@ -64,7 +64,7 @@ pub mod prediction {
                 current::Record::Picked(option, options) => sink(Record::Picked(option, options)),
                 current::Record::Freed => sink(Record::Freed),
                 current::Record::Released(thread, lock) => sink(Record::Released(thread, lock)),
-                current::Record::Call(..) | current::Record::Step(_) => Some(()),
+                current::Record::Call(..) | current::Record::Step(_) | current::Record::Mark(..) => Some(()),
             })
         }
     }

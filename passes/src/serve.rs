@@ -14,7 +14,7 @@ use serde_bytes::{ByteBuf, Bytes};
 use crate::inject::LibraryMutexes;
 use crate::instrument::Cancellation;
 use crate::llvm::{defined, symbols};
-use crate::transform::{finish_hardened, finish_part, gate_in_parts, harden_unit, rewrite_unit};
+use crate::transform::{finish_hardened, finish_part, gate_for_overlap, gate_in_parts, harden_unit, rewrite_unit};
 use crate::weave::{Survey, Weaver};
 use crate::{Hooks, PassError, Rewrite, extract, inject, rewrite, rust};
 
@@ -56,6 +56,12 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         let (own, units): (BTreeSet<String>, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
         let what = Rewrite { plan: None, hooks: Some(Hooks::Gate), own: &own };
         return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite_unit(unit, &what, None, None, None)).collect::<Vec<_>>())
+            .map_err(unwritable);
+    }
+    if let Some(order) = order.strip_prefix(model::overlap::ORDER) {
+        let (own, sites, plan, units): (_, _, _, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
+        let plan = parsed(plan)?;
+        return postcard::to_stdvec(&units.par_iter().map(|unit| gate_for_overlap(unit, &own, plan.as_ref(), &sites)).collect::<Vec<_>>())
             .map_err(unwritable);
     }
     if let Some(units) = order.strip_prefix(PARTS) {

@@ -7,14 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::hardening::Hardening;
-use model::ids::LockId;
+use model::ids::{LockId, SiteKey};
 use model::operation::is_standard_library;
 use model::pass::Divided;
 use model::plan::Plan;
 use model::repair::Repair;
 use serde_bytes::ByteBuf;
 
-use crate::extract::{self, Body, Calls};
+use crate::extract::{self, Act, Body, Calls};
 use crate::inject::{Atomics, Glances, LibraryMutexes, PlannedBody, operations_of};
 use crate::instrument::{
     Bare, Cancellation, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_jumps, cover_suspensions,
@@ -100,7 +100,7 @@ pub(crate) fn harden_unit(
 ) -> Result<(Transformed, Vec<LockId>), PassError> {
     with_module(bitcode, |module| {
         let what = Rewrite { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
-        let done = transform_announcing(module, &what, Some(plan), None, Some(cancellation), mutexes)?;
+        let done = transform_announcing(module, &what, Some(plan), None, Some(cancellation), mutexes, &BTreeSet::new())?;
         let scoped = inject::locks_with_scopes(module, plan);
         Ok((Transformed { bitcode: module.bitcode(), ..done }, scoped))
     })
@@ -126,6 +126,22 @@ pub(crate) fn gate_in_parts(bitcode: &[u8], own: &BTreeSet<String>) -> Result<Di
             transformed.bitcode = module.bitcode();
         }
         Ok(Divided { transformed, parts })
+    })
+}
+
+/// As [`rewrite_unit`] with the gate's hooks, where the gate can also repeat the calls at these sites.
+pub(crate) fn gate_for_overlap(
+    bitcode: &[u8],
+    own: &BTreeSet<String>,
+    terms: Option<&Hardening>,
+    repeated: &BTreeSet<SiteKey>,
+) -> Result<Transformed, PassError> {
+    with_module(bitcode, |module| {
+        let what = Rewrite { plan: terms.map(|terms| &terms.plan), hooks: Some(Hooks::Gate), own };
+        let done = transform_announcing(module, &what, terms, None, None, LibraryMutexes::Ignored, repeated)?;
+        module.wrap_marked_calls();
+        finish_gated(module)?;
+        Ok(Transformed { bitcode: module.bitcode(), ..done })
     })
 }
 
@@ -158,9 +174,11 @@ pub(crate) fn transform_module(
         weaver,
         cancellation,
         if announces { LibraryMutexes::Announced } else { LibraryMutexes::Ignored },
+        &BTreeSet::new(),
     )
 }
 
+/// The same, and marks the calls at the `repeated` sites.
 fn transform_announcing(
     module: Module<'_>,
     what: &Rewrite<'_>,
@@ -168,6 +186,7 @@ fn transform_announcing(
     weaver: Option<&Weaver>,
     cancellation: Option<Cancellation>,
     mutexes: LibraryMutexes,
+    repeated: &BTreeSet<SiteKey>,
 ) -> Result<Transformed, PassError> {
     let hooks = what.hooks;
     let cancellation = cancellation.unwrap_or_else(|| Cancellation::of(module.functions().map(Function::name)));
@@ -188,6 +207,13 @@ fn transform_announcing(
     let mut private = private_addresses(&bodies);
     if hooks != Some(Hooks::Gate) {
         private.extend(uncaptured_locals(&bodies));
+    }
+    for point in bodies.iter().flat_map(|body| &body.points) {
+        if let (Act::Call(call), Some(site)) = (&point.act, point.site.filter(|site| repeated.contains(site))) {
+            call.instruction.mark_call(site);
+            // That thread gets the call's arguments.
+            private.clear();
+        }
     }
     let bare = Bare { quiet: quiet_functions(&bodies, &private), private, own: what.own };
     let mut done = Transformed { bitcode: Vec::new(), sites: 0, skipped: BTreeMap::new(), refused: Vec::new(), operations: 0 };

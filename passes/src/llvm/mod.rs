@@ -27,6 +27,7 @@ mod layout;
 mod linking;
 mod memory;
 mod module;
+mod overlap;
 mod plugin;
 mod reading;
 mod reshape;

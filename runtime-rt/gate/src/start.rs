@@ -170,6 +170,7 @@ extern "C" fn on_own_stack() -> ! {
     signals::install(engine.active_address() + FLAG_BYTES);
     vdso::redirect();
     clock::take();
+    crate::engine::overlap::argument::read(engine);
     if let Some(file) = named_descriptor(c"ATOMFIX_TRACE").filter(|_| exec::job().is_none()) {
         engine.open_trace(file);
     }

@@ -14,6 +14,7 @@ use super::record::{Operation, Record};
 use crate::base::ids::{SiteKey, ThreadId};
 use crate::base::wire::{Damage, Kind};
 use crate::exploration::event::{KindCode, Range};
+use crate::exploration::overlap::Mark;
 use crate::exploration::prediction::direction::{Adherence, join, split};
 
 /// The tag of a trace, and the version that is written. All earlier ones are read too.
@@ -62,6 +63,10 @@ impl Record {
             Self::Released(thread, lock) => (8, thread.0, lock),
             Self::Call(thread, site) => (9, thread.0, site.0),
             Self::Step(number) => (10, number, 0),
+            Self::Mark(thread, mark) => {
+                let [kind, a, b, c, d] = mark.encode();
+                return [join(11, thread.0), kind, a, b, c, d];
+            }
         };
         [join(tag, first), second, 0, 0, 0, 0]
     }
@@ -79,6 +84,7 @@ impl Record {
             8 => Self::Released(ThreadId(first), second),
             9 => Self::Call(ThreadId(first), SiteKey(second)),
             10 => Self::Step(first),
+            11 => Self::Mark(ThreadId(first), Mark::decode(*words.last_chunk()?)?),
             _ => return None,
         })
     }

@@ -2,6 +2,7 @@
 
 use crate::base::ids::{SiteKey, ThreadId};
 use crate::exploration::event::{KindCode, Range};
+use crate::exploration::overlap::Mark;
 
 /// An access or a synchronization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,6 +51,9 @@ pub enum Record {
     Call(ThreadId, SiteKey),
     /// The last operation began this step of the schedule, counted from 1. Only in a full trace.
     Step(u32),
+    /// Only in the traces of overlapped calls, which are not stored.
+    #[doc(hidden)]
+    Mark(ThreadId, Mark),
 }
 
 /// What a thread does in a record.

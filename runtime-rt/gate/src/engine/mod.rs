@@ -29,6 +29,8 @@ pub(crate) mod syscalls;
 
 pub(crate) mod traps;
 
+pub(crate) mod overlap;
+
 pub(crate) mod execution;
 
 pub(crate) mod drivers;

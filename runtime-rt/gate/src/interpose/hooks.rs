@@ -1,6 +1,7 @@
 //! The hooks that instrumented and hardened code calls. Their signatures are those of `model::abi`.
 
 mod notices;
+mod overlap;
 mod rust;
 mod sized;
 mod tasks;

@@ -39,7 +39,7 @@ pub(crate) enum InUse {
 /// Begins to use the driver that is wished for, or the best one.
 pub(crate) fn begin(engine: &Engine, wish: Driver) -> InUse {
     let driver = match start_once(engine) {
-        _ if !text::is_hosted() => choose(engine, wish),
+        _ if !starts_once(engine) => choose(engine, wish),
         None => begin_fork("from the host's first thread"),
         Some(why) if exec::is_possible(engine) => begin_exec(why),
         Some(why) => control::unable(why, "it has to be started for each execution, which needs `ulimit -f unlimited`"),
@@ -50,10 +50,15 @@ pub(crate) fn begin(engine: &Engine, wish: Driver) -> InUse {
     driver
 }
 
+/// Whether executions are forked from the first thread's creation. A test whose calls are overlapped may ask for that, like a host.
+fn starts_once(engine: &Engine) -> bool {
+    text::is_hosted() || matches!(engine.overlap.get(), Some(model::overlap::Request::Pair(pair)) if pair.forks)
+}
+
 /// Returns why a host has to be started for each execution, if so.
 fn start_once(engine: &Engine) -> Option<&'static str> {
     host::start_libraries(engine);
-    text::is_hosted().then(|| needs_fresh_process(engine).or_else(|| host::start(engine, needs_fresh_process)))?
+    starts_once(engine).then(|| needs_fresh_process(engine).or_else(|| host::start(engine, needs_fresh_process)))?
 }
 
 /// Begins the one execution of a debugger's.

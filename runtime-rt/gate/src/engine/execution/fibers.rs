@@ -96,7 +96,7 @@ pub(crate) extern "C" fn unwound() -> ! {
 /// The program's `main`, after which the process ends.
 extern "C" fn run_main(_: *mut c_void) -> *mut c_void {
     let Some(engine) = running() else { control::broken("main runs without an engine") };
-    let main = engine.main.get();
+    let main = crate::engine::overlap::argument::removed(engine);
     let status = (main.function)(main.count, main.arguments, main.environment);
     if running().is_none() {
         child::end(status);

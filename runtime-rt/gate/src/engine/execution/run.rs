@@ -18,6 +18,7 @@ use crate::engine::host::failure::Failed;
 use crate::engine::host::{control, early, panic};
 use crate::engine::liveness::rounds::{Digest, is_sign};
 use crate::engine::liveness::{deadlock, monitor, several, stuck_tasks};
+use crate::engine::overlap::turns;
 use crate::engine::points::endings::by_status;
 use crate::engine::points::{coarse, quick};
 use crate::engine::record::follower::Follower;
@@ -157,7 +158,11 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         return Err(Box::new(Ended::Failed(lost)));
     }
     let at = recorder.steps.len();
-    let mut timely = model.is_timely().then(|| model.timely_enabled());
+    let overlaps = engine.overlap.get().is_some();
+    let due = |model: &mut Model| {
+        if overlaps { Some(turns::allowed(model, &recorder, current)) } else { model.is_timely().then(|| model.timely_enabled()) }
+    };
+    let mut timely = due(&mut model);
     let real_wait = match timely {
         Some((_, start)) if start > model.now() && matches!(model.pace, Pace::Real { .. }) => Some(Nanoseconds(start.0 - model.now().0)),
         None if stall_limit::holds_timers(engine) => stall_limit::patience_with_child(engine, &model),
@@ -169,7 +174,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         control::note(Note::Outside);
         model.open_to_outside();
         model.find_enabled();
-        timely = model.is_timely().then(|| model.timely_enabled());
+        timely = due(&mut model);
     }
     if stall_limit::holds_timers(engine) && !model.is_timely() {
         timely = stall_limit::allowed(engine, &mut model, &recorder, limit).map(|allowed| (allowed, model.now()));
@@ -181,7 +186,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         if earlier.take_if(|earlier| earlier.is_empty()).is_some() {
             ring_alarm(engine, &mut model)?;
             model.find_enabled();
-            timely = model.is_timely().then(|| model.timely_enabled());
+            timely = due(&mut model);
         }
     }
     let enabled = earlier.as_ref().or(timely.as_ref().map(|(enabled, _)| enabled)).unwrap_or_else(|| model.found_enabled());
@@ -207,6 +212,9 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     }
     model.note_progress(thread, recorder.length());
     let result = model.perform(thread, &step.event, &mut |pick| {
+        if overlaps {
+            return 0;
+        }
         let option = strategy.pick(pick);
         recorder.pick(at, option);
         option

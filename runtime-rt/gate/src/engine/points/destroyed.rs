@@ -44,6 +44,7 @@ pub(crate) fn before_initializing(object: Range) {
 pub(crate) fn initialize(engine: &Engine, object: Range, state: State) {
     let site = engine.take_site();
     engine.note_object(object, Rw::Write, site);
+    engine.mark(model::overlap::Mark::Manages(object.address));
     if engine.warns() {
         engine.trace(engine.current(), || Kind::Done(EventKind::Access { rw: Rw::Write, atomic: false }.code()), site, Some(object));
     }
@@ -67,6 +68,7 @@ pub(crate) fn begin(engine: &Engine, object: Range) -> Option<SiteKey> {
     lifetime::note(engine, engine.current(), object);
     // Before the step, which acquires the object.
     engine.note_object(object, Rw::Write, site);
+    engine.mark(model::overlap::Mark::Manages(object.address));
     engine.point_at(site, Ask::Access { range: object, rw: Rw::Write, atomic: true });
     lifetime::look(engine, object.address, site, "a synchronization object is destroyed");
     if let Some(by) = engine.points.lifetimes.destroyed.has(object) {

@@ -12,6 +12,7 @@ use explorer::races::Party;
 use explorer::target::page::Note;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
+use model::overlap::Mark;
 use model::pair::Rw;
 use model::report::FailureKind;
 
@@ -98,6 +99,7 @@ pub(crate) fn free(engine: &Engine, block: *mut u8) {
         fail(engine, site, FailureKind::DoubleFree, "a block is freed that was freed already", Some(detail));
     }
     engine.shadow.borrow_mut().mark(range, true);
+    engine.mark(Mark::Frees(range));
     engine.points.lifetimes.add(GivenBack { block: range, by: engine.current(), site });
     if is_about_to_be_used(engine, range) { heap::retire(block) } else { heap::free(block) }
 }
@@ -156,6 +158,9 @@ pub(crate) fn begin(engine: &Engine, block: *mut u8) {
         engine.shadow.borrow_mut().mark(extent, false);
     }
     engine.note_allocation(extent);
+    if engine.overlap.get().is_some() {
+        engine.mark(Mark::Allocates(heap::asked_for(block).unwrap_or(extent)));
+    }
 }
 
 /// Shared memory is written or freed. During exit handlers, other threads run only once the exiting one blocks or polls.

@@ -23,6 +23,8 @@ pub(crate) struct Followed {
     stack: TracedStack,
     /// Whether the trace says who woke it.
     is_woken: bool,
+    /// How many more of its calls and accesses a sparse trace takes.
+    pub(crate) allowance: u32,
 }
 
 #[derive(Default)]
@@ -30,6 +32,10 @@ pub(crate) struct Follower {
     /// `None` if the setup steers the run. Its trace is then a full one.
     pub(crate) direction: Option<Direction>,
     pub(crate) subject: u64,
+    /// Whether a full trace has calls and accesses only within each thread's allowance. Such a trace also has marks.
+    pub(crate) is_sparse: bool,
+    /// Whether it has the marks of static memory.
+    pub(crate) has_statics: bool,
     /// The function of each site of the user's code.
     functions: AddressMap,
     threads: Vec<Followed>,
@@ -60,6 +66,7 @@ impl Follower {
     pub(crate) fn begin(&mut self) {
         self.threads.clear();
         self.records.clear();
+        self.has_statics = false;
         (self.picked, self.ended_by, self.unsettled) = (None, None, None);
         (self.entries, self.step, self.has_record) = (0, 0, false);
     }
@@ -76,9 +83,14 @@ impl Follower {
         Some(stack)
     }
 
+    /// Whether the trace takes another call or access of a thread.
+    fn takes(&mut self, thread: ThreadId) -> bool {
+        !self.is_sparse || self.thread(thread).allowance.checked_sub(1).map(|left| self.thread(thread).allowance = left).is_some()
+    }
+
     pub(crate) fn call(&mut self, thread: ThreadId, site: SiteKey) {
         self.visit(thread, site).into_iter().for_each(TracedStack::call);
-        if self.direction.is_none() {
+        if self.direction.is_none() && self.takes(thread) {
             self.add(Record::Call(thread, site));
             self.entries += 1;
         }
@@ -88,11 +100,11 @@ impl Follower {
     pub(crate) fn pass(&mut self, thread: ThreadId, kind: KindCode, site: Option<SiteKey>, range: Option<Range>, step: usize) {
         let position = self.thread(thread).position;
         self.thread(thread).position += 1;
-        if self.direction.is_some() {
+        if self.direction.is_some() || (kind.access().is_some() && !self.has_record && !self.takes(thread)) {
             return;
         }
         if !core::mem::take(&mut self.has_record) {
-            self.add(Record::Done(Operation { position, ..Operation::new(thread, kind, site, range) }));
+            self.add(Record::Done(Operation { position, ..Operation::new(thread, kind, site, range.filter(is_memory)) }));
         }
         if core::mem::replace(&mut self.step, step) != step {
             self.add(Record::Step(u32::try_from(step).unwrap_or(u32::MAX)));
@@ -147,7 +159,17 @@ impl Follower {
         let ask = model.threads[thread.index()].request.ask;
         let timed = ask.has_time_limit() || (matches!(ask, Ask::Waiting { .. }) && model.spurious == Spurious::Possible);
         let site = event.site.map(|site| stack.site().unwrap_or(site));
-        Operation { thread, kind: event.kind.code(), timed, position: *position, site, context, range: event.range, value, operand }
+        Operation {
+            thread,
+            kind: event.kind.code(),
+            timed,
+            position: *position,
+            site,
+            context,
+            range: event.range.filter(is_memory),
+            value,
+            operand,
+        }
     }
 
     /// The model has performed an event with this result. An access has not touched memory yet.
@@ -195,4 +217,9 @@ impl Follower {
             }
         }
     }
+}
+
+/// A pointer that stands for a constant, as `LC_GLOBAL_LOCALE` does, may lie at the end of the address space. No reader accepts its range.
+fn is_memory(range: &Range) -> bool {
+    range.address.checked_add(range.length.into()).is_some()
 }

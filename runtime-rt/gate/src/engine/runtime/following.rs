@@ -7,6 +7,7 @@ use explorer::strategy::directed::{Directed, Tracker};
 use model::event::Event;
 use model::ids::ThreadId;
 use model::memory::Overrides;
+use model::overlap;
 use model::prediction::direction::{Adherence, Request};
 use model::race_stacks::StackRequest;
 use model::trace::Record;
@@ -40,6 +41,9 @@ impl Engine {
             }
             None => *self.search.follower.borrow_mut() = Some(Follower::default()),
         }
+        let is_sparse =
+            self.overlap.get().is_some_and(|own| !matches!(own, overlap::Request::Pair(pair) if pair.order == overlap::Order::Overlapped));
+        self.search.follower.borrow_mut().iter_mut().for_each(|follower| follower.is_sparse = is_sparse);
         // The program is to get the same descriptors as in a replay.
         self.search.trace_file.set(Some(call::duplicate(given).inspect(|_| call::close(given)).unwrap_or(given)));
     }
@@ -49,6 +53,12 @@ impl Engine {
     pub(crate) fn follow<T>(&self, act: impl FnOnce(&mut Follower) -> T) -> Option<T> {
         self.search.trace_file.get()?;
         self.search.follower.try_borrow_mut().ok()?.as_mut().map(act)
+    }
+
+    /// Adds a mark to a sparse trace.
+    #[inline]
+    pub(crate) fn mark(&self, mark: overlap::Mark) {
+        self.follow(|follower| follower.is_sparse.then(|| follower.add(Record::Mark(self.current(), mark))));
     }
 
     /// Whether a direction steers the run.

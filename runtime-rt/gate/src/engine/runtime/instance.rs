@@ -4,7 +4,7 @@
 //! stays borrowed over a switch.
 
 use alloc::boxed::Box;
-use core::cell::{Cell, RefCell};
+use core::cell::{Cell, OnceCell, RefCell};
 use core::sync::atomic::AtomicPtr;
 use core::sync::atomic::Ordering::Relaxed;
 
@@ -79,6 +79,8 @@ pub(crate) struct Engine {
     tls: Cell<TlsBase>,
     /// The alarm, and timers that are descriptors.
     pub(crate) timers: RefCell<Timers>,
+    /// What is asked of the test's wrapped calls, if anything.
+    pub(crate) overlap: OnceCell<model::overlap::Request>,
     /// Async tasks.
     pub(crate) tasks: RefCell<Tasks>,
     /// What the execution has done that is not modeled.
@@ -144,6 +146,7 @@ impl Engine {
             active,
             tls: Cell::new(initial.tls),
             timers: RefCell::default(),
+            overlap: OnceCell::new(),
             tasks: RefCell::default(),
             unseen: Unseen::default(),
             model: RefCell::default(),

@@ -1,0 +1,13 @@
+//! Overlapped calls (`docs/internals/overlap.md`): a second thread repeats one of the test's calls while the test makes another.
+
+pub(crate) mod argument;
+
+pub(crate) mod site;
+
+mod copies;
+
+pub(crate) mod survey;
+
+pub(crate) mod pair;
+
+pub(crate) mod turns;

@@ -1,0 +1,131 @@
+//! Runs one pair of calls, and then compares their results and those of the test's next calls with the serial orders'.
+
+use core::cell::Cell;
+use core::ffi::c_void;
+
+use model::ids::{SiteKey, ThreadId};
+use model::overlap::{Mark, Order, Pair, Request};
+use model::report::FailureKind;
+use model::trace::mix;
+
+use super::site::Site;
+use super::{copies, survey};
+use crate::engine::points::lifetime;
+use crate::engine::points::quick::SPELL;
+use crate::engine::runtime::fiber::{Fiber, Routine};
+use crate::engine::runtime::instance::{Engine, Stop, running};
+use crate::engine::runtime::prefix;
+use crate::gate::ask::Ask;
+use crate::sys::switch::stack_pointer;
+
+/// Later calls are compared for so many accesses, since every schedule repeats them.
+const MOST_LATER_ACCESSES: u64 = 20_000;
+/// The token of the call at which the pair runs.
+const CHOSEN: u64 = 1;
+
+/// Creates a thread.
+pub(crate) type Spawn = fn(&Engine, Routine) -> ThreadId;
+
+#[derive(Clone, Copy)]
+enum Phase {
+    /// Before the pair, or within a serial order.
+    Alone,
+    /// The test's thread and the second one.
+    Overlapped([ThreadId; 2]),
+    Later {
+        calls: u32,
+        digest: u64,
+        last_access: u64,
+    },
+}
+
+/// A static variable, so that every driver resets it or keeps it in a snapshot together with the program's own.
+struct State {
+    phase: Cell<Phase>,
+    /// The call to repeat, with the address of its operands.
+    kept: Cell<Option<(&'static Site, usize)>>,
+    repeated_result: Cell<u64>,
+}
+
+// SAFETY: only the engine and its fibers use it, and they all run on one thread of the system.
+unsafe impl Sync for State {}
+
+static STATE: State = State { phase: Cell::new(Phase::Alone), kept: Cell::new(None), repeated_result: Cell::new(0) };
+
+/// The two threads, while their calls overlap.
+pub(super) fn overlapping() -> Option<[ThreadId; 2]> {
+    if let Phase::Overlapped(threads) = STATE.phase.get() { Some(threads) } else { None }
+}
+
+/// Returns the token for [`end`].
+pub(crate) fn begin(engine: &Engine, pair: &Pair, site: &'static Site, (operands, stack): (usize, usize), spawn: Spawn) -> u64 {
+    if ![pair.at.site, pair.repeated.site].contains(&SiteKey(site.key)) {
+        return 0;
+    }
+    let call = site.count();
+    if call == pair.repeated {
+        STATE.kept.set(Some((site, copies::keep(pair, site, operands))));
+    }
+    if call != pair.at || STATE.kept.get().is_none() {
+        return 0;
+    }
+    prefix::end(engine, SPELL);
+    match pair.order {
+        Order::Overlapped => STATE.phase.set(Phase::Overlapped([engine.current(), spawn(engine, SECOND)])),
+        Order::Before => join(engine, spawn(engine, SECOND)),
+        Order::After => {}
+    }
+    survey::open(engine, call, stack);
+    CHOSEN
+}
+
+pub(crate) fn end(engine: &Engine, pair: &Pair, site: &Site, (token, result): (u64, u64), spawn: Spawn) {
+    let (calls, digest, last_access) = match STATE.phase.get() {
+        _ if token == CHOSEN => (0, finish(engine, pair, site, result, spawn), engine.with_current(Fiber::ordinal) + MOST_LATER_ACCESSES),
+        Phase::Later { calls, digest, last_access } => (calls + 1, mix(digest, site.key ^ site.comparable(result)), last_access),
+        Phase::Alone | Phase::Overlapped(_) => return,
+    };
+    if pair.order != Order::Overlapped && engine.with_current(Fiber::ordinal) > last_access {
+        engine.leave_for_good(Stop::Exited(0));
+    }
+    STATE.phase.set(Phase::Later { calls, digest, last_access });
+    engine.mark(Mark::Outcome(digest));
+    if calls < pair.later {
+        return;
+    }
+    if !pair.outcomes.is_empty() && !pair.outcomes.contains(&digest) {
+        let message = "the two calls, or the test's next calls, return results that neither serial order gives";
+        lifetime::fail(engine, Some(pair.at.site), FailureKind::OutputMismatch, message, None);
+    }
+    engine.point(Ask::ExitProcess);
+    engine.leave_for_good(Stop::Exited(0));
+}
+
+/// Waits for the second call. Returns the digest of both results.
+fn finish(engine: &Engine, pair: &Pair, site: &Site, result: u64, spawn: Spawn) -> u64 {
+    survey::close(engine, site, result);
+    if let Some(second) = overlapping().map(|[_, second]| second).or_else(|| (pair.order == Order::After).then(|| spawn(engine, SECOND))) {
+        join(engine, second);
+    }
+    let other = STATE.repeated_result.get();
+    let repeated = STATE.kept.get().map_or(0, |(site, _)| site.comparable(other));
+    [site.comparable(result), repeated, (result == other).into()].into_iter().fold(0, mix)
+}
+
+fn join(engine: &Engine, child: ThreadId) {
+    engine.point_at(None, Ask::Join { child });
+    engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
+}
+
+const SECOND: Routine = Routine { function: repeat, argument: core::ptr::null_mut() };
+
+extern "C" fn repeat(nothing: *mut c_void) -> *mut c_void {
+    if let Some((engine, (site, operands))) = running().zip(STATE.kept.get())
+        && let Some(Request::Pair(pair)) = engine.overlap.get()
+    {
+        survey::open(engine, pair.repeated, stack_pointer());
+        STATE.repeated_result.set((site.repeat)(operands));
+        survey::close(engine, site, STATE.repeated_result.get());
+    }
+    nothing
+}

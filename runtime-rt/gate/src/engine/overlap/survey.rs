@@ -1,0 +1,76 @@
+//! Traces a sample of a test's calls: the first few of each site, and then ever fewer.
+
+use model::event::Range;
+use model::ids::SiteKey;
+use model::overlap::{CallId, Mark};
+
+use super::site::{Site, VALUE_IN_MEMORY, pointer};
+use crate::engine::runtime::fiber::Fiber;
+use crate::engine::runtime::instance::{Engine, Stop};
+use crate::sys::text;
+
+const FIRST_CALLS: u32 = 8;
+/// So many accesses and calls of one call are traced.
+const MOST_OF_CALL: u32 = 100_000;
+/// The survey ends after so many records, or accesses of one thread. Each pair runs the test up to its call again.
+const MOST_RECORDS: usize = 2_000_000;
+const MOST_ACCESSES: u64 = 20_000_000;
+
+/// Returns the token for [`end`]: what the enclosing call may still trace.
+pub(crate) fn begin(engine: &Engine, site: &Site, (operands, stack): (usize, usize)) -> u64 {
+    let call = site.count();
+    if engine.follow(|follower| follower.records.len()) > Some(MOST_RECORDS) || engine.with_current(Fiber::ordinal) > MOST_ACCESSES {
+        engine.mark(Mark::Enough);
+        engine.leave_for_good(Stop::Exited(0));
+    }
+    if engine.follow(|follower| core::mem::replace(&mut follower.has_statics, true)) == Some(false) {
+        mark_statics(engine);
+    }
+    let outer = open(engine, call, stack).into();
+    // Containers tend to grow just after a power of two.
+    if call.number > FIRST_CALLS && !(call.number - 1).is_power_of_two() {
+        allow(engine, 0);
+        return outer;
+    }
+    for (operand, [kind, length]) in (0..site.operands).zip(site.shapes).filter(|(_, [kind, _])| *kind != 0) {
+        let address = pointer(operands, operand);
+        if is_object(address) {
+            engine.mark(Mark::Argument { operand, memory: Range { address, length }, is_value: kind == VALUE_IN_MEMORY });
+        }
+    }
+    outer
+}
+
+pub(crate) fn end(engine: &Engine, site: &Site, token: u64, result: u64) {
+    close(engine, site, result);
+    allow(engine, u32::try_from(token).unwrap_or(0));
+}
+
+/// Begins to trace a call. Returns what the enclosing call may still trace.
+pub(super) fn open(engine: &Engine, call: CallId, stack: usize) -> u32 {
+    engine.mark(Mark::Begins { call, stack: stack as u64 });
+    allow(engine, MOST_OF_CALL)
+}
+
+pub(super) fn close(engine: &Engine, site: &Site, result: u64) {
+    allow(engine, 0);
+    engine.mark(Mark::Returns { site: SiteKey(site.key), gives_object: site.returns_pointer() && is_object(result) });
+}
+
+fn allow(engine: &Engine, records: u32) -> u32 {
+    engine.follow(|follower| core::mem::replace(&mut follower.thread(engine.current()).allowance, records)).unwrap_or(0)
+}
+
+/// Callers also pass small numbers as pointers.
+fn is_object(address: u64) -> bool {
+    (1 << 16..1 << 47).contains(&address) && !text::is_constant(address) && !text::is_code(address)
+}
+
+fn mark_statics(engine: &Engine) {
+    text::each_object(&mut |object| {
+        for header in text::headers(object).iter().filter(|header| header.p_type == libc::PT_LOAD && header.p_flags & libc::PF_W != 0) {
+            let length = u32::try_from(header.p_memsz).unwrap_or(u32::MAX);
+            engine.mark(Mark::Statics(Range { address: object.dlpi_addr + header.p_vaddr, length }));
+        }
+    });
+}

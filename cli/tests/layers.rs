@@ -42,6 +42,7 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("scenarios", &["code"]),
     ("driver", &[]),
     ("driver", &["api"]),
+    ("driver", &["overlap"]),
     ("driver", &["suite"]),
     ("driver", &["coverage"]),
     ("driver", &["cargo"]),

@@ -22,6 +22,7 @@ use crate::base::wording::readable;
 use crate::build::extracted::extracted;
 use crate::build::mechanisms::{locate, settle_mechanisms};
 use crate::build::reliance::mutex_calls;
+use crate::build::witnessed;
 use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
 use crate::project::settings::Settings;
@@ -160,8 +161,8 @@ pub(crate) struct Inputs {
     borrowed: Vec<Stored>,
     /// The frontiers of the pairs that forced interleavings have implicated.
     implicated: BTreeSet<[SiteKey; 2]>,
-    /// The accesses of confirmed witnesses, and the calls on their stacks.
-    witnessed: BTreeSet<SiteKey>,
+    /// What overlapped calls have shown of its code.
+    pub(crate) witnesses: Vec<inference::witness::Witness>,
     given: Options,
     settings: Settings,
     /// Linkage names, from the options and the settings.
@@ -187,7 +188,8 @@ impl Inputs {
                 "write its linkage name; that of a C++ function begins with _Z (nm lists it)",
             ));
         }
-        let observations = project.profiles(&program, &options.profiles, observer)?;
+        let witnesses = witnessed::applying(project, &options.profiles, (&program, linked), &settings)?;
+        let observations = project.profiles(&program, &options.profiles, &witnesses, observer)?;
         if options.paper && observations.paper.runs.is_empty() {
             observer(Event::Warning("no run was profiled with --paper, so library calls and correlated variables get no locks"));
         }
@@ -213,7 +215,7 @@ impl Inputs {
             borrowed,
             max_overhead: options.max_overhead.or(settings.max_overhead).unwrap_or(options.repair.max_overhead),
             implicated,
-            witnessed: BTreeSet::new(),
+            witnesses,
             given: options.clone(),
             build: linked.capture.build.clone(),
             linked: linked.clone(),
@@ -273,7 +275,7 @@ impl Inputs {
         let locator =
             |sought: &[Sought]| locate(&self.linked, sought, &self.cache).map_err(|error| failed.set(Some(error))).unwrap_or_default();
         let (mut target, tentative) = (Target::new(&locator, self.mutex_calls), self.tentative(more));
-        (target.witnessed, target.tentative) = (&self.witnessed, &tentative);
+        (target.witnesses, target.tentative) = (&self.witnesses, &tentative);
         let result = run(target);
         failed.into_inner().map_or(Ok(result), Err)
     }

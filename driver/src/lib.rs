@@ -38,6 +38,8 @@ pub mod replay;
 
 pub mod coverage;
 
+pub mod overlap;
+
 pub mod suite;
 
 pub mod cargo;

@@ -17,6 +17,7 @@ use crate::observed::totals::Totals;
 use crate::options::Options;
 use crate::pointers::points_to::PointsTo;
 use crate::rules::Rule;
+use crate::witness::Witness;
 
 /// A program and its profile.
 pub(crate) struct Context<'a> {
@@ -34,8 +35,8 @@ pub(crate) struct Context<'a> {
     pub(crate) foreign_waits: BTreeSet<Point>,
     /// A variable for each of the options' constraints.
     pub(crate) constrained: Vec<VariableId>,
-    /// See [`Target::witnessed`].
-    pub(crate) witnessed: BTreeSet<Point>,
+    /// See [`Target::witnesses`].
+    pub(crate) witnesses: &'a [Witness],
     pub(crate) order: WeakOrder,
 }
 
@@ -63,16 +64,15 @@ impl<'a> Context<'a> {
         (program, points_to): (&'a Program, &PointsTo),
         observations: &Observations,
         options: &'a Options,
-        Target { locator, mutex_calls, witnessed, .. }: Target<'a>,
+        Target { locator, mutex_calls, witnesses, .. }: Target<'a>,
         order: WeakOrder,
     ) -> Self {
         let code = Code::of(program);
         let totals = Totals::of(&code, observations);
         let mut execution = Execution::of(&code, observations, &totals);
-        let witnessed: BTreeSet<Point> = witnessed.iter().filter_map(|&site| code.point(site)).collect();
         let excluded = options.constraints.iter().filter(|one| !one.is_order()).flat_map(Constraint::sites);
-        let mut concurrent = excluded.filter_map(|site| code.point(site)).chain(witnessed.iter().copied());
-        execution.is_overlapped = concurrent.any(|point| !execution.at(point).threaded);
+        let mut concurrent = excluded.filter_map(|site| code.point(site));
+        execution.is_overlapped = !witnesses.is_empty() || concurrent.any(|point| !execution.at(point).threaded);
         let operands = Operands::of(&code, &totals, points_to);
         let mut shared = Shared::of(&code, &totals, &execution, &operands, order);
         let points = |constraint: &Constraint| constraint.sites().into_iter().filter_map(|site| code.point(site)).collect();
@@ -92,7 +92,7 @@ impl<'a> Context<'a> {
             callbacks,
             foreign_waits,
             constrained,
-            witnessed,
+            witnesses,
             order,
         }
     }

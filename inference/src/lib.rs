@@ -28,6 +28,9 @@ mod options;
 
 mod observed;
 
+#[doc(hidden)]
+pub mod witness;
+
 mod locate;
 
 mod context;

@@ -1,12 +1,12 @@
 //! What inference must know of the build: whether a node can compute the address of a mutex or of an object, and whether the lock runtime
 //! sees the program's mutexes.
 
-use std::collections::BTreeSet;
-
 use model::address::Address;
 use model::constraint::Constraint;
-use model::ids::{FunctionKey, NodeId, SiteKey};
+use model::ids::{FunctionKey, NodeId};
 use model::repair::Key;
+
+use crate::witness::Witness;
 
 /// An address at one node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,9 +49,9 @@ pub struct Target<'a> {
     pub locator: Locator<'a>,
     /// Whether mutexes can be reserved.
     pub mutex_calls: MutexCalls,
-    /// The accesses of confirmed witnesses, and the calls on their stacks. A break of the locking discipline that has one gets a repair.
+    /// What overlapped calls have shown. Each gets a repair.
     #[doc(hidden)]
-    pub witnessed: &'a BTreeSet<SiteKey>,
+    pub witnesses: &'a [Witness],
     /// Those of the options' constraints that exclude only a result which may be right. They get precautions.
     #[doc(hidden)]
     pub tentative: &'a [Constraint],
@@ -61,7 +61,6 @@ impl<'a> Target<'a> {
     /// A target with these two.
     #[must_use]
     pub fn new(locator: Locator<'a>, mutex_calls: MutexCalls) -> Self {
-        static NO_SITES: BTreeSet<SiteKey> = BTreeSet::new();
-        Self { locator, mutex_calls, witnessed: &NO_SITES, tentative: &[] }
+        Self { locator, mutex_calls, witnesses: &[], tentative: &[] }
     }
 }

@@ -56,7 +56,7 @@ pub(crate) struct Arguments {
     /// Do not explore the program afterwards. By default forced interleavings show which pairs need a repair, in many more runs
     #[arg(help_heading = "Runs", long)]
     no_experiments: bool,
-    /// Explore the processes that a command has started for this long, not counting their builds and repairs
+    /// Explore the processes that a command has started for this long, and overlap the tests' calls for as long again, not counting builds and repairs
     #[arg(help_heading = "Runs", long, value_name = "SECONDS", default_value = "30", value_parser = options::seconds, conflicts_with = "no_experiments")]
     explore: Duration,
     /// Record for `harden --paper`: passing runs only, by address, with correlated sets
@@ -102,7 +102,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         let observer = &|event: Event<'_>| Some(event).filter(is_shown).map_or((), observer);
         let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
         let recorded = driver::fix::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
-        Ok((profiled, Done { experiments: or_warn(experiments, observer), forced, recorded: or_warn(recorded, observer) }))
+        let overlapped =
+            or_warn(driver::fix::overlap_calls(&options, &profiled, arguments.explore, interruption::requested, observer), observer);
+        Ok((profiled, Done { overlapped, experiments: or_warn(experiments, observer), forced, recorded: or_warn(recorded, observer) }))
     })
     .map_err(interruption::explain)?;
     arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;

@@ -36,6 +36,9 @@ pub(crate) struct Arguments {
     /// Skip tests whose name contains this text; repeatable
     #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     exclude: Vec<String>,
+    /// Also make two of each test's own calls at the same time; this finds bugs with tests that use one thread
+    #[arg(long)]
+    overlap: bool,
     #[command(flatten)]
     search: Search,
 }
@@ -117,10 +120,22 @@ impl Reports {
 }
 
 /// Runs the command.
-pub(crate) fn run(Arguments { target, arguments, filter, exclude, search }: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(
+    Arguments { target, arguments, filter, exclude, overlap, search }: Arguments,
+    detail: Detail,
+) -> anyhow::Result<ExitCode> {
     let mut options = search.options(target)?;
     (options.arguments, options.filters, options.excluded) = (arguments, filter, exclude);
-    search.run(&options, detail, |observer, ended| driver::test(&options, observer, ended))
+    options.overlap = overlap;
+    let mut is_all_skipped = false;
+    let exit = search.run(&options, detail, |observer, ended| {
+        driver::test(&options, observer, ended)
+            .inspect(|tested| is_all_skipped = tested.outcomes.iter().all(|one| one.status == Status::Skipped))
+    })?;
+    if is_all_skipped && !overlap {
+        eprintln!("  help: for tests that use one thread, --overlap makes two of their calls at the same time");
+    }
+    Ok(exit)
 }
 
 impl Search {

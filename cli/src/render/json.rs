@@ -11,7 +11,11 @@ use serde_json::{Value, json};
 
 use super::profile::Done;
 
-pub(crate) fn profiled(options: &profile::Options, profiled: &Profiled, Done { experiments, forced, recorded }: &Done) -> Value {
+pub(crate) fn profiled(
+    options: &profile::Options,
+    profiled: &Profiled,
+    Done { experiments, forced, recorded, overlapped }: &Done,
+) -> Value {
     let tally = &profiled.tally;
     let forced = forced.as_ref().map(|done| {
         let implicated: Vec<&String> = done.implicated.iter().map(|(pair, _)| pair).collect();
@@ -47,6 +51,7 @@ pub(crate) fn profiled(options: &profile::Options, profiled: &Profiled, Done { e
         "experiments": experiments.as_ref().map(|done| json!({ "schedules": done.schedules, "failed": done.failed, "added": done.added, "left": done.left, "pairs": done.pairs, "unreached": done.unreached, "timed_out": done.timed_out })),
         "forced": forced,
         "explored": explored,
+        "overlapped": overlapped.as_ref().map(super::overlapped::json),
         "libraries": profiled.libraries.iter().map(|path| path.to_string_lossy()).collect::<Value>(),
         "not_covered": uncovered(&profiled.program.uncovered),
     })

@@ -15,6 +15,7 @@ mod hardened_run;
 pub(crate) mod infer;
 pub(crate) mod json;
 pub(crate) mod migrate;
+mod overlapped;
 pub(crate) mod paths;
 pub(crate) mod profile;
 mod recorded;

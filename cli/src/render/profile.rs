@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
 
-use driver::fix::{Experiments, Recorded};
+use driver::fix::{Experiments, Overlapped, Recorded};
 use driver::profile::{Forced, Options, Positions, Profiled, Steps, Tally, concerned};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::correlate::Candidates;
@@ -31,6 +31,8 @@ pub(crate) struct Done {
     pub(crate) forced: Option<Forced>,
     /// On the processes of a command, one by one.
     pub(crate) recorded: Option<Recorded>,
+    /// On the tests' own calls.
+    pub(crate) overlapped: Option<Overlapped>,
 }
 
 impl Done {
@@ -40,6 +42,7 @@ impl Done {
             self.experiments.as_ref().map(|done| &done.left[..]),
             self.forced.as_ref().map(|done| done.left.as_slice()),
             self.recorded.as_ref().map(|done| &done.repaired.left[..]),
+            self.overlapped.as_ref().map(|done| &done.left[..]),
         ];
         lists.iter().any(Option::is_some).then(|| lists.into_iter().flatten().flatten().collect())
     }
@@ -71,6 +74,7 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, done: &Done, detail: 
     done.experiments.iter().for_each(|experiments| show_experiments(options, experiments));
     done.forced.iter().for_each(show_forced);
     done.recorded.iter().for_each(|recorded| super::recorded::show(recorded, detail));
+    done.overlapped.iter().for_each(|overlapped| super::overlapped::show(overlapped, detail));
     let named = |file: &PathBuf| if *file == options.program { pasted(file) } else { relative(&pasted(file)) };
     let files = if options.tree { vec!["TARGET".to_owned()] } else { concerned(options, profiled).iter().map(named).collect() };
     let commands: Vec<String> = files.iter().map(|file| format!("atomfix harden {file} -o OUT")).collect();

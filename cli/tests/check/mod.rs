@@ -41,6 +41,7 @@ mod mechanisms;
 mod memory;
 mod memory_orders;
 mod migrate;
+mod overlap;
 mod parts;
 mod patch_sources;
 mod patches;

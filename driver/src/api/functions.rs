@@ -8,6 +8,8 @@ use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 use scenarios::calls::Operation;
 use scenarios::reach::counts_references;
 
+pub(super) use crate::build::names::{file, plain_name, source_name};
+
 /// By the names that calls use.
 pub(super) type Functions<'p> = BTreeMap<String, &'p Function>;
 
@@ -86,29 +88,7 @@ pub(super) fn named(function: &Function) -> impl Iterator<Item = &str> {
     called.chain(taken).map(String::as_str)
 }
 
-/// The file that defines a function. An alias has no lines.
-pub(super) fn file(function: &Function) -> &str {
-    let mut files = function.nodes.iter().filter_map(|node| node.source.0.last()).map(|position| &*position.file);
-    files.find(|file| !file.is_empty()).unwrap_or(&function.module)
-}
-
-pub(super) fn source_name(symbol: &str) -> String {
-    let options = cpp_demangle::DemangleOptions::new().no_params().no_return_type();
-    let demangled = cpp_demangle::Symbol::new(symbol).ok().filter(|_| symbol.starts_with("_Z"));
-    demangled.and_then(|symbol| symbol.demangle_with_options(&options).ok()).unwrap_or_else(|| symbol.to_owned())
-}
-
 /// The class or the namespace of a function.
 pub(super) fn scope(function: &str) -> Option<&str> {
     function.rsplit_once("::").map(|(scope, _)| scope)
-}
-
-/// The name in the source without the arguments of templates.
-pub(super) fn plain_name(symbol: &str) -> String {
-    let mut depth = 0;
-    let is_outside = |letter: &char| {
-        depth += i32::from(*letter == '<') - i32::from(*letter == '>');
-        depth == 0 && *letter != '>'
-    };
-    source_name(symbol).chars().filter(is_outside).collect()
 }

@@ -43,6 +43,8 @@ pub(crate) struct Subject {
     pub(crate) plan: Option<Hardening>,
     /// Whether the user named a library, and its host is the last of `linked`. A library that is the last itself has a prebuilt host.
     pub(crate) has_own_host: bool,
+    /// Whether its gated builds can overlap the test's calls.
+    pub(crate) wraps_calls: bool,
 }
 
 /// A build with the gate in it.
@@ -98,7 +100,8 @@ impl Subject {
             Some(host) => linked::with_libraries(Linked::open(host)?, &[&[executable.path.into()], arguments].concat(), observer),
             None => linked::with_libraries(executable, arguments, observer),
         };
-        let mut subject = Self { program: program.to_owned(), project, linked, plan: None, has_own_host: host.is_some() };
+        let wraps_calls = arguments.last().is_some_and(|last| last.as_encoded_bytes().starts_with(model::overlap::ARGUMENT.as_bytes()));
+        let mut subject = Self { program: program.to_owned(), project, linked, plan: None, has_own_host: host.is_some(), wraps_calls };
         for Linked { path, capture } in subject.linked.iter().rev() {
             if let Some(hardened) = &capture.record.hardened {
                 let plan = project::parse_plan(&hardened.plan, &format!("{}: its plan", path.display()), &capture.build)?;
@@ -144,8 +147,8 @@ impl Subject {
     /// Builds it with the gate, unless that was done before.
     pub(crate) fn gated(&self, build: Build, observer: Observer<'_>) -> Result<Gated, Failure> {
         let identity = self.identity(build);
-        let outs =
-            outputs(&self.project, "gate", &format!("{identity} {} {}", Runtime::Gate.hash(), Runtime::Monitor.hash()), &self.linked)?;
+        let kind = if self.wraps_calls { "overlap" } else { "gate" };
+        let outs = outputs(&self.project, kind, &format!("{identity} {} {}", Runtime::Gate.hash(), Runtime::Monitor.hash()), &self.linked)?;
         let last = outs.last().expect("a subject has a program");
         let hosted = last.parent().filter(|_| self.own().is_library());
         let path = hosted.map_or_else(|| last.clone(), |folder| folder.with_extension(""));
@@ -155,6 +158,9 @@ impl Subject {
             let instrumented =
                 Instrumented { linked: &self.linked, outs: &outs, plan: self.plan(build), hooks: Hooks::Gate, in_place: false };
             let refused = match &self.project.shared {
+                shared if self.wraps_calls => {
+                    instrumented.build_wrapping(&self.extracted(observer)?, &shared.clone().unwrap_or_else(|| self.project.cache()))?
+                }
                 Some(cache) => instrumented.build_shared(cache)?,
                 None => instrumented.build(&self.project.cache())?,
             };

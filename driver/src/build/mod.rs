@@ -1,10 +1,12 @@
 //! What is made from a program's bitcode: its extract, and its recording, hardened and gated builds.
 
+pub(crate) mod boundary;
 pub(crate) mod declarations;
 pub(crate) mod extracted;
 pub(crate) mod gated;
 pub(crate) mod mechanisms;
 pub(crate) mod monitors;
+pub(crate) mod names;
 pub(crate) mod outlined;
 mod parts;
 pub(crate) mod recorded;
@@ -18,3 +20,4 @@ pub(crate) mod sources;
 pub(crate) mod support;
 pub(crate) mod units;
 pub(crate) mod variant;
+pub(crate) mod witnessed;

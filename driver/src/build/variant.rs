@@ -12,6 +12,7 @@ use model::ids::FunctionKey;
 use model::pass::Hooks;
 use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Program, Uncovered};
 
+use super::boundary::{Boundary, Objects};
 use super::monitors::{Monitors, Woven};
 use super::runtime::Runtime;
 use super::{parts, sanitizers, shared_units, support, units};
@@ -133,6 +134,13 @@ impl Instrumented<'_> {
     /// The same with the gate, in a cache that other programs use too.
     pub(crate) fn build_shared(&self, cache: &Cache) -> Result<Vec<Uncovered>, Failure> {
         if self.plan.is_some() { self.build(cache) } else { self.link(cache, |units| Ok((shared_units::gated(units, cache)?, None))) }
+    }
+
+    /// The same, where the gate can repeat the test's calls into the code under test.
+    pub(crate) fn build_wrapping(&self, program: &Program, cache: &Cache) -> Result<Vec<Uncovered>, Failure> {
+        let sites = Boundary::of(program, &Objects::of(self.linked, cache)?).calls.into_keys().collect();
+        let table = self.plan.map(|plan| units::transform(&[], Some(plan), None)).transpose()?.and_then(|(_, table)| table);
+        self.link(cache, |units| Ok((shared_units::wrapping(units, &sites, self.plan, cache)?, table)))
     }
 
     fn link<'u>(

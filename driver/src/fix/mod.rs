@@ -31,6 +31,10 @@ mod blame;
 
 mod stored;
 
+mod witnesses;
+
+mod overlapped;
+
 mod recorded;
 pub(crate) mod session;
 mod stage;
@@ -42,7 +46,9 @@ pub use crate::project::unrepaired::{store_unrepaired, unrepaired_failures};
 pub use compat::fix_in;
 pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};
+pub use overlapped::{Overlapped, overlap_calls};
 pub use recorded::{Recorded, explore_recorded};
 pub use session::as_its_test;
 pub use stage::{Fixed, fix, fix_with};
 pub use stored::{Repaired, repair_stored};
+pub use witnesses::Finding;

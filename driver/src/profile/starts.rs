@@ -24,6 +24,9 @@ pub(super) struct Starts<'a> {
     project: &'a Project,
     notes: PathBuf,
     found: BTreeMap<u64, (Invocation, BTreeSet<SiteKey>)>,
+    /// The invocations that ran code which no earlier one ran, and all that code.
+    tests: Vec<Invocation>,
+    executed: BTreeSet<SiteKey>,
 }
 
 impl<'a> Starts<'a> {
@@ -32,12 +35,17 @@ impl<'a> Starts<'a> {
         let notes = recordings.with_added_extension("starts");
         // Without the folder nothing is noted, and the run itself reports why it cannot be written.
         let _ = fs::create_dir(&notes);
-        Self { project, notes, found: BTreeMap::new() }
+        Self { project, notes, found: BTreeMap::new(), tests: Vec::new(), executed: BTreeSet::new() }
     }
 
     /// After a run.
     pub(super) fn add(&mut self, processes: &[Process]) -> Result<(), Failure> {
-        for process in processes.iter().filter(|process| !process.observed.run.met.is_empty()) {
+        for process in processes {
+            let executed = || process.observed.run.sites.keys().chain(process.observed.activity.keys());
+            let is_new = executed().any(|site| !self.executed.contains(site));
+            if !is_new && process.observed.run.met.is_empty() {
+                continue;
+            }
             let note = self.notes.join(format!("{:032x}.recording", process.id.0));
             let Ok(noted) = Noted::read(&note) else { continue };
             let hash = noted.hash();
@@ -45,7 +53,9 @@ impl<'a> Starts<'a> {
                 let copies = self.project.copies_of(hash)?;
                 let failed = |error| Failure::usage(format!("{}: cannot write: {error}", copies.display()), "free some space");
                 self.found.insert(hash, (noted.keep(&copies).map_err(failed)?, BTreeSet::new()));
+                self.tests.extend(is_new.then(|| self.found[&hash].0.clone()));
             }
+            self.executed.extend(executed());
             let sites = process.observed.run.met.keys().flat_map(|&(one, other)| [one, other]);
             self.found.entry(hash).and_modify(|(_, known)| known.extend(sites));
         }
@@ -57,13 +67,14 @@ impl<'a> Starts<'a> {
     /// Stores them, each after those that reach more conflicts that no earlier one reaches. Later runs note nothing.
     pub(super) fn store(self) -> Result<(), Failure> {
         let _ = fs::remove_dir_all(&self.notes);
-        let (mut left, mut reached, mut ordered) = (Vec::from_iter(self.found.into_values()), BTreeSet::new(), Vec::new());
+        let (mut left, mut reached, mut ordered) =
+            (Vec::from_iter(self.found.into_values().filter(|(_, sites)| !sites.is_empty())), BTreeSet::new(), Vec::new());
         while let Some(best) = (0..left.len()).max_by_key(|&at| left[at].1.difference(&reached).count()) {
             let (invocation, sites) = left.swap_remove(best);
             reached.extend(sites.into_iter().filter(|_| !invocation.starts.is_empty()));
             ordered.push(invocation);
         }
-        self.project.store_invocations(&ordered)
+        self.project.store_invocations(&ordered, &self.tests)
     }
 }
 

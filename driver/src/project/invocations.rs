@@ -1,4 +1,4 @@
-//! The processes of a profiled command whose threads shared data, each with what it takes to start it again.
+//! The processes of a profiled command, each with what it takes to start it again.
 //!
 //! Copies of their input lie in `invocations/`, since stored schedules name them. The list of those that wait to be explored is a cache.
 
@@ -12,6 +12,7 @@ use super::Project;
 use crate::base::error::Failure;
 
 const LIST: &str = "build/invocations.json";
+const TESTS: &str = "build/tests.json";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Invocation {
@@ -37,13 +38,23 @@ impl Project {
         Ok(std::path::absolute(&all).unwrap_or(all).join(format!("{invocation:016x}")))
     }
 
-    pub(crate) fn store_invocations(&self, invocations: &[Invocation]) -> Result<(), Failure> {
+    /// Stores those whose threads shared data, and the `tests` whose calls are to be overlapped.
+    pub(crate) fn store_invocations(&self, invocations: &[Invocation], tests: &[Invocation]) -> Result<(), Failure> {
+        self.store_text(TESTS, &serde_json::to_string(tests).expect("strings have a JSON form"))?;
         self.store_text(LIST, &serde_json::to_string(invocations).expect("strings have a JSON form")).map(drop)
     }
 
     /// Those of the last profile, once.
     pub(crate) fn take_invocations(&self) -> Vec<Invocation> {
-        let path = self.folder.join(LIST);
+        self.take_list(LIST)
+    }
+
+    pub(crate) fn take_tests(&self) -> Vec<Invocation> {
+        self.take_list(TESTS)
+    }
+
+    fn take_list(&self, name: &str) -> Vec<Invocation> {
+        let path = self.folder.join(name);
         let list = fs::read(&path).ok().and_then(|list| serde_json::from_slice(&list).ok());
         let _ = fs::remove_file(path);
         list.unwrap_or_default()

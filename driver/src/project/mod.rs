@@ -13,8 +13,10 @@ pub(crate) mod invocations;
 pub(crate) mod linked;
 mod memory_orders;
 pub(crate) mod profiles;
+pub(crate) mod promises;
 pub(crate) mod settings;
 pub(crate) mod unrepaired;
+pub(crate) mod witnesses;
 
 pub(crate) use folder::{Project, parse_plan, plan_in, plan_text, read_plan};
 mod mutexes;

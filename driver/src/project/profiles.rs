@@ -69,7 +69,14 @@ impl Project {
     }
 
     /// All that is known about a program: from its own profile, and from those `named` or else its build tree's.
-    pub(crate) fn profiles(&self, program: &Program, named: &[PathBuf], observer: Observer<'_>) -> Result<Observations, Failure> {
+    /// Beside `witnesses` they need share no code with it, since those also hold for other instances of a template.
+    pub(crate) fn profiles(
+        &self,
+        program: &Program,
+        named: &[PathBuf],
+        witnesses: &[inference::witness::Witness],
+        observer: Observer<'_>,
+    ) -> Result<Observations, Failure> {
         let mut all = self.own_profile(program, observer)?;
         let mut paths: Vec<PathBuf> = named.iter().map(|place| profile_in(place)).collect::<Result<_, _>>()?;
         paths.extend(self.tree_profile().filter(|_| named.is_empty()));
@@ -78,7 +85,7 @@ impl Project {
         }
         for path in paths {
             let part = about(read(&path)?, program);
-            if part.passing().next().is_none() && (!named.is_empty() || all.passing().next().is_none()) {
+            if witnesses.is_empty() && part.passing().next().is_none() && (!named.is_empty() || all.passing().next().is_none()) {
                 let what = format!("{}: this profile has no code in common with {}", path.display(), self.name());
                 return Err(Failure::usage(what, "profile tests that link the same sources, compiled with the same options and paths"));
             }

@@ -22,6 +22,8 @@ pub(crate) struct Settings {
     pub(crate) blocking: Vec<(String, String)>,
     pub(crate) rules: Vec<(String, Rule)>,
     pub(crate) api: Vec<(String, String, ApiRule)>,
+    /// The keys of `[api]` whose functions may overlap.
+    pub(crate) concurrent: Vec<String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -95,14 +97,20 @@ impl Settings {
         }
         rules.extend(file.correlated.into_iter().map(|set| (place(set.span().start), Rule::Correlate(set.into_inner()))));
         let blocking = file.blocking.into_iter().map(|name| (place(name.span().start), name.into_inner())).collect();
-        let mut api = Vec::new();
+        let (mut api, mut concurrent) = (Vec::new(), Vec::new());
         for (key, value) in file.api {
-            let (start, value) = (value.span().start, value.into_inner());
+            let (start, mut value) = (value.span().start, value.into_inner());
+            // Generated tests assume this anyway, so it is no mark of theirs.
+            if value.get("is").unwrap_or(&value).as_str() == Some("concurrent") {
+                concurrent.push(key.clone());
+                let Some(table) = value.as_table_mut() else { continue };
+                table.remove("is");
+            }
             let rule =
                 if value.is_table() { value.try_into() } else { value.try_into().map(|mark| ApiRule { mark, ..ApiRule::default() }) };
             api.push((place(start), key, rule.map_err(|error| wrong(start, error.message()))?));
         }
-        Ok(Self { max_overhead: file.max_overhead.map(Spanned::into_inner), blocking, rules, api })
+        Ok(Self { max_overhead: file.max_overhead.map(Spanned::into_inner), blocking, rules, api, concurrent })
     }
 }
 

@@ -30,6 +30,8 @@ mod cluster;
 
 pub(crate) mod reports;
 
+mod overlapped;
+
 mod stage;
 
 pub use crate::check::explanation::backtraces::{Backtrace, Role};

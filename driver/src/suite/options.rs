@@ -56,6 +56,8 @@ pub struct Options {
     pub html: Option<PathBuf>,
     /// Whether to measure concurrency coverage, and list suspects.
     pub coverage: bool,
+    /// Whether to also overlap each test's own calls, for at least half of the time. That runs on this machine, also with a cluster.
+    pub overlap: bool,
     /// A file for the coverage as an LCOV tracefile. It implies `coverage`.
     pub lcov: Option<PathBuf>,
     /// Polled throughout; `true` ends the run and keeps the results so far.
@@ -88,6 +90,7 @@ impl Options {
             sarif: None,
             html: None,
             coverage: false,
+            overlap: false,
             lcov: None,
             stop: || false,
         }

@@ -20,7 +20,7 @@ use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
 use super::program::Program;
 use super::trial::{Trial, Trials};
-use super::{cluster, reports};
+use super::{cluster, overlapped, reports};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE};
@@ -163,7 +163,21 @@ fn run(
         };
         observer(Event::Warning(&format!("{}: {warning}", cases[index].name)));
     }
-    let outcomes: Vec<Outcome> = outcomes.into_values().collect();
+    let mut outcomes: Vec<Outcome> = outcomes.into_values().collect();
+    if options.overlap && job.is_none() {
+        let runnable = cases.iter().filter(|case| case.excluded.is_none() && prepared.lacks(case).is_none());
+        let tests: Vec<_> = runnable.filter_map(|case| Some((case, programs.get(&case.program)?.as_ref().ok()?))).collect();
+        overlapped::explore(
+            options,
+            known,
+            &tests,
+            options.timeout.saturating_sub(begin.elapsed()).max(options.timeout / 2),
+            &mut |outcome| {
+                ended(&outcome);
+                outcomes.push(outcome);
+            },
+        );
+    }
     let mut tested = Tested { bugs: outcome::bugs(&outcomes), outcomes, coverage: None, time: begin.elapsed(), finished: Ok(()) };
     let explored = explored.and(meter.map(|meter| meter.finish(tree)).transpose().map(|coverage| tested.coverage = coverage));
     tested.finished = if job.is_some() { explored } else { explored.and(reports::write(options, &tested)) };
@@ -206,7 +220,7 @@ fn until(end: Instant) -> Duration {
 }
 
 fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usize, Outcome)) {
-    let (begin, time) = (Instant::now(), options.timeout.min(MOST_TIME));
+    let (begin, time) = (Instant::now(), options.timeout.min(MOST_TIME) / if options.overlap { 2 } else { 1 });
     let deadline = begin + time;
     trials.iter_mut().for_each(|(_, trial)| trial.end = Some(begin + with_overtime(time)));
     let left = || if (options.stop)() { Duration::ZERO } else { until(deadline) };

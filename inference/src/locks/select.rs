@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 
 use model::hardening::{Class, Mechanism};
 use model::ids::FunctionId;
+use model::repair::Risk;
 
-use super::discipline::{Holds, gaps, inversions, unguarded, uses};
+use super::discipline::{Holds, gaps, inversions, unguarded, uses, witnessed};
 use super::group::{Allowance, Group};
 use super::mechanism::keys;
 use super::nesting::{Nesting, Paths};
@@ -50,8 +51,11 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     add_other_updates(context, &mut repairs.atomic, candidates);
     let holds = Holds::of(&possible);
     let (named, uses) = (named.with_sections(|function| holds.sections(function)), uses(&holds));
-    let mut deviations = unguarded(&holds, &uses, loops, candidates, &repairs.locks.iter().chain(&repairs.atomic).collect::<Vec<_>>());
-    deviations.extend(gaps(&holds, candidates, &repairs.locks));
+    let shown = witnessed(&holds, &uses, loops, candidates);
+    let known = [&shown[..], &repairs.locks].concat();
+    let mut deviations = unguarded(&holds, &uses, loops, candidates, &known.iter().chain(&repairs.atomic).collect::<Vec<_>>());
+    deviations.extend(gaps(&holds, candidates, &known));
+    deviations.extend(shown.into_iter().map(|group| (Class::Repair, group)));
     let mut of_class = |class| deviations.extract_if(.., |one| one.0 == class).map(|(_, group)| group).collect();
     let witnessed = resolve(&named, of_class(Class::Repair), &repairs.locks, Allowance::UNLIMITED);
     let always_on = [&witnessed[..], &repairs.locks].concat();
@@ -81,7 +85,8 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
         chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(context, nesting, &group), group, class, mechanism }));
     }
     for n in 0..chosen.len() {
-        if chosen[n].class == Class::Repair && chosen[n].group.title.is_none() && is_one_swap(context, &chosen, n) {
+        let lists_its_accesses = chosen[n].group.title.is_none() || chosen[n].group.risks.contains(&Risk::Implicated);
+        if chosen[n].class == Class::Repair && lists_its_accesses && is_one_swap(context, &chosen, n) {
             chosen[n].mechanism = Mechanism::Atomic;
         }
     }

@@ -131,3 +131,13 @@ impl<'a> Held<'a> {
         found
     }
 }
+
+/// The calls in each function, with their callees.
+pub(super) fn calls_by_function(holds: &Holds<'_>) -> Vec<Vec<(NodeId, FunctionId)>> {
+    let (nesting, context) = (holds.nesting, holds.nesting.context);
+    let mut calls = vec![Vec::new(); context.code.flows.len()];
+    for callee in context.code.functions() {
+        nesting.known_callers(callee).for_each(|(caller, node)| calls[caller.index()].push((node, callee)));
+    }
+    calls
+}

@@ -50,16 +50,12 @@ pub(crate) fn gaps(holds: &Holds<'_>, candidates: &mut Vec<Candidate>, known: &[
                 Some(_) => Key::Type,
                 None => continue,
             };
-            for region in regions.into_iter().filter(|region| !is_closed(region)) {
-                let has_witness = has_witness(holds, mutex, &region);
-                if !has_witness && is_excused(&region) {
-                    continue;
-                }
+            for region in regions.into_iter().filter(|region| !is_closed(region) && !is_excused(region)) {
                 let mut candidate = Candidate::new(Unit::Discipline, region.frontier);
                 (candidate.risk, candidate.region) = (Risk::Opportunity, Ok(region.clone()));
                 ruled::apply(context, &mut candidate);
                 if candidate.region.is_ok() {
-                    let class = if has_witness || candidate.is_demonstrated() { Class::Repair } else { Class::Precaution };
+                    let class = if candidate.is_demonstrated() { Class::Repair } else { Class::Precaution };
                     let group = own.entry((class, key)).or_insert_with(|| new(key));
                     close(holds, group, mutex, region);
                     group.candidates.push(candidates.len());
@@ -70,14 +66,6 @@ pub(crate) fn gaps(holds: &Holds<'_>, candidates: &mut Vec<Candidate>, known: &[
         groups.extend(own.into_iter().map(|((class, _), group)| (class, group)));
     }
     groups
-}
-
-/// Whether a witnessed site lies in a gap, or in one of the critical sections that it separates.
-fn has_witness(holds: &Holds<'_>, mutex: &Path, gap: &Region) -> bool {
-    let Frontier { function, head, tail } = gap.frontier;
-    let begins = Vec::from_iter(holds.at((function, head)).filter(|hold| hold.1.is(mutex)).map(|hold| hold.0).chain([tail]));
-    let mut witnessed = holds.nesting.context.witnessed.iter().copied().filter(|point| point.0 == function);
-    witnessed.any(|point| gap.points().any(|own| own == point) || holds.at(point).any(|hold| begins.contains(&hold.0)))
 }
 
 /// Adds a gap to a lock. One by type is exclusive there, and shared while any function locks a mutex of that name.

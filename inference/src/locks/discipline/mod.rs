@@ -31,6 +31,8 @@ mod gaps;
 
 mod unguarded;
 
+mod witnessed;
+
 mod inversions;
 
 pub(super) use gaps::gaps;
@@ -38,3 +40,4 @@ pub(super) use holds::Holds;
 pub(super) use inversions::inversions;
 pub(super) use unguarded::unguarded;
 pub(super) use uses::uses;
+pub(super) use witnessed::witnessed;

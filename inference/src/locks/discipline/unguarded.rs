@@ -11,7 +11,7 @@ use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
 use model::repair::{Key, Risk};
 
-use super::class::{Contexts, Held};
+use super::class::{Contexts, Held, calls_by_function};
 use super::evidence::{Evidence, Seen};
 use super::extent::{extent, global_sections, spanning};
 use super::fault::{Fault, Lack, calls_in, lacks};
@@ -71,10 +71,7 @@ pub(crate) fn unguarded(
     known: &[&Group],
 ) -> Vec<(Class, Group)> {
     let (nesting, context) = (holds.nesting, holds.nesting.context);
-    let mut calls = vec![Vec::new(); context.code.flows.len()];
-    for callee in context.code.functions() {
-        nesting.known_callers(callee).for_each(|(caller, node)| calls[caller.index()].push((node, callee)));
-    }
+    let calls = calls_by_function(holds);
     let closest: Vec<[Vec<&Address>; 2]> = uses.iter().map(|uses| closest(holds, uses)).collect();
     let names = BTreeSet::from_iter(closest.iter().flatten().flatten().copied());
     let guards: BTreeMap<&Address, Held<'_>> = names.into_iter().map(|guard| (guard, Held::of(holds, guard, &calls))).collect();
@@ -229,8 +226,7 @@ fn lock(
     candidates: &mut Vec<Candidate>,
 ) -> Option<(Class, Group)> {
     let (context, function) = (held.holds.nesting.context, deviation.function);
-    let has_witness = regions.iter().flat_map(Region::points).any(|point| context.witnessed.contains(&point));
-    if takers.is_none() && !has_witness && !is_clear(held, deviation) {
+    if takers.is_none() && !is_clear(held, deviation) {
         return None;
     }
     let name = source_name(&context.code, deviation.uses.place);
@@ -244,7 +240,7 @@ fn lock(
         own.push(candidate);
     }
     let class = match deviation.evidence {
-        _ if has_witness || own.iter().any(Candidate::is_demonstrated) => Class::Repair,
+        _ if own.iter().any(Candidate::is_demonstrated) => Class::Repair,
         Evidence::Witnessed => Class::Repair,
         Evidence::Suspect => Class::Precaution,
         Evidence::Cleared => return None,
@@ -281,7 +277,7 @@ fn lock(
 }
 
 /// Those of some nodes that can name their mutex. The passes are asked once, since they read the code anew each time.
-fn namers<'a>(context: &Context<'_>, wanted: Vec<(&'a Address, Point)>) -> BTreeSet<(&'a Address, Point)> {
+pub(super) fn namers<'a>(context: &Context<'_>, wanted: Vec<(&'a Address, Point)>) -> BTreeSet<(&'a Address, Point)> {
     let sought = |&(mutex, (function, node)): &(&Address, Point)| Sought {
         by: Key::Mutex,
         address: mutex.clone(),

@@ -1,0 +1,60 @@
+//! What `profile` says of overlapped calls.
+
+use driver::fix::{Finding, Overlapped};
+use driver::overlap::Contract;
+use driver::wording::counted;
+use serde_json::{Value, json};
+
+use super::Detail;
+use super::check::show_rest;
+use super::test::plain;
+
+/// The witnesses in the brief form.
+const SHOWN: usize = 8;
+
+pub(super) fn show(done: &Overlapped, detail: Detail) {
+    println!("overlapped calls: {}", done.counts.words());
+    for finding in done.findings.iter().take(detail.room(SHOWN)) {
+        let witness = &finding.witness;
+        let label = match witness.contract {
+            Contract::Unknown => "not judged",
+            _ if finding.is_repaired => "repair",
+            _ => "not repaired",
+        };
+        println!("{}", plain(&format!("  {label}: {}", finding.title())));
+        println!("{}", plain(&format!("    {}", witness.advice())));
+        println!("    to reproduce: {}", finding.replay.replace(char::is_control, " "));
+    }
+    show_rest(done.findings.len().saturating_sub(detail.room(SHOWN)), "more witness");
+    for (why, tests) in &done.skipped {
+        println!("{}", plain(&format!("  skipped {}, such as {}: {why}", counted(tests.len(), "test"), tests[0])));
+    }
+    if done.counts.unknown > 0 {
+        println!(
+            "  help: `atomfix test --overlap` also runs the pairs that are not known to be allowed, and prints the rule that allows each"
+        );
+    }
+}
+
+pub(super) fn json(Overlapped { counts, findings, skipped, .. }: &Overlapped) -> Value {
+    let witness = |finding: &Finding| {
+        let calls = finding.witness.calls.iter().map(|call| json!({ "function": call.function, "line": call.line }));
+        json!({
+            "calls": calls.collect::<Value>(),
+            "failure": finding.failure,
+            "allowed": finding.witness.contract != Contract::Unknown,
+            "repaired": finding.is_repaired,
+            "schedule": finding.schedule.to_string_lossy(),
+        })
+    };
+    let skipped = skipped.iter().flat_map(|(why, tests)| tests.iter().map(move |command| json!({ "command": command, "why": why })));
+    json!({
+        "calls": counts.calls,
+        "pairs": counts.pairs,
+        "unrepeatable": counts.unrepeatable,
+        "undecided": counts.undecided,
+        "unknown": counts.unknown,
+        "witnesses": findings.iter().map(witness).collect::<Value>(),
+        "skipped": skipped.collect::<Value>(),
+    })
+}

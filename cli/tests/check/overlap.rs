@@ -1,0 +1,175 @@
+//! Overlapped calls: `test --overlap` finds bugs with tests that use one thread, and `profile` with `harden` repairs them.
+
+use super::sandbox::Sandbox;
+
+const BUILD: &str = "cc=cc; if test -e lib.cpp; then cc=c++; fi; mkdir -p build dist
+atomfix $cc -g -O2 -pthread -fPIC -shared $FLAGS lib.c* -o build/libpart.so
+atomfix $cc -g -O2 -pthread $PWD/test.c* -o build/test -Lbuild -lpart -Wl,-rpath,$PWD/build";
+const PROFILE: &str = "atomfix profile --project build --seed 1 -- build/test";
+const HARDEN: &str = "atomfix harden build/libpart.so -o dist/libpart.so";
+const OVERLAP: &str = "atomfix test --overlap build/test --timeout 200";
+
+fn copied(files: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.shell(&format!("cp '{}'/tests/overlap/{files} .", env!("CARGO_MANIFEST_DIR"))).has(0, &[]);
+    sandbox
+}
+
+fn library(name: &str, flags: &str) -> Sandbox {
+    let sandbox = copied(&format!("{name}/*"));
+    sandbox.shell(&format!("FLAGS={flags}; {BUILD}")).has(0, &[]);
+    sandbox
+}
+
+fn written(library: &str, test: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    let headers = ["locale", "pthread", "stdio", "stdlib", "string"].map(|name| format!("#include <{name}.h>\n")).concat();
+    sandbox.write("lib.c", format!("{headers}{library}\n"));
+    sandbox.write("test.c", format!("{headers}{test}\n"));
+    sandbox.shell(&format!("FLAGS=; {BUILD}")).has(0, &[]);
+    sandbox
+}
+
+/// The bug is repaired by this mechanism and stays away under load, and the fixed library gets no repair.
+fn is_repaired(name: &str, function: &str, mechanism: &str) {
+    let sandbox = library(name, "");
+    sandbox.shell(PROFILE).has(0, &["  repair: ", &format!("{function} (")]);
+    sandbox.shell(HARDEN).has(0, &["1 repair, always on", mechanism]);
+    let compiler = if sandbox.path("lib.cpp").exists() { "c++" } else { "cc" };
+    sandbox.shell(&format!("atomfix {compiler} -O2 -pthread load.c* -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load")).has(0, &[]);
+    let fixed = library(name, "-DFIXED").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["overlapped calls: "]);
+    assert!(!fixed.out.contains("always on") && !fixed.out.contains(" beside "), "{}", fixed.out);
+}
+
+#[test]
+fn a_check_before_the_lock_takes_the_mutex() {
+    is_repaired("trip", "trip_advance", "by taking the program's mutex");
+}
+
+#[test]
+fn a_hidden_counter_becomes_atomic() {
+    is_repaired("label", "label_new", "by an atomic instruction");
+}
+
+#[test]
+fn an_inner_mutex_does_not_hide_the_forgotten_one() {
+    is_repaired("sums", "sums_debit", "by taking the program's mutex");
+}
+
+#[test]
+fn a_virtual_hook_takes_the_mutex_of_its_base() {
+    is_repaired("outlet", "Outlet::drain", "by taking the program's mutex");
+}
+
+#[test]
+fn functions_that_threads_call_one_after_the_other_are_repaired_in_their_program() {
+    for (compiler, file) in [("cc", "lone_store.c"), ("c++", "two_mutexes.cpp")] {
+        let sandbox = copied(file);
+        let build =
+            format!("atomfix {compiler} -g -O2 -pthread {file} -o app; atomfix profile ./app --seed 1; atomfix harden ./app -o hard");
+        sandbox.shell(&build).has(0, &["which overlapped calls damage"]);
+        sandbox.shell("atomfix check ./hard --max-schedules 2000 -- concurrent").has(0, &["no failure found"]);
+    }
+}
+
+#[test]
+fn a_witness_names_both_calls_and_replays() {
+    let sandbox = library("trip", "");
+    sandbox.shell("atomfix test build/test 2>&1").has(4, &["--overlap"]);
+    sandbox.shell(OVERLAP).has(1, &["FAIL", "test.c:2) beside trip_advance (", "signal at lib.c:25", "1 distinct bug"]);
+    sandbox.shell("atomfix replay build/test.atomfix/overlap/*/*.schedule").has(1, &["SIGSEGV"]);
+    sandbox
+        .shell(&format!("{OVERLAP} --known-failures known.toml --record-failures; {OVERLAP} --known-failures known.toml"))
+        .has(0, &["KNOWN"]);
+}
+
+#[test]
+fn a_rule_against_an_overlap_removes_its_failure_and_its_stored_repair() {
+    let sandbox = library("trip", "");
+    sandbox.shell(PROFILE).has(0, &["\"trip_end|trip_advance\" = { thread = \"owner\" }"]);
+    sandbox.write("atomfix.toml", "[api]\n\"trip_end|trip_advance\" = { thread = \"owner\" }\n");
+    assert!(!sandbox.shell(&format!("{OVERLAP}; {HARDEN}")).has(0, &["PASS"]).out.contains("always on"));
+    sandbox.write("build/build-tree.atomfix/witnesses.toml", "schema = 1\n[[witness]]\nfailure = 3\n");
+    sandbox.shell(&format!("{HARDEN} 2>&1")).has(2, &["witnesses.toml", "atomfix profile"]);
+}
+
+#[test]
+fn an_overlap_that_nothing_allows_is_only_listed_until_a_rule_does() {
+    let library = "int *make(void) { return calloc(1, 4); } int next(int *n) { return ++*n; }";
+    let sandbox = written(library, "int *make(void), next(int *); int main(void) { return next(make()) != 1; }");
+    sandbox.shell(OVERLAP).has(4, &["INCONCLUSIVE", "\"next\" = \"concurrent\"", "0 distinct bugs"]);
+    assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 pair not known to be allowed"]).out.contains("always on"));
+    sandbox.write("atomfix.toml", "[api]\nnext = \"concurrent\"\n");
+    sandbox.shell(OVERLAP).has(1, &["atomfix.toml says that they may overlap"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+}
+
+const ACCESSORS: &str = "static pthread_mutex_t m; static int total;
+int get(void) { pthread_mutex_lock(&m); int n = total; pthread_mutex_unlock(&m); return n; }
+static void set(int n) { pthread_mutex_lock(&m); total = n; pthread_mutex_unlock(&m); }
+void add(void) { set(get() + 1); }
+int job(void) { pthread_mutex_lock(&m); int busy = total++; pthread_mutex_unlock(&m); pthread_mutex_lock(&m); total--; pthread_mutex_unlock(&m); return busy; }";
+
+#[test]
+fn a_later_call_shows_a_lost_update_and_the_repeated_calls_leave_no_file_changed() {
+    let test = "void add(void); int get(void);
+int main(void) { FILE *log = fopen(\"log\", \"a\"); fputs(\"run\\n\", log), fflush(log), add(); return get() != 1; }";
+    let sandbox = written(ACCESSORS, test);
+    sandbox.shell(OVERLAP).has(1, &["neither serial order gives"]);
+    assert_eq!(sandbox.read("log"), "run\n");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", "by keeping the program's mutex"]);
+}
+
+#[test]
+fn a_count_of_running_jobs_is_meant_to_be_seen() {
+    written(ACCESSORS, "int job(void); int main(void) { return job(); }").shell(OVERLAP).has(0, &["1 pair overlapped"]);
+}
+
+#[test]
+fn each_caller_has_its_own_output_buffer() {
+    let library = format!("{ACCESSORS}\nvoid name(int n, char *out) {{ set(n); strcpy(out, \"a\"); strcat(out, \"b\"); get(); }}");
+    let test = "void name(int, char *); int main(void) { char out[8]; name(1, out); return strcmp(out, \"ab\"); }";
+    written(&library, test).shell(OVERLAP).has(0, &["1 pair overlapped"]);
+}
+
+#[test]
+fn a_static_buffer_is_found_though_the_test_has_one_object() {
+    let library = "char *make(void) { uselocale(LC_GLOBAL_LOCALE); return calloc(1, 32); }
+void put(char *text, int n) { static char digits[12]; sprintf(digits, \"%d\", n); strcat(text, digits); }";
+    let sandbox = written(library, "char *make(void); void put(char *, int); int main(void) { put(make(), 7); }");
+    sandbox.shell(OVERLAP).has(1, &["data-race", "share only the library's static data"]);
+}
+
+#[test]
+fn a_template_is_repaired_for_another_type_in_another_program_and_not_in_its_test() {
+    let sandbox = copied("bag/*");
+    let build = "mkdir build; atomfix c++ -g -O2 test.cpp -o build/test; atomfix c++ -g -O2 -pthread client.cpp -o client";
+    sandbox.shell(&format!("{build}; {PROFILE}")).has(0, &["  repair: ", "Bag::add ("]);
+    sandbox.shell("atomfix harden ./client --profile build -o hard; atomfix check ./hard").has(0, &["1 repair, always on", " gone"]);
+    assert!(!sandbox.shell("atomfix infer build/test").has(0, &[]).out.contains("always on"));
+}
+
+#[test]
+fn a_program_gets_no_repair_for_calls_that_only_its_main_has_made() {
+    let sandbox = Sandbox::new();
+    let main = "static void *work(void *p) { return add(), p; }
+int main(int count, char **words) { pthread_t t; if (count > 1) pthread_create(&t, 0, work, 0), pthread_join(t, 0); else add(); return get() != 1; }";
+    sandbox.compile("app.c", &format!("#include <pthread.h>\n{ACCESSORS}\n{main}\n"), &[]);
+    assert!(!sandbox.shell("atomfix profile ./app; atomfix infer ./app").has(0, &[]).out.contains("always on"));
+}
+
+#[test]
+fn two_reads_under_one_mutex_must_agree() {
+    let library = format!("{ACCESSORS}\nvoid reset(void) {{ set(5); }} int drift(void) {{ int first = get(); return get() - first; }}");
+    let test = "void reset(void); int drift(void); int main(void) { drift(), reset(); }";
+    written(&library, test).shell(OVERLAP).has(1, &["beside drift (", "neither serial order gives"]);
+}
+
+#[test]
+fn a_case_that_a_runner_lists_in_a_table_calls_a_static_library() {
+    let sandbox = copied("trip/*");
+    sandbox.write("runner.c", "int only(void); int (*cases[])(void) = {only}; int main(void) { return cases[0](); }\n");
+    let build = "mkdir build cases; mv test.c cases; atomfix cc -g -O2 -c lib.c; ar rc libpart.a lib.o; atomfix cc -g -O2 -Dmain=only -c cases/test.c
+atomfix cc -g -O2 -pthread runner.c test.o libpart.a -o build/test";
+    sandbox.shell(&format!("{build}; {OVERLAP}")).has(1, &["trip_end (cases/test.c:2) beside trip_advance"]);
+}

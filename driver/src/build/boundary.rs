@@ -1,0 +1,157 @@
+//! Divides a test program into the test and the code under test, by its source files and how it is linked.
+//!
+//! The test begins as the executable's objects that have `main`, or that register themselves and that nobody calls. All its objects do if it
+//! links a shared library with bitcode. Their folders count
+//! too if code lies elsewhere. In a program of one file, the test is what no function calls: `main` and the threads' start routines.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use capture::cache::Cache;
+use model::ids::SiteKey;
+use model::operation::is_standard_library;
+use model::program::{Call, Callee, Function, Node, NodeKind, Program};
+
+use super::names::file;
+use super::units;
+use crate::base::error::Failure;
+use crate::project::linked::Linked;
+
+/// Whose code a function is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Test,
+    /// Under test, in a source file of the executable itself.
+    Program,
+    /// Under test, in a shared library, an archive or a header.
+    Library,
+    Standard,
+}
+
+pub(crate) struct Boundary {
+    /// By function.
+    pub(crate) roles: Vec<Role>,
+    /// The functions that each one calls directly.
+    pub(crate) callees: Vec<Vec<usize>>,
+    /// The test's calls that may enter the code under test, each with its callee unless it is indirect.
+    pub(crate) calls: BTreeMap<SiteKey, Option<usize>>,
+    pub(crate) is_one_file: bool,
+}
+
+/// The modules that an executable links directly, and not from an archive.
+#[derive(Default)]
+pub(crate) struct Objects {
+    modules: BTreeSet<String>,
+    has_shared_library: bool,
+    has_archive: bool,
+}
+
+impl Objects {
+    pub(crate) fn of(linked: &[Linked], cache: &Cache) -> Result<Self, Failure> {
+        let own = linked.iter().filter(|linked| !linked.is_library()).flat_map(|linked| &linked.capture.units);
+        let modules = units::extract(&Vec::from_iter(own.clone().filter(|unit| !unit.is_in_archive())), cache)?;
+        Ok(Self {
+            has_archive: own.count() > modules.len(),
+            modules: modules.into_iter().map(|module| module.name).collect(),
+            has_shared_library: linked.iter().any(Linked::is_library),
+        })
+    }
+}
+
+impl Boundary {
+    pub(crate) fn of(program: &Program, objects: &Objects) -> Self {
+        let named: BTreeMap<String, usize> = program.functions.iter().map(Function::call_name).zip(0..).collect();
+        let callee = |node: &Node| match &node.kind {
+            NodeKind::Call(Call { callee: Callee::Direct(name), .. }) => named.get(name).copied(),
+            _ => None,
+        };
+        let callees = program.functions.iter().map(|function| function.nodes.iter().filter_map(callee).collect()).collect();
+        let mut found = Self { roles: Vec::new(), callees, calls: BTreeMap::new(), is_one_file: false };
+        found.roles = found.by_files(program, objects);
+        found.is_one_file = !program.functions.iter().zip(&found.roles).any(|(function, role)| role.is_tested() && !is_installed(function));
+        if found.is_one_file {
+            let called: Vec<usize> = found.having(Role::Test).flat_map(|caller| &found.callees[caller]).copied().collect();
+            for function in called {
+                if found.roles[function] == Role::Test {
+                    found.roles[function] = Role::Program;
+                }
+            }
+        }
+        let enters = |node: &Node| match callee(node) {
+            Some(callee) => found.roles[callee].is_tested(),
+            None => matches!(node.kind, NodeKind::Call(Call { callee: Callee::Indirect(_), .. })),
+        };
+        let nodes = found.having(Role::Test).flat_map(|function| &program.functions[function].nodes).filter(|node| enters(node));
+        let calls = nodes.filter_map(|node| Some((node.site?, callee(node)))).collect();
+        Self { calls, ..found }
+    }
+
+    pub(crate) fn having(&self, role: Role) -> impl Iterator<Item = usize> {
+        (0..self.roles.len()).filter(move |&function| self.roles[function] == role)
+    }
+
+    /// These functions, and those that their direct calls lead to.
+    pub(crate) fn reached(&self, from: impl IntoIterator<Item = usize>, enters: impl Fn(Role) -> bool) -> BTreeSet<usize> {
+        let (mut found, mut pending) = (BTreeSet::new(), Vec::from_iter(from));
+        while let Some(function) = pending.pop() {
+            if found.insert(function) {
+                pending.extend(self.callees[function].iter().filter(|&&callee| enters(self.roles[callee])));
+            }
+        }
+        found
+    }
+
+    /// The functions that a created thread may reach, since one whose address is taken leads there.
+    pub(crate) fn beyond_main(&self, program: &Program) -> BTreeSet<usize> {
+        self.reached((0..self.roles.len()).filter(|&function| program.taken.contains(&program.functions[function].call_name())), |_| true)
+    }
+
+    fn by_files(&self, program: &Program, objects: &Objects) -> Vec<Role> {
+        let has_archive = objects.has_archive;
+        let (has_shared_library, objects) = (objects.has_shared_library, BTreeSet::from_iter(objects.modules.iter().map(String::as_str)));
+        let functions = &program.functions;
+        let is_primary = |function: &Function| !is_in_header(function);
+        let calls =
+            functions.iter().zip(&self.callees).flat_map(|(caller, all)| all.iter().map(move |&callee| (caller, &functions[callee])));
+        let called: BTreeSet<&str> = calls
+            .filter(|(caller, callee)| caller.module != callee.module && is_primary(callee))
+            .map(|(_, callee)| &*callee.module)
+            .collect();
+        let starts =
+            |own: &&Function| own.name == "main" || (program.constructors.contains(&own.call_name()) && !called.contains(&*own.module));
+        let tests = &functions.iter().filter(starts).map(|function| &*function.module).collect() & &objects;
+        let tests = if tests.is_empty() || has_shared_library { &objects } else { &tests };
+        let is_test = |function: &Function| is_primary(function) && tests.contains(&*function.module);
+        let folders: BTreeSet<_> = functions.iter().filter(|function| is_test(function)).map(folder).collect();
+        let is_beside = |function: &Function| objects.contains(&*function.module) && folders.contains(&folder(function));
+        let has_others = functions.iter().any(|own| !is_beside(own) && !is_installed(own) && !is_standard_library(&own.name));
+        // A runner may reach its cases through a table.
+        let is_listed = |own: &Function| has_archive && is_primary(own) && objects.contains(&*own.module) && !called.contains(&*own.module);
+        let role = |function: &Function| match () {
+            () if is_standard_library(&function.name) => Role::Standard,
+            () if is_test(function) || is_listed(function) || (has_others && is_beside(function)) => Role::Test,
+            () if is_primary(function) && objects.contains(&*function.module) => Role::Program,
+            () => Role::Library,
+        };
+        functions.iter().map(role).collect()
+    }
+}
+
+impl Role {
+    pub(crate) fn is_tested(self) -> bool {
+        matches!(self, Self::Program | Self::Library)
+    }
+}
+
+/// Whether it comes from a header of the system or the compiler.
+pub(crate) fn is_installed(function: &Function) -> bool {
+    ["/usr/include", "/usr/lib", "/usr/bin"].iter().any(|folder| Path::new(file(function)).starts_with(folder))
+}
+
+fn folder(function: &Function) -> Option<&Path> {
+    Path::new(file(function).trim_start_matches("./")).parent()
+}
+
+pub(super) fn is_in_header(function: &Function) -> bool {
+    Path::new(file(function)).file_name() != Path::new(&function.module).file_name()
+}

@@ -1,0 +1,28 @@
+//! What the source calls a function, and where it defines it.
+
+use model::program::Function;
+
+/// The file that defines a function. An alias has no lines.
+pub(crate) fn file(function: &Function) -> &str {
+    let mut files = function.nodes.iter().filter_map(|node| node.source.0.last()).map(|position| &*position.file);
+    files.find(|file| !file.is_empty()).unwrap_or(&function.module)
+}
+
+pub(crate) fn source_name(symbol: &str) -> String {
+    let options = cpp_demangle::DemangleOptions::new().no_params().no_return_type();
+    let demangled = cpp_demangle::Symbol::new(symbol).ok().filter(|_| symbol.starts_with("_Z"));
+    demangled.and_then(|symbol| symbol.demangle_with_options(&options).ok()).unwrap_or_else(|| symbol.to_owned())
+}
+
+/// The name in the source without the arguments of templates.
+pub(crate) fn plain_name(symbol: &str) -> String {
+    let mut depth = 0;
+    let is_outside = |letter: &char| {
+        depth += i32::from(*letter == '<') - i32::from(*letter == '>');
+        depth == 0 && *letter != '>'
+    };
+    // The angle brackets of an operator's own name enclose nothing.
+    let name = source_name(symbol);
+    let operator = ["operator<", "operator>", "operator->"].iter().filter_map(|word| name.rfind(word)).max().unwrap_or(name.len());
+    name[..operator].chars().filter(is_outside).chain(name[operator..].chars().take_while(|&letter| letter != ' ')).collect()
+}

@@ -1,0 +1,79 @@
+//! Finds stored witnesses in the code of the file that is to be hardened.
+//!
+//! A header's code has other keys in each instance of a template, so its sites are found by their source positions.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use inference::witness::{Party, Witness};
+use model::ids::SiteKey;
+use model::program::{Function, Program};
+
+use super::boundary::{Boundary, Objects, is_in_header};
+use super::names::plain_name;
+use crate::base::error::Failure;
+use crate::project::linked::Linked;
+use crate::project::promises::Promises;
+use crate::project::settings::Settings;
+use crate::project::witnesses::StoredWitness;
+use crate::project::{Project, profiles};
+
+/// The sites of a function that lies in a header, each with its position.
+pub(crate) fn positions(function: &Function) -> impl Iterator<Item = (String, SiteKey)> {
+    let name = is_in_header(function).then(|| plain_name(&function.name));
+    function.nodes.iter().filter_map(move |node| {
+        let at = node.source.0.first().filter(|at| at.line > 0)?;
+        Some((format!("{}:{}:{}", name.as_ref()?, at.line, at.column), node.site?))
+    })
+}
+
+/// Those of some witnesses that have a party at fault in this program, each in the program's own keys.
+pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'w StoredWitness>) -> Vec<Witness> {
+    let own = std::cell::LazyCell::new(|| program.sites());
+    let instances = std::cell::LazyCell::new(|| {
+        let mut found: BTreeMap<String, Vec<SiteKey>> = BTreeMap::new();
+        program.functions.iter().flat_map(positions).for_each(|(position, site)| found.entry(position).or_default().push(site));
+        found
+    });
+    let locate = |stored: &'w StoredWitness| {
+        let find = |site: &SiteKey| match stored.positions.iter().find(|(_, sites)| sites.contains(site)) {
+            Some((position, _)) => instances.get(position).cloned().unwrap_or_default(),
+            None => Vec::from_iter(own.contains_key(site).then_some(*site)),
+        };
+        let parties = stored.parties.iter().map(|party| Party {
+            sites: party.sites.iter().flat_map(find).collect(),
+            // A stack holds for one instance only.
+            callers: party.callers.iter().map_while(|site| <[SiteKey; 1]>::try_from(find(site)).ok()).flatten().collect(),
+            lock: party.lock.iter().flat_map(find).collect(),
+            writes: party.writes,
+            is_at_fault: party.at_fault,
+        });
+        let parties: Vec<Party> = parties.filter(|party| !party.sites.is_empty()).collect();
+        let data = stored.data.iter().flat_map(find).collect();
+        parties.iter().any(|party| party.is_at_fault).then_some(Witness { parties, data, needs_lock: stored.needs_lock })
+    };
+    stored.into_iter().filter_map(locate).collect()
+}
+
+/// The witnesses of a file's profiles that its plan must repair. An executable needs none in code that only `main` calls.
+pub(crate) fn applying(
+    project: &Project,
+    named: &[PathBuf],
+    (program, linked): (&Program, &Linked),
+    settings: &Settings,
+) -> Result<Vec<Witness>, Failure> {
+    let (mut stored, promises) = (project.witnesses()?, Promises::of(settings));
+    for other in profiles::owners(project, named) {
+        stored.extend(other.witnesses()?);
+    }
+    let own = std::cell::LazyCell::new(|| program.sites());
+    stored.retain(|witness| witness.test.is_none_or(|call| !own.contains_key(&call)));
+    let mut found = located(program, stored.iter().filter(|own| !promises.forbid(own.functions.each_ref().map(String::as_str))));
+    if !found.is_empty() && !linked.is_library() {
+        let functions = Boundary::of(program, &Objects::default()).beyond_main(program).into_iter();
+        let sites: BTreeSet<SiteKey> =
+            functions.flat_map(|function| &program.functions[function].nodes).filter_map(|node| node.site).collect();
+        found.retain(|witness| witness.parties.iter().flat_map(|party| &party.sites).any(|site| sites.contains(site)));
+    }
+    Ok(found)
+}

@@ -1,0 +1,152 @@
+//! The last experiments of `profile`: it overlaps the calls of each profiled test, and stores the witnesses that a repair removes.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use explorer::target::surroundings::Surroundings;
+use explorer::target::watch::Limits;
+use model::ids::FunctionId;
+use model::report::Build;
+
+use super::witnesses::{Finding, repair};
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::build::boundary::is_installed;
+use crate::build::gated::Subject;
+use crate::check::exploration::without_preemption;
+use crate::check::runner::Runner;
+use crate::overlap::evidence::code::{Callers, Code};
+use crate::overlap::evidence::trace::Run;
+use crate::overlap::stage::{Findings, Session, Test, Unknown, share};
+use crate::overlap::{Contract, Counts};
+use crate::profile::{LEAST_RUNS, Options, Profiled, Tally};
+use crate::project::Project;
+
+/// The limits of the one run that shows how a program uses its threads.
+const LOOK: Duration = Duration::from_secs(1);
+const LOOK_STEPS: u64 = 20_000;
+
+/// The result of [`overlap_calls`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Overlapped {
+    /// What was tried, in all tests together.
+    pub counts: Counts,
+    /// The witnesses, and what became of each.
+    pub findings: Vec<Finding>,
+    /// The titles of those that are allowed, and that no repair removes.
+    pub left: Vec<String>,
+    /// The command lines of the tests whose calls were not overlapped, by the reason.
+    pub skipped: BTreeMap<String, Vec<String>>,
+}
+
+/// A process of the profiled command.
+struct Started {
+    name: String,
+    program: PathBuf,
+    arguments: Vec<OsString>,
+    surroundings: Surroundings,
+}
+
+/// Overlaps the calls of the tests that the last [`profile`](crate::profile()) ran, for `time` besides builds and repairs.
+///
+/// `None` if no test calls code that only an overlap can run concurrently. `stop` is polled; `true` keeps what was shown so far.
+pub fn overlap_calls(
+    options: &Options,
+    profiled: &Profiled,
+    time: Duration,
+    stop: fn() -> bool,
+    observer: Observer<'_>,
+) -> Result<Option<Overlapped>, Failure> {
+    let project = if options.tree { Project::of_tree(&options.program) } else { Project::open(&options.program, &|_| ())? };
+    let tests = tests(options, &project);
+    if options.paper || options.duration.is_some() || profiled.stored.is_err() || options.runs.is_some_and(|runs| runs < LEAST_RUNS) {
+        return Ok(None);
+    }
+    project.change_witnesses(|known| {
+        let sites = std::cell::LazyCell::new(|| profiled.program.sites());
+        known.retain(|witness| witness.faults().any(|site| sites.contains_key(&site)));
+    })?;
+    let callers = if options.tree { Callers::Any } else { Callers::ThisProgram };
+    let (mut session, mut done, mut left) = (Session::new(callers, Unknown::Counted, 0, stop), Overlapped::default(), time);
+    let (total, jobs) = (tests.len(), std::thread::available_parallelism().map_or(1, usize::from));
+    for (ended, Started { name, program, arguments, surroundings }) in tests.into_iter().enumerate().take_while(|_| !stop()) {
+        if left.is_zero() {
+            done.skipped.entry("the time ran out; raise --explore".to_owned()).or_default().push(name);
+            continue;
+        }
+        let explore = || {
+            let mut subject = surroundings.enter(|| Subject::open(&program, &arguments, &|_| ()))?;
+            subject.project.shared = options.tree.then(|| project.cache());
+            let test = Test { subject, arguments, surroundings, jobs };
+            let Some(code) = Code::of(&test.subject)
+                .ok()
+                .filter(|code| test.subject.plan.is_none() && has_use(&test, code, callers, &profiled.tally, stop))
+            else {
+                return Ok(());
+            };
+            if code.boundary.calls.is_empty() {
+                return Err(no_calls());
+            }
+            observer(Event::Testing { ended, tests: total });
+            let time = share(left, total - ended);
+            let conclude = |findings: Findings<'_>| {
+                left = left.saturating_sub(findings.time);
+                done.counts.add(findings.counts);
+                if findings.counts == Counts::default() {
+                    return Err(no_calls());
+                }
+                repair(&project, &findings).map(|repaired| done.findings.extend(repaired))
+            };
+            session.explore(test, &code, time, conclude).flatten()
+        };
+        if let Err(failure) = explore() {
+            done.skipped.entry(failure.what).or_default().push(name);
+        }
+    }
+    done.left =
+        done.findings.iter().filter(|own| !own.is_repaired && own.witness.contract != Contract::Unknown).map(Finding::title).collect();
+    Ok((done.counts != Counts::default() || !done.skipped.is_empty()).then_some(done))
+}
+
+fn no_calls() -> Failure {
+    Failure::usage("its first process makes no call into a library or another source file", "profile a test that does")
+}
+
+fn tests(options: &Options, project: &Project) -> Vec<Started> {
+    let is_ours = |program: &Path| capture::find::record_of(program).is_some_and(|record| record.output != capture::OutputKind::Shared);
+    if !options.tree && !options.swap && is_ours(&project.program) {
+        let (program, arguments) = (options.program.clone(), options.arguments.clone());
+        return vec![Started { name: program.display().to_string(), program, arguments, surroundings: Surroundings::default() }];
+    }
+    let started = project.take_tests().into_iter().filter(|test| is_ours(test.program.as_ref())).filter_map(|test| {
+        let (start, mut surroundings) = (test.starts.into_iter().next()?, Surroundings::default());
+        (surroundings.folder, surroundings.variables) = (Some(start.folder.into()), test.variables);
+        Some(Started { name: test.shown, program: test.program.into(), arguments: start.arguments, surroundings })
+    });
+    started.collect()
+}
+
+/// Whether a test is worth a build. A threaded program's own functions are only if one of its threads runs alone.
+fn has_use(test: &Test, code: &Code, callers: Callers, tally: &Tally, stop: fn() -> bool) -> bool {
+    let (functions, boundary, runs) = (&code.program.functions, &code.boundary, &tally.observations.runs);
+    let has_threads = runs.values().any(|run| run.activity.values().any(|activity| activity.threaded));
+    let is_open = |function: FunctionId| code.role(function).is_tested() && !code.is_closed(function, callers, has_threads);
+    if (0..functions.len()).any(|function| is_open(FunctionId::new(function)) && !is_installed(&functions[function])) {
+        return true;
+    }
+    let beyond_main = boundary.beyond_main(&code.program);
+    let has_solitary_thread = || -> Result<bool, Failure> {
+        let limits = Limits { whole: Some(LOOK), step: LOOK, stop };
+        let runner = Runner::build(test.subject.clone(), Build::Original, &test.arguments, limits, &|_| ())?;
+        let (_, records) = test.surroundings.enter(|| runner.trace(&without_preemption(runner.setup.habits(), LOOK_STEPS)))?;
+        Ok(Run::read(code, &records).has_solitary_thread())
+    };
+    // The other experiments have said why a program cannot be explored.
+    has_threads
+        && sandbox::is_on()
+        && boundary.calls.values().flatten().any(|callee| beyond_main.contains(callee))
+        && has_solitary_thread().unwrap_or(false)
+}

@@ -1,0 +1,129 @@
+//! Repairs the witnesses of one test. A witness is stored only if its two calls pass the same search with the repair.
+
+use std::path::PathBuf;
+
+use model::overlap::Request;
+use model::report::Build;
+
+use super::parts::Part;
+use crate::base::error::Failure;
+use crate::base::input;
+use crate::base::wording::pasted;
+use crate::build::extracted::extracted;
+use crate::build::gated::{Subject, joined};
+use crate::build::sources::Sources;
+use crate::build::witnessed::located;
+use crate::check::conclusion;
+use crate::check::explanation::Explanation;
+use crate::infer;
+use crate::overlap::evidence::parties::parties;
+use crate::overlap::stage::Findings;
+use crate::overlap::trial::{Bench, Searched, Shown};
+use crate::overlap::{Contract, Witness};
+use crate::project::Project;
+use crate::project::witnesses::StoredWitness;
+use crate::suite::Case;
+
+/// A witness, and what became of it.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Finding {
+    /// The two calls.
+    pub witness: Witness,
+    /// What went wrong, and where.
+    pub failure: String,
+    /// Its schedule.
+    pub schedule: PathBuf,
+    /// The command that replays that.
+    pub replay: String,
+    /// Whether a repair was stored that removes it.
+    pub is_repaired: bool,
+}
+
+impl Finding {
+    /// The failure with its two calls.
+    #[must_use]
+    pub fn title(&self) -> String {
+        format!("{} in {}", self.failure, self.witness.title())
+    }
+}
+
+/// `profiled` is the project that has the test's profile.
+pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<Finding>, Failure> {
+    let (bench, mut done, mut open) = (&Bench { end: None, ..findings.bench.clone() }, Vec::new(), Vec::new());
+    let sources = Sources::of(&bench.subject, &|_| ());
+    for (witness, shown) in &findings.found {
+        let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
+        let entry = parties(findings.code, findings.survey, findings.candidates, &shown.controls);
+        let entry = StoredWitness { functions: witness.calls.clone().map(|call| call.function), failure: finding.title(), ..entry };
+        open.extend((witness.contract != Contract::Unknown).then_some((done.len(), entry)));
+        done.push(finding);
+    }
+    let mut parts = if open.is_empty() { Vec::new() } else { parts(profiled, &bench.subject, &open)? };
+    // A witness that the program's mutex leaves gets a lock, and one that a lock leaves is given up. Either changes the plan for the others.
+    while !open.is_empty() && !(bench.limits.stop)() {
+        let repaired = with_repairs(bench, &mut parts, &open)?;
+        let passes =
+            |at: usize| repaired.as_ref().is_some_and(|bench| matches!(bench.search(&findings.found[at].1.question), Ok(Searched::Clean)));
+        let left: Vec<usize> = open.iter().map(|(at, _)| *at).filter(|&at| !passes(at)).collect();
+        repaired.iter().for_each(|bench| bench.gated.remove());
+        if left.is_empty() {
+            open.iter().for_each(|(at, _)| done[*at].is_repaired = true);
+            // A library's own profile does not lead to that of its test.
+            let libraries = parts.iter().map(|part| &part.project).filter(|own| own.profile_path().is_file());
+            for project in libraries.chain([profiled]) {
+                project.change_witnesses(|known| {
+                    known.retain(|old| open.iter().all(|(_, new)| old.parties != new.parties));
+                    known.extend(open.iter().map(|(_, entry)| entry.clone()));
+                })?;
+            }
+            break;
+        }
+        open.retain_mut(|(at, entry)| !left.contains(at) || !std::mem::replace(&mut entry.needs_lock, true));
+    }
+    Ok(done)
+}
+
+/// Stores the schedule of a witness.
+fn described(bench: &Bench, folder: PathBuf, (witness, shown): (&Witness, &Shown), sources: &Sources<'_>) -> Result<Finding, Failure> {
+    bench.run(&Request::Pair(shown.question.pair.clone()), |runner| {
+        let found = &shown.explored.found.failures[0];
+        let schedule = folder.join(format!("{}.schedule", found.kind));
+        input::write(&schedule, conclusion::schedule(runner, &shown.explored, found, sources).to_string().as_bytes())?;
+        let failure = format!("{} at {}", found.kind, Explanation::of(runner, &shown.explored, found).location(sources));
+        let prefix = Case::of_program(String::new(), bench.subject.program.clone(), bench.surroundings.clone()).prefix();
+        let replay = format!("{prefix}atomfix replay {}", pasted(&schedule));
+        Ok(Finding { witness: witness.clone(), failure, schedule, replay, is_repaired: false })
+    })
+}
+
+/// The linked files that have a party at fault.
+fn parts(profiled: &Project, subject: &Subject, open: &[(usize, StoredWitness)]) -> Result<Vec<Part>, Failure> {
+    let mut found = Vec::new();
+    for linked in &subject.linked {
+        let project = Project { shared: subject.project.shared.clone(), ..Project::of(&linked.path) };
+        if !located(&extracted(&project, std::slice::from_ref(linked), &|_| ())?, open.iter().map(|(_, entry)| entry)).is_empty() {
+            let profiles = Vec::from_iter((!project.is_profiled()).then(|| profiled.folder.clone()));
+            found.push(Part::read(project, linked, &infer::Options { profiles, ..infer::Options::new(&linked.path) }, &|_| ())?);
+        }
+    }
+    Ok(found)
+}
+
+/// The test with the repairs of these witnesses and of the stored ones. `None` if the checker rejects a plan.
+fn with_repairs(bench: &Bench, parts: &mut [Part], open: &[(usize, StoredWitness)]) -> Result<Option<Bench>, Failure> {
+    let mut plans = Vec::new();
+    for Part { inputs, .. } in parts.iter_mut().rev() {
+        let stored = inputs.witnesses.len();
+        inputs.witnesses.extend(located(&inputs.program, open.iter().map(|(_, entry)| entry)));
+        let decision = inputs.infer()?;
+        inputs.witnesses.truncate(stored);
+        if !decision.inferred.certificate.checked {
+            return Ok(None);
+        }
+        plans.push(decision.plan);
+    }
+    let subject = Subject { plan: plans.into_iter().reduce(joined).map(|plan| plan.repairs()), ..Subject::clone(&bench.subject) };
+    let gated = subject.plan.as_ref().map(|_| subject.gated(Build::Hardened, &|_| ())).transpose()?;
+    Ok(gated.map(|gated| Bench { gated: gated.into(), subject: subject.into(), ..bench.clone() }))
+}

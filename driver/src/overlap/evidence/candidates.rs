@@ -1,0 +1,182 @@
+//! Chooses the pairs of calls to overlap by the memory that they touched, and what the repeated call gets copies of.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::event::Range;
+use model::ids::{FunctionId, SiteKey};
+use model::overlap::Pair;
+use model::trace::mix;
+
+use super::code::{Callers, Code};
+use super::contract::{self, Contract, is_outside_life, manages_library};
+use super::footprint::{Argument, Call, is_on_stack};
+use super::meeting::{Meeting, may_meet};
+use super::survey::Survey;
+use crate::project::promises::Promises;
+
+/// So many calls that took one path through a function are looked at, and so many earlier paths of each function are repeated.
+const ALIKE: usize = 3;
+/// So many pairs are tried for two functions.
+const MOST_TRIES: usize = 8;
+/// A request names at most so many blocks to copy.
+const MOST_BLOCKS: usize = 64;
+
+pub(crate) struct Candidate<'s> {
+    /// The call at which the pair runs, and the repeated one.
+    pub(crate) calls: [&'s Call; 2],
+    pub(crate) pair: Pair,
+    /// The memory of the arguments that the pair copies.
+    pub(super) copied: Vec<Range>,
+    /// By the survey. The serial orders decide.
+    pub(crate) contract: Contract,
+    pub(crate) shares_object: bool,
+    pub(crate) compares_results: bool,
+    /// For each call that may be at fault: its function, and the sites of its conflicts.
+    pub(crate) suspects: BTreeSet<(FunctionId, SiteKey)>,
+    /// Whether only its races on static memory count. The calls share an object that they must not, but would race so on separate ones too.
+    pub(crate) is_static_only: bool,
+    /// Whether the program itself makes these calls in different threads, or a rule says that it may.
+    pub(crate) is_for_program: bool,
+    has_race: bool,
+}
+
+impl Candidate<'_> {
+    /// What counts of a meeting between its calls.
+    pub(crate) fn part_of<'c>(&self, survey: &Survey, meeting: Meeting<'c>) -> Meeting<'c> {
+        meeting.within(|access| !self.is_static_only || survey.is_hidden(self.calls[0], access))
+    }
+}
+
+/// The pairs, the most promising first. Any two functions get their first try before others get a second.
+pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promises, callers: Callers) -> Vec<Candidate<'s>> {
+    let names: BTreeMap<FunctionId, String> = survey
+        .calls
+        .iter()
+        .map(|call| call.function)
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .map(|function| (function, code.name(function)))
+        .collect();
+    let is_closed = |function| code.is_closed(function, callers, survey.has_threads);
+    let is_open = |function: FunctionId| !is_closed(function) || survey.solitary.contains(&function);
+    let mut latest: BTreeMap<FunctionId, Vec<(u64, &Call)>> = BTreeMap::new();
+    let mut found: BTreeMap<[&str; 2], Vec<(usize, Candidate<'_>)>> = BTreeMap::new();
+    let mut seen: BTreeMap<_, usize> = BTreeMap::new();
+    for at in survey.calls.iter().filter(|call| !call.did.is_under_lock) {
+        // C++ allows no call beside a destructor, and none on its object afterwards.
+        if names[&at.function].contains("::~") {
+            latest.values_mut().for_each(|calls| calls.retain(|(_, call)| at.subject().is_none_or(|this| !is_given(call, this))));
+            continue;
+        }
+        if manages_library(survey, at) && !promises.allow([&names[&at.function]; 2].map(String::as_str)) {
+            continue;
+        }
+        let (path, own) = (path(at), latest.entry(at.function).or_default());
+        let previous =
+            own.iter().position(|(other, _)| *other == path).or((own.len() == ALIKE).then_some(0)).map(|index| own.remove(index));
+        own.push((path, at));
+        for &(other_path, repeated) in latest.values().flatten().chain(&previous) {
+            let key = (path, other_path, std::ptr::eq(at, repeated));
+            let both = [&*names[&at.function], &*names[&repeated.function]];
+            if seen.get(&key) >= Some(&ALIKE) || !may_meet(at, repeated) || promises.forbid(both) {
+                continue;
+            }
+            let Some(mut candidate) = candidate(code, survey, [at, repeated], promises.allow(both).then_some(Contract::Declared)) else {
+                continue;
+            };
+            let turn = *seen.entry(key).and_modify(|count| *count += 1).or_insert(1);
+            let is_for_threads = |call: &Call| !is_closed(call.function) || (call.thread.index() > 0 && at.thread != repeated.thread);
+            if candidate.contract == Contract::Declared {
+                candidate.is_for_program = true;
+            } else if !(candidate.suspects.iter().any(|&(function, _)| is_open(function)) && is_for_threads(at) && is_for_threads(repeated))
+                || is_outside_life(survey, at, repeated)
+                || is_outside_life(survey, repeated, at)
+            {
+                continue;
+            }
+            candidate.is_for_program |= is_closed(at.function);
+            candidate.compares_results = promises.are_atomic(both);
+            let functions = [both[0].min(both[1]), both[0].max(both[1])];
+            found.entry(functions).or_default().extend((!candidate.suspects.is_empty()).then_some((turn, candidate)));
+        }
+    }
+    let mut ranked = Vec::new();
+    for mut tries in found.into_values() {
+        tries.sort_by_key(|(turn, candidate)| (candidate.contract == Contract::Unknown, *turn, !candidate.shares_object));
+        ranked.extend(tries.into_iter().map(|(_, candidate)| candidate).take(MOST_TRIES).enumerate());
+    }
+    ranked.retain(|(turn, candidate)| *turn == 0 || candidate.contract != Contract::Unknown);
+    ranked.sort_by_key(|(turn, own)| (own.contract == Contract::Unknown, *turn, !own.has_race, own.calls[0].began));
+    ranked.into_iter().map(|(_, candidate)| candidate).collect()
+}
+
+/// A hash of the sites that a call has passed.
+pub(crate) fn path(call: &Call) -> u64 {
+    let sites: BTreeSet<u64> = call.did.accesses.iter().map(|access| access.site.0).collect();
+    sites.into_iter().fold(call.did.accesses.first().map_or(0, |first| first.place.stack()[0].site.0), mix)
+}
+
+/// `None` if an object of the repeated call is gone. It has no suspects if the calls cannot interleave.
+fn candidate<'s>(code: &Code, survey: &Survey, [at, repeated]: [&'s Call; 2], declared: Option<Contract>) -> Option<Candidate<'s>> {
+    let (copied, kept): (Vec<&Argument>, Vec<&Argument>) =
+        repeated.did.arguments.iter().partition(|argument| is_private(survey, at, repeated, argument));
+    let block = |range: Range| survey.memory.block(range.address, repeated.began);
+    if kept.iter().any(|argument| block(argument.memory).is_some_and(|block| block.died < at.began || at.transient.overlaps(block.range))) {
+        return None;
+    }
+    // Another function of the test may have another variable at the same place of the stack.
+    let is_elsewhere = code.function(at.id.site) != code.function(repeated.id.site);
+    let is_replaced = |argument: &&Argument| argument.memory.length > 0 && at.did.arguments.iter().all(|own| own.memory != argument.memory);
+    if is_elsewhere && kept.iter().any(|argument| is_on_stack(repeated.stack, argument.memory.address) && is_replaced(argument)) {
+        return None;
+    }
+    // What the test has built for this call, such as the text of a string.
+    let touched = repeated.did.accesses.iter().filter(|_| !copied.is_empty()).filter_map(|access| block(access.range));
+    let inputs = touched.filter(|block| !survey.is_librarys(block) && !block.is_exposed && block.first_use == repeated.began);
+    let blocks: BTreeMap<u64, Range> = inputs.map(|block| (block.range.address, block.range)).collect();
+    let mut pair = Pair::new(at.id, repeated.id);
+    pair.arguments = copied.iter().map(|argument| (argument.operand, argument.memory.length)).collect();
+    pair.blocks = blocks.into_values().take(MOST_BLOCKS).collect();
+    let copied = Vec::from_iter(copied.iter().map(|argument| argument.memory));
+    let meeting = Meeting::expected(at, repeated, &copied);
+    let shares_object = kept.iter().any(|argument| is_given(at, argument));
+    let observed = |meeting: &Meeting<'_>| contract::observed(survey, [at, repeated], shares_object, meeting);
+    let contract = declared.unwrap_or_else(|| observed(&meeting));
+    let statics =
+        (contract == Contract::Unknown).then(|| Meeting::expected(at, repeated, &copied).within(|access| survey.is_hidden(at, access)));
+    let statics = statics.filter(|statics| observed(statics) == Contract::HiddenState);
+    let is_static_only = statics.is_some();
+    let (contract, meeting) = statics.map_or((contract, meeting), |statics| (Contract::HiddenState, statics));
+    let sides = meeting.suspects().filter(|_| meeting.can_interleave());
+    let suspects = sides.flat_map(|side| {
+        let places = side.accesses().map(|access| &access.place).chain(side.inverted.iter().flat_map(|hold| &hold.place));
+        places.map(|place| (side.call.function, place.site))
+    });
+    let (suspects, has_race) = (suspects.collect(), meeting.unprotected().next().is_some());
+    Some(Candidate {
+        calls: [at, repeated],
+        pair,
+        copied,
+        contract,
+        shares_object,
+        compares_results: true,
+        suspects,
+        is_static_only,
+        is_for_program: false,
+        has_race,
+    })
+}
+
+fn is_given(call: &Call, argument: &Argument) -> bool {
+    call.did.arguments.iter().any(|own| own.memory.address == argument.memory.address)
+}
+
+/// Whether an argument is the caller's input or output buffer, of which a second caller would have its own.
+fn is_private(survey: &Survey, at: &Call, repeated: &Call, argument: &Argument) -> bool {
+    let memory = argument.memory;
+    let is_librarys = survey.memory.object(memory.address, repeated).is_some_and(|object| survey.is_librarys(object));
+    let has_state = repeated.did.accesses.iter().find(|access| access.range.overlaps(memory)).is_some_and(|first| first.reads);
+    let is_subject = repeated.subject().is_some_and(|subject| subject.operand == argument.operand);
+    memory.length > 0
+        && (argument.is_value || (repeated.touches(memory) && !is_librarys && !(is_subject && has_state && is_given(at, argument))))
+}

@@ -1,0 +1,97 @@
+//! The test program's code, indexed by site.
+
+use std::collections::{BTreeSet, HashMap};
+
+use model::external::SyncOp;
+use model::ids::{FunctionId, NodeId, SiteKey};
+use model::program::{Call, Node, NodeKind, Program};
+
+use crate::base::error::Failure;
+use crate::build::boundary::{Boundary, Objects, Role, is_installed};
+use crate::build::gated::Subject;
+use crate::build::names::{file, plain_name};
+
+/// Whom the functions in an executable are written for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Callers {
+    /// For other programs too, as when a test links a product's objects.
+    Any,
+    /// For this program alone. If it has threads, they show which calls it makes at the same time.
+    ThisProgram,
+}
+
+pub(crate) struct Code {
+    has_shared_library: bool,
+    can_create_threads: bool,
+    pub(crate) program: Program,
+    pub(crate) boundary: Boundary,
+    sites: HashMap<SiteKey, (FunctionId, NodeId)>,
+}
+
+impl Code {
+    pub(crate) fn of(subject: &Subject) -> Result<Self, Failure> {
+        let program = subject.extracted(&|_| ())?;
+        if subject.own().is_library() || program.functions.iter().any(|function| model::rust::is_source(file(function))) {
+            return Err(Failure::usage(
+                "only the calls of a C or C++ program that was built with `atomfix cc` can be overlapped",
+                "name such a test",
+            ));
+        }
+        let creates = |node: &Node| matches!(&node.kind, NodeKind::Call(Call { sync: Some((SyncOp::Create, _)), .. }));
+        let can_create_threads = program.functions.iter().flat_map(|function| &function.nodes).any(creates);
+        Ok(Self {
+            has_shared_library: subject.linked.len() > 1,
+            can_create_threads,
+            boundary: Boundary::of(&program, &Objects::of(&subject.linked, &subject.project.cache())?),
+            sites: program.sites().into_iter().collect(),
+            program,
+        })
+    }
+
+    pub(crate) fn function(&self, site: SiteKey) -> Option<FunctionId> {
+        self.sites.get(&site).map(|&(function, _)| function)
+    }
+
+    fn node(&self, site: SiteKey) -> Option<&Node> {
+        self.sites.get(&site).map(|&(function, node)| self.program.function(function).node(node))
+    }
+
+    pub(crate) fn role(&self, function: FunctionId) -> Role {
+        self.boundary.roles[function.index()]
+    }
+
+    /// Whether a function has all its callers in this threaded program, so that they say which of its calls overlap.
+    pub(crate) fn is_closed(&self, function: FunctionId, callers: Callers, has_threads: bool) -> bool {
+        match callers {
+            Callers::ThisProgram => !self.has_shared_library && (has_threads || self.can_create_threads),
+            Callers::Any => has_threads && self.boundary.is_one_file && self.role(function) == Role::Program,
+        }
+    }
+
+    /// As the rules of `[api]` name it.
+    pub(crate) fn name(&self, function: FunctionId) -> String {
+        plain_name(&self.program.function(function).name)
+    }
+
+    /// `FILE:LINE`.
+    pub(crate) fn line(&self, site: SiteKey) -> String {
+        self.node(site).and_then(|node| node.source.0.first()).map_or_else(|| "?".to_owned(), |at| format!("{}:{}", at.file, at.line))
+    }
+
+    /// Whether a site calls code without bitcode, of which only the arguments are known.
+    pub(super) fn is_opaque(&self, site: SiteKey) -> bool {
+        self.node(site).is_some_and(|node| matches!(&node.kind, NodeKind::Call(call) if call.accesses.is_empty()))
+    }
+
+    pub(super) fn file(&self, function: FunctionId) -> &str {
+        file(self.program.function(function))
+    }
+
+    /// The file of a function, and the files that any function of that file leads to without passing through the test.
+    pub(super) fn files_behind(&self, function: FunctionId) -> BTreeSet<&str> {
+        let functions = &self.program.functions;
+        let beside = (0..functions.len()).filter(|&other| file(&functions[other]) == self.file(function));
+        let reached = self.boundary.reached(beside, Role::is_tested).into_iter().map(|reached| &functions[reached]);
+        reached.filter(|reached| !is_installed(reached)).map(file).chain([self.file(function)]).collect()
+    }
+}

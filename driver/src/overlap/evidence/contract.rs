@@ -1,0 +1,109 @@
+//! Whether a library means two calls to overlap, by its own behavior.
+
+use super::footprint::{Access, Call};
+use super::meeting::{Meeting, Side};
+use super::spans::byte;
+use super::survey::Survey;
+
+/// Why two calls may overlap.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Contract {
+    /// A rule of `atomfix.toml` says so.
+    Declared,
+    /// The library uses a mutex for the data in which they meet.
+    Locked,
+    /// They work on separate objects, and meet in static data that their callers cannot know of.
+    HiddenState,
+    /// Nothing shows that they may. Their witness fails no run, and makes no repair.
+    Unknown,
+}
+
+impl Contract {
+    /// The reason, for people.
+    #[must_use]
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Declared => "atomfix.toml says that they may overlap",
+            Self::Locked => "the library uses a mutex for this data",
+            Self::HiddenState => "they work on separate objects, and share only the library's static data",
+            Self::Unknown => "nothing shows that they may overlap",
+        }
+    }
+}
+
+/// What the library's behavior says of a meeting between two surveyed calls, the second of which is repeated at the first.
+pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_object: bool, meeting: &Meeting<'_>) -> Contract {
+    let racing: Vec<&Access> = meeting.unprotected().filter(|access| !access.is_in_test && !meeting.is_transient(access.range)).collect();
+    let object = |access: &Access| survey.memory.object(access.range.address, at);
+    let is_exposed = |access: &Access| object(access).is_some_and(|object| object.is_exposed);
+    let is_hidden = |access: &Access| survey.is_hidden(at, access);
+    // To read the caller's object under a mutex of the library says nothing about that object.
+    let is_guarded = |access: &Access| {
+        object(access).is_some_and(|object| object.has_mutex || object.is_written_locked)
+            || (!is_exposed(access) && survey.guarded.overlaps(access.range))
+    };
+    let [one, other] = &meeting.0;
+    let mutexes = || one.call.mutexes().chain(other.call.mutexes());
+    let uses_mutex = one.call.mutexes().any(|mutex| other.call.mutexes().any(|theirs| theirs == mutex))
+        || meeting
+            .0
+            .iter()
+            .flat_map(Side::accesses)
+            .any(|access| survey.guarded.overlaps(access.range) || (!access.held.is_empty() && (access.writes || is_guarded(access))));
+    // A mutex may be there only for the library's own threads. Then it takes a call that has locked all its writes.
+    let is_careful = |side: &Side<'_>| {
+        side.accesses().any(|access| !access.held.is_empty())
+            && side.accesses().all(|own| !own.writes || own.is_atomic || !own.held.is_empty() || meeting.is_transient(own.range))
+    };
+    let is_for_callers = !mutexes().any(|mutex| survey.internal_mutexes.contains(&mutex)) || is_careful(one) || is_careful(other);
+    // What a guarded object points to is a part of it, unless the test knows that as an object of its own.
+    let has_guarded = racing.iter().any(|access| is_guarded(access));
+    if uses_mutex
+        && is_for_callers
+        && racing.iter().all(|access| is_guarded(access) || is_hidden(access) || (has_guarded && !is_exposed(access)))
+    {
+        return Contract::Locked;
+    }
+    let has_object = |call: &Call| {
+        let is_made = |address| survey.memory.object(address, call).is_some_and(|object| survey.is_librarys(object));
+        call.did.gives_object || call.did.arguments.iter().any(|argument| call.writes(argument.memory) || is_made(argument.memory.address))
+    };
+    // Static data may point to more, and so may an object that both are given.
+    let is_behind_static = |access: &&Access| is_hidden(access) || !(shares_object || is_exposed(access));
+    if racing.iter().any(|access| is_hidden(access)) && racing.iter().all(is_behind_static) && has_object(at) && has_object(repeated) {
+        return Contract::HiddenState;
+    }
+    Contract::Unknown
+}
+
+/// Whether a surveyed call sets up or tears down the whole library.
+pub(crate) fn manages_library(survey: &Survey, call: &Call) -> bool {
+    let did = &call.did;
+    let is_called_again =
+        || survey.calls.iter().any(|other| other.function == call.function && other.did.managed.is_empty() && other.began > call.began);
+    // A call that initializes lazily goes on to take the mutex, as its later calls do.
+    if did.gives_object || (!did.managed.is_empty() && call.mutexes().next().is_some() && is_called_again()) {
+        return false;
+    }
+    let first_locked = did.accesses.iter().find(|access| survey.locked.overlaps(access.range) && !call.transient.overlaps(access.range));
+    let initializes = Some(call.began) < survey.first_lock && first_locked.is_some_and(|access| !access.reads);
+    let sets_static =
+        did.accesses.iter().any(|access| access.writes && access.held.is_empty() && survey.memory.is_static(access.range.address));
+    let has_object = did.arguments.iter().any(|argument| call.writes(argument.memory));
+    let only_frees = did.arguments.is_empty() && did.allocated.is_empty() && !did.freed.is_empty();
+    initializes
+        || did.managed.iter().any(|&object| survey.memory.is_static(object))
+        || (sets_static && !has_object && (only_frees || !did.managed.is_empty()))
+}
+
+/// Whether a surveyed call makes or ends a mutex that the other takes or that lies in the other's object, or comes before that exists.
+pub(crate) fn is_outside_life(survey: &Survey, call: &Call, other: &Call) -> bool {
+    let manages = |mutex: u64| call.did.managed.contains(&mutex) || call.transient.overlaps(byte(mutex)) || call.writes(byte(mutex));
+    let is_younger = |mutex: u64| survey.memory.block(mutex, other.began).is_some_and(|block| block.born > call.began);
+    let is_lazy = std::ptr::eq(call, other) && call.did.freed.is_empty();
+    let is_of_other = |object: &u64| other.subject().is_some_and(|subject| subject.memory.overlaps(byte(*object)));
+    let manages_object = call.mutexes().next().is_none() && call.did.managed.iter().any(is_of_other);
+    // A table may make and remove entries that have mutexes, under a mutex of its own.
+    manages_object || (!is_lazy && call.mutexes().all(manages) && other.mutexes().any(|mutex| manages(mutex) || is_younger(mutex)))
+}

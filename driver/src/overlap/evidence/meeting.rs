@@ -1,0 +1,163 @@
+//! Where the footprints of two calls conflict, and which of those conflicts no common mutex protects.
+//!
+//! This is a lockset analysis (Savage and others, "Eraser"). It only chooses and classifies: the gate's race detector confirms each race.
+
+use std::collections::BTreeSet;
+
+use model::event::Range;
+use model::ids::SiteKey;
+
+use super::footprint::{Access, Call, Class, Hold};
+use super::spans::Spans;
+
+/// An access that conflicts with one of the other call.
+#[derive(Clone, Copy)]
+pub(crate) struct Conflict<'c> {
+    pub(crate) access: &'c Access,
+    pub(crate) is_unprotected: bool,
+}
+
+/// One call's part in a meeting.
+pub(crate) struct Side<'c> {
+    pub(crate) call: &'c Call,
+    pub(crate) conflicts: Vec<Conflict<'c>>,
+    /// Acquisitions that the other call nests in the opposite order.
+    pub(crate) inverted: Vec<&'c Hold>,
+}
+
+pub(crate) struct Meeting<'c>(pub(crate) [Side<'c>; 2]);
+
+impl<'c> Meeting<'c> {
+    /// Of two calls of one execution.
+    pub(crate) fn of(one: &'c Call, other: &'c Call) -> Self {
+        Self([Side::of(one, other, &Spans::default()), Side::of(other, one, &Spans::default())])
+    }
+
+    /// What is to be expected if a surveyed call is repeated beside another, with copies of some memory. Both then allocate new blocks.
+    pub(crate) fn expected(at: &'c Call, repeated: &'c Call, copied: &[Range]) -> Self {
+        let apart = copied.iter().chain(&at.did.allocated).chain(&repeated.did.allocated).copied().collect();
+        Self([Side::of(at, repeated, &apart), Side::of(repeated, at, &apart)])
+    }
+
+    /// The same with only some of its conflicts.
+    pub(crate) fn within(mut self, counts: impl Fn(&Access) -> bool) -> Self {
+        self.0.iter_mut().for_each(|side| side.conflicts.retain(|conflict| counts(conflict.access)));
+        self
+    }
+
+    /// Whether an overlap could differ from both serial orders.
+    pub(crate) fn can_interleave(&self) -> bool {
+        let [one, other] = &self.0;
+        let is_excluded = one.sections().any(|own| other.sections().any(|theirs| own.excludes(theirs)));
+        let is_one_step = |side: &Side<'_>| side.conflicts.len() == 1 && side.conflicts[0].access.is_atomic;
+        !one.inverted.is_empty() || !(one.conflicts.is_empty() || is_excluded || (is_one_step(one) && is_one_step(other)))
+    }
+
+    /// The sides that may be at fault: those that no critical section contains, or else both.
+    pub(crate) fn suspects(&self) -> impl Iterator<Item = &Side<'c>> {
+        self.0.iter().filter(|side| !side.is_locked() || self.0.iter().all(Side::is_locked))
+    }
+
+    pub(crate) fn unprotected(&self) -> impl Iterator<Item = &'c Access> {
+        self.0.iter().flat_map(Side::unprotected)
+    }
+
+    /// Whether one of the calls has allocated or freed this memory.
+    pub(crate) fn is_transient(&self, range: Range) -> bool {
+        self.0.iter().any(|side| side.call.transient.overlaps(range))
+    }
+}
+
+impl<'c> Side<'c> {
+    fn of(call: &'c Call, other: &Call, apart: &Spans) -> Self {
+        let conflict = |access: &'c Access| {
+            let rivals = other.classes.iter().filter(|class| (access.writes || class.sample.writes) && class.memory.overlaps(access.range));
+            Some(Conflict { access, is_unprotected: rivals.map(|class| is_unprotected(access, &class.sample)).max()? })
+        };
+        let conflicts = call.did.accesses.iter().filter(|access| !apart.overlaps(access.range)).filter_map(conflict).collect();
+        Self { call, conflicts, inverted: inverted(call, other) }
+    }
+
+    /// The critical sections that contain all its conflicts.
+    pub(crate) fn sections(&self) -> impl Iterator<Item = &'c Hold> {
+        let [first, last] = [self.conflicts.first(), self.conflicts.last()].map(|end| end.map_or(&[][..], |end| &end.access.held));
+        first.iter().filter(|hold| last.iter().any(|later| later.since == hold.since))
+    }
+
+    /// Whether all its conflicts lie in one critical section that is strong enough for them.
+    pub(crate) fn is_locked(&self) -> bool {
+        self.inverted.is_empty() && self.sections().any(|hold| !hold.is_shared || !self.writes())
+    }
+
+    /// Whether its critical sections are apart by design, so that results may show the state between them. It only reads, under different
+    /// mutexes, as a sum over shards does. Or the first and the last write the same memory, as with a count of running jobs.
+    pub(crate) fn is_stepwise(&self) -> bool {
+        let section = |access: &Access| access.held.first().map(|hold| (hold.since, hold.mutex));
+        let Some((first, last)) = self.accesses().next().and_then(section).zip(self.accesses().last().and_then(section)) else {
+            return false;
+        };
+        let written =
+            |since| self.accesses().filter(|own| own.writes && section(own) == Some(since)).map(|own| own.range).collect::<Spans>();
+        first != last && ((!self.writes() && first.1 != last.1) || written(first).meets(&written(last)))
+    }
+
+    pub(crate) fn writes(&self) -> bool {
+        self.accesses().any(|access| access.writes)
+    }
+
+    pub(crate) fn accesses(&self) -> impl Iterator<Item = &'c Access> {
+        self.conflicts.iter().map(|conflict| conflict.access)
+    }
+
+    pub(crate) fn unprotected(&self) -> impl Iterator<Item = &'c Access> {
+        self.conflicts.iter().filter(|conflict| conflict.is_unprotected).map(|conflict| conflict.access)
+    }
+}
+
+/// A quick test that most pairs of calls fail.
+pub(crate) fn may_meet(one: &Call, other: &Call) -> bool {
+    let conflict = |own: &Class, theirs: &Class| (own.sample.writes || theirs.sample.writes) && own.memory.meets(&theirs.memory);
+    one.classes.iter().any(|own| other.classes.iter().any(|theirs| conflict(own, theirs))) || !inverted(one, other).is_empty()
+}
+
+fn is_unprotected(one: &Access, other: &Access) -> bool {
+    !((one.is_atomic && other.is_atomic) || one.held.iter().any(|own| other.held.iter().any(|theirs| own.excludes(theirs))))
+}
+
+fn inverted<'c>(call: &'c Call, other: &Call) -> Vec<&'c Hold> {
+    fn nested(call: &Call) -> impl Iterator<Item = [&Hold; 2]> {
+        let acquisitions = call.did.acquisitions.iter().filter_map(|held| held.split_last());
+        acquisitions.flat_map(|(inner, outer)| outer.iter().filter(|outer| outer.mutex != inner.mutex).map(move |outer| [outer, inner]))
+    }
+    let opposite: BTreeSet<[u64; 2]> = nested(other).map(|[outer, inner]| [inner.mutex, outer.mutex]).collect();
+    nested(call).filter(|pair| opposite.contains(&pair.map(|hold| hold.mutex))).flatten().collect()
+}
+
+/// The sites at which a data race between two calls is harmful, given their meetings in both serial orders.
+///
+/// Either both calls write the memory and one reads it, as with a counter or a scratch buffer. Or one reads several locations without the mutex
+/// under which the other changes them. A write that only the first call makes may be a lazy initialization, and does not count.
+pub(crate) fn harmful(orders: &[Meeting<'_>; 2]) -> BTreeSet<SiteKey> {
+    let mut found = BTreeSet::new();
+    for (meeting, swapped) in [(&orders[0], &orders[1]), (&orders[1], &orders[0])] {
+        let counts = |access: &&Access| !access.is_in_test && !meeting.is_transient(access.range);
+        let written = |side: usize, filter: fn(&Access) -> bool| -> Spans {
+            let writes = meeting.0[side].accesses().filter(counts).filter(|access| access.writes && filter(access));
+            let always: BTreeSet<SiteKey> = swapped.0[side].call.did.accesses.iter().map(|access| access.site).collect();
+            writes.filter(|access| always.contains(&access.site)).map(|access| access.range).collect()
+        };
+        let read: Spans = meeting.0.iter().flat_map(Side::accesses).filter(|access| access.reads).map(|access| access.range).collect();
+        let all = [written(0, |_| true), written(1, |_| true), read];
+        let updates = meeting.unprotected().filter(counts).filter(|access| all.iter().all(|memory| memory.overlaps(access.range)));
+        found.extend(updates.map(|access| access.site));
+        for (reader, writer) in [(0, 1), (1, 0)] {
+            let guarded = written(writer, |access| !access.held.is_empty());
+            let torn: Vec<&Access> =
+                meeting.0[reader].unprotected().filter(|own| counts(own) && own.reads && guarded.overlaps(own.range)).collect();
+            if torn.iter().any(|access| access.range != torn[0].range || access.range.length > 8) {
+                found.extend(torn.iter().map(|access| access.site));
+            }
+        }
+    }
+    found
+}

@@ -1,0 +1,110 @@
+//! The objects of a surveyed test: heap blocks with their lifetimes, and the variables that calls were given.
+
+use std::collections::BTreeMap;
+
+use model::event::Range;
+use model::ids::SiteKey;
+
+use super::footprint::{Call, Time};
+use super::spans::byte;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Object {
+    pub(super) range: Range,
+    pub(super) born: Time,
+    pub(super) died: Time,
+    /// The innermost wrapped call that was running when it was allocated.
+    pub(super) maker: Option<SiteKey>,
+    /// When the first call began that used it.
+    pub(super) first_use: Time,
+    /// Whether the test has passed it to a call.
+    pub(super) is_exposed: bool,
+    pub(super) has_mutex: bool,
+    /// Whether a call other than its maker has written it under a mutex.
+    pub(super) is_written_locked: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Memory {
+    /// By address, and then by age.
+    blocks: BTreeMap<u64, Vec<Object>>,
+    /// Arguments on a stack or in static memory, by address and length. Their lifetimes are not known.
+    variables: BTreeMap<(u64, u32), Object>,
+    pub(super) statics: Vec<Range>,
+}
+
+impl Object {
+    fn new(range: Range, born: Time, maker: Option<SiteKey>) -> Self {
+        Self { range, born, died: Time::MAX, maker, first_use: Time::MAX, is_exposed: false, has_mutex: false, is_written_locked: false }
+    }
+}
+
+impl Memory {
+    pub(super) fn allocate(&mut self, range: Range, now: Time, maker: Option<SiteKey>) {
+        self.blocks.entry(range.address).or_default().push(Object::new(range, now, maker));
+    }
+
+    pub(super) fn free(&mut self, range: Range, now: Time) {
+        self.blocks.get_mut(&range.address).and_then(|all| all.last_mut()).into_iter().for_each(|block| block.died = now);
+    }
+
+    fn find_block(&self, address: u64, now: Time) -> Option<(u64, usize)> {
+        let (&start, all) = self.blocks.range(..=address).next_back()?;
+        let age = all.partition_point(|block| block.born <= now).checked_sub(1)?;
+        (now < all[age].died && all[age].range.overlaps(byte(address))).then_some((start, age))
+    }
+
+    /// One that the call was given, or else the nearest that any call was given.
+    fn find_variable(&self, address: u64, call: &Call) -> Option<(u64, u32)> {
+        let own = call.did.arguments.iter().map(|argument| (argument.memory.address, argument.memory.length));
+        let nearest = self.variables.range(..=(address, u32::MAX)).next_back().map(|(key, _)| *key);
+        own.chain(nearest).find(|key| self.variables.get(key).is_some_and(|variable| variable.range.overlaps(byte(address))))
+    }
+
+    /// The heap block that has this address at this time.
+    pub(super) fn block(&self, address: u64, now: Time) -> Option<&Object> {
+        self.find_block(address, now).map(|(start, age)| &self.blocks[&start][age])
+    }
+
+    pub(super) fn rest_of_block(&self, address: u64, now: Time) -> Option<Range> {
+        let whole = self.block(address, now)?.range;
+        Some(Range { address, length: whole.length - u32::try_from(address - whole.address).ok()? })
+    }
+
+    /// The object that has this address when a surveyed call begins.
+    pub(super) fn object(&self, address: u64, call: &Call) -> Option<&Object> {
+        self.block(address, call.began).or_else(|| self.variables.get(&self.find_variable(address, call)?))
+    }
+
+    /// The gate gives the hidden state of the C library addresses at which there is no memory.
+    pub(super) fn is_static(&self, address: u64) -> bool {
+        address >= 1 << 47 || self.statics.iter().any(|range| range.overlaps(byte(address)))
+    }
+
+    /// Notes what a call has done to the objects that existed before it.
+    pub(super) fn learn(&mut self, call: &Call) {
+        for range in call.did.arguments.iter().map(|argument| argument.memory) {
+            if range.length > 0 && self.block(range.address, call.began).is_none() {
+                self.variables.entry((range.address, range.length)).or_insert_with(|| Object::new(range, 0, None));
+            }
+            self.change(range.address, call, |object| object.is_exposed = true);
+        }
+        call.mutexes().for_each(|mutex| self.change(mutex, call, |object| object.has_mutex = true));
+        for access in &call.did.accesses {
+            self.change(access.range.address, call, |object| {
+                object.first_use = object.first_use.min(call.began);
+                object.is_written_locked |= access.writes && !access.held.is_empty();
+            });
+        }
+    }
+
+    fn change(&mut self, address: u64, call: &Call, change: impl FnOnce(&mut Object)) {
+        let object = match self.find_block(address, call.began) {
+            Some((start, age)) => self.blocks.get_mut(&start).map(|all| &mut all[age]),
+            None => self.find_variable(address, call).and_then(|key| self.variables.get_mut(&key)),
+        };
+        if let Some(object) = object {
+            change(object);
+        }
+    }
+}

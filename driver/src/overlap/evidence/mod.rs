@@ -1,0 +1,12 @@
+//! What traces say about a test's calls: which to overlap, whether the library allows that, and whether a race is harmful. Nothing here runs a program.
+
+pub(crate) mod candidates;
+pub(crate) mod code;
+pub(crate) mod contract;
+pub(crate) mod footprint;
+pub(crate) mod meeting;
+mod memory;
+pub(crate) mod parties;
+mod spans;
+pub(crate) mod survey;
+pub(crate) mod trace;

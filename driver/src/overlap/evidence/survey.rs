@@ -1,0 +1,89 @@
+//! The calls that one test makes into the code under test, without those of its test framework.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::{FunctionId, SiteKey, ThreadId};
+
+use super::code::Code;
+use super::footprint::{Access, Call, Time};
+use super::memory::{Memory, Object};
+use super::spans::Spans;
+use super::trace::Run;
+
+pub(crate) struct Survey {
+    /// In the order in which they began.
+    pub(crate) calls: Vec<Call>,
+    pub(super) memory: Memory,
+    /// What any of them has accessed under a mutex.
+    pub(super) locked: Spans,
+    /// The part of that which was written so. Settings and constants are read under a mutex that does not guard them.
+    pub(super) guarded: Spans,
+    /// When the first of them began that takes a mutex.
+    pub(super) first_lock: Option<Time>,
+    /// The mutexes that the library's own threads take.
+    pub(super) internal_mutexes: BTreeSet<u64>,
+    /// The sites whose calls enter the code under test.
+    entering: BTreeSet<SiteKey>,
+    pub(super) has_threads: bool,
+    /// The functions that only created threads have called, each while all others waited for its end.
+    pub(super) solitary: BTreeSet<FunctionId>,
+}
+
+impl Survey {
+    pub(crate) fn of(code: &Code, run: Run) -> Self {
+        let framework = framework(code, &run);
+        let Run { mut calls, mut memory, entries, threads, .. } = run;
+        let is_tested = |function: FunctionId| code.role(function).is_tested() && !framework.contains(code.file(function));
+        let entering: BTreeSet<SiteKey> = entries.into_iter().filter(|(_, function)| is_tested(*function)).map(|(site, _)| site).collect();
+        let accompanied: BTreeSet<FunctionId> =
+            calls.iter().filter(|call| call.thread == ThreadId(0) || threads[&call.thread].had_company).map(|call| call.function).collect();
+        // What a callback calls may rely on the call that it runs in.
+        calls
+            .retain(|call| is_tested(call.function) && !call.classes.is_empty() && !call.within.iter().any(|site| entering.contains(site)));
+        calls.sort_by_key(|call| call.began);
+        calls.iter().for_each(|call| memory.learn(call));
+        let accesses = calls.iter().flat_map(|call| &call.did.accesses);
+        Self {
+            guarded: accesses.clone().filter(|access| access.writes && !access.held.is_empty()).map(|access| access.range).collect(),
+            locked: accesses.filter(|access| !access.held.is_empty()).map(|access| access.range).collect(),
+            internal_mutexes: threads.values().filter(|thread| !thread.has_called).flat_map(|thread| &thread.mutexes).copied().collect(),
+            solitary: calls.iter().map(|call| call.function).filter(|function| !accompanied.contains(function)).collect(),
+            first_lock: calls.iter().find(|call| call.mutexes().next().is_some()).map(|call| call.began),
+            has_threads: threads.len() > 1,
+            calls,
+            memory,
+            entering,
+        }
+    }
+
+    /// Whether an access of a call is to static memory that the test has never passed as an argument.
+    pub(crate) fn is_hidden(&self, call: &Call, access: &Access) -> bool {
+        self.memory.is_static(access.range.address)
+            && !self.memory.object(access.range.address, call).is_some_and(|object| object.is_exposed)
+    }
+
+    /// Whether an object belongs to the code under test, and not to its caller.
+    pub(super) fn is_librarys(&self, object: &Object) -> bool {
+        object.has_mutex || object.maker.is_some_and(|site| self.entering.contains(&site))
+    }
+}
+
+/// The files of the code that runs the test: it has `main`, or the test calls unrelated code from within it.
+fn framework<'c>(code: &'c Code, run: &Run) -> BTreeSet<&'c str> {
+    let mut known: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    let mut behind = |function: FunctionId| known.entry(code.file(function)).or_insert_with(|| code.files_behind(function)).clone();
+    let is_tested = |function: &FunctionId| code.role(*function).is_tested();
+    let main = code.program.functions.iter().position(|function| function.name == "main").map(FunctionId::new);
+    if let Some(main) = main.filter(is_tested) {
+        return behind(main);
+    }
+    let outermost = |call: &Call| call.within.iter().filter_map(|site| run.entries.get(site).copied()).find(is_tested);
+    let with_accesses = run.calls.iter().filter(|call| !call.classes.is_empty());
+    let nested: BTreeSet<[FunctionId; 2]> = with_accesses.filter_map(|call| Some([outermost(call)?, call.function])).collect();
+    nested
+        .into_iter()
+        .map(|pair| pair.map(&mut behind))
+        .filter(|[outer, inner]| outer.is_disjoint(inner))
+        .flat_map(|[outer, _]| outer)
+        .collect()
+}

@@ -1,0 +1,219 @@
+//! Divides a sparse trace into the footprints of its calls.
+//!
+//! A call that an exception or a jump leaves has no mark of its end. It is dropped when the test goes on above its frames.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::call_stack::{self, CallStack};
+use model::event::EventKind;
+use model::ids::{FunctionId, SiteKey, ThreadId};
+use model::locking::{LockKind, Locking, Waits};
+use model::overlap::{CallId, Mark};
+use model::pair::Rw;
+use model::trace::{Operation, Record};
+
+use super::code::Code;
+use super::footprint::{Access, Argument, Call, Deeds, Hold, Place, Time, classes, is_in_frames};
+use super::memory::Memory;
+use crate::build::boundary::Role;
+
+/// One traced execution.
+#[derive(Default)]
+pub(crate) struct Run {
+    /// Those that entered the code under test and returned, in the order of their returns.
+    pub(crate) calls: Vec<Call>,
+    /// The digests of results, after the pair and after each later call.
+    pub(crate) outcomes: Vec<u64>,
+    /// Whether the survey ended before the test.
+    pub(crate) is_cut: bool,
+    pub(super) memory: Memory,
+    /// The function that a call at each site has entered first, which is the test's own for some indirect calls.
+    pub(super) entries: BTreeMap<SiteKey, FunctionId>,
+    pub(super) threads: BTreeMap<ThreadId, Thread>,
+}
+
+#[derive(Default)]
+pub(super) struct Thread {
+    open: Vec<Open>,
+    held: Arc<[Hold]>,
+    is_alive: bool,
+    /// Whether it has made a wrapped call, as only the test's threads do.
+    pub(super) has_called: bool,
+    /// Whether another thread did more than wait for it during its life.
+    pub(super) had_company: bool,
+    pub(super) mutexes: BTreeSet<u64>,
+}
+
+/// A call that has not returned yet.
+struct Open {
+    id: CallId,
+    stack: u64,
+    began: Time,
+    entry: Option<FunctionId>,
+    frames: CallStack<Frame>,
+    is_in_test: bool,
+    did: Deeds,
+}
+
+struct Frame {
+    function: FunctionId,
+    place: Arc<Place>,
+    is_calling: bool,
+}
+
+impl call_stack::Frame for Frame {
+    fn function(&self) -> FunctionId {
+        self.function
+    }
+
+    fn is_calling(&self) -> bool {
+        self.is_calling
+    }
+}
+
+impl Run {
+    pub(crate) fn read(code: &Code, records: &[Record]) -> Self {
+        let mut run = Self::default();
+        for (now, record) in records.iter().enumerate() {
+            match *record {
+                Record::Mark(thread, mark) => run.mark(code, thread, mark, now),
+                Record::Call(thread, site) => {
+                    if let Some(open) = run.thread(thread).open.last_mut() {
+                        open.visit(code, site, now);
+                        open.frames.top_mut().into_iter().for_each(|top| top.is_calling |= top.place.site == site);
+                    }
+                }
+                Record::Done(operation) => run.operation(code, &operation, now),
+                _ => {}
+            }
+        }
+        let unfinished = run.threads.values().flat_map(|thread| &thread.open);
+        run.entries.extend(unfinished.filter_map(|open| Some((open.id.site, open.entry?))));
+        run
+    }
+
+    /// Whether the program locks a mutex, and a created thread ran while all others only waited for its end.
+    pub(crate) fn has_solitary_thread(&self) -> bool {
+        self.threads.len() > 2
+            && self.threads.values().any(|thread| !thread.mutexes.is_empty())
+            && self.threads.iter().any(|(id, thread)| *id != ThreadId(0) && !thread.had_company)
+    }
+
+    fn thread(&mut self, thread: ThreadId) -> &mut Thread {
+        self.threads.entry(thread).or_default()
+    }
+
+    fn mark(&mut self, code: &Code, id: ThreadId, mark: Mark, now: Time) {
+        let thread = self.threads.entry(id).or_default();
+        let open = thread.open.last_mut();
+        match mark {
+            Mark::Begins { call, stack } => {
+                thread.has_called = true;
+                thread.open.retain(|outer| outer.stack > stack);
+                let did = Deeds { is_under_lock: !thread.held.is_empty(), ..Deeds::default() };
+                thread.open.push(Open { id: call, stack, began: now, entry: None, frames: CallStack::default(), is_in_test: false, did });
+                self.accompany(id);
+            }
+            Mark::Argument { operand, memory, is_value } => {
+                let memory = if is_value { memory } else { self.memory.rest_of_block(memory.address, now).unwrap_or(memory) };
+                open.into_iter().for_each(|open| open.did.arguments.push(Argument { operand, memory, is_value }));
+            }
+            Mark::Returns { site, gives_object } => {
+                let depth = thread.open.iter().rposition(|open| open.id.site == site).unwrap_or(thread.open.len());
+                let Some(Open { id: call, stack, began, entry: Some(function), did, .. }) = thread.open.drain(depth..).next() else {
+                    return;
+                };
+                self.entries.insert(site, function);
+                let did = Deeds { gives_object, is_under_lock: did.is_under_lock || !thread.held.is_empty(), ..did };
+                let (within, classes) = (thread.open.iter().map(|outer| outer.id.site).collect(), classes(&did.accesses));
+                let transient = did.allocated.iter().chain(&did.freed).copied().collect();
+                let call = Call { id: call, thread: id, function, began, stack, within, did, classes, transient };
+                self.calls.extend(code.role(function).is_tested().then_some(call));
+            }
+            Mark::Allocates(block) => {
+                self.memory.allocate(block, now, open.as_ref().map(|open| open.id.site));
+                open.into_iter().for_each(|open| open.did.allocated.push(block));
+            }
+            Mark::Frees(block) => {
+                self.memory.free(block, now);
+                open.into_iter().for_each(|open| open.did.freed.push(block));
+            }
+            Mark::Manages(address) => open.into_iter().for_each(|open| open.did.managed.push(address)),
+            Mark::Statics(range) => self.memory.statics.push(range),
+            Mark::Outcome(digest) => self.outcomes.push(digest),
+            Mark::Enough => self.is_cut = true,
+        }
+    }
+
+    /// A thread does something beside all others that are alive.
+    fn accompany(&mut self, active: ThreadId) {
+        let mut is_accompanied = false;
+        for (_, other) in self.threads.iter_mut().filter(|(id, _)| **id != active) {
+            other.open.last_mut().into_iter().for_each(|open| open.did.sees_threads = true);
+            other.had_company |= other.is_alive;
+            is_accompanied |= other.is_alive;
+        }
+        self.thread(active).had_company |= is_accompanied;
+    }
+
+    fn operation(&mut self, code: &Code, operation: &Operation, now: Time) {
+        let child = || ThreadId(u32::try_from(operation.operand).unwrap_or(0));
+        match operation.kind.kind() {
+            EventKind::Create { .. } => self.thread(child()).is_alive = child() != ThreadId(0),
+            EventKind::Join { .. } => self.thread(child()).is_alive = false,
+            EventKind::Access { atomic: false, .. } => {}
+            _ => self.accompany(operation.thread),
+        }
+        let Thread { open, held, mutexes, .. } = self.thread(operation.thread);
+        let Some(range) = operation.range else { return };
+        let place = open.last_mut().zip(operation.site).and_then(|(open, site)| open.visit(code, site, now));
+        let without = |mutex: u64| {
+            let released = held.iter().rposition(|hold| hold.mutex == mutex);
+            held.iter().zip(0..).filter(|(_, at)| Some(*at) != released).map(|(hold, _)| hold.clone()).collect()
+        };
+        match (operation.kind.kind(), operation.kind.locking(), open.last_mut()) {
+            (EventKind::Access { rw, atomic }, _, Some(open)) if !is_in_frames(open.stack, range.address) => {
+                let Some((site, place)) = operation.site.zip(place) else { return };
+                let (is_opaque, is_in_test, held) = (code.is_opaque(site), open.is_in_test, Arc::clone(held));
+                let (reads, writes) = (rw != Rw::Write || is_opaque, rw.writes());
+                // Prebuilt code that synchronizes itself, as `printf` does, is no state of the code under test.
+                if !(atomic && is_opaque) {
+                    open.did.accesses.push(Access { range, reads, writes, is_atomic: atomic, is_in_test, site, place, held });
+                }
+            }
+            (kind, Some(Locking::Acquire { lock: LockKind::Mutex, shared, waits }), open) => {
+                if operation.value == 0 || kind == EventKind::WaitReacquire {
+                    *held = held.iter().cloned().chain([Hold { mutex: range.address, is_shared: shared, since: now, place }]).collect();
+                    mutexes.insert(range.address);
+                }
+                if let Some(open) = open.filter(|open| open.entry.is_some()) {
+                    open.did.acquisitions.push(Arc::clone(held));
+                    open.did.sees_threads |= waits != Waits::Forever;
+                }
+            }
+            (_, Some(Locking::Release(LockKind::Mutex)), _) => *held = without(range.address),
+            (_, Some(Locking::Wait), _) => *held = without(operation.operand),
+            _ => {}
+        }
+    }
+}
+
+impl Open {
+    /// The call is at this site. Returns the place of that in the code under test.
+    fn visit(&mut self, code: &Code, site: SiteKey, now: Time) -> Option<Arc<Place>> {
+        let function = code.function(site).filter(|&function| code.role(function) != Role::Standard);
+        self.entry = self.entry.or(function);
+        self.is_in_test = function.map_or(self.is_in_test, |function| code.role(function) == Role::Test);
+        let Some(function) = function.filter(|_| !self.is_in_test) else { return Some(Arc::clone(&self.frames.caller()?.place)) };
+        self.frames.visit(function, |earlier, caller| match earlier {
+            Some(frame) if frame.place.site == site => frame,
+            _ => {
+                let activation = earlier.map_or(now, |frame| frame.place.activation);
+                let place = Place { site, activation, caller: caller.map(|caller| Arc::clone(&caller.place)) };
+                Frame { function, place: place.into(), is_calling: false }
+            }
+        });
+        self.frames.frames().last().map(|top| Arc::clone(&top.place))
+    }
+}

@@ -1,0 +1,12 @@
+//! Makes a concurrent test of a sequential one: a second thread repeats one of the test's calls while the test makes another.
+//!
+//! This follows Samak and Ramanathan, "Synthesizing Tests for Detecting Atomicity Violations". `docs/internals/overlap.md` has the design.
+
+pub(crate) mod evidence;
+
+pub(crate) mod trial;
+
+pub(crate) mod stage;
+
+pub use evidence::contract::Contract;
+pub use stage::{Counts, TestCall, Witness};

@@ -1,0 +1,186 @@
+//! Runs one pair of calls: both serial orders as the control, and then their interleavings.
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use explorer::strategy::config::Name;
+use explorer::target::detail::Racing;
+use explorer::target::found::FoundFailure;
+use explorer::target::setup::{End, Setup};
+use explorer::target::surroundings::Surroundings;
+use explorer::target::watch::{Explored, Limits};
+use model::ids::SiteKey;
+use model::overlap::{Order, Pair, Request};
+use model::report::FailureKind;
+
+use super::evidence::candidates::Candidate;
+use super::evidence::code::Code;
+use super::evidence::contract::{self, Contract};
+use super::evidence::footprint::Call;
+use super::evidence::meeting::{Meeting, harmful};
+use super::evidence::survey::Survey;
+use super::evidence::trace::Run;
+use crate::base::error::Failure;
+use crate::build::gated::{Gated, Subject};
+use crate::check::exploration::{has_ended, is_failure};
+use crate::check::runner::Runner;
+
+/// The results of so many later calls of the test are compared.
+const LATER_CALLS: u32 = 64;
+/// The searches of one pair, until one is exhaustive: by rising number of preemptions, and then at random for calls too long for that.
+const SEARCHES: [(Name, u64); 2] = [(Name::DepthFirst, 120), (Name::Pct { depth: 3 }, 80)];
+/// Where a race is expected, a failure would only be the clearer witness. So each of these gets no more time.
+const BESIDE_RACE: Duration = Duration::from_secs(1);
+/// The race detector needs few schedules, since it sees races that do not happen in them.
+const RACE_SEARCH: (Name, u64) = (Name::Pos, 12);
+
+/// A test's build with wrapped calls, and how it is run. Threads may share it.
+#[derive(Clone)]
+pub(crate) struct Bench {
+    pub(crate) subject: Arc<Subject>,
+    pub(crate) gated: Arc<Gated>,
+    /// The test's own.
+    pub(crate) arguments: Vec<OsString>,
+    pub(crate) surroundings: Surroundings,
+    pub(crate) setup: Setup,
+    pub(crate) limits: Limits,
+    pub(crate) end: Option<Instant>,
+    /// See [`Pair::forks`].
+    pub(crate) forks: bool,
+}
+
+/// What to look for in the interleavings of a pair.
+#[derive(Clone)]
+pub(crate) struct Question {
+    pub(crate) pair: Pair,
+    /// The sites at which a data race is harmful.
+    harmful: BTreeSet<SiteKey>,
+    /// The sites of the conflicting writes. A site of `harmful`, such as a copy, may also race on other memory.
+    writers: BTreeSet<SiteKey>,
+    /// Whether only those count, since a failure may come from the test's callbacks or from an object that must not be shared.
+    is_races_only: bool,
+}
+
+/// An interleaving that goes wrong, and that replays.
+pub(crate) struct Shown {
+    pub(crate) question: Question,
+    pub(crate) contract: Contract,
+    /// With this one failure.
+    pub(crate) explored: Explored,
+    /// The two calls, in each serial order.
+    pub(crate) controls: [[Call; 2]; 2],
+}
+
+pub(crate) enum Answer {
+    /// A serial order fails or waits, or an argument is gone.
+    Unrepeatable,
+    /// The time or the steps ran out before an interleaving had ended, or its failure did not replay.
+    Undecided,
+    Clean,
+    Shown(Box<Shown>),
+}
+
+/// The result of a search of interleavings.
+pub(crate) enum Searched {
+    Undecided,
+    Clean,
+    Failed(Box<Explored>),
+}
+
+impl Bench {
+    /// Calls `work` with the runner of a request.
+    pub(crate) fn run<T>(&self, request: &Request, work: impl FnOnce(&Runner<'_>) -> T) -> T {
+        let arguments = &[&self.arguments[..], &[request.to_string().into()]].concat();
+        let (subject, gated, setup) = (Arc::clone(&self.subject), Arc::clone(&self.gated), self.setup.clone());
+        self.surroundings
+            .enter(|| work(&Runner { subject, gated, arguments, setup, limits: self.limits, end: self.end, observer: &|_| () }))
+    }
+
+    /// The one execution of a survey or a serial order.
+    pub(crate) fn trace(&self, code: &Code, request: &Request) -> Result<(Explored, Run), Failure> {
+        let (explored, records) = self.run(request, |runner| runner.trace(&runner.setup().by(Name::Random).times(1).unsimplified()))?;
+        Ok((explored, Run::read(code, &records)))
+    }
+
+    pub(crate) fn answer(&self, code: &Code, survey: &Survey, candidate: &Candidate<'_>) -> Result<Answer, Failure> {
+        let pair = Pair { forks: self.forks, later: LATER_CALLS, ..candidate.pair.clone() };
+        let (mut controls, mut outcomes) = (Vec::new(), Vec::new());
+        for order in [Order::After, Order::Before] {
+            let (explored, mut run) = self.trace(code, &Request::Pair(Pair { order, ..pair.clone() }))?;
+            run.calls.sort_by_key(|call| call.thread != candidate.calls[0].thread);
+            match <[Call; 2]>::try_from(run.calls) {
+                _ if explored.timed_out => return Ok(Answer::Undecided),
+                Ok(calls) if !run.outcomes.is_empty() && !calls[1].uses_frames_of(&calls[0]) => controls.push(calls),
+                _ => return Ok(Answer::Unrepeatable),
+            }
+            outcomes.push(run.outcomes);
+        }
+        let controls: [[Call; 2]; 2] = controls.try_into().expect("there are two orders");
+        let orders = controls.each_ref().map(|[at, repeated]| candidate.part_of(survey, Meeting::of(at, repeated)));
+        let observed = orders.iter().filter(|meeting| meeting.can_interleave());
+        let Some(observed) = observed.map(|meeting| contract::observed(survey, candidate.calls, candidate.shares_object, meeting)).max()
+        else {
+            return Ok(Answer::Clean);
+        };
+        let contract = if candidate.contract == Contract::Declared { Contract::Declared } else { observed };
+        // The test's own checks may reject the extra call. It runs only as far as it does in both serial orders.
+        let later = outcomes[0].len().min(outcomes[1].len()) - 1;
+        let compares = candidate.compares_results
+            && !orders.iter().flat_map(|meeting| &meeting.0).any(|side| side.call.did.sees_threads || side.is_stepwise());
+        let pair = match u32::try_from(later) {
+            Ok(calls) if compares => Pair { later: calls, outcomes: outcomes.iter().map(|all| all[later]).collect(), ..pair },
+            _ => Pair { later: 0, ..pair },
+        };
+        let is_races_only =
+            candidate.is_static_only || orders.iter().flat_map(Meeting::unprotected).any(|access| access.is_in_test && access.writes);
+        let accesses = orders.iter().flat_map(|meeting| &meeting.0).flat_map(|side| side.accesses());
+        let writers = accesses.filter(|access| access.writes).map(|access| access.site).collect();
+        let question = Question { pair, writers, harmful: harmful(&orders), is_races_only };
+        drop(orders);
+        Ok(match self.search(&question)? {
+            Searched::Undecided => Answer::Undecided,
+            Searched::Clean => Answer::Clean,
+            Searched::Failed(explored) => Answer::Shown(Shown { question, contract, explored: *explored, controls }.into()),
+        })
+    }
+
+    /// Looks for a failure, and then for a harmful race.
+    pub(crate) fn search(&self, question: &Question) -> Result<Searched, Failure> {
+        self.run(&Request::Pair(question.pair.clone()), |runner| {
+            let setup = |(name, executions): (Name, u64)| runner.setup().by(name).times(executions).unsimplified();
+            let time = if question.harmful.is_empty() { runner.limits.whole } else { Some(BESIDE_RACE) };
+            let mut is_decided = question.is_races_only;
+            for search in SEARCHES.into_iter().filter(|_| !question.is_races_only) {
+                let explored = runner.clone().lasting(time).search(&setup(search).until(End::FirstFailure))?;
+                if let Some(found) = explored.found.failures.iter().find(|found| is_failure(found)) {
+                    return replayed(runner, found.clone(), explored);
+                }
+                is_decided |= has_ended(&explored);
+                if explored.is_exhaustive() {
+                    break;
+                }
+            }
+            if !question.harmful.is_empty() {
+                let explored = runner.search(&Setup { races: true, ..setup(RACE_SEARCH) })?;
+                let names = |found: &FoundFailure, sites: &BTreeSet<SiteKey>| {
+                    found.details.iter().filter_map(|line| Racing::read(line)).any(|access| sites.contains(&access.site))
+                };
+                let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace);
+                if let Some(found) = races.find(|found| names(found, &question.harmful) && names(found, &question.writers)) {
+                    return replayed(runner, found.clone(), explored);
+                }
+                is_decided = has_ended(&explored);
+            }
+            Ok(if is_decided { Searched::Clean } else { Searched::Undecided })
+        })
+    }
+}
+
+fn replayed(runner: &Runner<'_>, found: FoundFailure, mut explored: Explored) -> Result<Searched, Failure> {
+    let again = Runner { end: None, ..runner.clone() }.replay(&found, explored.habits())?.found;
+    let replays = again.divergence.is_none() && again.failures.iter().any(|other| (other.kind, other.site) == (found.kind, found.site));
+    explored.found.failures = vec![found];
+    Ok(if replays { Searched::Failed(explored.into()) } else { Searched::Undecided })
+}

@@ -1,0 +1,86 @@
+//! `test --overlap`: each test gets a further result for its overlapped calls, and each witness one of its own.
+
+use std::path::Path;
+use std::time::Duration;
+
+use model::overlap::Request;
+
+use super::discovery::Case;
+use super::known::{Entry, Known};
+use super::options::Options;
+use super::outcome::{Outcome, Status};
+use super::program::Program;
+use crate::base::error::Failure;
+use crate::build::gated::Subject;
+use crate::build::sources::Sources;
+use crate::check::explanation::explain::Depth;
+use crate::check::{conclusion, stage};
+use crate::overlap::evidence::code::{Callers, Code};
+use crate::overlap::stage::{Findings, Session, Test, Unknown, share};
+use crate::overlap::trial::{Bench, Shown};
+use crate::overlap::{Contract, Witness};
+
+/// Overlaps the calls of these tests for this time, not counting their builds.
+pub(super) fn explore(options: &Options, known: &Known, tests: &[(&Case, &Program)], mut left: Duration, record: &mut dyn FnMut(Outcome)) {
+    let mut session = Session::new(Callers::Any, Unknown::Run, options.seed, options.stop);
+    let mut last: Option<(&Path, Result<Code, Failure>)> = None;
+    for (done, &(case, program)) in tests.iter().enumerate().take_while(|_| !(options.stop)()) {
+        let whole = &Case { name: format!("{} (overlapped)", case.name), ..case.clone() };
+        if left.is_zero() {
+            record(Outcome::new(whole, Status::Inconclusive, "the time ran out; raise --timeout"));
+            continue;
+        }
+        last.take_if(|(path, _)| *path != case.program);
+        let (_, code) = last.get_or_insert_with(|| (&case.program, Code::of(&program.subject)));
+        let (mut surroundings, jobs) = (case.surroundings.clone(), if case.is_serial { 1 } else { options.jobs });
+        surroundings.sites.clone_from(&program.sites);
+        let test = Test { subject: Subject::clone(&program.subject), arguments: case.arguments.clone(), surroundings, jobs };
+        let time = share(left, tests.len() - done);
+        let conclude = |findings: Findings<'_>| {
+            left = left.saturating_sub(findings.time);
+            let sources = Sources::sharing(&program.subject, &program.last_read);
+            for (witness, shown) in &findings.found {
+                record(unless_known(options, known, &case.name, described(case, &findings, (witness, shown), &sources)?));
+            }
+            let status = match findings.counts {
+                counts if counts.pairs > findings.found.len() => Status::Passed,
+                counts if counts.undecided + counts.cut > 0 => Status::Inconclusive,
+                _ => Status::Skipped,
+            };
+            let name = if findings.found.is_empty() { whole.name.clone() } else { format!("{} (other pairs)", case.name) };
+            Ok(Outcome { name, time: findings.time, ..Outcome::new(whole, status, &findings.counts.words()) })
+        };
+        let outcome = code.as_ref().map_err(Clone::clone).and_then(|code| session.explore(test, code, time, conclude).flatten());
+        record(outcome.unwrap_or_else(|failure| Outcome::new(whole, Status::Inconclusive, &failure.what)));
+    }
+}
+
+/// Stores the schedule of a witness, and finds its source positions.
+fn described(
+    case: &Case,
+    findings: &Findings<'_>,
+    (witness, shown): (&Witness, &Shown),
+    sources: &Sources<'_>,
+) -> Result<Outcome, Failure> {
+    let (folder, request) = (findings.folder(shown)?, Request::Pair(shown.question.pair.clone()));
+    Bench { end: None, ..findings.bench.clone() }.run(&request, |runner| {
+        let concluded = conclusion::conclude_in(&folder, runner, "overlap".to_owned(), &shown.explored, sources);
+        concluded.stored?;
+        let (checked, stacks) = stage::diagnosed(runner, concluded.result, shown.explored.clone(), sources, Depth::Stacks, None);
+        let status = if witness.contract == Contract::Unknown { Status::Inconclusive } else { Status::Failed };
+        let failure = format!("{} at {}", checked.result.failures[0].kind, checked.diagnoses[0].location);
+        let summary = format!("{failure}; {}", witness.advice());
+        let case = Case { name: format!("{}: {}", case.name, witness.title()), arguments: runner.arguments.to_vec(), ..case.clone() };
+        Ok(Outcome { checked: Some(checked), stacks, ..Outcome::new(&case, status, &summary) })
+    })
+}
+
+/// An entry names the test alone, since the lines of its calls move.
+fn unless_known(options: &Options, known: &Known, test: &str, outcome: Outcome) -> Outcome {
+    let Some(checked) = outcome.checked.as_ref().filter(|_| outcome.status == Status::Failed && options.known_failures.is_some()) else {
+        return outcome;
+    };
+    let entry = Entry::of(&format!("{test} (overlapped)"), checked.result.failures[0].kind, &checked.diagnoses[0].location, &checked.files);
+    let status = if options.records_failures || known.covers(&entry) { Status::Known } else { Status::Failed };
+    Outcome { status, entries: vec![entry], ..outcome }
+}

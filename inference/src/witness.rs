@@ -1,0 +1,27 @@
+//! What two overlapped calls have shown: the code that must not interleave.
+
+use model::ids::SiteKey;
+
+/// The uses of some data, two of which went wrong together.
+#[derive(Clone, Debug, Default)]
+pub struct Witness {
+    pub parties: Vec<Party>,
+    /// The accesses that conflicted, and the calls between them and their parties.
+    pub data: Vec<SiteKey>,
+    /// Whether no mutex of the program will do.
+    pub needs_lock: bool,
+}
+
+/// One use, in the innermost function that has all of it.
+#[derive(Clone, Debug, Default)]
+pub struct Party {
+    /// The accesses and calls of that function which take part.
+    pub sites: Vec<SiteKey>,
+    /// The calls that led to the function, the innermost first.
+    pub callers: Vec<SiteKey>,
+    /// The stack of the call that took the mutex which it held at its first access, if it held one.
+    pub lock: Vec<SiteKey>,
+    pub writes: bool,
+    /// False if one critical section contains it, which excludes the other parties that are not at fault.
+    pub is_at_fault: bool,
+}

@@ -16,8 +16,9 @@ setup:
 build: setup
 	cargo build --release -p atomfix -p atomfix-benchmarks
 
-demo: build
-	@scripts/demo.sh "$(RELEASE)"
+# The demo builds what each part needs, when it comes to that part.
+demo: setup
+	@scripts/demo.sh "$(RELEASE)" --build
 
 test: setup
 	@scripts/setup.sh --tests

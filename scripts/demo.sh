@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Shows what atomfix does: one kernel through all commands, pbzip2 through profile and harden, a repair under load, and a bug of memcached.
-# Called by `make demo`, which installs what is needed and builds; needs atomfix and atomfix-bench in the folder $1.
+# Needs atomfix and atomfix-bench in the folder $1. With --build after that, as from `make demo`, each is built before its first use.
 set -euo pipefail
 
-bin=$(cd "${1:-target/release}" && pwd)
+bin=$(realpath -m "${1:-target/release}")
+wish=${2-}
 root=$(cd "$(dirname "$0")/.." && pwd)
 export PATH="$bin:$PATH"
 work=$(mktemp -d)
@@ -50,6 +51,12 @@ compare() {
         NR == 3 { printf "  %-14s %.2f s\n  %-14s %.2f s, %.2f times as long\n", base, $1 / 1e6, other, $2 / 1e6, $2 / $1 }'
 }
 
+# Both packages are named, so that their dependencies get the features of `make build`.
+build() {
+    [ "$wish" != --build ] || (cd "$root" && cargo build --release -p atomfix -p atomfix-benchmarks "$@")
+}
+
+build --bin atomfix --bin atomfix-passes
 title "1. A program with a hidden bug (MySQL 791 in small: benchmarks/programs/log_rotation)"
 cd "$work"
 cp "$root/benchmarks/programs/log_rotation/main.c" .
@@ -69,6 +76,8 @@ run atomfix check ./app.hard --preemptions none
 title "5. Write the repair in the source"
 run atomfix report ./app -o app.patch
 
+# The harness only fetches and starts programs here.
+build --bin atomfix-bench --config profile.release.package.atomfix-benchmarks.opt-level=0
 title "6. A real program: pbzip2 1.1.13, unmodified, from Debian's sources"
 pbzip2=$(atomfix-bench prepare-pbzip2)
 cd "$pbzip2"

@@ -5,6 +5,7 @@ mod capture;
 mod check;
 mod fixture;
 mod harden;
+mod interposed;
 mod kernels;
 mod layers;
 mod paper;

@@ -7,25 +7,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use model::external::handed::{self, Handed};
-use model::external::{self, mutexes};
+use model::external::{self, Attribute, mutexes};
 use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::{FunctionKey, Label, LockId, NodeId};
 use model::plan::{Action, At};
 use model::program::{Call, Callee, Function, NodeKind, Place, Program};
 use model::repair::{Key, Lock, Tier};
 
-/// Functions with which a program prepares to share memory with other processes. `mmap` is one if it also forks.
-const SHARING: [&str; 5] = ["pthread_mutexattr_setpshared", "pthread_rwlockattr_setpshared", "shm_open", "shmat", "memfd_create"];
-/// Functions that wait while another thread runs an initializer.
-const ONCE: [&str; 3] = ["pthread_once", "call_once", "__cxa_guard_acquire"];
-/// How the symbols of the C++ library's input and output begin.
-const STREAMS: [&str; 3] = ["_ZNSo", "_ZNSi", "_ZSt16__ostream_insert"];
-
 /// One reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Limit {
     /// Its data may lie in shared memory, for which the program calls this function.
-    Processes(&'static str),
+    Processes(String),
     /// It is held over a call of this function, which may wait.
     Waits(String),
     /// The checker has found a possible wait, upgrade or cycle.
@@ -42,8 +35,9 @@ pub fn limits(program: &Program, plan: &Hardening) -> Vec<(LockId, Limit)> {
     let program = crate::decide::analyzed(program).0;
     let code = Code::of(&program);
     let called: BTreeSet<&str> = program.functions.iter().flat_map(calls).flat_map(named).map(String::as_str).collect();
-    let forks_with_mapping = called.contains("fork") && (called.contains("mmap") || called.contains("mmap64"));
-    let sharing = SHARING.into_iter().find(|name| called.contains(name)).or(forks_with_mapping.then_some("mmap and fork"));
+    let with = |attribute| called.iter().copied().find(|name| external::has(name, attribute));
+    let inherited = || Some(format!("{} and {}", with(Attribute::Maps)?, with(Attribute::Forks)?));
+    let sharing = with(Attribute::SharesMemory).map(str::to_owned).or_else(inherited);
     let mut found = Vec::new();
     for lock in locking_repairs(plan) {
         let held = code.held(lock);
@@ -52,7 +46,7 @@ pub fn limits(program: &Program, plan: &Hardening) -> Vec<(LockId, Limit)> {
         let accesses = || lock.accesses.iter().map(|access| (access.function, access.node));
         let is_private = accesses().next().is_some() && accesses().all(|point| code.is_on_globals(point));
         let overflows = lock.by != Key::Type && code.repeats_access(lock, plan, &held);
-        let processes = sharing.filter(|_| !is_private).map(Limit::Processes);
+        let processes = sharing.clone().filter(|_| !is_private).map(Limit::Processes);
         let all = [processes, waits.or(is_guarded.then_some(Limit::Guarded)), overflows.then_some(Limit::Full)];
         found.extend(all.into_iter().flatten().map(|limit| (lock.id, limit)));
     }
@@ -215,11 +209,11 @@ impl<'p> Code<'p> {
         }
         let may_wait = |name: &&String| {
             let known = external::lookup(name);
-            let is_io =
-                handed::standard(name).is_some() || handed::stream(name).is_some() || STREAMS.iter().any(|start| name.starts_with(start));
+            let is_io = handed::standard(name).is_some() || handed::stream(name).is_some();
+            let is_listed = external::has_any(name, &[Attribute::MayBlock, Attribute::Once, Attribute::AcquiresGuard]);
             let is_unknown = known.is_none() && handed::handed(name, false) == Handed::Anything;
             let is_unannounced = mutexes::find(name).is_some() && !is_on_library_mutex(call);
-            known.is_some_and(|known| known.blocking.is_some()) || is_io || is_unknown || is_unannounced || ONCE.contains(&name.as_str())
+            known.is_some_and(|known| known.blocking.is_some()) || is_io || is_unknown || is_unannounced || is_listed
         };
         named(call).iter().filter(|name| !self.by_name.contains_key(*name)).find(may_wait).cloned()
     }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
+use model::external::{self, Attribute};
 use model::operation::is_standard_library;
 use outline::{BlockId, Definition, End, Linkage, Operand, Operation, Register, Unit};
 
@@ -272,7 +273,7 @@ fn lasting(function: &outline::Function) -> Vec<Register> {
 
 /// Whether a function of the C or C++ library returns a new block.
 pub(crate) fn is_allocator(symbol: &str) -> bool {
-    matches!(symbol, "malloc" | "calloc" | "aligned_alloc" | "_Znwm" | "_Znam" | "_ZnwmSt11align_val_t" | "_ZnwmRKSt9nothrow_t")
+    external::has(symbol, Attribute::Allocates)
 }
 
 fn is_in_name(letter: char) -> bool {

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::external::{self, SyncOp};
+use model::external::{self, Attribute, SyncOp};
 use outline::{BlockId, End, Operand, Operation, Register, Role};
 
 use crate::code::FunctionId;
@@ -93,7 +93,7 @@ fn call(version: &Version<'_>, caller: FunctionId, symbol: &str) -> Effect {
     let code = &version.code;
     let Some(id) = code.function(symbol) else {
         let name = external::plain(symbol);
-        let is_of_mutex = ["pthread_mutex", "pthread_rwlock", "pthread_spin_", "mtx_"].iter().any(|family| name.starts_with(family));
+        let is_of_mutex = external::has_any(name, &[Attribute::Mutex, Attribute::OtherLock, Attribute::LockAttributes]);
         return match external::lookup(name).and_then(|known| known.sync).map(|sync| sync.0) {
             _ if is_of_mutex => Effect::Guard(name.to_owned()),
             Some(SyncOp::Lock | SyncOp::Unlock) => Effect::Guard(name.to_owned()),

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::external::{self, Attribute};
 use model::hardening::Hardening;
 use model::ids::{LockId, SiteKey};
 use model::operation::is_standard_library;
@@ -18,8 +19,8 @@ use crate::extract::{self, Act, Body, Calls};
 use crate::inject::{Atomics, Glances, LibraryMutexes, PlannedBody, operations_of};
 use crate::instrument::{
     Bare, Cancellation, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_jumps, cover_suspensions,
-    cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, takes_several, uncaptured_locals,
-    unhook_locals, use_sized_hooks,
+    cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, uncaptured_locals, unhook_locals,
+    use_sized_hooks,
 };
 use crate::leaves::Leaves;
 use crate::llvm::{Builder, Function, Instruction, Module, with_module};
@@ -325,7 +326,7 @@ fn change<'m>(
     let hooks = hooks.filter(|_| !bare.quiet.contains(&body.function));
     let record = hooks == Some(Hooks::Record) || (hooks == Some(Hooks::RecordInline) && !is_standard_library(&body.function.name()));
     let locks = planned.needs_frame();
-    let several = hooks == Some(Hooks::Gate) && takes_several(&body.function.name());
+    let several = hooks == Some(Hooks::Gate) && external::has(&body.function.name(), Attribute::LocksSeveral);
     if hooks.is_none() && planned.len() == 0 {
         inject::give_up_before(module, body.function, waits);
         return Ok(());

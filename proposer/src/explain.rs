@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::external::{self, Attribute};
 use model::program::Callee;
 
 use crate::draft::listed;
@@ -49,7 +50,7 @@ fn involved(code: &Code<'_>, observed: &Observed, moment: Moment) -> Involved {
         true if code.callee(point).is_some_and(|f| code.is_destructor(f)) => "destroys",
         true if code
             .call(point)
-            .is_some_and(|call| call.sync.is_some() && matches!(&call.callee, Callee::Direct(name) if name.ends_with("_destroy"))) =>
+            .is_some_and(|call| matches!(&call.callee, Callee::Direct(name) if external::has(name, Attribute::Destroys))) =>
         {
             "destroys"
         }

@@ -3,53 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::external::{SyncOp, plain};
+use model::external::{Attribute, SyncOp, has, has_any};
 use model::ids::PointerId;
 use model::pointer::{Flow, Pointers};
 use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 
 use crate::declarations::Resolved;
 
-/// The functions of the C and C++ libraries that generated calls must not reach, by what they touch. A final `*` stands for any rest.
-#[rustfmt::skip]
-const HAZARDS: [(&str, &[&str]); 3] = [
-    ("a process", &[
-        "fork", "_Fork", "vfork", "clone", "forkpty", "daemon", "system", "popen", "execl", "execle", "execlp", "execv", "execve", "execveat",
-        "execvp", "execvpe", "fexecve", "posix_spawn", "posix_spawnp", "kill", "killpg", "sigqueue", "ptrace", "reboot", "wordexp",
-    ]),
-    ("the network", &[
-        "socket", "connect", "bind", "listen", "sendto", "sendmsg", "sendmmsg", "getaddrinfo", "getaddrinfo_a", "getnameinfo", "gethostbyname*",
-        "gethostbyaddr*", "res_query", "res_search",
-    ]),
-    ("a removal of files", &[
-        "unlink", "unlinkat", "remove", "rmdir", "rename", "renameat", "renameat2", "truncate", "truncate64", "shm_unlink", "sem_unlink",
-        "mq_unlink", "_ZNSt10filesystem6remove*", "_ZNSt10filesystem10remove_all*", "_ZNSt10filesystem6rename*",
-        "_ZNSt10filesystem11resize_file*",
-    ]),
-];
-/// The hazards that any version of Landlock keeps inside the working folder, or refuses.
-#[rustfmt::skip]
-const CONFINED: &[&str] = &[
-    "system", "popen", "unlink", "unlinkat", "remove", "rmdir", "rename", "renameat", "renameat2", "_ZNSt10filesystem6remove*",
-    "_ZNSt10filesystem6rename*",
-];
-#[rustfmt::skip]
-const OPENS: &[&str] = &[
-    "open", "open64", "openat", "openat64", "creat", "creat64", "fopen", "fopen64", "freopen", "mkdir", "mkdirat", "mkstemp*", "mkfifo",
-    "_ZNSt13basic_filebuf*", "_ZNSt14basic_ofstream*", "_ZNSt13basic_fstream*", "_ZNSt10filesystem*",
-];
-const INITIALIZES: &[&str] =
-    &["pthread_mutex_init", "pthread_rwlock_init", "pthread_spin_init", "pthread_cond_init", "sem_init", "mtx_init", "cnd_init"];
-const TIMED_WAITS: &[&str] = &["pthread_cond_timedwait", "pthread_cond_clockwait", "cnd_timedwait", "sem_timedwait", "sem_clockwait"];
-const DESTROYS: &[&str] = &[
-    "pthread_mutex_destroy",
-    "pthread_rwlock_destroy",
-    "pthread_spin_destroy",
-    "pthread_cond_destroy",
-    "sem_destroy",
-    "mtx_destroy",
-    "cnd_destroy",
-];
+/// What generated calls must not reach.
+const HAZARDS: [(&str, Attribute); 3] =
+    [("a process", Attribute::Process), ("the network", Attribute::Network), ("a removal of files", Attribute::RemovesFiles)];
 
 /// What a function may do, itself or by its callees.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -66,7 +29,7 @@ pub struct Reach {
     pub synchronizes: bool,
     /// Whether it may start a thread.
     pub starts_threads: bool,
-    /// Whether it may initialize a lock, a condition or a semaphore.
+    /// Whether it may initialize a lock, a condition, a semaphore or a barrier.
     pub initializes: bool,
     /// The linkage names of the functions that it reaches by direct calls.
     pub callees: BTreeSet<String>,
@@ -126,7 +89,7 @@ impl<'a> CallGraph<'a> {
                 reach.locks |= matches!(sync, Some(SyncOp::Lock | SyncOp::ReadLock));
                 reach.starts_threads |= sync == Some(SyncOp::Create);
                 tries |= matches!(sync, Some(SyncOp::TryLock | SyncOp::TryReadLock));
-                reach.initializes |= matches!(&call.callee, Callee::Direct(callee) if is_among(INITIALIZES, callee));
+                reach.initializes |= matches!(&call.callee, Callee::Direct(callee) if has(callee, Attribute::Initializes));
             }
         }
         reach.only_tries = tries && !reach.locks;
@@ -134,11 +97,12 @@ impl<'a> CallGraph<'a> {
         let homes = Vec::from_iter(names.iter().filter_map(|name| Some(&self.by_name.get(*name)?.module)));
         for (function, callee) in all.iter().flat_map(|function| callees(function).map(move |callee| (function, callee))) {
             let Callee::Direct(callee) = callee else { continue };
-            let is_excused =
-                || self.is_confined && !homes.contains(&&function.module) && (is_among(CONFINED, callee) || is_among(OPENS, callee));
+            let is_excused = || {
+                self.is_confined && !homes.contains(&&function.module) && has_any(callee, &[Attribute::Confinable, Attribute::OpensFiles])
+            };
             if !self.by_name.contains_key(callee) && !is_excused() {
-                reach.opens_files |= is_among(OPENS, callee);
-                let hazard = HAZARDS.iter().find(|(_, names)| is_among(names, callee));
+                reach.opens_files |= has(callee, Attribute::OpensFiles);
+                let hazard = HAZARDS.iter().find(|(_, attribute)| has(callee, *attribute));
                 reach.hazard = reach.hazard.or_else(|| hazard.map(|(what, _)| (*what, callee.clone())));
             }
         }
@@ -152,22 +116,23 @@ impl<'a> CallGraph<'a> {
         self.reach(&[own, resolved.and_then(|resolved| resolved.symbol.as_deref()).unwrap_or(own)])
     }
 
-    /// Whether the function with this name may destroy a lock, a condition or a semaphore.
+    /// Whether the function with this name may destroy a lock, a condition, a semaphore or a barrier.
     #[doc(hidden)]
     #[must_use]
     pub fn destroys(&self, name: &str) -> bool {
         let mut called = self.closure(&[name], |_| &[], |_| Vec::new()).into_iter().flat_map(callees);
-        called.any(|callee| matches!(callee, Callee::Direct(callee) if is_among(DESTROYS, callee)))
+        called.any(|callee| matches!(callee, Callee::Direct(callee) if has(callee, Attribute::Destroys)))
     }
 
     /// Whether the function with this name may wait with a timeout.
     pub(crate) fn waits_with_timeout(&self, name: &str) -> bool {
-        self.calls(name).any(|call| matches!(&call.callee, Callee::Direct(callee) if is_among(TIMED_WAITS, callee)))
+        self.calls(name)
+            .any(|call| matches!(&call.callee, Callee::Direct(callee) if call.blocking.is_some() && has(callee, Attribute::Timed)))
     }
 
     /// Whether it may initialize a lock, a condition, a semaphore or a key of thread-local data.
     pub(crate) fn sets_up(&self, name: &str) -> bool {
-        let is_set_up = |callee: &str| is_among(INITIALIZES, callee) || is_among(&["pthread_key_create", "tss_create"], callee);
+        let is_set_up = |callee: &str| has_any(callee, &[Attribute::Initializes, Attribute::CreatesKey]);
         self.calls(name).any(|call| matches!(&call.callee, Callee::Direct(callee) if is_set_up(callee)))
     }
 
@@ -306,17 +271,11 @@ pub fn counts_references(function: &Function) -> bool {
 /// The compiler's guard of a local static does not count.
 fn synchronizes(function: &Function) -> bool {
     let is_guard = |place: &Place| matches!(place, Place::Global { name, .. } if name.starts_with("_ZGV"));
-    let is_of_guard = |call: &Call| matches!(&call.callee, Callee::Direct(name) if name.starts_with("__cxa_guard_"));
-    function.nodes.iter().any(|node| matches!(&node.kind, NodeKind::Call(call) if call.sync.is_some() && !is_of_guard(call)))
+    function.nodes.iter().any(|node| matches!(&node.kind, NodeKind::Call(call) if call.sync.is_some()))
         || (function.nodes.iter().flat_map(Node::accesses).any(|access| access.atomic && !is_guard(&access.place))
             && !counts_references(function))
 }
 
 fn callees(function: &Function) -> impl Iterator<Item = &Callee> {
     function.nodes.iter().filter_map(|node| if let NodeKind::Call(call) = &node.kind { Some(&call.callee) } else { None })
-}
-
-fn is_among(names: &[&str], symbol: &str) -> bool {
-    let symbol = plain(symbol);
-    names.iter().any(|name| name.strip_suffix('*').map_or(*name == symbol, |start| symbol.starts_with(start)))
 }

@@ -162,6 +162,7 @@ mechanisms! {
     a_block_from_an_allocator_hook_needs_no_lock: "allocator_hook.c",
     a_write_under_a_read_lock_gets_the_write_lock: "read_lock.c",
     a_flag_that_is_tested_and_set_is_exchanged: "test_and_set.c",
+    a_signal_of_c11_for_two_waiters_becomes_a_broadcast: "c11_two_waiters.c",
     a_wait_is_put_in_a_loop: "stolen_wake_up.c",
     a_wait_gets_the_predicate_that_its_notifier_establishes: "no_predicate.c",
     a_missing_notification_is_added: "no_notification.c",

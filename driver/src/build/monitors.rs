@@ -7,6 +7,7 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 use capture::{CaptureError, Relink, Unit};
+use model::external::{self, Attribute};
 use model::hardening::Hardening;
 use model::pass::{Hooks, Transformed};
 use model::weave::{Found, Order};
@@ -142,11 +143,7 @@ impl Woven<'_> {
 /// The imported functions that end an object's life, each with the C expression for its length.
 fn deallocators(imports: &BTreeSet<String>) -> impl Iterator<Item = (&str, &'static str)> {
     imports.iter().filter_map(|function| {
-        let delete = ["_ZdlPv", "_ZdaPv"].iter().find_map(|operator| function.strip_prefix(operator));
-        match (function.as_str(), delete) {
-            ("munmap" | "free_sized", _) | (_, Some("m" | "mSt11align_val_t")) => Some((&**function, "size")),
-            ("free" | "realloc" | "reallocarray", _) | (_, Some("" | "St11align_val_t")) => Some((function, "malloc_usable_size(block)")),
-            _ => None,
-        }
+        let is_sized = external::has(function, Attribute::FreesSized);
+        (is_sized || external::gives_back(function)).then_some((&**function, if is_sized { "size" } else { "malloc_usable_size(block)" }))
     })
 }

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use model::external::{self, Attribute};
 use model::ids::NodeId;
 use model::operation::Effect;
 use model::pair::Rw;
@@ -33,7 +34,7 @@ pub(super) fn keys(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Key> 
 
 /// Whether a call is on a lock that has no reservations.
 pub(super) fn is_other_lock(call: &Call) -> bool {
-    matches!(&call.callee, Callee::Direct(name) if name.starts_with("pthread_rwlock") || name.starts_with("pthread_spin"))
+    matches!(&call.callee, Callee::Direct(name) if external::has(name, Attribute::OtherLock))
 }
 
 /// Whether the runtime can keep or take the mutexes that the file locks itself. Rust's mutex has no room for a reservation.

@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
+use model::external::{SyncOp, mutex_operation};
 use model::ids::{FunctionId, PointerId, SiteKey};
 use model::pair::Mode;
 use model::pointer::{Flow, Pointers};
@@ -25,7 +26,7 @@ pub(super) struct Mutexes(BTreeMap<Point, BTreeSet<Address>>);
 impl Mutexes {
     pub(super) fn of(nesting: &Nesting<'_>) -> Self {
         let (code, mut held) = (&nesting.context.code, BTreeMap::new());
-        let locks_mutex = |name: &str| ["pthread_mutex_lock", "mtx_lock"].contains(&name);
+        let locks_mutex = |name: &str| mutex_operation(name) == Some(SyncOp::Lock);
         let locking = nesting.context.executed_calls(|call| matches!(&call.callee, Callee::Direct(name) if locks_mutex(name)));
         let stripes = Stripes::of(code);
         let pointed: BTreeSet<Address> =

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use model::external::{self, Attribute};
 use model::ids::{FunctionId, NodeId};
 
 use super::code::{Code, Point};
@@ -12,7 +13,7 @@ use crate::base::sets::Set;
 
 /// The nodes that ran within such initializers only.
 pub(crate) fn initializers(code: &Code<'_>, execution: &Execution) -> BTreeSet<Point> {
-    let is_once = |name: &str| matches!(name, "pthread_once" | "call_once") || name.starts_with("_ZSt9call_once");
+    let is_once = |name: &str| external::has(name, Attribute::Once);
     let mut found: BTreeSet<Point> = code.functions().flat_map(|function| guarded(code, function)).collect();
     found.extend(code.functions().flat_map(|function| code.points(function)).filter(|&point| code.callee(point).is_some_and(is_once)));
     let (mut work, mut entered): (Vec<Point>, Set<FunctionId>) = (found.iter().copied().collect(), Set::default());
@@ -29,9 +30,13 @@ pub(crate) fn initializers(code: &Code<'_>, execution: &Execution) -> BTreeSet<P
 
 /// The nodes of a function between the acquisition of a static's guard and its release.
 fn guarded(code: &Code<'_>, function: FunctionId) -> Vec<Point> {
-    let calls =
-        |name| -> Vec<NodeId> { code.points(function).filter(|&point| code.callee(point) == Some(name)).map(|(_, node)| node).collect() };
-    let (acquires, releases) = (calls("__cxa_guard_acquire"), calls("__cxa_guard_release"));
+    let calls = |attribute| -> Vec<NodeId> {
+        code.points(function)
+            .filter(|&point| code.callee(point).is_some_and(|name| external::has(name, attribute)))
+            .map(|(_, node)| node)
+            .collect()
+    };
+    let (acquires, releases) = (calls(Attribute::AcquiresGuard), calls(Attribute::ReleasesGuard));
     let barred: Set<NodeId> = acquires.iter().chain(&releases).copied().collect();
     let regions = acquires.iter().flat_map(|&from| releases.iter().map(move |&to| (from, to)));
     let insides = regions.filter_map(|(from, to)| code.flow(function).between(from, to, &barred));

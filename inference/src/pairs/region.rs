@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use model::external::{self, Attribute};
 use model::ids::{FunctionId, NodeId};
 
 use super::candidate::{Refusal, Region};
@@ -29,7 +30,7 @@ pub(crate) enum Span {
 impl Loops {
     /// Whether a node waits as a rule.
     pub(crate) fn waits(&self, context: &Context<'_>, point: Point) -> bool {
-        let is_wait = context.code.call(point).and_then(waits).is_some_and(|name| !name.starts_with("recv") && name != "syscall");
+        let is_wait = context.code.call(point).and_then(waits).is_some_and(|name| !external::has(&name, Attribute::OftenReady));
         is_wait || self.waits_unseen(context, point) || context.execution.at(point).waits >= 0.5
     }
 

@@ -2,21 +2,18 @@
 
 use std::rc::Rc;
 
-use model::external::{self, Blocking, SyncOp};
+use model::external::{self, Attribute, Blocking, SyncOp};
 
 use super::library::is_of_recursive_mutex;
 use super::pointer::{Origin, Pointer, Root, Value};
 use super::run::Run;
 use super::site::{Act, Hold, Imbalance, Release};
 use super::state::{State, find};
-use crate::code::is_allocator;
 
 /// What an attempt to lock returns when it fails. C11's functions return another number, which is no more zero than this.
 const BUSY: i64 = 16;
 /// `PTHREAD_MUTEX_RECURSIVE`, and the bit `mtx_recursive`.
 const RECURSIVE: i64 = 1;
-/// Its last argument is a `unique_lock`, whose first member points to the mutex.
-const CONDITION_WAIT: &str = "_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE";
 
 impl Run<'_, '_> {
     /// The paths after a call, each with its result.
@@ -26,8 +23,10 @@ impl Run<'_, '_> {
         let known = external::lookup(name);
         let row = external::mutexes::find(name);
         let mutex = || object(row.map_or(0, |row| row.operation().1.into()));
-        let act = match (name, known.and_then(|known| known.sync).map(|sync| sync.0)) {
-            (_, Some(op @ (SyncOp::Lock | SyncOp::ReadLock | SyncOp::TryLock | SyncOp::TryReadLock))) => {
+        let has = |attribute| external::has(name, attribute);
+        let is_on_lock = || has(Attribute::Mutex) || has(Attribute::OtherLock);
+        let act = match known.and_then(|known| known.sync).map(|sync| sync.0) {
+            Some(op @ (SyncOp::Lock | SyncOp::ReadLock | SyncOp::TryLock | SyncOp::TryReadLock)) => {
                 let (is_shared, waits) =
                     (matches!(op, SyncOp::ReadLock | SyncOp::TryReadLock), matches!(op, SyncOp::Lock | SyncOp::ReadLock));
                 let is_recursive = row.is_some_and(|row| row.is_recursive) || self.library_frames().any(is_of_recursive_mutex);
@@ -39,46 +38,46 @@ impl Run<'_, '_> {
                 let result = if waits && row.is_some() { Value::Unknown } else { Value::Number(success) };
                 return [(state, result)].into_iter().chain(failed).collect();
             }
-            (_, Some(SyncOp::Unlock)) => {
+            Some(SyncOp::Unlock) => {
                 let held = find(state.held.iter().map(|hold| &hold.mutex), &mutex()).map(|n| state.held[n].mutex.clone());
                 self.facts.releases.insert(Release { place: self.place, frame: self.frames[0], mutex: held.unwrap_or_else(mutex) });
                 self.facts.is_wrapper |= !state.release(&mutex());
                 return vec![(state, Value::Number(0))];
             }
-            (_, Some(SyncOp::Wait)) => {
-                let guarded =
-                    (name == CONDITION_WAIT).then(|| state.load(self.code, &object(1)).pointer().map(|mutex| mutex.resolved(self.code)));
+            Some(SyncOp::Wait) => {
+                let guarded = has(Attribute::TakesUniqueLock)
+                    .then(|| state.load(self.code, &object(1)).pointer().map(|mutex| mutex.resolved(self.code)));
                 let mut waiting = state.clone();
                 self.facts.is_wrapper |=
                     !waiting.release(&guarded.flatten().unwrap_or_else(|| if row.is_some() { mutex() } else { object(1) }));
                 self.record(&waiting, Act::Wait(symbol.clone()));
                 return vec![(state, Value::Unknown)];
             }
-            ("cnd_signal" | "cnd_broadcast", _) | (_, Some(SyncOp::Signal)) => Act::Notify,
-            ("thrd_join", _) | (_, Some(SyncOp::Join)) => Act::Join,
-            ("thrd_create", _) | (_, Some(SyncOp::Create)) => {
+            Some(SyncOp::Signal) => Act::Notify,
+            Some(SyncOp::Join) => Act::Join,
+            Some(SyncOp::Create) => {
                 let routine =
                     |argument: &Value| if let Root::Global(name) = &argument.pointer()?.root { self.code.function(name) } else { None };
                 Act::Start(arguments.iter().find_map(routine).filter(|&routine| self.code.functions[routine].is_project))
             }
-            ("pthread_mutex_init", _) => Act::Initialize { mutex: object(0), is_recursive: argument(1).is_some() },
-            ("mtx_init", _) => {
+            Some(SyncOp::Manage) if has(Attribute::KindInFlags) => {
                 let is_recursive = matches!(arguments.get(1), Some(Value::Number(kind)) if kind & RECURSIVE != 0);
                 is_recursive.then(|| self.record(&state, Act::MakeRecursive));
                 Act::Initialize { mutex: object(0), is_recursive }
             }
-            ("pthread_rwlock_init" | "pthread_spin_init", _) => Act::Initialize { mutex: object(0), is_recursive: false },
-            ("pthread_mutex_destroy" | "pthread_rwlock_destroy" | "pthread_spin_destroy" | "mtx_destroy", _) => Act::Destroy(object(0)),
-            ("pthread_mutexattr_settype", _) if !matches!(arguments.get(1), Some(&Value::Number(kind)) if kind != RECURSIVE) => {
+            Some(SyncOp::Manage) if has(Attribute::Initializes) && is_on_lock() => {
+                Act::Initialize { mutex: object(0), is_recursive: has(Attribute::KindInAttributes) && argument(1).is_some() }
+            }
+            Some(SyncOp::Manage) if has(Attribute::Destroys) && is_on_lock() => Act::Destroy(object(0)),
+            _ if has(Attribute::SetsKind) && !matches!(arguments.get(1), Some(&Value::Number(kind)) if kind != RECURSIVE) => {
                 Act::MakeRecursive
             }
-            // These only keep the address of an object that is to be destroyed later.
-            ("__cxa_atexit" | "__cxa_thread_atexit", _) => return vec![(state, Value::Unknown)],
-            ("__assert_fail" | "abort", _) => Act::Abort,
-            _ if is_allocator(name) => {
+            _ if has(Attribute::DefersDestructor) => return vec![(state, Value::Unknown)],
+            _ if has(Attribute::Aborts) => Act::Abort,
+            _ if has(Attribute::Allocates) => {
                 return vec![(state, Value::of(Pointer::new(Root::Fresh(result))))];
             }
-            ("__cxa_throw", _) => {
+            _ if has(Attribute::Throws) => {
                 self.thrown(&state);
                 return Vec::new();
             }

@@ -2,10 +2,9 @@
 //!
 //! Other functions that return twice, such as `vfork` and `getcontext`, do not tell the later return from the first, or share the frame.
 
-use crate::llvm::{Function, Instruction, Opcode, Value};
+use model::external::{self, Attribute};
 
-/// The symbols of the C library that return 0 at first, and another value after each jump.
-const SETJMP: [&str; 4] = ["setjmp", "_setjmp", "sigsetjmp", "__sigsetjmp"];
+use crate::llvm::{Function, Instruction, Opcode, Value};
 
 /// The calls of a function to which a jump may return.
 pub(crate) fn jump_targets(function: Function<'_>) -> impl Iterator<Item = Instruction<'_>> {
@@ -20,6 +19,6 @@ pub(super) fn returns_twice_otherwise(function: Function<'_>) -> bool {
 fn is_setjmp(call: Instruction<'_>) -> bool {
     call.opcode() == Opcode::LLVMCall
         && call.returns_twice()
-        && SETJMP.contains(&call.called().name().as_str())
+        && external::has(&call.called().name(), Attribute::SetsJump)
         && Value::from(call).ty().integer_bits().is_some()
 }

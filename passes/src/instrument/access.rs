@@ -22,7 +22,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use model::abi;
 use model::external::handed::ENTRY_OF_LIST;
-use model::external::{self, Unseen};
+use model::external::{self, Attribute, Unseen};
 use model::ids::SiteKey;
 use model::operation::{self as by_operation, is_self_synchronized, is_standard_library};
 use model::pair::Rw;
@@ -225,8 +225,8 @@ impl<'m> Context<'_, 'm> {
             return Ok(());
         };
         let (at, rw) = match &*callee.name() {
-            "__cxa_guard_acquire" => (behind(call.instruction)?, Rw::Read),
-            "__cxa_guard_release" | "__cxa_guard_abort" => (call.instruction, Rw::Write),
+            name if external::has(name, Attribute::AcquiresGuard) => (behind(call.instruction)?, Rw::Read),
+            name if external::has_any(name, &[Attribute::ReleasesGuard, Attribute::AbortsGuard]) => (call.instruction, Rw::Write),
             _ => return Ok(()),
         };
         self.builder.before(at);

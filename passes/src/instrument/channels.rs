@@ -2,6 +2,7 @@
 //!
 //! Their notice has a null address, and in place of its site the descriptor or the address of the assembly's operand.
 
+use model::external::{self, Attribute};
 use model::notice::{self, Notice};
 
 use super::access::behind;
@@ -11,15 +12,12 @@ use crate::PassError;
 use crate::extract::{CallPoint, Target};
 use crate::llvm::Builder;
 
-const SENDERS: [&str; 6] = ["write", "writev", "send", "sendto", "sendmsg", "eventfd_write"];
-const RECEIVERS: [&str; 8] = ["read", "__read_chk", "readv", "recv", "__recv_chk", "recvfrom", "recvmsg", "eventfd_read"];
-
 pub(super) fn announce<'m>(call: &CallPoint<'m>, builder: &Builder<'m>, declared: Declared<'m>) -> Result<(), PassError> {
     let (instruction, module) = (call.instruction, declared.module());
     let descriptor = || instruction.argument(0).filter(|first| first.ty().integer_bits().is_some());
     let (channel, notices): (_, &[Notice]) = match call.target {
-        Target::External(callee) if SENDERS.contains(&&*callee.name()) => (descriptor(), &[Notice::Releases]),
-        Target::External(callee) if RECEIVERS.contains(&&*callee.name()) => (descriptor(), &[Notice::Acquires]),
+        Target::External(callee) if external::has(&callee.name(), Attribute::Sends) => (descriptor(), &[Notice::Releases]),
+        Target::External(callee) if external::has(&callee.name(), Attribute::Receives) => (descriptor(), &[Notice::Acquires]),
         Target::Assembly if assembly::purpose(instruction) == Purpose::Synchronizes => {
             (assembly::memory(instruction, module).first().map(|&(address, _)| address), &[Notice::Releases, Notice::Acquires])
         }

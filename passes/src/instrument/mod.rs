@@ -1,7 +1,7 @@
 //! Hooks into bodies, in the order of the work: `escape` finds accesses that need none, `quiet` such functions, `hooks`
 //! declares them, `frame` gives each activation its identity, `cancellation` keeps its cleanups harmless, `access` surrounds accesses and calls, `handed` finds what
 //! functions outside the program are handed, `signature` what names say of that, `assembly` reads inline assembly, `annotations` those of ThreadSanitizer, `libraries` tells of their mutexes, `inline` makes hooks cheap while recording pauses, `spin` shortens loops
-//! for exploration, `several` knows functions that may try for ever, `locals` removes the gate's hooks where inlining shows that they are needless,
+//! for exploration, `locals` removes the gate's hooks where inlining shows that they are needless,
 //! `sized` makes the others cheaper, `suspensions` divides a coroutine into activations. Which nodes there are was collected before (`extract::collect`); nothing here walks code.
 
 mod access;
@@ -19,7 +19,6 @@ mod locals;
 mod memory_orders;
 mod operation;
 mod quiet;
-mod several;
 mod signature;
 mod sized;
 mod spin;
@@ -34,7 +33,6 @@ pub(crate) use inline::inline_hooks;
 pub(crate) use locals::unhook_locals;
 pub(crate) use memory_orders::announce_orders;
 pub(crate) use quiet::quiet_functions;
-pub(crate) use several::takes_several;
 pub(crate) use sized::use_sized_hooks;
 pub(crate) use spin::look_once;
 pub(crate) use suspensions::{OwnLocals, cover_suspensions, uncaptured_locals};

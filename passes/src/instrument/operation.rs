@@ -4,9 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use model::external::Blocking;
 use model::external::handed::{Callee, Object};
 use model::external::kept::Kept;
+use model::external::{Attribute, Blocking, has};
 use model::pair::Rw;
 
 use super::handed;
@@ -67,7 +67,7 @@ pub(super) fn waits(call: &CallPoint<'_>) -> bool {
     let Target::External(callee) = call.target else { return false };
     let name = callee.name();
     let blocks = call.external.is_some_and(|external| external.blocking == Some(Blocking::Peer) && external.sync.is_none());
-    (blocks && !name.starts_with("recv") && name != "syscall") || matches!(name.as_str(), "sched_yield" | "thrd_yield" | "pthread_yield")
+    (blocks && !has(&name, Attribute::OftenReady)) || has(&name, Attribute::Yields)
 }
 
 /// Whether this is `std::cout` or its like, which may be used concurrently, or the result of inserting into one.

@@ -5,7 +5,7 @@
 
 use std::ops::BitOr;
 
-use model::external::{self, SyncOp};
+use model::external::{self, Attribute, SyncOp};
 
 /// A set of effects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -50,21 +50,24 @@ impl Effects {
 
     /// Of a function of POSIX, C or C++, by its linkage name.
     pub(crate) fn of_external(name: &str) -> Self {
-        let when = |part: &str, effects: Self| if name.contains(part) { effects } else { Self::NONE };
+        let has = |attribute| external::has(name, attribute);
         match external::lookup(name).and_then(|known| known.sync).map(|(operation, _)| operation) {
             Some(SyncOp::Lock) => Self::ACQUIRES,
             Some(SyncOp::ReadLock) => Self::ACQUIRES | Self::SHARES,
             Some(SyncOp::TryLock) => Self::TRIES,
             Some(SyncOp::TryReadLock) => Self::TRIES | Self::SHARES,
             Some(SyncOp::Unlock) => Self::RELEASES,
-            Some(SyncOp::Wait) => Self::WAITS | when("timedwait", Self::TIMED) | when("clockwait", Self::TIMED),
-            Some(SyncOp::Signal) if name.contains("broadcast") || name.contains("notify_all") => Self::BROADCASTS,
+            Some(SyncOp::Wait) if has(Attribute::Timed) => Self::WAITS | Self::TIMED,
+            Some(SyncOp::Wait) => Self::WAITS,
+            Some(SyncOp::Signal) if has(Attribute::Broadcasts) => Self::BROADCASTS,
             Some(SyncOp::Signal) => Self::SIGNALS,
             Some(SyncOp::Create) => Self::STARTS,
             Some(SyncOp::Join) => Self::JOINS,
-            _ if ["pthread_mutex_init", "pthread_rwlock_init", "pthread_spin_init", "mtx_init"].contains(&name) => Self::INITIALIZES,
+            Some(SyncOp::Manage) if has(Attribute::Initializes) && (has(Attribute::Mutex) || has(Attribute::OtherLock)) => {
+                Self::INITIALIZES
+            }
             // `std::lock` backs off, and so also releases.
-            _ if name.starts_with("_ZSt4lockI") => Self::ACQUIRES,
+            _ if has(Attribute::LocksSeveral) => Self::ACQUIRES,
             _ => Self::NONE,
         }
     }

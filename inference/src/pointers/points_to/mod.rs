@@ -5,11 +5,10 @@
 //! errs on the side of too few classes, takes no account of order or calling context, and is nearly linear. Property test: a small
 //! interpreter of pointer programs (`tests/points_to.rs`).
 //!
-//! Not handled: pointers in variable arguments and inline assembly, pointers that libraries keep and give back (`library` has what they
+//! Not handled: pointers in variable arguments and inline assembly, pointers that libraries keep and give back (`model::external` has what they
 //! do), and what steps out of one field of a record into the next.
 
 mod classes;
-mod library;
 mod solve;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::external::{PointerEffect as Effect, pointer_effects};
 use model::ids::{PointerId, SiteKey};
 use model::pointer::{Called, Flow, Pointers};
 use model::program::Program;
 
 use super::classes::{Cell, Classes};
-use super::library::{Effect, effects};
 
 /// Everything that the analysis needs to remember while it runs.
 #[derive(Debug, Default)]
@@ -181,7 +181,8 @@ impl<'a> Solver<'a> {
 
     fn call_library(&mut self, site: Option<SiteKey>, name: &str, arguments: &[Option<Cell>], result: Option<Cell>, program: &Program) {
         let argument = |index: usize| arguments.get(index).copied().flatten();
-        let Some(effects) = effects(name) else {
+        // An unknown function is taken to return memory of its own, and to call the functions among its arguments with those behind them.
+        let Some(effects) = pointer_effects(name) else {
             let cells: Vec<Cell> = arguments.iter().flatten().copied().collect();
             self.handed.extend((0..cells.len()).map(|index| (cells[index], cells[index + 1..].to_vec())));
             return;

@@ -1,4 +1,4 @@
-//! The terms in which the tables describe a function: memory touched, synchronization and blocking.
+//! The terms in which the tables describe a function: memory touched, synchronization, blocking and pointers.
 
 /// A synchronization operation by a library call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -83,6 +83,43 @@ pub struct Range {
     pub length: Length,
     /// Whether it is accessed as an atomic object is.
     pub atomic: bool,
+}
+
+/// One effect of a call on pointers. Numbers are those of arguments.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PointerEffect {
+    /// It returns an argument, or what lies in the same object.
+    Returns(usize),
+    /// It copies what one argument points to, to where the other one does.
+    Copies {
+        /// The target.
+        to: usize,
+        /// The source.
+        from: usize,
+    },
+    /// It calls an argument with others, before it returns.
+    Calls {
+        /// The function.
+        function: usize,
+        /// What it is given.
+        with: &'static [usize],
+    },
+    /// It has an argument called with others some time: by another thread, at the end, at a signal.
+    Registers {
+        /// The function.
+        function: usize,
+        /// What it is given.
+        with: &'static [usize],
+    },
+    /// It calls what this global holds, before it returns.
+    CallsStored(&'static str),
+    /// It calls a method of the object that a smart pointer, its argument, points to: any slot of the virtual table.
+    CallsMethodOf(usize),
+    /// It stores the second argument for `Recalls` of the same first one.
+    Keeps,
+    /// It returns what was stored.
+    Recalls,
 }
 
 /// What we know of one external function.

@@ -1,12 +1,12 @@
-//! What code outside the program does, as far as we know it: one table, used by the recording and gating instrumentation,
-//! by inference and by the runtime alike (memory touched, synchronization, blocking). How it conducts itself otherwise (whether it
-//! returns soon, starts threads, throws, keeps state of its own) is in `conduct`.
+//! What code outside the program does, as far as we know it. One table, `tables/calls.rs`, serves every stage: memory touched,
+//! synchronization, blocking, effects on pointers, and attributes. A stage that needs another fact adds an attribute, not a list of names.
 //!
 //! Which functions take formats is in `formatted`, and what a format says in `format`.
 //! What else functions do with pointers that they are handed is in `handed`; only exploration asks for that. To recording and inference, an external
 //! function that is not in the table touches nothing of the program's.
 
 mod argument;
+mod attribute;
 mod effect;
 mod symbol;
 
@@ -14,12 +14,18 @@ pub mod format;
 
 mod tables;
 
+#[doc(hidden)]
+pub use attribute::Attribute;
+#[doc(hidden)]
+pub use effect::PointerEffect;
 pub use effect::{Blocking, External, Length, Range, SyncOp};
 pub use symbol::plain;
 pub use tables::conduct::{
     Unseen, ends_the_process, is_of_libraries, is_quick, may_throw, raw_call_waits, sets_signal_handler, starts_no_thread, unseen,
 };
 pub use tables::effects::{gives_back, lookup};
+#[doc(hidden)]
+pub use tables::effects::{has, has_any, is_listed, mutex_operation, pointer_effects};
 #[doc(hidden)]
 pub use tables::mutexes;
 pub use tables::{formatted, handed, kept};

@@ -1,94 +1,18 @@
 //! How functions outside the program conduct themselves: whether they return soon, start threads, throw, end the process, or keep state
-//! that no hook sees. The memory they touch, and how they synchronize and wait, is in the table of `external`.
+//! that no hook sees. The answers come from the table of library calls, and from the prefixes of the C++ library.
 //!
 //! A function that is not known may do any of these, but for throwing and ending the process.
 
-use super::effects::{lookup, standard};
-use crate::code::external::symbol::{plain, row};
-
-/// What is known of a function outside the table of `external`.
-#[derive(Clone, Copy, PartialEq, Eq)]
-struct Conduct {
-    /// It returns soon.
-    quick: bool,
-    /// It starts no thread.
-    single: bool,
-    /// Its next result depends on nothing but memory that hooks see and what exploration models.
-    plain: bool,
-}
-
-const UNKNOWN: Conduct = Conduct { quick: false, single: false, plain: false };
-/// It allocates, formats, compares, converts, fails, tells the time, or says something of a descriptor.
-const QUICK: Conduct = Conduct { quick: true, single: true, plain: true };
-const SINGLE: Conduct = Conduct { single: true, ..UNKNOWN };
-/// It hands on to the kernel, or tells what does not change.
-const PLAIN: Conduct = Conduct { plain: true, ..UNKNOWN };
-/// It draws random numbers.
-const DRAWS: Conduct = Conduct { plain: false, ..QUICK };
-const BOTH: Conduct = Conduct { quick: false, ..QUICK };
-
-/// Sorted by name, so that it can be searched.
-#[rustfmt::skip]
-static CONDUCT: &[(&str, Conduct)] = &[
-    ("_Exit", PLAIN), ("__assert_fail", QUICK), ("__ctype_b_loc", BOTH), ("__ctype_tolower_loc", BOTH), ("__ctype_toupper_loc", BOTH),
-    ("__cxa_thread_atexit_impl", PLAIN), ("__errno_location", QUICK), ("__sched_yield", PLAIN), ("__sysv_signal", SINGLE),
-    ("_exit", QUICK), ("abort", QUICK), ("abs", BOTH), ("access", SINGLE), ("alarm", PLAIN),
-    ("aligned_alloc", QUICK), ("atan", PLAIN), ("atan2", PLAIN), ("atexit", BOTH), ("bind", SINGLE),
-    ("bsearch", PLAIN), ("calloc", QUICK), ("cbrt", PLAIN), ("ceil", PLAIN), ("chdir", SINGLE), ("chmod", SINGLE), ("chown", SINGLE),
-    ("clock", BOTH), ("clock_gettime", QUICK), ("close", SINGLE), ("closedir", SINGLE), ("cos", PLAIN), ("difftime", PLAIN),
-    ("dup", SINGLE), ("dup2", SINGLE), ("epoll_create1", QUICK), ("epoll_ctl", QUICK), ("event_add", SINGLE), ("event_assign", SINGLE),
-    ("event_base_get_method", SINGLE), ("event_base_new", SINGLE), ("event_base_new_with_config", SINGLE), ("event_base_set", SINGLE),
-    ("event_config_avoid_method", SINGLE), ("event_config_free", SINGLE), ("event_config_new", SINGLE), ("event_config_set_flag", SINGLE),
-    ("event_del", SINGLE), ("event_get_method", SINGLE), ("event_get_version", SINGLE), ("event_init", SINGLE), ("event_new", SINGLE),
-    ("event_set", SINGLE), ("eventfd", QUICK), ("exit", QUICK), ("exp", PLAIN), ("fabs", PLAIN), ("fchmod", SINGLE), ("fchown", SINGLE),
-    ("fcntl", SINGLE), ("fdopen", SINGLE), ("feof", SINGLE), ("ferror", SINGLE), ("ffs", PLAIN), ("fgetc", SINGLE), ("fileno", BOTH),
-    ("floor", PLAIN), ("fmax", PLAIN), ("fmin", PLAIN), ("fmod", PLAIN), ("fopen", SINGLE), ("fopen64", SINGLE), ("fork", BOTH),
-    ("fputc", QUICK), ("freeaddrinfo", SINGLE), ("frexp", PLAIN), ("fseek", SINGLE), ("fseeko", SINGLE), ("fstat", SINGLE),
-    ("fstat64", SINGLE), ("fsync", SINGLE), ("ftell", SINGLE), ("ftello", SINGLE), ("ftruncate", SINGLE), ("get_nprocs", BOTH),
-    ("get_nprocs_conf", PLAIN), ("getc", SINGLE), ("getchar", SINGLE), ("getcwd", SINGLE), ("getegid", BOTH), ("getentropy", SINGLE),
-    ("getenv", QUICK), ("geteuid", BOTH), ("getgid", BOTH), ("getgrgid", SINGLE), ("getgrnam", SINGLE), ("gethostname", SINGLE),
-    ("getopt", SINGLE), ("getopt_long", SINGLE), ("getpagesize", BOTH), ("getpeername", QUICK), ("getpid", QUICK), ("getppid", BOTH),
-    ("getpwnam", SINGLE), ("getpwuid", SINGLE), ("getrandom", SINGLE), ("getrlimit", SINGLE), ("getrusage", SINGLE), ("getsockname", QUICK),
-    ("getsockopt", QUICK), ("getsubopt", SINGLE), ("gettid", PLAIN), ("gettimeofday", QUICK), ("getuid", BOTH), ("gmtime", SINGLE),
-    ("htonl", PLAIN), ("htons", PLAIN), ("hypot", PLAIN), ("inet_ntop", PLAIN), ("inet_pton", PLAIN), ("initgroups", SINGLE),
-    ("isalnum", QUICK), ("isalpha", BOTH), ("isatty", BOTH), ("isdigit", BOTH), ("islower", PLAIN), ("isprint", PLAIN), ("ispunct", PLAIN),
-    ("isspace", BOTH), ("isupper", BOTH), ("isxdigit", PLAIN), ("kill", BOTH), ("labs", BOTH), ("ldexp", PLAIN), ("listen", QUICK),
-    ("llabs", PLAIN), ("localtime", SINGLE), ("log", PLAIN), ("log10", PLAIN), ("log2", PLAIN), ("lrint", PLAIN), ("lround", PLAIN),
-    ("lseek", SINGLE), ("lseek64", SINGLE), ("lstat", SINGLE), ("lstat64", SINGLE), ("madvise", SINGLE), ("malloc", QUICK),
-    ("malloc_usable_size", PLAIN), ("memalign", PLAIN), ("memccpy", PLAIN), ("mkdir", SINGLE), ("mkstemp", SINGLE), ("mlock", SINGLE),
-    ("mlockall", SINGLE), ("mmap", SINGLE), ("mmap64", SINGLE), ("modf", PLAIN), ("mprotect", SINGLE), ("munmap", SINGLE),
-    ("nearbyint", PLAIN), ("nice", BOTH), ("ntohl", PLAIN), ("ntohs", PLAIN), ("open", SINGLE), ("open64", SINGLE), ("opendir", SINGLE),
-    ("perror", QUICK), ("pipe", SINGLE), ("pipe2", SINGLE), ("popen", PLAIN), ("posix_fadvise", SINGLE), ("posix_memalign", QUICK),
-    ("posix_spawn", PLAIN), ("posix_spawnp", PLAIN), ("pow", PLAIN), ("prctl", SINGLE), ("pthread_attr_destroy", SINGLE),
-    ("pthread_attr_getstacksize", SINGLE), ("pthread_attr_init", SINGLE), ("pthread_attr_setdetachstate", SINGLE),
-    ("pthread_attr_setstacksize", SINGLE), ("pthread_condattr_destroy", SINGLE), ("pthread_condattr_init", SINGLE),
-    ("pthread_condattr_setclock", SINGLE), ("pthread_getspecific", QUICK), ("pthread_key_create", SINGLE),
-    ("pthread_mutexattr_destroy", SINGLE), ("pthread_mutexattr_init", SINGLE), ("pthread_mutexattr_settype", SINGLE),
-    ("pthread_rwlockattr_init", SINGLE), ("pthread_self", QUICK), ("pthread_setname_np", SINGLE), ("pthread_setspecific", QUICK),
-    ("pthread_sigmask", SINGLE), ("pthread_sigqueue", PLAIN), ("putc", BOTH), ("putchar", QUICK), ("pvalloc", PLAIN), ("qsort_r", PLAIN),
-    ("raise", BOTH), ("rand", DRAWS), ("random", DRAWS), ("random_r", SINGLE), ("rawmemchr", PLAIN), ("readdir", SINGLE),
-    ("readlink", SINGLE), ("realpath", SINGLE), ("remove", SINGLE), ("rename", SINGLE), ("rewind", SINGLE), ("rint", PLAIN),
-    ("rmdir", SINGLE), ("round", PLAIN), ("sched_getaffinity", SINGLE), ("sched_yield", PLAIN), ("setbuf", BOTH), ("setegid", SINGLE),
-    ("setenv", SINGLE), ("seteuid", SINGLE), ("setgid", SINGLE), ("setgroups", SINGLE), ("setitimer", PLAIN), ("setlinebuf", SINGLE),
-    ("setlocale", SINGLE), ("setrlimit", SINGLE), ("setsid", SINGLE), ("setsockopt", QUICK), ("setuid", SINGLE), ("setvbuf", BOTH),
-    ("shutdown", QUICK), ("sigaction", BOTH), ("sigaddset", BOTH), ("sigaltstack", SINGLE), ("sigdelset", BOTH), ("sigemptyset", BOTH),
-    ("sigfillset", BOTH), ("signal", BOTH), ("sigprocmask", BOTH), ("sin", PLAIN), ("socket", SINGLE), ("sqrt", PLAIN), ("srand", DRAWS),
-    ("srandom", SINGLE), ("stat", SINGLE), ("stat64", SINGLE), ("strcoll", PLAIN), ("strerror", QUICK), ("strerror_r", BOTH),
-    ("strsignal", PLAIN), ("strtok", SINGLE), ("strtoumax", SINGLE), ("sysconf", BOTH), ("tan", PLAIN), ("time", QUICK), ("times", SINGLE),
-    ("timespec_get", PLAIN), ("tolower", QUICK), ("toupper", QUICK), ("trunc", PLAIN), ("tzset", SINGLE), ("umask", BOTH),
-    ("uname", SINGLE), ("ungetc", SINGLE), ("unlink", SINGLE), ("unsetenv", SINGLE), ("utime", SINGLE), ("utimes", SINGLE),
-    ("valloc", PLAIN), ("vasprintf", PLAIN), ("vfork", PLAIN), ("vfprintf", QUICK), ("vprintf", QUICK), ("wcslen", PLAIN),
-];
-
-/// What is known of this function.
-fn conduct(name: &str) -> Conduct {
-    row(CONDUCT, name, |(known, _)| known).map_or(UNKNOWN, |(_, conduct)| *conduct)
-}
+use super::effects::{has, has_any, lookup, standard};
+use crate::code::external::attribute::Attribute::{
+    EndsProcess, EventLoop, NoThread, Once, Quick, Random, ReadsAhead, SetsHandler, Stateless,
+};
+use crate::code::external::effect::SyncOp;
 
 /// Whether a function is known as one of the C library's.
 pub(crate) fn is_of_c(name: &str) -> bool {
     const OTHERS: &str = "event_";
-    (conduct(name) != UNKNOWN || standard(name).is_some()) && !name.starts_with(OTHERS) && !LOOPS.contains(&name)
+    (has_any(name, &[Quick, NoThread, Stateless]) || standard(name).is_some()) && !name.starts_with(OTHERS) && !has(name, EventLoop)
 }
 
 /// Whether a function is one of C's for threads, by its name.
@@ -103,7 +27,7 @@ pub fn is_quick(name: &str) -> bool {
     const READING: [&str; 2] = ["basic_istream", "getline"];
     const LIBRARY: [&str; 9] = ["llvm.", "_ZNSt", "_ZNKSt", "_ZSt", "_Zn", "_Zd", "__cxa_", "__clang_", "_Unwind_"];
     lookup(name).is_some()
-        || conduct(name).quick
+        || has(name, Quick)
         || (LIBRARY.iter().any(|prefix| name.starts_with(prefix)) && !READING.iter().any(|part| name.contains(part)))
 }
 
@@ -145,63 +69,23 @@ impl Unseen {
 /// output does not come back.
 #[must_use]
 pub fn unseen(name: &str) -> Unseen {
-    const NUMBERS: [&str; 16] = [
-        "arc4random",
-        "arc4random_uniform",
-        "drand48",
-        "drand48_r",
-        "erand48",
-        "jrand48",
-        "lrand48",
-        "lrand48_r",
-        "mrand48",
-        "nrand48",
-        "rand",
-        "rand_r",
-        "random",
-        "random_r",
-        "rdrand",
-        "srand",
-    ];
     const STREAMS: [&str; 3] = ["stream", "filebuf", "getline"];
-    if NUMBERS.contains(&name) || name.contains("random_device") {
+    if has(name, Random) || name.contains("random_device") {
         return Unseen::Numbers;
     }
     let is_cpp = name.starts_with("_Z");
     let quiet = match lookup(name) {
-        Some(known) => known.blocking.is_none() || !(LOOPS.contains(&name) || INPUT.contains(&plain(name))),
+        Some(_) => !has_any(name, &[EventLoop, ReadsAhead]),
         None if is_cpp => is_quick(name) && !STREAMS.iter().any(|stream| name.contains(stream)),
-        None => is_quick(name) || is_of_threads(name) || conduct(name).plain || name.starts_with("__atomfix_"),
+        None => is_quick(name) || is_of_threads(name) || has(name, Stateless) || name.starts_with("__atomfix_"),
     };
     if quiet { Unseen::Nothing } else { Unseen::State }
 }
 
-/// Loops of libraries that call back.
-const LOOPS: [&str; 6] = ["event_base_dispatch", "event_base_loop", "event_dispatch", "event_loop", "g_main_loop_run", "uv_run"];
-
-/// Functions of the table that read what was read ahead.
-const INPUT: [&str; 6] = ["fgets", "fread", "fscanf", "getdelim", "getline", "scanf"];
-
 /// Whether an external function ends the process: what follows it never runs.
 #[must_use]
 pub fn ends_the_process(name: &str) -> bool {
-    const ENDING: [&str; 14] = [
-        "_Exit",
-        "__assert_fail",
-        "__assert_perror_fail",
-        "__fortify_fail",
-        "__stack_chk_fail",
-        "_exit",
-        "abort",
-        "err",
-        "errx",
-        "exit",
-        "quick_exit",
-        "verr",
-        "verrx",
-        "_ZSt9terminatev",
-    ];
-    ENDING.contains(&name)
+    has(name, EndsProcess)
 }
 
 /// Whether an external function may throw an exception of C++: as those of C++ may, by their names, and those that do nothing else.
@@ -211,50 +95,48 @@ pub fn may_throw(name: &str) -> bool {
     !ends_the_process(name) && (name.starts_with("_Z") || THROWING.iter().any(|prefix| name.starts_with(prefix)))
 }
 
-/// Functions that make a function of the program run when a signal comes: on the thread that gets it, at any time from then on.
-static HANDLER_SETTERS: &[&str] = &["__sysv_signal", "bsd_signal", "sigaction", "signal", "sigset"];
-
 /// Whether a call of an external function makes one of the program's run at any time from then on, by a signal.
 #[must_use]
 pub fn sets_signal_handler(name: &str) -> bool {
-    HANDLER_SETTERS.contains(&name)
+    has(name, SetsHandler)
 }
 
 /// Whether a call of an external function is known to start no thread, nor to run code of the program that might, other than what it is
 /// handed and calls back before it returns, and handlers of signals.
 #[must_use]
 pub fn starts_no_thread(name: &str) -> bool {
-    const STARTERS: [&str; 4] = ["call_once", "pthread_create", "pthread_once", "thrd_create"];
+    let creates = standard(name).is_some_and(|known| matches!(known.sync, Some((SyncOp::Create, _))));
     // Of the C++ library: `std::thread`, `std::async` and what belongs to them.
     let of_threads = name.starts_with("_Z") && ["thread", "async", "future"].iter().any(|part| name.contains(part));
-    !STARTERS.contains(&name) && !LOOPS.contains(&name) && !of_threads && (is_quick(name) || conduct(name).single)
+    !creates && !has_any(name, &[Once, EventLoop]) && !of_threads && (is_quick(name) || has(name, NoThread))
 }
 
 /// Whether a function has the name of a library's, so that the libraries call it where a program defines one of its own: `malloc`, or
 /// an operator of C++ that allocates.
 #[must_use]
 pub fn is_of_libraries(name: &str) -> bool {
-    let listed = standard(name).is_some() || conduct(name).single;
+    let listed = standard(name).is_some() || has_any(name, &[Quick, NoThread]);
     listed || ["_Znw", "_Zna", "_Zdl", "_Zda"].iter().any(|operator| name.starts_with(operator))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::code::external::attribute::Attribute;
+    use crate::code::external::tables::calls::CALLS;
 
-    fn known(of: fn(Conduct) -> bool) -> impl Iterator<Item = &'static str> {
-        CONDUCT.iter().filter(move |(_, conduct)| of(*conduct)).map(|(name, _)| *name)
+    fn known(attributes: &[Attribute]) -> impl Iterator<Item = &'static str> {
+        CALLS.iter().map(|row| row.external.name).filter(move |name| has_any(name, attributes))
     }
 
     #[test]
-    fn the_table_is_sorted_and_leaves_out_what_the_other_one_has() {
-        assert!(CONDUCT.windows(2).all(|pair| pair[0].0 < pair[1].0));
-        assert_eq!(known(|_| true).find(|name| lookup(name).is_some()), None);
+    fn a_row_with_effects_does_not_repeat_what_they_imply() {
+        assert_eq!(known(&[Quick, NoThread, Stateless, Attribute::MayBlock]).find(|name| lookup(name).is_some()), None);
     }
 
     #[test]
     fn functions_with_state_of_their_own_are_told_from_those_that_are_modeled_or_have_none() {
-        assert!(known(|conduct| conduct.plain).all(|name| unseen(name) == Unseen::Nothing));
+        assert!(known(&[Quick, Stateless]).filter(|name| !has(name, Random)).all(|name| unseen(name) == Unseen::Nothing));
         for name in
             ["memcpy", "pthread_yield", "sem_wait", "usleep", "clock_gettime", "printf", "_ZNSt6chrono3_V212steady_clock3nowEv", "_Znwm"]
         {
@@ -280,7 +162,7 @@ mod tests {
 
     #[test]
     fn what_starts_threads_is_not_among_what_does_not() {
-        assert!(known(|conduct| conduct.single).all(starts_no_thread));
+        assert!(known(&[Quick, NoThread]).all(starts_no_thread));
         assert!(starts_no_thread("calloc") && starts_no_thread("pthread_mutex_init") && starts_no_thread("_ZNSt6vectorIiE"));
         for starter in ["pthread_create", "pthread_once", "thrd_create", "_ZNSt6thread15_M_start_threadE", "event_base_loop"] {
             assert!(!starts_no_thread(starter), "{starter}");
@@ -289,7 +171,7 @@ mod tests {
 
     #[test]
     fn quick_functions_are_sorted_and_long_ones_are_not_among_them() {
-        assert!(known(|conduct| conduct.quick).all(is_quick));
+        assert!(known(&[Quick]).all(is_quick));
         assert!(!is_quick("_ZStrsIcSt11char_traitsIcESaIcEERSt13basic_istreamIT_T0_ES7_RNSt7__cxx1112basic_stringIS4_S5_T1_EE"));
         assert!(is_quick("memcpy") && is_quick("llvm.memcpy") && is_quick("_Znwm") && !is_quick("BZ2_bzBuffToBuffCompress"));
     }

@@ -6,6 +6,7 @@
 use super::effects;
 use super::{conduct, formatted};
 use crate::base::pair::Rw;
+use crate::code::external::attribute::Attribute;
 use crate::code::external::symbol::{plain, row};
 
 pub use crate::code::external::argument::{Callee, ENTRY_OF_LIST, Handing, Object};
@@ -28,7 +29,10 @@ pub fn handed(name: &str, is_of_c: bool) -> Handed {
     const THREADS_OF_CPP: [&str; 6] = ["thread", "mutex", "condition_variable", "call_once", "__future_base", "__atomic_futex"];
     let is_of_threads = conduct::is_of_threads(name) && !name.contains("attr_") && row(TELLS_OF_THREADS, name, |known| known).is_none();
     let is_modelled = effects::standard(name).is_some_and(|known| known.sync.is_some());
-    if row(KEEPS, name, |known| known).is_some() || COMPILERS.iter().any(|prefix| name.starts_with(prefix)) || is_of_threads || is_modelled
+    if effects::has(name, Attribute::IgnoresPointees)
+        || COMPILERS.iter().any(|prefix| name.starts_with(prefix))
+        || is_of_threads
+        || is_modelled
     {
         return Handed::Nothing;
     }
@@ -115,15 +119,6 @@ pub fn only_reads(name: &str, argument: usize) -> bool {
     let is_format = formatted::format(name).is_some_and(|format| usize::from(format.argument) == argument);
     is_format || row(READS, name, |(known, _)| known).is_some_and(|(_, arguments)| arguments.contains(&argument))
 }
-
-/// Functions that touch nothing that they are handed, or whose doings are announced otherwise. Sorted.
-#[rustfmt::skip]
-static KEEPS: &[&str] = &[
-    "__assert_fail", "__assert_perror_fail", "__sigsetjmp", "_longjmp", "_setjmp", "at_quick_exit", "atexit",
-    "call_once", "dladdr", "dlclose", "dlerror", "dlopen", "dlsym", "flockfile", "ftrylockfile", "funlockfile", "longjmp", "madvise",
-    "malloc_usable_size", "mincore", "mlock", "mmap", "mmap64", "mprotect", "mremap", "msync", "munlock", "munmap", "on_exit", "setjmp",
-    "siglongjmp", "signal", "sigsetjmp",
-];
 
 /// Functions of threads that are handed memory which is no lock. Sorted.
 #[rustfmt::skip]
@@ -285,7 +280,6 @@ mod tests {
     fn the_tables_are_sorted() {
         assert!(TELLS_OF_THREADS.windows(2).all(|pair| pair[0] < pair[1]));
         assert!(REACHES.windows(2).all(|pair| pair[0] < pair[1]));
-        assert!(KEEPS.windows(2).all(|pair| pair[0] < pair[1]));
         assert!(STREAMS.windows(2).all(|pair| pair[0].0 < pair[1].0));
         assert!(READS.windows(2).all(|pair| pair[0].0 < pair[1].0));
     }

@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use crate::code::external::attribute::Attribute;
 use crate::code::external::effect::{Blocking, External, SyncOp};
 use SyncOp::{Lock, ReadLock, Signal, TryLock, TryReadLock, Unlock, Wait};
 
@@ -14,7 +15,12 @@ pub struct Row {
     pub is_recursive: bool,
     /// Where its code is.
     pub body: Body,
+    // invariant: among `ATTRIBUTES`.
+    pub(super) attributes: &'static [Attribute],
 }
+
+/// The attributes that these rows can have. A question about any other is spared the search by name.
+pub(super) const ATTRIBUTES: [Attribute; 2] = [Attribute::Timed, Attribute::Broadcasts];
 
 /// Where a function's code is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +37,12 @@ pub enum Body {
 #[must_use]
 pub const fn row(name: &'static str, op: SyncOp) -> Row {
     let (objects, blocking): (&[u8], _) = if matches!(op, Wait) { (&[0, 1], Some(Blocking::Peer)) } else { (&[0], None) };
-    Row { external: External { name, ranges: &[], sync: Some((op, objects)), blocking }, is_recursive: false, body: Body::Prebuilt }
+    Row {
+        external: External { name, ranges: &[], sync: Some((op, objects)), blocking },
+        is_recursive: false,
+        body: Body::Prebuilt,
+        attributes: &[],
+    }
 }
 
 impl Row {
@@ -45,6 +56,14 @@ impl Row {
 
     const fn forwarding(self) -> Self {
         Self { body: Body::Forwarding, ..self }
+    }
+
+    const fn timed(self) -> Self {
+        Self { attributes: &[Attribute::Timed], ..self }
+    }
+
+    const fn broadcasts(self) -> Self {
+        Self { attributes: &[Attribute::Broadcasts], ..self }
     }
 
     const fn recursive(self) -> Self {
@@ -66,9 +85,9 @@ static ROWS: &[Row] = &[
     row("g_mutex_trylock", TryLock),
     row("g_mutex_unlock", Unlock),
     row("g_cond_wait", Wait),
-    row("g_cond_wait_until", Wait),
+    row("g_cond_wait_until", Wait).timed(),
     row("g_cond_signal", Signal),
-    row("g_cond_broadcast", Signal),
+    row("g_cond_broadcast", Signal).broadcasts(),
     row("g_rec_mutex_lock", Lock).forwarding().recursive(),
     row("g_rec_mutex_trylock", TryLock).forwarding().recursive(),
     row("g_rec_mutex_unlock", Unlock).forwarding(),
@@ -94,7 +113,7 @@ static ROWS: &[Row] = &[
     row("QReadWriteLock::unlock", Unlock).inline(),
     row("QWaitCondition::wait", Wait).inline(),
     row("QWaitCondition::wakeOne", Signal),
-    row("QWaitCondition::wakeAll", Signal),
+    row("QWaitCondition::wakeAll", Signal).broadcasts(),
     row("absl::Mutex::Lock", Lock),
     row("absl::Mutex::lock", Lock),
     row("absl::Mutex::LockWhen", Lock),
@@ -112,13 +131,13 @@ static ROWS: &[Row] = &[
     row("absl::Mutex::ReaderUnlock", Unlock),
     row("absl::Mutex::unlock_shared", Unlock),
     row("absl::Mutex::Await", Wait).on(&[0, 0]),
-    row("absl::Mutex::AwaitWithTimeout", Wait).on(&[0, 0]),
-    row("absl::Mutex::AwaitWithDeadline", Wait).on(&[0, 0]),
+    row("absl::Mutex::AwaitWithTimeout", Wait).timed().on(&[0, 0]),
+    row("absl::Mutex::AwaitWithDeadline", Wait).timed().on(&[0, 0]),
     row("absl::CondVar::Wait", Wait),
-    row("absl::CondVar::WaitWithTimeout", Wait),
-    row("absl::CondVar::WaitWithDeadline", Wait),
+    row("absl::CondVar::WaitWithTimeout", Wait).timed(),
+    row("absl::CondVar::WaitWithDeadline", Wait).timed(),
     row("absl::CondVar::Signal", Signal),
-    row("absl::CondVar::SignalAll", Signal),
+    row("absl::CondVar::SignalAll", Signal).broadcasts(),
     row("tbb::mutex::lock", Lock).inline(),
     row("tbb::mutex::try_lock", TryLock).inline(),
     row("tbb::mutex::unlock", Unlock).inline(),

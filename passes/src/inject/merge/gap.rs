@@ -10,13 +10,10 @@ use std::collections::HashSet;
 
 use model::abi;
 use model::budget::{METERED, TABLE};
-use model::external::{SyncOp, is_of_libraries, lookup};
+use model::external::{SyncOp, is_of_libraries, lookup, mutex_operation};
 
 use super::scope::{Scopes, calls, following, reachable, reaching};
 use crate::llvm::{Function, Instruction, Opcode, Value};
-
-/// The functions that lock and unlock each family of mutexes.
-const FAMILIES: [[&str; 2]; 2] = [["pthread_mutex_lock", "pthread_mutex_unlock"], ["mtx_lock", "mtx_unlock"]];
 
 pub(super) struct Gap<'m> {
     pub(super) unlock: Instruction<'m>,
@@ -29,9 +26,9 @@ pub(super) struct Gap<'m> {
 impl<'m> Gap<'m> {
     /// That of an unlock, if the mutex can stay locked in it.
     pub(super) fn after(unlock: Instruction<'m>, scopes: &Scopes<'m>) -> Option<Self> {
-        let [lock, _] = FAMILIES.into_iter().find(|[_, name]| is_call_of(unlock, name))?;
+        is_unlock(unlock).then_some(())?;
         let is_relock =
-            |one: Instruction<'m>| scopes.inside.contains(&one) && is_call_of(one, lock) && one.argument(0) == unlock.argument(0);
+            |one: Instruction<'m>| scopes.inside.contains(&one) && is_call_of(one, SyncOp::Lock) && one.argument(0) == unlock.argument(0);
         let within = |one: Instruction<'m>| if scopes.inside.contains(&one) { following(one) } else { Vec::new() };
         let onward = |one: Instruction<'m>| if is_relock(one) { Vec::new() } else { within(one) };
         let all = reachable(following(unlock), onward);
@@ -49,7 +46,7 @@ impl<'m> Gap<'m> {
 /// Whether the gaps do all that the scopes are for: no other call in them could unlock a mutex, or mark one as needed.
 pub(super) fn suffice(gaps: &[Gap<'_>], scopes: &Scopes<'_>) -> bool {
     let merged: HashSet<_> = gaps.iter().map(|gap| gap.unlock).collect();
-    let is_known = |one: Instruction<'_>| !one.is_call() || is_quiet(one) || FAMILIES.iter().any(|[lock, _]| is_call_of(one, lock));
+    let is_known = |one: Instruction<'_>| !one.is_call() || is_quiet(one) || is_call_of(one, SyncOp::Lock);
     scopes.inside.iter().all(|&one| is_known(one) || merged.contains(&one))
 }
 
@@ -79,12 +76,13 @@ fn is_condition_wait(call: Instruction<'_>) -> bool {
 }
 
 pub(super) fn is_unlock(one: Instruction<'_>) -> bool {
-    FAMILIES.iter().any(|[_, unlock]| is_call_of(one, unlock))
+    is_call_of(one, SyncOp::Unlock)
 }
 
-/// A program's own function of that name may do anything.
-fn is_call_of(one: Instruction<'_>, name: &str) -> bool {
-    one.opcode() == Opcode::LLVMCall && one.called().as_function().is_some_and(|callee| !callee.is_defined() && callee.name() == name)
+/// A program's own function with the name of a mutex call may do anything.
+fn is_call_of(one: Instruction<'_>, operation: SyncOp) -> bool {
+    one.opcode() == Opcode::LLVMCall
+        && one.called().as_function().is_some_and(|callee| !callee.is_defined() && mutex_operation(&callee.name()) == Some(operation))
 }
 
 /// Whether it synchronizes with no thread. An injected lock may wait, but the runtime breaks a cycle through it; not so an injected order.

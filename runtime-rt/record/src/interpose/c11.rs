@@ -13,6 +13,8 @@ static TIMEDLOCK: Next = Next::new(c"mtx_timedlock");
 static UNLOCK: Next = Next::new(c"mtx_unlock");
 static WAIT: Next = Next::new(c"cnd_wait");
 static TIMEDWAIT: Next = Next::new(c"cnd_timedwait");
+static SIGNAL: Next = Next::new(c"cnd_signal");
+static BROADCAST: Next = Next::new(c"cnd_broadcast");
 
 /// `thrd_success` of glibc.
 const SUCCESS: c_int = 0;
@@ -68,5 +70,15 @@ extern "C" fn timedwait(_condition: *mut c_void, mutex: *mut c_void) -> *mut c_v
     TIMEDWAIT.address()
 }
 
+extern "C" fn signal(_condition: *mut c_void) -> *mut c_void {
+    perturb();
+    SIGNAL.address()
+}
+
+extern "C" fn broadcast(_condition: *mut c_void) -> *mut c_void {
+    perturb();
+    BROADCAST.address()
+}
+
 weak!(mtx_lock => lock, mtx_trylock => trylock, mtx_timedlock => timedlock, mtx_unlock => unlock);
-weak_before!(cnd_wait => wait, cnd_timedwait => timedwait);
+weak_before!(cnd_wait => wait, cnd_timedwait => timedwait, cnd_signal => signal, cnd_broadcast => broadcast);

@@ -25,6 +25,7 @@ makes! {
     pthread_mutex_init, mutex_init, MUTEX_INIT, c"pthread_mutex_init";
     pthread_rwlock_init, rwlock_init, RWLOCK_INIT, c"pthread_rwlock_init";
     pthread_spin_init, spin_init, SPIN_INIT, c"pthread_spin_init";
+    mtx_init, c11_init, C11_INIT, c"mtx_init";
 }
 
 /// A lock was taken.

@@ -65,7 +65,7 @@ pub(super) const KEPT_WARNING: &str = "-fmodules-ignore-macro=";
 const LTO_NOTE: &str = "-flto is ignored: objects are compiled to native code, and carry their bitcode beside it";
 
 /// Options whose value is the next argument, so that it is not taken for an option itself.
-pub const VALUED: &[&str] = &[
+pub const VALUED_OPTIONS: &[&str] = &[
     "-o",
     "-x",
     "-I",
@@ -156,7 +156,7 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
             }
             continue;
         }
-        let value = VALUED.iter().any(|option| option.as_bytes() == text).then(|| arguments.next()).flatten();
+        let value = VALUED_OPTIONS.iter().any(|option| option.as_bytes() == text).then(|| arguments.next()).flatten();
         match text {
             b"--" => only_inputs = true,
             b"-x" | b"--language" => language = value.map(|value| value.as_bytes().to_vec()),

@@ -40,7 +40,7 @@ mod record;
 mod relink;
 mod version_script;
 
-pub use arguments::VALUED as VALUED_OPTIONS;
+pub use arguments::VALUED_OPTIONS;
 pub use calls::{Bypass, Route, with_lock_runtime};
 pub use command::{c_to_bitcode, compile_c};
 pub use error::CaptureError;

@@ -25,7 +25,7 @@ fn members() -> Vec<String> {
 }
 
 /// Every Rust file of the workspace, relative to its root, with its text.
-fn sources() -> BTreeMap<String, String> {
+pub(crate) fn sources() -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     members().iter().for_each(|member| collect(&workspace().join(member), &mut found));
     assert!(found.len() > 20, "the sources are not where this test looks for them");
@@ -47,7 +47,7 @@ fn collect(folder: &Path, found: &mut BTreeMap<String, String>) {
     }
 }
 
-fn check(rule: &str, broken: &[String]) {
+pub(crate) fn check(rule: &str, broken: &[String]) {
     assert!(broken.is_empty(), "{rule}:\n  {}", broken.join("\n  "));
 }
 
@@ -107,6 +107,15 @@ fn only_one_folder_names_llvm() {
         .map(|(name, _)| name.clone())
         .collect();
     check("LLVM is named only in passes/src/llvm", &broken);
+}
+
+#[test]
+fn only_the_reader_of_old_results_parses_the_gates_sentences() {
+    let readers = ["Detail::read", "Disposal::read", "Exited::of", "Exited::read", "Racing::read", "Remark::read"];
+    let mut broken = sources();
+    broken.retain(|name, text| name.contains("/src/") && readers.iter().any(|reader| text.contains(reader)));
+    broken.remove("explorer/src/protocol/sentences.rs").expect("the reader of old results");
+    check("read a result with `explorer::target::message::messages`", &Vec::from_iter(broken.into_keys()));
 }
 
 #[test]

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::habits::{Feature, Habits, Request};
+use explorer::target::message::sentences;
 use explorer::target::process::Program as Process;
 use explorer::target::setup::{Debug, Setup};
 use explorer::target::surroundings::{Surroundings, observe};
@@ -261,7 +262,7 @@ fn judge(schedule: &Schedule, explored: &Explored, sources: &Sources<'_>, caller
         };
     };
     let location = exploration::location(&found, sources);
-    let details = found.details.iter().map(|detail| sources.resolve(detail)).collect();
+    let details = sentences(&found.details).map(|detail| sources.resolve(detail)).collect();
     let observed = Observed { kind: found.kind, message: sources.resolve(&found.message), location, details };
     if same.is_some() { Verdict::Reproduced(observed) } else { Verdict::Different(observed) }
 }

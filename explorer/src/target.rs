@@ -4,7 +4,7 @@
 pub use crate::parts::pool;
 pub use crate::protocol::{detail, found, page, setup, warning};
 #[doc(hidden)]
-pub use crate::protocol::{habits, machine, notes, sites};
+pub use crate::protocol::{habits, machine, message, notes, sites};
 #[cfg(feature = "host")]
 #[doc(hidden)]
 pub use crate::runner::watched_sites::Sites;

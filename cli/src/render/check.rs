@@ -18,14 +18,14 @@ const NOTES_SHOWN: usize = 6;
 /// Prints the named build, and then how it compares with the other one.
 pub(crate) fn show(options: &Options, checked: &Checked, detail: Detail) {
     let Some((named, others)) = checked.builds.split_last() else { return };
-    let change = others.first().map(|before| change(&before.result, &named.result)).unwrap_or_default();
+    let change = others.first().map(|before| change(&before.result, named)).unwrap_or_default();
     say(&format!("{}{change}\n", verdict(named)));
     show_build(options, named, detail.room(1), &[], detail);
     for before in others {
         say(&format!("\ncompared with {}\n", verdict(before)));
         show_build(options, before, detail.room(0), &named.result.notes, detail);
-        let table = compare::table(&with_known_places(before, named), &with_known_places(named, before));
-        print!("\n{}", table.replace("  gone\n", &format!("  {}\n", absence(&before.result, &named.result))));
+        let gone = absence(&before.result, named);
+        print!("\n{}", compare::table_with(&with_known_places(before, named), &with_known_places(named, before), gone));
     }
 }
 
@@ -59,19 +59,20 @@ pub(super) fn verdict(build: &CheckedBuild) -> String {
 }
 
 /// The words for a failure that only the first build shows.
-fn absence(before: &CheckResult, after: &CheckResult) -> &'static str {
+fn absence(before: &CheckResult, after: &CheckedBuild) -> &'static str {
     match () {
         () if rests_on_precautions(after) => "not found while precautions are on",
-        () if compare::proves_gone(before, after) => "gone",
+        () if compare::proves_gone(before, &after.result) => "gone",
         () => "no longer found",
     }
 }
 
 /// What became of the other build's failures. Only a complete search shows that one is gone, or new.
-pub(super) fn change(before: &CheckResult, after: &CheckResult) -> String {
+pub(super) fn change(before: &CheckResult, build: &CheckedBuild) -> String {
+    let after = &build.result;
     let classes = compare::classes(before, after);
     let fates =
-        [(Fate::Gone, absence(before, after)), (Fate::Left, "left"), (Fate::New, if before.complete { "new" } else { "not found before" })];
+        [(Fate::Gone, absence(before, build)), (Fate::Left, "left"), (Fate::New, if before.complete { "new" } else { "not found before" })];
     // The verdict counts failures, and several may be of one class.
     let count = |fate: Fate| {
         let has_fate = |failure: &&Failure| {

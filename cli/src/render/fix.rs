@@ -14,7 +14,7 @@ const OUTCOMES_SHOWN: usize = 3;
 
 pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, limits: &Limits, detail: Detail) {
     let (before, after) = (&fixed.before.result, &fixed.after.result);
-    say(&format!("{}{}\n", verdict(&fixed.after), change(before, after)));
+    say(&format!("{}{}\n", verdict(&fixed.after), change(before, &fixed.after)));
     show_search(&fixed.after, &[], detail);
     for added in &fixed.added {
         say(&format!("added: {}\n  against {}\n", added.summary, added.failure));

@@ -38,6 +38,9 @@ fn a_finished_checkpoint_gives_its_result_and_stays_as_it_is() {
         let result = check(&sandbox, "--strategy dpor --max-schedules 500 --checkpoint finished");
         assert_eq!((result.schedules, result.failures[0].count), (500, 482));
         assert!(result.notes.iter().any(|note| note.contains("another release of atomfix finished")), "{result:?}");
+        // The driver's note comes after the other remarks only if its sentence was understood.
+        let position = |start: &str| result.notes.iter().position(|note| note.starts_with(start));
+        assert!(position("driver restore") > position("another release"), "{result:?}");
         assert!(fs::read(sandbox.path("finished")).expect("a file") == before);
         sandbox.shell(&format!("atomfix replay {}", sandbox.schedules()[0])).has(1, &["x == 5"]);
         sandbox.shell(&format!("atomfix check ./app --merge '{GOLDEN}/{release}/finished.checkpoint'")).has(2, &["another build"]);

@@ -5,14 +5,13 @@ use std::fmt;
 use explorer::strategy::config::{Config, Name};
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::{Habits, Request};
+use explorer::target::message::{Message, messages};
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::Explored;
 use model::report::FailureKind;
 
 /// A longer schedule may not fit a file that `replay` reads.
 const MOST_STEPS: usize = 1_000_000;
-/// How the remark begins that carries it in a result.
-const REMARK: &str = "the schedule is too long to store, so a replay repeats the search: ";
 
 /// All that decides the executions of a sampler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,13 +36,14 @@ impl Seeded {
         for found in explored.found.failures.iter_mut().filter(|_| habits.has(Request::StopsAtOnce)).filter(is_long) {
             (found.steps, found.minimized, found.critical) = (Vec::new(), None, None);
             let seeded = Self { name, seed, executions: found.first, steps, threads: setup.threads, habits };
-            explored.found.remarks.push(format!("{REMARK}{seeded}"));
+            explored.found.remarks.extend(Message::Search(&seeded.to_string()).lines());
         }
     }
 
     /// The search of a failure without a schedule.
     pub(crate) fn of(explored: &Explored, found: &FoundFailure) -> Option<Self> {
-        explored.found.remarks.iter().filter(|_| found.steps.is_empty()).find_map(|remark| Self::read(remark.strip_prefix(REMARK)?))
+        let search = |message| if let Message::Search(search) = message { Self::read(search) } else { None };
+        messages(&explored.found.remarks).filter(|_| found.steps.is_empty()).find_map(search)
     }
 
     /// Reads the `strategy` line of a schedule.

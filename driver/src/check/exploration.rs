@@ -3,10 +3,11 @@
 use std::os::unix::process::ExitStatusExt;
 
 use explorer::strategy::config::Name;
-use explorer::target::detail::Remark;
+use explorer::target::detail::Disposal;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
 use explorer::target::habits::{Feature, Habits};
 use explorer::target::machine::Pace;
+use explorer::target::message::{Message, messages};
 use explorer::target::notes::Sign;
 use explorer::target::page::Note;
 use explorer::target::setup::{Driver, Setup};
@@ -153,20 +154,19 @@ pub(crate) fn location(found: &FoundFailure, sources: &Sources<'_>) -> String {
     found.location.clone().or_else(position).unwrap_or_else(|| "?".to_owned())
 }
 
-pub(super) fn names_driver(remark: &str) -> bool {
-    matches!(Remark::read(remark), Some(Remark::Driver(_)))
+/// What ended the life of the object that a failure uses.
+pub(super) fn disposal(found: &FoundFailure) -> Option<Disposal> {
+    messages(&found.details).find_map(|message| if let Message::Disposal(disposal) = message { Some(disposal) } else { None })
 }
 
-/// The note that names the driver. Of several, the last is the one that the result comes from.
-pub(super) fn driver_note(explored: &Explored) -> Option<&String> {
-    explored.found.remarks.iter().rfind(|remark| names_driver(remark))
+/// The messages that name a driver. The last is the one that the result comes from.
+pub(super) fn drivers(explored: &Explored) -> impl DoubleEndedIterator<Item = Message<'_>> {
+    messages(&explored.found.remarks).filter(|message| matches!(message, Message::Driver { .. }))
 }
 
 /// Whether the last executions were started from a snapshot.
 pub(crate) fn is_restored(explored: &Explored) -> bool {
-    let Some(Remark::Driver(named)) = driver_note(explored).and_then(|note| Remark::read(note)) else { return false };
-    // The driver's word, as `--driver` takes it, comes before the reason.
-    named.split(':').next().and_then(Driver::from_word) == Some(Driver::Restore)
+    matches!(drivers(explored).next_back(), Some(Message::Driver { driver: Driver::Restore, .. }))
 }
 
 /// A step's accesses are named by their number among the accesses of their thread.

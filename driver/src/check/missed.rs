@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use explorer::compare::C11_NOTE;
 use explorer::memory::{HISTORY, HORIZON, MISSES};
-use explorer::target::detail::Detail;
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::Feature;
+use explorer::target::message::{Message, messages};
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::report::Coverage;
@@ -29,6 +29,6 @@ pub(super) fn can_claim(explored: &Explored, coverage: Coverage) -> bool {
 
 /// Of the failure that a replay ends with: what each step has missed, by its number.
 pub(crate) fn missed_stores(found: &FoundFailure) -> BTreeMap<u64, &str> {
-    let missed = |line| if let Detail::Missed { step, what } = Detail::read(line)? { Some((step, what)) } else { None };
-    found.details.iter().map(String::as_str).filter_map(missed).collect()
+    let missed = |message| if let Message::Missed { step, what } = message { Some((step, what)) } else { None };
+    messages(&found.details).filter_map(missed).collect()
 }

@@ -103,6 +103,7 @@ fn check(campaign: &Campaign, wanted: &Explores, shard: Shard) -> Result<(), Unu
 /// Work units name steps and addresses of one gate, so the search of another release starts over. What it found is kept.
 fn restarted(earlier: &[Campaign], explores: Explores, shard: Shard) -> Campaign {
     let mut found = total(earlier.iter().map(Campaign::total).collect::<Vec<_>>().iter());
+    found.found.upgrade();
     found.found.remarks.push(format!(
         "the unfinished search of another release of atomfix started over; its failures and {} are included, and may count twice",
         counted(found.counts.schedules, "schedule")
@@ -137,6 +138,7 @@ pub(crate) fn finish(runner: &Runner<'_>, mut campaign: Campaign, parts: &Parts)
     let mut show = |progress| (runner.observer)(Event::Exploring { program: &name, progress });
     let mut explored = pool::run(&process, &mut campaign, parts.workers, runner.limits, &mut show, &mut save);
     if let Some(explored) = explored.as_mut().ok().filter(|_| campaign.subject().build != identity(&runner.gated)) {
+        explored.found.upgrade();
         explored.found.remarks.push("another release of atomfix finished this search; remove the checkpoint to search again".to_owned());
     }
     let saved = saved.into_inner();

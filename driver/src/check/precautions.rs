@@ -2,6 +2,7 @@
 
 use explorer::compare::{self, Fate};
 use explorer::target::machine::MaxStall;
+use explorer::target::message::{Message, messages};
 use explorer::target::setup::End;
 use model::hardening::Class;
 use model::report::{Build, CheckResult};
@@ -9,6 +10,7 @@ use model::report::{Build, CheckResult};
 use super::exploration::{is_failure, location};
 use super::options::Options;
 use super::prediction;
+use super::summary::CheckedBuild;
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::build::gated::Subject;
@@ -17,14 +19,12 @@ use crate::build::gated::Subject;
 const EFFORT: u64 = 3;
 const LEAST_EXECUTIONS: u64 = 1000;
 
-/// How the two notes begin. A result has no other place for this, since its fields are fixed.
-const KEPT_OUT: &str = "only precautions keep out";
 const UNEXPLORED: &str = "not explored without precautions";
 
-/// Whether a failure that this result lacks may come back when precautions pause.
+/// Whether a failure that this build lacks may come back when precautions pause.
 #[must_use]
-pub fn rests_on_precautions(result: &CheckResult) -> bool {
-    result.notes.iter().any(|note| note.starts_with(KEPT_OUT) || note.starts_with(UNEXPLORED))
+pub fn rests_on_precautions(build: &CheckedBuild) -> bool {
+    messages(&build.explored.found.remarks).any(|message| message == Message::RestsOnPrecautions)
 }
 
 /// If a hardened program lacks a failure of its original, explores it again with its precautions off. `effort` is the number of executions
@@ -50,7 +50,9 @@ pub(super) fn note(
         let (failures, sources) = (prediction::portfolio(&runner)?.explored.found.failures, runner.sources());
         let mut found = failures.iter().filter(|found| is_failure(found)).map(|found| (found.kind, location(found, &sources)));
         let back = found.find(|(kind, place)| !after.failures.iter().any(|left| left.kind == *kind && left.location == *place));
-        Ok(back.map(|(kind, place)| format!("{KEPT_OUT} {kind} at {place}, and they pause under load; `atomfix fix` makes that a repair")))
+        Ok(back.map(|(kind, place)| {
+            format!("only precautions keep out {kind} at {place}, and they pause under load; `atomfix fix` makes that a repair")
+        }))
     };
     search().unwrap_or_else(|failure| Some(format!("{UNEXPLORED}: {}", failure.what)))
 }

@@ -8,6 +8,7 @@ use std::time::Instant;
 use explorer::parts::campaign::{Shard, WHOLE};
 use explorer::strategy::config::Config;
 use explorer::target::machine::MaxStall;
+use explorer::target::message::Message;
 use explorer::target::pool::Workers;
 use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::observe;
@@ -94,6 +95,7 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
         });
         if let Some((original, effort)) = checked.builds.first().zip(effort) {
             let note = precautions::note(options, settings.max_stall, subject, [&original.result, &build.result], effort, observer);
+            build.explored.found.remarks.extend(note.is_some().then(|| Message::RestsOnPrecautions.record()));
             // The brief form shows only the first notes, and this one qualifies the verdict.
             build.result.notes.splice(..0, note);
         }

@@ -48,7 +48,7 @@ impl<'t> Traced<'t> {
 
     /// A replay that starts over makes them again.
     pub(crate) fn remarks(&self) -> impl Iterator<Item = Remark<'_>> {
-        self.run().into_iter().flat_map(|(explored, _)| &explored.found.remarks).filter_map(|line| Remark::read(line))
+        self.run().into_iter().flat_map(|(explored, _)| &explored.found.remarks).filter_map(|line| Remark::from_record(line))
     }
 
     fn run(&self) -> Result<&(Explored, Vec<Record>), &Failure> {

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::Name;
-use explorer::target::detail::Racing;
 use explorer::target::found::FoundFailure;
+use explorer::target::message::{Message, messages};
 use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Explored, Limits};
@@ -165,7 +165,7 @@ impl Bench {
             if !question.harmful.is_empty() {
                 let explored = runner.search(&Setup { races: true, ..setup(RACE_SEARCH) })?;
                 let names = |found: &FoundFailure, sites: &BTreeSet<SiteKey>| {
-                    found.details.iter().filter_map(|line| Racing::read(line)).any(|access| sites.contains(&access.site))
+                    messages(&found.details).any(|message| matches!(message, Message::Access(access) if sites.contains(&access.site)))
                 };
                 let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace);
                 if let Some(found) = races.find(|found| names(found, &question.harmful) && names(found, &question.writers)) {

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use explorer::target::detail::Detail;
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::Feature;
+use explorer::target::message::{Message, messages};
 use explorer::target::watch::Explored;
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
@@ -91,7 +91,7 @@ fn excuse_older_races(rounds: &Rounds<'_>, original: &Version<'_>, version: &mut
     }
     let all_failures = |version: &Version<'_>| Trials::new(&version.runner, Classes::new(), rounds).all_failures();
     let (before, mut after) = (all_failures(original)?, all_failures(version)?);
-    let known: BTreeSet<&String> = before.found.failures.iter().flat_map(too_weak).collect();
+    let known: BTreeSet<&str> = before.found.failures.iter().flat_map(too_weak).collect();
     let is_older =
         |found: &FoundFailure| is_race(found) && too_weak(found).next().is_some() && too_weak(found).all(|own| known.contains(own));
     after.found.failures.retain(|found| !is_older(found));
@@ -100,8 +100,8 @@ fn excuse_older_races(rounds: &Rounds<'_>, original: &Version<'_>, version: &mut
 }
 
 /// The operations whose orders allow a data race. Each is named by its site, which is the same in both builds unless its function is edited.
-fn too_weak(found: &FoundFailure) -> impl Iterator<Item = &String> {
-    found.details.iter().filter(|line| matches!(Detail::read(line), Some(Detail::TooWeak(_))))
+fn too_weak(found: &FoundFailure) -> impl Iterator<Item = &str> {
+    messages(&found.details).filter_map(|message| if let Message::TooWeak(what) = message { Some(what) } else { None })
 }
 
 fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, model: MemoryModel) -> Result<Judged, Failure> {

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use explorer::target::detail::Remark;
 use explorer::target::habits::Feature;
+use explorer::target::message::{Message, messages};
 use explorer::target::notes::Notes;
 use explorer::target::watch::Explored;
 
@@ -43,7 +43,7 @@ impl Detection {
     pub(super) fn add(&mut self, runner: &Runner<'_>, explored: &mut Explored, sources: &Sources<'_>) -> Result<(), Failure> {
         races::add(&mut self.races, runner, explored, &self.suppressions, sources)?;
         self.warnings.add(runner, explored, &self.suppressions, sources)?;
-        self.unconfirmed = explored.found.remarks.iter().find_map(|line| unconfirmed(line));
+        self.unconfirmed = unconfirmed(explored).next();
         self.notes = self.notes.with(explored.notes());
         (self.aims, self.has_run) = (Aims::of(explored), true);
         // Nearly all steps of an async test are its runtime's, so a sampler seldom lets the test's own atomics meet.
@@ -66,9 +66,10 @@ impl Detection {
     }
 
     /// Gives the notes of a result one count of the unconfirmed races.
-    pub(super) fn note_unconfirmed(&self, notes: &mut Vec<String>) {
-        notes.retain(|line| unconfirmed(line).is_none());
-        notes.extend(self.unconfirmed.map(|count| Remark::Unconfirmed(count).to_string()));
+    pub(super) fn note_unconfirmed(&self, explored: &Explored, notes: &mut Vec<String>) {
+        let note = |count| Message::Unconfirmed(count).to_string();
+        unconfirmed(explored).map(note).for_each(|earlier| notes.retain(|own| *own != earlier));
+        notes.extend(self.unconfirmed.map(note));
     }
 
     /// Whether it has run, but never to the end of the test.
@@ -87,6 +88,6 @@ impl Detection {
     }
 }
 
-fn unconfirmed(line: &str) -> Option<u64> {
-    if let Remark::Unconfirmed(count) = Remark::read(line)? { Some(count) } else { None }
+fn unconfirmed(explored: &Explored) -> impl Iterator<Item = u64> {
+    messages(&explored.found.remarks).filter_map(|message| if let Message::Unconfirmed(count) = message { Some(count) } else { None })
 }

@@ -1,6 +1,7 @@
 //! The status of a test and its line, from the judge's rulings.
 
 use explorer::target::found::FoundFailure;
+use explorer::target::message::sentences;
 use model::report::FailureKind;
 
 use super::outcome::Status;
@@ -80,5 +81,5 @@ pub(super) fn search(
 
 /// A failure's message with the last line of its details, which is the program's last output.
 pub(super) fn told(found: &FoundFailure) -> String {
-    found.details.last().map_or_else(|| found.message.clone(), |last| format!("{}; {}", found.message, last.trim()))
+    sentences(&found.details).next_back().map_or_else(|| found.message.clone(), |last| format!("{}; {}", found.message, last.trim()))
 }

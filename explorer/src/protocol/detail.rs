@@ -1,7 +1,6 @@
-//! The lines of a result that `atomfix` acts on: details, remarks and an exit status. `Found` holds them as text, so this is their one
-//! writer and reader. Checkpoints store that text: a line that is reworded here must still be read in its old form.
+//! What a line of a result can say: details, remarks and an exit status. Stacks, timers, tasks and libraries are written only as
+//! records, a keyword and its fields. The others display as sentences, and travel in a `message::Message`.
 
-use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -22,25 +21,11 @@ pub enum Detail<'a> {
     },
 }
 
-const TOO_WEAK: &str = "memory order too weak: ";
-const STEP: &str = "step ";
-
-impl<'a> Detail<'a> {
-    /// `None` for any other line.
-    #[must_use]
-    pub fn read(line: &'a str) -> Option<Self> {
-        line.strip_prefix(TOO_WEAK).map(Self::TooWeak).or_else(|| {
-            let (step, what) = line.strip_prefix(STEP)?.split_once(": ")?;
-            Some(Self::Missed { step: step.parse().ok()?, what })
-        })
-    }
-}
-
 impl fmt::Display for Detail<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::TooWeak(what) => write!(f, "{TOO_WEAK}{what}"),
-            Self::Missed { step, what } => write!(f, "{STEP}{step}: {what}"),
+            Self::TooWeak(what) => write!(f, "memory order too weak: {what}"),
+            Self::Missed { step, what } => write!(f, "step {step}: {what}"),
         }
     }
 }
@@ -48,7 +33,7 @@ impl fmt::Display for Detail<'_> {
 /// A line of a data race's details, if it is not on memory.
 pub const ON_DESCRIPTOR: &str = "the race is on a file descriptor: closing it counts as a write, and any other use as a read";
 
-/// One access of a data race. The first two details of a race are these, the earlier access first.
+/// One access of a data race. A race has two, the earlier one first.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Racing<'a> {
@@ -56,16 +41,6 @@ pub struct Racing<'a> {
     /// `reads`, `writes`, `atomically reads` or `atomically writes`.
     pub operation: &'a str,
     pub site: SiteKey,
-}
-
-impl<'a> Racing<'a> {
-    /// `None` for any other line.
-    #[must_use]
-    pub fn read(line: &'a str) -> Option<Self> {
-        let (what, site) = line.strip_prefix('t')?.rsplit_once(" at ")?;
-        let (thread, operation) = what.split_once(' ')?;
-        Some(Self { thread: ThreadId(thread.parse().ok()?), operation, site: site.parse().ok()? })
-    }
 }
 
 impl fmt::Display for Racing<'_> {
@@ -106,25 +81,9 @@ pub struct Disposal {
     pub site: Option<SiteKey>,
 }
 
-const FREED: &str = "freed it";
-const DESTROYED: &str = "destroyed it";
-
-impl Disposal {
-    /// `None` for any other line.
-    #[must_use]
-    pub fn read(line: &str) -> Option<Self> {
-        let (by, rest) = line.strip_prefix('t')?.split_once(' ')?;
-        let (what, site) = match rest.split_once(" at ") {
-            Some((what, site)) => (what, Some(site.parse().ok()?)),
-            None => (rest, None),
-        };
-        [FREED, DESTROYED].contains(&what).then_some(Self { by: ThreadId(by.parse().ok()?), frees: what == FREED, site })
-    }
-}
-
 impl fmt::Display for Disposal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.by, if self.frees { FREED } else { DESTROYED })?;
+        write!(f, "{} {}", self.by, if self.frees { "freed it" } else { "destroyed it" })?;
         self.site.iter().try_for_each(|site| write!(f, " at {site}"))
     }
 }
@@ -246,40 +205,34 @@ impl Timer {
     }
 }
 
-const DRIVER: &str = "driver ";
 const TIMER: &str = "timer ";
 const TASK: &str = "task ";
 const DROPPED: &str = "dropped ";
 const PREBUILT: &str = "prebuilt ";
-const UNCONFIRMED: &str = "possible data races that prebuilt code may order, and whose accesses no schedule brought together: ";
-const UNFOLLOWED: [&str; 2] = ["the memory model cannot follow ", " and treats what comes after it as sequentially consistent"];
 
 impl<'a> Remark<'a> {
-    /// `None` for any other line.
+    /// Reads those that have no sentence. `None` for any other line.
+    #[doc(hidden)]
     #[must_use]
-    pub fn read(line: &'a str) -> Option<Self> {
-        let unfollowed = || line.strip_prefix(UNFOLLOWED[0])?.strip_suffix(UNFOLLOWED[1]);
+    pub fn from_record(line: &'a str) -> Option<Self> {
         let timer = || Timer::read(line.strip_prefix(TIMER)?).map(Self::Timer);
         let task = || TaskStep::read(line.strip_prefix(TASK)?).map(Self::Task);
         let dropped = || Dropped::read(line.strip_prefix(DROPPED)?).map(Self::Dropped);
-        line.strip_prefix(DRIVER)
-            .map(Self::Driver)
-            .or_else(|| unfollowed().map(Self::Unfollowed))
-            .or_else(timer)
-            .or_else(task)
-            .or_else(dropped)
-            .or_else(|| line.strip_prefix(PREBUILT).map(Self::Prebuilt))
-            .or_else(|| line.strip_prefix(UNCONFIRMED)?.parse().ok().map(Self::Unconfirmed))
+        timer().or_else(task).or_else(dropped).or_else(|| line.strip_prefix(PREBUILT).map(Self::Prebuilt))
     }
 }
 
 impl fmt::Display for Remark<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Driver(which) => write!(f, "{DRIVER}{which}"),
+            Self::Driver(which) => write!(f, "driver {which}"),
             Self::Prebuilt(path) => write!(f, "{PREBUILT}{path}"),
-            Self::Unconfirmed(count) => write!(f, "{UNCONFIRMED}{count}"),
-            Self::Unfollowed(what) => write!(f, "{}{what}{}", UNFOLLOWED[0], UNFOLLOWED[1]),
+            Self::Unconfirmed(count) => {
+                write!(f, "possible data races that prebuilt code may order, and whose accesses no schedule brought together: {count}")
+            }
+            Self::Unfollowed(what) => {
+                write!(f, "the memory model cannot follow {what} and treats what comes after it as sequentially consistent")
+            }
             Self::Timer(Timer { step, since, span, stall }) => write!(f, "{TIMER}{step} {since} {span} {stall}"),
             Self::Dropped(Dropped { step, task, is_timeout, poll, by, suspended }) => {
                 write!(f, "{DROPPED}{step} {task} {is_timeout} {poll}")?;
@@ -300,72 +253,8 @@ impl fmt::Display for Remark<'_> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Exited(pub i32);
 
-const EXITED: &str = "the program ended with exit status ";
-
-impl Exited {
-    /// The status that a failure has ended with. That of a crash handler is the first detail of the crash.
-    #[must_use]
-    pub fn of(message: &str, details: &[String]) -> Option<Self> {
-        Self::read(message).or_else(|| Self::read(details.first()?))
-    }
-
-    /// `None` for any other message.
-    #[must_use]
-    pub fn read(message: &str) -> Option<Self> {
-        message.strip_prefix(EXITED)?.parse().ok().map(Self)
-    }
-}
-
 impl fmt::Display for Exited {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{EXITED}{}", self.0)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use alloc::string::ToString;
-
-    use super::*;
-
-    #[test]
-    fn details_read_back_and_other_lines_are_none() {
-        for detail in [Detail::TooWeak("the load"), Detail::Missed { step: 7, what: "t1: reads 0" }] {
-            assert_eq!(Detail::read(&detail.to_string()), Some(detail));
-        }
-        assert_eq!(["t0 waits for the end of t1", "step limit: 3"].map(Detail::read), [None, None]);
-    }
-
-    #[test]
-    fn an_access_of_a_race_reads_back() {
-        let access = Racing { thread: ThreadId(12), operation: "atomically reads", site: SiteKey(7) };
-        assert_eq!([&access.to_string(), ON_DESCRIPTOR].map(Racing::read), [Some(access), None]);
-    }
-
-    #[test]
-    fn a_disposal_reads_back_and_another_line_about_a_thread_is_none() {
-        for line in ["t1 freed it", "t12 freed it at s00112233445566aa", "t0 destroyed it at s00112233445566aa"] {
-            assert_eq!(Disposal::read(line).unwrap().to_string(), line);
-        }
-        assert_eq!(["t0 waits for the end of t1", "t1 spins at s00112233445566aa", "it was freed before"].map(Disposal::read), [None; 3]);
-    }
-
-    #[test]
-    fn remarks_and_statuses_read_back_also_as_the_releases_wrote_them() {
-        let timer = Timer { step: 9, since: 2, span: 1000, stall: 0 };
-        let dropped = Dropped { step: 9, task: 2, is_timeout: true, poll: SiteKey(7), by: None, suspended: Some(SiteKey(8)) };
-        for remark in [Remark::Dropped(dropped), Remark::Driver("restore"), Remark::Unfollowed("a futex"), Remark::Timer(timer)] {
-            assert_eq!(Remark::read(&remark.to_string()), Some(remark));
-        }
-        for act in [TaskAct::Runs { context: 64 }, TaskAct::Proceeds, TaskAct::Yields, TaskAct::Stalls, TaskAct::Selects { branch: 1 }] {
-            let remark = Remark::Task(TaskStep { step: 9, task: 2, act });
-            assert_eq!(Remark::read(&remark.to_string()), Some(remark));
-        }
-        assert_eq!(Exited::read(&Exited(3).to_string()), Some(Exited(3)));
-        assert_eq!(
-            ["driver fork: asked for", "3 executions had outputs"].map(Remark::read),
-            [Some(Remark::Driver("fork: asked for")), None]
-        );
-        assert_eq!(["the program ended with exit status 77", "signal 77"].map(Exited::read), [Some(Exited(77)), None]);
+        write!(f, "the program ended with exit status {}", self.0)
     }
 }

@@ -67,7 +67,7 @@ pub struct FoundFailure {
     pub location: Option<String>,
     /// In words.
     pub message: String,
-    /// More words, a line each.
+    /// More words, a line each. After them come lines that begin with U+001E: these are internal records, and not for display.
     pub details: Vec<String>,
     /// How to get there.
     pub steps: Vec<TakenStep>,
@@ -105,7 +105,7 @@ pub struct Found {
     pub outcomes: Vec<Outcome>,
     /// Pairs that were to be kept and that some execution interleaved, each once.
     pub interleaved: Vec<Interleaved>,
-    /// What the engine has to say about itself.
+    /// What the engine has to say about itself. Lines that begin with U+001E are internal records here too.
     pub remarks: Vec<String>,
     /// All memory that was found shared, or was known to be.
     pub shared: Vec<Range>,
@@ -213,7 +213,7 @@ pub fn class_text(class: Class) -> String {
     alloc::format!("class {:x} {seen}\n", class.key)
 }
 
-fn read_thread(text: &str) -> Option<ThreadId> {
+pub(super) fn read_thread(text: &str) -> Option<ThreadId> {
     text.strip_prefix('t')?.parse().ok().map(ThreadId)
 }
 

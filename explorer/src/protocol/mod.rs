@@ -1,5 +1,5 @@
 //! The shared memory between `atomfix` and the engine in the program under test: its layout (`page`), the request (`setup`, `machine`,
-//! `habits`, `variants`) and the results (`found`, `notes`, `detail`, `warning`).
+//! `habits`, `variants`) and the results (`found`, `notes`, `message`, `detail`, `warning`). `sentences` reads those of earlier releases.
 
 pub mod detail;
 pub mod found;
@@ -8,8 +8,11 @@ pub mod habits;
 #[doc(hidden)]
 pub mod machine;
 #[doc(hidden)]
+pub mod message;
+#[doc(hidden)]
 pub mod notes;
 pub mod page;
+mod sentences;
 pub mod setup;
 #[doc(hidden)]
 pub mod sites;

@@ -118,10 +118,15 @@ pub fn is_c11(result: &CheckResult) -> bool {
 /// What a result covers, in words that claim nothing about unmodeled operations.
 #[must_use]
 pub fn coverage(result: &CheckResult) -> String {
-    let all = if is_c11(result) { "all C11 executions".into() } else { Coverage::All.to_string() };
+    covered(result, &Coverage::All.to_string())
+}
+
+/// `all` names all sequentially consistent schedules.
+fn covered(result: &CheckResult, all: &str) -> String {
+    let all = if is_c11(result) { "all C11 executions" } else { all };
     match result.coverage {
         Coverage::All if !result.complete => format!("{all} of the modeled operations only"),
-        Coverage::All => all,
+        Coverage::All => all.into(),
         Coverage::Sampled(_) => "a random sample".into(),
         Coverage::Partial(_) => "part of the search space".into(),
         coverage => coverage.to_string(),
@@ -131,15 +136,22 @@ pub fn coverage(result: &CheckResult) -> String {
 /// The comparison as a table. What was not found in a part of a build's schedules is not said to be gone.
 #[must_use]
 pub fn table(before: &CheckResult, after: &CheckResult) -> String {
+    table_with(before, after, "gone")
+}
+
+/// The same, with other words for a failure that is proven absent.
+#[doc(hidden)]
+#[must_use]
+pub fn table_with(before: &CheckResult, after: &CheckResult, gone: &str) -> String {
     let mut rows: Vec<[String; 4]> = Vec::new();
     let mut both = |name: &str, of: &dyn Fn(&CheckResult) -> String| rows.push([name.into(), of(before), of(after), String::new()]);
     both("", &|result| result.build.to_string());
     both("strategy", &|result| result.strategy.clone());
     both("schedules", &|result| result.schedules.to_string());
-    both("covered", &|result| coverage(result).replace("sequentially consistent ", ""));
+    both("covered", &|result| covered(result, "all schedules"));
     both("seconds", &|result| format!("{:.2}", result.seconds));
     both("failures", &|result| result.failures.len().to_string());
-    let lost = if proves_gone(before, after) { "gone" } else { "not found" };
+    let lost = if proves_gone(before, after) { gone } else { "not found" };
     let new = absent(before, ["NEW", "NEW, or not found before"]);
     for class in classes(before, after) {
         let fate = match class.fate() {

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::detail::Disposal;
 use explorer::target::found::FoundFailure;
 use model::event::EventKind;
 use model::ids::SiteKey;
@@ -14,6 +13,7 @@ use super::failure::Explanation;
 use super::frames::Frame;
 use super::holds;
 use crate::build::sources::Sources;
+use crate::check::exploration::disposal;
 use crate::check::traced::disposed_at;
 use crate::check::verdict::is_deadlock;
 
@@ -127,8 +127,8 @@ fn roles(found: &FoundFailure, records: &[Record]) -> BTreeMap<usize, Role> {
     }
     let Some(thread) = found.thread else { return BTreeMap::new() };
     let Some(last) = records.iter().rposition(|record| record.origin() == Some((thread, found.site))) else { return BTreeMap::new() };
-    let disposal = found.details.iter().find_map(|line| Disposal::read(line));
-    let end = disposal.and_then(|own| Some((disposed_at(own, thread, records)?, if own.frees { Role::Freed } else { Role::Destroyed })));
+    let end =
+        disposal(found).and_then(|own| Some((disposed_at(own, thread, records)?, if own.frees { Role::Freed } else { Role::Destroyed })));
     end.into_iter().chain([(last, Role::Fails)]).collect()
 }
 

@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::habits::Feature;
+use explorer::target::message::sentences;
 use explorer::target::watch::Explored;
 use explorer::violation::Violation;
 use model::event::EventKind;
@@ -119,7 +120,7 @@ fn outline(found: &FoundFailure, sources: &Sources<'_>) -> Diagnosis {
             .map(|(number, step)| (number, Step::of(step, sources)))
             .collect(),
         critical: critical(found, sources),
-        details: found.details.iter().map(|detail| sources.resolve(detail)).collect(),
+        details: sentences(&found.details).map(|detail| sources.resolve(detail)).collect(),
         interleavings: None,
     }
 }

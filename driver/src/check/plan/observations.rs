@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use explorer::target::detail::Remark;
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::Request;
+use explorer::target::message::{Message, messages};
 use explorer::target::notes::Sign;
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
@@ -191,7 +191,7 @@ fn together(mut sequential: Explored, mut weak: Explored) -> Explored {
         count => counted(count, "further failure"),
     };
     sequential.found.remarks.push(format!("{SHARE} {schedules} with `--memory-model c11`, and found {found}"));
-    let is_unfollowed = |remark: &String| matches!(Remark::read(remark), Some(Remark::Unfollowed(_)));
-    sequential.found.remarks.extend(weak.found.remarks.into_iter().filter(is_unfollowed));
+    let unfollowed = messages(&weak.found.remarks).filter(|message| matches!(message, Message::Unfollowed(_)));
+    sequential.found.remarks.extend(unfollowed.flat_map(Message::lines));
     sequential
 }

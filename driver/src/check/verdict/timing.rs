@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::detail::{Disposal, Remark, Timer};
+use explorer::target::detail::{Remark, Timer};
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::{Feature, Habits};
 use explorer::target::machine::Pace;
@@ -21,7 +21,7 @@ use super::{missed_signal, noticed};
 use crate::base::error::Failure;
 use crate::base::seeded::Seeded;
 use crate::build::sources::Sources;
-use crate::check::exploration::{self, steps};
+use crate::check::exploration::{self, disposal, steps};
 use crate::check::runner::Runner;
 use crate::check::traced::{Traced, disposed_at};
 
@@ -122,10 +122,6 @@ pub(crate) fn short_stall(traced: &Traced<'_>, explored: &Explored, found: &Foun
 
 fn timers_of(traced: &Traced<'_>) -> BTreeSet<Timer> {
     traced.remarks().filter_map(|remark| if let Remark::Timer(timer) = remark { Some(timer) } else { None }).collect()
-}
-
-fn disposal(found: &FoundFailure) -> Option<Disposal> {
-    found.details.iter().find_map(|line| Disposal::read(line))
 }
 
 /// Whether the test takes another path after one of these timers of the code under test.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use explorer::expectations::{ENV_TIME_LIMIT, PATIENCE_MS};
 use explorer::target::detail::Exited;
 use explorer::target::found::FoundFailure;
+use explorer::target::message::{Message, messages};
 use explorer::target::surroundings::Surroundings;
 
 use crate::base::child;
@@ -53,7 +54,7 @@ impl Case {
     /// Whether it says by this end that it has skipped itself.
     pub(crate) fn is_skipped_by(&self, found: &FoundFailure) -> bool {
         let skips = |Exited(status)| [self.skip_status, SKIP_STATUS].contains(&status);
-        Exited::of(&found.message, &found.details).is_some_and(skips)
+        messages(&found.details).any(|message| matches!(message, Message::Exited(exited) if skips(exited)))
     }
 
     /// The test that runs a command in a folder.

@@ -3,17 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use explorer::strategy::config::Name;
-use explorer::target::detail::{ON_DESCRIPTOR, Racing, Stack};
+use explorer::target::detail::{Racing, Stack};
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::{Feature, Request};
 use explorer::target::machine::Pace;
+use explorer::target::message::{Message, messages};
 use explorer::target::page::MOST_RECORDED;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Requested};
 use model::ids::{FunctionId, SiteKey};
 use model::program::Program;
 use model::race_stacks::StackRequest;
-use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use super::suppressions::Suppressions;
@@ -195,14 +195,16 @@ fn is_same(one: &FoundFailure, other: &FoundFailure) -> bool {
 
 /// The two accesses of a data race.
 fn parties(found: &FoundFailure) -> Option<[Racing<'_>; 2]> {
-    let [first, second] = found.details.first_chunk().filter(|_| found.kind == FailureKind::DataRace)?;
-    Some([Racing::read(first)?, Racing::read(second)?])
+    let mut accesses =
+        messages(&found.details).filter_map(|message| if let Message::Access(access) = message { Some(access) } else { None });
+    Some([accesses.next()?, accesses.next()?])
 }
 
 fn described(found: &FoundFailure, sources: &Sources<'_>) -> Option<Race> {
     let parties = parties(found)?;
     let variable = parties.iter().filter(|party| !sources.is_in_library(party.site)).find_map(|party| sources.variable(party.site));
-    let variable = if found.details.iter().any(|line| line == ON_DESCRIPTOR) { Some("a file descriptor") } else { variable };
+    let variable =
+        if messages(&found.details).any(|message| message == Message::OnDescriptor) { Some("a file descriptor") } else { variable };
     let mut stacks = found.details.iter().filter_map(|line| Stack::read(line));
     let access = |Racing { thread, operation, site }| {
         let Stack(sites) = stacks.next().unwrap_or_default();

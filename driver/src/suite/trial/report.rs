@@ -44,8 +44,8 @@ impl Trial<'_> {
     }
 
     pub(super) fn outcome(&self, status: Status, summary: impl AsRef<str>, mut checked: Option<CheckedBuild>) -> Outcome {
-        if let Some(notes) = checked.as_mut().map(|checked| &mut checked.result.notes) {
-            self.detection.note_unconfirmed(notes);
+        if let Some(checked) = &mut checked {
+            self.detection.note_unconfirmed(&checked.explored, &mut checked.result.notes);
         }
         let plugins =
             checked.as_ref().and_then(|checked| conclusion::unexplored_plugins(&checked.explored)).map(|note| format!("; {note}"));

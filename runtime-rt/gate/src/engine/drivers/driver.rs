@@ -1,10 +1,8 @@
 //! Which driver starts executions: chosen by what the machine can do and the program does.
 
-use alloc::string::ToString;
-
 use ::sandbox::protocol::Request;
 use explorer::strategy::Strategy;
-use explorer::target::detail::{Exited, Remark};
+use explorer::target::message::{Message, messages};
 use explorer::target::page::{Note, SKIPS, Word};
 use explorer::target::setup::Driver;
 use explorer::threads::MAX_THREADS;
@@ -83,13 +81,9 @@ fn needs_fresh_process(engine: &Engine) -> Option<&'static str> {
     shared.then_some("the program shares memory with other processes before main")
 }
 
-fn announce(driver: &str) {
-    control::remark(&Remark::Driver(driver).to_string());
-}
-
 fn begin_exec(why: &str) -> InUse {
     control::set(Word::Driver, 3);
-    announce(&alloc::format!("exec: {why}"));
+    control::send(Message::Driver { driver: Driver::Exec, why: Some(why) });
     InUse::Exec
 }
 
@@ -103,7 +97,7 @@ fn choose(engine: &Engine, wish: Driver) -> InUse {
         Driver::Auto | Driver::Restore => match begin_restore(engine) {
             Ok(()) => {
                 control::set(Word::Driver, 2);
-                announce(if wish == Driver::Restore { "restore: asked for" } else { "restore" });
+                control::send(Message::Driver { driver: Driver::Restore, why: (wish == Driver::Restore).then_some("asked for") });
                 InUse::Restore
             }
             Err(why) => begin_fork(why),
@@ -113,7 +107,7 @@ fn choose(engine: &Engine, wish: Driver) -> InUse {
 
 fn begin_fork(why: &str) -> InUse {
     control::set(Word::Driver, 1);
-    announce(&alloc::format!("fork: {why}"));
+    control::send(Message::Driver { driver: Driver::Fork, why: Some(why) });
     InUse::Fork
 }
 
@@ -162,7 +156,7 @@ fn judge_output(engine: &Engine, ended: Ended) -> Ended {
     }
     let is_crash = match &ended {
         Ended::Passed => false,
-        Ended::Failed(failed) if expected.ignores_status() && Exited::of(&failed.message, &failed.details).is_some() => {
+        Ended::Failed(failed) if expected.ignores_status() && messages(&failed.details).any(|own| matches!(own, Message::Exited(_))) => {
             failed.kind == FailureKind::Signal
         }
         _ => return ended,

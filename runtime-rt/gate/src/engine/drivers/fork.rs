@@ -2,7 +2,6 @@
 //! shared arena. The strategy lives there too, so that nothing is sent.
 
 use alloc::boxed::Box;
-use alloc::string::ToString;
 use core::cell::RefCell;
 
 use explorer::strategy::Strategy;
@@ -104,6 +103,5 @@ fn died(engine: &Engine, status: i32) -> Failed {
         }
         return Failed::new(FailureKind::Signal, thread, site, &crate::engine::host::failure::message(signal, None));
     }
-    let message = Exited(libc::WEXITSTATUS(status)).to_string();
-    Failed::new(FailureKind::ExitStatus, thread, site, &message)
+    Failed::exited(thread, site, Exited(libc::WEXITSTATUS(status)))
 }

@@ -7,6 +7,7 @@ use core::sync::atomic::{AtomicU64, AtomicUsize};
 
 use explorer::guided::Guidance;
 use explorer::target::found::{Unable, escape};
+use explorer::target::message::Message;
 use explorer::target::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, FOUND, KEEPER, Note, Phase, SETUP, Word};
 use explorer::target::setup::Setup;
 use explorer::target::sites::{MOST_SLOTS, SLOTS, TABLE};
@@ -179,6 +180,11 @@ pub(crate) fn internal_error(info: &core::panic::PanicInfo<'_>) -> ! {
 /// A symbol that every C library has is missing.
 pub(crate) fn missing_symbol() -> ! {
     unable("the C library lacks a function that atomfix intercepts", "a static executable cannot be explored: link it dynamically")
+}
+
+/// A remark that `atomfix` acts on.
+pub(crate) fn send(message: Message<'_>) {
+    message.lines().iter().for_each(|line| remark(line));
 }
 
 pub(crate) fn remark(text: &str) {

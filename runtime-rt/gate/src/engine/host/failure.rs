@@ -4,12 +4,12 @@ use alloc::collections::BTreeSet;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use explorer::races::{Party, Race};
-use explorer::target::detail::Racing;
+use explorer::races::Race;
+use explorer::target::detail::Exited;
 use explorer::target::found::{FoundFailure, TakenStep, failure_text, minimized_text};
+use explorer::target::message::{Message, is_record};
 use explorer::target::page::Word;
 use model::ids::{SiteKey, ThreadId};
-use model::pair::Rw;
 use model::report::FailureKind;
 
 use super::control;
@@ -27,7 +27,7 @@ pub(crate) struct Failed {
     pub(crate) location: Option<String>,
     /// In words.
     pub(crate) message: String,
-    /// More words.
+    /// More words, and the records of messages.
     pub(crate) details: Vec<String>,
 }
 
@@ -37,6 +37,12 @@ impl Failed {
         Self { kind, thread, site, location: None, message: message.to_string(), details: Vec::new() }
     }
 
+    /// The program has ended with a status other than 0.
+    pub(crate) fn exited(thread: Option<ThreadId>, site: Option<SiteKey>, exited: Exited) -> Self {
+        let [sentence, record] = Message::Exited(exited).lines();
+        Self { details: alloc::vec![record], ..Self::new(FailureKind::ExitStatus, thread, site, &sentence) }
+    }
+
     /// Whether both are the same failure, met in different schedules.
     pub(crate) fn same_class(&self, other: &FoundFailure) -> bool {
         self.kind == other.kind && self.site == other.site && self.location == other.location && self.message == other.message
@@ -44,20 +50,10 @@ impl Failed {
 
     /// A data race. The sites stand for their source positions, which `atomfix` knows.
     pub(crate) fn race(race: &Race) -> Self {
-        let does = |party: &Party| {
-            let operation = match (party.atomic, party.rw) {
-                (false, Rw::Read) => "reads",
-                (false, _) => "writes",
-                (true, Rw::Read) => "atomically reads",
-                (true, _) => "atomically writes",
-            };
-            Racing { thread: party.thread, operation, site: party.site }.to_string()
-        };
         let mut sites = [race.first.site, race.second.site];
         sites.sort_unstable();
         let message = alloc::format!("nothing orders the accesses at {} and {}", sites[0], sites[1]);
-        let details = alloc::vec![does(&race.first), does(&race.second)];
-        Self { details, ..Self::new(FailureKind::DataRace, None, Some(sites[1]), &message) }
+        Self::new(FailureKind::DataRace, None, Some(sites[1]), &message)
     }
 }
 
@@ -108,8 +104,10 @@ impl Classes {
             }
             known.count += 1;
         } else if self.list.len() < MOST {
-            let Failed { kind, thread, site, location, message, mut details } = failed.clone();
-            details.extend(output());
+            let Failed { kind, thread, site, location, message, details } = failed.clone();
+            // Records come last, so that each sentence has the index that it had in earlier releases.
+            let (records, mut details): (Vec<_>, Vec<_>) = details.into_iter().chain(output()).partition(|line| is_record(line));
+            details.extend(records);
             self.schedules += 1;
             let first = control::get(Word::Executions);
             let found = FoundFailure {

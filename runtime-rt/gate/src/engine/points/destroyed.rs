@@ -11,9 +11,8 @@
 //! Not handled: objects that were destroyed before `main`, and those of a dead frame over which just zeros and small numbers were written. A mutex
 //! that somebody holds is not destroyed, and the caller is told so.
 
-use alloc::string::ToString;
-
 use explorer::target::detail::Disposal;
+use explorer::target::message::Message;
 use model::event::{Event, EventKind, Range};
 use model::ids::SiteKey;
 use model::pair::Rw;
@@ -122,5 +121,5 @@ fn is_in_use(model: &Model, object: Range) -> bool {
 
 #[cold]
 fn fail(engine: &Engine, By { thread, site: place }: By, site: Option<SiteKey>, message: &str) -> ! {
-    lifetime::fail(engine, site, FailureKind::Misuse, message, Some(Disposal { by: thread, frees: false, site: place }.to_string()))
+    lifetime::fail(engine, site, FailureKind::Misuse, message, Some(Message::Disposal(Disposal { by: thread, frees: false, site: place })))
 }

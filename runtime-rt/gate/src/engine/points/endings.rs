@@ -1,10 +1,9 @@
 //! How threads and the process end: by themselves, by `exit` and its like, and by failures. Each is a step, and none of these comes back.
 
-use alloc::string::ToString;
-use alloc::vec;
 use core::ffi::c_void;
 
 use explorer::target::detail::Exited;
+use explorer::target::message::Message;
 use explorer::target::page::{LEAVES_THREADS, LINGERS};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
@@ -82,12 +81,12 @@ pub(crate) fn fail(engine: &Engine, failed: impl FnOnce(Option<SiteKey>) -> Fail
 
 /// The failure of an execution that a thread has ended with a status other than 0. A crash handler does that for a crash.
 pub(crate) fn by_status(engine: &Engine, thread: ThreadId, status: i32) -> Failed {
-    let exited = Exited(status & 0xff).to_string();
+    let exited = Exited(status & 0xff);
     if let Some(caught) = engine.traps.caught.get().filter(|caught| caught.thread == thread) {
-        return Failed { details: vec![exited], ..crash(caught) };
+        return Failed { details: Message::Exited(exited).lines().into(), ..crash(caught) };
     }
     let site = engine.execution.fibers.borrow()[thread.index()].last_site.get();
-    Failed::new(FailureKind::ExitStatus, Some(thread), site, &exited)
+    Failed::exited(Some(thread), site, exited)
 }
 
 /// In a fiber: the process ends by a signal that it has sent itself. A crash handler sends the one that it has caught.

@@ -1,11 +1,11 @@
 //! The heap blocks that an execution has freed (`points::lifetime`), and the synchronization objects that it has destroyed (`points::destroyed`).
 
 use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
 use explorer::target::detail::Disposal;
+use explorer::target::message::Message;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
@@ -85,12 +85,12 @@ impl Lifetimes {
     }
 
     /// Who gave this memory back, and where. The site stands for its source position, which `atomfix` knows.
-    pub(crate) fn whose(&self, address: u64) -> String {
+    pub(crate) fn whose(&self, address: u64) -> Message<'static> {
         let byte = Range { address, length: 1 };
         let given_back = self.given_back.borrow();
         match given_back.iter().rev().find(|one| one.block.overlaps(byte)) {
-            Some(&GivenBack { by, site, .. }) => Disposal { by, frees: true, site }.to_string(),
-            None => String::from("it was freed before"),
+            Some(&GivenBack { by, site, .. }) => Message::Disposal(Disposal { by, frees: true, site }),
+            None => Message::Freed,
         }
     }
 }
@@ -178,7 +178,7 @@ mod tests {
         for (address, length, by) in [(0, 16, 1), (0, 32, 2), (0, 16, 3)].into_iter().chain((0..4 * LONG).map(|_| (64, 16, 4))) {
             lifetimes.add(GivenBack { block: Range { address, length }, by: ThreadId(by), site: None });
         }
-        assert_eq!([0, 16, 64].map(|address| lifetimes.whose(address)), ["t3 freed it", "t2 freed it", "t4 freed it"]);
+        assert_eq!([0, 16, 64].map(|address| lifetimes.whose(address).to_string()), ["t3 freed it", "t2 freed it", "t4 freed it"]);
         assert!(lifetimes.given_back.borrow().len() <= LONG);
     }
 

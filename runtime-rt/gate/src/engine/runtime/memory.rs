@@ -2,13 +2,13 @@
 
 use alloc::collections::BTreeSet;
 use alloc::format;
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
 use explorer::memory::{Action, Atomic, Choices, Missed};
 use explorer::races::TooWeak;
-use explorer::target::detail::{Detail, Remark};
+use explorer::target::message::Message;
 use explorer::target::page::{C11, EVERY_STORE, UNFOLLOWED, Word};
 use explorer::target::setup::{Sequel, Setup};
 use model::ids::{SiteKey, ThreadId};
@@ -26,7 +26,7 @@ pub(crate) struct MemoryOrders {
     pub(crate) overrides: RefCell<Overrides>,
     /// The places that were named as ones that the model cannot follow.
     named: RefCell<BTreeSet<u64>>,
-    /// In a replay: the number of the execution, and a line for each store that it has missed.
+    /// In a replay: the number of the execution, and a message for each store that it has missed.
     pub(crate) missed: RefCell<Option<(u64, Vec<String>)>>,
 }
 
@@ -56,7 +56,7 @@ impl Engine {
         control::note_bit(UNFOLLOWED);
         let ran = self.suspend();
         if self.memory.named.borrow_mut().insert(place) {
-            control::remark(&Remark::Unfollowed(&what()).to_string());
+            control::send(Message::Unfollowed(&what()));
         }
         self.go_on(ran);
     }
@@ -81,17 +81,17 @@ impl Engine {
             format!("reads {behind} and misses {next}")
         };
         let what = &format!("{} at {} {what}", self.current(), atomic.site);
-        lines.push(Detail::Missed { step: self.recorder.borrow().steps.len() as u64, what }.to_string());
+        lines.extend(Message::Missed { step: self.recorder.borrow().steps.len() as u64, what }.lines());
     }
 
-    /// After a replay: a line for each store that it has missed.
+    /// After a replay: a message for each store that it has missed.
     pub(crate) fn missed_stores(&self) -> Vec<String> {
         let all = self.memory.missed.borrow();
         all.iter().filter(|(execution, _)| *execution == control::get(Word::Executions)).flat_map(|(_, lines)| lines.clone()).collect()
     }
 }
 
-/// A line of the report of a data race.
-pub(crate) fn too_weak_line(TooWeak { operation, site, order, needs, .. }: TooWeak) -> String {
-    Detail::TooWeak(&format!("the {order} {operation} at {site} does not {needs}")).to_string()
+/// A message in the report of a data race.
+pub(crate) fn too_weak_lines(TooWeak { operation, site, order, needs, .. }: TooWeak) -> [String; 2] {
+    Message::TooWeak(&format!("the {order} {operation} at {site} does not {needs}")).lines()
 }

@@ -3,16 +3,18 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use explorer::races::Race;
-use explorer::target::detail::{ON_DESCRIPTOR, Remark, Stack};
+use explorer::races::{Party, Race};
+use explorer::target::detail::{Racing, Stack};
+use explorer::target::message::Message;
 use explorer::target::page::{LISTS_RACES, ONLY_NAMES_RACES};
+use model::pair::Rw;
 use model::report::FailureKind;
 
 use crate::engine::host::control;
 use crate::engine::host::failure::{Classes, Failed};
 use crate::engine::record::race_stacks::RaceStacks;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::runtime::memory::too_weak_line;
+use crate::engine::runtime::memory::too_weak_lines;
 
 /// Races that are only listed leave room for other classes, and keep so many steps of their schedules.
 const MOST_LISTED: usize = 50;
@@ -39,10 +41,10 @@ pub(super) fn report(engine: &Engine, classes: &mut Classes) {
             continue;
         }
         let clocks = engine.races.clocks.borrow();
-        let too_weak = || clocks.iter().filter(|_| known < explained).flat_map(|races| races.too_weak(race)).map(too_weak_line).collect();
+        let too_weak =
+            || clocks.iter().filter(|_| known < explained).flat_map(|races| races.too_weak(race)).flat_map(too_weak_lines).collect();
         let steps = || engine.recorder.borrow().first_taken(most_steps);
-        let subject = || Vec::from_iter(engine.races.on_descriptors.borrow().contains(race).then(|| ON_DESCRIPTOR.to_string()));
-        classes.add(&failed, || [subject(), stacks(engine, race), too_weak(), engine.missed_stores()].concat(), steps);
+        classes.add(&failed, || [subject(engine, race), stacks(engine, race), too_weak(), engine.missed_stores()].concat(), steps);
         seen.push(failed);
     }
     engine.races.stacks.borrow_mut().iter_mut().for_each(RaceStacks::settle);
@@ -51,8 +53,23 @@ pub(super) fn report(engine: &Engine, classes: &mut Classes) {
 /// At the end of a search.
 pub(super) fn report_unconfirmed(engine: &Engine) {
     if let count @ 1.. = engine.races.unconfirmed.end() {
-        control::remark(&Remark::Unconfirmed(count).to_string());
+        control::send(Message::Unconfirmed(count));
     }
+}
+
+/// The two accesses, and whether they are on a descriptor.
+fn subject(engine: &Engine, race: &Race) -> Vec<String> {
+    let access = |party: &Party| {
+        let operation = match (party.atomic, party.rw) {
+            (false, Rw::Read) => "reads",
+            (false, _) => "writes",
+            (true, Rw::Read) => "atomically reads",
+            (true, _) => "atomically writes",
+        };
+        Message::Access(Racing { thread: party.thread, operation, site: party.site })
+    };
+    let descriptor = engine.races.on_descriptors.borrow().contains(race).then_some(Message::OnDescriptor);
+    [access(&race.first), access(&race.second)].into_iter().chain(descriptor).flat_map(Message::lines).collect()
 }
 
 /// A line for each access, if stacks were asked for.

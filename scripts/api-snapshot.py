@@ -6,6 +6,9 @@ of that release, as this writes it to target/doc in a checkout:
 
     RUSTC_BOOTSTRAP=1 RUSTDOCFLAGS='-Zunstable-options --output-format json' cargo doc --workspace --no-deps --lib
 
+Only the driver gains promised items. Those of the other crates are pinned by the files up to b2e0a6b0, which must not be written
+again; their new items are #[doc(hidden)] and outside the promise.
+
 Each line uses one item at one path. Lines that the file of another release has are left out, so earlier releases need not be built again.
 A signature with a type that the test cannot name, such as one of most third-party crates, is checked only for its path.
 """
@@ -14,9 +17,10 @@ import sys
 from pathlib import Path
 
 SNAPSHOTS = Path(__file__).resolve().parent.parent / "cli/tests/api"
-# By library name, the name that cli/Cargo.toml gives it.
+# By library name, the name that cli/Cargo.toml gives it. The driver's signatures may name the types of all of them.
 CRATES = """archives benchmarks capture driver explorer inference judge model monitors outline passes passes_clang predictor profiler
             properties proposer report sandbox scenarios""".split()
+PROMISED = "driver::"
 STD = {"core", "alloc", "std"}
 # The public modules of the standard library that lie inside another.
 STD_INNER = {"atomic", "fd", "mpsc", "unix"}
@@ -274,16 +278,20 @@ def main():
         sys.exit(__doc__)
     name, folder = sys.argv[1:]
     release, output, lines = Release(folder), SNAPSHOTS / f"{name}.rs.in", set()
+    if output.exists():
+        sys.exit(f"{output} exists, and the snapshot of a release never changes")
     if missing := sorted(set(CRATES) - set(release.docs)):
         sys.exit(f"{folder}: no rustdoc JSON of {', '.join(missing)}")
     for doc, item, path in release.items:
+        if not path.startswith(PROMISED):
+            continue
         for key, code in uses(release, doc, item, path):
             try:
                 text = code()
             except Unnameable:
                 text = f"use {path} as _;" if key == path else f"fn f() {{ let _ = {key}; }}"
             lines.add((key, f"const _: () = {{ {text} }};\n".replace("f<>(", "f(").replace("<>(", "(")))
-    known = {line for file in SNAPSHOTS.glob("*.rs.in") if file != output for line in file.read_text().splitlines(keepends=True)}
+    known = {line for file in SNAPSHOTS.glob("*.rs.in") for line in file.read_text().splitlines(keepends=True)}
     head = f"// Written by scripts/api-snapshot.py from the release {name}, without the lines of earlier ones. Do not edit.\n"
     output.write_text(head + "".join(line for _, line in sorted(lines) if line not in known))
 

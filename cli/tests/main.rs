@@ -14,3 +14,4 @@ mod plans;
 mod profile;
 mod sandboxed;
 mod tidy;
+mod unreleased;

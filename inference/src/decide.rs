@@ -14,6 +14,8 @@ use crate::calls::program_lock::ProgramLocks;
 use crate::check::judge_hardening;
 use crate::context::Context;
 pub use crate::locate::{Locator, MutexCalls, NOWHERE, Sought, Target};
+#[doc(hidden)]
+pub use crate::locks::discipline::suspects::Suspect;
 use crate::locks::select::{Selection, select};
 use crate::observed::lock_callbacks::with_lock_callbacks;
 pub use crate::options::Options;
@@ -24,6 +26,7 @@ use crate::plan::{emit, orders};
 use crate::pointers::indirect::resolved;
 use crate::pointers::points_to::PointsTo;
 use crate::pointers::wrapper::unwrapped;
+use crate::rules::Rules;
 
 /// The result of [`infer`].
 #[derive(Clone, Debug)]
@@ -115,6 +118,16 @@ pub fn is_unserializable(program: &Program, observations: &Observations, options
     let (program, points_to) = analyzed(program);
     let context = Context::of(&program, &points_to, observations, options);
     tentative::is_unserializable(&context, &pairs::candidates(&context, &Loops::of(&context)), constraint)
+}
+
+/// The code that breaks the program's own locking discipline, the likeliest bug first. It needs no profile, so all code counts as
+/// concurrent. `readable` turns linkage names into those of the source.
+#[doc(hidden)]
+#[must_use]
+pub fn suspects(program: &Program, readable: fn(&str) -> String) -> Vec<Suspect> {
+    let (program, points_to) = analyzed(program);
+    let options = Options { rules: Rules { list: Vec::new(), readable }, ..Options::default() };
+    crate::locks::discipline::suspects::suspects(&Context::of(&program, &points_to, &Observations::default(), &options))
 }
 
 fn can_enforce(context: &Context<'_>, loops: &Loops, constraint: &Constraint) -> bool {

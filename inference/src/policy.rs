@@ -35,3 +35,6 @@ pub(crate) const HANDOVER_NS: f64 = 5_000.0;
 
 /// The bytes of an access that one atomic instruction, or the lock of one cache line, covers.
 pub(crate) const SCALAR_BYTES: u32 = 8;
+
+/// What is left of a suspect's score for each reason to doubt it.
+pub(crate) const DOUBTED: f64 = 0.6;

@@ -285,7 +285,7 @@ fn is_standard_scope(name: &str) -> bool {
 }
 
 /// A name without template arguments, as [`outline::Field::record`] has it.
-fn plain(name: &str) -> String {
+pub(crate) fn plain(name: &str) -> String {
     let mut depth = 0_usize;
     let is_outside = |&letter: &char| {
         let before = depth;

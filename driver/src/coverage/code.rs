@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use capture::Unit;
 use capture::cache::Cache;
 use judge::Linked;
-use judge::survey::{Survey, Suspect};
+use judge::survey::{Survey, Suspect, Unguarded};
+use model::ids::SiteKey;
+use model::program::{Module, Place, Program};
 use model::rust;
 use outline::Linkage;
 
@@ -13,11 +15,14 @@ use crate::base::error::Failure;
 use crate::base::wording::readable;
 use crate::build::outlined::outlines;
 use crate::build::source_files::SourceFiles;
+use crate::build::units::extract;
 
 /// Outlines, each with whether it is part of a library.
 #[derive(Default)]
 pub(super) struct Code {
     units: Vec<(outline::Unit, bool)>,
+    /// The same units as inference reads them.
+    pub(super) modules: Vec<Module>,
     /// The project's files.
     paths: BTreeSet<String>,
     /// The file that defines each external function.
@@ -28,12 +33,15 @@ pub(super) struct Code {
 pub(crate) fn suspects(units: &[&Unit], cache: &Cache) -> Result<Vec<Suspect>, Failure> {
     let mut code = Code::default();
     code.add(&units.iter().map(|&unit| (unit, true)).collect::<Vec<_>>(), cache)?;
-    Ok(code.survey().suspects(&|_, _, _| None))
+    let unguarded = unguarded(std::mem::take(&mut code.modules));
+    Ok(code.survey().suspects(&unguarded, &|_, _, _| None))
 }
 
 impl Code {
     pub(super) fn add(&mut self, units: &[(&Unit, bool)], cache: &Cache) -> Result<(), Failure> {
-        for (mut outline, &(unit, is_library)) in outlines(&Vec::from_iter(units.iter().map(|own| own.0)), cache)?.into_iter().zip(units) {
+        let all = Vec::from_iter(units.iter().map(|own| own.0));
+        self.modules.extend(extract(&all, cache)?);
+        for (mut outline, &(unit, is_library)) in outlines(&all, cache)?.into_iter().zip(units) {
             let mut path = paths(unit);
             for function in &mut outline.functions {
                 let Some(path) = path(&function.file) else { continue };
@@ -59,6 +67,26 @@ impl Code {
         let units: Vec<_> = self.units.iter().map(|(unit, is_library)| Linked { unit, is_shared: *is_library }).collect();
         Survey::new(&units, &|file| self.paths.contains(file) || is_project(file))
     }
+}
+
+/// The missing locks, by the analysis that also gives `harden` its precautions.
+pub(super) fn unguarded(modules: Vec<Module>) -> Vec<Unguarded> {
+    let program = Program::link(modules);
+    let sites = program.sites();
+    let position = |site: &SiteKey| {
+        let (function, node) = *sites.get(site)?;
+        let at = program.function(function).node(node).source.0.last()?;
+        Some((program.function(function).call_name(), [at.line, at.column]))
+    };
+    let placed = inference::decide::suspects(&program, readable).into_iter().filter_map(|suspect| {
+        let (place, name) = suspect.data?;
+        let member = name.split_once('.').or_else(|| name.rsplit_once("::")).filter(|_| matches!(place, Place::Field { .. }));
+        let (record, data) =
+            member.map_or_else(|| (None, readable(&name)), |(record, member)| (Some(record.to_owned()), member.to_owned()));
+        let [uses, locks] = [suspect.sites, suspect.locks].map(|sites| sites.iter().filter_map(position).collect());
+        Some(Unguarded { score: suspect.score, record, data, uses, rival: suspect.rivals.last().and_then(position), locks })
+    });
+    placed.collect()
 }
 
 /// Gives the path of a file that a unit names, if it is the project's. One that is not found keeps its name.

@@ -13,12 +13,11 @@ use model::ids::SiteKey;
 use model::program::Module;
 use report::coverage::{Coverage, CoveredFile};
 
-use super::code::{Code, paths};
+use super::code::{Code, paths, unguarded};
 use super::unlinked::{add_archives_below, archives_of};
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::build::gated::Subject;
-use crate::build::units::extract;
 use crate::project::Project;
 use crate::project::linked::{Linked, paths_in_tree};
 
@@ -57,9 +56,10 @@ impl Meter {
         let units: Vec<_> = subject.linked.iter().flat_map(units_of).collect();
         let ids: BTreeSet<UnitId> = units.iter().map(|(unit, _)| id(unit)).collect();
         let watched = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = watched.code.modules.len();
         let new = watched.read(units, &cache)?;
-        for (unit, module) in new.iter().zip(extract(&new, &cache)?) {
-            watched.units.insert(id(unit), functions(unit, &module, &|name| unseen.iter().all(|own| own.what != name)));
+        for (unit, module) in new.iter().zip(&watched.code.modules[known..]) {
+            watched.units.insert(id(unit), functions(unit, module, &|name| unseen.iter().all(|own| own.what != name)));
         }
         let keys = ids.iter().flat_map(|id| &watched.units[id]).map(|function| function.sites.iter().map(|site| site.0).collect());
         let sites = Sites::new(&keys.collect::<BTreeSet<Vec<_>>>().into_iter().collect::<Vec<_>>()).ok_or_else(|| {
@@ -78,6 +78,7 @@ impl Meter {
         if let Some(cache) = target.is_dir().then(|| Project::of_tree(target).cache()).or(watched.cache.take()) {
             watched.read_unlinked(target, &cache)?;
         }
+        let unguarded = unguarded(std::mem::take(&mut watched.code.modules));
         let mut states = BTreeMap::<&str, BTreeMap<[u32; 2], State>>::new();
         for (sites, units) in &watched.programs {
             for function in units.iter().flat_map(|id| &watched.units[id]) {
@@ -100,7 +101,7 @@ impl Meter {
             let text = input::read_text(path.as_ref(), MOST_MEBIBYTES).ok().filter(|_| modified(path.as_ref()) <= built);
             CoveredFile::new(path, points, text)
         };
-        Ok(Coverage::new(survey.points(&runs).into_iter().map(file).collect(), survey.suspects(&runs)))
+        Ok(Coverage::new(survey.points(&runs).into_iter().map(file).collect(), survey.suspects(&unguarded, &runs)))
     }
 }
 

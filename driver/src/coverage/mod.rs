@@ -1,6 +1,7 @@
 //! Concurrency coverage: which critical sections, atomic operations and shared writes the tests ran beside a conflict, and what looks wrong.
 //!
-//! The gate marks sites in every schedule. The judge's survey says which of them count, and finds the suspects.
+//! The gate marks sites in every schedule. The judge's survey says which of them count, and ranks the suspects. Inference finds
+//! those that lack a mutex.
 
 mod code;
 

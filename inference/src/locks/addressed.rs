@@ -5,13 +5,15 @@
 use std::collections::BTreeSet;
 
 use model::address::Address;
+use model::ids::PointerId;
+use model::pointer::{Flow, Pointers};
 use model::program::{NodeKind, Place};
 use model::repair::Key;
 
+use super::discipline::Holds;
 use super::forgotten::Forgotten;
 use super::group::Group;
 use super::mechanism::crosses_mutex;
-use super::mutexes::{Mutexes, within};
 use super::nesting::Nesting;
 use crate::context::Context;
 use crate::locate::Sought;
@@ -19,10 +21,10 @@ use crate::observed::code::Point;
 use crate::pairs::candidate::{Candidate, Unit};
 
 /// Gives each lock the program's own mutex if that fits, or else makes one by object of a lock by type on the fields of one object.
-pub(super) fn addressed(nesting: &Nesting<'_>, mutexes: &Mutexes, candidates: &[Candidate], groups: Vec<Group>) -> Vec<Group> {
+pub(super) fn addressed(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[Candidate], groups: Vec<Group>) -> Vec<Group> {
     let context = nesting.context;
     let ways: Vec<_> =
-        groups.iter().map(|group| (Forgotten::all(nesting, mutexes, candidates, group), one_object(context, candidates, group))).collect();
+        groups.iter().map(|group| (Forgotten::all(nesting, holds, candidates, group), one_object(context, candidates, group))).collect();
     let mut wanted: BTreeSet<(Key, &Address, Point)> = BTreeSet::new();
     for (group, (mutexes, object)) in groups.iter().zip(&ways) {
         wanted.extend(mutexes.iter().flat_map(|way| way.places().into_iter().map(|point| (Key::Mutex, &way.address, point))));
@@ -68,4 +70,15 @@ fn has_one_object(context: &Context<'_>, candidate: &Candidate, record: &str) ->
     let fields = pointers.behind.iter().filter(|(place, _)| matches!(place, Place::Field { record: own, .. } if own == record));
     let roots: BTreeSet<_> = fields.map(|&(_, field)| within(pointers, field).map_or(field, |(base, _)| base)).collect();
     roots.len() == 1 && candidate.sites().all(|site| site.point.0 == function)
+}
+
+/// The object that a pointer is a field of, and the field's offset.
+fn within(pointers: &Pointers, field: PointerId) -> Option<(PointerId, u64)> {
+    let step = |&(pointer, offset): &(PointerId, i64)| {
+        let back =
+            |flow: &Flow| if let Flow::Step { to, from, bytes } = *flow { (to == pointer).then_some((from, offset + bytes)) } else { None };
+        pointers.flows.iter().find_map(back)
+    };
+    let (base, offset) = std::iter::successors(step(&(field, 0)), step).take(pointers.flows.len()).last()?;
+    Some((base, u64::try_from(offset).ok()?))
 }

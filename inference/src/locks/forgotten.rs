@@ -1,4 +1,4 @@
-//! A mutex that most accesses of a variable hold and some forget. Those take it, and the others pay nothing.
+//! The program's mutex as the mechanism of a repair: the accesses that forget it take it, and the others pay nothing.
 //!
 //! A mutex is known by its global or field, so the accesses that hold one are taken to hold that of the accessed object,
 //! unless two of them raced: the stripes of a table are not one lock.
@@ -10,13 +10,11 @@ use model::external::SyncOp;
 use model::ids::FunctionId;
 use model::operation::Effect;
 use model::pair::Meeting;
-use model::profile::LockName;
 use model::repair::Key;
 
+use super::discipline::Holds;
 use super::group::Group;
-use super::mutexes::Mutexes;
 use super::nesting::Nesting;
-use crate::context::Context;
 use crate::locate::MutexCalls;
 use crate::observed::code::{Point, Site};
 use crate::pairs::candidate::{Candidate, Region, Unit};
@@ -27,7 +25,9 @@ pub(super) struct Forgotten<'a> {
     nesting: &'a Nesting<'a>,
     candidates: &'a [Candidate],
     group: &'a Group,
-    mutexes: &'a Mutexes,
+    holds: &'a Holds<'a>,
+    guard: &'a Address,
+    /// How the accesses reach it.
     pub(super) address: Address,
 }
 
@@ -36,7 +36,7 @@ type Locates<'l> = &'l dyn Fn(Point) -> bool;
 
 impl<'a> Forgotten<'a> {
     /// The mutexes that may serve a lock, the one that most functions hold first.
-    pub(super) fn all(nesting: &'a Nesting<'a>, mutexes: &'a Mutexes, candidates: &'a [Candidate], group: &'a Group) -> Vec<Self> {
+    pub(super) fn all(nesting: &'a Nesting<'a>, holds: &'a Holds<'a>, candidates: &'a [Candidate], group: &'a Group) -> Vec<Self> {
         // Exclusive regions keep a lock of their own. Single accesses take the mutex of one of them, which also lasts until its thread waits.
         let is_constraint = group.candidates.iter().any(|&n| candidates[n].unit == Unit::Constraint);
         let evidence: Vec<Point> = match group.key {
@@ -48,23 +48,22 @@ impl<'a> Forgotten<'a> {
         };
         let mut holders: BTreeMap<&Address, BTreeSet<FunctionId>> = BTreeMap::new();
         for point in nesting.context.execution.with_callers(evidence) {
-            mutexes.at(point).for_each(|mutex| _ = holders.entry(mutex).or_default().insert(point.0));
+            holds.names_at(point).for_each(|mutex| _ = holders.entry(mutex).or_default().insert(point.0));
         }
-        let mut ranked = Vec::from_iter(holders);
-        ranked.sort_by_key(|(mutex, functions)| {
-            (std::cmp::Reverse(functions.len()), matches!(mutex, Address::Behind { .. }), matches!(mutex, Address::Global { .. }))
+        let way = |guard, address| Self { nesting, candidates, group, holds, guard, address };
+        let ways = holders.keys().flat_map(|&guard| holds.routes(guard).into_iter().map(move |address| way(guard, address)));
+        let mut ways = Vec::from_iter(ways.filter(Self::fits));
+        ways.sort_by_key(|Self { guard, address, .. }| {
+            (std::cmp::Reverse(holders[guard].len()), matches!(address, Address::Behind { .. }), matches!(address, Address::Global { .. }))
         });
-        let ways = ranked.into_iter().map(|(address, _)| Self { nesting, candidates, group, mutexes, address: address.clone() });
-        ways.filter(Self::fits).collect()
+        ways
     }
 
     /// Whether it is the mutex of the data, and no access would take it under another. That would order two that the program keeps apart.
     fn fits(&self) -> bool {
-        let guarded = self.group.accesses().filter(|&point| self.is_guarded(point));
-        self.group.accesses().all(|point| self.mutexes.at(point).next().is_none() || self.is_guarded(point))
+        self.group.accesses().all(|point| !self.holds.is_locked(point) || self.is_guarded(point))
             && !self.has_racing_holders()
             && !self.was_missing()
-            && !is_misnamed(self.nesting.context, &self.address, guarded)
     }
 
     /// The nodes that might have to take it.
@@ -166,7 +165,7 @@ impl<'a> Forgotten<'a> {
 
     /// Whether a node's own function holds the mutex there.
     fn holds(&self, point: Point) -> bool {
-        self.mutexes.at(point).any(|mutex| *mutex == self.address)
+        self.holds.has(self.guard, point)
     }
 
     /// Whether it does, or all its callers do.
@@ -197,15 +196,6 @@ impl<'a> Forgotten<'a> {
         let waits = node.waits > 0.0 || context.foreign_waits.contains(&call);
         is_open && !waits && node.time <= LONGEST_REGION_NS && !context.callbacks.contains(&call)
     }
-}
-
-/// Whether accesses that seem to hold a global mutex ran under other locks. Pointer analysis names a mutex after any global that is locked
-/// through the same code.
-fn is_misnamed(context: &Context<'_>, mutex: &Address, guarded: impl Iterator<Item = Point>) -> bool {
-    let Address::Global { global, offset } = mutex else { return false };
-    let own = LockName::Global { symbol: global.split('@').next().unwrap_or(global).to_owned(), offset: *offset };
-    let held = |point| Effect::ALL.map(|effect| context.totals.sites.get(&Site { point, effect })?.locks.as_ref());
-    guarded.flat_map(held).flatten().any(|locks| !locks.is_empty() && !locks.contains(&own))
 }
 
 fn head(region: &Region) -> Point {

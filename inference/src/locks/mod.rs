@@ -11,13 +11,11 @@ mod grow;
 mod nesting;
 mod stripes;
 
-mod mutexes;
+pub(super) mod discipline;
 
 mod forgotten;
 
 mod addressed;
-
-mod discipline;
 
 mod order;
 

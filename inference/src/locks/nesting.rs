@@ -116,11 +116,6 @@ impl<'a> Nesting<'a> {
         ran.iter().copied().chain(self.callers[function.index()].iter().copied().filter(is_direct))
     }
 
-    /// All calls of a function that count for the order.
-    pub(super) fn possible_callers(&self, function: FunctionId) -> impl Iterator<Item = Point> {
-        self.callers[function.index()].iter().copied()
-    }
-
     /// These nodes and the calls that lead to them.
     pub(super) fn with_callers(&self, points: impl Iterator<Item = Point>) -> BTreeSet<Point> {
         let mut found: BTreeSet<Point> = points.collect();

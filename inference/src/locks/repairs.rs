@@ -13,10 +13,10 @@ use model::repair::{Key, Risk};
 
 use super::addressed::addressed;
 use super::coarsen::coarsen;
+use super::discipline::Holds;
 use super::group::{Allowance, Group};
 use super::grow::Locks;
 use super::mechanism::{is_atomic, is_free};
-use super::mutexes::Mutexes;
 use super::nesting::Nesting;
 use super::order::resolve;
 use super::sequences::sequences;
@@ -33,19 +33,18 @@ pub(super) struct Repairs {
 }
 
 /// The repairs, in lock order.
-pub(super) fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
+pub(super) fn repairs(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
     let context = nesting.context;
     let is_suspect = |one: &Candidate| one.region.is_ok() && (one.is_demonstrated() || one.is_harmful_race(context));
     let suspects: BTreeSet<usize> = (0..candidates.len()).filter(|&n| is_suspect(&candidates[n])).collect();
     if suspects.is_empty() {
         return Repairs::default();
     }
-    let mutexes = Mutexes::of(nesting);
     let repairs_of = |wanted: &BTreeSet<usize>| {
         let mut locks = Locks::new(context, candidates, keys);
         locks.add(wanted, (0..candidates.len()).filter(|&n| candidates[n].region.is_ok()));
         let (atomic, others) = locks.into_groups().into_iter().partition(|group| is_atomic(context, group));
-        Repairs { atomic, locks: addressed(nesting, &mutexes, candidates, others) }
+        Repairs { atomic, locks: addressed(nesting, holds, candidates, others) }
     };
 
     let of_all = repairs_of(&suspects);

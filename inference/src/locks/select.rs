@@ -47,9 +47,9 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     let [possible, executed, named] =
         [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, loops, paths));
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
-    let mut repairs = repairs(&possible, candidates, &keys, &chains);
-    add_other_updates(context, &mut repairs.atomic, candidates);
     let holds = Holds::of(&possible);
+    let mut repairs = repairs(&possible, &holds, candidates, &keys, &chains);
+    add_other_updates(context, &mut repairs.atomic, candidates);
     let (named, uses) = (named.with_sections(|function| holds.sections(function)), uses(&holds));
     let shown = witnessed(&holds, &uses, loops, candidates);
     let known = [&shown[..], &repairs.locks].concat();

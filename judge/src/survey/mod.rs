@@ -1,7 +1,7 @@
 //! The places of one build that tests should run concurrently, and those among them that look wrong. It reads the facts that the rules read.
 //!
 //! `touches` says what each function does to which data, and under which mutexes. `points` lists what coverage counts. `splits` and
-//! `unguarded` find leads, and `suspects` ranks them and names their callers.
+//! `notifications` find leads, and `unguarded` adds those of inference. `suspects` ranks them and names their callers.
 
 mod findings;
 
@@ -11,9 +11,12 @@ mod points;
 
 mod splits;
 
+mod notifications;
+
 mod unguarded;
 
 mod suspects;
 
 pub use findings::{Place, Point, PointKind, Runs, State, Suspect, SuspectKind};
 pub use touches::Survey;
+pub use unguarded::Unguarded;

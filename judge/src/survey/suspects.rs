@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::findings::{Place, Runs, State, Suspect, SuspectKind};
 use super::touches::{Lead, Survey, Touch};
+use super::unguarded::Unguarded;
 use crate::code::FunctionId;
 use crate::flow::pointer::Name;
 use crate::flow::site::Frame;
@@ -19,7 +20,7 @@ const MOST_NAMES: usize = 4;
 impl Survey<'_> {
     /// The best first. A function has one for each mutex and kind.
     #[must_use]
-    pub fn suspects(&self, runs: Runs<'_>) -> Vec<Suspect> {
+    pub fn suspects(&self, unguarded: &[Unguarded], runs: Runs<'_>) -> Vec<Suspect> {
         let code = &self.version.code;
         let mains =
             code.functions.iter().filter(|own| own.outline.instance == "main").map(|own| &*own.outline.file).collect::<BTreeSet<_>>();
@@ -28,7 +29,8 @@ impl Survey<'_> {
             self.state(runs, lead.frames[0]).filter(|&state| state != State::Never || !may_lack_hook)
         };
         let splits = self.functions().flat_map(|function| self.split_sections(function).into_iter().chain(self.split_atomics(function)));
-        let mut leads: Vec<Lead> = splits.chain(self.unguarded()).chain(self.notifications()).collect();
+        let mut leads: Vec<Lead> =
+            splits.chain(unguarded.iter().filter_map(|one| self.unguarded(one))).chain(self.notifications()).collect();
         // A header with `main` is a test framework.
         let frameworks = Vec::from_iter(mains.iter().filter(|file| file.ends_with(".h") || file.ends_with(".hpp")));
         leads.retain(|lead| !frameworks.contains(&&&*code.functions[lead.frames[0].function].outline.file));

@@ -37,9 +37,7 @@ pub(super) struct Touch {
     pub(super) frame: Frame,
     pub(super) place: (outline::BlockId, usize),
     pub(super) data: Name,
-    pub(super) at: Pointer,
     pub(super) writes: bool,
-    pub(super) is_atomic: bool,
     /// What its own function holds there, on any path.
     pub(super) held: BTreeSet<Name>,
 }
@@ -189,11 +187,11 @@ impl<'u> Survey<'u> {
     fn touches_of(&self, function: FunctionId, effects: &Effects) -> Vec<Touch> {
         let mut found = BTreeMap::<Touch, BTreeSet<Name>>::new();
         for site in self.plain_sites(function) {
-            for (at, writes, is_atomic) in self.accesses(site, effects) {
+            for (at, writes, _) in self.accesses(site, effects) {
                 // The nodes that a container's functions reach would have one name in all containers.
                 let is_node = |data: &Name| site.stack.len() > 1 && data.record().is_some_and(|record| self.containers.contains(record));
                 let Some(data) = self.data(&at).filter(|data| !is_node(data)) else { continue };
-                let touch = Touch { frame: site.stack[0], place: site.place, data, at, writes, is_atomic, held: BTreeSet::new() };
+                let touch = Touch { frame: site.stack[0], place: site.place, data, writes, held: BTreeSet::new() };
                 found.entry(touch).or_default().extend(self.held(site));
             }
         }

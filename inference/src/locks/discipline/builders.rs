@@ -8,9 +8,8 @@ use model::external::SyncOp;
 use model::ids::FunctionId;
 use model::program::Place;
 
-use super::paths::{Paths, Root};
+use super::paths::{Paths, Root, lock_pointer};
 use crate::context::Context;
-use crate::locks::mutexes::lock_pointer;
 use crate::observed::code::Point;
 
 /// Each with the records of the object that it builds or destroys.
@@ -53,7 +52,7 @@ fn without_arguments(name: &str) -> String {
 }
 
 /// Where a function initializes or destroys a mutex of an object.
-pub(super) fn managed_mutexes(context: &Context<'_>, function: FunctionId) -> impl Iterator<Item = Point> {
+fn managed_mutexes(context: &Context<'_>, function: FunctionId) -> impl Iterator<Item = Point> {
     context.code.points(function).filter(|&point| {
         let sync = context.code.call(point).and_then(|call| call.sync.as_ref());
         sync.is_some_and(|(operation, places)| *operation == SyncOp::Manage && places.iter().any(|place| !place.is_single_instance()))

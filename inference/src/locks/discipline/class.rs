@@ -17,8 +17,8 @@ pub(super) struct Held<'a> {
     pub(super) guard: &'a Address,
     /// The functions that are called with it, at least sometimes, and do not unlock their caller's hold.
     under: Set<FunctionId>,
-    /// By function, for `intent`: whether it builds an object that has this guard, and whether it builds any.
-    pub(super) builds: Vec<[OnceCell<bool>; 2]>,
+    /// By function, for `set_up`: whether it builds an object that has this guard.
+    pub(super) builds: Vec<OnceCell<bool>>,
 }
 
 /// The outermost nodes that lead to some accesses without passing a critical section's border.
@@ -70,15 +70,8 @@ impl<'a> Held<'a> {
 
     /// The addresses by which a user of a record's fields, or of a global, may take it: its name, and the pointers that its holders follow from there.
     pub(super) fn routes(&self, record: Option<&str>) -> Vec<Address> {
-        let holds = self.holds;
-        let of = |function| holds.operations(function, self.guard).filter(|step| step.1.acquires()).map(move |(node, _)| (function, node));
-        let locks = Vec::from_iter(holds.nesting.context.code.functions().flat_map(of));
-        if !locks.iter().any(|&point| holds.is_reservable(point)) {
-            return Vec::new();
-        }
-        let paths = locks.iter().flat_map(|&point| holds.steps(point)).filter(|(_, mutex)| mutex.name.as_ref() == Some(self.guard));
-        let routes = paths.filter_map(|(_, mutex)| mutex.route()).filter(|route| owner(route) == record && owner(self.guard) != record);
-        [self.guard.clone()].into_iter().chain(routes.collect::<BTreeSet<_>>()).filter(|route| !holds.stripes.has(route)).collect()
+        let is_near = |route: &Address| route == self.guard || (owner(route) == record && owner(self.guard) != record);
+        self.holds.routes(self.guard).into_iter().filter(is_near).collect()
     }
 
     /// Whether neither a node's function nor any caller holds it.
@@ -107,13 +100,7 @@ impl<'a> Held<'a> {
 
     /// Those of some accesses. What runs before the first thread is left out.
     pub(super) fn contexts(&self, accesses: impl Iterator<Item = Point>) -> Contexts {
-        self.contexts_below(accesses, None)
-    }
-
-    /// The same without the callers of one function.
-    pub(super) fn contexts_below(&self, accesses: impl Iterator<Item = Point>, top: Option<FunctionId>) -> Contexts {
-        let (mut work, mut entered, mut found): (VecDeque<Point>, Set<FunctionId>, Contexts) =
-            (accesses.collect(), top.into_iter().collect(), Contexts::default());
+        let (mut work, mut entered, mut found) = (VecDeque::from_iter(accesses), Set::<FunctionId>::default(), Contexts::default());
         let execution = &self.holds.nesting.context.execution;
         while let Some(point @ (function, _)) = work.pop_front() {
             match () {

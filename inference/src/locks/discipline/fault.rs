@@ -1,172 +1,117 @@
-//! The functions that lack the guard of some memory, as in Engler, Chen, Hallem, Chou and Chelf, "Bugs as Deviant Behavior".
+//! The functions that lack the guard of some data, as in Engler, Chen, Hallem, Chou and Chelf, "Bugs as Deviant Behavior": the more
+//! functions hold it and the fewer lack it, the likelier a bug.
+//!
+//! A suspect need not be wrong. So a reason to doubt one lowers its score, and does not remove it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::{FunctionId, NodeId};
+use model::ids::FunctionId;
 
-use super::class::{Contexts, Held};
+use super::class::Contexts;
 use super::effects::Reach;
-use super::guard::{built, functions, is_apart, is_changed, is_own, lone_updater, unexcused, updating};
-use super::intent::{Built, is_building, may_be_meant, may_be_new};
-use super::uses::Uses;
+use super::guard::{Guarded, Tie, functions};
+use super::set_up::{is_set_up, may_be_new};
 use crate::locks::nesting::Nesting;
 use crate::observed::code::Point;
+use crate::policy::DOUBTED;
 
 /// What a function does without the guard, the clearest fault first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Fault {
+    /// It reads and then writes the data, and never takes the guard.
     Updates,
-    /// It updates an object that has its own mutex. Its callers in this file may hold that, but another file has called it too.
-    IsExposed,
-    /// It updates where no run got to, or between two critical sections.
-    MayUpdate,
-    /// It reads or sets memory that has its own mutex, which it never locks.
+    /// It updates the data itself, outside of its own critical sections.
+    UpdatesOutside,
+    /// It reads or sets the data, and never takes the guard.
     Accesses,
-    /// It updates under another lock, which the holders of the guard do not have.
+    /// It updates the data itself, under another lock.
     HoldsAnother,
+    /// Any other use outside of its own critical sections, or under another lock.
+    Other,
 }
 
-/// One function that lacks the guard of some memory.
+/// One function that lacks the guard of some data.
 pub(super) struct Lack {
     pub(super) fault: Fault,
     pub(super) function: FunctionId,
+    /// Its accesses, or its calls that lead to them.
     pub(super) points: BTreeSet<Point>,
-    /// Whether no other function has the same fault on that memory.
+    /// Whether no other function has the same fault on that data.
     pub(super) is_sole: bool,
+    /// Between 0 and 1.
+    pub(super) score: f64,
+    /// Whether it is worth a precaution: there is at most one reason for doubt, and no more functions lack the guard than hold it.
+    pub(super) is_likely: bool,
 }
 
-impl Lack {
-    /// One of several functions, with its part of their nodes.
-    fn among(fault: Fault, function: FunctionId, all: &BTreeSet<Point>) -> Self {
-        Self { fault, function, points: all.iter().copied().filter(|point| point.0 == function).collect(), is_sole: false }
+/// The suspects on some data.
+pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<Lack> {
+    let updated: BTreeSet<Point> = uses.updates().collect();
+    let counts = |point: &Point| updated.contains(point) || uses.record().is_none() || !may_be_new(held, *point);
+    let (writes, all) = (held.contexts(uses.writes().filter(counts)), held.contexts(uses.points().filter(counts)));
+    let (updating, writing) = (unheld(data, &held.contexts(uses.updates())), unheld(data, &writes));
+    let mut by_fault = BTreeMap::<Fault, BTreeSet<Point>>::new();
+    // To read what no holder writes needs no lock.
+    for point in if writes.holding.is_empty() { writing.clone() } else { unheld(data, &all) } {
+        let is_direct = uses.reach != Reach::Pointee && updated.contains(&point);
+        let fault = match (held.holds.is_locked(point), held.is_locked_by(point.0)) {
+            (false, false) if updating.contains(&point) => Fault::Updates,
+            (false, false) => Fault::Accesses,
+            (false, true) if is_direct => Fault::UpdatesOutside,
+            (true, _) if is_direct && held.is_bare(point) => Fault::HoldsAnother,
+            _ => Fault::Other,
+        };
+        by_fault.entry(fault).or_default().insert(point);
     }
-}
-
-/// One global or field with its guard.
-struct Guarded<'g, 'a> {
-    held: &'g Held<'a>,
-    uses: &'g Uses<'g>,
-    updates: Contexts,
-    is_own: bool,
-    /// Whether the guard is its own, or it is a global.
-    is_near: bool,
-    /// How many functions hold the guard over some use.
-    holders: usize,
-}
-
-/// The functions that lack the guard of some memory. Where more lack it than hold it, that is the design.
-pub(super) fn lacks(held: &Held<'_>, uses: &Uses<'_>) -> Vec<Lack> {
-    let (is_own, holders) = (is_own(held.holds, held.guard, uses), functions(&held.contexts(uses.points()).holding).len());
-    let data = Guarded { held, uses, updates: held.contexts(uses.updates()), is_own, is_near: is_own || uses.record().is_none(), holders };
-    let lacking = updating(held, uses, &data.updates);
-    let mut found = data.exposed().map_or_else(|| data.updaters(&lacking), |one| vec![one]);
-    // Some path under the guard leads to it, if only through a dispatcher, so the blame has gone to its callers.
-    let lone = lone_updater(held, uses).filter(|&only| is_own && !held.is_bare((only, NodeId(0))));
-    if let Some(only) = lone.filter(|_| found.iter().all(|lack| lack.fault != Fault::IsExposed)) {
-        return vec![Lack::among(Fault::Updates, only, &uses.updates().collect())];
+    let rated = |fault: Fault, points: &BTreeSet<Point>, lacking: usize, rivals: &Contexts| {
+        let doubts = [fault != Fault::Updates, fault == Fault::Other, tie != Tie::Own, tie == Tie::Loose].into_iter().filter(|&one| one);
+        let holders = functions(&rivals.holding).len().max(1);
+        let is_likely = doubts.clone().count() <= 1 && lacking <= holders;
+        let score = doubts.fold(holders as f64 / (holders + lacking) as f64, |score, _| score * DOUBTED);
+        let (all, own) = (functions(points), |function| points.iter().copied().filter(|point| point.0 == function).collect());
+        Vec::from_iter(all.iter().map(|&function| Lack {
+            fault,
+            function,
+            points: own(function),
+            is_sole: all.len() == 1,
+            score,
+            is_likely,
+        }))
+    };
+    let (mut found, mut blamed, mut updaters) = (Vec::new(), BTreeSet::new(), 0);
+    for (fault, mut points) in by_fault {
+        points.retain(|point| !blamed.contains(&point.0));
+        blamed.extend(functions(&points));
+        let rivals = if points.is_disjoint(&writing) { &writes } else { &all };
+        let points = in_one_function(held.holds.nesting, &points).unwrap_or(points);
+        let lacking = functions(&points).len().max(updaters);
+        updaters = if fault == Fault::Updates { lacking } else { updaters };
+        found.extend(rated(fault, &points, lacking, rivals));
     }
-    if !lacking.is_empty() && found.iter().all(|lack| !lack.is_sole) {
-        let is_blamed = !found.is_empty();
-        found.extend(innermost(held, uses).filter(|_| is_own && uses.record().is_some()));
-        if !is_blamed {
-            return found;
-        }
-    }
-    let doubtful = &data.doubtful() - &lacking;
-    let doubts = data.each(Fault::MayUpdate, &doubtful);
-    let is_design = doubts.is_empty() && !doubtful.is_empty();
-    found.extend(doubts);
-    if is_own && !is_design {
-        found.extend(under_another(held, uses, &data.updates));
-        let mut others = &data.accessing() - &(&lacking | &doubtful);
-        others.retain(|point| found.iter().all(|known| known.function != point.0));
-        found.extend(data.each(Fault::Accesses, &others));
+    // Where no one caller is to blame, the function that updates can take the guard itself. That does nothing for a caller that holds it.
+    if updaters > 1 && tie == Tie::Own {
+        let is_helper = |point: &Point| !blamed.contains(&point.0) && !held.holds.locks_any(point.0);
+        let helpers =
+            uses.updates().filter(is_helper).filter(|&point| !unheld(data, &held.contexts([point].into_iter())).is_empty()).collect();
+        found
+            .extend(rated(Fault::Updates, &helpers, functions(&helpers).len(), &all).into_iter().map(|one| Lack { is_sole: false, ..one }));
     }
     found
 }
 
-impl Guarded<'_, '_> {
-    /// The function through which all these nodes are reached.
-    fn sole(&self, fault: Fault, points: &BTreeSet<Point>) -> Option<Lack> {
-        functions(points).into_iter().find_map(|function| {
-            let lifted = points.iter().map(|&point| calls_in(self.held.holds.nesting, function, point, &mut BTreeSet::new()));
-            Some(Lack { fault, function, points: BTreeSet::from_iter(lifted.collect::<Option<Vec<_>>>()?.concat()), is_sole: true })
-        })
-    }
-
-    /// That one, or else each of a few. A global mutex is held over much that it does not guard, so there the number of holders shows little.
-    fn each(&self, fault: Fault, points: &BTreeSet<Point>) -> Vec<Lack> {
-        let is_likely =
-            |&function: &FunctionId| self.uses.record().is_some() || (fault == Fault::Updates && !self.held.is_locked_by(function));
-        let few = Some(functions(points)).filter(|all| self.is_near && all.len() <= self.holders);
-        let among = |function| Lack::among(fault, function, points);
-        self.sole(fault, points).map_or_else(|| few.into_iter().flatten().filter(is_likely).map(among).collect(), |one| vec![one])
-    }
-
-    fn updaters(&self, lacking: &BTreeSet<Point>) -> Vec<Lack> {
-        let is_clear = self.is_near || self.sole(Fault::Updates, &unexcused(self.held, self.uses, &self.updates)).is_some();
-        if is_clear { self.each(Fault::Updates, lacking) } else { Vec::new() }
-    }
-
-    /// The function that another file has called, and through which all updates without the guard go.
-    fn exposed(&self) -> Option<Lack> {
-        let Self { held, uses, .. } = *self;
-        let has_run = |point: Point| held.holds.nesting.context.execution.at(point).ran;
-        let exposed = || {
-            self.updates.exposed.iter().copied().filter(|&point| self.is_own && has_run(point) && !may_be_meant(held, point, Built::Owner))
-        };
-        let (function, _) = exposed().find(|point| updating(held, uses, &held.contexts_below(uses.updates(), Some(point.0))).is_empty())?;
-        Some(Lack { is_sole: true, ..Lack::among(Fault::IsExposed, function, &exposed().collect()) })
-    }
-
-    /// The nodes that may update it without the guard.
-    fn doubtful(&self) -> BTreeSet<Point> {
-        let Self { held, uses, .. } = *self;
-        let may_update = |&point: &Point| {
-            // A function may well unlock to work on an object that it has a pointer to, such as a log.
-            let is_own_update = self.is_near && uses.reach != Reach::Pointee && uses.updates().any(|update| update == point);
-            let is_doubtful = if held.is_locked_by(point.0) { is_own_update } else { self.is_own || self.holders > 1 };
-            is_doubtful && !is_apart(held, uses, point) && !may_be_meant(held, point, built(held, uses))
-        };
-        self.updates.bare.iter().copied().filter(may_update).collect()
-    }
-
-    /// The nodes that use it in any way, in functions that never take the guard. To read what no holder writes needs no lock.
-    fn accessing(&self) -> BTreeSet<Point> {
-        let Self { held, uses, .. } = *self;
-        let is_changed = is_changed(held, uses);
-        let all = held.contexts(uses.all.iter().filter(|site| is_changed || site.effect.writes()).map(|site| site.point));
-        let is_open = |&point: &Point| !held.is_locked_by(point.0) && !may_be_new(held, point) && !may_be_meant(held, point, Built::Any);
-        all.bare.into_iter().chain(all.exposed).filter(is_open).collect()
-    }
+/// The nodes that no lock excludes from the holders of the guard. A mutex without a name may be the guard.
+fn unheld(Guarded { held, .. }: Guarded<'_, '_>, contexts: &Contexts) -> BTreeSet<Point> {
+    let is_common = |name| contexts.holding.iter().all(|&holder| held.holds.has(name, holder));
+    let is_excluded = |point: Point| held.holds.at(point).any(|(_, mutex)| mutex.name.as_ref().is_none_or(is_common));
+    contexts.bare.iter().chain(&contexts.exposed).copied().filter(|&point| !is_excluded(point) && !is_set_up(held, point)).collect()
 }
 
-/// The one function that updates some memory without its guard, if it does so under a lock that excludes none of the holders.
-fn under_another(held: &Held<'_>, uses: &Uses<'_>, updates: &Contexts) -> Option<Lack> {
-    let holds = held.holds;
-    let points: BTreeSet<Point> = updates.bare.iter().copied().filter(|&point| !is_building(held, point, Built::Any)).collect();
-    let [function] = Vec::from_iter(functions(&points))[..] else { return None };
-    let is_unrelated = |name| {
-        let without: BTreeSet<Point> = updates.holding.iter().copied().filter(|&other| !holds.has(name, other)).collect();
-        functions(&without).len() > usize::from(is_own(holds, name, uses))
-    };
-    let is_wrong = |&point: &Point| {
-        let is_own_update = held.is_bare(point) && holds.is_locked(point) && uses.updates().any(|update| update == point);
-        is_own_update && holds.at(point).all(|(_, mutex)| mutex.name.as_ref().is_some_and(is_unrelated))
-    };
-    points.iter().all(is_wrong).then_some(Lack { fault: Fault::HoldsAnother, function, points, is_sole: true })
-}
-
-/// The functions that update some memory for callers without the guard, and never lock it. Where no one caller is at fault, they can take it
-/// themselves: that does nothing for a caller that holds it.
-fn innermost<'h>(held: &'h Held<'_>, uses: &'h Uses<'_>) -> impl Iterator<Item = Lack> + 'h {
-    let is_reached = |update: Point| !updating(held, uses, &held.contexts([update].into_iter())).is_empty();
-    let is_open = move |&update: &Point| {
-        let has_run = held.holds.nesting.context.execution.at(update).ran;
-        has_run && !held.is_bare(update) && !held.holds.locks_any(update.0) && is_reached(update)
-    };
-    let updates: BTreeSet<Point> = uses.updates().filter(is_open).collect();
-    functions(&updates).into_iter().map(move |function| Lack::among(Fault::Updates, function, &updates))
+/// Some nodes as those of the one among their functions through which all are reached.
+fn in_one_function(nesting: &Nesting<'_>, points: &BTreeSet<Point>) -> Option<BTreeSet<Point>> {
+    functions(points).into_iter().find_map(|function| {
+        let lifted = points.iter().map(|&point| calls_in(nesting, function, point, &mut BTreeSet::new()));
+        Some(lifted.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect())
+    })
 }
 
 /// The nodes of a function that lead to a node, if no other way does.

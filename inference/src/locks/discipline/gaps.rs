@@ -14,11 +14,10 @@ use model::operation::Effect;
 use model::repair::{Key, Risk};
 
 use super::holds::{Holds, Operation, straight};
-use super::paths::Path;
+use super::paths::{Path, lock_pointer};
 use crate::base::sets::Set;
 use crate::locks::group::Group;
 use crate::locks::mechanism::can_reserve;
-use crate::locks::mutexes::lock_pointer;
 use crate::observed::code::{Point, Site};
 use crate::observed::totals::Frontier;
 use crate::pairs::candidate::{Candidate, Refusal, Region, Unit};
@@ -94,7 +93,7 @@ fn shares(holds: &Holds<'_>, point: Point) -> bool {
 }
 
 /// The regions from a node that unlocks to each that locks the same mutex again.
-fn after(holds: &Holds<'_>, mutex: &Path, unlock @ (function, head): Point) -> Vec<Region> {
+pub(super) fn after(holds: &Holds<'_>, mutex: &Path, unlock @ (function, head): Point) -> Vec<Region> {
     let context = holds.nesting.context;
     let is_shared = |node: NodeId| shares(holds, (function, node));
     let begins = Vec::from_iter(holds.at(unlock).filter(|(since, held)| since.index() != 0 && held.is(mutex)).map(|hold| hold.0));

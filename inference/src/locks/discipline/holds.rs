@@ -13,11 +13,10 @@ use petgraph::graph::{DiGraph, NodeIndex};
 use petgraph::visit::{DfsPostOrder, Walker};
 
 use super::builders::{Builders, builders};
-use super::paths::{Path, Paths, Root, name};
+use super::paths::{Path, Paths, Root, lock_pointer, name};
 use crate::base::sets::Set;
 use crate::context::Context;
 use crate::locks::mechanism::is_other_lock;
-use crate::locks::mutexes::lock_pointer;
 use crate::locks::nesting::{Nesting, Sections};
 use crate::locks::stripes::Stripes;
 use crate::observed::code::Point;
@@ -72,7 +71,7 @@ pub(crate) struct Holds<'a> {
     pub(super) builders: Builders<'a>,
     /// The nodes that run only while the file is loaded, or in a one-time initializer.
     once: BTreeSet<Point>,
-    pub(super) stripes: Stripes,
+    stripes: Stripes,
 }
 
 impl<'a> Holds<'a> {
@@ -220,6 +219,27 @@ impl<'a> Holds<'a> {
         own.arriving.get(&node).into_iter().flatten().map(|&n| &own.holds[n])
     }
 
+    /// The names of those.
+    pub(crate) fn names_at(&self, point: Point) -> impl Iterator<Item = &Address> {
+        self.at(point).filter_map(|(_, mutex)| mutex.name.as_ref())
+    }
+
+    /// The nodes that take a mutex of this name.
+    pub(super) fn acquisitions(&self, guard: &Address) -> impl Iterator<Item = Point> {
+        let of = move |function| self.operations(function, guard).filter(|step| step.1.acquires()).map(move |(node, _)| (function, node));
+        self.nesting.context.code.functions().flat_map(of)
+    }
+
+    /// The addresses by which the runtime can take it: its name, and the pointers that its holders follow.
+    pub(crate) fn routes(&self, guard: &Address) -> Vec<Address> {
+        if !self.acquisitions(guard).any(|point| self.is_reservable(point)) {
+            return Vec::new();
+        }
+        let paths = self.acquisitions(guard).flat_map(|point| self.steps(point)).filter(|(_, mutex)| mutex.name.as_ref() == Some(guard));
+        let routes: BTreeSet<Address> = paths.filter_map(|(_, mutex)| mutex.route()).filter(|route| route != guard).collect();
+        [guard.clone()].into_iter().chain(routes).filter(|route| !self.stripes.has(route)).collect()
+    }
+
     /// The critical sections that a function begins. A callee that may return with a mutex begins one only if the function unlocks it.
     pub(crate) fn sections(&self, function: FunctionId) -> Sections {
         let (own, mut all) = (&self.functions[function.index()], Sections::new());
@@ -293,12 +313,12 @@ impl<'a> Holds<'a> {
         self.functions[function.index()].holds.iter().any(|(since, mutex)| *since == ENTRY && mutex.name.as_ref() == Some(guard))
     }
 
-    pub(super) fn has(&self, guard: &Address, point: Point) -> bool {
-        self.at(point).any(|(_, mutex)| mutex.name.as_ref() == Some(guard))
+    pub(crate) fn has(&self, guard: &Address, point: Point) -> bool {
+        self.names_at(point).any(|name| name == guard)
     }
 
     /// Whether a node's function holds any lock there.
-    pub(super) fn is_locked(&self, point: Point) -> bool {
+    pub(crate) fn is_locked(&self, point: Point) -> bool {
         self.at(point).next().is_some()
     }
 
@@ -309,8 +329,7 @@ impl<'a> Holds<'a> {
             level.retain(|&point| self.has_rivals(point));
             let mut found = BTreeMap::<_, BTreeSet<_>>::new();
             for &point in &level {
-                let guards = self.at(point).filter_map(|(_, mutex)| mutex.name.as_ref());
-                guards.for_each(|guard| _ = found.entry(guard).or_default().insert(point.0));
+                self.names_at(point).for_each(|guard| _ = found.entry(guard).or_default().insert(point.0));
             }
             if !found.is_empty() || level.is_empty() {
                 return found;

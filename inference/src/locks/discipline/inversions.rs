@@ -17,7 +17,7 @@ pub(crate) fn inversions(holds: &Holds<'_>) -> Vec<[Point; 2]> {
         let taken = holds.steps(point).iter().filter(|step| step.0 == Operation::Lock).filter_map(|step| step.1.name.as_ref());
         taken.for_each(|name| locks.entry(name).or_default().push(point));
     }
-    let held = |point: Point| BTreeSet::from_iter(holds.at(point).filter_map(|(_, mutex)| mutex.name.as_ref()));
+    let held = |point: Point| BTreeSet::from_iter(holds.names_at(point));
     let mut nested = BTreeMap::new();
     for (&inner, points) in &locks {
         for point in

@@ -3,7 +3,8 @@
 //!
 //! `paths` names mutexes, `holds` says what each function has locked, and `class` what its callers have. `gaps` finds critical sections that
 //! are split for nothing. `effects` and `uses` say who accesses which data, and `guard` under which lock. `fault` finds the functions that
-//! lack it, unless `intent` or the `evidence` of the runs excuses them. `unguarded` makes them hold it, over their `extent`.
+//! lack it outside of its `set_up`. `unguarded` makes the likely ones hold it over their `extent`, unless the `evidence` of the runs clears
+//! them. `suspects` lists all of them for other commands.
 
 mod paths;
 
@@ -17,7 +18,7 @@ mod uses;
 
 mod class;
 
-mod intent;
+mod set_up;
 
 mod guard;
 
@@ -34,6 +35,8 @@ mod unguarded;
 mod witnessed;
 
 mod inversions;
+
+pub(crate) mod suspects;
 
 pub(super) use gaps::gaps;
 pub(super) use holds::Holds;

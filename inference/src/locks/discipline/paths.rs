@@ -9,6 +9,8 @@ use model::operation::is_standard_library;
 use model::pointer::{Called, Flow};
 use model::program::{Function, Node, Place};
 
+use crate::context::Context;
+use crate::observed::code::Point;
 use crate::pointers::origin::{Fillings, Origins, Value};
 
 /// Steps and loads from a pointer to its root, at most.
@@ -293,5 +295,21 @@ pub(super) fn name(place: &Place) -> Option<Address> {
     match place {
         Place::GlobalElement { name, offset } => Some(Address::Element { array: name.clone(), offset: *offset }),
         place => Address::of(place),
+    }
+}
+
+/// The pointer to the lock of a call. A wrapper's has none if the lock is a global.
+pub(super) fn lock_pointer(context: &Context<'_>, point: Point) -> Option<PointerId> {
+    let (pointers, site) = (&context.code.program.function(point.0).pointers, context.code.node(point).site?);
+    context.code.call(point)?.sync.as_ref()?;
+    if context.code.callee(point).is_some_and(|name| context.code.calls.is_defined(name)) {
+        // `pointers::wrapper` has noted which lock a wrapper takes.
+        pointers.behind.iter().find(|(place, _)| *place == Place::Pointer { site }).map(|&(_, pointer)| pointer)
+    } else {
+        let first = |flow: &Flow| match flow {
+            Flow::Call { site: own, arguments, .. } if *own == Some(site) => arguments.iter().find_map(|&argument| argument),
+            _ => None,
+        };
+        pointers.flows.iter().find_map(first)
     }
 }

@@ -11,13 +11,12 @@ use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
 use model::repair::{Key, Risk};
 
-use super::class::{Contexts, Held, calls_by_function};
+use super::class::{Contexts, Held};
 use super::evidence::{Evidence, Seen};
 use super::extent::{extent, global_sections, spanning};
 use super::fault::{Fault, Lack, calls_in, lacks};
-use super::guard::{closest, guarded, is_changed, is_entry};
+use super::guard::{Guarded, Guards};
 use super::holds::Holds;
-use super::intent::may_be_new;
 use super::uses::Uses;
 use crate::context::Context;
 use crate::locate::Sought;
@@ -71,11 +70,8 @@ pub(crate) fn unguarded(
     known: &[&Group],
 ) -> Vec<(Class, Group)> {
     let (nesting, context) = (holds.nesting, holds.nesting.context);
-    let calls = calls_by_function(holds);
-    let closest: Vec<[Vec<&Address>; 2]> = uses.iter().map(|uses| closest(holds, uses)).collect();
-    let names = BTreeSet::from_iter(closest.iter().flatten().flatten().copied());
-    let guards: BTreeMap<&Address, Held<'_>> = names.into_iter().map(|guard| (guard, Held::of(holds, guard, &calls))).collect();
-    let guarded = guarded(uses, &closest, &guards);
+    let guards = Guards::of(holds);
+    let guarded = guards.guarded(uses);
     let is_covered = |deviation: &Deviation<'_>| {
         // An injected lock excludes only the updates that take it.
         let updates = || deviation.uses.updates().filter(|&point| context.execution.at(point).ran && context.code.call(point).is_none());
@@ -83,10 +79,9 @@ pub(crate) fn unguarded(
         let whole: Vec<&Group> = known.iter().copied().filter(is_whole).collect();
         deviation.faulty.iter().all(|&point| is_within(nesting, &whole, point, &mut BTreeSet::new()))
     };
-    let found = deviations(&Seen::of(context, candidates), &guarded)
-        .into_iter()
-        .filter(|(_, one)| is_open(context, one.function) && !is_covered(one));
-    let found: Vec<_> = found.filter_map(|((guard, _), one)| Some((&guards[guard], regions(&guards[guard], loops, &one)?, one))).collect();
+    let found = deviations(&Seen::of(context, candidates), &guarded).into_values();
+    let found = found.filter(|(_, one)| is_open(context, one.function) && !is_covered(one));
+    let found: Vec<_> = found.filter_map(|(held, one)| Some((held, regions(held, loops, &one)?, one))).collect();
     let routes: Vec<Vec<Address>> = found.iter().map(|(held, _, one)| one.routes(held)).collect();
     let ways = found.iter().zip(&routes).flat_map(|((.., one), routes)| routes.iter().map(move |route| (route, &one.bare)));
     let namers = namers(context, ways.flat_map(|(route, points)| points.iter().map(move |&point| (route, point))).collect());
@@ -101,7 +96,7 @@ pub(crate) fn unguarded(
         }
     }
     // No lock serves both classes, so a suspect excludes a repaired function only if that takes the precaution too.
-    for &guard in guards.keys() {
+    for guard in Vec::from_iter(replacing.keys().filter(|key| key.1 == Class::Repair).map(|key| key.0)) {
         if let Some(repair) = replacing.get(&(guard, Class::Repair)).cloned()
             && let Some(precaution) = replacing.get_mut(&(guard, Class::Precaution))
         {
@@ -124,11 +119,11 @@ fn is_within(nesting: &Nesting<'_>, locks: &[&Group], point: Point, seen: &mut B
         || (callers.peek().is_some() && callers.all(|call| is_within(nesting, locks, call, seen)))
 }
 
-/// By guard and function.
-fn deviations<'u, 'a>(seen: &Seen<'_>, guarded: &[(&'u Uses<'u>, &Held<'a>)]) -> BTreeMap<(&'a Address, FunctionId), Deviation<'u>> {
-    let mut found = BTreeMap::<_, Deviation<'u>>::new();
-    let all = guarded.iter().flat_map(|&(uses, held)| lacks(held, uses).into_iter().map(move |lack| (uses, held, lack)));
-    for (uses, held, Lack { fault, function, points, is_sole }) in all {
+/// The likely ones, by guard and function.
+fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> BTreeMap<(&'a Address, FunctionId), (&'g Held<'a>, Deviation<'g>)> {
+    let mut found = BTreeMap::new();
+    let all = guarded.iter().flat_map(|&data| lacks(data).into_iter().filter(|lack| lack.is_likely).map(move |lack| (data, lack)));
+    for (Guarded { uses, held, .. }, Lack { fault, function, points, is_sole, .. }) in all {
         let evidence = seen.evidence(held, uses, &points);
         let new = || Deviation {
             function,
@@ -140,15 +135,15 @@ fn deviations<'u, 'a>(seen: &Seen<'_>, guarded: &[(&'u Uses<'u>, &Held<'a>)]) ->
             bare: BTreeSet::new(),
             aliased: BTreeSet::new(),
         };
-        let deviation = found.entry((held.guard, function)).or_insert_with(new);
+        let (_, deviation) = found.entry((held.guard, function)).or_insert_with(|| (held, new()));
         if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
             (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
         }
         deviation.evidence = evidence.max(deviation.evidence);
         deviation.faulty.extend(points);
     }
-    for (&(guard, function), deviation) in &mut found {
-        for (uses, held) in guarded.iter().filter(|(_, held)| held.guard == guard) {
+    for (&(guard, function), (_, deviation)) in &mut found {
+        for Guarded { uses, held, .. } in guarded.iter().filter(|data| data.held.guard == guard) {
             let (holds, contexts) = (held.holds, held.contexts(uses.points()));
             let mut own = nodes_of(holds, function, &contexts);
             if deviation.faulty.iter().any(|&point| !held.is_bare(point)) {
@@ -204,19 +199,8 @@ fn only_loads(context: &Context<'_>, (function, node): Point, seen: &mut BTreeSe
 
 /// Whether a deviation is worth a lock that all critical sections pay for. That of a function which they call would make them exclusive too.
 fn is_clear(held: &Held<'_>, deviation: &Deviation<'_>) -> bool {
-    // The interface of a library often only forwards.
-    let callers = Vec::from_iter(held.holds.nesting.known_callers(deviation.function));
-    let is_entry = is_entry(held.holds, deviation.function) || matches!(callers[..], [(only, _)] if is_entry(held.holds, only));
-    let is_fault = match deviation.fault {
-        Fault::Updates | Fault::IsExposed => true,
-        Fault::MayUpdate => is_entry && is_changed(held, deviation.uses) && !deviation.faulty.iter().all(|&point| may_be_new(held, point)),
-        Fault::Accesses => {
-            let leaves_it_to_callees = held.holds.nesting.context.code.points(deviation.function).any(|call| held.is_locked_at(call));
-            is_entry && !deviation.may_initialize() && !leaves_it_to_callees
-        }
-        Fault::HoldsAnother => false,
-    };
-    is_fault && (deviation.is_sole || (is_entry && held.holds.is_global(held.guard)))
+    let is_global = held.holds.is_global(held.guard) && deviation.faulty.iter().all(|&point| held.is_bare(point));
+    (deviation.is_sole || is_global) && deviation.fault != Fault::HoldsAnother && !deviation.may_initialize()
 }
 
 fn lock(

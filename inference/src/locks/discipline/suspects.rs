@@ -1,0 +1,73 @@
+//! The breaks of the discipline that the code alone shows, by site. They are leads for coverage and for overlapped calls.
+
+use model::address::Address;
+use model::ids::SiteKey;
+use model::program::Place;
+
+use super::fault::lacks;
+use super::gaps::after;
+use super::guard::{Guarded, Guards};
+use super::holds::{Holds, Operation};
+use super::uses::uses;
+use crate::calls::program_lock::ProgramLocks;
+use crate::context::Context;
+use crate::locks::nesting::{Nesting, Paths};
+use crate::observed::code::Point;
+use crate::observed::operands::source_name;
+use crate::pairs::loops::Loops;
+
+/// One function that lacks the mutex of some data, or splits a critical section. It need not be wrong.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Suspect {
+    /// The global or field that it uses without the mutex, with its name in the source. `None` for a split section.
+    pub data: Option<(Place, String)>,
+    /// Between 0 and 1. It only orders suspects.
+    pub score: f64,
+    /// Whether it is likely enough for a precaution.
+    pub is_likely: bool,
+    /// Its accesses without the mutex, or its calls that lead to them. For a split section, the unlock and the lock.
+    pub sites: Vec<SiteKey>,
+    /// The uses of the data, or the calls that lead to them, in the functions that hold the mutex there. Writes come last.
+    /// For a split section, the same as `locks`.
+    pub rivals: Vec<SiteKey>,
+    /// The calls that take the mutex.
+    pub locks: Vec<SiteKey>,
+}
+
+/// The best first.
+pub(crate) fn suspects(context: &Context<'_>) -> Vec<Suspect> {
+    let code = &context.code;
+    let (program_locks, loops) = (ProgramLocks::of(code.program, &code.calls, &code.flows), Loops::of(context));
+    let nesting = Nesting::of(context, &program_locks, &loops, Paths::Possible);
+    let holds = Holds::of(&nesting);
+    let (uses, guards, mut found) = (uses(&holds), Guards::of(&holds), Vec::new());
+    let site = |point: Point| code.node(point).site;
+    let locks = |mutex: &Address| Vec::from_iter(holds.acquisitions(mutex).filter_map(site));
+    for unlock in code.functions().flat_map(|function| code.points(function)) {
+        let [(Operation::Unlock, mutex)] = holds.steps(unlock) else { continue };
+        for gap in after(&holds, mutex, unlock) {
+            let sites = [unlock, (unlock.0, gap.frontier.tail)].into_iter().filter_map(site).collect();
+            let locks = mutex.name.as_ref().map(locks).unwrap_or_default();
+            found.push(Suspect { data: None, score: 1.0, is_likely: true, sites, rivals: locks.clone(), locks });
+        }
+    }
+    for data @ Guarded { uses, held, .. } in guards.guarded(&uses) {
+        let lacks = lacks(data);
+        if lacks.is_empty() {
+            continue;
+        }
+        let (writers, all) = (held.contexts(uses.writes()).holding, held.contexts(uses.points()).holding);
+        let (rivals, locks) = (Vec::from_iter(all.difference(&writers).chain(&writers).copied().filter_map(site)), locks(held.guard));
+        found.extend(lacks.into_iter().map(|lack| Suspect {
+            data: Some((uses.place.clone(), source_name(code, uses.place))),
+            score: lack.score,
+            is_likely: lack.is_likely,
+            sites: lack.points.into_iter().filter_map(site).collect(),
+            rivals: rivals.clone(),
+            locks: locks.clone(),
+        }));
+    }
+    found.sort_by(|one, other| other.score.total_cmp(&one.score));
+    found
+}

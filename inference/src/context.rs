@@ -6,6 +6,7 @@ use model::constraint::Constraint;
 use model::ids::VariableId;
 use model::observation::{Observations, Outcome};
 use model::program::{Call, Program};
+use predictor::ordered::Gather;
 
 use crate::locate::{Locator, MutexCalls, NOWHERE, Target};
 use crate::observed::code::{Code, Point};
@@ -75,7 +76,7 @@ impl<'a> Context<'a> {
         execution.is_overlapped = !witnesses.is_empty() || concurrent.any(|point| !execution.at(point).threaded);
         let operands = Operands::of(&code, &totals, points_to);
         let mut shared = Shared::of(&code, &totals, &execution, &operands, order);
-        let points = |constraint: &Constraint| constraint.sites().into_iter().filter_map(|site| code.point(site)).collect();
+        let points = |constraint: &Constraint| constraint.sites().into_iter().filter_map(|site| code.point(site)).gather();
         let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
         let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).ran);
         let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));

@@ -9,6 +9,7 @@ use model::ids::{LockId, SiteKey};
 use model::observation::Observations;
 use model::program::Program;
 use model::repair::{Repair, Risk};
+use predictor::ordered::Gather;
 
 use crate::calls::program_lock::ProgramLocks;
 use crate::check::judge_hardening;
@@ -167,7 +168,7 @@ pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId])
     let is_demonstrated = |lock: &LockId| plan.locks[lock.index()].pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget));
     let is_chain = |lock: &LockId| {
         let pairs = &plan.locks[lock.index()].pairs;
-        let heads: BTreeSet<_> = pairs.iter().map(|pair| (pair.function, pair.head)).collect();
+        let heads: BTreeSet<_> = pairs.iter().map(|pair| (pair.function, pair.head)).gather();
         pairs.iter().any(|pair| pair.tail.index() != pair.head.index() + 1 || heads.contains(&(pair.function, pair.tail)))
     };
     let demoted: Vec<LockId> = unlowered.iter().copied().filter(|lock| !is_demonstrated(lock) && !is_chain(lock)).collect();

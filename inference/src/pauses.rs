@@ -9,6 +9,7 @@ use model::ids::SiteKey;
 use model::observation::{Observations, Victim};
 use model::program::{NodeKind, Program};
 use model::repair::Risk;
+use predictor::ordered::Arrange;
 
 use crate::context::Context;
 use crate::decide::analyzed;
@@ -45,7 +46,7 @@ pub fn places(program: &Program, observations: &Observations, options: &Options)
     let candidates = pairs::candidates(&context, &Loops::of(&context));
     let mut regions: Vec<(&Candidate, &Region)> =
         candidates.iter().filter(|one| can_be_forced(one)).filter_map(|one| Some((one, one.region.as_ref().ok()?))).collect();
-    regions.sort_by_key(|(_, region)| region.interior.len());
+    regions.arrange_by_key(|(_, region)| region.interior.len());
 
     let mut firsts: BTreeMap<Point, BTreeSet<SiteKey>> = BTreeMap::new();
     for (candidate, region) in regions.iter().filter(|(one, _)| !is_demonstrated(&context, one)) {

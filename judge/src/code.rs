@@ -7,6 +7,7 @@ use std::rc::Rc;
 use model::external::{self, Attribute};
 use model::operation::is_standard_library;
 use outline::{BlockId, Definition, End, Linkage, Operand, Operation, Register, Unit};
+use predictor::ordered::Gather;
 
 use crate::selectors::selectors;
 
@@ -89,7 +90,7 @@ impl<'u> Code<'u> {
     pub(crate) fn link(units: &[Linked<'u>], is_project: &dyn Fn(&str) -> bool) -> Self {
         let all = || units.iter().flat_map(|linked| linked.unit.symbols.iter().map(move |symbol| (*linked, symbol)));
         let aliases: BTreeMap<&str, &str> =
-            all().filter_map(|(linked, symbol)| Some((&*symbol.name, &*linked.unit.symbols[symbol.alias_of? as usize].name))).collect();
+            all().filter_map(|(linked, symbol)| Some((&*symbol.name, &*linked.unit.symbols[symbol.alias_of? as usize].name))).gather();
         let name = |symbol: &outline::Symbol| Rc::<str>::from(aliases.get(&*symbol.name).copied().unwrap_or(&symbol.name));
         let mut symbols = BTreeMap::<Rc<str>, Symbol<'u>>::new();
         for (linked, own) in all() {
@@ -106,7 +107,7 @@ impl<'u> Code<'u> {
             symbol.definition = symbol.definition.or(own.definition.as_ref().map(|definition| (definition, linked)));
         }
         let described = units.iter().flat_map(|linked| &linked.unit.fields).filter(|field| field.member.is_some());
-        let described: BTreeMap<(&str, u64), &outline::Field> = described.map(|field| ((&*field.record, field.offset), field)).collect();
+        let described: BTreeMap<(&str, u64), &outline::Field> = described.map(|field| ((&*field.record, field.offset), field)).gather();
         let field = |own: &outline::Field| {
             let field = described.get(&(&*own.record, own.offset)).copied().filter(|_| own.member.is_none()).unwrap_or(own);
             let is_own = if field.file.is_empty() { !is_standard_scope(&field.record) } else { is_project(&field.file) };
@@ -217,7 +218,7 @@ impl<'u> Code<'u> {
     /// The classes that have virtual functions.
     pub(crate) fn polymorphic(&self) -> BTreeSet<&'u str> {
         let tables = self.symbols.values().filter(|symbol| symbol.name.starts_with("_ZTV") || symbol.name.starts_with("_ZTI"));
-        tables.filter_map(|symbol| Some(symbol.readable.split_once(" for ")?.1)).collect()
+        tables.filter_map(|symbol| Some(symbol.readable.split_once(" for ")?.1)).gather()
     }
 }
 
@@ -257,7 +258,7 @@ fn lasting(function: &outline::Function) -> Vec<Register> {
         let (End::Jump { on: last, .. } | End::Return(last)) = block.end;
         let incoming = block.phis.iter().flat_map(|(_, values)| values).map(|&(from, value)| (&function.blocks[from as usize], value));
         let inputs = block.operations.iter().flat_map(|(operation, _)| operation.inputs()).chain([last]).map(|input| (block, input));
-        let results: BTreeSet<Register> = block.operations.iter().filter_map(|(operation, _)| operation.result()).collect();
+        let results: BTreeSet<Register> = block.operations.iter().filter_map(|(operation, _)| operation.result()).gather();
         for (reader, input) in inputs.chain(incoming) {
             lasting.extend(match input {
                 Operand::Register(register) if !std::ptr::eq(reader, block) => {

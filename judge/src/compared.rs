@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use predictor::ordered::Gather;
 use similar::{ChangeTag, TextDiff};
 
 use crate::code::{Function, FunctionId, Linked};
@@ -54,7 +55,7 @@ impl<'u> Compared<'u> {
         let racing = Data::written(&before.accesses_at(witness.racing.iter().map(|side| before.stack(side))));
         let failing = before.accesses_at(witness.failing().map(|side| before.stack(side)));
         let build = |version: Version<'u>, tag: ChangeTag| {
-            let changed = edits.iter().map(|edit| (edit.file.to_owned(), changed(edit, tag))).collect();
+            let changed = edits.iter().map(|edit| (edit.file.to_owned(), changed(edit, tag))).gather();
             Build { nested: version.nested(&guards), version, changed, edited: BTreeSet::new() }
         };
         let (mut before, mut after) = (build(before, ChangeTag::Delete), build(after, ChangeTag::Insert));
@@ -97,7 +98,7 @@ impl Build<'_> {
             self.changed_lines(id).chain(other.changed_lines(twin)).next().is_some()
                 || (!std::ptr::eq(own.outline, other.version.code.functions[twin].outline) && !done(self, id).eq(done(other, twin)))
         };
-        self.version.project().filter(differs).collect()
+        self.version.project().filter(differs).gather()
     }
 
     /// What runs under a mutex and has a key.
@@ -133,5 +134,5 @@ fn changed(edit: &Edit<'_>, tag: ChangeTag) -> BTreeSet<u32> {
     let [old, new] = [edit.old, edit.new].map(|text| text.lines().map(str::trim).collect::<Vec<_>>());
     let diff = TextDiff::from_slices(&old, &new);
     let changes = diff.iter_all_changes().filter(|change| change.tag() == tag);
-    changes.filter_map(|change| u32::try_from(change.old_index().or(change.new_index())? + 1).ok()).collect()
+    changes.filter_map(|change| u32::try_from(change.old_index().or(change.new_index())? + 1).ok()).gather()
 }

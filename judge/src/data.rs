@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use predictor::ordered::Gather;
+
 use crate::code::FunctionId;
 use crate::flow::pointer::{Name, Pointer, Root, Value};
 use crate::flow::site::{Act, Frame, Site};
@@ -57,13 +59,13 @@ impl Version<'_> {
     /// be followed without it.
     pub(crate) fn accesses_at(&self, stacks: impl Iterator<Item = Vec<Frame>>) -> Vec<Reached> {
         let mut found: Vec<Reached> = stacks
-            .collect::<BTreeSet<_>>()
+            .gather::<BTreeSet<_>>()
             .iter()
             .flat_map(|stack| (0..stack.len()).find_map(|n| self.along(&stack[n..])))
             .flatten()
             .collect();
         let leaf = |reached: &Reached| Some((*reached.frame(), reached.access()?.0.leaf()?));
-        let leaves: BTreeSet<_> = found.iter().filter_map(leaf).collect();
+        let leaves: BTreeSet<_> = found.iter().filter_map(leaf).gather();
         let is_kept = |(frame, leaf): (Frame, Leaf)| !leaf.is_behind || !leaves.contains(&(frame, Leaf { is_behind: false, ..leaf }));
         found.retain(|reached| leaf(reached).is_some_and(is_kept));
         found
@@ -110,7 +112,7 @@ impl Version<'_> {
 
     /// Calls `walk` with a search that finds the accesses to some data, and some that only their callers can name.
     pub(crate) fn searching<R>(&self, data: &Data, walk: impl FnOnce(&Search<'_>) -> R) -> R {
-        let names: BTreeSet<&Name> = data.leaves.iter().map(|leaf| &leaf.name).collect();
+        let names: BTreeSet<&Name> = data.leaves.iter().map(|leaf| &leaf.name).gather();
         let is_named = |at: &Pointer| {
             let last =
                 if matches!(at.root, Root::Global(_)) { at.resolved(&self.code).names().next_back() } else { at.names().next_back() };

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use predictor::ordered::{Arrange, Gather};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 use crate::code::FunctionId;
@@ -47,7 +48,7 @@ pub(crate) fn changed(compared: &Compared<'_>) -> Vec<Changed> {
             [old, new].map(|all| all.into_iter().partition::<Vec<_>, _>(|own| matches!(own.0, Effect::Guard(_))));
         let [was, is] = [&old, &new].map(|all| all.iter().map(|own| &own.0).collect::<Vec<_>>());
         let differences = capture_diff_slices(Algorithm::Myers, &was, &is).into_iter().filter(|own| own.tag() != DiffTag::Equal);
-        let with_more: BTreeSet<u32> = differences.flat_map(|own| own.new_range()).map(|n| new[n].1).collect();
+        let with_more: BTreeSet<u32> = differences.flat_map(|own| own.new_range()).map(|n| new[n].1).gather();
         for line in after.changed_lines(function).map(|line| after.version.line(function, line)) {
             let has_guard = guards.iter().any(|own| own.1 == line.line);
             let is_guard = (was == is && moves_guards) || (has_guard && !with_more.contains(&line.line));
@@ -60,7 +61,7 @@ pub(crate) fn changed(compared: &Compared<'_>) -> Vec<Changed> {
 pub(crate) fn concerned(compared: &Compared<'_>) -> Concerned {
     let (builds, after) = ([&compared.before, &compared.after], &compared.after.version);
     let edited = || builds.into_iter().flat_map(|build| build.edited.iter().map(|&function| (&build.version, function)));
-    let changed: BTreeSet<String> = edited().map(|(version, function)| version.code.functions[function].symbol.to_string()).collect();
+    let changed: BTreeSet<String> = edited().map(|(version, function)| version.code.functions[function].symbol.to_string()).gather();
     let names = |version: &Version<'_>, site: &Site| -> Vec<Name> {
         match &site.act {
             Act::Acquire { hold, .. } => compared.guards.name(&hold.mutex).into_iter().collect(),
@@ -68,10 +69,10 @@ pub(crate) fn concerned(compared: &Compared<'_>) -> Concerned {
         }
     };
     let used: BTreeSet<Name> =
-        edited().flat_map(|(version, function)| version.facts[function].sites.iter().flat_map(|site| names(version, site))).collect();
+        edited().flat_map(|(version, function)| version.facts[function].sites.iter().flat_map(|site| names(version, site))).gather();
     let users = after.leading_to(|site| names(after, site).iter().any(|name| used.contains(name)));
     let users = users.into_iter().map(|function| after.code.functions[function].symbol.to_string());
-    Concerned { users: users.filter(|own| !changed.contains(own)).collect(), changed }
+    Concerned { users: users.filter(|own| !changed.contains(own)).gather(), changed }
 }
 
 /// The unpatched functions that synchronize as a patched one of their file or class did, and are more like what it was than what it is.
@@ -80,7 +81,7 @@ pub(crate) fn lookalikes(compared: &Compared<'_>) -> Vec<Line> {
     let plain = || version.project().filter(|&function| !version.is_special[function]);
     let sites = plain().flat_map(|function| &version.facts[function].sites);
     let written = sites.filter_map(|site| if let Act::Access { at, writes: true, .. } = &site.act { at.leaf() } else { None });
-    let written: BTreeSet<_> = written.collect();
+    let written: BTreeSet<_> = written.gather();
     let is_sync = |effect: &&Effect| matches!(effect, Effect::Guard(_) | Effect::Synchronization(_));
     for (function, earlier) in after.edited.iter().filter_map(|&function| Some((function, compared.earlier(function)?))) {
         let (own, was, is) = (&version.code.functions[function], shape(&compared.before, earlier), shape(after, function));
@@ -92,7 +93,7 @@ pub(crate) fn lookalikes(compared: &Compared<'_>) -> Vec<Line> {
                 continue;
             }
             let shape = shape(after, id);
-            let [one, two] = [&was, &shape].map(|all| all.iter().filter(is_sync).collect::<BTreeSet<_>>());
+            let [one, two] = [&was, &shape].map(|all| all.iter().filter(is_sync).gather::<BTreeSet<_>>());
             let likeness = likeness(&was, &shape);
             let needed = if one.iter().any(|own| matches!(own, Effect::Synchronization(_))) { ALIKE_WITH_WAITS } else { ALIKE };
             if one == two && likeness >= needed && likeness > self::likeness(&is, &shape) {
@@ -100,7 +101,7 @@ pub(crate) fn lookalikes(compared: &Compared<'_>) -> Vec<Line> {
             }
         }
     }
-    found.sort_by_key(|(likeness, _)| std::cmp::Reverse(*likeness));
+    found.arrange_by_key(|(likeness, _)| std::cmp::Reverse(*likeness));
     let mut seen = BTreeSet::new();
     found.into_iter().map(|(_, line)| line).filter(|line| seen.insert((line.file.clone(), line.line))).take(MOST_ALIKE).collect()
 }

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use outline::{End, Operand, Operation, Register};
+use predictor::ordered::Gather;
 
 use crate::code::{Code, FunctionId};
 
 /// The project's functions that are passed to others, and only to ones that do not keep them.
 pub(crate) fn lent(code: &Code<'_>) -> BTreeSet<FunctionId> {
     let symbols = code.units.iter().flat_map(|linked| &linked.unit.symbols).filter(|symbol| symbol.is_taken && symbol.is_only_passed);
-    let mut found: BTreeSet<FunctionId> = symbols.filter_map(|symbol| code.function(&symbol.name)).collect();
+    let mut found: BTreeSet<FunctionId> = symbols.filter_map(|symbol| code.function(&symbol.name)).gather();
     for (id, function) in code.functions.iter().enumerate() {
         for (operation, _) in function.outline.blocks.iter().flat_map(|block| &block.operations) {
             let Operation::Call { callee, arguments, .. } = operation else { continue };

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use predictor::ordered::Gather;
+
 use crate::code::{Field, FunctionId};
 use crate::flow::pointer::{Name, Pointer, Root};
 use crate::flow::site::{Act, Hold, Site};
@@ -68,14 +70,14 @@ impl Under {
 impl Version<'_> {
     /// The sites that run under a mutex which one function holds, at any depth below it.
     pub(crate) fn under(&self, guards: &Guards, holder: FunctionId, search: &Search<'_>) -> Vec<Under> {
-        let holds: BTreeSet<&Hold> = self.facts[holder].sites.iter().flat_map(|site| &site.held).collect();
+        let holds: BTreeSet<&Hold> = self.facts[holder].sites.iter().flat_map(|site| &site.held).gather();
         let under = |hold: &Hold| {
             let start = self.facts[holder].sites.iter().filter(|site| site.held.contains(hold));
             let mutex = guards.name(&hold.mutex);
-            let held_at: BTreeSet<_> = start.clone().map(|site| (site.place, &site.stack)).collect();
+            let held_at: BTreeSet<_> = start.clone().map(|site| (site.place, &site.stack)).gather();
             let twins = self.facts[holder].sites.iter().filter(|site| held_at.contains(&(site.place, &site.stack)));
             let is_bare = |site: &&Site| site.held.iter().all(|other| guards.name(&other.mutex) != mutex);
-            let bare: BTreeSet<_> = twins.filter(is_bare).map(|site| &site.stack[..]).collect();
+            let bare: BTreeSet<_> = twins.filter(is_bare).map(|site| &site.stack[..]).gather();
             let under = |reached: Reached| {
                 let is_always = (1..=reached.stack.len()).all(|depth| !bare.contains(&reached.stack[..depth]));
                 Under { hold: hold.clone(), mutex: mutex.clone(), reached, is_always }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use outline::{Operand, Operation, Role};
+use predictor::ordered::Gather;
 
 use crate::code::{Code, Field, Function, FunctionId, is_allocator};
 use crate::registers::Registers;
@@ -96,5 +97,5 @@ fn table(code: &Code<'_>, stores: &Stores, constructor: FunctionId) -> Option<BT
     });
     let [(table, start)] = stored.filter(|(symbol, _)| symbol.starts_with("_ZTV")).collect::<Vec<_>>()[..] else { return None };
     let functions = stores.table(table).filter_map(|(offset, symbol)| Some((offset - start, code.function(symbol)?)));
-    Some(functions.filter(|&(_, function)| code.functions[function].is_project).collect())
+    Some(functions.filter(|&(_, function)| code.functions[function].is_project).gather())
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use outline::{End, Operand, Operation, Register};
+use predictor::ordered::Gather;
 
 use crate::code::{Code, Field, Function};
 
@@ -16,9 +17,9 @@ pub(crate) struct Registers<'c, 'u> {
 
 impl<'c, 'u> Registers<'c, 'u> {
     pub(crate) fn of(code: &'c Code<'u>, function: &'c Function<'u>) -> Self {
-        let operations = function.operations().filter_map(|operation| Some((operation.result()?, operation))).collect();
+        let operations = function.operations().filter_map(|operation| Some((operation.result()?, operation))).gather();
         let phis = function.outline.blocks.iter().flat_map(|block| &block.phis);
-        Self { code, function, operations, phis: phis.map(|(to, values)| (*to, values.iter().map(|own| own.1).collect())).collect() }
+        Self { code, function, operations, phis: phis.map(|(to, values)| (*to, values.iter().map(|own| own.1).collect())).gather() }
     }
 
     /// The operation that computes a value.

@@ -4,6 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use predictor::ordered::Gather;
+
 use crate::compared::{Compared, Edit};
 use crate::flow::pointer::Name;
 use crate::flow::site::Act;
@@ -18,10 +20,10 @@ pub(crate) fn templates<'n>(compared: &Compared<'_>, edits: &[Edit<'_>], data: i
     // A setter that nothing calls may put a client's object in place of a part.
     let parts = code.parts.keys().map(|(field, _)| Name::Field(field.clone()));
     let names: BTreeSet<String> =
-        data.cloned().chain(mutexes).chain(parts).filter_map(|name| Some(name.told(code).rsplit("::").next()?.to_owned())).collect();
+        data.cloned().chain(mutexes).chain(parts).filter_map(|name| Some(name.told(code).rsplit("::").next()?.to_owned())).gather();
     let functions = |file| code.functions.iter().filter(move |function| function.outline.file == file);
     let has_unemitted = |edit: &Edit<'_>| {
-        let emitted: BTreeSet<u32> = functions(edit.file.to_owned()).flat_map(|function| function.outline.lines.iter().copied()).collect();
+        let emitted: BTreeSet<u32> = functions(edit.file.to_owned()).flat_map(|function| function.outline.lines.iter().copied()).gather();
         let lines =
             (1..).zip(edit.new.lines()).filter(|(number, line)| !emitted.contains(number) && !line.trim_start().starts_with(['*', '/']));
         let words: Vec<&str> = lines.flat_map(|(_, line)| line.split("//").take(1)).flat_map(|line| line.split(is_between_words)).collect();
@@ -33,7 +35,7 @@ pub(crate) fn templates<'n>(compared: &Compared<'_>, edits: &[Edit<'_>], data: i
         .flat_map(|edit| functions(edit.file.to_owned()))
         .map(|function| function.outline.scope.replace("(anonymous namespace)::", ""));
     // A lambda has no name to instantiate a template with.
-    edits.iter().any(has_unemitted).then(|| scopes.filter(|scope| scope.ends_with('>') && !scope.contains(['$', '\''])).collect())
+    edits.iter().any(has_unemitted).then(|| scopes.filter(|scope| scope.ends_with('>') && !scope.contains(['$', '\''])).gather())
 }
 
 fn is_between_words(letter: char) -> bool {

@@ -1,5 +1,6 @@
 //! All uses of the data of a bug, for whoever writes a patch by hand.
 
+use predictor::ordered::Arrange;
 use serde::{Deserialize, Serialize};
 
 use crate::code::Linked;
@@ -57,6 +58,6 @@ pub fn uses(units: &[Linked<'_>], is_project: &dyn Fn(&str) -> bool, witness: &W
             }
         }
     }
-    uses.sort_by(|one, other| (&one.data, &one.line.file, one.line.line).cmp(&(&other.data, &other.line.file, other.line.line)));
+    uses.arrange_by(|one, other| (&one.data, &one.line.file, one.line.line).cmp(&(&other.data, &other.line.file, other.line.line)));
     uses
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use outline::Role;
+use predictor::ordered::Gather;
 
 use crate::code::{Code, Function, FunctionId, Linked};
 use crate::flow::analyze;
@@ -50,7 +51,7 @@ impl<'u> Version<'u> {
         let main_file = code.function("main").map(|main| &code.functions[main].outline.file);
         let modules = code.functions.iter().enumerate().filter(|(_, own)| own.is_project && Some(&own.outline.file) != main_file);
         let inner: BTreeSet<FunctionId> =
-            modules.flat_map(|(id, _)| code.called(id).filter_map(|symbol| code.function(symbol)).filter(move |&own| own != id)).collect();
+            modules.flat_map(|(id, _)| code.called(id).filter_map(|symbol| code.function(symbol)).filter(move |&own| own != id)).gather();
         let is_open = |&(id, function): &(FunctionId, &Function<'u>)| {
             (callers[id].is_empty() && !inner.contains(&id)) || (code.symbols[&function.symbol].is_taken && !code.lent.contains(&id))
         };

@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use predictor::ordered::Gather;
+
 use crate::code::FunctionId;
 use crate::flow::find;
 use crate::flow::pointer::{Name, Pointer, Root, Value};
@@ -56,7 +58,7 @@ impl Version<'_> {
                 continue;
             }
             let mutexes: BTreeSet<_> =
-                reached.held.iter().map(|hold| (hold.mutex.names().rev().take(2).collect::<Vec<_>>(), hold.is_shared)).collect();
+                reached.held.iter().map(|hold| (hold.mutex.names().rev().take(2).collect::<Vec<_>>(), hold.is_shared)).gather();
             let told: Vec<_> =
                 arguments.iter().map(|own| own.pointer().and_then(|own| self.argument(own, &reached.held, search))).collect();
             let special = reached.stack.iter().map(|frame| frame.function).rfind(|&caller| self.is_special[caller]);
@@ -72,7 +74,7 @@ impl Version<'_> {
     fn argument(&self, pointer: &Pointer, held: &[Hold], search: &Search<'_>) -> Option<Argument> {
         let is_notable =
             |name: &Name| search.notable.contains(name) || matches!(name, Name::Global(symbol) if self.code.function(symbol).is_some());
-        let names: Vec<Name> = pointer.resolved(&self.code).names().filter(is_notable).collect::<BTreeSet<_>>().into_iter().collect();
+        let names: Vec<Name> = pointer.resolved(&self.code).names().filter(is_notable).gather::<BTreeSet<_>>().into_iter().collect();
         let is_locked = held.iter().any(|hold| hold.mutex.root == pointer.root && hold.mutex.hops.len() >= pointer.hops.len());
         let is_private = pointer.is_private() && !search.notable.is_empty();
         (is_locked || is_private || !names.is_empty()).then_some(Argument { names, is_private, is_locked })

@@ -5,6 +5,9 @@
 //! `traps` finds candidates for real threads, which leave no trace.
 #![forbid(unsafe_code)]
 
+#[doc(hidden)]
+pub mod ordered;
+
 pub mod execution;
 
 pub mod candidates;

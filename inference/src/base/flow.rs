@@ -6,6 +6,7 @@ use model::ids::NodeId;
 use model::program::{Function, NodeKind};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
+use predictor::ordered::Gather;
 
 use super::sets::Set;
 
@@ -110,7 +111,7 @@ impl Flow {
             return Vec::new();
         }
         let mut graph: DiGraph<NodeId, ()> = DiGraph::new();
-        let indices: BTreeMap<NodeId, NodeIndex> = within.iter().map(|node| (node, graph.add_node(node))).collect();
+        let indices: BTreeMap<NodeId, NodeIndex> = within.iter().map(|node| (node, graph.add_node(node))).gather();
         for (&from, &index) in &indices {
             let inside = self.successors(from).iter().filter(|&&to| open(from, to)).filter_map(|to| indices.get(to));
             for &to in inside {

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use model::external::{self, SyncOp};
 use model::ids::{FunctionId, NodeId};
 use model::program::{Call, Callee, Node, NodeKind, Program};
+use predictor::ordered::Gather;
 
 use super::graph::Calls;
 use crate::base::sets::Set;
@@ -52,7 +53,7 @@ pub fn endings(program: &Program, calls: &Calls, returning: &[Set<NodeId>], touc
     }
     let nodes = program.functions.iter().flat_map(|function| &function.nodes);
     let called = nodes.filter_map(|node| if let Callee::Direct(name) = &call_of(&node.kind)?.callee { Some(name) } else { None });
-    called.filter(|name| ending.contains(*name) && !coming_back.contains(*name)).cloned().collect()
+    called.filter(|name| ending.contains(*name) && !coming_back.contains(*name)).cloned().gather()
 }
 
 /// Whether a node calls one of these.

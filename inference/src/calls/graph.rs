@@ -6,6 +6,7 @@ use model::ids::{FunctionId, NodeId};
 use model::program::{Call, Callee, NodeKind, Program};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
+use predictor::ordered::Gather;
 
 use crate::base::by_node::ByNode;
 use crate::base::sets::Set;
@@ -71,7 +72,7 @@ impl Calls {
             });
             callees.push(calls);
         }
-        Self::between(by_name.into_keys().collect(), callees)
+        Self::between(by_name.into_keys().gather(), callees)
     }
 
     /// The same without some of the calls.

@@ -13,6 +13,7 @@ use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 use model::pair::Mode;
 use model::program::{Callee, Node, NodeKind, Place, Program};
+use predictor::ordered::{Gather, set_of};
 
 use super::graph::Calls;
 use crate::base::flow::Flow;
@@ -85,7 +86,7 @@ impl ProgramLocks {
     #[must_use]
     pub fn of(program: &Program, calls: &Calls, flows: &[Flow]) -> Self {
         let all = program.functions.iter().flat_map(|function| &function.nodes).filter_map(named);
-        let names: Vec<Place> = all.flat_map(|(_, locks)| locks).cloned().collect::<BTreeSet<_>>().into_iter().collect();
+        let names: Vec<Place> = all.flat_map(|(_, locks)| locks).cloned().gather::<BTreeSet<_>>().into_iter().collect();
         let id = |lock: &Place| names.binary_search(lock).ok().and_then(|index| u32::try_from(index).ok()).map(ProgramLockId);
         let steps = program.functions.iter().map(|function| {
             let nodes = function.nodes.iter().enumerate();
@@ -94,7 +95,7 @@ impl ProgramLocks {
                 let steps: Vec<LockStep> = locks.iter().filter_map(|lock| step(op, id(lock)?)).collect();
                 (!steps.is_empty()).then(|| (NodeId::new(n), steps))
             });
-            steps.collect()
+            steps.gather()
         });
         let steps = steps.collect();
         let mut locks =
@@ -126,9 +127,9 @@ impl ProgramLocks {
         let is_callback = |node: NodeId| matches!(&body.node(node).kind, NodeKind::Call(call) if !matches!(call.callee, Callee::Direct(_)));
         let optional = own.iter().filter(|(node, _)| is_callback(**node));
         let joins: BTreeMap<NodeId, &Vec<LockStep>> =
-            optional.filter_map(|(&node, steps)| Some((flow.after_optional(node, |other| own.contains_key(&other))?, steps))).collect();
-        let mut seen = BTreeSet::from([entry]);
-        let mut work = BTreeSet::from([(flow.rank(entry), entry)]);
+            optional.filter_map(|(&node, steps)| Some((flow.after_optional(node, |other| own.contains_key(&other))?, steps))).gather();
+        let mut seen = set_of([entry]);
+        let mut work = set_of([(flow.rank(entry), entry)]);
         while let Some((_, node)) = work.pop_first() {
             let mut held = arriving.get(&node).cloned().unwrap_or_default();
             let steps = self.steps[function.index()].get(&node).map_or(&[][..], Vec::as_slice);
@@ -157,7 +158,7 @@ impl ProgramLocks {
         // Of several candidates for an indirect call, only what all release is released.
         let mut released = summaries().map(|callee| callee.releases.clone());
         if let Some(first) = released.next() {
-            for lock in released.fold(first, |all, more| all.intersection(&more).copied().collect()) {
+            for lock in released.fold(first, |all, more| all.intersection(&more).copied().gather()) {
                 release(lock, held, summary);
             }
         }

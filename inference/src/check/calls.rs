@@ -10,6 +10,7 @@ use model::ids::{FunctionKey, LockId, NodeId};
 use model::pair::Mode;
 use model::plan::{Action, At};
 use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
+use predictor::ordered::{Arrange, Gather};
 
 use super::components::components;
 use super::machine::AllOperations;
@@ -104,7 +105,7 @@ impl Effects {
         let called: Vec<Vec<usize>> = targets.iter().map(|of| distinct(of.values().flatten().copied())).collect();
         let (mut callers, mut callers_going_on) = (vec![Vec::new(); called.len()], vec![Vec::new(); called.len()]);
         let is_ending = |call: &Call| matches!(&call.callee, Callee::Direct(name) if endings.contains(name));
-        let of_function = |function: &Function| calls(function).into_iter().filter(|(_, call)| is_ending(call)).map(|(at, _)| at).collect();
+        let of_function = |function: &Function| calls(function).into_iter().filter(|(_, call)| is_ending(call)).map(|(at, _)| at).gather();
         let ending: Vec<BTreeSet<NodeId>> = program.functions.iter().map(of_function).collect();
         for (caller, of_nodes) in targets.iter().enumerate() {
             let going_on = of_nodes.iter().filter(|(at, _)| !ending[caller].contains(at)).flat_map(|(_, callees)| callees.iter().copied());
@@ -114,7 +115,7 @@ impl Effects {
         let of = vec![Effect::default(); called.len()];
         let component = components(&called);
         let mut order: Vec<usize> = (0..called.len()).collect();
-        order.sort_by_key(|&f| component[f]);
+        order.arrange_by_key(|&f| component[f]);
         let groups: Vec<Vec<usize>> = order.chunk_by(|&a, &b| component[a] == component[b]).map(<[usize]>::to_vec).collect();
         let ways_out = WaysOut::new(program);
         let mut effects = Self {
@@ -158,7 +159,7 @@ impl Effects {
     }
 
     fn own_takers(&self, program: &Program, operations: &AllOperations) -> BTreeMap<AnyLock, BTreeMap<usize, Mode>> {
-        let by_key: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).collect();
+        let by_key: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
         let mut takers: BTreeMap<AnyLock, BTreeMap<usize, Mode>> = BTreeMap::new();
         for ((lock, key), of_function) in operations {
             let Some(&function) = by_key.get(key) else { continue };
@@ -335,7 +336,7 @@ impl Effects {
             }
             work.extend(node.successors.iter().map(|&to| (to, held.clone())));
         }
-        states.into_iter().map(|(at, sets)| (at, sets.into_iter().flatten().collect())).collect()
+        states.into_iter().map(|(at, sets)| (at, sets.into_iter().flatten().gather())).gather()
     }
 
     /// The locks of the program that a node takes, how, and whether it waits for them: for none with another one of these held.
@@ -377,12 +378,12 @@ impl Effects {
     /// Whether, and how, one of the program's locks may be held after a node, given how it is held before.
     #[must_use]
     pub fn program_step(&self, f: usize, at: NodeId, node: &Node, name: Name, before: Option<Mode>) -> BTreeSet<Option<Mode>> {
-        let mut held: BTreeSet<(Name, Mode)> = before.map(|mode| (name, mode)).into_iter().collect();
+        let mut held: BTreeSet<(Name, Mode)> = before.map(|mode| (name, mode)).into_iter().gather();
         self.step(f, at, node, &mut held, &mut Effect::default());
-        let modes: BTreeSet<Option<Mode>> = held.into_iter().filter(|(of, _)| *of == name).map(|(_, mode)| Some(mode)).collect();
+        let modes: BTreeSet<Option<Mode>> = held.into_iter().filter(|(of, _)| *of == name).map(|(_, mode)| Some(mode)).gather();
         // A call may return with the lock held, and may not; an own operation decides.
         let maybe = !self.takes(node).any(|(of, _, waits)| of == name && waits) && before.is_none();
-        if modes.is_empty() || maybe { modes.into_iter().chain([None]).collect() } else { modes }
+        if modes.is_empty() || maybe { modes.into_iter().chain([None]).gather() } else { modes }
     }
 
     /// What a node does to the program's locks.
@@ -425,13 +426,13 @@ fn raise<K: Ord>(modes: &mut BTreeMap<K, Mode>, key: K, mode: Mode) {
 }
 
 fn distinct(functions: impl Iterator<Item = usize>) -> Vec<usize> {
-    functions.collect::<BTreeSet<_>>().into_iter().collect()
+    functions.gather::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// The places of all locks of the program, sorted.
 fn names(program: &Program) -> Vec<Place> {
     let objects = program.functions.iter().flat_map(|function| &function.nodes).flat_map(objects).map(|(_, object)| object.clone());
-    objects.collect::<BTreeSet<_>>().into_iter().collect()
+    objects.gather::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// What a node does to each object of its operation.
@@ -463,7 +464,7 @@ fn resolve(program: &Program, calls: Vec<Vec<(NodeId, &Call)>>) -> Vec<BTreeMap<
     };
     let called_back = |call: &Call| call.calls_back.iter().filter_map(|name| names.get(name)).flatten().copied().collect::<Vec<usize>>();
     let all = |call: &Call| [reached(&call.callee), called_back(call)].concat();
-    calls.into_iter().map(|calls| calls.into_iter().map(|(at, call)| (at, all(call))).collect()).collect()
+    calls.into_iter().map(|calls| calls.into_iter().map(|(at, call)| (at, all(call))).gather()).collect()
 }
 
 /// The modes in which a node's own operations take a lock.

@@ -9,6 +9,7 @@ use model::ids::NodeId;
 use model::pair::{Atomicity, Mode};
 use model::plan::{Action, At, Lock, PlannedPair};
 use model::program::{Function, NodeKind, Place};
+use predictor::ordered::Arrange;
 
 use super::calls::{Asked, Effects};
 use super::early::Early;
@@ -57,7 +58,7 @@ pub fn violations<'t>(frame: &Frame<'_>, asked: &mut Asked, touchers: impl FnOnc
         let left = |node: NodeId| pair.except.is_some() && frame.effects.may_wait(frame.index, node, frame.function.node(node));
         pair_is_covered(frame, pair, &arriving, left, &mut found);
     }
-    found.sort();
+    found.arrange_by(Ord::cmp);
     found.dedup();
     found
 }

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use model::external::{is_of_libraries, sets_signal_handler, starts_no_thread};
 use model::ids::NodeId;
 use model::program::{Callee, Function, Gap, Node, NodeKind, Program};
+use predictor::ordered::Gather;
 
 use super::calls::Effects;
 
@@ -20,7 +21,7 @@ impl Early {
     /// Finds them.
     #[must_use]
     pub fn of(program: &Program, effects: &Effects) -> Self {
-        let search = Search { program, effects, names: program.functions.iter().map(Function::call_name).collect() };
+        let search = Search { program, effects, names: program.functions.iter().map(Function::call_name).gather() };
         search.early().map(Self).unwrap_or_default()
     }
 
@@ -53,7 +54,7 @@ impl Search<'_> {
         let outside = |f: usize| {
             functions[f].refused.is_some() || named(&self.program.taken, f) || !functions[f].local && is_of_libraries(&functions[f].name)
         };
-        let called: BTreeSet<usize> = (0..functions.len()).flat_map(|f| self.effects.called_by(f)).collect();
+        let called: BTreeSet<usize> = (0..functions.len()).flat_map(|f| self.effects.called_by(f)).gather();
         let spoilt = self.program.uncovered.iter().any(|one| one.gap == Gap::Code)
             || self.program.constructors.iter().any(|name| !self.names.contains(name))
             || functions.iter().filter(|function| is_main(function)).count() > 1
@@ -86,7 +87,7 @@ impl Search<'_> {
             }
         }
         let all = functions.iter().enumerate().flat_map(|(f, function)| (0..function.nodes.len()).map(move |n| (f, NodeId::new(n))));
-        Some(all.filter(|&(f, at)| !late.contains(&(f, at)) && !self.starts(f, at, functions[f].node(at), &starters, signals)).collect())
+        Some(all.filter(|&(f, at)| !late.contains(&(f, at)) && !self.starts(f, at, functions[f].node(at), &starters, signals)).gather())
     }
 
     /// Functions of which a call may start a thread.

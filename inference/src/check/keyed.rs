@@ -11,6 +11,7 @@ use model::ids::{FunctionKey, LockId};
 use model::plan::At;
 use model::program::{Node, Program};
 use model::repair::{Key, Lock, Repair};
+use predictor::ordered::Gather;
 
 use super::calls::{AnyLock, Effects};
 use super::components::components;
@@ -32,7 +33,7 @@ pub(super) fn entangled(
         return BTreeSet::new();
     }
     let effects = Effects::of(program, all, &[]);
-    let functions: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).collect();
+    let functions: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
     let nested = nested(program, &by_function(all), &effects);
     let is_scope =
         |lock: &AnyLock| matches!(lock, AnyLock::Injected(id) if keyed.iter().any(|lock| lock.id == *id && lock.by == Key::Mutex));
@@ -87,14 +88,14 @@ pub(super) fn entangled(
         let nodes = lock.accesses.iter().filter_map(|access| Some(program.functions[*functions.get(&access.function)?].node(access.node)));
         lock.by == Key::Object
             && address(lock).is_none()
-            && nodes.flat_map(Node::accesses).map(|access| &access.place).collect::<BTreeSet<_>>().len() > 1
+            && nodes.flat_map(Node::accesses).map(|access| &access.place).gather::<BTreeSet<_>>().len() > 1
     };
-    on_cycles(&edges).into_iter().chain(keyed.iter().filter(has_several_classes).map(|lock| lock.id)).collect()
+    on_cycles(&edges).into_iter().chain(keyed.iter().filter(has_several_classes).map(|lock| lock.id)).gather()
 }
 
 /// The reasons of the edges on cycles, and the injected locks in the components of these.
 fn on_cycles(edges: &[(Edge, Option<LockId>)]) -> BTreeSet<LockId> {
-    let locks = Vec::from_iter(edges.iter().flat_map(|&((held, taken), _)| [held, taken]).collect::<BTreeSet<_>>());
+    let locks = Vec::from_iter(edges.iter().flat_map(|&((held, taken), _)| [held, taken]).gather::<BTreeSet<_>>());
     let number = |lock: &AnyLock| locks.partition_point(|other| other < lock);
     let mut successors = vec![Vec::new(); locks.len()];
     edges.iter().for_each(|((held, taken), _)| successors[number(held)].push(number(taken)));

@@ -9,6 +9,7 @@ use model::ids::{FunctionKey, Label, LockId, NodeId};
 use model::pair::Mode;
 use model::plan::{Action, At, Plan};
 use model::program::Function;
+use predictor::ordered::Arrange;
 
 /// One frame's hold of one lock.
 pub type Hold = Option<(Label, Mode)>;
@@ -48,7 +49,7 @@ pub fn operations(plan: &Plan) -> AllOperations {
     for operations in all.values_mut() {
         for actions in operations.places.values_mut() {
             // Releases, then degrades, then acquires: the order of the variants.
-            actions.sort();
+            actions.arrange_by(Ord::cmp);
         }
     }
     all

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::certificate::Unordered;
 use model::pair::Mode;
 use model::program::Program;
+use predictor::ordered::{Gather, set_of};
 
 use super::calls::{AnyLock, Effects, Kind};
 use super::components::components;
@@ -59,7 +60,7 @@ pub(super) fn nested(program: &Program, operations: &ByFunction<'_>, effects: &E
     let (Rough { edges, .. }, locks) = (Rough::of(program, operations, effects), effects.locks().collect::<Vec<_>>());
     let (functions, mut found) = (edges.len() - locks.len(), Vec::new());
     for (start, &held) in (functions..).zip(&locks) {
-        let (mut seen, mut work) = (BTreeSet::from([start]), edges[start].clone());
+        let (mut seen, mut work) = (set_of([start]), edges[start].clone());
         while let Some(vertex) = work.pop() {
             match (seen.insert(vertex), vertex.checked_sub(functions)) {
                 (false, _) => {}
@@ -124,7 +125,7 @@ type Waits = BTreeMap<Wait, BTreeSet<usize>>;
 
 /// All waits between some locks that are not refuted, and those of them that form circles.
 fn examine(program: &Program, operations: &ByFunction<'_>, effects: &Effects, locks: &BTreeSet<AnyLock>) -> (Waits, Waits) {
-    let in_calls: InCalls = locks.iter().map(|&lock| (lock, Taking::of(effects, lock))).collect();
+    let in_calls: InCalls = locks.iter().map(|&lock| (lock, Taking::of(effects, lock))).gather();
     let mut scenes: BTreeMap<usize, Scene<'_>> = BTreeMap::new();
     let mut all = Waits::new();
     for f in 0..program.functions.len() {
@@ -165,9 +166,9 @@ fn examine(program: &Program, operations: &ByFunction<'_>, effects: &Effects, lo
             let of = components(&follow(&left));
             let mut sizes: BTreeMap<usize, usize> = BTreeMap::new();
             of.iter().for_each(|&component| *sizes.entry(component).or_default() += 1);
-            let keep: BTreeSet<Wait> = left.iter().zip(&of).filter(|(_, component)| sizes[component] > 1).map(|(wait, _)| *wait).collect();
+            let keep: BTreeSet<Wait> = left.iter().zip(&of).filter(|(_, component)| sizes[component] > 1).map(|(wait, _)| *wait).gather();
             let ours: BTreeSet<usize> =
-                left.iter().zip(&of).filter(|(wait, _)| !is_the_programs(wait)).map(|(_, &component)| component).collect();
+                left.iter().zip(&of).filter(|(wait, _)| !is_the_programs(wait)).map(|(_, &component)| component).gather();
             let theirs = |wait: &Wait| left.iter().zip(&of).any(|(other, component)| other == wait && !ours.contains(component));
             circles.retain(|wait, _| keep.contains(wait) && !theirs(wait));
             return (all, circles);
@@ -194,8 +195,8 @@ fn is_the_programs(((held, _), (wanted, _)): &Wait) -> bool {
 /// Takes away, again and again, every wait that cannot be followed by another.
 fn strike_out(waits: &mut Waits) {
     loop {
-        let held: BTreeSet<(AnyLock, Mode)> = waits.keys().map(|(held, _)| *held).collect();
-        let wanted: BTreeSet<(AnyLock, Mode)> = waits.keys().map(|(_, wanted)| *wanted).collect();
+        let held: BTreeSet<(AnyLock, Mode)> = waits.keys().map(|(held, _)| *held).gather();
+        let wanted: BTreeSet<(AnyLock, Mode)> = waits.keys().map(|(_, wanted)| *wanted).gather();
         let clash = |(lock, mode): &(AnyLock, Mode), others: &BTreeSet<(AnyLock, Mode)>| {
             [Mode::R, Mode::U, Mode::X].into_iter().any(|other| !mode.compatible(other) && others.contains(&(*lock, other)))
         };

@@ -13,6 +13,7 @@ use model::pair::Mode;
 use model::plan::{Action, At, Plan};
 use model::program::Program;
 use model::repair::{Key, Lock, Repair, Tier};
+use predictor::ordered::{Gather, set_of};
 
 use super::calls::{AnyLock, Asked, Effects};
 use super::coverage::{Frame, misplaced, pair_is_covered};
@@ -67,7 +68,7 @@ fn judge(program: &Program, repair: &Repair, terms: &BTreeMap<LockId, Terms>) ->
     let effects = Effects::of(program, &typed, &[]);
     let early = Early::of(program, &effects);
     let order = order(program, &by_function(&typed), &effects);
-    let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).collect();
+    let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
     let entangled = entangled(program, repair, &all, &address);
     let (nothing, places, mut asked) = (Operations::default(), BTreeSet::new(), Asked::default());
     let (mut wrong, mut tiers) = (Vec::new(), Vec::new());
@@ -122,13 +123,13 @@ pub fn lock_order(program: &Program, plan: &Plan) -> Vec<[LockTitle; 2]> {
 }
 
 fn functions_of(lock: &Lock) -> BTreeSet<FunctionKey> {
-    lock.functions().filter(|_| lock.enabled).collect()
+    lock.functions().filter(|_| lock.enabled).gather()
 }
 
 /// An injected order has all roles of one kind, and is no lock as well.
 fn broken_order(lock: &Lock) -> Option<Finding> {
-    let roles: BTreeSet<Role> = lock.order.iter().map(|point| point.role).collect();
-    let is_whole = roles == [Role::Happened, Role::AwaitFirst].into() || roles == [Role::Expect, Role::Finished, Role::AwaitAll].into();
+    let roles: BTreeSet<Role> = lock.order.iter().map(|point| point.role).gather();
+    let is_whole = roles == set_of([Role::Happened, Role::AwaitFirst]) || roles == set_of([Role::Expect, Role::Finished, Role::AwaitAll]);
     let text =
         format!("{}: an order needs `happened` and `await-first`, or `expect`, `finished` and `await-all`, and no operations", lock.id);
     let is_sound = roles.is_empty() || (is_whole && lock.operations.is_empty());
@@ -167,7 +168,7 @@ fn violations(frame: &Frame<'_>, lock: &Lock, only_keeps: bool, hazards: &mut Ha
             hazards.waiting.insert(n);
         }
     }
-    found.into_iter().collect()
+    found.into_iter().gather()
 }
 
 fn find_hazards(frame: &Frame<'_>, asked: &mut Asked, hazards: &mut Hazards) {

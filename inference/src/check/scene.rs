@@ -6,6 +6,7 @@ use model::ids::{LockId, NodeId};
 use model::pair::Mode;
 use model::plan::At;
 use model::program::{Function, Program};
+use predictor::ordered::Gather;
 
 use super::calls::{AnyLock, Effects, Kind, ProgramHolds, acquires_at};
 use super::machine::{ByFunction, Hold, Operations, arriving};
@@ -53,7 +54,7 @@ impl<'a> Scene<'a> {
     pub fn of(program: &'a Program, index: usize, operations: &ByFunction<'a>, effects: &'a Effects) -> Self {
         let function = &program.functions[index];
         let own = operations.get(&function.key).into_iter().flatten();
-        let injected = own.map(|&(lock, operations)| (lock, (operations, arriving(function, operations)))).collect();
+        let injected = own.map(|&(lock, operations)| (lock, (operations, arriving(function, operations)))).gather();
         Self { index, function, injected, program: effects.program_holds(index, function), effects }
     }
 

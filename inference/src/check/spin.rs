@@ -10,6 +10,7 @@ use model::ids::NodeId;
 use model::pair::Rw;
 use model::plan::At;
 use model::program::{Counted, Function, Node, NodeKind, Place, Program};
+use predictor::ordered::{Gather, set_of};
 
 use super::components::components;
 use super::coverage::Frame;
@@ -26,10 +27,10 @@ impl Touchers {
     /// Finds them among the functions that access each place.
     #[must_use]
     pub fn of(program: &Program, users: &BTreeMap<&Place, BTreeSet<usize>>, places: &BTreeSet<Place>) -> Self {
-        let all: BTreeSet<usize> = places.iter().filter_map(|place| users.get(place)).flatten().copied().collect();
+        let all: BTreeSet<usize> = places.iter().filter_map(|place| users.get(place)).flatten().copied().gather();
         let of = |how: fn(Rw) -> bool| {
             let does = |f: &usize| program.functions[*f].nodes.iter().any(|node| touches(node, places, how));
-            all.iter().copied().filter(does).collect()
+            all.iter().copied().filter(does).gather()
         };
         Self { readers: of(reads), writers: of(Rw::writes) }
     }
@@ -83,7 +84,7 @@ fn rounds(edges: &BTreeMap<NodeId, BTreeSet<NodeId>>) -> Vec<BTreeSet<NodeId>> {
 fn rounds_without(function: &Function, nodes: &BTreeSet<NodeId>, left_out: NodeId) -> Vec<BTreeSet<NodeId>> {
     let rest = nodes.iter().filter(|node| **node != left_out);
     let within = |to: &NodeId| nodes.contains(to) && *to != left_out;
-    rounds(&rest.map(|&node| (node, function.node(node).successors.iter().copied().filter(within).collect())).collect())
+    rounds(&rest.map(|&node| (node, function.node(node).successors.iter().copied().filter(within).gather())).gather())
 }
 
 fn waits(frame: &Frame<'_>, touchers: &Touchers, round: &BTreeSet<NodeId>) -> bool {
@@ -104,7 +105,7 @@ fn waits(frame: &Frame<'_>, touchers: &Touchers, round: &BTreeSet<NodeId>) -> bo
 fn counts_out(function: &Function, counted: &Counted, round: &BTreeSet<NodeId>) -> bool {
     let Counted { header, steps, test, out } = counted;
     // The test leads there by way of nodes that do nothing.
-    let mut after: BTreeSet<NodeId> = BTreeSet::from([*test]);
+    let mut after: BTreeSet<NodeId> = set_of([*test]);
     let is_idle = |node: &NodeId| node == test || function.node(*node).kind == NodeKind::Block;
     for _ in 0..function.nodes.len().min(16) {
         after.extend(after.clone().iter().filter(|node| is_idle(node)).flat_map(|node| &function.node(*node).successors));

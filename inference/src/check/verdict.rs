@@ -7,6 +7,7 @@ use model::certificate::{CERTIFICATE_SCHEMA, Certificate, Finding, Grounds, Lock
 use model::ids::{FunctionKey, LockId};
 use model::plan::{Lock, Plan};
 use model::program::{Place, Program};
+use predictor::ordered::Gather;
 
 use super::calls::{AnyLock, Asked, Effects};
 use super::coverage::{Frame, violations};
@@ -37,7 +38,7 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
     let effects = Effects::of(program, &all, &plan.endings);
     let early = Early::of(program, &effects);
     let users = users(program);
-    let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).collect();
+    let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
     let mut wrong = Vec::new();
     let mut limits = Vec::new();
     let nothing = Operations::default();
@@ -77,7 +78,7 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
     let order = order(program, &by_function(&all), &effects);
     wrong.extend(order.circles.iter().map(|(wait, functions)| in_a_circle(program, plan, &effects, wait, functions)));
     let checked = wrong.is_empty();
-    let mut suspects: BTreeSet<LockId> = wrong.iter().filter_map(|finding| finding.lock).collect();
+    let mut suspects: BTreeSet<LockId> = wrong.iter().filter_map(|finding| finding.lock).gather();
     suspects.extend(order.circles.keys().flat_map(|((held, _), (wanted, _))| [held, wanted]).filter_map(injected));
 
     let certificate = Certificate {
@@ -128,7 +129,7 @@ fn concerned(
 ) -> BTreeSet<usize> {
     let operations = lock.operations.iter().map(|operation| operation.function);
     let named = lock.pairs.iter().map(|pair| pair.function).chain(operations);
-    let mut found: BTreeSet<usize> = places.iter().filter_map(|place| users.get(place)).flatten().copied().collect();
+    let mut found: BTreeSet<usize> = places.iter().filter_map(|place| users.get(place)).flatten().copied().gather();
     found.extend(named.filter_map(|key| keys.get(&key)));
     found
 }

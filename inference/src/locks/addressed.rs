@@ -9,6 +9,7 @@ use model::ids::PointerId;
 use model::pointer::{Flow, Pointers};
 use model::program::{NodeKind, Place};
 use model::repair::Key;
+use predictor::ordered::Gather;
 
 use super::discipline::Holds;
 use super::forgotten::Forgotten;
@@ -37,7 +38,7 @@ pub(super) fn addressed(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[
         node,
     };
     let answers = if wanted.is_empty() { Vec::new() } else { (context.locator)(&wanted.iter().map(sought).collect::<Vec<_>>()) };
-    let found: BTreeSet<_> = wanted.into_iter().zip(answers).filter_map(|(question, is_found)| is_found.then_some(question)).collect();
+    let found: BTreeSet<_> = wanted.into_iter().zip(answers).filter_map(|(question, is_found)| is_found.then_some(question)).gather();
     let best = |(group, (mutexes, object)): (&Group, &(Vec<Forgotten<'_>>, Option<Address>))| {
         let by_mutex = mutexes.iter().find_map(|way| way.lock(&|point| found.contains(&(Key::Mutex, &way.address, point))));
         let object = object.clone().filter(|address| group.accesses().all(|point| found.contains(&(Key::Object, address, point))));
@@ -53,7 +54,7 @@ fn one_object(context: &Context<'_>, candidates: &[Candidate], group: &Group) ->
             if let NodeKind::Access(access) = &context.code.node(point).kind { &access.place } else { context.operands.receiver(point)? };
         if let Place::Field { record, .. } = place { Some(record) } else { None }
     };
-    let [Some(record)] = Vec::from_iter(group.accesses().map(record).collect::<BTreeSet<_>>())[..] else { return None };
+    let [Some(record)] = Vec::from_iter(group.accesses().map(record).gather::<BTreeSet<_>>())[..] else { return None };
     let fits = |candidate: &Candidate| match candidate.unit {
         Unit::Walk | Unit::Constraint | Unit::Discipline => false,
         _ if crosses_mutex(context, candidate) => false,
@@ -68,7 +69,7 @@ fn one_object(context: &Context<'_>, candidates: &[Candidate], group: &Group) ->
 fn has_one_object(context: &Context<'_>, candidate: &Candidate, record: &str) -> bool {
     let (function, pointers) = (candidate.frontier.function, &context.code.program.function(candidate.frontier.function).pointers);
     let fields = pointers.behind.iter().filter(|(place, _)| matches!(place, Place::Field { record: own, .. } if own == record));
-    let roots: BTreeSet<_> = fields.map(|&(_, field)| within(pointers, field).map_or(field, |(base, _)| base)).collect();
+    let roots: BTreeSet<_> = fields.map(|&(_, field)| within(pointers, field).map_or(field, |(base, _)| base)).gather();
     roots.len() == 1 && candidate.sites().all(|site| site.point.0 == function)
 }
 

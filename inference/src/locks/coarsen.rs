@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use model::address::Address;
 use model::ids::{FunctionId, NodeId};
 use model::repair::Key;
+use predictor::ordered::{Arrange, Gather};
 
 use super::cost::CONTENDED_NS;
 use super::group::Group;
@@ -45,7 +46,7 @@ pub(super) fn coarsen(nesting: &Nesting<'_>, groups: &mut [Group], is_wanted: im
             is_end(point) && is_known && !is_header && !open_ended.contains(point) && !nesting.mutexes.contains(point)
         };
         let mut bridges = Vec::new();
-        for function in group.acquirers().filter(|&point| context.execution.at(point).ran).map(|point| point.0).collect::<BTreeSet<_>>() {
+        for function in group.acquirers().filter(|&point| context.execution.at(point).ran).map(|point| point.0).gather::<BTreeSet<_>>() {
             let nodes = |test: &dyn Fn(&Point) -> bool| context.code.points(function).filter(test).map(|point| point.1).collect();
             let acquires = |point: &Point| group.usage.get(point).is_some_and(|usage| usage.acquires);
             let body = Body {
@@ -79,7 +80,7 @@ impl Body<'_> {
     fn writing(&self, group: &Group, exclusive: Set<NodeId>) -> Set<NodeId> {
         let (code, flow) = (&self.context.code, self.context.code.flow(self.function));
         let mut open: Vec<NodeId> = flow.nodes().filter(|&node| self.quiet.contains(node) || self.sources.contains(node)).collect();
-        open.sort_by_key(|&node| flow.rank(node));
+        open.arrange_by_key(|&node| flow.rank(node));
         let all_in = |set: &Set<NodeId>, nodes: &[NodeId]| !nodes.is_empty() && nodes.iter().all(|&node| set.contains(node));
         let (mut before, mut after) = (exclusive.clone(), exclusive.clone());
         for &node in open.iter().rev() {

@@ -11,6 +11,7 @@ use model::ids::FunctionId;
 use model::operation::Effect;
 use model::pair::Meeting;
 use model::repair::Key;
+use predictor::ordered::{Arrange, Gather};
 
 use super::discipline::Holds;
 use super::group::Group;
@@ -53,7 +54,7 @@ impl<'a> Forgotten<'a> {
         let way = |guard, address| Self { nesting, candidates, group, holds, guard, address };
         let ways = holders.keys().flat_map(|&guard| holds.routes(guard).into_iter().map(move |address| way(guard, address)));
         let mut ways = Vec::from_iter(ways.filter(Self::fits));
-        ways.sort_by_key(|Self { guard, address, .. }| {
+        ways.arrange_by_key(|Self { guard, address, .. }| {
             (std::cmp::Reverse(holders[guard].len()), matches!(address, Address::Behind { .. }), matches!(address, Address::Global { .. }))
         });
         ways
@@ -68,7 +69,7 @@ impl<'a> Forgotten<'a> {
 
     /// The nodes that might have to take it.
     pub(super) fn places(&self) -> BTreeSet<Point> {
-        let mut found: BTreeSet<Point> = self.group.accesses().chain(self.group.regions.iter().map(head)).collect();
+        let mut found: BTreeSet<Point> = self.group.accesses().chain(self.group.regions.iter().map(head)).gather();
         let mut work: Vec<Point> = found.iter().copied().filter(|&point| !self.holds(point)).collect();
         while let Some((function, _)) = work.pop() {
             work.extend(
@@ -112,15 +113,14 @@ impl<'a> Forgotten<'a> {
         takers.iter().for_each(|&point| new.add_access(context, Site { point, effect: Effect::Write }));
         let known = old.accesses().chain(old.regions.iter().map(head));
         let holders: BTreeSet<FunctionId> =
-            context.execution.with_callers(known).into_iter().filter(|&point| self.holds(point)).map(|point| point.0).collect();
-        let forgetful: BTreeSet<FunctionId> =
-            takers.iter().filter(|&&point| context.execution.at(point).ran).map(|point| point.0).collect();
+            context.execution.with_callers(known).into_iter().filter(|&point| self.holds(point)).map(|point| point.0).gather();
+        let forgetful: BTreeSet<FunctionId> = takers.iter().filter(|&&point| context.execution.at(point).ran).map(|point| point.0).gather();
         (!takers.is_empty() && forgetful.len() <= holders.len()).then_some(new)
     }
 
     /// Whether two accesses raced although each held a mutex of this name. Then that is not the mutex of their data.
     fn has_racing_holders(&self) -> bool {
-        let own: BTreeSet<Point> = self.group.accesses().collect();
+        let own: BTreeSet<Point> = self.group.accesses().gather();
         let is_holder =
             |site: &Site| own.contains(&site.point) && self.is_guarded(site.point) && self.nesting.context.totals.is_locked(site);
         self.nesting.context.totals.conflicts.iter().any(|((a, b), meeting)| *meeting == Meeting::Unordered && is_holder(a) && is_holder(b))

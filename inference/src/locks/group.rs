@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::address::Address;
 use model::ids::VariableId;
 use model::repair::{Key, Risk};
+use predictor::ordered::Arrange;
 
 use super::cost::{Load, Usage};
 use crate::context::Context;
@@ -113,7 +114,7 @@ impl Group {
 /// What one lock of all these would cost.
 fn joint_cost(context: &Context<'_>, known: &[&Group], more: &Group) -> f64 {
     let mut all: Vec<&Group> = known.iter().copied().chain([more]).collect();
-    all.sort_by_key(|group| std::cmp::Reverse(group.usage.len()));
+    all.arrange_by_key(|group| std::cmp::Reverse(group.usage.len()));
     let (mut load, mut changed) = (all[0].load, BTreeMap::new());
     for (&point, &more) in all[1..].iter().flat_map(|group| &group.usage).filter(|(point, _)| context.execution.at(**point).count > 0.0) {
         let usage: &mut Usage = changed.entry(point).or_insert_with(|| all[0].usage.get(&point).copied().unwrap_or_default());

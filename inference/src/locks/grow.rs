@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::Blocking;
 use model::ids::VariableId;
 use model::repair::Key;
+use predictor::ordered::{Arrange, set_of};
 
 use super::group::{Allowance, Group, Price, Rivals};
 use crate::context::Context;
@@ -41,7 +42,7 @@ impl<'c> Locks<'c> {
     /// Adds candidates while the allowance pays: by risk, and then the cheapest first. Returns the others, with what their locks would cost.
     pub(super) fn add_within(&mut self, wanted: &BTreeSet<usize>, allowance: Allowance) -> Vec<(usize, f64)> {
         let mut left: Vec<(usize, f64)> = wanted.iter().map(|&n| (n, self.offer(n).price.whole)).collect();
-        left.sort_by(|a, b| self.candidates[a.0].risk.cmp(&self.candidates[b.0].risk).then(a.1.total_cmp(&b.1)));
+        left.arrange_by(|a, b| self.candidates[a.0].risk.cmp(&self.candidates[b.0].risk).then(a.1.total_cmp(&b.1)));
         left.retain_mut(|(n, cost)| {
             let offer = self.offer(*n);
             let is_paid = allowance.pays(offer.price);
@@ -83,7 +84,7 @@ impl<'c> Locks<'c> {
 
     fn offer(&self, n: usize) -> Offer {
         let (context, candidate, by_mutex) = (self.context, &self.candidates[n], self.keys[n] == Key::Mutex);
-        let mut more = Group { key: self.keys[n], candidates: vec![n], risks: BTreeSet::from([candidate.risk]), ..Group::default() };
+        let mut more = Group { key: self.keys[n], candidates: vec![n], risks: set_of([candidate.risk]), ..Group::default() };
         let rivals = if candidate.excludes_readers(context) { Rivals::All } else { Rivals::Writers };
         let mut known = BTreeSet::new();
         for &id in &candidate.variables {

@@ -10,6 +10,7 @@ use model::operation::Effect;
 use model::pair::Rw;
 use model::program::{Access, Call, Callee, NodeKind, Place};
 use model::repair::{Key, Risk};
+use predictor::ordered::Gather;
 
 use super::group::Group;
 use crate::context::Context;
@@ -66,7 +67,7 @@ fn splits_critical_section(context: &Context<'_>, candidate: &Candidate, other_l
 fn has_one_address(context: &Context<'_>, candidate: &Candidate) -> bool {
     let has_instances = |place: &Place| !place.is_single_instance();
     let is_field = |site: &Site| scalar(context, site.point).is_some_and(|access| has_instances(&access.place));
-    let receivers: BTreeSet<Option<&Place>> = sites(context, candidate).map(|site| context.operands.receiver(site.point)).collect();
+    let receivers: BTreeSet<Option<&Place>> = sites(context, candidate).map(|site| context.operands.receiver(site.point)).gather();
     sites(context, candidate).all(is_field) || matches!(Vec::from_iter(receivers)[..], [Some(place)] if has_instances(place))
 }
 

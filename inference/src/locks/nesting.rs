@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 use model::program::Call;
+use predictor::ordered::Gather;
 
 use super::group::Group;
 use crate::base::sets::Set;
@@ -118,7 +119,7 @@ impl<'a> Nesting<'a> {
 
     /// These nodes and the calls that lead to them.
     pub(super) fn with_callers(&self, points: impl Iterator<Item = Point>) -> BTreeSet<Point> {
-        let mut found: BTreeSet<Point> = points.collect();
+        let mut found: BTreeSet<Point> = points.gather();
         found.extend(self.calls_to(found.iter().copied(), |_| true));
         found
     }
@@ -139,7 +140,7 @@ impl<'a> Nesting<'a> {
     pub(super) fn acquisitions(&self, group: &Group) -> [BTreeSet<Point>; 2] {
         let held = self.held_on_arrival(group);
         let counts = |point: &Point| !held.contains(point) && (self.paths == Paths::Possible || self.context.execution.at(*point).ran);
-        let before: BTreeSet<Point> = group.acquirers().filter(counts).collect();
+        let before: BTreeSet<Point> = group.acquirers().filter(counts).gather();
         let within = self.calls_to(before.iter().copied(), |call| counts(call) && !before.contains(call));
         [before, within]
     }
@@ -158,7 +159,7 @@ impl<'a> Nesting<'a> {
         }
         let predecessors = |(function, node): Point| self.context.code.flow(function).predecessors(node).iter().copied();
         let mut held: BTreeSet<Point> =
-            carried.iter().filter(|(point, from)| predecessors(**point).all(|node| from.contains(node))).map(|(point, _)| *point).collect();
+            carried.iter().filter(|(point, from)| predecessors(**point).all(|node| from.contains(node))).map(|(point, _)| *point).gather();
         loop {
             let is_held_after = |point: Point| held.contains(&point) || group.usage.get(&point).is_some_and(|usage| usage.acquires);
             let lost: Vec<Point> =

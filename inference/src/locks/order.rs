@@ -12,6 +12,7 @@ use model::ids::NodeId;
 use model::repair::{Key, Risk};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
+use predictor::ordered::{Arrange, Gather};
 
 use super::group::{Allowance, Group, Price};
 use super::nesting::Nesting;
@@ -59,14 +60,14 @@ fn graph(nesting: &Nesting<'_>, groups: &[Group]) -> DiGraph<(), ()> {
     for group in groups {
         let vertex = graph.add_node(());
         let wide = group.regions.iter().chain(&group.hoists).filter(|region| !region.is_single());
-        let entered: BTreeSet<Point> = wide.flat_map(|region| region.points().skip(1)).collect();
+        let entered: BTreeSet<Point> = wide.flat_map(|region| region.points().skip(1)).gather();
         entered.into_iter().for_each(|point| holders[0].entry(point).or_default().push(vertex));
         group.usage.keys().for_each(|&point| holders[1].entry(point).or_default().push(vertex));
     }
     for (group, inner) in groups.iter().zip(graph.node_indices()) {
         let points = nesting.acquisitions(group);
         let outer = points.iter().zip(&holders).flat_map(|(points, holders)| points.iter().filter_map(|point| holders.get(point)));
-        for outer in outer.flatten().collect::<BTreeSet<_>>() {
+        for outer in outer.flatten().gather::<BTreeSet<_>>() {
             graph.add_edge(*outer, inner, ());
         }
     }
@@ -75,7 +76,7 @@ fn graph(nesting: &Nesting<'_>, groups: &[Group]) -> DiGraph<(), ()> {
 
 /// Makes as few locks of one component as can be paid for, the riskiest first.
 fn merge(nesting: &Nesting<'_>, mut component: Vec<Group>, allowance: Allowance) -> Vec<Group> {
-    component.sort_by_key(|group| group.risks.first().copied().unwrap_or(Risk::UnrunWrite));
+    component.arrange_by_key(|group| group.risks.first().copied().unwrap_or(Risk::UnrunWrite));
     let mut merged: Vec<Group> = Vec::new();
     for group in component {
         let price = |first: &Group| Price::of(nesting.context, &[first, &group], &Group::default());
@@ -91,7 +92,7 @@ fn merge(nesting: &Nesting<'_>, mut component: Vec<Group>, allowance: Allowance)
 fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance: Allowance) -> bool {
     let (context, code) = (nesting.context, &nesting.context.code);
     let writers = nesting.with_callers(group.usage.iter().filter(|(_, usage)| usage.exclusive).map(|(point, _)| *point));
-    let mut known: BTreeSet<Frontier> = group.hoists.iter().map(|region| region.frontier).collect();
+    let mut known: BTreeSet<Frontier> = group.hoists.iter().map(|region| region.frontier).gather();
     let mut more = Group::default();
     let acquirers = nesting.with_callers(group.acquirers());
     for &region in scopes.iter().filter(|region| region.points().any(|point| acquirers.contains(&point)) && known.insert(region.frontier)) {
@@ -107,7 +108,7 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
     tails.retain(|&(function, _)| !code.is_library(function) && code.program.function(function).refused.is_none());
     // Only functions that ran cost something, and may end the work early.
     let has_run = |function| context.execution.at((function, NodeId(0))).ran;
-    tails.sort_by_key(|&(function, tail)| (!has_run(function), function, Reverse(code.flow(function).rank(tail))));
+    tails.arrange_by_key(|&(function, tail)| (!has_run(function), function, Reverse(code.flow(function).rank(tail))));
     let most = allowance.0.max(group.cost(context));
     for own in tails.chunk_by(|a, b| a.0 == b.0) {
         if more.cost(context) > most {

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
 use model::repair::Key;
+use predictor::ordered::Gather;
 
 use super::group::Group;
 use super::nesting::Nesting;
@@ -42,7 +43,7 @@ pub(super) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &G
     for (point, _) in group.usage.iter().filter(|(_, usage)| usage.accesses && !group.only_keeps()) {
         functions.entry(point.0).or_default().1.insert(point.1, mode(point));
     }
-    functions.into_iter().map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses))).collect()
+    functions.into_iter().map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses))).gather()
 }
 
 /// Begins a hold that lasts through a loop before that loop, so that no iteration has to acquire. The lock order stays as it is.
@@ -57,7 +58,7 @@ fn before_loop(context: &Context<'_>, function: FunctionId, constraint: &Constra
 
 /// The nodes that run under an exclusive hold, or call code that takes one.
 pub(super) fn exclusive_points(nesting: &Nesting<'_>, group: &Group) -> BTreeSet<Point> {
-    let mut exclusive: BTreeSet<Point> = group.usage.iter().filter(|(_, usage)| usage.exclusive).map(|(point, _)| *point).collect();
+    let mut exclusive: BTreeSet<Point> = group.usage.iter().filter(|(_, usage)| usage.exclusive).map(|(point, _)| *point).gather();
     let mut shared: Vec<&Region> = group.regions.iter().chain(&group.hoists).collect();
     loop {
         let before = shared.len();

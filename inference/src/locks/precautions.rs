@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use model::repair::{Key, Risk};
+use predictor::ordered::Gather;
 
 use super::group::{Allowance, Group};
 use super::grow::Locks;
@@ -37,18 +38,18 @@ pub(super) fn precautions(
     chains: &[Chain],
     repairs: &Repairs,
 ) -> Vec<Group> {
-    let mut left: BTreeSet<usize> = (0..candidates.len()).filter(|&n| candidates[n].region.is_ok()).collect();
+    let mut left: BTreeSet<usize> = (0..candidates.len()).filter(|&n| candidates[n].region.is_ok()).gather();
     remove_enforced(&mut left, &repairs.atomic);
     remove_enforced(&mut left, &repairs.locks);
-    let mut harmful: BTreeSet<usize> = left.iter().copied().filter(|&n| candidates[n].is_harmful_race(nesting.context)).collect();
+    let mut harmful: BTreeSet<usize> = left.iter().copied().filter(|&n| candidates[n].is_harmful_race(nesting.context)).gather();
     for chain in chains {
         if !chain.is_disjoint(&harmful) {
             harmful.extend(chain);
         }
     }
     let (mut ordered, mut keys) = (repairs.locks.clone(), keys.to_vec());
-    let races = left.iter().copied().filter(|&n| candidates[n].risk == Risk::Race).collect();
-    let tentative = left.iter().copied().filter(|&n| candidates[n].is_tentative).collect();
+    let races = left.iter().copied().filter(|&n| candidates[n].risk == Risk::Race).gather();
+    let tentative = left.iter().copied().filter(|&n| candidates[n].is_tentative).gather();
     for (rank, wanted) in [(Rank::Tentative, tentative), (Rank::Harmful, harmful), (Rank::Race, races), (Rank::Weak, left.clone())] {
         // A keyed lock cannot be hoisted above a lock by type that is taken within it.
         let typed = nesting.with_callers(ordered.iter().filter(|group| group.key == Key::Type).flat_map(Group::acquirers));

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 
 use model::ids::FunctionId;
 use model::repair::{Key, Risk};
+use predictor::ordered::Gather;
 
 use super::addressed::addressed;
 use super::coarsen::coarsen;
@@ -36,7 +37,7 @@ pub(super) struct Repairs {
 pub(super) fn repairs(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
     let context = nesting.context;
     let is_suspect = |one: &Candidate| one.region.is_ok() && (one.is_demonstrated() || one.is_harmful_race(context));
-    let suspects: BTreeSet<usize> = (0..candidates.len()).filter(|&n| is_suspect(&candidates[n])).collect();
+    let suspects: BTreeSet<usize> = (0..candidates.len()).filter(|&n| is_suspect(&candidates[n])).gather();
     if suspects.is_empty() {
         return Repairs::default();
     }
@@ -49,7 +50,7 @@ pub(super) fn repairs(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[Ca
 
     let of_all = repairs_of(&suspects);
     let (by_mutex, none) = (of_all.by_mutex(), Locks::new(context, candidates, keys));
-    let updates: BTreeSet<usize> = suspects.iter().copied().filter(|&n| is_atomic(context, &none.alone(n))).collect();
+    let updates: BTreeSet<usize> = suspects.iter().copied().filter(|&n| is_atomic(context, &none.alone(n))).gather();
     let mut wanted = suspects.clone();
     wanted.retain(|n| candidates[*n].is_demonstrated() || updates.contains(n) || by_mutex.contains(n));
     let (under_mutex, others): (Vec<&Chain>, Vec<&Chain>) = chains.iter().partition(|chain| !chain.is_disjoint(&by_mutex));
@@ -62,8 +63,8 @@ pub(super) fn repairs(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[Ca
 
     // A function that forgets a mutex takes it for all its races on the same data, as a guard in the source would. Neither that nor a
     // chain is worth the loss of the mutex as the mechanism.
-    let beside = found.locks.iter().filter(|group| group.takes_mutex()).flat_map(|group| beside(nesting, candidates, group)).collect();
-    for more in [beside, under_mutex.into_iter().flatten().copied().collect::<BTreeSet<usize>>()] {
+    let beside = found.locks.iter().filter(|group| group.takes_mutex()).flat_map(|group| beside(nesting, candidates, group)).gather();
+    for more in [beside, under_mutex.into_iter().flatten().copied().gather::<BTreeSet<usize>>()] {
         let by_mutex = found.by_mutex();
         if !more.is_subset(&by_mutex) {
             let wider = repairs_of(&(&wanted | &more));
@@ -87,19 +88,19 @@ pub(super) fn repairs(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[Ca
 impl Repairs {
     /// The candidates that take or keep a mutex of the program.
     fn by_mutex(&self) -> BTreeSet<usize> {
-        self.locks.iter().filter(|group| group.key == Key::Mutex).flat_map(|group| &group.candidates).copied().collect()
+        self.locks.iter().filter(|group| group.key == Key::Mutex).flat_map(|group| &group.candidates).copied().gather()
     }
 }
 
 /// The races in the functions that take a lock's mutex, as far as they share variables with it or with each other.
 fn beside(nesting: &Nesting<'_>, candidates: &[Candidate], group: &Group) -> BTreeSet<usize> {
-    let functions: BTreeSet<FunctionId> = group.accesses().map(|(function, _)| function).collect();
+    let functions: BTreeSet<FunctionId> = group.accesses().map(|(function, _)| function).gather();
     let is_plain = |region: &Region| !region.points().any(|point| nesting.context.callbacks.contains(&point));
     let fits =
         |one: &Candidate| one.risk == Risk::Race && functions.contains(&one.frontier.function) && one.region.as_ref().is_ok_and(is_plain);
     let (mut left, mut found): (Vec<usize>, BTreeSet<usize>) =
         ((0..candidates.len()).filter(|&n| fits(&candidates[n])).collect(), BTreeSet::new());
-    let mut variables: BTreeSet<_> = group.variables.keys().copied().collect();
+    let mut variables: BTreeSet<_> = group.variables.keys().copied().gather();
     while let Some(at) = left.iter().position(|&n| !candidates[n].variables.is_disjoint(&variables)) {
         variables.extend(&candidates[left[at]].variables);
         found.insert(left.swap_remove(at));

@@ -7,6 +7,7 @@ use model::ids::NodeId;
 use model::pair::Rw;
 use model::program::NodeKind;
 use model::repair::Key;
+use predictor::ordered::Gather;
 
 use super::group::Group;
 use super::mechanism::{is_free, scalar};
@@ -23,7 +24,7 @@ pub(super) fn sequences(context: &Context<'_>, group: &Group) -> Option<Vec<Regi
     if group.key == Key::Mutex || group.address.is_some() || !group.hoists.is_empty() || !group.accesses().all(is_plain) {
         return None;
     }
-    let frontiers: BTreeSet<Frontier> = group.regions.iter().map(|region| region.frontier).collect();
+    let frontiers: BTreeSet<Frontier> = group.regions.iter().map(|region| region.frontier).gather();
     let mut joined: Vec<Frontier> = Vec::new();
     for &next in &frontiers {
         match joined.last_mut().filter(|last| last.function == next.function && last.tail >= next.head) {
@@ -31,7 +32,7 @@ pub(super) fn sequences(context: &Context<'_>, group: &Group) -> Option<Vec<Regi
             None => joined.push(next),
         }
     }
-    let ends: BTreeSet<Point> = frontiers.iter().flat_map(|one| [(one.function, one.head), (one.function, one.tail)]).collect();
+    let ends: BTreeSet<Point> = frontiers.iter().flat_map(|one| [(one.function, one.head), (one.function, one.tail)]).gather();
     let is_forward = frontiers.iter().all(|frontier| frontier.head < frontier.tail);
     joined.into_iter().map(|frontier| sequence(context, frontier, &ends).filter(|_| is_forward)).collect()
 }

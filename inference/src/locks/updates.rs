@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use model::program::Place;
 use model::repair::Risk;
+use predictor::ordered::Gather;
 
 use super::group::Group;
 use super::mechanism::{is_update, scalar};
@@ -17,10 +18,10 @@ use crate::pairs::ruled;
 
 /// Adds to each repair by atomic instructions the other updates of the same memory that ran among threads, with their candidates.
 pub(super) fn add_other_updates(context: &Context<'_>, atomic: &mut [Group], candidates: &mut Vec<Candidate>) {
-    let mut known: BTreeSet<_> = atomic.iter().flat_map(|group| &group.regions).map(|region| region.frontier).collect();
+    let mut known: BTreeSet<_> = atomic.iter().flat_map(|group| &group.regions).map(|region| region.frontier).gather();
     let place = |point| scalar(context, point).map(|access| (&access.place, access.bytes));
     for group in atomic {
-        let places: BTreeSet<_> = group.accesses().filter_map(place).filter(|(place, _)| !matches!(place, Place::Pointer { .. })).collect();
+        let places: BTreeSet<_> = group.accesses().filter_map(place).filter(|(place, _)| !matches!(place, Place::Pointer { .. })).gather();
         for (pair, counts) in &context.totals.pairs {
             let head = (pair.frontier.function, pair.frontier.head);
             let is_meant = place(head).is_some_and(|own| places.contains(&own)) && context.execution.at(head).threaded;

@@ -12,6 +12,7 @@ use model::operation::entry_of;
 use model::program::NodeKind;
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::DiGraph;
+use predictor::ordered::Gather;
 
 use super::code::{Code, Point};
 use super::totals::Totals;
@@ -79,7 +80,7 @@ impl Execution {
     pub(crate) fn of(code: &Code<'_>, observations: &Observations, totals: &Totals) -> Self {
         let passing: Vec<&Observed> = observations.runs.values().filter(|run| run.outcome != Outcome::Failed).collect();
         let nodes = code.flows.iter().map(|flow| vec![Behavior::default(); flow.size()]).collect();
-        let seeds: BTreeSet<u64> = passing.iter().map(|observed| observed.run.seed).collect();
+        let seeds: BTreeSet<u64> = passing.iter().map(|observed| observed.run.seed).gather();
         let processes = passing.len().max(1) as f64 / seeds.len().max(1) as f64;
         let (callers, from_outside) = (vec![Vec::new(); code.flows.len()], Set::default());
         let mut execution = Self {
@@ -95,7 +96,7 @@ impl Execution {
             processes,
         };
         let entries: BTreeMap<SiteKey, Point> =
-            code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).collect();
+            code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).gather();
         let work = execution.count(code, &entries, &passing);
         observations.runs.values().filter(|run| run.outcome == Outcome::Failed).for_each(|run| execution.add_calls(code, &entries, run));
         totals.sites.keys().for_each(|site| execution.at_mut(site.point).ran = true);

@@ -12,6 +12,7 @@ use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId, PointerId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Callee, NodeKind, Place, Program};
+use predictor::ordered::{Arrange, Gather};
 
 use super::code::{Code, Point};
 use super::execution::Execution;
@@ -62,7 +63,7 @@ pub(crate) fn with_lock_callbacks(code: &Code<'_>, totals: &Totals, execution: &
     votes.retain(|_, first| *first != 0);
     let mut program = (!votes.is_empty()).then(|| code.program.clone())?;
     let mutexes: BTreeSet<&Place> =
-        all.iter().filter(|callback| votes.contains_key(&callback.slot)).filter_map(|callback| callback.object).collect();
+        all.iter().filter(|callback| votes.contains_key(&callback.slot)).filter_map(|callback| callback.object).gather();
     let lockers: Set<FunctionId> =
         all.iter().filter(|callback| votes.contains_key(&callback.slot)).map(|callback| callback.point.0).collect();
     for Callback { point: (function, node), slot, object, second } in all {
@@ -105,7 +106,7 @@ fn callbacks<'a>(code: &Code<'a>, function: FunctionId) -> Vec<Callback<'a>> {
         Some(Callback { point, slot, object: objects.next()?, second: objects.next().flatten() })
     };
     let mut found: Vec<Callback<'a>> = body.pointers.flows.iter().filter_map(callback).collect();
-    found.sort_by_key(|callback| code.flow(function).rank(callback.point.1));
+    found.arrange_by_key(|callback| code.flow(function).rank(callback.point.1));
     found
 }
 

@@ -8,6 +8,7 @@ use model::ids::{FunctionKey, PointerId};
 use model::pair::Rw;
 use model::pointer::{Called, Flow};
 use model::program::{Call, Function, NodeKind, Program};
+use predictor::ordered::{Gather, set_of};
 
 /// How a pointer leads to the object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,7 +42,7 @@ pub(crate) struct Mutation<'a> {
 impl<'a> Mutation<'a> {
     pub(crate) fn of(program: &'a Program) -> Self {
         Self {
-            functions: program.functions.iter().map(|function| (function.call_name(), function)).collect(),
+            functions: program.functions.iter().map(|function| (function.call_name(), function)).gather(),
             known: BTreeMap::new(),
             follows_holders: true,
         }
@@ -84,7 +85,7 @@ impl<'a> Mutation<'a> {
     }
 
     fn follow(&mut self, function: &'a Function, position: usize, reach: Reach) -> Use {
-        let (mut leads, mut found) = (BTreeSet::from([(PointerId::new(position), reach)]), Use::default());
+        let (mut leads, mut found) = (set_of([(PointerId::new(position), reach)]), Use::default());
         loop {
             let before = leads.len();
             function.pointers.flows.iter().for_each(|flow| self.step(flow, &mut leads, &mut found));
@@ -160,7 +161,7 @@ fn reloaded(function: &Function, leads: &BTreeSet<(PointerId, Reach)>) -> Vec<(P
     let is_stored = |value: PointerId| leads.contains(&(value, Reach::Direct));
     let stored =
         flows.iter().filter_map(|flow| if let Flow::Store { at, value } = *flow { field(is_stored(value).then_some(at)?) } else { None });
-    let stored: BTreeSet<(PointerId, i64)> = stored.collect();
+    let stored: BTreeSet<(PointerId, i64)> = stored.gather();
     let loaded = flows.iter().filter(|_| !stored.is_empty()).filter_map(|flow| match *flow {
         Flow::Load { to, from } if stored.contains(&field(from)?) => Some((to, Reach::Direct)),
         _ => None,

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use model::external::{self, Attribute};
 use model::ids::{FunctionId, NodeId};
+use predictor::ordered::Gather;
 
 use super::code::{Code, Point};
 use super::execution::Execution;
@@ -14,7 +15,7 @@ use crate::base::sets::Set;
 /// The nodes that ran within such initializers only.
 pub(crate) fn initializers(code: &Code<'_>, execution: &Execution) -> BTreeSet<Point> {
     let is_once = |name: &str| external::has(name, Attribute::Once);
-    let mut found: BTreeSet<Point> = code.functions().flat_map(|function| guarded(code, function)).collect();
+    let mut found: BTreeSet<Point> = code.functions().flat_map(|function| guarded(code, function)).gather();
     found.extend(code.functions().flat_map(|function| code.points(function)).filter(|&point| code.callee(point).is_some_and(is_once)));
     let (mut work, mut entered): (Vec<Point>, Set<FunctionId>) = (found.iter().copied().collect(), Set::default());
     while let Some(call) = work.pop() {

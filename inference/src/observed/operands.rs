@@ -8,6 +8,7 @@ use model::operation::{Effect, is_standard_library};
 use model::pointer::{Called, Flow};
 use model::profile::Evidence;
 use model::program::Place;
+use predictor::ordered::Gather;
 
 use super::code::{Code, Point, Site};
 use super::mutation::Mutation;
@@ -37,11 +38,11 @@ impl<'a> Operands<'a> {
         for (key, seen) in totals.sites.iter().filter_map(|(site, seen)| Some((key(site)?, seen))) {
             evidence.sites.entry(key).and_modify(|known| known.absorb(seen)).or_insert_with(|| seen.clone());
         }
-        evidence.together = totals.together.iter().filter_map(|(a, b)| key(a).zip(key(b))).collect();
+        evidence.together = totals.together.iter().filter_map(|(a, b)| key(a).zip(key(b))).gather();
         let (mut objects, mut mutation) = (BTreeMap::new(), Mutation::of(code.program));
         for pointers in code.functions().map(|f| &code.program.function(f).pointers) {
             let named = pointers.behind.iter().filter(|(place, _)| !matches!(place, Place::Pointer { .. }));
-            let named: BTreeMap<PointerId, &Place> = named.map(|(place, pointer)| (*pointer, place)).collect();
+            let named: BTreeMap<PointerId, &Place> = named.map(|(place, pointer)| (*pointer, place)).gather();
             for flow in &pointers.flows {
                 let Flow::Call { site: Some(site), callee: Called::Named(name), arguments, .. } = flow else { continue };
                 let Some(point) = code.point(*site).filter(|_| is_standard_library(name)) else { continue };

@@ -10,6 +10,7 @@ use model::operation::Effect;
 use model::pair::Meeting;
 use model::program::Place;
 use petgraph::unionfind::UnionFind;
+use predictor::ordered::Gather;
 
 use super::code::{Code, Point, Site};
 use super::execution::Execution;
@@ -87,7 +88,7 @@ impl Shared {
         let neighbors =
             totals.together.iter().chain(totals.conflicts.keys()).filter(|(a, b)| a.effect != Effect::Free && b.effect != Effect::Free);
         let racy: BTreeSet<Site> =
-            neighbors.flat_map(|&(a, b)| [(a, b), (b, a)]).filter(|&(a, _)| shared.conflicts(a).races).map(|(_, b)| b).collect();
+            neighbors.flat_map(|&(a, b)| [(a, b), (b, a)]).filter(|&(a, _)| shared.conflicts(a).races).map(|(_, b)| b).gather();
         for (a, b) in totals.weakly_ordered.iter().filter(|sites @ (a, b)| is_cold(a) && is_cold(b) && matters(sites)) {
             let lacks_lock = is_locked(a) != is_locked(b) && [a, b].into_iter().all(|site| !is_first(site) && site.effect != Effect::Free);
             let is_doubted = order == WeakOrder::Doubted || racy.contains(a) || racy.contains(b);
@@ -188,7 +189,7 @@ impl Shared {
         for (memory, unrun) in unrun {
             let Some(ran) = ran.get(&memory) else { continue };
             let mut ids: BTreeSet<VariableId> =
-                ran.iter().flat_map(|&site| self.of_site(site)).copied().filter(|&id| self.get(id).conflicted).collect();
+                ran.iter().flat_map(|&site| self.of_site(site)).copied().filter(|&id| self.get(id).conflicted).gather();
             let exposed: Vec<Site> =
                 ran.iter().copied().filter(|site| totals.sites[site].shared > 0 || is_global(operands, memory)).collect();
             if ids.is_empty() && !exposed.is_empty() && unrun.iter().any(|site| site.effect.writes() && site.effect != Effect::Free) {

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use petgraph::unionfind::UnionFind;
+use predictor::ordered::Gather;
 
 use super::candidate::{Candidate, Unit};
 use super::jobs::open_ended;
@@ -19,11 +20,8 @@ pub(crate) type Chain = BTreeSet<usize>;
 pub(crate) fn chains(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Chain> {
     let open_ended = open_ended(context);
     let races = |pair: &Candidate| pair.unit == Unit::Address && pair.sites().any(|site| context.shared.conflicts(site).races);
-    let steps: BTreeSet<_> = candidates
-        .iter()
-        .filter(|pair| races(pair))
-        .flat_map(|pair| [pair.head(), pair.tail()].map(|end| (end, &pair.variables)))
-        .collect();
+    let steps: BTreeSet<_> =
+        candidates.iter().filter(|pair| races(pair)).flat_map(|pair| [pair.head(), pair.tail()].map(|end| (end, &pair.variables))).gather();
     let is_link = |pair: &Candidate| {
         let is_other_work = |point: Point| {
             open_ended.contains(&point) && !(context.code.call(point).is_some() && steps.contains(&(point, &pair.variables)))

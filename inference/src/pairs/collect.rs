@@ -6,6 +6,7 @@ use model::external::Blocking;
 use model::ids::VariableId;
 use model::plan::confidence;
 use model::repair::Risk;
+use predictor::ordered::{Arrange, Gather};
 
 use super::candidate::{Candidate, Refusal, Unit};
 use super::links::links;
@@ -29,7 +30,7 @@ pub(crate) fn candidates(context: &Context<'_>, loops: &Loops) -> Vec<Candidate>
     judge(context, &mut found);
     let mut across = links(context, loops, &found);
     // A frontier names the pairs on one address if there are any: their lock is the smaller one.
-    let named: BTreeSet<Frontier> = found.iter().filter(|pair| pair.risk.ignores_budget()).map(|pair| pair.frontier).collect();
+    let named: BTreeSet<Frontier> = found.iter().filter(|pair| pair.risk.ignores_budget()).map(|pair| pair.frontier).gather();
     across.iter_mut().filter(|link| !named.contains(&link.frontier)).for_each(|link| implicate_if_named(context, link));
     judge(context, &mut across);
     // A pair that begins in a walk needs the rest of the walk.
@@ -89,7 +90,7 @@ fn on_one_address(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
 fn mark_checks(context: &Context<'_>, candidates: &mut [Candidate]) {
     let rank = |(function, node): Point| context.code.flow(function).rank(node);
     let mut forward: Vec<&mut Candidate> = candidates.iter_mut().filter(|pair| rank(pair.head()) < rank(pair.tail())).collect();
-    forward.sort_by_key(|pair| std::cmp::Reverse(rank(pair.head())));
+    forward.arrange_by_key(|pair| std::cmp::Reverse(rank(pair.head())));
     let mut checks = BTreeSet::new();
     for pair in forward {
         let variable = pair.variables.first().copied();

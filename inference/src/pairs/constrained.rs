@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::constraint::{self, Constraint};
 use model::repair::Risk;
+use predictor::ordered::{Gather, set_of};
 
 use super::candidate::{Candidate, Refusal, Region, Unit};
 use super::loops::Loops;
@@ -26,7 +27,7 @@ pub(super) fn candidates(context: &Context<'_>, loops: &Loops, known: &[Candidat
         for region in regions(context, loops, constraint).filter(|regions| !regions.iter().all(is_pair)).unwrap_or_default() {
             let new = Candidate::new(Unit::Constraint, region.frontier);
             let region = refusal(context, constraint).map_or(Ok(region), Err);
-            found.push(Candidate { variables: [variable].into(), risk: Risk::Required, region, ..new });
+            found.push(Candidate { variables: set_of([variable]), risk: Risk::Required, region, ..new });
         }
     }
     found
@@ -53,7 +54,7 @@ pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], co
         }
         Some(found)
     };
-    let found = Vec::from_iter(regions.iter().filter_map(parts).flatten().collect::<BTreeSet<_>>());
+    let found = Vec::from_iter(regions.iter().filter_map(parts).flatten().gather::<BTreeSet<_>>());
     if found.iter().any(is_wide) || !regions.iter().any(is_wide) { found } else { Vec::new() }
 }
 

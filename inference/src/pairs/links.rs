@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::{NodeId, VariableId};
 use model::operation::Effect;
 use model::repair::Risk;
+use predictor::ordered::Arrange;
 
 use super::candidate::{Candidate, Refusal, Region, Unit};
 use super::jobs::is_straight;
@@ -150,7 +151,7 @@ fn without_redundant(context: &Context<'_>, found: BTreeMap<Frontier, Candidate>
         .map(|known| known.frontier)
         .collect();
     let mut found: Vec<Candidate> = found.into_values().collect();
-    found.sort_by_key(|candidate| candidate.region.as_ref().map_or(0, |region| region.interior.len()));
+    found.arrange_by_key(|candidate| candidate.region.as_ref().map_or(0, |region| region.interior.len()));
     found.retain(|candidate| {
         let (frontier @ Frontier { function, head, tail }, Ok(region)) = (candidate.frontier, &candidate.region) else { return false };
         let flow = context.code.flow(function);

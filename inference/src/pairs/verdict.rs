@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::observation::Outcome;
 use model::repair::Risk;
+use predictor::ordered::{Arrange, Gather};
 
 use super::candidate::{Candidate, Refusal, Unit};
 use super::jobs::{is_straight, spans_job};
@@ -47,9 +48,9 @@ pub(super) fn implicate(context: &Context<'_>, candidates: &mut [Candidate]) {
     }
     let races = candidates.iter().zip(&is_race).filter(|(_, is_race)| **is_race).flat_map(|(race, _)| race.remotes.values());
     let likelier = races.filter(|seen| matches!(rates(context, seen), (failing, passing) if failing > passing));
-    let raced: BTreeSet<usize> = likelier.flat_map(|seen| seen.failed.iter().copied()).collect();
+    let raced: BTreeSet<usize> = likelier.flat_map(|seen| seen.failed.iter().copied()).gather();
     for (run, mut suspects) in suspects {
-        suspects.sort_by(|a, b| b.0.total_cmp(&a.0));
+        suspects.arrange_by(|a, b| b.0.total_cmp(&a.0));
         let (is_clear, best) = (suspects.len() <= MOST_IMPLICATED, suspects[0].0);
         suspects.retain(|(excess, failures, _)| (is_clear || *failures > 1) && *excess >= 0.8 * best);
         if is_demonstrated(context) || raced.contains(&run) {
@@ -69,7 +70,7 @@ pub(super) fn implicate_if_named(context: &Context<'_>, candidate: &mut Candidat
 
 /// The failing runs that interleaved no pair of a repair. A constraint explains all, since the recorder does not follow its regions.
 pub(crate) fn unexplained_failures<'c>(context: &Context<'_>, repaired: impl Iterator<Item = &'c Candidate>) -> usize {
-    let explained: BTreeSet<&usize> = repaired.flat_map(|candidate| candidate.remotes.values()).flat_map(|seen| &seen.failed).collect();
+    let explained: BTreeSet<&usize> = repaired.flat_map(|candidate| candidate.remotes.values()).flat_map(|seen| &seen.failed).gather();
     if is_demonstrated(context) { 0 } else { context.totals.runs(Outcome::Failed) - explained.len() }
 }
 
@@ -77,7 +78,7 @@ pub(crate) fn unexplained_failures<'c>(context: &Context<'_>, repaired: impl Ite
 pub(super) fn objection(context: &Context<'_>, candidate: &Candidate) -> Option<Refusal> {
     let region = candidate.region.as_ref().ok()?;
     let follows_update = candidate.unit != Unit::Call && candidate.is_written_at(context, candidate.head());
-    let passes: BTreeSet<&usize> = candidate.remotes.values().flat_map(|seen| seen.undisturbed.iter().chain(&seen.perturbed)).collect();
+    let passes: BTreeSet<&usize> = candidate.remotes.values().flat_map(|seen| seen.undisturbed.iter().chain(&seen.perturbed)).gather();
     if candidate.remotes.values().map(|seen| rates(context, seen)).any(|(failing, passing)| failing > passing) {
         return None;
     }
@@ -95,7 +96,7 @@ pub(super) fn objection(context: &Context<'_>, candidate: &Candidate) -> Option<
             seen.harmless >= ROUTINE_INTERLEAVINGS && (!seen.undisturbed.is_empty() || context.totals.runs(Outcome::Undisturbed) == 0);
         is_routine || (follows_update && !is_straight(context, region) && seen.undisturbed.len() + seen.perturbed.len() >= ENOUGH_RUNS)
     };
-    let excused: BTreeSet<_> = candidate.remotes.iter().filter(|(_, seen)| is_excused(seen)).map(|(remote, _)| remote.point).collect();
+    let excused: BTreeSet<_> = candidate.remotes.iter().filter(|(_, seen)| is_excused(seen)).map(|(remote, _)| remote.point).gather();
     // A lock cannot keep one rival out and let the pair overlap with itself.
     let overlaps_itself = candidate.sites().any(|site| excused.contains(&site.point));
     let mut rivals = candidate.variables.iter().flat_map(|&id| &context.shared.get(id).sites).filter(|rival| {

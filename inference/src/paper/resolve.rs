@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
 use model::plan::Saving;
+use predictor::ordered::{Arrange, Gather};
 
 use crate::config::{Config, Optimization};
 use crate::paper::admission::pair::AdmittedPair;
@@ -90,7 +91,7 @@ pub fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[Admitte
     for pair in pairs {
         by_variable.entry(pair.variable).or_default().push(pair.clone());
     }
-    let sets = facts.correlated.iter().map(|correlated| correlated.variable).collect();
+    let sets = facts.correlated.iter().map(|correlated| correlated.variable).gather();
     let placements = Placements { optimizations: config.optimizations, sets, ..Placements::default() };
     let mut state = State {
         facts,
@@ -103,7 +104,7 @@ pub fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[Admitte
         heat: Heat::of(facts.evidence),
         refused: Vec::new(),
     };
-    state.place(state.pairs.keys().copied().collect());
+    state.place(state.pairs.keys().copied().gather());
     loop {
         let operations_before = state.operations();
         let degrades_before = state.degrades();
@@ -111,7 +112,7 @@ pub fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[Admitte
             Ok((rank, tangled)) => {
                 let savings = state.optimize(&rank, config);
                 let mut order: Vec<VariableId> = rank.keys().copied().filter(|variable| state.pairs.contains_key(variable)).collect();
-                order.sort_by_key(|variable| rank[variable]);
+                order.arrange_by_key(|variable| rank[variable]);
                 let program_cycles = state.program_cycles(&rank);
                 return Resolution {
                     order,
@@ -248,7 +249,7 @@ impl State<'_> {
     fn lift(&mut self, mut lifts: Vec<Lift>, rank: &Rank) -> u64 {
         let before = self.placements.clone();
         while !lifts.is_empty() {
-            let changed: BTreeSet<Spot> = lifts.iter().map(|lift| lift.spot).collect();
+            let changed: BTreeSet<Spot> = lifts.iter().map(|lift| lift.spot).gather();
             for lift in &lifts {
                 let (variable, function) = lift.spot;
                 let list = self.placements.constraints.entry(lift.spot).or_insert_with(|| Constraints::new(function, variable));
@@ -262,9 +263,9 @@ impl State<'_> {
                 Ok(graph) => {
                     let cycles = graph.cycles().into_iter().filter(|cycle| cycle.iter().any(takes_part));
                     let locks = cycles.flatten().flat_map(|edge| [edge.held, edge.acquired]);
-                    locks.filter_map(|lock| if let LockKey::Injected(variable) = lock { Some(variable) } else { None }).collect()
+                    locks.filter_map(|lock| if let LockKey::Injected(variable) = lock { Some(variable) } else { None }).gather()
                 }
-                Err(_) => tangles.iter().flat_map(Tangle::variables).collect(),
+                Err(_) => tangles.iter().flat_map(Tangle::variables).gather(),
             };
             if waiting.is_empty() {
                 return lifts.iter().map(|lift| lift.executions).sum();
@@ -287,9 +288,8 @@ impl State<'_> {
 
     /// Looks at all functions of the locks of these spots: placing may have upgraded them elsewhere.
     fn look_again(&mut self, changed: &BTreeSet<Spot>) {
-        let variables: BTreeSet<VariableId> = changed.iter().map(|spot| spot.0).collect();
-        let functions =
-            variables.iter().flat_map(|&variable| self.placements.of_variable(variable).map(|(function, _)| function)).collect();
+        let variables: BTreeSet<VariableId> = changed.iter().map(|spot| spot.0).gather();
+        let functions = variables.iter().flat_map(|&variable| self.placements.of_variable(variable).map(|(function, _)| function)).gather();
         self.order.look_at(&self.placements, &functions);
     }
 
@@ -338,10 +338,10 @@ impl State<'_> {
             let at = spans.get(&(pair.variable, pair.function)).into_iter().flatten();
             at.filter(|(node, _)| pair.covers(**node)).map(|(_, count)| count).sum()
         };
-        let variables: BTreeSet<VariableId> = spans.keys().map(|spot| spot.0).collect();
+        let variables: BTreeSet<VariableId> = spans.keys().map(|spot| spot.0).gather();
         let pairs = variables.iter().filter_map(|variable| self.pairs.get(variable)).flatten();
         let mut blamed: Vec<(usize, &AdmittedPair)> = pairs.map(|pair| (blame(pair), pair)).filter(|(blame, _)| *blame > 0).collect();
-        blamed.sort_by_key(|(blame, pair)| (core::cmp::Reverse(*blame), pair.seen, pair.variable, pair.function, pair.head, pair.tail));
+        blamed.arrange_by_key(|(blame, pair)| (core::cmp::Reverse(*blame), pair.seen, pair.variable, pair.function, pair.head, pair.tail));
         let count = blamed.len().div_ceil(part);
         blamed.into_iter().take(count).map(|(_, pair)| pair.clone()).collect()
     }
@@ -352,10 +352,10 @@ impl State<'_> {
             Setback::Dear(pairs, why) => pairs.into_iter().map(|pair| (pair, why.clone())).collect(),
             Setback::Stuck(stuck) => stuck.iter().flat_map(|stuck| self.stuck_pairs(stuck)).collect(),
         };
-        gone.sort_by_key(|(pair, _)| pair.key());
+        gone.arrange_by_key(|(pair, _)| pair.key());
         gone.dedup_by_key(|(pair, _)| pair.key());
-        let mut dirty: BTreeSet<VariableId> = self.added.keys().copied().collect();
-        let keys: BTreeSet<_> = gone.iter().map(|(pair, _)| pair.key()).collect();
+        let mut dirty: BTreeSet<VariableId> = self.added.keys().copied().gather();
+        let keys: BTreeSet<_> = gone.iter().map(|(pair, _)| pair.key()).gather();
         for variable in gone.iter().map(|(pair, _)| pair.variable) {
             dirty.insert(variable);
             if let Some(pairs) = self.pairs.get_mut(&variable) {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use model::ids::{Label, NodeId};
 use model::plan::{Action, At, Operation};
 use model::program::Function;
+use predictor::ordered::Gather;
 
 use super::operation::{EdgeAction, Placement};
 
@@ -23,7 +24,7 @@ impl Labels {
 
 pub(crate) fn operations_of(function: &Function, placement: &Placement, labels: &mut Labels) -> Vec<Operation> {
     let key = function.key;
-    let of_node: BTreeMap<NodeId, Label> = placement.acquires.keys().map(|&node| (node, labels.fresh())).collect();
+    let of_node: BTreeMap<NodeId, Label> = placement.acquires.keys().map(|&node| (node, labels.fresh())).gather();
     let operation = |at: At, action: Action, node: NodeId| Operation { function: key, at, action, source: function.place_of(node) };
     let acquires =
         placement.acquires.iter().map(|(&node, acquire)| operation(At::Before(node), Action::Acquire(acquire.mode, of_node[&node]), node));

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::NodeId;
 use model::pair::Mode;
+use predictor::ordered::{Gather, map_of, set_of};
 
 use super::constraint::{ConstraintId, Constraints};
 use crate::base::flow::Flow;
@@ -231,7 +232,7 @@ fn solve(demand: &Demand<'_>, decisions: &Decisions, updates: &BTreeSet<NodeId>)
             (held, EdgeAction::Release) => held.is_some(),
             (None, EdgeAction::Degrade | EdgeAction::DegradeToUpdate) => false,
         };
-        let kept: BTreeMap<NodeId, EdgeAction> = actions.into_iter().filter(|(label, action)| useful(label, action)).collect();
+        let kept: BTreeMap<NodeId, EdgeAction> = actions.into_iter().filter(|(label, action)| useful(label, action)).gather();
         if !kept.is_empty() {
             placement.edges.insert((from, to), kept);
         }
@@ -270,7 +271,7 @@ fn while_running(demand: &Demand<'_>, decisions: &Decisions, node: NodeId, arriv
         for obligations in running.values() {
             all.unite(obligations);
         }
-        return BTreeMap::from([(node, all)]);
+        return map_of([(node, all)]);
     }
     if decisions.joined.contains(&node) {
         for obligations in running.values_mut() {
@@ -285,7 +286,7 @@ fn obligations(demand: &Demand<'_>, decisions: &Decisions) -> BTreeMap<NodeId, O
     let flow = demand.flow;
     let mut arriving: BTreeMap<NodeId, Obligations> = BTreeMap::new();
     let mut running: BTreeMap<NodeId, Obligations> = BTreeMap::new();
-    let mut work: BTreeSet<((u32, NodeId), NodeId)> = decisions.acquires.keys().map(|&node| (flow.rank(node), node)).collect();
+    let mut work: BTreeSet<((u32, NodeId), NodeId)> = decisions.acquires.keys().map(|&node| (flow.rank(node), node)).gather();
     while let Some((_, node)) = work.pop_first() {
         let now = while_running(demand, decisions, node, arriving.get(&node));
         for &to in flow.successors(node) {
@@ -342,8 +343,8 @@ fn may_be_strong(_demand: &Demand<'_>, decisions: &Decisions) -> bool {
 fn follow_holds(demand: &Demand<'_>, edges: &BTreeMap<(NodeId, NodeId), BTreeMap<NodeId, EdgeAction>>, placement: &mut Placement) {
     let flow = demand.flow;
     let Some(entry) = flow.nodes().next() else { return };
-    let mut arriving: BTreeMap<NodeId, Holds> = BTreeMap::from([(entry, Holds { none: true, labels: BTreeMap::new() })]);
-    let mut work = BTreeSet::from([(flow.rank(entry), entry)]);
+    let mut arriving: BTreeMap<NodeId, Holds> = map_of([(entry, Holds { none: true, labels: BTreeMap::new() })]);
+    let mut work = set_of([(flow.rank(entry), entry)]);
     while let Some((_, node)) = work.pop_first() {
         let now = hold_running(placement, node, &arriving[&node]);
         for &to in flow.successors(node) {
@@ -369,7 +370,7 @@ fn hold_running(placement: &Placement, node: NodeId, arriving: &Holds) -> Holds 
         least: least.map_or(acquire.mode, |least| least.max(acquire.mode)),
         most: most.map_or(acquire.mode, |most| most.max(acquire.mode)),
     };
-    Holds { none: false, labels: BTreeMap::from([(node, strength)]) }
+    Holds { none: false, labels: map_of([(node, strength)]) }
 }
 
 fn over_edge(holds: &Holds, actions: Option<&BTreeMap<NodeId, EdgeAction>>) -> Holds {

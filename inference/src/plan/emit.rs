@@ -6,6 +6,7 @@ use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::{LockId, VariableId};
 use model::pair::{Atomicity, Rw};
 use model::repair::{Lock, LockedAccess, Pair, RefusedPair, Repair, Risk, Share, Tier};
+use predictor::ordered::{Arrange, Gather};
 
 use super::orders::order;
 use crate::context::Context;
@@ -25,9 +26,9 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
     let lock = |(n, Chosen { group, placements, .. }): (usize, &Chosen)| {
         let mut operations: Vec<_> =
             placements.iter().flat_map(|(&f, placement)| operations_of(program.function(f), placement, &mut labels)).collect();
-        operations.sort();
+        operations.arrange_by(Ord::cmp);
         let mut own: Vec<(&Candidate, bool)> = group.candidates.iter().map(|n| (&candidates[*n], group.enclosed.contains(n))).collect();
-        own.sort_by_key(|(candidate, _)| (candidate.risk, candidate.frontier));
+        own.arrange_by_key(|(candidate, _)| (candidate.risk, candidate.frontier));
         // The program's mutex keeps these atomic, once the others take it.
         let pair = |(candidate, is_enclosed)| {
             pair(context, candidate).map(|pair| if is_enclosed { Pair { atomicity: Atomicity::None, ..pair } } else { pair })
@@ -91,7 +92,7 @@ pub(crate) fn findings(context: &Context<'_>, Selection { locks, inversions }: &
 /// A sentence for each callback that runs under a repair.
 fn covered_callbacks(context: &Context<'_>, locks: &[Chosen]) -> Vec<String> {
     let points = repairs(locks).flat_map(|lock| &lock.group.regions).flat_map(Region::points);
-    let places: BTreeSet<String> = points.filter(|&point| context.code.is_callback(point)).map(|point| context.code.text(point)).collect();
+    let places: BTreeSet<String> = points.filter(|&point| context.code.is_callback(point)).map(|point| context.code.text(point)).gather();
     places
         .into_iter()
         .map(|place| format!("a repair covers the callback at {place}, so other threads wait for whatever runs there"))
@@ -144,7 +145,7 @@ fn pair(context: &Context<'_>, candidate: &Candidate) -> Option<Pair> {
 fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<RefusedPair> {
     let mut all: Vec<(&Candidate, &Refusal)> =
         candidates.iter().filter_map(|candidate| Some((candidate, candidate.region.as_ref().err()?))).collect();
-    all.sort_by_key(|(candidate, why)| (is_not_atomic(why), **why == Refusal::Waits, candidate.risk, candidate.frontier));
+    all.arrange_by_key(|(candidate, why)| (is_not_atomic(why), **why == Refusal::Waits, candidate.risk, candidate.frontier));
     let refused = |(candidate, why): (&Candidate, &Refusal)| RefusedPair {
         risk: Some(if candidate.is_tentative { Risk::Opportunity } else { candidate.risk }),
         why: why.to_string(),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::ids::{LockId, SiteKey};
 use model::operation::Effect;
+use predictor::ordered::Gather;
 
 use super::emit::{name, subject};
 use crate::context::Context;
@@ -21,7 +22,7 @@ pub(crate) fn explain(context: &Context<'_>, locks: &[Chosen], candidates: &[Can
         return format!("{key}: not in the user's code; accesses in the C++ library count for the user's call\n");
     };
     let sites = Effect::ALL.map(|effect| Site { point, effect });
-    let variables: BTreeSet<_> = sites.iter().flat_map(|&site| context.shared.of_site(site)).collect();
+    let variables: BTreeSet<_> = sites.iter().flat_map(|&site| context.shared.of_site(site)).gather();
     let what = match (code.call(point), code.site(key)) {
         (Some(_), _) => format!("call of {}", code.callee(point).unwrap_or("a function pointer")),
         (None, site) => if site.is_some_and(|site| site.effect.writes()) { "write" } else { "read" }.to_owned(),
@@ -29,7 +30,7 @@ pub(crate) fn explain(context: &Context<'_>, locks: &[Chosen], candidates: &[Can
     let mut lines = vec![format!("{}: {what}, executed {:.0} times a run", code.node(point).source, context.execution.at(point).count)];
     lines.extend((!variables.is_empty()).then(|| format!("accesses {}", name(context, variables.iter().copied()))));
     let rivals: BTreeSet<String> =
-        sites.iter().flat_map(|&site| &context.shared.conflicts(site).rivals).map(|rival| code.text(rival.point)).collect();
+        sites.iter().flat_map(|&site| &context.shared.conflicts(site).rivals).map(|rival| code.text(rival.point)).gather();
     lines.extend(rivals.iter().take(RIVALS_SHOWN).map(|rival| format!("conflicts with {rival}")));
     let locks: Vec<_> = locks.iter().enumerate().map(|(n, lock)| (format!("{}, a {}", LockId::new(n), lock.class), &lock.group)).collect();
     let explained = lines.len();

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use model::program::{Call, Callee, Function, NodeKind, Program};
+use predictor::ordered::Gather;
 
 /// The functions that never return, as calls name them.
 pub(super) fn never_returning(program: &Program) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     loop {
         let more = program.functions.iter().filter(|function| returning(function, &found).first() == Some(&false));
-        let more: BTreeSet<String> = more.map(Function::call_name).collect();
+        let more: BTreeSet<String> = more.map(Function::call_name).gather();
         if more.len() == found.len() {
             return found;
         }

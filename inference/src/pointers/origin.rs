@@ -7,11 +7,12 @@
 //!
 //! Not handled: objects that are copied as bytes or swapped; objects whose address went elsewhere, since guards are not used so; flow within a function.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use model::ids::{PointerId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Function, Program};
+use predictor::ordered::set_of;
 
 /// Calls of functions that fill objects are followed so deep.
 const LEVELS: usize = 4;
@@ -113,7 +114,7 @@ impl<'a> Origins<'a> {
 
     /// The values that a pointer may be a copy of, if it has several flows. None of them has several itself.
     pub(crate) fn choices(&self, pointer: PointerId) -> Vec<PointerId> {
-        let (mut work, mut seen, mut found) = (vec![pointer], BTreeSet::from([pointer]), Vec::new());
+        let (mut work, mut seen, mut found) = (vec![pointer], set_of([pointer]), Vec::new());
         while let Some(one) = work.pop() {
             if self.sources.get(&one) != Some(&None) {
                 found.extend((one != pointer).then_some(one));

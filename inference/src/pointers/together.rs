@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use model::external::SyncOp;
 use model::ids::{NodeId, PointerId, SiteKey};
 use model::program::{Callee, Function, NodeKind, Place, Program};
+use predictor::ordered::Gather;
 
 use super::origin::{Fillings, Origins, Root};
 use super::wrapper::{Behind, arguments, arrays, behind};
@@ -94,7 +95,7 @@ pub(crate) fn parts(program: &Program) -> BTreeSet<String> {
     // A guard of a guard.
     let more = Some("_ZNSt11unique_lockIS_I").filter(|_| program.functions.iter().all(is_own));
     let names = program.functions.iter().map(Function::call_name);
-    names.filter(|name| prefixes.iter().chain(&more).any(|prefix| name.starts_with(prefix))).collect()
+    names.filter(|name| prefixes.iter().chain(&more).any(|prefix| name.starts_with(prefix))).gather()
 }
 
 /// Makes calls of these take, or give up, their locks. The operations of wrappers are at their calls already.

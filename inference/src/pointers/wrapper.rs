@@ -22,6 +22,7 @@ use model::external::SyncOp;
 use model::ids::{FunctionKey, NodeId, PointerId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
+use predictor::ordered::{Gather, set_of};
 
 use super::endless::{never_returning, returning};
 use super::origin::{Fillings, Origins, Root, Value};
@@ -80,7 +81,7 @@ fn wrappers(program: &Program, fillings: &Fillings, endless: &BTreeSet<String>) 
     }
     let outside = |name: &str| !bodies.contains_key(name);
     let idle: BTreeSet<&str> =
-        bodies.iter().filter(|(_, all)| all.iter().all(|body| is_idle(body, &outside))).map(|(name, _)| name.as_str()).collect();
+        bodies.iter().filter(|(_, all)| all.iter().all(|body| is_idle(body, &outside))).map(|(name, _)| name.as_str()).gather();
     let defined = |name: &str| !outside(name) && !idle.contains(name);
     let mut found = Wrappers::new();
     for (name, bodies) in bodies.iter().filter(|(name, _)| !program.taken.contains(*name)) {
@@ -188,7 +189,7 @@ fn wrapper(
 
 /// Whether control gets from one node to another.
 fn reaches(function: &Function, from: NodeId, to: NodeId) -> bool {
-    let mut seen = BTreeSet::from([from]);
+    let mut seen = set_of([from]);
     let mut work = vec![from];
     while let Some(node) = work.pop() {
         if node == to {
@@ -203,7 +204,7 @@ fn reaches(function: &Function, from: NodeId, to: NodeId) -> bool {
 pub(crate) fn arrays(program: &Program) -> BTreeSet<String> {
     let nodes = program.functions.iter().flat_map(|function| &function.nodes);
     let locks = nodes.filter_map(|node| if let NodeKind::Call(call) = &node.kind { lock_operation(call) } else { None });
-    locks.filter_map(|(_, place)| if let Place::GlobalElement { name, .. } = place { Some(name.clone()) } else { None }).collect()
+    locks.filter_map(|(_, place)| if let Place::GlobalElement { name, .. } = place { Some(name.clone()) } else { None }).gather()
 }
 
 fn lock_operation(call: &Call) -> Option<(SyncOp, &Place)> {
@@ -277,7 +278,7 @@ fn is_moved_on(function: &Function, origins: &Origins<'_>, end: NodeId, wrapper:
     let guard = function.node(end).site.and_then(|site| argument(function, site, name, wrapper.parameter));
     let (Some(guard), Some(field)) = (guard, wrapper.field) else { return false };
     let nodes = || function.nodes.iter().enumerate().map(|(n, node)| (NodeId::new(n), node));
-    let moves: BTreeSet<SiteKey> = origins.moves(guard, field, fillings).collect();
+    let moves: BTreeSet<SiteKey> = origins.moves(guard, field, fillings).gather();
     let mut moved = nodes().filter(|(at, node)| *at != end && node.site.is_some_and(|site| moves.contains(&site)));
     moved.any(|(at, _)| reaches(function, at, end))
 }

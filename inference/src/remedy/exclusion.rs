@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::constraint::{Constraint, Region};
+use predictor::ordered::{Arrange, Gather, set_of};
 
 use super::execution::{Event, Execution, Position};
 
@@ -28,7 +29,7 @@ enum Form {
 #[must_use]
 pub fn exclusions(failing: &Execution, critical: u32) -> Vec<Constraint> {
     let mut conflicts: Vec<&(Event, Event)> = failing.conflicts.iter().collect();
-    conflicts.sort_by_key(|(earlier, later)| earlier.step.abs_diff(critical).min(later.step.abs_diff(critical)));
+    conflicts.arrange_by_key(|(earlier, later)| earlier.step.abs_diff(critical).min(later.step.abs_diff(critical)));
     conflicts.truncate(MOST_CONFLICTS);
     let mut ranks = BTreeMap::new();
     for (n, (a, b)) in conflicts.iter().enumerate() {
@@ -46,7 +47,7 @@ pub fn exclusions(failing: &Execution, critical: u32) -> Vec<Constraint> {
             ranks.entry(exclusive(regions)).and_modify(|best| *best = rank.min(*best)).or_insert(rank);
         }
     }
-    let ranked: BTreeSet<_> = ranks.into_iter().map(|(constraint, rank)| (rank, constraint)).collect();
+    let ranked: BTreeSet<_> = ranks.into_iter().map(|(constraint, rank)| (rank, constraint)).gather();
     ranked.into_iter().map(|(_, constraint)| constraint).collect()
 }
 
@@ -73,7 +74,7 @@ pub fn gates(failing: &Execution, passing: &[Execution]) -> Vec<Constraint> {
 }
 
 pub(super) fn exclusive(regions: impl IntoIterator<Item = Region>) -> Constraint {
-    Constraint::Exclusive(BTreeSet::from_iter(regions).into_iter().collect())
+    Constraint::Exclusive(set_of(regions).into_iter().collect())
 }
 
 /// The form of the region between two events of one thread; none if they are one access or call.

@@ -10,6 +10,7 @@ use model::pair::Rw;
 use model::program::{NodeKind, Program};
 use model::trace::{Kind, Record};
 use predictor::execution::{self as index, Conflicts, EventId, Functions, Use};
+use predictor::ordered::Arrange;
 
 /// The sites that a constraint may name. What happens elsewhere belongs to the call that led there.
 pub struct UserCode<'a> {
@@ -134,7 +135,7 @@ impl Execution {
             } else if let Some(event) = execution.thread(traced.operation.thread).perform(&index, time, &positions) {
                 let earlier = conflicts.add(time, traced, if event.writes { Use::Write } else { Use::Read });
                 let mut earlier: Vec<Event> = earlier.iter().map(|other| events[other]).collect();
-                earlier.sort_by_key(|other| other.thread);
+                earlier.arrange_by_key(|other| other.thread);
                 execution.conflicts.extend(earlier.into_iter().map(|other| (other, event)));
                 events.insert(time, event);
             }

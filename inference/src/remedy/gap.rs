@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::constraint::{Constraint, Region};
+use predictor::ordered::Gather;
 
 use super::exclusion::{exclusive, region};
 use super::execution::{Event, Execution, Position};
@@ -40,7 +41,7 @@ pub fn early_starts(failing: &Execution) -> Vec<Constraint> {
 #[must_use]
 pub fn early_starts_unlike(failing: &Execution, passing: &[Execution]) -> Vec<Constraint> {
     let sites = |run: &Execution, (used, _, write): &(Event, Position, Event)| (run.site(used.at), run.site(write.at));
-    let harmless: BTreeSet<_> = passing.iter().flat_map(|run| early_uses(run).map(move |gap| sites(run, &gap))).collect();
+    let harmless: BTreeSet<_> = passing.iter().flat_map(|run| early_uses(run).map(move |gap| sites(run, &gap))).gather();
     let gaps: Vec<(Event, Position, Event)> = early_uses(failing).filter(|gap| !harmless.contains(&sites(failing, gap))).collect();
     let whole = gaps.iter().filter_map(|&(used, at, _)| {
         let same = || gaps.iter().filter(|(other, ..)| other.thread == used.thread);

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::constraint::Constraint;
 use model::ids::{FunctionId, SiteKey};
+use predictor::ordered::Gather;
 
 use super::execution::{Event, Execution};
 
@@ -24,7 +25,7 @@ pub fn orders([failing, continued]: [&Execution; 2], critical: u32, passing: &[E
     }
     // A teardown is a write after which no passing execution has another thread at that memory.
     let followed: BTreeSet<SiteKey> =
-        conflicts(passing).filter(|(_, (earlier, _))| earlier.writes).flat_map(|(run, (earlier, _))| run.sites(earlier.at)).collect();
+        conflicts(passing).filter(|(_, (earlier, _))| earlier.writes).flat_map(|(run, (earlier, _))| run.sites(earlier.at)).gather();
     let is_teardown = |site: &SiteKey| !followed.contains(site) && passing.iter().any(|run| run.first.contains_key(site));
     let tears = |run: &Execution, write: &Event| run.sites(write.at).find(is_teardown).filter(|_| write.writes);
     for (write, late) in continued.conflicts.iter().filter(|(write, _)| tears(continued, write).is_some()).take(MOST_LATE) {
@@ -64,7 +65,7 @@ fn waiting_place(run: &Execution, event: &Event, site: SiteKey) -> SiteKey {
 /// The first write of a teardown waits for the threads that run the same function as the one that came late.
 fn all(failing: &Execution, teardown: &[(&Event, SiteKey)], late: &Event, passing: &[Execution]) -> Option<Constraint> {
     let &(write, start) = teardown.iter().min_by_key(|(write, _)| write.number)?;
-    let sites: BTreeSet<SiteKey> = teardown.iter().map(|&(_, site)| site).collect();
+    let sites: BTreeSet<SiteKey> = teardown.iter().map(|&(_, site)| site).gather();
     let root = failing.frames[failing.stack(late.at).last()?.frame].function;
     let in_root = |run: &Execution, event: &Event| {
         run.stack(event.at).last().filter(|at| run.frames[at.frame].function == root).map(|at| run.site(at))
@@ -73,7 +74,7 @@ fn all(failing: &Execution, teardown: &[(&Event, SiteKey)], late: &Event, passin
         return None;
     }
     let in_time = conflicts(passing).filter(|(run, (_, later))| run.sites(later.at).any(|site| sites.contains(&site)));
-    let uses: BTreeSet<SiteKey> = in_time.filter_map(|(run, (earlier, _))| in_root(run, earlier)).chain(in_root(failing, late)).collect();
+    let uses: BTreeSet<SiteKey> = in_time.filter_map(|(run, (earlier, _))| in_root(run, earlier)).chain(in_root(failing, late)).gather();
     let creations = creations(passing.iter().chain([failing]), root)?;
     Some(Constraint::All { creations, uses: uses.into_iter().collect(), then: waiting_place(failing, write, start) })
 }
@@ -82,7 +83,7 @@ fn all(failing: &Execution, teardown: &[(&Event, SiteKey)], late: &Event, passin
 fn creations<'a>(runs: impl Iterator<Item = &'a Execution>, root: FunctionId) -> Option<Vec<SiteKey>> {
     let threads = runs.flat_map(|run| run.threads.values().filter_map(move |thread| Some((thread.root?, run.sites(thread.creator?.1)))));
     let (own, others): (Vec<_>, Vec<_>) = threads.partition(|(function, _)| *function == root);
-    let shared: BTreeSet<SiteKey> = others.into_iter().flat_map(|(_, sites)| sites).collect();
+    let shared: BTreeSet<SiteKey> = others.into_iter().flat_map(|(_, sites)| sites).gather();
     let calls: Option<BTreeSet<SiteKey>> = own.into_iter().map(|(_, mut sites)| sites.find(|site| !shared.contains(site))).collect();
     Some(calls?.into_iter().collect())
 }

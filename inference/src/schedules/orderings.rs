@@ -9,6 +9,7 @@ use model::event::EventKind::{BarrierArrive, Create, Exit, FutexWait, Join, Wait
 use model::ids::{SiteKey, ThreadId};
 use model::trace::Kind;
 use predictor::execution::{Clock, Conflicts, Event, Use};
+use predictor::ordered::{Arrange, Gather};
 
 use super::log::{MAIN, PointId};
 use super::segments::{Segment, Segments, Site, Visit, use_of};
@@ -88,7 +89,7 @@ fn uninterrupted(failing: &Failing<'_>, anchor: fn(usize, usize) -> usize) -> Ve
     };
     segments.of_thread.values_mut().flatten().filter(|segment| segment.shared.iter().any(stays)).for_each(|segment| segment.shared.clear());
     let mut times: Vec<usize> = (0..trace.len()).collect();
-    times.sort_by_key(|&time| match segments.of_thread[&failing.thread(time)][segments.at[time]].shared[..] {
+    times.arrange_by_key(|&time| match segments.of_thread[&failing.thread(time)][segments.at[time]].shared[..] {
         [first, .., last] if (first..=last).contains(&time) => anchor(first, last),
         _ => time,
     });
@@ -198,7 +199,7 @@ impl Walk<'_> {
 
     /// Threads with one name are numbered as they start, so each must start before the next is created.
     fn numbering(&self) -> Vec<Ordering> {
-        let named: BTreeSet<PointId> = self.orderings.iter().flatten().map(|(thread, _)| self.failing.roots[thread]).collect();
+        let named: BTreeSet<PointId> = self.orderings.iter().flatten().map(|(thread, _)| self.failing.roots[thread]).gather();
         let mut last = BTreeMap::new();
         let after_namesake = |(&thread, &time): (&ThreadId, &usize)| {
             let root = self.failing.roots.get(&thread).filter(|root| named.contains(root))?;

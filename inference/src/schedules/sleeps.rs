@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::ThreadId;
+use predictor::ordered::{Gather, set_of};
 
 use super::log::{MAIN, PointId, Record, Seen};
 use super::scopes::scopes;
@@ -225,11 +226,11 @@ impl Run {
         let rivals: Vec<usize> = (1..=all.len()).filter(|&other| all[other - 1].epoch == own.epoch).collect();
         let terms = rivals[rivals.len().saturating_sub(MOST_NAMED)..].iter().copied().map(term);
         if rivals.iter().all(|&other| all[other - 1].thread == own.thread) {
-            [vec![term(number)]].into()
+            set_of([vec![term(number)]])
         } else if rivals.iter().all(|&other| self.holds(wake, term(other))) {
-            terms.map(|term| vec![term]).collect()
+            terms.map(|term| vec![term]).gather()
         } else {
-            [terms.collect()].into()
+            set_of([terms.collect()])
         }
     }
 }

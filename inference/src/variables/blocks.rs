@@ -13,6 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::program::{NodeKind, Place, Program};
+use predictor::ordered::Gather;
 
 use crate::pointers::points_to::{Class, PointsTo};
 
@@ -30,7 +31,7 @@ impl Blocks {
         let nodes = program.functions.iter().flat_map(|function| &function.nodes);
         let calls = nodes.filter_map(|node| if let NodeKind::Call(call) = &node.kind { Some(call) } else { None });
         let accesses = calls.filter(|call| call.gives_back()).flat_map(|call| &call.accesses);
-        Self { places: accesses.map(|access| access.place.clone()).collect(), seen_with: BTreeMap::new() }
+        Self { places: accesses.map(|access| access.place.clone()).gather(), seen_with: BTreeMap::new() }
     }
 
     /// Whether a place is that of a block.
@@ -63,16 +64,16 @@ impl Blocks {
         }
         let behind = |class: &Class| -> BTreeSet<Place> {
             let within = by_object.get(&class.object).into_iter().flatten().filter(|other| other.offset >= class.offset);
-            within.flat_map(|other| shared(other)).collect()
+            within.flat_map(|other| shared(other)).gather()
         };
         let mut joined = BTreeMap::new();
         for block in &self.places {
             let mut targets: BTreeSet<Place> = match self.seen_with.get(block) {
-                Some(seen) => seen.iter().flat_map(&stands_for).collect(),
+                Some(seen) => seen.iter().flat_map(&stands_for).gather(),
                 None if ran(block) => continue,
                 None => {
                     let found = points_to.of_place(block).map(|class| (class.whole, behind(class)));
-                    found.filter(|(whole, found)| !whole || found.len() <= MOST_JOINED).flat_map(|(_, found)| found).collect()
+                    found.filter(|(whole, found)| !whole || found.len() <= MOST_JOINED).flat_map(|(_, found)| found).gather()
                 }
             };
             // Nobody gives a global back: its address came there by another way through the same code.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::program::{Place, Program};
+use predictor::ordered::Gather;
 
 use super::variable::Variables;
 use crate::pointers::points_to::{Class, PointsTo};
@@ -40,7 +41,7 @@ pub fn explain(program: &Program, site: SiteKey, variables: &Variables, points_t
             text.push_str(&format!("  so it belongs to {id}: {variable}\n"));
             text.push_str(&list("    whose places are also ", &names.others(place, &variable.places)));
             let reasons: BTreeSet<String> =
-                variable.united_by.iter().map(|(a, b)| format!("{} and {}", names.site(*a), names.site(*b))).collect();
+                variable.united_by.iter().map(|(a, b)| format!("{} and {}", names.site(*a), names.site(*b))).gather();
             let reasons: Vec<String> = reasons.into_iter().collect();
             text.push_str(&list("    since runs saw on one address ", &reasons));
         }

@@ -2,6 +2,7 @@
 
 use model::ids::SiteKey;
 use model::program::Program;
+use predictor::ordered::Arrange;
 
 use super::union::{PlaceId, Union};
 
@@ -23,7 +24,7 @@ impl SiteTable {
         let mut found: Vec<_> =
             nodes.filter_map(|node| node.site.filter(|_| !node.accesses().is_empty()).map(|site| (site, node))).collect();
         // Stable, so that the last of equal ones is the one that came last.
-        found.sort_by_key(|&(site, _)| site);
+        found.arrange_by_key(|&(site, _)| site);
         let mut table = Self::default();
         for run in found.chunk_by(|a, b| a.0 == b.0) {
             let Some(&(site, node)) = run.last() else { continue };

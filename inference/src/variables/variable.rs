@@ -26,6 +26,7 @@ use std::fmt;
 use model::ids::{SiteKey, VariableId};
 use model::profile::Evidence;
 use model::program::{Place, Program};
+use predictor::ordered::{Arrange, Gather, set_of};
 
 use super::blocks::{Blocks, MOST_JOINED};
 use super::site_table::SiteTable;
@@ -90,8 +91,8 @@ impl Variables {
         let sites = SiteTable::of(program, &mut grouping.union);
         let places = |site: &SiteKey| sites.of_site(*site).unwrap_or_default();
         let shared = evidence.pairs.iter().filter(|(_, (pair, _))| pair.shared > 0).map(|(pair, _)| (pair.first, pair.second));
-        let in_turn: BTreeSet<(SiteKey, SiteKey)> = shared.collect();
-        let edges: BTreeSet<(SiteKey, SiteKey)> = evidence.together.union(&in_turn).copied().filter(|(a, b)| a != b).collect();
+        let in_turn: BTreeSet<(SiteKey, SiteKey)> = shared.gather();
+        let edges: BTreeSet<(SiteKey, SiteKey)> = evidence.together.union(&in_turn).copied().filter(|(a, b)| a != b).gather();
         // Sites with one place first: they say which of a copy's two places another site shares.
         let (plain, copies): (Vec<_>, Vec<_>) = edges.into_iter().partition(|(a, b)| places(a).len() <= 1 && places(b).len() <= 1);
         for (a, b) in plain.into_iter().chain(copies) {
@@ -190,7 +191,7 @@ impl Variables {
     /// Adds a variable that stands for several: each of their places belongs to it too.
     pub fn unite(&mut self, members: &BTreeSet<VariableId>) -> VariableId {
         let id = VariableId::new(self.classes.len());
-        let places: BTreeSet<Place> = members.iter().flat_map(|&v| self.get(v).places.clone()).collect();
+        let places: BTreeSet<Place> = members.iter().flat_map(|&v| self.get(v).places.clone()).gather();
         for place in &places {
             // The latest variable has the largest id.
             self.places.known(place).into_iter().for_each(|place| self.of_place[place.index()].push(id));
@@ -211,7 +212,7 @@ impl Variables {
             *uses.entry(name).or_default() += 1;
         }
         let shared = names.iter().enumerate().filter(|(_, name)| uses[name] > 1);
-        let apart: BTreeMap<usize, String> = shared.map(|(v, _)| (v, named(v, &|place| told_apart(program, &sites, place)))).collect();
+        let apart: BTreeMap<usize, String> = shared.map(|(v, _)| (v, named(v, &|place| told_apart(program, &sites, place)))).gather();
         for (v, (variable, name)) in self.classes.iter_mut().zip(names).enumerate() {
             variable.name = apart.get(&v).cloned().unwrap_or(name);
         }
@@ -231,7 +232,7 @@ fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
 /// The sites that access several places of one range.
 fn ranges(program: &Program) -> BTreeSet<SiteKey> {
     let nodes = program.functions.iter().flat_map(|function| &function.nodes);
-    nodes.filter(|node| node.accesses().iter().any(|access| !access.covers.is_empty())).filter_map(|node| node.site).collect()
+    nodes.filter(|node| node.accesses().iter().any(|access| !access.covers.is_empty())).filter_map(|node| node.site).gather()
 }
 
 /// How many bytes are accessed at once through each bare pointer, at most.
@@ -331,7 +332,7 @@ impl Grouping {
     fn connect_pointers(&mut self) {
         for (x, y) in core::mem::take(&mut self.pointers) {
             let roots = |place: &Place| -> BTreeSet<PlaceId> {
-                self.joins.get(place).into_iter().flatten().filter_map(|named| self.union.root_of(named)).collect()
+                self.joins.get(place).into_iter().flatten().filter_map(|named| self.union.root_of(named)).gather()
             };
             if roots(&x).is_disjoint(&roots(&y)) {
                 self.union.join(&x, &y);
@@ -378,9 +379,9 @@ impl Grouping {
     fn connect_blocks(&mut self, points_to: &PointsTo, runs: &Runs) {
         let joined = self.blocks.joined(
             points_to,
-            |place| self.joins.get(place).cloned().unwrap_or_else(|| BTreeSet::from([place.clone()])),
+            |place| self.joins.get(place).cloned().unwrap_or_else(|| set_of([place.clone()])),
             |place| runs.of(&self.union.places, place).is_some(),
-            |class| self.ran_in(class, runs).into_values().collect(),
+            |class| self.ran_in(class, runs).into_values().gather(),
         );
         self.joins.extend(joined);
     }
@@ -392,13 +393,13 @@ impl Grouping {
         // A pointer that was seen with named places stands for those.
         let meant =
             seen.flat_map(|place| self.joins.get(place).map_or_else(|| vec![place.clone()], |named| named.iter().cloned().collect()));
-        meant.map(|place| (self.union.root_of(&place), place)).collect()
+        meant.map(|place| (self.union.root_of(&place), place)).gather()
     }
 
     /// Adds to bare pointers that never ran what lies behind the beginning of the memory that is accessed through them at once.
     fn connect_ranges(&mut self, points_to: &PointsTo, runs: &Runs, bytes: &BTreeMap<&Place, i64>) {
         let by_offset: BTreeMap<(u32, i64), &Class> =
-            points_to.classes().iter().filter(|class| !class.whole).map(|class| ((class.object, class.offset), class)).collect();
+            points_to.classes().iter().filter(|class| !class.whole).map(|class| ((class.object, class.offset), class)).gather();
         for class in by_offset.values() {
             let unknown = |place: &&Place| runs.of(&self.union.places, place).is_none() && !self.ambiguous.contains(*place);
             let bare = class.places.iter().filter(|place| unknown(place) && !self.blocks.has(place));
@@ -432,7 +433,7 @@ impl Grouping {
             }
         }
         let mut classes: Vec<(BTreeSet<Place>, PlaceId)> = members.into_iter().map(|(root, places)| (places, root)).collect();
-        classes.sort();
+        classes.arrange_by(Ord::cmp);
         let mut of_place = vec![Vec::new(); self.union.places.len()];
         let mut of_root = BTreeMap::new();
         for (v, (members, root)) in classes.iter().enumerate() {
@@ -450,7 +451,7 @@ impl Grouping {
                 classes[v].united_by.push(*sites);
             }
         }
-        let blocks = self.union.places.iter().filter(|(_, place)| self.blocks.has(place)).map(|(id, _)| id).collect();
+        let blocks = self.union.places.iter().filter(|(_, place)| self.blocks.has(place)).map(|(id, _)| id).gather();
         Variables { classes, places: self.union.places, of_place, sites, ambiguous: self.ambiguous, blocks }
     }
 }

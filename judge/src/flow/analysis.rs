@@ -2,6 +2,7 @@
 
 use petgraph::graphmap::DiGraphMap;
 use petgraph::visit::DfsPostOrder;
+use predictor::ordered::Gather;
 
 use super::call::merged;
 use super::library::condensed;
@@ -30,7 +31,7 @@ pub(crate) fn analyze(code: &Code<'_>) -> Vec<Facts> {
 
 fn facts(code: &Code<'_>, known: &[Option<Facts>], id: FunctionId) -> Facts {
     let (function, mut run) = (&code.functions[id], Run::new(code, known, id));
-    let registers = (0..function.outline.parameters).map(|n| (n, Value::of(Pointer::new(Root::Parameter(n))))).collect();
+    let registers = (0..function.outline.parameters).map(|n| (n, Value::of(Pointer::new(Root::Parameter(n))))).gather();
     let (exits, origin) = (run.function(id, State { registers, ..State::default() }, ()), Origin { activation: 0, register: 0 });
     let mut facts = run.facts;
     for exit in &exits {

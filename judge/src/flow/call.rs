@@ -3,6 +3,7 @@
 use std::hash::Hash;
 
 use outline::Role;
+use predictor::ordered::Gather;
 
 use super::library::{copies_shared_pointer, locks_all};
 use super::pointer::{Hop, Origin, Pointer, Root, Value};
@@ -79,7 +80,7 @@ impl Run<'_, '_> {
             Some(facts)
                 if may_follow && (facts.is_followed_wrapper() || (facts.is_accessor() && (is_for_project || !function.is_project))) =>
             {
-                let registers = std::mem::replace(&mut state.registers, (0..).zip(arguments.iter().cloned()).collect());
+                let registers = std::mem::replace(&mut state.registers, (0..).zip(arguments.iter().cloned()).gather());
                 let exits = merged(self.function(id, state, place), result);
                 return exits.into_iter().map(|exit| (State { registers: registers.clone(), ..exit.state }, exit.result)).collect();
             }

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use predictor::ordered::Gather;
+
 use super::pointer::Pointer;
 use super::run::Run;
 use super::site::{Act, Facts, Foreign, Site};
@@ -97,5 +99,5 @@ pub(super) fn condensed(facts: Facts) -> Facts {
         };
         Some(Site { place: (0, 0), stack: Vec::new(), act: act?, ..site })
     };
-    Facts { sites: facts.sites.into_iter().filter_map(condensed).collect::<BTreeSet<_>>(), ..facts }
+    Facts { sites: facts.sites.into_iter().filter_map(condensed).gather::<BTreeSet<_>>(), ..facts }
 }

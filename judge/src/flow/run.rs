@@ -7,6 +7,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use model::external;
 use outline::{BlockId, End, Operand, Operation, Register};
+use predictor::ordered::{map_of, set_of};
 
 use super::pointer::{Hop, Origin, Pointer, Root, Value};
 use super::site::{Act, Facts, Frame, Site};
@@ -63,7 +64,8 @@ impl<'r, 'u> Run<'r, 'u> {
         let mut hasher = DefaultHasher::new();
         (&self.code.functions[function].symbol, call).hash(&mut hasher);
         let (id, blocks) = (hasher.finish(), &self.code.functions[function].outline.blocks);
-        let mut own = Activation { function, id, states: [(0, vec![state])].into(), waiting: [(0, 0)].into(), ruled_out: BTreeMap::new() };
+        let mut own =
+            Activation { function, id, states: map_of([(0, vec![state])]), waiting: set_of([(0, 0)]), ruled_out: BTreeMap::new() };
         let mut exits = BTreeMap::new();
         // A wrapper that chooses between two kinds of lock unlocks the kind that its twin has locked.
         let trusts_tests = !self.frames.is_empty() && self.known[function].as_ref().is_some_and(Facts::is_thin_wrapper);

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use outline::Operation;
+use predictor::ordered::{Arrange, Gather};
 
 use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
@@ -22,7 +23,7 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
     let functions = after.project().filter(is_relied_on).filter(|&function| compared.earlier(function).is_some());
     let mut new: Vec<_> = functions.flat_map(|function| new_imbalances(compared, function).map(move |own| (function, own))).collect();
     // Its callers inherit the fault, and have larger facts.
-    new.sort_by_key(|(function, own)| (after.facts[*function].cost, !own.is_held));
+    new.arrange_by_key(|(function, own)| (after.facts[*function].cost, !own.is_held));
     let mut seen = BTreeSet::new();
     new.retain(|(_, own)| seen.insert(compared.guards.name(&own.mutex)));
     gravest(new.into_iter().map(|(function, fault)| {
@@ -39,7 +40,7 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
 fn new_imbalances<'c>(compared: &'c Compared<'_>, function: FunctionId) -> impl Iterator<Item = &'c Imbalance> {
     let key = |own: &Imbalance| (compared.guards.name(&own.mutex), own.is_held);
     let known: BTreeSet<_> =
-        compared.earlier(function).iter().flat_map(|&own| &compared.before.version.facts[own].imbalances).map(key).collect();
+        compared.earlier(function).iter().flat_map(|&own| &compared.before.version.facts[own].imbalances).map(key).gather();
     compared.after.version.facts[function].imbalances.iter().filter(move |own| !known.contains(&key(own)))
 }
 

@@ -4,6 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use predictor::ordered::Gather;
+
 use crate::code::FunctionId;
 use crate::compared::Compared;
 use crate::data::Data;
@@ -32,8 +34,8 @@ fn process_wide(compared: &Compared<'_>) -> Option<Refusal> {
     let key = |under: &Under| Some((under.mutex.clone(), of_object(under)?.record()?.to_owned()));
     let is_shared = |under: &&Under| under.reached.access().is_none_or(|(at, _)| at.leaf().is_some_and(|leaf| leaves.contains(&leaf)));
     let is_global = |under: &&Under| under.reached.access().is_some_and(|(at, _)| matches!(at.root, Root::Global(_)));
-    let known: BTreeSet<(Option<Name>, String)> = before.iter().filter_map(key).collect();
-    let needed: BTreeSet<&Option<Name>> = after.iter().filter(is_shared).filter(is_global).map(|under| &under.mutex).collect();
+    let known: BTreeSet<(Option<Name>, String)> = before.iter().filter_map(key).gather();
+    let needed: BTreeSet<&Option<Name>> = after.iter().filter(is_shared).filter(is_global).map(|under| &under.mutex).gather();
     let under = after
         .iter()
         .filter(is_shared)

@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use predictor::ordered::Gather;
+
 use super::sharing::{Claim, holds_no_more, is_made_or_ended};
 use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
@@ -45,12 +47,12 @@ impl Claims {
         for (leaf, claims) in &mut claims {
             // Beside the elements of its container, a function may read another object of their type, such as a key.
             let has_owner: BTreeSet<Name> =
-                claims.iter().filter(|claim| claim.owner != leaf.name).map(|claim| claim.mutex.clone()).collect();
+                claims.iter().filter(|claim| claim.owner != leaf.name).map(|claim| claim.mutex.clone()).gather();
             claims.retain(|claim| {
                 claim.owner != leaf.name || leaf.name.record() == claim.mutex.record() || !has_owner.contains(&claim.mutex)
             });
         }
-        let claimed = Data { leaves: claims.keys().cloned().collect(), names: compared.racing.names.clone() };
+        let claimed = Data { leaves: claims.keys().cloned().gather(), names: compared.racing.names.clone() };
         Self { claims, accesses: after.accesses_to(&claimed) }
     }
 
@@ -64,7 +66,7 @@ impl Claims {
 
     /// The variables through which the data is reached, each with its mutex.
     pub(super) fn guarded(&self) -> BTreeSet<[&Name; 2]> {
-        self.claims.values().flatten().map(|claim| [&claim.owner, &claim.mutex]).collect()
+        self.claims.values().flatten().map(|claim| [&claim.owner, &claim.mutex]).gather()
     }
 
     /// An access that holds none of the mutexes which could cover its data.
@@ -78,13 +80,13 @@ impl Claims {
                     all.iter().filter(is_owned).filter(|reached| !is_made_or_ended(compared, after, claim, reached)).collect();
                 shared.retain(|reached| !is_directed(after, reached) && !self.is_run_by_guarded(after, claim, reached));
                 if compared.before.version.is_optional(&compared.guards, &claim.mutex) {
-                    let held: BTreeSet<_> = shared.iter().filter(|own| holds(compared, own, &claim.mutex)).map(|own| &own.stack).collect();
+                    let held: BTreeSet<_> = shared.iter().filter(|own| holds(compared, own, &claim.mutex)).map(|own| &own.stack).gather();
                     shared.retain(|own| holds(compared, own, &claim.mutex) || !held.contains(&own.stack));
                 }
                 // Data that the patch makes atomic may be read without the mutex.
                 let is_atomic = shared.iter().all(|reached| matches!(reached.act, Act::Access { is_atomic: true, .. }));
                 let mutexes: BTreeSet<Name> =
-                    shared.iter().flat_map(|reached| &reached.held).filter_map(|hold| compared.guards.name(&hold.mutex)).collect();
+                    shared.iter().flat_map(|reached| &reached.held).filter_map(|hold| compared.guards.name(&hold.mutex)).gather();
                 if is_atomic || mutexes.iter().any(|mutex| shared.iter().all(|reached| holds(compared, reached, mutex))) {
                     continue;
                 }
@@ -136,7 +138,7 @@ fn newly_covered(compared: &Compared<'_>, [old, new]: [&Search<'_>; 2]) -> Vec<(
         if let Some(earlier) = compared.earlier(holder) {
             known = covered(compared, before, old, earlier);
             // A function that takes over the critical section of a callee protects nothing new.
-            let kept = after.version.facts[holder].callees.iter().filter_map(|&callee| compared.earlier(callee)).collect();
+            let kept = after.version.facts[holder].callees.iter().filter_map(|&callee| compared.earlier(callee)).gather();
             let taken = before.version.facts[earlier].callees.difference(&kept).flat_map(|&callee| covered(compared, before, old, callee));
             known.extend(taken.flat_map(|own| [Covered { line: None, ..own.clone() }, own]));
             // Of several rewritten accesses, the one under the mutex may be one that was not.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use outline::{Definition, Linkage};
+use predictor::ordered::Gather;
 
 use crate::code::{Code, Linked, Symbol};
 use crate::compared::Compared;
@@ -15,7 +16,7 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
     let (before, after) = (&compared.before.version.code, &compared.after.version.code);
     // `static` changes the linkage name in C++.
     let renamed: BTreeMap<&str, &Symbol<'_>> =
-        after.symbols.values().filter(|new| !before.symbols.contains_key(&new.name)).map(|new| (new.readable, new)).collect();
+        after.symbols.values().filter(|new| !before.symbols.contains_key(&new.name)).map(|new| (new.readable, new)).gather();
     let symbol = |old: &Symbol<'_>| {
         let (definition, linked) = old.definition?;
         let new = after.symbols.get(&old.name).or_else(|| renamed.get(old.readable).copied()).and_then(|new| Some(new.definition?.0));
@@ -49,7 +50,7 @@ fn member(before: &Code<'_>, after: &Code<'_>) -> Option<String> {
         let records = code.units.iter().flat_map(|linked| &linked.unit.records);
         let members =
             records.flat_map(|record| record.members.iter().map(|member| ((record.name.as_str(), member.name.as_str()), member.alignment)));
-        members.filter(|((record, member), _)| !record.is_empty() && !member.is_empty()).collect::<BTreeMap<_, _>>()
+        members.filter(|((record, member), _)| !record.is_empty() && !member.is_empty()).gather::<BTreeMap<_, _>>()
     });
     let (record, member) = old.iter().find(|(name, old)| **old > NATURAL_ALIGNMENT.into() && new.get(name).is_some_and(|new| new < old))?.0;
     Some(format!("drops the alignment of {record}::{member}"))

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use predictor::ordered::{Gather, set_of};
+
 use super::sharing::{Claim, holds_no_more, is_made_or_ended};
 use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
@@ -43,26 +45,26 @@ impl Kind {
 pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
     let guarded = guarded(compared);
     let data =
-        Data { leaves: guarded.iter().map(|own| own.0.clone()).collect(), names: guarded.iter().map(|own| own.1.owner.clone()).collect() };
+        Data { leaves: guarded.iter().map(|own| own.0.clone()).gather(), names: guarded.iter().map(|own| own.1.owner.clone()).gather() };
     let [before, after] = [&compared.before, &compared.after].map(|build| {
         let mut all = build.version.accesses_to(&data);
         // A walk enters a helper only for the first of its callers that hold the same mutexes.
         for &entry in build.edited.intersection(&build.version.entries) {
             build
                 .version
-                .accesses_from(&[entry].into(), &data)
+                .accesses_from(&set_of([entry]), &data)
                 .into_iter()
                 .for_each(|(leaf, own)| all.entry(leaf).or_default().extend(own));
         }
         all
     });
-    let mutexes: BTreeSet<&Name> = guarded.iter().map(|own| &own.1.mutex).collect();
+    let mutexes: BTreeSet<&Name> = guarded.iter().map(|own| &own.1.mutex).gather();
     let optional: BTreeSet<&Name> =
-        mutexes.into_iter().filter(|mutex| compared.before.version.is_optional(&compared.guards, mutex)).collect();
+        mutexes.into_iter().filter(|mutex| compared.before.version.is_optional(&compared.guards, mutex)).gather();
     let [was_covered, is_covered] = [&compared.before.version, &compared.after.version].map(|version| {
         let sites = version.project().filter(|_| !optional.is_empty()).flat_map(|function| &version.facts[function].sites);
         let holds = sites.flat_map(|site| site.held.iter().map(|hold| (site.stack[0], &hold.mutex)));
-        holds.filter_map(|(frame, mutex)| Some((frame, *optional.get(&compared.guards.name(mutex)?)?))).collect::<BTreeSet<_>>()
+        holds.filter_map(|(frame, mutex)| Some((frame, *optional.get(&compared.guards.name(mutex)?)?))).gather::<BTreeSet<_>>()
     });
     gravest(guarded.iter().filter_map(|(leaf, claim)| {
         let old = shared(compared, &compared.before, claim, &was_covered, before.get(leaf)?);
@@ -73,7 +75,7 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
 /// What the edited functions of the original, and those that they call, use under their mutexes.
 fn guarded(compared: &Compared<'_>) -> BTreeSet<(Leaf, Claim)> {
     let (version, edited) = (&compared.before.version, &compared.before.edited);
-    let holders: BTreeSet<FunctionId> = edited.iter().flat_map(|&own| &version.facts[own].callees).chain(edited).copied().collect();
+    let holders: BTreeSet<FunctionId> = edited.iter().flat_map(|&own| &version.facts[own].callees).chain(edited).copied().gather();
     let is_access = |site: &Site| matches!(site.act, Act::Access { .. });
     let search = Search { is_wanted: &is_access, enters: &|_, _| true, notable: &BTreeSet::new() };
     let all = holders.into_iter().flat_map(|holder| version.under(&compared.guards, holder, &search));
@@ -82,19 +84,19 @@ fn guarded(compared: &Compared<'_>) -> BTreeSet<(Leaf, Claim)> {
         Some((at.leaf()?, Claim::of(at, under.mutex.clone()?)))
     });
     let leaked = mended_leaks(compared);
-    claims.filter(|(_, claim)| claim.owner != claim.mutex && !leaked.contains(&claim.mutex)).collect()
+    claims.filter(|(_, claim)| claim.owner != claim.mutex && !leaked.contains(&claim.mutex)).gather()
 }
 
 /// The mutexes that an edited function still takes, and no longer leaves locked. What followed it in the original held them by accident.
 fn mended_leaks(compared: &Compared<'_>) -> BTreeSet<Name> {
     let left = |facts: &Facts| -> BTreeSet<Name> {
-        facts.imbalances.iter().filter(|own| own.is_held).filter_map(|own| compared.guards.name(&own.mutex)).collect()
+        facts.imbalances.iter().filter(|own| own.is_held).filter_map(|own| compared.guards.name(&own.mutex)).gather()
     };
     let mended = compared.after.edited.iter().filter_map(|&function| {
         let (old, new) = (&compared.before.version.facts[compared.earlier(function)?], &compared.after.version.facts[function]);
         new.sites.iter().any(|site| matches!(site.act, Act::Acquire { .. })).then(|| &left(old) - &left(new))
     });
-    mended.flatten().collect()
+    mended.flatten().gather()
 }
 
 /// `covered` has the places that may hold a mutex which the original takes only under a condition. Their ways without it do not count.
@@ -113,7 +115,7 @@ fn shared<'r>(
         let is_own = matches!(&at.root, Root::Global(own) if version.code.variable(own).is_some_and(|own| own.is_thread_local));
         let is_unshared = || at.is_private() || (reached.held.is_empty() && is_made_or_ended(compared, version, claim, reached));
         if at.names().any(|name| name == claim.owner) && !is_own && !is_unshared() {
-            let held = reached.held.iter().map(|hold| (compared.guards.name(&hold.mutex), hold.is_shared)).collect();
+            let held = reached.held.iter().map(|hold| (compared.guards.name(&hold.mutex), hold.is_shared)).gather();
             let (frame, kind) = (reached.frame(), Kind { writes, is_atomic, held });
             let (function, line) = (version.code.functions[frame.function].name(), build.unchanged(frame));
             let entry = build.edited.get(&reached.stack[0].function).map(|&own| &*version.code.functions[own].symbol);
@@ -140,7 +142,7 @@ fn lost(compared: &Compared<'_>, (leaf, claim): (&Leaf, &Claim), old: &[Shared<'
             &|old| old.kind.writes == own.kind.writes && old.function == own.function,
             &|_| true,
         ];
-        tests.iter().map(|test| old.iter().filter(test).map(|old| &old.kind).collect::<BTreeSet<_>>()).find(|all| !all.is_empty())
+        tests.iter().map(|test| old.iter().filter(test).map(|old| &old.kind).gather::<BTreeSet<_>>()).find(|all| !all.is_empty())
     };
     let new: Vec<_> = new.iter().filter_map(|own| Some((own, earlier(own)?))).collect();
     let holds =

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use petgraph::algo::has_path_connecting;
 use petgraph::graphmap::DiGraphMap;
+use predictor::ordered::Gather;
 
 use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
@@ -71,7 +72,7 @@ fn cycle(compared: &Compared<'_>) -> Option<Refusal> {
     };
     let known = compared.before.nested_by(edge);
     let edges: Vec<([Name; 2], &Under)> = compared.after.nested.iter().filter_map(|under| Some((edge(under)?, under))).collect();
-    let names: Vec<&Name> = edges.iter().flat_map(|(edge, _)| edge).collect::<BTreeSet<_>>().into_iter().collect();
+    let names: Vec<&Name> = edges.iter().flat_map(|(edge, _)| edge).gather::<BTreeSet<_>>().into_iter().collect();
     let nodes = |edge: &[Name; 2]| edge.each_ref().map(|name| names.partition_point(|&other| other < name));
     let graph: DiGraphMap<usize, ()> = edges.iter().map(|(edge, _)| <(usize, usize)>::from(nodes(edge))).collect();
     let closes = |edge: &[Name; 2]| has_path_connecting(&graph, nodes(edge)[1], nodes(edge)[0], None);
@@ -122,7 +123,7 @@ fn out_of_lifetime<'v>(version: &'v Version<'_>, function: FunctionId) -> Option
             _ => false,
         };
         let search = Search {
-            notable: &mutex.names().collect(),
+            notable: &mutex.names().gather(),
             is_wanted: &is_lock,
             enters: &|_, arguments| arguments.iter().any(|own| own.pointer().is_some_and(|own| own.root == mutex.root)),
         };

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use outline::{Operation, Role};
+use predictor::ordered::Gather;
 
 use crate::code::{Field, FunctionId};
 use crate::compared::{Build, Compared};
@@ -17,7 +18,7 @@ use crate::witness::Side;
 
 pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
     let (before, after) = (&compared.before, &compared.after);
-    let names: BTreeSet<Name> = compared.failing.iter().filter_map(|reached| reached.access()).flat_map(|(at, _)| at.names()).collect();
+    let names: BTreeSet<Name> = compared.failing.iter().filter_map(|reached| reached.access()).flat_map(|(at, _)| at.names()).gather();
     let edited = || after.edited.iter().filter_map(|&function| Some((function, compared.earlier(function)?)));
     let is_mere_caller = |(function, earlier)| !owns(compared, &names, earlier) && is_caller(compared, (function, earlier));
     // A repair of the owner may come with a new test, or need another call.
@@ -62,7 +63,7 @@ fn borrowed_mutex(compared: &Compared<'_>, client: FunctionId) -> Option<Name> {
     let file = &compared.after.version.code.functions[client].outline.file;
     let taken = |version: &Version<'_>, function: FunctionId| -> BTreeSet<Name> {
         let sites = version.facts[function].sites.iter();
-        sites.filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None }).collect()
+        sites.filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None }).gather()
     };
     let is_beside = |version: &Version<'_>, own: FunctionId| version.code.functions[own].outline.file == *file && !is_member(version, own);
     let (before, after) = (&compared.before.version, &compared.after.version);
@@ -73,7 +74,7 @@ fn borrowed_mutex(compared: &Compared<'_>, client: FunctionId) -> Option<Name> {
 }
 
 fn assertions(version: &Version<'_>, function: FunctionId) -> usize {
-    version.own_sites(function).filter(|site| site.act == Act::Abort).map(|site| site.place).collect::<BTreeSet<_>>().len()
+    version.own_sites(function).filter(|site| site.act == Act::Abort).map(|site| site.place).gather::<BTreeSet<_>>().len()
 }
 
 /// Whether a function is a test's own: it starts threads or is what they run, and is beside `main` or no member of what it works on.
@@ -118,7 +119,7 @@ fn owns(compared: &Compared<'_>, names: &BTreeSet<Name>, function: FunctionId) -
     let holds_it = !is_client(version, function)
         && globals.chain(fields(version, function).cloned().map(Name::Field)).any(|name| names.contains(&name));
     // In C, the functions of a type are those that know its members.
-    let records: BTreeSet<Name> = compared.failing.iter().filter_map(|reached| Some(reached.access()?.0.leaf()?.name)).collect();
+    let records: BTreeSet<Name> = compared.failing.iter().filter_map(|reached| Some(reached.access()?.0.leaf()?.name)).gather();
     let knows_type =
         &*own.symbol != "main" && fields(version, function).any(|field| records.iter().any(|name| name.record() == Some(&field.record)));
     is_party || synchronizes || is_member || knows_type || shares_file || holds_it
@@ -178,7 +179,7 @@ fn only_initializes(compared: &Compared<'_>, (function, earlier): (FunctionId, F
         let sites = version.facts.iter().flat_map(|facts| &facts.sites);
         sites
             .filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None })
-            .collect::<BTreeSet<Name>>()
+            .gather::<BTreeSet<Name>>()
     };
     is_setting_up(&compared.after, function)
         && is_setting_up(&compared.before, earlier)

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use predictor::ordered::Gather;
 use tree_sitter::{Node, Parser};
 
 use crate::compared::{Compared, Edit};
@@ -21,7 +22,7 @@ pub(super) fn uncovered(compared: &Compared<'_>, edits: &[Edit<'_>], guarded: &B
         let tree = parser.parse(edit.new, None)?;
         let nodes = descendants(tree.root_node());
         let in_file = code.functions.iter().filter(|function| function.outline.file == edit.file);
-        let emitted: BTreeSet<u32> = in_file.flat_map(|function| function.outline.lines.iter().copied()).collect();
+        let emitted: BTreeSet<u32> = in_file.flat_map(|function| function.outline.lines.iter().copied()).gather();
         let is_unused = |template: &Template<'_>| {
             let lines = line(template.body.start_position())..=line(template.body.end_position());
             let is_call = |node: Node<'_>| is_own(node, template.name, edit.new) && !template.contains(node) && is_called(node);

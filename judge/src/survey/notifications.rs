@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use predictor::ordered::Gather;
+
 use super::findings::SuspectKind;
 use super::touches::{Lead, Survey, Touch};
 use crate::code::FunctionId;
@@ -17,7 +19,7 @@ impl Survey<'_> {
             |function: FunctionId, is_it: fn(&Act) -> bool| self.version.facts[function].sites.iter().filter(move |own| is_it(&own.act));
         let (mut tested, mut leads) = (BTreeMap::new(), Vec::new());
         for function in self.functions() {
-            for wait in places(function, |act| matches!(act, Act::Wait(_))).map(|site| (site.stack[0], site.place)).collect::<BTreeSet<_>>()
+            for wait in places(function, |act| matches!(act, Act::Wait(_))).map(|site| (site.stack[0], site.place)).gather::<BTreeSet<_>>()
             {
                 let again =
                     self.after(function, wait.1, &|place| self.version.facts[function].releases.iter().any(|own| own.place == place));

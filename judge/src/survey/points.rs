@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use outline::Role;
+use predictor::ordered::Gather;
 
 use super::findings::{Point, PointKind, Runs, State};
 use super::touches::Survey;
@@ -14,7 +15,7 @@ impl Survey<'_> {
     /// By file, sorted. Those of which the runs cannot tell are left out.
     #[must_use]
     pub fn points(&self, runs: Runs<'_>) -> BTreeMap<String, Vec<Point>> {
-        let guarded = self.touches.iter().flatten().filter(|touch| !touch.held.is_empty()).map(|touch| &touch.data).collect();
+        let guarded = self.touches.iter().flatten().filter(|touch| !touch.held.is_empty()).map(|touch| &touch.data).gather();
         let mut files = BTreeMap::<&str, BTreeMap<[u32; 2], Point>>::new();
         for function in self.functions().filter(|&function| !self.is_wrapper(function)) {
             let sections =
@@ -26,7 +27,7 @@ impl Survey<'_> {
                 (point.kind, point.state) = (point.kind.min(kind), point.state.max(state));
             }
         }
-        files.into_iter().map(|(file, points)| (file.to_owned(), points.into_values().collect())).collect()
+        files.into_iter().map(|(file, points)| (file.to_owned(), points.into_values().collect())).gather()
     }
 
     /// Whether a library's function is one of `std::atomic`, and not one that counts references, say.

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use predictor::ordered::{Arrange, Gather, set_of};
+
 use super::findings::{Place, Runs, State, Suspect, SuspectKind};
 use super::touches::{Lead, Survey, Touch};
 use super::unguarded::Unguarded;
@@ -23,7 +25,7 @@ impl Survey<'_> {
     pub fn suspects(&self, unguarded: &[Unguarded], runs: Runs<'_>) -> Vec<Suspect> {
         let code = &self.version.code;
         let mains =
-            code.functions.iter().filter(|own| own.outline.instance == "main").map(|own| &*own.outline.file).collect::<BTreeSet<_>>();
+            code.functions.iter().filter(|own| own.outline.instance == "main").map(|own| &*own.outline.file).gather::<BTreeSet<_>>();
         let state = |lead: &Lead| {
             let may_lack_hook = lead.kind != SuspectKind::SplitSection && self.given_locals.contains(&lead.frames[0].function);
             self.state(runs, lead.frames[0]).filter(|&state| state != State::Never || !may_lack_hook)
@@ -38,7 +40,7 @@ impl Survey<'_> {
             lead.score *= if state(lead) == Some(State::Concurrent) { COVERED } else { 1.0 };
             lead.score *= if mains.contains(&*code.functions[lead.frames[0].function].outline.file) { IN_CLIENT } else { 1.0 };
         }
-        leads.sort_by(|one, other| other.score.total_cmp(&one.score));
+        leads.arrange_by(|one, other| other.score.total_cmp(&one.score));
         self.joined(leads).iter().take(MOST_SUSPECTS).map(|lead| self.suspect(lead, state(lead), &mains)).collect()
     }
 
@@ -95,7 +97,7 @@ impl Survey<'_> {
             (is_outside && is_library(callee) && !is_library(caller))
                 || (mains.contains(file(caller)) && (is_outside || version.is_thread_code(caller)))
         };
-        let (mut reaching, mut seen, mut next) = (vec![function], BTreeSet::from([function]), 0);
+        let (mut reaching, mut seen, mut next) = (vec![function], set_of([function]), 0);
         while let Some(&callee) = reaching.get(next) {
             reaching.extend(version.callers[callee].iter().filter(|&&caller| !is_client(caller, callee) && seen.insert(caller)));
             next += 1;
@@ -112,12 +114,12 @@ impl Survey<'_> {
                 || version.callers[id].iter().any(|&caller| is_client(caller, id))
         };
         let mut public: Vec<FunctionId> = reaching.iter().copied().filter(is_public).collect();
-        public.sort_by_key(|&id| (!is_exported(id), !is_exported(id) && code.is_local(id)));
+        public.arrange_by_key(|&id| (!is_exported(id), !is_exported(id) && code.is_local(id)));
         let names = |all: Vec<FunctionId>| distinct(all.into_iter().map(|id| code.functions[id].name()));
         Place {
             function: code.functions[function].name(),
             file: file(function).to_owned(),
-            lines: frames.iter().map(|frame| frame.position[0]).collect::<BTreeSet<_>>().into_iter().collect(),
+            lines: frames.iter().map(|frame| frame.position[0]).gather::<BTreeSet<_>>().into_iter().collect(),
             calls: names(public).take(MOST_NAMES).collect(),
             callers: names(reaching).collect(),
         }

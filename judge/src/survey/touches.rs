@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use outline::{Linkage, Operand, Operation};
+use predictor::ordered::{Gather, set_of};
 
 use super::findings::{Runs, State, SuspectKind};
 use crate::code::{Field, FunctionId, Linked};
@@ -166,7 +167,7 @@ impl<'u> Survey<'u> {
     }
 
     fn effects(&self) -> Effects {
-        let (mut effects, mut open) = (Effects::new(), BTreeSet::from_iter(self.functions()));
+        let (mut effects, mut open) = (Effects::new(), set_of(self.functions()));
         while let Some(function) = open.pop_first() {
             // An object that locks for itself needs no mutex of its owner.
             if self.acquisitions(function).next().is_some() {
@@ -208,7 +209,7 @@ impl<'u> Survey<'u> {
         let facts = &self.version.facts;
         let sites = self.functions().flat_map(|function| &facts[function].sites);
         let mut open: BTreeSet<_> =
-            sites.flat_map(|site| Self::entered(site).flat_map(|callee| self.held(site).map(move |mutex| (callee, mutex)))).collect();
+            sites.flat_map(|site| Self::entered(site).flat_map(|callee| self.held(site).map(move |mutex| (callee, mutex)))).gather();
         let mut inherited = vec![BTreeSet::new(); facts.len()];
         while let Some((function, mutex)) = open.pop_first() {
             let locks = |(site, own): (&Site, &Pointer)| site.released.is_empty() && self.guards.name(own).as_ref() == Some(&mutex);
@@ -258,7 +259,7 @@ fn globals(version: &Version<'_>) -> BTreeSet<Rc<str>> {
     };
     // The compiler guards a local static with such a variable.
     let is_shared = |global: &&Rc<str>| code.variable(global).is_some_and(|own| !own.is_thread_local) && !global.starts_with("_ZGV");
-    version.project().flat_map(named).filter(is_shared).cloned().collect()
+    version.project().flat_map(named).filter(is_shared).cloned().gather()
 }
 
 fn containers(version: &Version<'_>) -> BTreeSet<Rc<str>> {
@@ -267,5 +268,5 @@ fn containers(version: &Version<'_>) -> BTreeSet<Rc<str>> {
     for pair in pointers.flat_map(|at| &at.hops).flat_map(|hop| hop.fields.windows(2)) {
         owners.entry(&pair[1].record).or_default().insert(&pair[0]);
     }
-    owners.into_iter().filter(|(_, owners)| owners.len() > 1).map(|(record, _)| record.clone()).collect()
+    owners.into_iter().filter(|(_, owners)| owners.len() > 1).map(|(record, _)| record.clone()).gather()
 }

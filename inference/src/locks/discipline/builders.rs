@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::SyncOp;
 use model::ids::FunctionId;
 use model::program::Place;
+use predictor::ordered::Gather;
 
 use super::paths::{Paths, Root, lock_pointer};
 use crate::context::Context;
@@ -34,9 +35,9 @@ pub(super) fn builders<'a>(context: &Context<'a>, paths: &[Paths<'a>]) -> Builde
             let (Place::Field { record, .. }, path) = (place, paths.path(*pointer)) else { return None };
             objects.iter().any(|(root, loads)| *root == path.root && path.offsets.len() <= *loads).then_some(record.as_str())
         });
-        Some((function, own.collect()))
+        Some((function, own.gather()))
     };
-    context.code.functions().filter_map(records).collect()
+    context.code.functions().filter_map(records).gather()
 }
 
 /// A name without the arguments of its templates, and without ABI tags.

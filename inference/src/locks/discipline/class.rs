@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use model::address::Address;
 use model::ids::{FunctionId, NodeId};
+use predictor::ordered::Gather;
 
 use super::holds::{Holds, Operation, callees};
 use super::paths::{Path, owner};
@@ -95,7 +96,7 @@ impl<'a> Held<'a> {
         };
         let has_object =
             |&point: &Point| self.holds.at(point).any(|(_, mutex)| mutex.name.as_ref() == Some(self.guard) && is_given(point, mutex));
-        code.functions().flat_map(|function| code.points(function)).filter(|&point| code.is_callback(point)).filter(has_object).collect()
+        code.functions().flat_map(|function| code.points(function)).filter(|&point| code.is_callback(point)).filter(has_object).gather()
     }
 
     /// Those of some accesses. What runs before the first thread is left out.

@@ -10,6 +10,7 @@ use model::ids::{FunctionId, NodeId, PointerId};
 use model::operation::{Effect, is_standard_library};
 use model::pair::Rw;
 use model::program::{Access, Node, Place};
+use predictor::ordered::{Arrange, Gather, set_of};
 
 use super::holds::{Holds, callees};
 use super::paths::owner;
@@ -42,7 +43,7 @@ impl<'h, 'a> Effects<'h, 'a> {
         let program = holds.nesting.context.code.program;
         Self {
             holds,
-            owners: holds.names().filter_map(owner).collect(),
+            owners: holds.names().filter_map(owner).gather(),
             own: Mutation::of_own_code(program),
             library: Mutation::of(program),
         }
@@ -53,7 +54,7 @@ impl<'h, 'a> Effects<'h, 'a> {
         let (holds, code) = (self.holds, &self.holds.nesting.context.code);
         let is_plain = |&point: &Point| holds.steps(point).is_empty() && code.call(point).is_none_or(|call| call.sync.is_none());
         let mut points = Vec::from_iter(code.points(function).filter(|&point| holds.has_rivals(point)).filter(is_plain));
-        points.sort_by_key(|point| code.flow(function).rank(point.1));
+        points.arrange_by_key(|point| code.flow(function).rank(point.1));
         let (mut found, mut read, mut written) = (Vec::new(), BTreeSet::new(), BTreeMap::<Datum<'a>, Set<NodeId>>::new());
         for point in points {
             for access in code.node(point).accesses().iter().filter(|access| !access.atomic || access.rw != Rw::Update) {
@@ -84,7 +85,7 @@ impl<'h, 'a> Effects<'h, 'a> {
         if matches!(place, Place::Pointer { .. }) {
             return Vec::from_iter(pointers.find_map(|pointer| self.given(function, paths.object(pointer))));
         }
-        let holders = BTreeSet::from_iter(pointers.map(|pointer| paths.holder(paths.object(pointer))));
+        let holders = set_of(pointers.map(|pointer| paths.holder(paths.object(pointer))));
         let is_outer =
             |holder: &&Place| holders.len() == 1 && !self.has_mutex(place) && (holder.is_single_instance() || self.has_mutex(holder));
         let member = holders.first().copied().flatten().filter(is_outer).map(|holder| (holder, Reach::Member(place)));

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
+use predictor::ordered::Gather;
 
 use super::class::Held;
 use super::guard::functions;
@@ -47,14 +48,14 @@ impl<'a> Seen<'a> {
         let Context { code, totals, execution, .. } = context;
         let is_harmful = |one: &&Candidate| one.region.is_ok() && (one.is_demonstrated() || one.is_harmful_race(context));
         let ends = |one: &Candidate| [one.head(), one.tail()].into_iter().flat_map(|point| recorded(context, point));
-        let harmful = candidates.iter().filter(is_harmful).flat_map(|one| one.sites().chain(ends(one))).collect();
+        let harmful = candidates.iter().filter(is_harmful).flat_map(|one| one.sites().chain(ends(one))).gather();
         let mut threads = BTreeMap::<_, u32>::new();
         for (pair, counts) in &totals.pairs {
             for sites in [(pair.first, pair.second), (pair.second, pair.first)] {
                 threads.entry(sites).and_modify(|most| *most = counts.threads.max(*most)).or_insert(counts.threads);
             }
         }
-        let mut ordered: BTreeSet<Site> = totals.weakly_ordered.iter().flat_map(|&(a, b)| [a, b]).collect();
+        let mut ordered: BTreeSet<Site> = totals.weakly_ordered.iter().flat_map(|&(a, b)| [a, b]).gather();
         let (mut neighbors, woken) = (BTreeMap::<_, Vec<_>>::new(), after_waits(context));
         for (a, b) in totals.together.iter().flat_map(|&(a, b)| [(a, b), (b, a)]) {
             neighbors.entry(a).or_default().push(b);
@@ -122,7 +123,7 @@ impl<'a> Seen<'a> {
 
     /// The recorded accesses of some uses. A call that is given the data stands for those of its callees.
     fn accesses(&self, uses: impl Iterator<Item = Point>) -> BTreeSet<Site> {
-        with_callees(self.context, uses).into_iter().flat_map(|point| recorded(self.context, point)).collect()
+        with_callees(self.context, uses).into_iter().flat_map(|point| recorded(self.context, point)).gather()
     }
 }
 
@@ -142,7 +143,7 @@ fn after_waits(context: &Context<'_>) -> BTreeSet<Point> {
 
 /// These nodes, and those of the functions that they were seen to lead to.
 fn with_callees(context: &Context<'_>, points: impl Iterator<Item = Point>) -> BTreeSet<Point> {
-    let mut points: BTreeSet<Point> = points.collect();
+    let mut points: BTreeSet<Point> = points.gather();
     let callees = called_from(context, points.iter().flat_map(|&point| context.execution.at(point).callees.keys().copied()).collect());
     points.extend(callees.iter().flat_map(|function| context.code.points(function)));
     points

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use model::ids::{FunctionId, NodeId, PointerId};
 use model::pointer::Flow;
+use predictor::ordered::{Arrange, Gather};
 
 use super::class::Held;
 use super::fault::Fault;
@@ -61,7 +62,7 @@ fn walks<'c>(
     points: &BTreeSet<Point>,
 ) -> impl Iterator<Item = Region> + 'c {
     let (code, mut nodes) = (&context.code, Vec::from_iter(points.iter().map(|point| point.1)));
-    nodes.sort_by_key(|&node| code.flow(function).rank(node));
+    nodes.arrange_by_key(|&node| code.flow(function).rank(node));
     let mut ways = Vec::new();
     for (&header, body) in code.loops(function).iter().filter(|(_, body)| nodes.first().is_some_and(|&first| !body.contains(first))) {
         let polls = body.iter().any(|node| code.node((function, node)).accesses().iter().any(|access| access.atomic));
@@ -76,7 +77,7 @@ fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>) -> Vec<P
     let (code, paths) = (&held.holds.nesting.context.code, &held.holds.paths[function.index()]);
     let pointers = &code.program.function(function).pointers;
     let used = |point: Point| paths.used(point.1);
-    let mut derived: BTreeSet<PointerId> = uses.iter().flat_map(|&point| used(point)).map(|pointer| paths.object(pointer)).collect();
+    let mut derived: BTreeSet<PointerId> = uses.iter().flat_map(|&point| used(point)).map(|pointer| paths.object(pointer)).gather();
     let mut before = 0;
     while std::mem::replace(&mut before, derived.len()) != derived.len() {
         for flow in &pointers.flows {
@@ -109,7 +110,7 @@ pub(super) fn global_sections(holds: &Holds<'_>, points: &BTreeSet<Point>) -> Ve
         own.map(move |&(since, _)| (point.0, since))
     };
     let mut found = Vec::new();
-    for (function, head) in points.iter().copied().flat_map(begins).collect::<BTreeSet<Point>>() {
+    for (function, head) in points.iter().copied().flat_map(begins).gather::<BTreeSet<Point>>() {
         let within = holds.sections(function).remove(&head).unwrap_or_default();
         let unlocks = within.iter().filter(|&node| holds.steps((function, node)).iter().any(|step| step.0 == Operation::Unlock));
         let section = |tail| measured(context, Frontier { function, head, tail }, context.code.flow(function).inside(head, tail, &within));
@@ -121,7 +122,7 @@ pub(super) fn global_sections(holds: &Holds<'_>, points: &BTreeSet<Point>) -> Ve
 /// A region for each node that does not wait, and for each two of one function that only nodes of one kind lie between.
 pub(super) fn spanning(context: &Context<'_>, loops: &Loops, points: &BTreeSet<Point>, is_alike: &dyn Fn(Point) -> bool) -> Vec<Region> {
     let mut points: Vec<Point> = points.iter().copied().filter(|&point| !loops.waits(context, point)).collect();
-    points.sort_by_key(|&(function, node)| (function, context.code.flow(function).rank(node)));
+    points.arrange_by_key(|&(function, node)| (function, context.code.flow(function).rank(node)));
     let mut regions: Vec<Region> = points.iter().map(|&point| single(context, point)).collect();
     for own in points.chunk_by(|a, b| a.0 == b.0) {
         let between = |head: NodeId, tail: NodeId| {

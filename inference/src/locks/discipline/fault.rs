@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::FunctionId;
+use predictor::ordered::Gather;
 
 use super::class::Contexts;
 use super::effects::Reach;
@@ -46,7 +47,7 @@ pub(super) struct Lack {
 
 /// The suspects on some data.
 pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<Lack> {
-    let updated: BTreeSet<Point> = uses.updates().collect();
+    let updated: BTreeSet<Point> = uses.updates().gather();
     let counts = |point: &Point| updated.contains(point) || uses.record().is_none() || !may_be_new(held, *point);
     let (writes, all) = (held.contexts(uses.writes().filter(counts)), held.contexts(uses.points().filter(counts)));
     let (updating, writing) = (unheld(data, &held.contexts(uses.updates())), unheld(data, &writes));
@@ -68,7 +69,7 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
         let holders = functions(&rivals.holding).len().max(1);
         let is_likely = doubts.clone().count() <= 1 && lacking <= holders;
         let score = doubts.fold(holders as f64 / (holders + lacking) as f64, |score, _| score * DOUBTED);
-        let (all, own) = (functions(points), |function| points.iter().copied().filter(|point| point.0 == function).collect());
+        let (all, own) = (functions(points), |function| points.iter().copied().filter(|point| point.0 == function).gather());
         Vec::from_iter(all.iter().map(|&function| Lack {
             fault,
             function,
@@ -92,7 +93,7 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
     if updaters > 1 && tie == Tie::Own {
         let is_helper = |point: &Point| !blamed.contains(&point.0) && !held.holds.locks_any(point.0);
         let helpers =
-            uses.updates().filter(is_helper).filter(|&point| !unheld(data, &held.contexts([point].into_iter())).is_empty()).collect();
+            uses.updates().filter(is_helper).filter(|&point| !unheld(data, &held.contexts([point].into_iter())).is_empty()).gather();
         found
             .extend(rated(Fault::Updates, &helpers, functions(&helpers).len(), &all).into_iter().map(|one| Lack { is_sole: false, ..one }));
     }
@@ -103,14 +104,14 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
 fn unheld(Guarded { held, .. }: Guarded<'_, '_>, contexts: &Contexts) -> BTreeSet<Point> {
     let is_common = |name| contexts.holding.iter().all(|&holder| held.holds.has(name, holder));
     let is_excluded = |point: Point| held.holds.at(point).any(|(_, mutex)| mutex.name.as_ref().is_none_or(is_common));
-    contexts.bare.iter().chain(&contexts.exposed).copied().filter(|&point| !is_excluded(point) && !is_set_up(held, point)).collect()
+    contexts.bare.iter().chain(&contexts.exposed).copied().filter(|&point| !is_excluded(point) && !is_set_up(held, point)).gather()
 }
 
 /// Some nodes as those of the one among their functions through which all are reached.
 fn in_one_function(nesting: &Nesting<'_>, points: &BTreeSet<Point>) -> Option<BTreeSet<Point>> {
     functions(points).into_iter().find_map(|function| {
         let lifted = points.iter().map(|&point| calls_in(nesting, function, point, &mut BTreeSet::new()));
-        Some(lifted.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect())
+        Some(lifted.collect::<Option<Vec<_>>>()?.into_iter().flatten().gather())
     })
 }
 

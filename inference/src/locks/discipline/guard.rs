@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::address::Address;
 use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
+use predictor::ordered::Gather;
 
 use super::class::{Held, calls_by_function};
 use super::holds::Holds;
@@ -42,7 +43,7 @@ pub(super) struct Guarded<'g, 'a> {
 
 impl<'a> Guards<'a> {
     pub(super) fn of(holds: &'a Holds<'a>) -> Self {
-        Self { holds, calls: calls_by_function(holds), held: holds.names().map(|name| (name, OnceCell::new())).collect() }
+        Self { holds, calls: calls_by_function(holds), held: holds.names().map(|name| (name, OnceCell::new())).gather() }
     }
 
     /// The data that have a guard. The other fields of its record get it too, if one exported function makes all their updates: that
@@ -78,7 +79,7 @@ impl<'a> Guards<'a> {
         let written = holds.closest(uses.writes());
         let most = written.values().map(BTreeSet::len).max();
         let usual = written.iter().filter(|(_, functions)| Some(functions.len()) == most).map(|(&guard, _)| guard);
-        let names: BTreeSet<&Address> = usual.chain(holds.closest(uses.points()).into_keys().filter(|guard| is_own(guard))).collect();
+        let names: BTreeSet<&Address> = usual.chain(holds.closest(uses.points()).into_keys().filter(|guard| is_own(guard))).gather();
         let rated = names.into_iter().filter_map(|guard| {
             let held = self.held.get(guard)?.get_or_init(|| Held::of(holds, guard, &self.calls));
             uses.writes().find(|&write| !is_set_up(held, write))?;
@@ -98,9 +99,9 @@ impl<'a> Guards<'a> {
 
 /// The functions that lead to some accesses without a guard.
 fn lacking(held: &Held<'_>, accesses: impl Iterator<Item = Point>) -> BTreeSet<FunctionId> {
-    held.contexts(accesses).bare.into_iter().filter(|&point| !is_set_up(held, point)).map(|point| point.0).collect()
+    held.contexts(accesses).bare.into_iter().filter(|&point| !is_set_up(held, point)).map(|point| point.0).gather()
 }
 
 pub(super) fn functions(points: &BTreeSet<Point>) -> BTreeSet<FunctionId> {
-    points.iter().map(|point| point.0).collect()
+    points.iter().map(|point| point.0).gather()
 }

@@ -11,6 +11,7 @@ use model::ids::{FunctionId, NodeId};
 use model::program::{NodeKind, Place};
 use petgraph::graph::{DiGraph, NodeIndex};
 use petgraph::visit::{DfsPostOrder, Walker};
+use predictor::ordered::{Arrange, Gather, map_of, set_of};
 
 use super::builders::{Builders, builders};
 use super::paths::{Path, Paths, Root, lock_pointer, name};
@@ -106,7 +107,7 @@ impl<'a> Holds<'a> {
 
     fn locking(&self, function: FunctionId) -> Locking {
         let code = &self.nesting.context.code;
-        let mut steps: BTreeMap<NodeId, Steps> = code.points(function).map(|point| (point.1, self.steps_of(point))).collect();
+        let mut steps: BTreeMap<NodeId, Steps> = code.points(function).map(|point| (point.1, self.steps_of(point))).gather();
         let unlocked: Vec<Path> = steps.values().flatten().filter(|step| step.0 == Operation::Unlock).map(|step| step.1.clone()).collect();
         let is_unlocked = |mutex: &Path| unlocked.iter().any(|other| is_alike(mutex, other) || is_vague(other));
         steps.retain(|_, own| {
@@ -122,7 +123,7 @@ impl<'a> Holds<'a> {
             locking.follow(self.nesting.context, function, inherited.clone());
         }
         let returns = code.points(function).filter(|&point| code.node(point).kind == NodeKind::Return);
-        let left: BTreeSet<usize> = returns.filter_map(|point| locking.arriving.get(&point.1)).flatten().copied().collect();
+        let left: BTreeSet<usize> = returns.filter_map(|point| locking.arriving.get(&point.1)).flatten().copied().gather();
         let left = || left.iter().map(|&n| &locking.holds[n]);
         let is_first = |node: NodeId| straight(self, (function, ENTRY)).1.contains(node);
         let mut summary = Steps::new();
@@ -142,7 +143,7 @@ impl<'a> Holds<'a> {
         let is_given = |mutex: &Path| matches!(mutex.root, Root::Parameter(_)) && mutex.offsets.len() == 1;
         summary.extend(locking.steps.values().flatten().filter(|step| step.0 == Operation::Manage && is_given(&step.1)).cloned());
         summary.retain(|(_, mutex)| !matches!(mutex.root, Root::Local(_)));
-        summary.sort();
+        summary.arrange_by(Ord::cmp);
         summary.dedup();
         Locking { summary, ..locking }
     }
@@ -158,7 +159,7 @@ impl<'a> Holds<'a> {
                 _ => Some(Path::unknown(Some(mutex.name.clone()?))),
             };
             let all = callees(context, point).into_iter().flat_map(|callee| &self.functions[callee.index()].summary);
-            return Vec::from_iter(all.filter_map(|(operation, mutex)| Some((*operation, here(mutex)?))).collect::<BTreeSet<_>>());
+            return Vec::from_iter(all.filter_map(|(operation, mutex)| Some((*operation, here(mutex)?))).gather::<BTreeSet<_>>());
         };
         let operation = match operation {
             SyncOp::Lock => Operation::Lock,
@@ -236,7 +237,7 @@ impl<'a> Holds<'a> {
             return Vec::new();
         }
         let paths = self.acquisitions(guard).flat_map(|point| self.steps(point)).filter(|(_, mutex)| mutex.name.as_ref() == Some(guard));
-        let routes: BTreeSet<Address> = paths.filter_map(|(_, mutex)| mutex.route()).filter(|route| route != guard).collect();
+        let routes: BTreeSet<Address> = paths.filter_map(|(_, mutex)| mutex.route()).filter(|route| route != guard).gather();
         [guard.clone()].into_iter().chain(routes).filter(|route| !self.stripes.has(route)).collect()
     }
 
@@ -356,11 +357,11 @@ impl Locking {
         let ended = |held: &BTreeSet<usize>, mutex: &Path| {
             let tests: [&dyn Fn(&Path) -> bool; 3] =
                 [&|own| own.is(mutex), &|own| is_alike(own, mutex), &|own| is_vague(own) || is_vague(mutex)];
-            let mut found = tests.iter().map(|test| BTreeSet::from_iter(held.iter().copied().filter(|&n| test(&holds[n].1))));
+            let mut found = tests.iter().map(|test| set_of(held.iter().copied().filter(|&n| test(&holds[n].1))));
             found.find(|found| !found.is_empty()).unwrap_or_default()
         };
-        let mut arriving = BTreeMap::from([(ENTRY, BTreeSet::new())]);
-        let mut work = BTreeSet::from([flow.rank(ENTRY)]);
+        let mut arriving = map_of([(ENTRY, BTreeSet::new())]);
+        let mut work = set_of([flow.rank(ENTRY)]);
         while let Some((_, node)) = work.pop_first() {
             let mut held = arriving[&node].clone();
             for (_, mutex) in steps.get(&node).into_iter().flatten().filter(|step| step.0 == Operation::Unlock) {
@@ -381,7 +382,7 @@ impl Locking {
         let is_locked_before =
             |node: NodeId, mutex: &Path| holds.iter().any(|(since, own)| flow.rank(*since) < flow.rank(node) && is_alike(own, mutex));
         let unmatched: BTreeSet<&Path> =
-            unmatched.filter(|step| !is_locked_before(step.0, step.2)).map(|step| step.2).filter(is_the_callers).collect();
+            unmatched.filter(|step| !is_locked_before(step.0, step.2)).map(|step| step.2).filter(is_the_callers).gather();
         let unmatched = unmatched.into_iter().cloned().collect();
         arriving.retain(|_, held| !held.is_empty());
         (self.holds, self.arriving) = (holds, arriving);

@@ -1,10 +1,11 @@
 //! Two mutexes that the executed code takes in both orders, where the checker cannot name them: members that are locked through guards or
 //! wrappers. Longer cycles, and two mutexes of one name, are not found.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use model::address::Address;
 use model::program::Place;
+use predictor::ordered::set_of;
 
 use super::holds::{Holds, Operation};
 use crate::observed::code::Point;
@@ -17,7 +18,7 @@ pub(crate) fn inversions(holds: &Holds<'_>) -> Vec<[Point; 2]> {
         let taken = holds.steps(point).iter().filter(|step| step.0 == Operation::Lock).filter_map(|step| step.1.name.as_ref());
         taken.for_each(|name| locks.entry(name).or_default().push(point));
     }
-    let held = |point: Point| BTreeSet::from_iter(holds.names_at(point));
+    let held = |point: Point| set_of(holds.names_at(point));
     let mut nested = BTreeMap::new();
     for (&inner, points) in &locks {
         for point in

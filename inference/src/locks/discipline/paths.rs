@@ -8,6 +8,7 @@ use model::ids::{FunctionId, NodeId, PointerId, SiteKey};
 use model::operation::is_standard_library;
 use model::pointer::{Called, Flow};
 use model::program::{Function, Node, Place};
+use predictor::ordered::Gather;
 
 use crate::context::Context;
 use crate::observed::code::Point;
@@ -138,21 +139,21 @@ impl<'a> Paths<'a> {
         let mut accessors = BTreeMap::<String, Accessor<'a>>::new();
         for function in order {
             let own = &mut all[function.index()];
-            own.accessed = own.results().filter_map(|(result, callee)| Some((result, accessors.get(callee)?.clone()))).collect();
+            own.accessed = own.results().filter_map(|(result, callee)| Some((result, accessors.get(callee)?.clone()))).gather();
             accessors.extend(own.accessor().map(|accessor| (own.function.call_name(), accessor)));
         }
         all
     }
 
     fn of(function: &'a Function, is_alone: &dyn Fn(&Place) -> bool) -> Self {
-        let wrapped = function.pointers.behind.iter().filter(|(place, _)| is_alone(place)).map(|&(_, pointer)| pointer).collect();
+        let wrapped = function.pointers.behind.iter().filter(|(place, _)| is_alone(place)).map(|&(_, pointer)| pointer).gather();
         let named = function.pointers.behind.iter().filter(|(place, _)| !matches!(place, Place::Pointer { .. }));
         let given = |flow: &'a Flow| if let Flow::Call { site, arguments, .. } = flow { Some(((*site)?, &arguments[..])) } else { None };
-        let arguments = function.pointers.flows.iter().filter_map(given).collect();
+        let arguments = function.pointers.flows.iter().filter_map(given).gather();
         Self {
             function,
             origins: Origins::of(function),
-            named: named.map(|(place, pointer)| (*pointer, place)).collect(),
+            named: named.map(|(place, pointer)| (*pointer, place)).gather(),
             arguments,
             wrapped,
             accessed: BTreeMap::new(),

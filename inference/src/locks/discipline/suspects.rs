@@ -3,6 +3,7 @@
 use model::address::Address;
 use model::ids::SiteKey;
 use model::program::Place;
+use predictor::ordered::Arrange;
 
 use super::fault::lacks;
 use super::gaps::after;
@@ -68,6 +69,6 @@ pub(crate) fn suspects(context: &Context<'_>) -> Vec<Suspect> {
             locks: locks.clone(),
         }));
     }
-    found.sort_by(|one, other| other.score.total_cmp(&one.score));
+    found.arrange_by(|one, other| other.score.total_cmp(&one.score));
     found
 }

@@ -10,6 +10,7 @@ use model::hardening::Class;
 use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
 use model::repair::{Key, Risk};
+use predictor::ordered::Gather;
 
 use super::class::{Contexts, Held};
 use super::evidence::{Evidence, Seen};
@@ -269,7 +270,7 @@ pub(super) fn namers<'a>(context: &Context<'_>, wanted: Vec<(&'a Address, Point)
         node,
     };
     let answers = if can_reserve(context) { (context.locator)(&wanted.iter().map(sought).collect::<Vec<_>>()) } else { Vec::new() };
-    wanted.into_iter().zip(answers).filter_map(|(one, is_found)| is_found.then_some(one)).collect()
+    wanted.into_iter().zip(answers).filter_map(|(one, is_found)| is_found.then_some(one)).gather()
 }
 
 /// The nodes that take the mutex, if each use can name it or comes after one that does.

@@ -11,6 +11,7 @@ use model::address::Address;
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::Effect;
 use model::repair::{Key, Risk};
+use predictor::ordered::{Gather, set_of};
 
 use super::class::{Held, calls_by_function};
 use super::extent::spanning;
@@ -64,15 +65,15 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
     let (context, mut groups) = (holds.nesting.context, Vec::new());
     for cluster in clusters(context, uses) {
         let locks = cluster.witnesses.iter().flat_map(|witness| &witness.parties).map(|party| points(context, &party.lock));
-        let locks: BTreeSet<Vec<Point>> = locks.filter(|stack| !stack.is_empty()).collect();
+        let locks: BTreeSet<Vec<Point>> = locks.filter(|stack| !stack.is_empty()).gather();
         let named = |stack: &Vec<Point>| stack.iter().flat_map(|&point| holds.steps(point)).find_map(|(_, mutex)| mutex.name.as_ref());
-        let (names, calls): (BTreeSet<&Address>, _) = (locks.iter().filter_map(named).collect(), calls_by_function(holds));
+        let (names, calls): (BTreeSet<&Address>, _) = (locks.iter().filter_map(named).gather(), calls_by_function(holds));
         let guards = names.into_iter().map(|guard| Held::of(holds, guard, &calls)).collect();
         let repairer = Repairer { context, holds, loops, data: &cluster.data, members: members(holds, &cluster), guards };
         let may_use_mutex = can_reserve(context)
             && !cluster.witnesses.iter().any(|witness| witness.needs_lock)
             && locks.iter().all(|stack| stack.last().is_some_and(|&lock| holds.is_reservable(lock)));
-        let own: BTreeSet<Point> = cluster.witnesses.iter().flat_map(|witness| points(context, &witness.data)).collect();
+        let own: BTreeSet<Point> = cluster.witnesses.iter().flat_map(|witness| points(context, &witness.data)).gather();
         let used = Vec::from_iter(uses.iter().filter(|uses| uses.points().any(|point| own.contains(&point))));
         let subject = used.first().map_or_else(|| "shared data".to_owned(), |uses| source_name(&context.code, uses.place));
         let title = Some(format!("{subject}, which overlapped calls damage"));
@@ -82,7 +83,7 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
             let first = candidates.len();
             candidates.extend(claimed.into_iter().map(|region| candidate(context, region)));
             let enforced = (first..candidates.len()).filter(|&n| candidates[n].region.is_ok()).collect();
-            groups.push(Group { title: title.clone(), candidates: enforced, risks: [Risk::Implicated].into(), ..group });
+            groups.push(Group { title: title.clone(), candidates: enforced, risks: set_of([Risk::Implicated]), ..group });
         }
         groups.extract_if(known.., |group| group.candidates.is_empty()).for_each(drop);
     }
@@ -103,9 +104,9 @@ fn points(context: &Context<'_>, sites: &[SiteKey]) -> Vec<Point> {
 fn clusters<'w>(context: &Context<'w>, uses: &[Uses<'_>]) -> Vec<Cluster<'w>> {
     let mut found: Vec<Cluster<'_>> = Vec::new();
     for witness in context.witnesses {
-        let own = BTreeSet::from_iter(points(context, &witness.data));
+        let own = set_of(points(context, &witness.data));
         let others = uses.iter().filter(|uses| !uses.is_generic && uses.points().any(|point| own.contains(&point))).flat_map(Uses::points);
-        let mut joined = Cluster { witnesses: vec![witness], data: others.chain(own.iter().copied()).collect() };
+        let mut joined = Cluster { witnesses: vec![witness], data: others.chain(own.iter().copied()).gather() };
         for other in Vec::from_iter(found.extract_if(.., |other| !other.data.is_disjoint(&joined.data))) {
             joined.witnesses.extend(other.witnesses);
             joined.data.extend(other.data);
@@ -151,10 +152,10 @@ type Made = (Group, Vec<Region>);
 impl Repairer<'_> {
     /// `None` unless there is one mutex that every party at fault can keep or take.
     fn by_mutex(&self, used: &[&Uses<'_>]) -> Option<Vec<Made>> {
-        let records: BTreeSet<Option<&str>> = used.iter().map(|uses| uses.record()).chain([None]).collect();
+        let records: BTreeSet<Option<&str>> = used.iter().map(|uses| uses.record()).chain([None]).gather();
         let routes: BTreeSet<Address> = match &self.guards[..] {
             [] => BTreeSet::new(),
-            [held] => records.into_iter().flat_map(|record| held.routes(record)).collect(),
+            [held] => records.into_iter().flat_map(|record| held.routes(record)).gather(),
             _ => return None,
         };
         let at_fault = || self.members.iter().filter(|((_, is_at_fault), _)| *is_at_fault).map(|(_, member)| member);
@@ -166,7 +167,7 @@ impl Repairer<'_> {
             let taking = |route| {
                 let names = |point: &Point| namers.contains(&(route, *point));
                 if self.firsts(&member.points).all(|first| names(&first)) {
-                    return Some((Some(route), self.regions(&member.points), self.firsts(&member.points).collect()));
+                    return Some((Some(route), self.regions(&member.points), self.firsts(&member.points).gather()));
                 }
                 let calls: BTreeSet<Point> = member.callers.iter().map(|stack| stack.iter().copied().find(names)).collect::<Option<_>>()?;
                 Some((Some(route), calls.iter().map(|&call| single(self.context, call)).collect(), calls))
@@ -203,7 +204,7 @@ impl Repairer<'_> {
             }
         }
         let sections = self.guards.iter().flat_map(|held| held.contexts(self.data.iter().copied()).holding);
-        let sections = sections.filter(|point| self.context.code.program.function(point.0).refused.is_none()).collect();
+        let sections = sections.filter(|point| self.context.code.program.function(point.0).refused.is_none()).gather();
         for region in spanning(self.context, self.loops, &sections, &|point| self.holds.is_locked(point)) {
             self.cover(&mut group, &region, Effect::Read);
         }
@@ -247,7 +248,7 @@ impl Repairer<'_> {
             barred.extend(points.iter().map(|point| point.1));
             for (tail, interior) in points.iter().filter_map(|&(_, tail)| Some((tail, flow.between(head, tail, &barred)?))) {
                 let next = interior.iter().chain([head]).flat_map(|node| flow.successors(node)).copied();
-                let ends_at: BTreeSet<NodeId> = next.filter(|&node| node != tail && !interior.contains(node)).collect();
+                let ends_at: BTreeSet<NodeId> = next.filter(|&node| node != tail && !interior.contains(node)).gather();
                 found.push(Region {
                     ends_at: ends_at.into_iter().collect(),
                     ..measured(self.context, Frontier { function, head, tail }, interior)
@@ -256,7 +257,7 @@ impl Repairer<'_> {
         }
         // A path may begin at a node that otherwise only ends a region.
         let begins = |point: &Point| found.iter().any(|region| region.frontier.head == point.1);
-        let lone = Vec::from_iter(self.firsts(&points.iter().copied().collect()).filter(|point| !begins(point)));
+        let lone = Vec::from_iter(self.firsts(&points.iter().copied().gather()).filter(|point| !begins(point)));
         found.extend(lone.into_iter().map(|point| single(self.context, point)));
         found
     }

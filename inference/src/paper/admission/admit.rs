@@ -15,6 +15,7 @@ use model::ids::{SiteKey, VariableId};
 use model::pair::Atomicity;
 use model::plan::confidence;
 use model::profile::{LockName, PairEvidence, PairKey, SiteEvidence};
+use predictor::ordered::{Arrange, Gather, set_of};
 
 use super::spin::refuse_spins;
 use super::weaken::weakened;
@@ -49,7 +50,7 @@ pub fn admit(facts: &Facts<'_>, config: &Config) -> Admission {
     let meetings = Meetings::of(facts.evidence, facts.variables, |locks| trusted(facts, locks));
     let observed_variables = groups.keys().map(|(variable, ..)| *variable).collect();
     let mut writing = Touching::of(facts.calls, facts.accesses, Touch::Writes, &observed_variables);
-    let observed = groups.iter().map(|(&place, group)| (place, group.evidence.atomicity)).collect();
+    let observed = groups.iter().map(|(&place, group)| (place, group.evidence.atomicity)).gather();
     let weakened = match config.reads {
         Reads::Shared => weakened(facts, &mut writing, &observed),
         Reads::AsSeen => BTreeSet::new(),
@@ -58,7 +59,7 @@ pub fn admit(facts: &Facts<'_>, config: &Config) -> Admission {
         sort_group(facts, config, place, &group, &meetings, &weakened, &mut admission);
     }
     refuse_spins(facts, &mut writing, &mut admission);
-    admission.refused.sort();
+    admission.refused.arrange_by(Ord::cmp);
     admission.refused.dedup();
     admission
 }
@@ -179,7 +180,7 @@ fn group(facts: &Facts<'_>, admission: &mut Admission) -> (BTreeMap<Place, Group
                     group.runs = group.runs.max(*runs);
                     group.accesses.extend([key.first, key.second]);
                 })
-                .or_insert_with(|| Group { evidence: evidence.clone(), runs: *runs, accesses: BTreeSet::from([key.first, key.second]) });
+                .or_insert_with(|| Group { evidence: evidence.clone(), runs: *runs, accesses: set_of([key.first, key.second]) });
         }
     }
     (groups, sundered)
@@ -202,7 +203,7 @@ fn common_locks(facts: &Facts<'_>) -> BTreeMap<VariableId, BTreeSet<LockName>> {
 
 fn trusted(facts: &Facts<'_>, locks: &BTreeSet<LockName>) -> BTreeSet<LockName> {
     let numbered = |lock: &LockName| matches!(lock, LockName::Other(_));
-    locks.iter().filter(|lock| facts.evidence.runs <= 1 || !numbered(lock)).cloned().collect()
+    locks.iter().filter(|lock| facts.evidence.runs <= 1 || !numbered(lock)).cloned().gather()
 }
 
 fn shared_variables(facts: &Facts<'_>) -> Set<VariableId> {

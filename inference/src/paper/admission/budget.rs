@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use model::ids::VariableId;
 use model::pair::Atomicity;
+use predictor::ordered::Gather;
 
 use super::pair::{Admission, AdmittedPair};
 use crate::paper::facts::Facts;
@@ -21,7 +22,7 @@ pub fn enforce(facts: &Facts<'_>, budget: Budget, admission: &mut Admission) -> 
     let runs = u64::from(facts.evidence.runs.max(1));
     let costs = costs(facts, admission);
     let hot: BTreeMap<VariableId, u64> =
-        costs.into_iter().filter(|&(_, cost)| cost > budget.free * runs && cost * 1000 > all * budget.per_mille).collect();
+        costs.into_iter().filter(|&(_, cost)| cost > budget.free * runs && cost * 1000 > all * budget.per_mille).gather();
     let share = |cost: u64| (cost * 100).checked_div(all).unwrap_or_default();
     let refused: Vec<(AdmittedPair, String)> = admission
         .pairs

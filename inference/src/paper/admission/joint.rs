@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 
 use model::ids::{FunctionId, NodeId};
 use model::pair::Atomicity;
+use predictor::ordered::{Arrange, Gather};
 
 use super::pair::{Admission, AdmittedPair};
 use crate::paper::evidence::correlate::Correlated;
@@ -45,12 +46,12 @@ pub fn gather(facts: &Facts<'_>, admission: &mut Admission) {
 /// The nodes at which some pair of the set was seen with a remote write in between.
 fn interleaved(facts: &Facts<'_>, observed: &Observed<'_>) -> BTreeSet<(FunctionId, NodeId)> {
     let weak = observed.pairs.iter().filter(|(_, (evidence, _))| evidence.atomicity == Atomicity::None);
-    weak.flat_map(|(key, _)| [key.head, key.tail]).filter_map(|site| facts.sites.get(&site).copied()).collect()
+    weak.flat_map(|(key, _)| [key.head, key.tail]).filter_map(|site| facts.sites.get(&site).copied()).gather()
 }
 
 /// Sorts pairs, and makes one of those that came to name the same ends.
 fn merge(pairs: &mut Vec<AdmittedPair>) {
-    pairs.sort_by_key(|pair| (pair.variable, pair.function, pair.head, pair.tail));
+    pairs.arrange_by_key(|pair| (pair.variable, pair.function, pair.head, pair.tail));
     pairs.dedup_by(|next, kept| {
         let place = |pair: &AdmittedPair| (pair.variable, pair.function, pair.head, pair.tail);
         let same = place(next) == place(kept);

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Atomicity;
 use model::plan::Refused;
+use predictor::ordered::{Arrange, Gather};
 
 use crate::base::sets::Set;
 use crate::paper::facts::{Facts, node_text};
@@ -82,13 +83,13 @@ pub struct Admission {
 impl Admission {
     /// Moves pairs to the refused ones.
     pub fn give_up(&mut self, facts: &Facts<'_>, refused: &[(AdmittedPair, String)]) {
-        let gone: BTreeSet<_> = refused.iter().map(|(pair, _)| pair.key()).collect();
+        let gone: BTreeSet<_> = refused.iter().map(|(pair, _)| pair.key()).gather();
         self.pairs.retain(|pair| !gone.contains(&pair.key()));
         for (pair, why) in refused {
             let ends = (node_text(facts, pair.function, pair.head), node_text(facts, pair.function, pair.tail));
             self.refused.push(refusal(facts, Some(pair.variable), ends, pair.seen, why));
         }
-        self.refused.sort();
+        self.refused.arrange_by(Ord::cmp);
     }
 }
 

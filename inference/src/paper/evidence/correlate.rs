@@ -17,6 +17,7 @@ use model::ids::{SiteKey, VariableId};
 use model::pair::Rw;
 use model::profile::Evidence;
 use model::program::{Place, Program};
+use predictor::ordered::{Arrange, Gather, set_of};
 
 use super::exposure::Exposure;
 use crate::calls::early::Early;
@@ -107,7 +108,7 @@ pub fn candidates(subject: &Subject, evidence: &Evidence, thresholds: &Threshold
         .filter(|(x, y, _)| x < y && offers(&exposure, *x) && offers(&exposure, *y))
         .filter_map(|&(x, y, _)| Some((mined.strength(x, y, thresholds).filter(|found| enough(*found, thresholds))?, x, y)))
         .collect();
-    pairs.sort_by_key(|&(strength, x, y)| (std::cmp::Reverse(strength), x, y));
+    pairs.arrange_by_key(|&(strength, x, y)| (std::cmp::Reverse(strength), x, y));
     pairs.dedup();
     let mut groups: Vec<BTreeSet<VariableId>> = Vec::new();
     for (_, x, y) in pairs {
@@ -116,8 +117,8 @@ pub fn candidates(subject: &Subject, evidence: &Evidence, thresholds: &Threshold
         if a.is_some() && a == b {
             continue;
         }
-        let group = |place: Option<usize>, v| place.map_or_else(|| BTreeSet::from([v]), |place| groups[place].clone());
-        let joint: BTreeSet<VariableId> = group(a, x).union(&group(b, y)).copied().collect();
+        let group = |place: Option<usize>, v| place.map_or_else(|| set_of([v]), |place| groups[place].clone());
+        let joint: BTreeSet<VariableId> = group(a, x).union(&group(b, y)).copied().gather();
         if joint.len() <= thresholds.members.min(MOST_MEMBERS)
             && is_clique(&joint, &mined, thresholds)
             && layout(&joint, &variables).is_some()
@@ -253,7 +254,7 @@ fn layout(group: &BTreeSet<VariableId>, variables: &Variables) -> Option<Layout>
     if places().all(|place| matches!(place, Place::Global { .. } | Place::GlobalElement { .. } | Place::Pointer { .. })) {
         return Some(Layout::Globals);
     }
-    let records: BTreeSet<&str> = group.iter().filter_map(|&v| variables.field_of(v)).map(|(record, _)| record).collect();
+    let records: BTreeSet<&str> = group.iter().filter_map(|&v| variables.field_of(v)).map(|(record, _)| record).gather();
     let (&record, rest) = (records.first()?, records.len() - 1);
     let elements = places().any(|place| matches!(place, Place::GlobalElement { .. }));
     (rest == 0 && !elements && group.iter().all(|&v| variables.field_of(v).is_some())).then(|| Layout::Objects(record.to_owned()))
@@ -263,7 +264,7 @@ fn layout(group: &BTreeSet<VariableId>, variables: &Variables) -> Option<Layout>
 fn watch_list(groups: &[BTreeSet<VariableId>], variables: &Variables, program: &Program) -> Candidates {
     let mut sets: Vec<(CorrelatedSet, &BTreeSet<VariableId>, Layout)> =
         groups.iter().filter_map(|group| Some((name(group, variables)?, group, layout(group, variables)?))).collect();
-    sets.sort_by(|(a, ..), (b, ..)| a.cmp(b));
+    sets.arrange_by(|(a, ..), (b, ..)| a.cmp(b));
     sets.truncate(MOST_SETS);
     let mut watched = Vec::new();
     for (number, (_, group, layout)) in sets.iter().enumerate() {
@@ -286,7 +287,7 @@ fn watch_list(groups: &[BTreeSet<VariableId>], variables: &Variables, program: &
             }
         }
     }
-    watched.sort();
+    watched.arrange_by(Ord::cmp);
     watched.dedup();
     Candidates { sets: sets.into_iter().map(|(set, _, _)| set).collect(), watched }
 }
@@ -365,7 +366,7 @@ pub fn join(program: &Program, variables: &mut Variables, evidence: &Evidence, t
     }
     // What was watched most first, and of that the larger sets: what is known grows from run to run, and so may sets.
     let weight = |set: &Correlated| (set.runs, set.members.len(), set.strength);
-    known.sort_by(|a, b| weight(b).cmp(&weight(a)).then_with(|| a.set.cmp(&b.set)));
+    known.arrange_by(|a, b| weight(b).cmp(&weight(a)).then_with(|| a.set.cmp(&b.set)));
     for correlated in known {
         if joined.sets.iter().all(|other| other.members.is_disjoint(&correlated.members)) {
             let variable = variables.unite(&correlated.members);

@@ -15,6 +15,7 @@ use model::pair::{Atomicity, Meeting, Rw};
 use model::profile::{Evidence, LockName};
 use model::program::Place;
 use model::recording::Drop;
+use predictor::ordered::Gather;
 
 use crate::variables::variable::Variables;
 
@@ -49,7 +50,7 @@ impl<'a> Meetings<'a> {
                 of_variable.entry(variable).or_default().push((site, locks.clone()));
             }
         }
-        let ends = evidence.sites.keys().copied().filter(|&site| variables.gives_back(site)).collect();
+        let ends = evidence.sites.keys().copied().filter(|&site| variables.gives_back(site)).gather();
         Self { evidence, ends, whole: !evidence.dropped.contains_key(Drop::TableFull.text()), of_variable }
     }
 

@@ -19,6 +19,7 @@ use model::ids::{FunctionId, NodeId, SiteKey, VariableId};
 use model::pair::{Mode, Rw};
 use model::profile::Evidence;
 use model::program::{Callee, NodeKind};
+use predictor::ordered::Arrange;
 
 use super::Counts;
 use crate::base::flow::Flow;
@@ -65,7 +66,7 @@ pub(crate) fn lifts(facts: &Facts<'_>, counts: &Counts, placements: &Placements)
         let flow = &facts.flows[function.index()];
         let loops = loops.entry(function).or_insert_with(|| {
             let mut loops: Vec<_> = flow.loops().into_iter().collect();
-            loops.sort_by_key(|(header, body)| (core::cmp::Reverse(body.len()), *header));
+            loops.arrange_by_key(|(header, body)| (core::cmp::Reverse(body.len()), *header));
             loops
         });
         let view = View { facts, counts, arrivals: &arrivals, function, flow, variable, placement };

@@ -6,6 +6,7 @@ use model::ids::{FunctionId, NodeId, SiteKey};
 use model::plan::Saving;
 use model::profile::Evidence;
 use model::program::Program;
+use predictor::ordered::Gather;
 
 use crate::config::Optimization;
 use crate::paper::placement::Placements;
@@ -22,7 +23,7 @@ impl Counts {
     /// Collects them.
     #[must_use]
     pub fn of(evidence: &Evidence) -> Self {
-        let mut by_site: BTreeMap<SiteKey, u64> = evidence.sites.iter().map(|(&site, known)| (site, known.seen)).collect();
+        let mut by_site: BTreeMap<SiteKey, u64> = evidence.sites.iter().map(|(&site, known)| (site, known.seen)).gather();
         for (pair, (known, _)) in &evidence.pairs {
             for end in [pair.head, pair.tail] {
                 let count = by_site.entry(end).or_default();

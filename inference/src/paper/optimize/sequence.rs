@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::{FunctionId, NodeId};
 use model::pair::Mode;
 use model::program::NodeKind;
+use predictor::ordered::Gather;
 
 use super::Counts;
 use super::lift::Lift;
@@ -56,7 +57,7 @@ struct Ways {
 /// All regions that are worth holding on to, spot by spot.
 pub(crate) fn sequences(facts: &Facts<'_>, counts: &Counts, placements: &Placements) -> Vec<Lift> {
     let taken: BTreeSet<(Spot, NodeId)> =
-        placements.spots.iter().flat_map(|(&spot, placement)| placement.acquires.keys().map(move |&node| (spot, node))).collect();
+        placements.spots.iter().flat_map(|(&spot, placement)| placement.acquires.keys().map(move |&node| (spot, node))).gather();
     let mut by_function: BTreeMap<FunctionId, BTreeSet<(Spot, NodeId)>> = BTreeMap::new();
     for (spot, node) in taken {
         by_function.entry(spot.1).or_default().insert((spot, node));
@@ -71,7 +72,7 @@ pub(crate) fn sequences(facts: &Facts<'_>, counts: &Counts, placements: &Placeme
         }
         let ways: Vec<Ways> = placement.edges.keys().filter_map(|&(from, to)| view.ways(from, to)).collect();
         let kept = view.complete(ways.into_iter().filter(|ways| ways.to.iter().any(often)).collect());
-        let saved: BTreeSet<NodeId> = kept.iter().flat_map(|ways| ways.to.iter().copied()).collect();
+        let saved: BTreeSet<NodeId> = kept.iter().flat_map(|ways| ways.to.iter().copied()).gather();
         let executions = saved.iter().filter_map(|&node| counts.of_node(facts.program, spot.1, node)).sum::<u64>() / counts.runs;
         let constraints = |ways: &Ways| -> Vec<Constraint> {
             let one = |&tail: &NodeId| {
@@ -124,14 +125,14 @@ impl View<'_> {
         let actions = self.placement.edges.get(&(from, to))?;
         let holds = self.placement.running.get(&from).filter(|holds| !holds.none)?;
         let is_released = |label: &NodeId| actions.get(label) == Some(&EdgeAction::Release);
-        let modes: BTreeSet<Mode> = holds.labels.values().flat_map(|strength| [strength.least, strength.most]).collect();
+        let modes: BTreeSet<Mode> = holds.labels.values().flat_map(|strength| [strength.least, strength.most]).gather();
         (holds.labels.keys().all(is_released) && modes.len() == 1).then(|| modes.first().copied()).flatten()
     }
 
     /// Those whose acquisitions are all reached in no other way than with the lock held.
     fn complete(&self, mut all: Vec<Ways>) -> Vec<Ways> {
         loop {
-            let edges: BTreeSet<(NodeId, NodeId)> = all.iter().flat_map(|ways| ways.edges.iter().copied()).collect();
+            let edges: BTreeSet<(NodeId, NodeId)> = all.iter().flat_map(|ways| ways.edges.iter().copied()).gather();
             let is_known = |&from: &NodeId, to: NodeId| !self.flow.is_reachable(from) || edges.contains(&(from, to));
             let is_closed = |node: NodeId| self.flow.predecessors(node).iter().all(|from| is_known(from, node));
             let before = all.len();

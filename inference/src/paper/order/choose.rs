@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, NodeId, SiteKey, VariableId};
 use model::profile::Evidence;
+use predictor::ordered::Gather;
 
 use super::Tangle;
 use super::graph::{LockKey, OrderGraph, Rank};
@@ -24,7 +25,7 @@ impl Heat {
     #[must_use]
     pub fn of(evidence: &Evidence) -> Self {
         let runs = u64::from(evidence.runs.max(1));
-        let mut by_site: BTreeMap<SiteKey, u64> = evidence.sites.iter().map(|(&site, known)| (site, known.seen / runs)).collect();
+        let mut by_site: BTreeMap<SiteKey, u64> = evidence.sites.iter().map(|(&site, known)| (site, known.seen / runs)).gather();
         for (pair, (known, _)) in &evidence.pairs {
             for end in [pair.head, pair.tail] {
                 let heat = by_site.entry(end).or_default();
@@ -52,8 +53,8 @@ pub fn rank(facts: &Facts<'_>, heat: &Heat, tangles: &[Tangle], graph: &OrderGra
             *weights.entry((held, acquired)).or_default() += cost;
         }
     }
-    let order = tangles.iter().flat_map(|tangle| sequence(tangle.variables().collect(), &weights));
-    order.zip(0..).collect()
+    let order = tangles.iter().flat_map(|tangle| sequence(tangle.variables().gather(), &weights));
+    order.zip(0..).gather()
 }
 
 /// The sums of the weights of the edges out of and into a variable that is still to be placed.
@@ -66,7 +67,7 @@ struct Balance {
 /// One tangle's variables in order.
 fn sequence(mut left: BTreeSet<VariableId>, weights: &BTreeMap<(VariableId, VariableId), i64>) -> Vec<VariableId> {
     let mut neighbors: BTreeMap<VariableId, Vec<(VariableId, Balance)>> = BTreeMap::new();
-    let mut balance: BTreeMap<VariableId, Balance> = left.iter().map(|&variable| (variable, Balance::default())).collect();
+    let mut balance: BTreeMap<VariableId, Balance> = left.iter().map(|&variable| (variable, Balance::default())).gather();
     for &variable in &left {
         for (&(_, other), &weight) in weights.range((variable, VariableId(0))..=(variable, VariableId(u32::MAX))) {
             if left.contains(&other) {
@@ -78,8 +79,8 @@ fn sequence(mut left: BTreeSet<VariableId>, weights: &BTreeMap<(VariableId, Vari
         }
     }
     let key = |variable: VariableId, b: Balance| (b.into == 0, b.out - b.into, core::cmp::Reverse(variable));
-    let mut sinks: BTreeSet<VariableId> = left.iter().copied().filter(|variable| balance[variable].out == 0).collect();
-    let mut queue: BTreeSet<_> = left.iter().map(|&variable| key(variable, balance[&variable])).collect();
+    let mut sinks: BTreeSet<VariableId> = left.iter().copied().filter(|variable| balance[variable].out == 0).gather();
+    let mut queue: BTreeSet<_> = left.iter().map(|&variable| key(variable, balance[&variable])).gather();
     let (mut front, mut back): (Vec<VariableId>, Vec<VariableId>) = (Vec::new(), Vec::new());
     while !left.is_empty() {
         // All sinks there are, or else the best source.

@@ -7,6 +7,7 @@ use model::pair::Mode;
 use model::program::Program;
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
+use predictor::ordered::{Arrange, Gather};
 
 use crate::base::flow::Flow;
 use crate::calls::graph::Calls;
@@ -96,7 +97,7 @@ impl OrderGraph {
         found.sort_unstable();
         found.dedup();
         let runs = found.chunk_by(|a, b| a.0 == b.0).filter_map(|run| Some((run.first()?.0, run)));
-        Self { edges: runs.map(|(edge, run)| (edge, run.iter().map(|(_, witness)| *witness).collect())).collect() }
+        Self { edges: runs.map(|(edge, run)| (edge, run.iter().map(|(_, witness)| *witness).collect())).gather() }
     }
 
     /// The locks of each cycle of waits, largest sets that wait on each other: for each component, its edges.
@@ -127,7 +128,7 @@ impl OrderGraph {
                 found.into_iter().map(|index| *edges[index]).collect()
             })
             .collect();
-        cycles.sort();
+        cycles.arrange_by(Ord::cmp);
         cycles
     }
 }

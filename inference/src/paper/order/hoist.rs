@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
+use predictor::ordered::Gather;
 
 use super::{Edge, LockKey, OrderFacts, OrderGraph, Rank, Witness, region};
 use crate::config::Config;
@@ -116,6 +117,6 @@ fn hoisted(
 
 pub(crate) fn stuck_at(graph: &OrderGraph, cycles: &[Vec<Edge>], variable: VariableId, why: String) -> Stuck {
     let held = cycles.iter().flatten().filter(|edge| edge.held == LockKey::Injected(variable));
-    let spans = held.flat_map(|edge| &graph.edges[edge]).map(|witness| (witness.function, witness.at)).collect();
+    let spans = held.flat_map(|edge| &graph.edges[edge]).map(|witness| (witness.function, witness.at)).gather();
     Stuck { variable, spans, why }
 }

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use model::program::Program;
+use predictor::ordered::Gather;
 
 use super::{Edge, LockKey, OrderGraph, Witness};
 use crate::base::name::source_name;
@@ -49,13 +50,13 @@ impl ProgramCycle {
         let mut nestings: Vec<Nesting> = cycle.iter().filter_map(nesting).collect();
         nestings.sort_unstable();
         nestings.dedup_by_key(|nesting| (nesting.held, nesting.acquired));
-        Self { locks: cycle.iter().filter_map(|edge| program(edge.held)).collect(), nestings }
+        Self { locks: cycle.iter().filter_map(|edge| program(edge.held)).gather(), nestings }
     }
 
     /// As far as the skeleton of the order tells.
     #[must_use]
     pub fn of_tangle(locks: &[LockKey]) -> Self {
-        Self { locks: locks.iter().filter_map(|&lock| program(lock)).collect(), nestings: Vec::new() }
+        Self { locks: locks.iter().filter_map(|&lock| program(lock)).gather(), nestings: Vec::new() }
     }
 
     /// What a user must know.

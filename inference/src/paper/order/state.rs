@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, VariableId};
 use model::pair::Mode;
+use predictor::ordered::Gather;
 
 use super::graph::OrderFacts;
 use super::local::{Local, Takes};
@@ -33,7 +34,7 @@ impl<'a> Order<'a> {
             }
         }
         let mut order = Self { facts, locals: vec![Takes::default(); facts.program.functions.len()], takers };
-        order.look_at(placements, &(0..facts.program.functions.len()).map(FunctionId::new).collect());
+        order.look_at(placements, &(0..facts.program.functions.len()).map(FunctionId::new).gather());
         order
     }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use model::ids::{FunctionId, LockId, NodeId, VariableId};
 use model::pair::Mode;
 use model::plan::{Action, Lock, PLAN_SCHEMA, Plan, PlannedPair};
+use predictor::ordered::Arrange;
 
 use crate::paper::admission::pair::{Admission, AdmittedPair};
 use crate::paper::facts::{Facts, node_text};
@@ -30,7 +31,7 @@ pub fn plan(facts: &Facts<'_>, admission: &Admission, placements: &Placements, o
                 operations.extend(operations_of(facts.program.function(function), placement, &mut labels));
                 cost += cost_of(facts, function, placement);
             }
-            operations.sort();
+            operations.arrange_by(Ord::cmp);
             Lock {
                 id: LockId::new(l),
                 enabled: true,

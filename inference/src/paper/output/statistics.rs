@@ -7,6 +7,7 @@ use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Atomicity;
 use model::plan::Plan;
 use model::program::{Place, Program};
+use predictor::ordered::Gather;
 
 use super::emit;
 use crate::paper::admission::pair::Admission;
@@ -118,7 +119,7 @@ fn precision(facts: &Facts<'_>, admission: &Admission) -> String {
 
 /// Accesses that get no lock because they come before all threads.
 fn early(facts: &Facts<'_>, resolution: &Resolution) -> usize {
-    let locked: BTreeSet<VariableId> = resolution.order.iter().copied().collect();
+    let locked: BTreeSet<VariableId> = resolution.order.iter().copied().gather();
     let of_function = |function: FunctionId| facts.accesses.of_function(function).filter(move |(node, _)| facts.early.has(function, *node));
     let all = (0..facts.program.functions.len()).map(FunctionId::new).flat_map(of_function);
     all.filter(|(_, access)| locked.contains(&access.variable)).count()

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
+use predictor::ordered::Gather;
 
 use crate::base::flow::Flow;
 use crate::calls::graph::Calls;
@@ -113,7 +114,7 @@ fn placed(
     let constraints = placements.constraints.get(&spot).unwrap_or(&empty);
     let covers_calls = !constraints.list.is_empty();
     let modes = calls.of_function(function).filter(|(_, callees)| covers_calls && strong.any(callees, variable));
-    let modes = modes.map(|(node, _)| (node, Mode::X)).collect();
+    let modes = modes.map(|(node, _)| (node, Mode::X)).gather();
     let accesses = demands.get(&spot).unwrap_or(&none);
     let between_writes = if placements.sets.contains(&variable) { BetweenWrites::Nobody } else { BetweenWrites::Readers };
     let (flow, optimizations) = (&flows[function.index()], placements.optimizations);

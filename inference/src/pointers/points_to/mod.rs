@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, PointerId, SiteKey};
 use model::program::{Place, Program};
+use predictor::ordered::{Arrange, Gather};
 
 use classes::{Cell, ObjectId};
 use solve::solve;
@@ -68,10 +69,10 @@ impl PointsTo {
             let symbols = solver.classes.symbols(cell).to_vec();
             let functions = solver.functions(cell);
             let globals = symbols.iter().filter(|number| !functions.contains(number));
-            let globals = globals.map(|&number| solver.names[number as usize].to_owned()).collect();
-            classes.push(Class { places: places.into_iter().cloned().collect(), whole, globals, object: object.0, offset });
+            let globals = globals.map(|&number| solver.names[number as usize].to_owned()).gather();
+            classes.push(Class { places: places.into_iter().cloned().gather(), whole, globals, object: object.0, offset });
         }
-        classes.sort();
+        classes.arrange_by(Ord::cmp);
         let mut of_place: BTreeMap<Place, BTreeSet<usize>> = BTreeMap::new();
         for (index, class) in classes.iter().enumerate() {
             for place in &class.places {

@@ -6,6 +6,7 @@ use model::external::{PointerEffect as Effect, pointer_effects};
 use model::ids::{PointerId, SiteKey};
 use model::pointer::{Called, Flow, Pointers};
 use model::program::Program;
+use predictor::ordered::Gather;
 
 use super::classes::{Cell, Classes};
 
@@ -249,13 +250,13 @@ impl<'a> Solver<'a> {
     /// Whether functions of the program lie in a cell, by their numbers.
     pub(super) fn functions(&mut self, cell: Cell) -> BTreeSet<u32> {
         let all = self.classes.symbols(cell).to_vec();
-        all.into_iter().filter(|&number| self.bodies.contains_key(self.names[number as usize])).collect()
+        all.into_iter().filter(|&number| self.bodies.contains_key(self.names[number as usize])).gather()
     }
 
     /// Functions that were handed to code of which nothing is known, which may give them to anybody.
     pub(super) fn leaked(&mut self) -> BTreeSet<u32> {
         let handed: Vec<Cell> = self.handed.iter().map(|(cell, _)| *cell).collect();
-        handed.into_iter().flat_map(|cell| self.functions(cell)).collect()
+        handed.into_iter().flat_map(|cell| self.functions(cell)).gather()
     }
 
     /// Unknown functions call those that they are given with what they are given behind them.

@@ -336,7 +336,7 @@ impl Effects {
             }
             work.extend(node.successors.iter().map(|&to| (to, held.clone())));
         }
-        states.into_iter().map(|(at, sets)| (at, sets.into_iter().flatten().gather())).gather()
+        states.into_iter().map(|(at, sets)| (at, sets.into_iter().flatten().collect())).collect()
     }
 
     /// The locks of the program that a node takes, how, and whether it waits for them: for none with another one of these held.
@@ -426,7 +426,7 @@ fn raise<K: Ord>(modes: &mut BTreeMap<K, Mode>, key: K, mode: Mode) {
 }
 
 fn distinct(functions: impl Iterator<Item = usize>) -> Vec<usize> {
-    functions.gather::<BTreeSet<_>>().into_iter().collect()
+    functions.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// The places of all locks of the program, sorted.

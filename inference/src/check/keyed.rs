@@ -95,7 +95,7 @@ pub(super) fn entangled(
 
 /// The reasons of the edges on cycles, and the injected locks in the components of these.
 fn on_cycles(edges: &[(Edge, Option<LockId>)]) -> BTreeSet<LockId> {
-    let locks = Vec::from_iter(edges.iter().flat_map(|&((held, taken), _)| [held, taken]).gather::<BTreeSet<_>>());
+    let locks = Vec::from_iter(edges.iter().flat_map(|&((held, taken), _)| [held, taken]).collect::<BTreeSet<_>>());
     let number = |lock: &AnyLock| locks.partition_point(|other| other < lock);
     let mut successors = vec![Vec::new(); locks.len()];
     edges.iter().for_each(|((held, taken), _)| successors[number(held)].push(number(taken)));

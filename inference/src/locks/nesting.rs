@@ -159,7 +159,7 @@ impl<'a> Nesting<'a> {
         }
         let predecessors = |(function, node): Point| self.context.code.flow(function).predecessors(node).iter().copied();
         let mut held: BTreeSet<Point> =
-            carried.iter().filter(|(point, from)| predecessors(**point).all(|node| from.contains(node))).map(|(point, _)| *point).gather();
+            carried.iter().filter(|(point, from)| predecessors(**point).all(|node| from.contains(node))).map(|(point, _)| *point).collect();
         loop {
             let is_held_after = |point: Point| held.contains(&point) || group.usage.get(&point).is_some_and(|usage| usage.acquires);
             let lost: Vec<Point> =

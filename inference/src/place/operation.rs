@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::NodeId;
 use model::pair::Mode;
-use predictor::ordered::{Gather, map_of, set_of};
+use predictor::ordered::{Gather, map_of};
 
 use super::constraint::{ConstraintId, Constraints};
 use crate::base::flow::Flow;
@@ -343,8 +343,8 @@ fn may_be_strong(_demand: &Demand<'_>, decisions: &Decisions) -> bool {
 fn follow_holds(demand: &Demand<'_>, edges: &BTreeMap<(NodeId, NodeId), BTreeMap<NodeId, EdgeAction>>, placement: &mut Placement) {
     let flow = demand.flow;
     let Some(entry) = flow.nodes().next() else { return };
-    let mut arriving: BTreeMap<NodeId, Holds> = map_of([(entry, Holds { none: true, labels: BTreeMap::new() })]);
-    let mut work = set_of([(flow.rank(entry), entry)]);
+    let mut arriving: BTreeMap<NodeId, Holds> = BTreeMap::from([(entry, Holds { none: true, labels: BTreeMap::new() })]);
+    let mut work = BTreeSet::from([(flow.rank(entry), entry)]);
     while let Some((_, node)) = work.pop_first() {
         let now = hold_running(placement, node, &arriving[&node]);
         for &to in flow.successors(node) {

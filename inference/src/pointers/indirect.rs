@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::SyncOp;
 use model::program::{Call, Callee, NodeKind, Place, Program};
-use predictor::ordered::Gather;
 
 use super::points_to::PointsTo;
 
@@ -67,17 +66,17 @@ fn locks(program: &Program, points_to: &PointsTo) -> BTreeMap<Place, Place> {
         NodeKind::Call(call) => locks_of(call),
         _ => &[],
     });
-    let used: BTreeSet<&Place> = calls.gather();
+    let used: BTreeSet<&Place> = calls.collect();
     let mut leaders: BTreeMap<Place, Place> = BTreeMap::new();
     let pointers = || used.iter().copied().filter(|place| matches!(place, Place::Pointer { .. }));
     let unknown: Vec<&Place> = pointers().filter(|&place| points_to.of_place(place).next().is_none()).collect();
     for pointer in pointers() {
         let same = points_to.of_place(pointer).flat_map(|class| &class.places).filter(|place| used.contains(place));
         let same = same.chain(unknown.iter().copied().filter(|_| unknown.contains(&pointer)));
-        let all: BTreeSet<Place> = same.chain([pointer]).map(|place| leader(&leaders, place).clone()).gather();
+        let all: BTreeSet<Place> = same.chain([pointer]).map(|place| leader(&leaders, place).clone()).collect();
         let is_named = |place: &&Place| !matches!(place, Place::Pointer { .. });
         let several = all.iter().filter(is_named).count() > 1;
-        let all: BTreeSet<Place> = all.into_iter().filter(|place| !several || !is_named(&place)).gather();
+        let all: BTreeSet<Place> = all.into_iter().filter(|place| !several || !is_named(&place)).collect();
         // Pointers sort behind names.
         if let Some(least) = all.first() {
             for other in all.iter().filter(|other| *other != least) {
@@ -86,7 +85,7 @@ fn locks(program: &Program, points_to: &PointsTo) -> BTreeMap<Place, Place> {
         }
     }
     let flat: Vec<Place> = leaders.keys().cloned().collect();
-    flat.into_iter().map(|place| (place.clone(), leader(&leaders, &place).clone())).gather()
+    flat.into_iter().map(|place| (place.clone(), leader(&leaders, &place).clone())).collect()
 }
 
 fn leader<'a>(leaders: &'a BTreeMap<Place, Place>, mut place: &'a Place) -> &'a Place {

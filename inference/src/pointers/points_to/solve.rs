@@ -250,7 +250,7 @@ impl<'a> Solver<'a> {
     /// Whether functions of the program lie in a cell, by their numbers.
     pub(super) fn functions(&mut self, cell: Cell) -> BTreeSet<u32> {
         let all = self.classes.symbols(cell).to_vec();
-        all.into_iter().filter(|&number| self.bodies.contains_key(self.names[number as usize])).gather()
+        all.into_iter().filter(|&number| self.bodies.contains_key(self.names[number as usize])).collect()
     }
 
     /// Functions that were handed to code of which nothing is known, which may give them to anybody.

@@ -2,6 +2,7 @@
 //!
 //! Nothing is renumbered or moved, so what is not understood stays valid: the tables that grow are written anew at the end of the file.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use object::LittleEndian as LE;
@@ -135,10 +136,11 @@ impl Object {
         }
     }
 
-    /// Takes a prefix off the names of the imports that have it.
-    pub(super) fn shorten_imports(&mut self, prefix: &str) {
+    /// Takes a prefix off the names of the imports that have it, unless the rest is one of `except`.
+    pub(super) fn shorten_imports(&mut self, prefix: &str, except: &BTreeSet<String>) {
+        let is_due = |name: &str| name.strip_prefix(prefix).is_some_and(|rest| !except.contains(rest));
         let length = u32::try_from(prefix.len()).expect("a short prefix");
-        for symbol in self.imports().filter_map(|(symbol, name)| name.starts_with(prefix).then_some(symbol)).collect::<Vec<_>>() {
+        for symbol in self.imports().filter_map(|(symbol, name)| is_due(name).then_some(symbol)).collect::<Vec<_>>() {
             let name = &mut self.symbols[symbol].st_name;
             name.set(LE, name.get(LE) + length);
         }

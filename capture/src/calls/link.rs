@@ -42,22 +42,25 @@ pub(crate) fn lead(
     for (interposers, _) in ours.extract_if(.., |(_, object)| object.exports().any(|(_, name)| name.starts_with(NEXT))) {
         runtime.retain(|path| *path != interposers);
     }
-    lock.shorten_imports(NEXT);
+    lock.shorten_imports(NEXT, &BTreeSet::new());
     lock.hide("__atomfix_");
 
     let mut survey = Survey::of(inputs, &mut names)?;
+    // What is interposed does not depend on the plan: `bypass` predicts it.
+    for mut object in survey.statics.values().flat_map(|file| &file.members).filter_map(|member| Object::parse(&member.content)) {
+        survey.callers.addresses.extend(redirect(&mut object, &names, STAND_IN, Extent::Calls).addresses);
+    }
+    let interposed = if output == OutputKind::Executable { survey.interposed(&names) } else { BTreeSet::new() };
     let redirected = without_needless(&names, &survey.callers.imports);
     let (mut wanted, mut changed) = (survey.callers.imports.clone(), BTreeMap::new());
     for (number, (input, mut file)) in std::mem::take(&mut survey.statics).into_iter().enumerate() {
         let mut is_changed = false;
         for member in &mut file.members {
             let Some(mut object) = Object::parse(&member.content) else { continue };
-            // What is interposed does not depend on the plan: `bypass` predicts it.
-            survey.callers.addresses.extend(redirect(&mut object.clone(), &names, STAND_IN, Extent::Calls).addresses);
             let done = redirect(&mut object, &redirected, STAND_IN, Extent::Calls);
-            // Code that runs while no lock needs to see a call names the original.
+            // A call that no lock needs to see names the original. Its plain name would lead to an interposer, if there is one.
             if !done.targets.is_empty() || object.imports().any(|(_, name)| name.starts_with(NEXT)) {
-                object.shorten_imports(NEXT);
+                object.shorten_imports(NEXT, &interposed);
                 (member.content, is_changed) = (object.into_bytes(), true);
             }
             wanted.extend(done.targets);
@@ -70,7 +73,6 @@ pub(crate) fn lead(
         wanted.extend(redirect(&mut object, &names, STAND_IN, Extent::All).targets);
         store(&path, &object.into_bytes())?;
     }
-    let interposed = survey.interposed(&names);
     if output == OutputKind::Executable && (survey.callers.has_libraries() || !interposed.is_empty()) {
         let (object, called) = interpose::compile(&interposed, &survey.callers, folder)?;
         redirect(&mut lock, &interposed, NEXT, Extent::All);

@@ -6,6 +6,7 @@ use std::process::Command;
 fn main() {
     println!("cargo:rerun-if-changed=src/llvm/fields.cpp");
     println!("cargo:rerun-if-changed=src/llvm/linking.cpp");
+    println!("cargo:rerun-if-changed=src/llvm/loops.cpp");
     println!("cargo:rerun-if-changed=src/llvm/overlap.cpp");
     println!("cargo:rerun-if-changed=src/llvm/shim.cpp");
     println!("cargo:rerun-if-changed=src/llvm/plugin.cpp");
@@ -22,6 +23,7 @@ fn main() {
         .std("c++17")
         .file("src/llvm/fields.cpp")
         .file("src/llvm/linking.cpp")
+        .file("src/llvm/loops.cpp")
         .file("src/llvm/overlap.cpp")
         .file("src/llvm/shim.cpp")
         .file("src/llvm/plugin.cpp")

@@ -109,11 +109,17 @@ pub(crate) fn harden_unit(
 
 /// Gives such a unit its idle bodies, once the `scoped` repairs of all units are known.
 pub(crate) fn finish_hardened(unit: Transformed, plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<Transformed, PassError> {
-    if unit.operations == 0 || !inject::has_switches(plan) {
+    if !inject::has_switches(plan) {
         return Ok(unit);
     }
-    let bitcode = with_module(&unit.bitcode, |module| inject::add_idle_bodies(module, plan, scoped).map(|()| module.bitcode()))?;
-    Ok(Transformed { bitcode, ..unit })
+    let finished = with_module(&unit.bitcode, |module| {
+        let operations = unit.operations + inject::add_idle_bodies(module, plan, scoped)? as u64;
+        Ok((operations > 0).then(|| (module.bitcode(), operations)))
+    })?;
+    Ok(match finished {
+        Some((bitcode, operations)) => Transformed { bitcode, operations, ..unit },
+        None => unit,
+    })
 }
 
 /// As [`rewrite_unit`] with only the gate's hooks, except that a Rust program is divided and its parts are left to [`finish_part`].

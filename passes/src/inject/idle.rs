@@ -7,6 +7,9 @@
 //! The module is inlined first. Otherwise each accessor would have a test of its own, and hand its caller's locals to a copy.
 //!
 //! Its calls on mutexes go straight to libc as well. The test then also covers every other lock that needs to see them.
+//!
+//! A precaution may also pause during a call. So a loop that still has its tests gets an idle version, which a thread moves to between two
+//! iterations, and leaves by the loop's own exits.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -16,17 +19,14 @@ use model::external::{self, SyncOp};
 use model::hardening::{Class, Hardening};
 use model::ids::LockId;
 
+use super::direct::{ORIGINAL, call_directly, calls_out_of_reach, locks_or_unlocks, may_have_own_mutex};
 use super::switches::{INLINE_COST, byte};
 use super::table::{count, need};
 use crate::PassError;
-use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Signature, Value};
+use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Value};
 
 const INLINE: &str = "inferattrs,function(lower-expect),\
                       cgscc(inline,function(sroa,early-cse,simplifycfg,instcombine<no-verify-fixpoint>,jump-threading,simplifycfg),function-attrs)";
-
-/// The functions that an idle body calls without a stand-in, by this prefix, which relinking takes off (`capture::calls`).
-const DIRECT: [&str; 4] = ["pthread_mutex_lock", "pthread_mutex_unlock", "mtx_lock", "mtx_unlock"];
-const ORIGINAL: &str = "__atomfix_next_";
 
 /// An instruction that does nothing while its lock is off.
 #[derive(Clone, Copy)]
@@ -38,7 +38,9 @@ enum Idle {
 }
 
 /// Does that to a hardened module of a file in which only the `scoped` repairs have scopes. All handles of instructions and functions are dead afterwards.
-pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<(), PassError> {
+///
+/// Returns the number of calls on mutexes that no lock can reach, which go straight to libc in every body.
+pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<usize, PassError> {
     let mut loads = HashMap::new();
     for lock in &plan.locks {
         loads.insert(SWITCHES + lock.id.index(), (lock.id, Idle::Load(1)));
@@ -47,30 +49,28 @@ pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTr
     let unit = Unit { module, plan, loads };
     // The front end marks each function as one or the other when it does not optimize.
     let is_optimized = |function: Function<'_>| function.is_defined() && !function.has("optnone") && !function.has("alwaysinline");
-    if !module.functions().any(|function| is_optimized(function) && function.instructions().any(|one| unit.classify(one).is_some())) {
-        return Ok(());
+    let watching: Vec<LockId> = plan.locks.iter().filter(|lock| need(plan, lock, scoped) != Need::Nothing).map(|lock| lock.id).collect();
+    let seeks_mutexes = !watching.is_empty() && may_have_own_mutex(module);
+    let has_tests = |function| Function::instructions(function).any(|one| unit.classify(one).is_some());
+    if !module.functions().any(|function| is_optimized(function) && (seeks_mutexes || has_tests(function))) {
+        return Ok(0);
     }
     // A callee that is only inlined later has a test of its own. So a hook also makes up for the label that its frame keeps.
     let calls = module.functions().flat_map(Function::instructions).filter(|one| one.is_call());
     calls.filter(|call| is_hook(call.called())).for_each(|hook| hook.set_inline_cost(module, 2 * INLINE_COST));
     module.run_passes(INLINE)?;
-    let watching: Vec<LockId> = plan.locks.iter().filter(|lock| need(plan, lock, scoped) != Need::Nothing).map(|lock| lock.id).collect();
+    let out_of_reach = if seeks_mutexes { calls_out_of_reach(module) } else { Vec::new() };
+    out_of_reach.iter().for_each(|&call| call_directly(module, call));
+    let copyable = || module.functions().filter(|&function| is_optimized(function) && can_be_copied(function)).collect::<Vec<_>>();
     // A paused precaution leaves hints in the mutexes that it reserved, which the stand-ins have to clear.
     let leaves_hints = plan.of_class(Class::Precaution).any(|lock| need(plan, lock, scoped) == Need::Calls);
-    for function in module.functions().filter(|&function| is_optimized(function) && can_be_copied(function)).collect::<Vec<_>>() {
+    for function in copyable() {
         let idle = unit.idle_in(function);
         let direct = if leaves_hints { Vec::new() } else { mutex_calls(function) };
         let mut locks = locks_of(&idle);
         locks.extend(watching.iter().filter(|_| !direct.is_empty()));
         let Some(copy) = unit.split(function, &idle, &locks) else { continue };
-        for call in direct {
-            call.redirect(Signature::declare(
-                module,
-                &format!("{ORIGINAL}{}", call.called().name()),
-                module.integer(32),
-                &[module.pointer()],
-            ));
-        }
+        direct.into_iter().for_each(|call| call_directly(module, call));
         // While a repair or another function's lock is on, its own precautions may still be paused.
         let mut own = unit.idle_in(copy);
         own.retain(|&(_, lock, _)| plan.class(lock) == Class::Precaution);
@@ -78,11 +78,12 @@ pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTr
             unit.split(copy, &own, &locks_of(&own));
         }
     }
-    module.verify()
+    copyable().into_iter().for_each(|function| unit.add_idle_loops(function));
+    module.verify().map(|()| out_of_reach.len())
 }
 
 fn is_hook(callee: Value<'_>) -> bool {
-    callee.name().starts_with("__atomfix_")
+    callee.name().starts_with("__atomfix_") && !callee.name().starts_with(ORIGINAL)
 }
 
 fn locks_of(idle: &[(Instruction<'_>, LockId, Idle)]) -> BTreeSet<LockId> {
@@ -92,11 +93,7 @@ fn locks_of(idle: &[(Instruction<'_>, LockId, Idle)]) -> BTreeSet<LockId> {
 /// Those outside of loops. Within one, a lock may resume before the next call.
 fn mutex_calls(function: Function<'_>) -> Vec<Instruction<'_>> {
     let looping: HashSet<_> = function.loops().into_iter().flatten().collect();
-    let is_direct = |callee: Function<'_>| !callee.is_defined() && DIRECT.contains(&callee.name().as_str());
-    function
-        .instructions()
-        .filter(|one| one.is_call() && one.called().as_function().is_some_and(is_direct) && !looping.contains(one))
-        .collect()
+    function.instructions().filter(|&one| locks_or_unlocks(one) && !looping.contains(&one)).collect()
 }
 
 /// Assembly may define a symbol, and a copy may have another frame.
@@ -109,9 +106,9 @@ fn can_be_copied(function: Function<'_>) -> bool {
     is_plain && !function.instructions().any(|one| one.is_call() && is_unique(one.called()))
 }
 
-/// The loops that may last as long as their thread: those that wait, or call other code outside of a critical section.
-fn lasting_loops(function: Function<'_>) -> HashSet<Instruction<'_>> {
-    let known = |one: Instruction<'_>| one.is_call().then(|| external::lookup(&one.called().name())).flatten();
+/// The calls with which a loop may last as long as its thread: those that wait, and those of other code outside of a critical section.
+fn lasting_calls(function: Function<'_>) -> HashSet<Instruction<'_>> {
+    let known = |one: Instruction<'_>| one.is_call().then(|| external::lookup(one.called().name().trim_start_matches(ORIGINAL))).flatten();
     let does = |one: Instruction<'_>, operation| known(one).and_then(|known| known.sync).is_some_and(|(own, _)| own == operation);
     let mut work: Vec<_> =
         function.instructions().take(1).chain(function.instructions().filter(|&one| does(one, SyncOp::Unlock))).collect();
@@ -125,12 +122,7 @@ fn lasting_loops(function: Function<'_>) -> HashSet<Instruction<'_>> {
         one.is_writing_call() && !is_hook(one.called()) && !one.called().as_function().is_some_and(Function::is_intrinsic)
     };
     let waits = |one| does(one, SyncOp::Wait) || known(one).is_some_and(|known| known.blocking.is_some());
-    function
-        .loops()
-        .into_iter()
-        .filter(|all| all.iter().any(|&one| waits(one) || unlocked.contains(&one) && calls_out(one)))
-        .flatten()
-        .collect()
+    function.instructions().filter(|&one| waits(one) || unlocked.contains(&one) && calls_out(one)).collect()
 }
 
 struct Unit<'a, 'm> {
@@ -143,7 +135,8 @@ struct Unit<'a, 'm> {
 impl<'m> Unit<'_, 'm> {
     /// A precaution keeps its tests in a lasting loop, so that it also resumes for a thread that never leaves the loop.
     fn idle_in(&self, function: Function<'m>) -> Vec<(Instruction<'m>, LockId, Idle)> {
-        let lasting = lasting_loops(function);
+        let calls = lasting_calls(function);
+        let lasting: HashSet<_> = function.loops().into_iter().filter(|all| all.iter().any(|one| calls.contains(one))).flatten().collect();
         let found = function.instructions().filter_map(|one| self.classify(one).map(|(lock, idle)| (one, lock, idle)));
         found.filter(|(one, lock, _)| self.plan.class(*lock) == Class::Repair || !lasting.contains(one)).collect()
     }
@@ -178,6 +171,39 @@ impl<'m> Unit<'_, 'm> {
             }
         }
         Some(copy)
+    }
+
+    /// Gives each loop that tests precautions and is not lasting a version in which they read as off.
+    ///
+    /// A thread moves there once they are off and the loop carries what it would if they had never been on. So no hold of an earlier iteration
+    /// is left to release, and LLVM can delete those hooks too.
+    fn add_idle_loops(&self, function: Function<'m>) {
+        let test = |one| match self.classify(one)? {
+            (lock, Idle::Load(off)) if self.plan.class(lock) == Class::Precaution => {
+                Some((lock, (one, self.module.constant(self.module.integer(8), off))))
+            }
+            _ => None,
+        };
+        let all_off: Vec<_> = function.instructions().filter_map(test).map(|(_, off)| off).collect();
+        // A copy would not have the labels whose addresses are taken.
+        if all_off.is_empty() || function.instructions().any(|one| one.opcode() == Opcode::LLVMIndirectBr) {
+            return;
+        }
+        let (lasting, builder, mut constants) = (lasting_calls(function), Builder::new(self.module, function), None);
+        for body in function.natural_loops() {
+            let (locks, off): (BTreeSet<_>, Vec<_>) = body.iter().copied().filter_map(test).unzip();
+            if locks.is_empty() || body.iter().any(|one| lasting.contains(one)) {
+                continue;
+            }
+            let (header, constants) = (body[0].block(), constants.get_or_insert_with(|| function.constant_phis(&all_off)));
+            let carried: Vec<_> = constants.iter().copied().filter(|(phi, _)| phi.block() == header).collect();
+            let branch = header.version_loop(&[&off[..], &carried[..]].concat());
+            builder.before(branch);
+            let differ = carried.into_iter().map(|(phi, idle)| builder.not(builder.equals(builder.frozen(phi.into()), idle)));
+            if let Some(stays) = differ.chain(self.is_any_live(&builder, &locks)).reduce(|any, more| builder.or(any, more)) {
+                branch.set_operand(0, stays);
+            }
+        }
     }
 
     fn is_any_live(&self, builder: &Builder<'m>, locks: &BTreeSet<LockId>) -> Option<Value<'m>> {

@@ -2,12 +2,13 @@
 //! makes those cheap that guard one load, `accesses` adds the hooks of keyed locks and `address` finds what they take, `reach` says what can stay as it was,
 //! `switches` lets locks pause, `merge` makes one critical section of a split one, `table` makes the module that defines the locks. `atomics`, `update` and `sequence` make atomic instructions in
 //! the place of a lock, and `memory_orders` strengthens those that there are. `library_mutexes` announces calls that the runtime has no
-//! stand-in for, and `idle` keeps a function's original body for when its locks are off.
+//! stand-in for, `direct` finds those that need none, and `idle` keeps a function's original body for when its locks are off.
 
 mod accesses;
 mod address;
 mod apply;
 mod atomics;
+mod direct;
 mod glance;
 mod idle;
 mod library_mutexes;

@@ -8,6 +8,9 @@ use super::handles::{Block, Function, Instruction, Type, Value};
 use super::module::Module;
 use super::shim::{self, push};
 
+/// An instruction, and the constant that it is taken to be.
+type Assumption<'m> = (Instruction<'m>, Value<'m>);
+
 impl<'m> Function<'m> {
     fn value(self) -> Value<'m> {
         self.into()
@@ -103,7 +106,21 @@ impl<'m> Function<'m> {
     pub(crate) fn loops(self) -> Vec<Vec<Instruction<'m>>> {
         let mut all: Vec<LLVMValueRef> = Vec::new();
         llvm!(shim::atomfix_loops(self.raw, push, (&raw mut all).cast()));
-        all.split_inclusive(|one| one.is_null()).map(|each| each.iter().copied().filter_map(Instruction::maybe).collect()).collect()
+        lists(&all)
+    }
+
+    /// The instructions of each loop that can have a second version. A loop comes before those within it, and begins with its header.
+    pub(crate) fn natural_loops(self) -> Vec<Vec<Instruction<'m>>> {
+        let mut all: Vec<LLVMValueRef> = Vec::new();
+        llvm!(shim::atomfix_natural_loops(self.raw, push, (&raw mut all).cast()));
+        lists(&all)
+    }
+
+    /// The phis that are constant integers under these assumptions.
+    pub(crate) fn constant_phis(self, assumed: &[Assumption<'m>]) -> Vec<Assumption<'m>> {
+        let mut all: Vec<LLVMValueRef> = Vec::new();
+        llvm!(shim::atomfix_constant_phis(self.raw, raw(assumed).as_ptr(), assumed.len(), push, (&raw mut all).cast()));
+        all.chunks(2).map(|pair| (Instruction::new(pair[0]), Value::new(pair[1]))).collect()
     }
 
     /// Gives it this personality routine, unless it has one.
@@ -121,4 +138,21 @@ impl<'m> Function<'m> {
         llvm!(shim::atomfix_ways_out(self.raw, push, (&raw mut ends).cast()));
         ends.into_iter().map(Instruction::new).collect()
     }
+}
+
+impl<'m> Block<'m> {
+    /// Copies the one of [`Function::natural_loops`] that has this header. In the copy the assumptions hold: those about the header's phis on
+    /// entry, and those about the loop's other instructions always. Returns a branch that leaves for the copy if its first operand is false.
+    pub(crate) fn version_loop(self, assumed: &[Assumption<'m>]) -> Instruction<'m> {
+        Instruction::new(llvm!(shim::atomfix_version_loop(self.raw, raw(assumed).as_ptr(), assumed.len())))
+    }
+}
+
+fn raw(assumed: &[Assumption<'_>]) -> Vec<[LLVMValueRef; 2]> {
+    assumed.iter().map(|(one, value)| [one.raw, value.raw]).collect()
+}
+
+/// Null ends each list.
+fn lists<'m>(all: &[LLVMValueRef]) -> Vec<Vec<Instruction<'m>>> {
+    all.split_inclusive(|one| one.is_null()).map(|each| each.iter().copied().filter_map(Instruction::maybe).collect()).collect()
 }

@@ -3,7 +3,6 @@
 // Nothing here decides what to instrument.
 
 #include "llvm-c/Core.h"
-#include "llvm/ADT/SCCIterator.h"
 #include "llvm/Analysis/CaptureTracking.h"
 #include "llvm/Analysis/InlineCost.h"
 #include "llvm/Analysis/TargetLibraryInfo.h"
@@ -369,18 +368,6 @@ LLVMValueRef atomfix_divert(LLVMValueRef before, LLVMValueRef condition, LLVMVal
   call->getType()->isVoidTy() ? builder.CreateRetVoid() : builder.CreateRet(call);
   end->eraseFromParent();
   return wrap(call);
-}
-
-/// Reports the instructions of each outermost loop, and then null.
-void atomfix_loops(LLVMValueRef function, void (*report)(void *, LLVMValueRef), void *context) {
-  for (auto component = scc_begin(unwrap<Function>(function)); !component.isAtEnd(); ++component) {
-    if (!component.hasCycle())
-      continue;
-    for (BasicBlock *block : *component)
-      for (Instruction &one : *block)
-        report(context, wrap(&one));
-    report(context, nullptr);
-  }
 }
 
 /// Whether a call may write memory, as attributes say.

@@ -95,6 +95,15 @@ unsafe extern "C" {
     pub(super) fn atomfix_inline(call: LLVMValueRef) -> LLVMBool;
     pub(super) fn atomfix_copy_function(function: LLVMValueRef) -> LLVMValueRef;
     pub(super) fn atomfix_divert(before: LLVMValueRef, condition: LLVMValueRef, copy: LLVMValueRef) -> LLVMValueRef;
+    pub(super) fn atomfix_natural_loops(function: LLVMValueRef, report: Report, context: *mut c_void);
+    pub(super) fn atomfix_constant_phis(
+        function: LLVMValueRef,
+        assumed: *const [LLVMValueRef; 2],
+        count: usize,
+        report: Report,
+        context: *mut c_void,
+    );
+    pub(super) fn atomfix_version_loop(header: LLVMBasicBlockRef, assumed: *const [LLVMValueRef; 2], count: usize) -> LLVMValueRef;
     pub(super) fn atomfix_loops(function: LLVMValueRef, report: Report, context: *mut c_void);
     pub(super) fn atomfix_may_write(call: LLVMValueRef) -> LLVMBool;
     pub(super) fn atomfix_swap_in_loop(load: LLVMValueRef, next: LLVMValueRef, condition: LLVMValueRef, before: LLVMValueRef);

@@ -10,7 +10,7 @@ use model::external::SETS_CANCEL_TYPE;
 use model::hardening::{Hardening, Mechanism};
 use model::ids::FunctionKey;
 use model::pass::Hooks;
-use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Program, Uncovered};
+use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Place, Program, Uncovered};
 
 use super::boundary::{Boundary, Objects};
 use super::monitors::{Monitors, Woven};
@@ -107,7 +107,13 @@ pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &
     let modules = units::extract(&all, cache)?.into_iter().zip(all);
     let sets_cancel_type =
         |node: &Node| matches!(&node.kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if name == SETS_CANCEL_TYPE);
-    let matters = |function: &Function| functions.contains(&function.key) || function.nodes.iter().any(sets_cancel_type);
+    // Reservations make each call on a mutex dearer, unless the passes prove that they cannot reach it. They can only for a unit's own.
+    let reserves = plan.locks.iter().any(|lock| lock.enabled && lock.by == model::repair::Key::Mutex);
+    let is_own = |place: &Place| matches!(place, Place::Global { name, .. } | Place::GlobalElement { name, .. } if name.contains('@'));
+    let locks_own = |node: &Node| matches!(&node.kind, NodeKind::Call(Call { sync: Some((_, places)), .. }) if places.iter().any(is_own));
+    let matters = |function: &Function| {
+        functions.contains(&function.key) || function.nodes.iter().any(|node| sets_cancel_type(node) || reserves && locks_own(node))
+    };
     Ok(modules.filter(|(module, _)| module.functions.iter().any(matters)).map(|(_, unit)| unit).collect())
 }
 

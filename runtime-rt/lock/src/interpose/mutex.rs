@@ -79,9 +79,9 @@ impl Family {
         call(self.unlock, mutex)
     }
 
-    /// The program's call of the lock function.
+    /// The program's call of the lock function. `lock_and_look` is a function of its own, so that the paths before it need no stack frame.
     #[inline(always)]
-    fn lock_for_program(&self, mutex: Mutex) -> c_int {
+    fn lock_for_program(&self, mutex: Mutex, lock_and_look: extern "C" fn(Mutex) -> c_int) -> c_int {
         if need_is(Need::Nothing) {
             return call(self.lock, mutex);
         }
@@ -92,14 +92,13 @@ impl Family {
         if !need_is(Need::Calls) && !mutex.may_have_hint() {
             return call(self.lock, mutex);
         }
-        Self::lock_and_look(mutex, self)
+        lock_and_look(mutex)
     }
 
-    /// A function of its own, so that the paths before it need no stack frame.
-    #[inline(never)]
-    extern "C" fn lock_and_look(mutex: Mutex, family: &Self) -> c_int {
-        let result = call(family.lock, mutex);
-        if reserve::is_possible(mutex) { Self::finish_hinted(mutex, result, family) } else { result }
+    #[inline(always)]
+    fn lock_and_look(&self, mutex: Mutex) -> c_int {
+        let result = call(self.lock, mutex);
+        if reserve::is_possible(mutex) { Self::finish_hinted(mutex, result, self) } else { result }
     }
 
     /// The mutex comes first, here and below, so that it stays in its register.
@@ -223,8 +222,12 @@ macro_rules! interpose_family {
         interpose! {
             /// Locks a mutex.
             fn $lock(mutex: usize) -> c_int {
+                #[inline(never)]
+                extern "C" fn lock_and_look(mutex: Mutex) -> c_int {
+                    $family.lock_and_look(mutex)
+                }
                 // SAFETY: the caller's mutex.
-                $family.lock_for_program(unsafe { Mutex::at(mutex) })
+                $family.lock_for_program(unsafe { Mutex::at(mutex) }, lock_and_look)
             }
         }
         interpose! {

@@ -1,4 +1,4 @@
-//! C and C++ programs linked with the archive, each run 5 times under a time limit, with counters as expected. What they say of
+//! C and C++ programs linked with the archive, each run under a time limit, with counters as expected. What they say of
 //! themselves is explained in `runner`.
 
 mod runner;
@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use runner::{Extent, Journal, Outcome, Place, Program, run_all};
 
-const RUNS: usize = 5;
 const PARALLEL: usize = 6;
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -19,19 +18,12 @@ fn here() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-fn scratch() -> &'static Path {
-    Path::new(env!("CARGO_TARGET_TMPDIR"))
-}
-
-fn place() -> Place {
-    Place { programs: here().join("tests/programs"), scratch: scratch().to_owned(), archive: archive() }
-}
-
-/// The archive, as the tool embeds it.
-fn archive() -> PathBuf {
-    let path = scratch().join("libatomfix_rt_lock.a");
-    fs::write(&path, archives::LOCK.content).expect("the scratch folder is writable");
-    path
+/// With the archive as the tool embeds it.
+fn place(folder: &str) -> Place {
+    let scratch = Path::new(env!("CARGO_TARGET_TMPDIR")).join(folder);
+    let archive = scratch.join("libatomfix_rt_lock.a");
+    fs::create_dir_all(&scratch).and_then(|()| fs::write(&archive, archives::LOCK.content)).expect("the scratch folder is writable");
+    Place { programs: here().join("tests/programs"), scratch, archive }
 }
 
 /// Keeps nothing from one test to the next.
@@ -47,9 +39,18 @@ impl Journal for Forgetful {
 
 #[test]
 fn programs_end_with_the_right_result_and_counters() {
+    check(&place("once"), 1);
+}
+
+#[test]
+fn programs_end_the_same_in_repeated_runs() {
+    check(&place("repeated"), 5);
+}
+
+fn check(place: &Place, runs: usize) {
     let only = std::env::var("PROGRAM").unwrap_or_default();
-    let runs = std::env::var("RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(RUNS);
-    let outcomes = run_all(&place(), &Extent { runs, parallel: PARALLEL, only, limit: LIMIT }, &Forgetful);
+    let runs = std::env::var("RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(runs);
+    let outcomes = run_all(place, &Extent { runs, parallel: PARALLEL, only, limit: LIMIT }, &Forgetful);
     let wrong = outcomes.iter().filter_map(|outcome| {
         let Outcome { name, runs, took, wrong } = outcome;
         wrong.as_ref().map(|wrong| format!("{name}, run {runs} after {took:.1?}: {wrong}"))
@@ -57,9 +58,9 @@ fn programs_end_with_the_right_result_and_counters() {
     let complaints: Vec<String> = wrong.collect();
     assert!(complaints.is_empty(), "{}", complaints.join("\n"));
     if std::env::var_os("PROGRAM").is_none() {
-        let objects: Vec<PathBuf> = outcomes.iter().map(|outcome| scratch().join(format!("{}.o", outcome.name))).collect();
+        let objects: Vec<PathBuf> = outcomes.iter().map(|outcome| place.scratch.join(format!("{}.o", outcome.name))).collect();
         let called = symbols(&["--undefined-only"], &objects);
-        let uncalled: Vec<String> = symbols(&["--defined-only", "--extern-only"], &[archive()])
+        let uncalled: Vec<String> = symbols(&["--defined-only", "--extern-only"], std::slice::from_ref(&place.archive))
             .into_iter()
             .filter_map(|door| door.strip_prefix("__atomfix_instead_of_").map(str::to_owned))
             .filter(|name| !called.contains(name) && !UNCALLED.iter().any(|start| name.starts_with(start)))

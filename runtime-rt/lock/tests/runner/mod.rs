@@ -1,5 +1,5 @@
 //! Runs the programs in `tests/programs`: compiles each with the archive, runs it under a time limit, and holds counters and result
-//! against what it says of itself. Part of this crate's tests, where each runs 5 times, and of `atomfix-bench robust` (1000 times).
+//! against what it says of itself. Part of this crate's tests, and of `atomfix-bench robust` (1000 times).
 //!
 //! | line | meaning |
 //! |---|---|
@@ -24,6 +24,8 @@ use std::time::{Duration, Instant};
 
 /// Runs of one program before the next one has its turn: what a long pass finds, it finds early.
 const TURN: usize = 50;
+/// The object with the table of locks, which all programs link.
+const TABLE: &str = "table.o";
 
 /// Where things are.
 pub(crate) struct Place {
@@ -113,6 +115,8 @@ pub(crate) fn run_all(place: &Place, extent: &Extent, journal: &dyn Journal) -> 
     let programs: Vec<Program> = sources.into_iter().flat_map(read).collect();
     let states: Vec<Mutex<State>> =
         programs.iter().map(|program| Mutex::new(State { outcome: journal.before(program), binary: None })).collect();
+    let mut table = Command::new("clang-22");
+    build(table.args(["-c", "-O1", "-o"]).arg(place.scratch.join(TABLE)).arg(place.programs.join("table.c"))).expect("the table compiles");
     let turns = programs.len() * extent.runs.div_ceil(TURN);
     let next = AtomicUsize::new(0);
     thread::scope(|scope| {
@@ -168,29 +172,29 @@ fn take_turn(program: &Program, place: &Place, extent: &Extent, runs: usize, sta
     journal.note(program, outcome);
 }
 
-/// Compiles a program; what the compiler complains of is the error.
+/// Runs a compiler; what it complains of is the error.
+fn build(command: &mut Command) -> Result<(), String> {
+    let done = command.output().expect("clang-22 starts");
+    if done.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&done.stderr).into_owned()) }
+}
+
 fn compile(program: &Program, place: &Place) -> Result<PathBuf, String> {
     let out = place.scratch.join(&program.name);
-    let table = place.scratch.join(format!("{}.table.o", program.name));
-    let run = |command: &mut Command| {
-        let done = command.output().expect("clang-22 starts");
-        if done.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&done.stderr).into_owned()) }
-    };
-    run(Command::new("clang-22").args(["-c", "-O1", "-o"]).arg(&table).arg(place.programs.join("table.c")))?;
+    let table = place.scratch.join(TABLE);
     let object = place.scratch.join(format!("{}.o", program.name));
     let mut command = Command::new(program.compiler[0]);
     command.args(["-c", "-O2", "-g1", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror", "-pthread"]).args(&program.flags);
     if let Some(library) = &program.library {
         let made = place.scratch.join(format!("{}.so", program.name));
-        run(Command::new("clang-22").args(["-O2", "-shared", "-fPIC", "-pthread", "-o"]).arg(&made).arg(place.programs.join(library)))?;
+        build(Command::new("clang-22").args(["-O2", "-shared", "-fPIC", "-pthread", "-o"]).arg(&made).arg(place.programs.join(library)))?;
         command.arg(format!("-DLIBRARY=\"{}\"", made.display()));
     }
-    run(command.args(&program.compiler[1..]).arg(&program.source).arg("-o").arg(&object))?;
+    build(command.args(&program.compiler[1..]).arg(&program.source).arg("-o").arg(&object))?;
     let mut link = Command::new(program.compiler[0]);
     let folder = place.scratch.join(format!("{}.link", program.name));
     let files = capture::with_lock_runtime(&[object, table], &place.archive, &folder).map_err(|error| error.to_string())?;
     link.arg("-pthread").args(&program.flags).arg("-o").arg(&out).args(files);
-    run(&mut link)?;
+    build(&mut link)?;
     Ok(out)
 }
 

@@ -162,3 +162,28 @@ fn a_deadlocked_run_ends_before_its_time_limit() {
     let said = Sandbox::new().atomfix(&["profile", "./app", "--seed", "1", "--runs", "1", "--timeout", "3600", "--", "deadlock"]);
     said.refused("0 runs passed, 1 failed (1 deadlocked)");
 }
+
+#[test]
+fn processes_that_fail_whenever_they_overlap_pass_in_a_serial_run() {
+    let source = "#include <pthread.h>
+        #include <stdlib.h>
+        #include <sys/mman.h>
+        #include <sys/wait.h>
+        #include <time.h>
+        #include <unistd.h>
+        static void *work(void *shared) {
+          int before = *(volatile int *)shared;
+          for (clock_t end = clock() + CLOCKS_PER_SEC / 50; clock() < end;) {}
+          return *(volatile int *)shared = before + 1, shared;
+        }
+        int main(void) {
+          int *count = mmap(0, sizeof *count, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+          pthread_t thread;
+          for (int i = 0; i < 2; i++) if (!fork()) pthread_create(&thread, 0, work, count), pthread_join(thread, 0), work(count), exit(0);
+          while (wait(0) > 0) {}
+          return *count != 4;
+        }";
+    let sandbox = crate::check::sandbox::Sandbox::new();
+    sandbox.compile("app.c", source, &[]);
+    sandbox.shell("atomfix profile ./app --seed 1 --runs 6 --no-experiments").has(0, &["exit status 1"]);
+}

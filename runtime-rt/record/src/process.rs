@@ -11,6 +11,7 @@ use model::ids::SiteKey;
 use crate::control::pace::Pace;
 use crate::control::pauses::Pauses;
 use crate::control::perturb::{Delay, Perturbation};
+use crate::control::serial;
 use crate::control::settings::{PATH, SETTINGS, Settings, settings};
 use crate::control::trap::{Armed, Traps};
 use crate::control::wanted::Orders;
@@ -396,12 +397,13 @@ unsafe extern "C" {
 }
 
 fn watch_forks() {
-    // SAFETY: the handler is a function for ever; no shared object owns it.
-    unsafe { __register_atfork(None, None, Some(forked), core::ptr::null_mut()) };
+    // SAFETY: the handlers are functions for ever; no shared object owns them.
+    unsafe { __register_atfork(Some(serial::before_fork), Some(serial::in_parent), Some(forked), core::ptr::null_mut()) };
 }
 
 /// In a forked child: a run of its own.
 extern "C" fn forked() {
+    serial::in_child();
     let Some((recorder, local)) = current() else {
         // This thread is not recorded, and those that the child makes have no recording of their own.
         STATE.store(OFF_STATE, Ordering::Relaxed);

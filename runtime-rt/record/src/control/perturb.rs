@@ -17,7 +17,7 @@ impl Delay {
     pub(crate) fn wait(self) {
         match self {
             Self::Yield => sys::yield_now(),
-            Self::Nanoseconds(time) => sys::sleep(time),
+            Self::Nanoseconds(time) => super::serial::hold_back(|| sys::sleep(time)),
         }
     }
 }

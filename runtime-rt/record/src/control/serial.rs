@@ -1,11 +1,11 @@
 //! Serial runs: a thread that creates another waits until that one has ended or sleeps. So a test whose threads fail whenever they overlap
-//! still has a passing run. The wait orders nothing, so their accesses count as concurrent.
+//! still has a passing run. The wait orders nothing, so their accesses count as concurrent. A process that forks waits for its child in the same way.
 //!
 //! All threads also share one processor, so the workers of a pool overlap only where the kernel preempts one.
 //!
 //! Not serial: threads that wait for each other first, as at a barrier.
 
-use core::sync::atomic::{AtomicU32, Ordering};
+use core::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
 
 use crate::control::settings::SETTINGS;
 use crate::sys;
@@ -21,6 +21,28 @@ const LOOKS: u32 = 3;
 static NEWEST: AtomicU32 = AtomicU32::new(0);
 static CREATIONS: AtomicU32 = AtomicU32::new(0);
 
+/// What the processes of a serial run share, from the first fork on.
+struct Family {
+    /// The process that began last.
+    newest: AtomicU32,
+    /// How many threads the recorder holds back. Their processes sleep, but wait for nothing of the program's.
+    held_back: AtomicU32,
+}
+
+static FAMILY: AtomicPtr<Family> = AtomicPtr::new(core::ptr::null_mut());
+/// The family's newest process and its threads held back, before this process last forked.
+static BEFORE_FORK: [AtomicU32; 2] = [const { AtomicU32::new(0) }; 2];
+
+fn family() -> Option<&'static Family> {
+    // SAFETY: null, or a mapping that stays. Any bytes are a `Family`.
+    unsafe { FAMILY.load(Ordering::Acquire).as_ref() }
+}
+
+fn own_number() -> u32 {
+    // SAFETY: takes no pointers.
+    u32::try_from(unsafe { sys::call(libc::SYS_gettid, [0; 6]) }).unwrap_or(0)
+}
+
 fn is_serial() -> bool {
     SETTINGS.get().is_some_and(|settings| settings.serial)
 }
@@ -28,8 +50,7 @@ fn is_serial() -> bool {
 /// In a new thread.
 pub(crate) fn arrive() {
     if is_serial() {
-        // SAFETY: takes no pointers.
-        NEWEST.store(u32::try_from(unsafe { sys::call(libc::SYS_gettid, [0; 6]) }).unwrap_or(0), Ordering::Relaxed);
+        NEWEST.store(own_number(), Ordering::Relaxed);
     }
 }
 
@@ -41,15 +62,59 @@ pub(crate) fn create(create: impl FnOnce() -> libc::c_int) -> libc::c_int {
     }
     let result = create();
     if result == 0 && is_serial() {
-        let number = u64::from(CREATIONS.fetch_add(1, Ordering::Relaxed)) + 1;
-        let (end, mut idle) = (sys::monotonic_time() + LONGEST / number / number, 0);
-        while idle < LOOKS && sys::monotonic_time() < end {
-            sys::sleep(PERIOD);
-            let newest = NEWEST.load(Ordering::Relaxed);
-            idle = if newest == earlier || runs(newest) { 0 } else { idle + 1 };
-        }
+        wait_while(|| is_at_work(&NEWEST, earlier));
     }
     result
+}
+
+pub(crate) extern "C" fn before_fork() {
+    if is_serial() && family().is_none() {
+        let [rights, flags] = [libc::PROT_READ | libc::PROT_WRITE, libc::MAP_SHARED | libc::MAP_ANONYMOUS].map(sys::bits);
+        // SAFETY: a new mapping.
+        let mapped = unsafe { sys::call(libc::SYS_mmap, [0, size_of::<Family>(), rights, flags, usize::MAX, 0]) };
+        FAMILY.store(core::ptr::with_exposed_provenance_mut(usize::try_from(mapped).unwrap_or(0)), Ordering::Release);
+    }
+    if let Some(Family { newest, held_back }) = family() {
+        BEFORE_FORK.iter().zip([newest, held_back]).for_each(|(kept, now)| kept.store(now.load(Ordering::Relaxed), Ordering::Relaxed));
+    }
+}
+
+pub(crate) fn in_child() {
+    family().into_iter().for_each(|family| family.newest.store(own_number(), Ordering::Relaxed));
+}
+
+/// Lets the child go first.
+pub(crate) extern "C" fn in_parent() {
+    if let Some(family) = family() {
+        let [earlier, others] = BEFORE_FORK.each_ref().map(|kept| kept.load(Ordering::Relaxed));
+        // This thread is held back too.
+        wait_while(|| family.held_back.load(Ordering::Relaxed) > others + 1 || is_at_work(&family.newest, earlier));
+    }
+}
+
+/// Runs a wait of the recorder's own, which a parent process must not take for the program's.
+pub(crate) fn hold_back(wait: impl FnOnce()) {
+    let Some(family) = family() else { return wait() };
+    family.held_back.fetch_add(1, Ordering::Relaxed);
+    wait();
+    family.held_back.fetch_sub(1, Ordering::Relaxed);
+}
+
+/// Whether the thread that follows an `earlier` one has yet to begin, or runs.
+fn is_at_work(newest: &AtomicU32, earlier: u32) -> bool {
+    let newest = newest.load(Ordering::Relaxed);
+    newest == earlier || runs(newest)
+}
+
+fn wait_while(is_busy: impl Fn() -> bool) {
+    let number = u64::from(CREATIONS.fetch_add(1, Ordering::Relaxed)) + 1;
+    let (end, mut idle) = (sys::monotonic_time() + LONGEST / number / number, 0);
+    hold_back(|| {
+        while idle < LOOKS && sys::monotonic_time() < end {
+            sys::sleep(PERIOD);
+            idle = if is_busy() { 0 } else { idle + 1 };
+        }
+    });
 }
 
 /// Keeps this thread, and those that it creates, where it runs now. By then a program has counted its processors.
@@ -64,11 +129,11 @@ fn stay_on_processor() {
     }
 }
 
-/// Whether a thread of this process is running, or could be.
+/// Whether a thread of any process is running, or could be.
 fn runs(thread: u32) -> bool {
     let digits = (0..=thread.max(1).ilog10()).rev().map(|place| b"0123456789"[(thread / 10_u32.pow(place) % 10) as usize]);
     let (mut path, mut text) = ([0_u8; 40], [0_u8; 64]);
-    path.iter_mut().zip(b"/proc/self/task/".iter().copied().chain(digits).chain(*b"/stat")).for_each(|(to, from)| *to = from);
+    path.iter_mut().zip(b"/proc/".iter().copied().chain(digits).chain(*b"/stat")).for_each(|(to, from)| *to = from);
     let flags = sys::bits(libc::O_RDONLY | libc::O_CLOEXEC);
     // SAFETY: a C string.
     let Ok(file) = usize::try_from(unsafe { sys::call(libc::SYS_open, [path.as_ptr().expose_provenance(), flags, 0, 0, 0, 0]) }) else {

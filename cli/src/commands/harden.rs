@@ -62,8 +62,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     })
     .map_err(interruption::explain)?;
     let plan = driver::infer::plan_in(&options.output)?;
-    arguments.json.write(|| render::json::hardened(&options, &hardened, tried.as_ref(), &plan))?;
     let limits = driver::harden::limits(&options.infer.program, &plan, tried.as_ref())?;
+    arguments.json.write(|| render::json::hardened(&options, &hardened, tried.as_ref(), &plan, &limits))?;
     render::harden::show(&options, &hardened, tried.as_ref(), &plan, &limits, detail);
     Ok(Exit::Clean.into())
 }

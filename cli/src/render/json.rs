@@ -9,6 +9,7 @@ use model::program::Uncovered;
 use model::repair::{Lock, Pair};
 use serde_json::{Value, json};
 
+use super::gains::Limits;
 use super::profile::Done;
 
 pub(crate) fn profiled(
@@ -63,11 +64,18 @@ pub(crate) fn planned(options: &infer::Options, planned: &Planned, stored: &Hard
     result
 }
 
-pub(crate) fn hardened(options: &harden::Options, hardened: &Hardened, tried: Option<&Tried>, applied: &Hardening) -> Value {
+pub(crate) fn hardened(
+    options: &harden::Options,
+    hardened: &Hardened,
+    tried: Option<&Tried>,
+    applied: &Hardening,
+    limits: &Limits,
+) -> Value {
     let mut result = plan(&options.infer, applied, hardened.inferred.as_ref());
     result["output"] = json!(options.output.to_string_lossy());
     result["certificate"] = json!(hardened.certificate_hash);
     result["measured_overhead"] = json!(hardened.measured.last().map(|overhead| json!({ "wall": overhead.wall, "cpu": overhead.cpu })));
+    result["limits"] = limits.iter().map(|(lock, why)| json!({ "lock": lock.0, "why": readable(why) })).collect();
     result["tried"] = json!(tried.map(super::hardened_run::json));
     result
 }

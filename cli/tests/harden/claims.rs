@@ -42,7 +42,7 @@ fn tickets([mutex, lock, unlock]: [&str; 3], setup: &str, between: &str) -> Stri
 fn harden(sandbox: &Sandbox, source: &str, flags: &str) -> String {
     sandbox.write("app.c", source);
     sandbox.shell(&format!("atomfix cc -g -O2 -pthread app.c {flags} -o app; atomfix profile ./app --seed 1 --runs 5")).has(0, &[]);
-    sandbox.shell("atomfix harden ./app --max-overhead 0 -o hard").has(0, &["repaired: exit-status"]).out
+    sandbox.shell("atomfix harden ./app --max-overhead 0 -o hard --json hard.json").has(0, &["repaired: exit-status"]).out
 }
 
 /// No hold ends early for any cause. Inspections are put off, since they measure the machine's load.
@@ -54,7 +54,15 @@ fn holds_under_load(sandbox: &Sandbox, source: &str, flags: &str) {
 }
 
 fn has_limit(source: &str, limit: &str) {
-    let said = harden(&Sandbox::new(), source, "");
+    let sandbox = Sandbox::new();
+    let said = harden(&sandbox, source, "");
+    let json: serde_json::Value = serde_json::from_str(&sandbox.read("hard.json")).expect("JSON");
+    let listed = json["results"][0]["limits"].as_array().expect("a list");
+    let lines: Vec<&str> = said.lines().filter(|line| line.starts_with("limit: ")).collect();
+    assert_eq!(listed.len(), lines.len(), "{json}");
+    for (one, line) in listed.iter().zip(lines) {
+        assert!(line.starts_with(&format!("limit: lock{} ", one["lock"])) && line.ends_with(one["why"].as_str().expect("text")), "{one}");
+    }
     assert!(said.contains(limit) && said.contains(", within the limits below\n") && !said.contains(FIRM), "{said}");
 }
 

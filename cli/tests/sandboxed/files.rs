@@ -93,6 +93,19 @@ fn a_test_finds_the_files_of_the_tests_before_it() {
 }
 
 #[test]
+fn a_test_puts_back_the_file_that_an_earlier_one_has_put_aside() {
+    let place = Place::with(Who::Own, "uses.c");
+    place.folder.write("move.c", "#include <stdio.h>\nint main(int count, char **words) { rename(words[1], words[2]); }");
+    place.shell("atomfix cc move.c -o move; echo mine >settings").has(0, &[]);
+    for back in ["move saved settings)", "mv saved settings)\nset_tests_properties(back PROPERTIES DEPENDS aside)"] {
+        let tests = format!("add_test(aside move settings saved)\nadd_test(work app writes)\nadd_test(back {back}");
+        place.folder.write("CTestTestfile.cmake", tests);
+        place.shell("atomfix test .").has(0, &["1 passed"]);
+        assert_eq!(place.folder.read("settings"), "mine\n", "{back}");
+    }
+}
+
+#[test]
 fn older_folders_are_renamed_and_files_move_between_overlays() {
     for who in [Who::Own, Who::Ordinary] {
         let place = Place::with(who, "uses.c");
@@ -131,6 +144,20 @@ fn without_namespaces_that_is_said_once_and_no_file_is_removed() {
     assert_eq!(said.err.matches("no sandbox").count(), 1, "{}", said.err);
     assert!(place.folder.read("runs").contains("wrong\n"));
     assert!(!place.shell("atomfix check ./app --no-sandbox -- writes").has(0, &[]).err.contains("no sandbox"));
+}
+
+#[test]
+fn without_namespaces_a_test_does_not_fail_over_what_its_cut_run_has_left() {
+    let source = "#include <assert.h>\n#include <pthread.h>\n#include <sys/stat.h>\n#include <unistd.h>
+        static _Atomic int total;
+        static void *work(void *p) { for (int n = 0; n < 20000; n++) total++; return p; }
+        int main(void) {
+          pthread_t thread; pthread_create(&thread, 0, work, 0);
+          assert(!mkdir(\"scratch\", 0700));
+          work(0), pthread_join(thread, 0), rmdir(\"scratch\"); }";
+    let place = Place::new(Who::Refused);
+    place.folder.write("long.c", source);
+    place.shell("atomfix cc -g -O1 -pthread long.c -o app; atomfix test ./app").has(4, &["INCONCLUSIVE", "a run has changed files"]);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
-use explorer::target::surroundings::Surroundings;
+use explorer::target::surroundings::{Surroundings, observe};
 use sandbox::digest::Lines;
 
 use super::{child, stdin};
@@ -66,6 +66,11 @@ impl PlainRun {
         };
         command.arg0(name).args(arguments).stdin(self.surroundings.enter(stdin::for_run).ok()?);
         Some(command)
+    }
+
+    /// Whether it changes a file in the sandbox, within `limit`.
+    pub(crate) fn writes_files(&self, limit: Duration, stop: fn() -> bool) -> bool {
+        sandbox::is_on() && !stop() && !capture::find::is_generated(&self.program) && observe(|| self.status(limit, stop)).1.leaves_files
     }
 
     /// Runs it outside the sandbox, if it ends within `limit` inside. Generated calls never run there, and without a sandbox the

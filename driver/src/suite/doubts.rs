@@ -26,6 +26,8 @@ const SAMPLES: u64 = 10;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum First {
     Passed,
+    /// It had not failed when it reached its limit of steps.
+    Cut,
     DidNotPass,
 }
 
@@ -110,8 +112,10 @@ fn baseline(runner: &Runner<'_>, found: &FoundFailure, first: First) -> Result<B
     Ok(match first {
         // A failing run may clear away what made it fail.
         First::Passed if only_fails(&default()?) && only_fails(&default()?) => Baseline::Spoiled,
+        // Without a sandbox, the run that was cut has left its files as a kill would.
+        First::Cut if !sandbox::is_on() && exploration::fails(&runner.search(&isolation::first_run(&runner.setup))?) => Baseline::Spoiled,
         // The first run may only have been cut short. Every random schedule of a stress test can fail for a real bug.
-        First::DidNotPass if plain::would_show(found) => {
+        First::Cut | First::DidNotPass if plain::would_show(found) => {
             // A long test may find more shared memory in each run. One that ends at a failure does not start over for that.
             let whole = runner.search(&sampling(&runner.setup, Name::Pairs, 1).until(End::FirstFailure))?;
             // That time ran out does not show that some schedule passes.

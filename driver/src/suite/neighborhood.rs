@@ -2,11 +2,15 @@
 //!
 //! A test that writes files gets one real run after all searches, so that a slow one takes no time from them. If a later test's first run
 //! fails, it may need those files, so the real runs before it are made at once, as far as they are short.
+//!
+//! A test that wrote nothing may write once it finds those files, as one does that puts back what another has put aside. So each test after
+//! the first real run is tried again in the sandbox, and gets a real run too if it writes then.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use super::discovery::Case;
 use crate::base::plain_run::{Left, PlainRun};
 
 /// Which ports a test uses.
@@ -29,13 +33,23 @@ impl Ports {
 /// A test, by its place in the suite.
 pub(super) type Resident = usize;
 
-#[derive(Default)]
+/// Which tests of a suite this process runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Share {
+    Whole,
+    /// Some, as a job of a cluster. Other jobs make the real runs of the rest.
+    Part,
+}
+
 pub(super) struct Neighborhood {
+    suite: Share,
     host: Mutex<()>,
     runs: Mutex<BTreeMap<Resident, RealRun>>,
 }
 
 enum RealRun {
+    /// Not due, on the files that so many real runs before it have left.
+    Needless(PlainRun, usize),
     Due(PlainRun),
     /// Due, and too long to be made between searches.
     Long(PlainRun),
@@ -47,22 +61,46 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Neighborhood {
+    /// Of the tests that may have a real run.
+    pub(super) fn of<'c>(suite: Share, tests: impl Iterator<Item = (Resident, &'c Case)>) -> Self {
+        let run = |case: &Case| RealRun::Needless(case.surroundings.enter(|| PlainRun::new(&case.program, &case.arguments)), 0);
+        Self { suite, host: Mutex::default(), runs: Mutex::new(tests.map(|(test, case)| (test, run(case))).collect()) }
+    }
+
     /// Keeps other tests off the host's network.
     pub(super) fn turn(&self) -> MutexGuard<'_, ()> {
         locked(&self.host)
     }
 
     /// Notes that a test is due its real run.
-    pub(super) fn owe(&self, test: Resident, run: impl FnOnce() -> PlainRun) {
-        locked(&self.runs).entry(test).or_insert_with(|| RealRun::Due(run()));
+    pub(super) fn owe(&self, test: Resident) {
+        locked(&self.runs).entry(test).and_modify(|state| {
+            if let RealRun::Needless(run, _) = state {
+                *state = RealRun::Due(run.clone());
+            }
+        });
+    }
+
+    /// Finds out whether the real runs before a test have made it due one.
+    fn reconsider(&self, test: Resident, limit: Duration, stop: fn() -> bool) {
+        let mut runs = locked(&self.runs);
+        let made = runs.range(..test).filter(|(_, earlier)| matches!(earlier, RealRun::Made(_))).count();
+        let Some(RealRun::Needless(run, known)) = runs.get_mut(&test) else { return };
+        let (run, is_stale) = (run.clone(), std::mem::replace(known, made) != made);
+        drop(runs);
+        if self.suite == Share::Whole && is_stale && run.writes_files(limit, stop) {
+            self.owe(test);
+        }
     }
 
     /// Makes a test's real run, if one is due. Returns what came of it, now or earlier. One that does not end in time stays due.
     pub(super) fn settle(&self, test: Resident, limit: Duration, stop: fn() -> bool) -> Option<Left> {
-        locked(&self.runs).get(&test)?;
+        self.reconsider(test, limit, stop);
+        locked(&self.runs).get(&test).filter(|run| !matches!(run, RealRun::Needless(..)))?;
         let _turn = self.turn();
         let due = match locked(&self.runs).get(&test)? {
             RealRun::Due(run) | RealRun::Long(run) => run.clone(),
+            RealRun::Needless(..) => return None,
             RealRun::Made(left) => return Some(*left),
         };
         let left = due.leave_files(limit, stop);
@@ -72,9 +110,9 @@ impl Neighborhood {
 
     /// Makes the short real runs of the tests before this one. Returns whether it has made any.
     pub(super) fn settle_before(&self, test: Resident, limit: Duration, stop: fn() -> bool) -> bool {
-        let is_due = |(&other, run): (&Resident, &RealRun)| matches!(run, RealRun::Due(_)).then_some(other);
+        let is_due = |(&other, run): (&Resident, &RealRun)| matches!(run, RealRun::Due(_) | RealRun::Needless(..)).then_some(other);
         let due: Vec<Resident> = locked(&self.runs).range(..test).filter_map(is_due).collect();
-        due.into_iter().filter(|&other| self.settle(other, limit, stop) != Some(Left::Nothing)).count() > 0
+        due.into_iter().filter(|&other| self.settle(other, limit, stop).is_some_and(|left| left != Left::Nothing)).count() > 0
     }
 
     /// Makes all real runs that are still due, in the order of the suite.

@@ -14,7 +14,7 @@ use capture::cache::Cache;
 use super::discovery::{self, Case, Framework};
 use super::fixtures::{self, Prepared};
 use super::known::Known;
-use super::neighborhood::Neighborhood;
+use super::neighborhood::{Neighborhood, Share};
 use super::options::Options;
 use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
@@ -128,7 +128,11 @@ fn run(
         observer(Event::Testing { ended: outcomes.len(), tests: cases.len() });
     };
     observer(Event::Testing { ended: 0, tests: cases.len() });
-    let neighborhood = Neighborhood::default();
+    // A script is not explored, but may have to undo what the test that it depends on has done.
+    let takes_part = |case: &Case| programs.get(&case.program).is_some_and(Result::is_ok) || !case.fixtures.after.is_empty();
+    let may_run = |case: &Case| case.excluded.is_none() && !case.has_run && prepared.lacks(case).is_none() && takes_part(case);
+    let share = if options.is_job() { Share::Part } else { Share::Whole };
+    let neighborhood = Neighborhood::of(share, cases.iter().enumerate().filter(|(_, case)| may_run(case)));
     let mut trials = Vec::new();
     for (index, case) in cases.iter().enumerate() {
         match (case.excluded, programs.get(&case.program)) {

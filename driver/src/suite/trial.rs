@@ -162,7 +162,11 @@ impl<'a> Trial<'a> {
             self.list_without_threads(&runner, &mut run)?;
         }
         let first = run.found.failures.iter().find(|found| found.kind != FailureKind::DataRace);
-        self.first = if first.is_none() && run.counts.schedules > 0 { First::Passed } else { First::DidNotPass };
+        self.first = match first {
+            None if run.counts.schedules > 0 => First::Passed,
+            Some(_) if run.counts.cut > 0 && !fails(&run) => First::Cut,
+            _ => First::DidNotPass,
+        };
         self.first_fails = first.is_some_and(is_failure);
         (self.length, self.weight) = (Length::Short, 1.0);
         if run.counts.schedules == 0 || first.is_some_and(|found| !is_failure(found)) {

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use explorer::target::surroundings::observe;
 
 use super::{Judged, LEAST_RUN, Trial};
-use crate::base::plain_run::{Left, ONLY_OUTSIDE, PlainRun};
+use crate::base::plain_run::{Left, ONLY_OUTSIDE};
 use crate::check::isolation::with_own_network;
 use crate::suite::neighborhood::Ports;
 use crate::suite::outcome::{Outcome, Status};
@@ -25,8 +25,8 @@ impl Trial<'_> {
                 surroundings.enter(|| stage(self).unwrap_or_else(|failure| failed(self, failure.what)))
             });
             drop(turn);
-            if (found.leaves_files || self.never_passes) && !self.case.has_run {
-                neighborhood.owe(place, || self.case.surroundings.enter(|| PlainRun::new(&self.case.program, &self.case.arguments)));
+            if found.leaves_files || self.never_passes {
+                neighborhood.owe(place);
             }
             let lacks_something = is_first && self.first_fails;
             let has_failed = outcome.as_ref().is_some_and(|outcome| outcome.status == Status::Failed);

@@ -101,7 +101,7 @@ pub(super) fn folder(command: &[String]) -> Option<&Path> {
 pub(super) fn compile(clang: &Path, command: &[String], bitcode: &[u8], origin: &str, object: &Path) -> Result<(), CaptureError> {
     let source = object.with_extension("bc");
     fs::write(&source, bitcode).map_err(|error| CaptureError::Write { path: source.clone(), source: error })?;
-    let mut clang_call = Command::new(clang);
+    let mut clang_call = toolchain::command(clang);
     clang_call.args(again(command)).arg("-o").arg(object).args(["-x", "ir"]).arg(&source);
     if let Some(folder) = folder(command) {
         clang_call.current_dir(folder);
@@ -149,21 +149,21 @@ pub(super) fn compile_parts(
 
 /// Makes one object of several.
 pub(super) fn join(linker: &Path, objects: &[PathBuf], origin: &str, joined: &Path) -> Result<(), CaptureError> {
-    run(Command::new(linker).arg("-r").arg("-o").arg(joined).args(objects), &linker.display().to_string(), origin)
+    run(toolchain::command(linker).arg("-r").arg("-o").arg(joined).args(objects), &linker.display().to_string(), origin)
 }
 
 /// Compiles bitcode of our own, which has no command.
 pub(super) fn compile_extra(clang: &Path, bitcode: &[u8], name: &str, object: &Path) -> Result<(), CaptureError> {
     let source = object.with_extension("bc");
     fs::write(&source, bitcode).map_err(|error| CaptureError::Write { path: source.clone(), source: error })?;
-    run(Command::new(clang).args(["-O2", "-fPIC", "-w", "-c", "-x", "ir"]).arg(&source).arg("-o").arg(object), "clang", name)
+    run(toolchain::command(clang).args(["-O2", "-fPIC", "-w", "-c", "-x", "ir"]).arg(&source).arg("-o").arg(object), "clang", name)
 }
 
 /// Compiles, or links, C source of our own to `out` with these arguments of clang.
 pub fn compile_c(text: &str, arguments: &[&OsStr], out: &Path) -> Result<(), CaptureError> {
     let source = out.with_added_extension("c");
     fs::write(&source, text).map_err(|error| CaptureError::Write { path: source.clone(), source: error })?;
-    let mut clang = Command::new(toolchain::find(Tool::Clang)?);
+    let mut clang = toolchain::command(toolchain::find(Tool::Clang)?);
     run(clang.args(["-O2", "-fPIC", "-fcf-protection"]).arg(&source).args(arguments).arg("-o").arg(out), "clang", "support code")
 }
 
@@ -171,7 +171,7 @@ pub fn compile_c(text: &str, arguments: &[&OsStr], out: &Path) -> Result<(), Cap
 pub fn c_to_bitcode(text: &str, arguments: &[&OsStr], scratch: &Path) -> Result<Vec<u8>, CaptureError> {
     let (source, out) = (scratch.join("source.c"), scratch.join("source.bc"));
     let input = fs::write(&source, text).and_then(|()| fs::File::open(&source));
-    let mut clang = Command::new(toolchain::find(Tool::Clang)?);
+    let mut clang = toolchain::command(toolchain::find(Tool::Clang)?);
     clang.stdin(input.map_err(|error| CaptureError::Write { path: source, source: error })?);
     run(
         clang.args(["-O2", "-fPIC", "-fcf-protection", "-c", "-emit-llvm", "-xc", "-"]).args(arguments).arg("-o").arg(&out),

@@ -63,7 +63,7 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     if let Some(note) = additions.note {
         note_to_user(note);
     }
-    let mut command = Command::new(&compiler);
+    let mut command = toolchain::command(&compiler);
     // The last of them ends the range in which unused arguments get no warning.
     let (last, first) = additions.before.split_last().unzip();
     let list = own_header::folder_with(unsanitized::LIST).filter(|_| additions.stage != Stage::Neither);

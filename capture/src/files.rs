@@ -47,7 +47,5 @@ pub(super) fn store(path: &Path, content: &[u8]) -> Result<(), CaptureError> {
 
 /// Builds an archive of members in their order, names repeated where they were.
 pub(super) fn archive(path: &Path, members: &[PathBuf], origin: &str) -> Result<(), CaptureError> {
-    let ar = toolchain::find(Tool::Ar)?;
-    command::run(Command::new(&ar).arg("qcS").arg(path).args(members), "llvm-ar", origin)?;
-    command::run(Command::new(&ar).arg("s").arg(path), "llvm-ar", origin)
+    command::run(Command::new(toolchain::find(Tool::Ar)?).arg("qcs").arg(path).args(members), "llvm-ar", origin)
 }

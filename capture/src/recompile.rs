@@ -65,7 +65,7 @@ fn to_bitcode(unit: &Unit, source: &str, more: &[OsString], warnings: &[&str], s
 }
 
 fn front_end(unit: &Unit, source: &str, more: &[OsString], flags: &[&str]) -> Result<Command, CaptureError> {
-    let mut clang = Command::new(toolchain::find(Tool::Clang)?);
+    let mut clang = toolchain::command(toolchain::find(Tool::Clang)?);
     clang.args(unit.parsing_arguments()).args(more).args(flags).arg(source);
     if let Some(folder) = unit.folder() {
         // clang spells absolute paths by this variable.

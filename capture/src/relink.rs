@@ -18,7 +18,6 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use rayon::prelude::*;
 use tempfile::{NamedTempFile, TempDir};
@@ -92,7 +91,7 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
         }
     };
     let link = |line: &[String]| {
-        let mut linker = Command::new(&capture.record.linker);
+        let mut linker = toolchain::command(&capture.record.linker);
         linker.current_dir(&capture.record.folder).args(line).arg("-o").arg(&program);
         command::run(&mut linker, &capture.record.linker.display().to_string(), &relink.out.display().to_string())
     };

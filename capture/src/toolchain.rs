@@ -26,6 +26,7 @@ const FOLDERS: [&str; 5] = [
 const LIBRARY: &str = "libLLVM.so.22.1";
 /// libclang as Debian, other distributions and conda-forge name it.
 const LIBCLANG: [&str; 4] = ["libclang-22.so.1", "libclang.so.22.1", "libclang.so.13", "libclang.so"];
+const LAUNCHER_VARIABLE: &str = "ATOMFIX_LAUNCHER";
 const LOADER_VARIABLE: &str = "LD_LIBRARY_PATH";
 
 /// A tool that we run.
@@ -96,10 +97,21 @@ pub fn version_of(tool: &Path) -> Option<String> {
     String::from_utf8_lossy(&output.stdout).split_whitespace().find(is_number).map(str::to_owned)
 }
 
+/// A command for a tool that builds. It starts through `ATOMFIX_LAUNCHER`, unless the tool is missing: the error should name the tool.
+pub(crate) fn command(tool: impl AsRef<Path>) -> Command {
+    let tool = tool.as_ref();
+    let Some(launcher) = env::var_os(LAUNCHER_VARIABLE).filter(|launcher| !launcher.is_empty() && is_program(tool)) else {
+        return Command::new(tool);
+    };
+    let mut command = Command::new(launcher);
+    command.arg(tool);
+    command
+}
+
 /// A command for a program that links LLVM. It also finds the library beside clang, where the loader may not look.
 #[must_use]
 pub fn with_llvm_library(program: &Path) -> Command {
-    let mut command = Command::new(program);
+    let mut command = command(program);
     let own = library_folders().filter(|folder| folder.join(LIBRARY).exists());
     let given = env::var_os(LOADER_VARIABLE).filter(|given| !given.is_empty());
     if let Ok(all) = env::join_paths(given.iter().flat_map(env::split_paths).chain(own)) {

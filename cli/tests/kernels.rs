@@ -10,7 +10,7 @@ use benchmarks::score::{Settings, score};
 
 pub(crate) fn check(name: &str, settings: &Settings) {
     let kernel = expect::named(&[name.to_owned()]).expect("a well-formed kernel").remove(0);
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     let scored = score(Path::new(env!("CARGO_BIN_EXE_atomfix")), &kernel, folder.path(), settings);
     let problems = scored.unwrap_or_else(|error| panic!("{name}: {error:#}")).problems(&kernel);
     assert!(problems.is_empty(), "{name}:\n  {}", problems.join("\n  "));
@@ -71,7 +71,7 @@ kernels! {
 fn a_single_seed_is_scored_with_the_size_of_its_plan() {
     use benchmarks::kernel;
     let program = expect::named(&["log_rotation".to_owned()]).expect("a well-formed kernel").remove(0);
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     let settings = kernel::Settings { plain_runs: 0, limit: Settings::default().limit, ..kernel::Settings::default() };
     let examined = kernel::examine(Path::new(env!("CARGO_BIN_EXE_atomfix")), &program, folder.path(), &settings).expect("a result");
     assert_eq!((examined.locks, examined.sets), (2, 0), "a repair and a precaution");

@@ -65,7 +65,7 @@ impl Said {
 impl Sandbox {
     /// An empty folder.
     pub(crate) fn new() -> Self {
-        Self { folder: tempfile::tempdir().expect("a temporary folder") }
+        Self { folder: crate::fixture::folder() }
     }
 
     /// A path in it.

@@ -30,7 +30,7 @@ int main() {
 
 #[test]
 fn a_lookup_in_a_map_and_the_insertion_after_it_are_kept_together() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join("main.cpp"), SOURCE).expect("a writable folder");
     // Most runs fail, so there are many.
     let steps = [

@@ -34,7 +34,7 @@ int main(void) {{
 
 #[track_caller]
 fn check(source: &str, compiler: &str) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join("main.c"), source).expect("a writable folder");
     let compile = format!("{compiler} -g -O1 main.c -o app -pthread");
     let steps = [
@@ -133,7 +133,7 @@ int main(void) {
 
 #[track_caller]
 fn costs_nothing(source: &str) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join("main.c"), source).expect("a writable folder");
     for arguments in ["cc -g -O1 main.c -o app -pthread", "profile ./app --runs 20 --seed 1", "infer ./app"] {
         let told = run(folder.path(), &format!("exec \"$ATOMFIX\" {arguments}"));

@@ -72,7 +72,7 @@ int main() {
 
 /// What `infer` says of a program about the order of its own locks.
 fn orders(source: &str, options: &str) -> String {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join("main.cpp"), source).expect("a writable folder");
     let compile = format!("cc -x c++ -std=c++17 -g {options} main.cpp -o app -pthread -lstdc++");
     for arguments in [&compile, "profile ./app --paper --runs 1 --seed 1"] {
@@ -137,7 +137,7 @@ fn locks_that_are_taken_at_once_are_held_until_their_guards_end() {
 }
 
 fn check(options: &str) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join("main.cpp"), SOURCE).expect("a writable folder");
     let compile = format!("cc -x c++ -std=c++17 -g {options} main.cpp -o app -pthread -lstdc++");
     let mut said = String::new();

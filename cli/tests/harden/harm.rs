@@ -41,7 +41,7 @@ same() {
 
 /// A folder with all the programs.
 pub(crate) fn folder() -> TempDir {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     copy_programs(folder.path());
     folder
 }

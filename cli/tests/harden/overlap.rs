@@ -41,7 +41,7 @@ int main() {
 
 #[test]
 fn workers_that_overlap_in_the_original_still_overlap() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join("main.cpp"), SOURCE).expect("a writable folder");
     for arguments in ["c++ -g -O1 main.cpp -o app -pthread", "profile ./app --seed 1", "harden ./app -o hard"] {
         succeed(folder.path(), arguments);

@@ -15,7 +15,7 @@ const OLD_CERTIFICATE: &str = include_str!("golden/certificate-1.json");
 
 /// The program with its old profile.
 fn project() -> TempDir {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join("main.c"), include_str!("golden/main.c")).expect("a file");
     succeed(folder.path(), "cc -g main.c -o app -pthread");
     fs::create_dir(folder.path().join("app.atomfix")).expect("a folder");
@@ -105,7 +105,7 @@ fn a_constraint_of_an_experiment_is_still_a_repair() {
 /// This plan is for `golden/forgotten.c`.
 #[test]
 fn a_plan_that_takes_a_mutex_is_applied_unchanged() {
-    let project = tempfile::tempdir().expect("a temporary folder");
+    let project = crate::fixture::folder();
     let folder = project.path();
     fs::write(folder.join("main.c"), include_str!("golden/forgotten.c")).expect("a file");
     succeed(folder, "cc -g main.c -o app -pthread");

@@ -58,7 +58,7 @@ pub(crate) struct Sandbox {
 
 impl Sandbox {
     pub(crate) fn new() -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let folder = crate::fixture::folder();
         fs::create_dir(folder.path().join("app.atomfix")).expect("a folder");
         for file in FILES {
             fs::copy(project().join(file), folder.path().join(file)).expect("a copy");

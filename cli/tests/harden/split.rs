@@ -38,7 +38,7 @@ int main(int argc, char **argv) {
 
 /// A program that was built so, profiled and hardened, in a folder of its own; with its certificate.
 fn hardened(file: &str, source: &str, compile: &str) -> (TempDir, String) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join(file), source).expect("a writable folder");
     for arguments in [compile, "profile ./app --paper --runs 10 --seed 1", "harden ./app --paper -o app.hard"] {
         let said = run(folder.path(), &format!("exec \"$ATOMFIX\" {arguments}"));

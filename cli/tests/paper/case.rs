@@ -25,7 +25,7 @@ impl Case {
 
     /// The same by this driver: `cc`, or `c++` for C++.
     pub(crate) fn build_with(driver: &str, source: &str) -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let folder = crate::fixture::folder();
         let file = if driver == "cc" { "a.c" } else { "a.cpp" };
         fs::write(folder.path().join(file), format!("{source}\nint main(void) {{ return 0; }}\n")).expect("written");
         let mut command = Command::new("timeout");

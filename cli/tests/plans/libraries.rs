@@ -42,7 +42,7 @@ int main(void) {
 
 /// Links with these arguments, hardens and runs it.
 fn check(arguments: &[&str]) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join("library.c"), LIBRARY).expect("a writable folder");
     fs::write(folder.path().join("hidden.map"), "/* nothing */ { local: *; };\n").expect("a writable folder");
     fs::write(folder.path().join("listed.map"), "{ global: main; local: *; };\n").expect("a writable folder");
@@ -88,7 +88,7 @@ fn so_it_does_when_the_user_gives_symbols_versions() {
 
 #[test]
 fn a_linked_library_without_bitcode_waits_without_the_callers_locks() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     fs::write(folder.path().join("library.c"), LIBRARY).expect("a writable folder");
     let build = "clang-22 -O2 -fPIC -fno-plt -c library.c && ar rcs library.a library.o && clang-22 -shared library.o -o library.so";
     assert_eq!(run(folder.path(), "sh", &["-c", build], &[]).0, 0);

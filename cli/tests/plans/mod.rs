@@ -111,7 +111,7 @@ fn check_listed(body: &str, cause: Cause, blocking: &[&str]) {
 
 /// As `check_listed`, with what `check` says.
 fn check_says(body: &str, cause: Cause, said: &[&str], blocking: &[&str]) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     let source = format!("{HEAD}{body}");
     let door = compile(folder.path(), &source, &[]);
     let mut plan = plan(&door.program, door.build(), &source);
@@ -147,7 +147,7 @@ fn assert_explored_by(folder: &Path, options: &[&str], said: &[&str]) {
 
 /// What `check` with these options says of a program.
 fn explored(body: &str, options: &[&str], said: &[&str]) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     let source = format!("{HEAD}{body}");
     let door = compile(folder.path(), &source, &[]);
     door.harden(&plan(&door.program, door.build(), &source), &folder.path().join("app.hard")).expect("it can be injected");

@@ -47,7 +47,7 @@ fn facts(program: &Path) -> (u64, BTreeSet<String>, BTreeSet<String>) {
 
 #[test]
 fn a_hardened_program_has_at_most_56_kib_of_code_more_without_formatting_or_allocator() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = crate::fixture::folder();
     let source = format!("{HEAD}{BODY}");
     let door = compile(folder.path(), &source, &[]);
     let hardened = folder.path().join("app.hard");

@@ -121,7 +121,7 @@ pub(crate) struct Sandbox {
 
 impl Sandbox {
     pub(crate) fn new() -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let folder = crate::fixture::folder();
         fs::copy(program().join("app"), folder.path().join("app")).expect("a copy");
         Self { folder }
     }

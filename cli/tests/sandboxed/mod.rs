@@ -32,7 +32,7 @@ impl Place {
         let (set_up, launcher) = match who {
             Who::Ordinary if folder.shell("id -u").out == "0\n" => (
                 "mkdir bin; cp $(command -v atomfix) $(command -v atomfix-passes) bin; chown -R 65534:65534 .",
-                "HOME=$PWD PATH=$PWD/bin:/usr/bin:/bin setpriv --reuid=65534 --regid=65534 --clear-groups",
+                "ATOMFIX_LAUNCHER= HOME=$PWD PATH=$PWD/bin:/usr/bin:/bin setpriv --reuid=65534 --regid=65534 --clear-groups",
             ),
             Who::Own | Who::Ordinary => (":", ""),
             Who::Refused => ("atomfix cc refuse.c -o refuse", "./refuse"),

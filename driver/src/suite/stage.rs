@@ -91,7 +91,7 @@ fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, obse
     let mut jobs: Vec<_> = needed.map(|item| Job { item, weight: 1.0, is_serial: false }).collect();
     // The first leaves what they share in the cache.
     let is_shared = jobs.iter().any(|job| job.item.1.as_ref().is_ok_and(|(subject, _)| subject.project.shared.is_some()));
-    let later = jobs.split_off(is_shared.into());
+    let (later, first) = (jobs.split_off((is_shared || jobs.len() == 1).into()), jobs);
     let (last_read, meter) = (Arc::default(), options.measures_coverage().then(Meter::default));
     let gated = |(subject, _): Opened| {
         let gated = subject.gated(subject.named(), &|_| ())?;
@@ -103,7 +103,11 @@ fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, obse
     let work = |(path, opened): (PathBuf, Result<Opened, Failure>), _| (!(options.stop)()).then(|| (path, opened.and_then(gated)));
     let mut programs = Programs::new();
     observer(Event::Building);
-    for jobs in [jobs, later] {
+    for (subject, _) in first.iter().flat_map(|job| &job.item.1).filter(|_| !(options.stop)()) {
+        // Only this thread can show progress. The job reports any error.
+        let _ = subject.gated(subject.named(), observer);
+    }
+    for jobs in [first, later] {
         pool::run(jobs, options.jobs, || Duration::ZERO, work, |program| programs.extend(program));
     }
     (programs, meter)

@@ -49,6 +49,11 @@ impl Entry {
         (blake3::hash(&content) == checksum[..]).then_some(content)
     }
 
+    /// Whether there is a result, which may be damaged.
+    pub(crate) fn exists(&self) -> bool {
+        self.0.exists()
+    }
+
     /// Keeps a result.
     pub fn write(&self, content: &[u8]) {
         if self.0.parent().is_some_and(|folder| fs::create_dir_all(folder).is_ok()) {

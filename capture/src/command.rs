@@ -120,8 +120,7 @@ pub(super) fn compile_cached(
     (origin, cache): (&str, Option<&Cache>),
     object: &Path,
 ) -> Result<(), CaptureError> {
-    let compiler = format!("{:?}", fs::metadata(clang).and_then(|file| file.modified()).ok());
-    let entry = cache.map(|cache| cache.entry(&[compiler.as_bytes(), again(command).join("\0").as_bytes(), bitcode]));
+    let entry = cache.map(|cache| entry(cache, clang, command, bitcode));
     if let Some(content) = entry.as_ref().and_then(Entry::read) {
         return fs::write(object, content).map_err(|source| CaptureError::Write { path: object.to_owned(), source });
     }
@@ -145,6 +144,12 @@ pub(super) fn compile_parts(
         compile_cached(clang, command, part, (origin, cache), &object).map(|()| object)
     };
     parts.par_iter().enumerate().map(compile).collect()
+}
+
+/// Where the cache has the object of this bitcode.
+pub(super) fn entry(cache: &Cache, clang: &Path, command: &[String], bitcode: &[u8]) -> Entry {
+    let compiler = format!("{:?}", fs::metadata(clang).and_then(|file| file.modified()).ok());
+    cache.entry(&[compiler.as_bytes(), again(command).join("\0").as_bytes(), bitcode])
 }
 
 /// Makes one object of several.

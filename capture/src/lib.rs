@@ -47,4 +47,6 @@ pub use error::CaptureError;
 pub use open::{Capture, Unit, is_hardened, open, open_any};
 pub use recompile::{preprocess, recompile, recompile_with_own_warnings, recompile_with_warnings};
 pub use record::{Hardened, Input, InputKind, Language, LinkRecord, OutputKind};
+#[doc(hidden)]
+pub use relink::ahead::compile_ahead;
 pub use relink::{Relink, bypasses, relink, relink_cached};

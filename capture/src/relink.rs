@@ -13,6 +13,7 @@
 //! The lock runtime is linked without its definitions of libc's functions: `calls` leads the program to it.
 
 mod added;
+pub(super) mod ahead;
 
 use std::collections::BTreeSet;
 use std::fs;

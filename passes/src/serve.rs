@@ -30,6 +30,12 @@ fn cancellation(units: &[&Bytes]) -> Cancellation {
     Cancellation::of(imports.into_iter())
 }
 
+/// Both of these for the whole program. They follow an order to transform that has only some of its units.
+fn whole(rest: &[u8]) -> Option<(BTreeSet<String>, Cancellation)> {
+    let (own, sets_cancel_type) = postcard::from_bytes::<Option<(_, bool)>>(rest).ok()??;
+    Some((own, if sets_cancel_type { Cancellation::Asynchronous } else { Cancellation::Deferred }))
+}
+
 /// The answer to an order.
 pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     added::read(&std::env::var(added::VARIABLE).unwrap_or_default());
@@ -65,8 +71,8 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
             .map_err(unwritable);
     }
     if let Some(units) = order.strip_prefix(PARTS) {
-        let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
-        let own = own(&units);
+        let (units, rest): (Vec<&Bytes>, _) = postcard::take_from_bytes(units).map_err(unreadable)?;
+        let own = whole(rest).map_or_else(|| own(&units), |(own, _)| own);
         return postcard::to_stdvec(&units.par_iter().map(|unit| gate_in_parts(unit, &own)).collect::<Vec<_>>()).map_err(unwritable);
     }
     if let Some(parts) = order.strip_prefix(FINISHED) {
@@ -83,15 +89,16 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         let plan = if let Work::Transform { plan, .. } = work { parsed(plan)? } else { None }.unwrap_or_default();
         return postcard::to_stdvec(&units.par_iter().map(|unit| inject::unlowered(unit, &plan)).collect::<Vec<_>>()).map_err(unwritable);
     }
-    let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;
+    let (Order { work, units }, rest) = postcard::take_from_bytes(order).map_err(unreadable)?;
     let answer = match work {
         Work::Extract => Answer::Extracted(units.par_iter().map(|unit| extract::extract(unit)).collect()),
         Work::Transform { plan, hooks } => {
             let plan = parsed(plan)?;
-            let own = if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) { own(&units) } else { BTreeSet::new() };
+            let (own, cancellation) = whole(rest).unwrap_or_else(|| (own(&units), cancellation(&units)));
+            let own = if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) { own } else { BTreeSet::new() };
             let what = Rewrite { plan: plan.as_deref(), hooks, own: &own };
             let table = plan.as_ref().map(|plan| inject::hardening_table(plan).map(ByteBuf::from));
-            let cancellation = Some(cancellation(&units));
+            let cancellation = Some(cancellation);
             Answer::Transformed(units.par_iter().map(|unit| rewrite_unit(unit, &what, plan.as_ref(), None, cancellation)).collect(), table)
         }
     };

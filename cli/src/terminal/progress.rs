@@ -43,6 +43,7 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
         Event::Measuring => spinner.set_message("timing both builds"),
         Event::Running => spinner.set_message("trying the hardened file"),
         Event::Building => spinner.set_message("building"),
+        Event::Compiling { done, units, .. } => spinner.set_message(format!("building: {done} of {} compiled", counted(units, "unit"))),
         Event::Profiling { runs, passed, failed } => spinner.set_message(format!("run {} of {runs}, {failed} failed", passed + failed + 1)),
         Event::Forcing { run } => spinner.set_message(format!("forcing interleavings, run {run}")),
         Event::Testing { ended, tests } => spinner.set_message(format!("{ended} of {} done", counted(tests, "test"))),

@@ -30,6 +30,7 @@ mod fix;
 mod generated;
 mod generated_reach;
 mod hangs;
+mod incremental;
 mod injected;
 mod judge;
 mod kernel_patches;

@@ -62,6 +62,14 @@ pub enum Event<'a> {
     },
     /// The hardened file runs under the profiled command.
     Running,
+    /// The units of an instrumented build are being compiled.
+    #[non_exhaustive]
+    Compiling {
+        /// Those that are compiled.
+        done: usize,
+        /// All that were not cached.
+        units: usize,
+    },
 }
 
 /// An observer that passes on all but warnings, for files that another stage warns of.

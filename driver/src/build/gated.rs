@@ -157,12 +157,9 @@ impl Subject {
             observer(Event::Building);
             let instrumented =
                 Instrumented { linked: &self.linked, outs: &outs, plan: self.plan(build), hooks: Hooks::Gate, in_place: false };
-            let refused = match &self.project.shared {
-                shared if self.wraps_calls => {
-                    instrumented.build_wrapping(&self.extracted(observer)?, &shared.clone().unwrap_or_else(|| self.project.cache()))?
-                }
-                Some(cache) => instrumented.build_shared(cache)?,
-                None => instrumented.build(&self.project.cache())?,
+            let refused = match self.wraps_calls {
+                true => instrumented.build_wrapping(&self.extracted(observer)?, &self.project.cache(), observer)?,
+                false => instrumented.build(&self.project.cache(), observer)?,
             };
             hosted.into_iter().try_for_each(|folder| support::launcher(instrumented.replaced(), folder, &path))?;
             let lines: String = refused.iter().map(|one| format!("{}\t{}\n", one.what, one.why)).collect();

@@ -10,16 +10,23 @@ use super::runtime::Runtime;
 use super::units::own_version;
 use super::variant::Instrumented;
 use crate::base::error::Failure;
+use crate::base::event::Observer;
 use crate::project::Project;
 use crate::project::linked::Linked;
 
 /// Builds one for each of `linked`, unless that was done before. See [`Instrumented::in_place`].
-pub(crate) fn recorded(project: &Project, linked: &[Linked], hooks: Hooks, in_place: bool) -> Result<Vec<PathBuf>, Failure> {
+pub(crate) fn recorded(
+    project: &Project,
+    linked: &[Linked],
+    hooks: Hooks,
+    in_place: bool,
+    observer: Observer<'_>,
+) -> Result<Vec<PathBuf>, Failure> {
     let outs = outputs(project, "record", &format!("{} {hooks:?} {in_place}", Runtime::Record.hash()), linked)?;
     // Another command may be building it, and a file that is still open for writing cannot be executed.
     let _locked = project.lock()?;
     if !outs.iter().all(|out| out.is_file()) {
-        Instrumented { linked, outs: &outs, plan: None, hooks, in_place }.build(&project.cache())?;
+        Instrumented { linked, outs: &outs, plan: None, hooks, in_place }.build(&project.cache(), observer)?;
     }
     Ok(outs)
 }

@@ -1,92 +1,120 @@
-//! The gate's hooks in units that several programs link, as the tests of a suite link their library: each is transformed once.
+//! Hooks, unit by unit: one that several programs link, or that an edit or a plan leaves as it was, is transformed once.
 //!
-//! What becomes of a unit depends on the rest of its program only through which of the functions that it declares are defined there.
+//! What becomes of a unit depends on the rest of its program only through which of the functions that it declares are defined there, and
+//! through whether any unit allows asynchronous cancellation.
 
 use std::collections::BTreeSet;
 
 use capture::Unit;
-use capture::cache::{Cache, Entry};
+use capture::cache::Cache;
+use model::external::SETS_CANCEL_TYPE;
 use model::hardening::Hardening;
 use model::ids::SiteKey;
 use model::overlap::ORDER;
-use model::pass::{GATED, PassError, SYMBOLS, Symbols, Transformed};
+use model::pass::{Hooks, SYMBOLS, Symbols, Transformed};
 use model::program::Module;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-use serde_bytes::Bytes;
 
-use super::units::{ByOriginal, exchange, extract, in_unit, of_another_build, own_version};
+use super::parts;
+use super::units::{self, ByOriginal, Whole, bitcode_of, cached, cached_in, exchange, extract, in_units, order, own_version};
 use crate::base::error::Failure;
 use crate::project::plan_text;
 
-/// All units of one program, with the gate's hooks.
-pub(super) fn gated<'u>(units: &[&'u Unit], cache: &Cache) -> Result<ByOriginal<'u>, Failure> {
-    hooked(units, &symbols(units, cache)?, |_| true, (GATED, &()), cache)
+/// All units of one program, with hooks and a plan's locks; and what defines the locks.
+pub(super) fn hooked<'u>(
+    units: &[&'u Unit],
+    plan: Option<&Hardening>,
+    hooks: Hooks,
+    cache: &Cache,
+) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
+    // A lone unit changes with every edit, so there is nothing to keep.
+    if let [unit] = units {
+        return match (plan, hooks) {
+            (None, Hooks::Gate) => Ok((parts::gated(units, None, cache)?.into_iter().map(|done| (&*unit.bitcode, done)).collect(), None)),
+            _ => units::transform(units, plan, Some(hooks)),
+        };
+    }
+    let program = Program::of(units, cache)?;
+    if plan.is_none() {
+        return Ok((program.unplanned(|_| true, hooks)?, None));
+    }
+    let is_planned = planned(&extract(units, cache)?, plan);
+    let chosen: Vec<&Unit> = (0..units.len()).filter(|&unit| is_planned[unit]).map(|unit| units[unit]).collect();
+    let (mut done, table) = units::transform_within(&chosen, Some(&program.whole), plan, Some(hooks))?;
+    done.extend(program.unplanned(|unit| !is_planned[unit], hooks)?);
+    Ok((done, table))
 }
 
-/// The same with wrappers around the calls at these sites, and a plan's locks. Units that have neither are those of any gated build.
+/// The gate's hooks, wrappers around the calls at these sites, and a plan's locks. Units that have neither are those of any gated build.
 pub(super) fn wrapping<'u>(
     units: &[&'u Unit],
     sites: &BTreeSet<SiteKey>,
     plan: Option<&Hardening>,
     cache: &Cache,
 ) -> Result<ByOriginal<'u>, Failure> {
-    let planned: BTreeSet<_> = plan.iter().flat_map(|plan| &plan.locks).flat_map(|lock| lock.functions()).collect();
-    let is_everywhere = plan.is_some_and(|plan| !(plan.blocking.is_empty() && plan.endings.is_empty() && plan.memory_orders.is_empty()));
-    let changes = |module: &Module| {
-        let has_calls =
-            module.functions.iter().flat_map(|function| &function.nodes).any(|node| node.site.is_some_and(|site| sites.contains(&site)));
-        (has_calls, is_everywhere || module.functions.iter().any(|function| planned.contains(&function.key)))
+    let (program, modules) = (Program::of(units, cache)?, extract(units, cache)?);
+    let is_planned = planned(&modules, plan);
+    let has_calls = |unit: usize| {
+        let mut nodes = modules[unit].functions.iter().flat_map(|function| &function.nodes);
+        nodes.any(|node| node.site.is_some_and(|site| sites.contains(&site)))
     };
-    let (changes, symbols) = (Vec::from_iter(extract(units, cache)?.iter().map(changes)), &symbols(units, cache)?);
-    let mut done = hooked(units, symbols, |unit| changes[unit] == (false, false), (GATED, &()), cache)?;
-    done.extend(hooked(units, symbols, |unit| changes[unit] == (true, false), (ORDER, &(sites, None::<String>)), cache)?);
-    done.extend(hooked(units, symbols, |unit| changes[unit].1, (ORDER, &(sites, plan.map(plan_text))), cache)?);
+    let wrapped = |is_chosen: &dyn Fn(usize) -> bool, plan: Option<String>| {
+        program.transformed(is_chosen, &order(ORDER, &(sites, &plan)), &|missing| {
+            in_units(missing, exchange(order(ORDER, &(&program.whole.defined, sites, &plan, bitcode_of(missing))))?)
+        })
+    };
+    let mut done = program.unplanned(|unit| !is_planned[unit] && !has_calls(unit), Hooks::Gate)?;
+    done.extend(wrapped(&|unit| !is_planned[unit] && has_calls(unit), None)?);
+    done.extend(wrapped(&|unit| is_planned[unit], plan.map(plan_text))?);
     Ok(done)
 }
 
-fn symbols(units: &[&Unit], cache: &Cache) -> Result<Vec<Symbols>, Failure> {
-    let version = own_version();
-    let entries = units.iter().map(|unit| cache.entry(&[SYMBOLS, version.as_bytes(), &unit.bitcode]));
-    cached(units, entries, |missing| postcard::to_extend(missing, SYMBOLS.to_vec()))
+/// For each unit, whether the plan may change it.
+fn planned(modules: &[Module], plan: Option<&Hardening>) -> Vec<bool> {
+    let planned: BTreeSet<_> = plan.iter().flat_map(|plan| &plan.locks).flat_map(|lock| lock.functions()).collect();
+    let is_everywhere = plan.is_some_and(|plan| !(plan.blocking.is_empty() && plan.endings.is_empty() && plan.memory_orders.is_empty()));
+    modules.iter().map(|module| is_everywhere || module.functions.iter().any(|function| planned.contains(&function.key))).collect()
 }
 
-/// Some of a program's units, transformed by the order with this tag and these details.
-fn hooked<'u>(
-    units: &[&'u Unit],
-    symbols: &[Symbols],
-    is_chosen: impl Fn(usize) -> bool,
-    (tag, details): (&[u8], &impl Serialize),
-    cache: &Cache,
-) -> Result<ByOriginal<'u>, Failure> {
-    let (version, kind) = (own_version(), postcard::to_extend(details, tag.to_vec()).expect("an order has a binary form"));
-    let own: BTreeSet<&str> = symbols.iter().flat_map(|symbols| &symbols.defined).map(String::as_str).collect();
-    let chosen = || (0..units.len()).filter(|&unit| is_chosen(unit));
-    let entries = chosen().map(|unit| {
-        let resolved: Vec<u8> = symbols[unit].declared.iter().map(|name| own.contains(name.as_str()).into()).collect();
-        cache.entry(&[&kind, version.as_bytes(), &resolved, &units[unit].bitcode])
-    });
-    let units: Vec<&Unit> = chosen().map(|unit| units[unit]).collect();
-    let done: Vec<Transformed> = cached(&units, entries, |missing| postcard::to_extend(&(&own, details, missing), tag.to_vec()))?;
-    Ok(units.iter().map(|unit| &*unit.bitcode).zip(done).collect())
+/// Has the passes transform these units.
+type Ask<'a> = &'a dyn Fn(&[&Unit]) -> Result<Vec<Transformed>, Failure>;
+
+struct Program<'a, 'u> {
+    units: &'a [&'u Unit],
+    symbols: Vec<Symbols>,
+    whole: Whole,
+    cache: &'a Cache,
 }
 
-/// A result for each unit: from its entry, or else from the passes, by one order for all that are missing.
-fn cached<T: Serialize + DeserializeOwned>(
-    units: &[&Unit],
-    entries: impl Iterator<Item = Entry>,
-    order: impl FnOnce(&[&Bytes]) -> postcard::Result<Vec<u8>>,
-) -> Result<Vec<T>, Failure> {
-    let entries: Vec<Entry> = entries.collect();
-    let mut results: Vec<Option<T>> = entries.iter().map(|entry| postcard::from_bytes(&entry.read()?).ok()).collect();
-    let missing: Vec<usize> = (0..units.len()).filter(|&n| results[n].is_none()).collect();
-    if !missing.is_empty() {
-        let bitcode: Vec<&Bytes> = missing.iter().map(|&n| Bytes::new(&units[n].bitcode)).collect();
-        let answers: Vec<Result<T, PassError>> = exchange(order(&bitcode).expect("an order has a binary form"))?;
-        for (n, answer) in missing.into_iter().zip(answers) {
-            let result = results[n].insert(answer.map_err(|error| in_unit(error, &units[n].origin))?);
-            entries[n].write(&postcard::to_stdvec(result).expect("an answer has a binary form"));
-        }
+impl<'a, 'u> Program<'a, 'u> {
+    fn of(units: &'a [&'u Unit], cache: &'a Cache) -> Result<Self, Failure> {
+        let symbols: Vec<Symbols> = cached(units, cache, SYMBOLS, |missing| exchange(order(SYMBOLS, &bitcode_of(missing))))?;
+        let whole = Whole {
+            defined: symbols.iter().flat_map(|symbols| &symbols.defined).cloned().collect(),
+            sets_cancel_type: symbols.iter().flat_map(|symbols| &symbols.declared).any(|name| name == SETS_CANCEL_TYPE),
+        };
+        Ok(Self { units, symbols, whole, cache })
     }
-    results.into_iter().collect::<Option<_>>().ok_or_else(of_another_build)
+
+    /// Some of its units with hooks alone.
+    fn unplanned(&self, is_chosen: impl Fn(usize) -> bool, hooks: Hooks) -> Result<ByOriginal<'u>, Failure> {
+        self.transformed(&is_chosen, &order(&[], &hooks), &|missing| {
+            if hooks == Hooks::Gate {
+                return parts::gated(missing, Some(&self.whole), self.cache);
+            }
+            let mut done = units::transform_within(missing, Some(&self.whole), None, Some(hooks))?.0;
+            Ok(missing.iter().filter_map(|unit| done.remove(&*unit.bitcode)).collect())
+        })
+    }
+
+    /// Some of its units, from the cache if it has them under this `kind`.
+    fn transformed(&self, is_chosen: &dyn Fn(usize) -> bool, kind: &[u8], ask: Ask<'_>) -> Result<ByOriginal<'u>, Failure> {
+        let version = own_version();
+        let with_entry = |unit: usize| {
+            let resolved = self.symbols[unit].declared.iter().map(|name| self.whole.defined.contains(name));
+            let rest: Vec<u8> = resolved.chain([self.whole.sets_cancel_type]).map(u8::from).collect();
+            (self.units[unit], self.cache.entry(&[kind, version.as_bytes(), &rest, &self.units[unit].bitcode]))
+        };
+        let (units, entries): (Vec<_>, Vec<_>) = (0..self.units.len()).filter(|&unit| is_chosen(unit)).map(with_entry).unzip();
+        Ok(units.iter().map(|unit| &*unit.bitcode).zip(cached_in(&units, &entries, ask)?).collect())
+    }
 }

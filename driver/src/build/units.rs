@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::Stdio;
 
 use capture::Unit;
-use capture::cache::Cache;
+use capture::cache::{Cache, Entry};
 use model::external::mutexes::added;
 use model::hardening::Hardening;
 use model::pass::{Answer, HARDENED, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
@@ -53,7 +53,7 @@ pub(super) fn distinct(linked: &[Linked]) -> Vec<&Unit> {
 
 /// What is in units, one after the other. Only those that the cache does not have are read.
 pub(crate) fn extract(units: &[&Unit], cache: &Cache) -> Result<Vec<Module>, Failure> {
-    cached(units, cache, &[], |missing| match ask(missing, Work::Extract)? {
+    cached(units, cache, &[], |missing| match ask(missing, None, Work::Extract)? {
         Answer::Extracted(read) => Ok(read),
         Answer::Transformed(..) => Err(of_another_build()),
     })
@@ -68,15 +68,31 @@ pub(super) fn cached<T: Serialize + DeserializeOwned>(
 ) -> Result<Vec<T>, Failure> {
     let version = own_version();
     let entries: Vec<_> = units.iter().map(|unit| cache.entry(&[version.as_bytes(), kind, &unit.bitcode])).collect();
-    let mut answers: Vec<Option<T>> = entries.iter().map(|entry| postcard::from_bytes(&entry.read()?).ok()).collect();
-    let missing: Vec<usize> = (0..units.len()).filter(|&n| answers[n].is_none()).collect();
+    cached_in(units, &entries, |missing| in_units(missing, read(missing)?))
+}
+
+/// A result for each item: from its entry, or else from one call of `make` for all that are missing.
+pub(super) fn cached_in<I: Copy, T: Serialize + DeserializeOwned>(
+    items: &[I],
+    entries: &[Entry],
+    make: impl FnOnce(&[I]) -> Result<Vec<T>, Failure>,
+) -> Result<Vec<T>, Failure> {
+    let mut results: Vec<Option<T>> = entries.iter().map(|entry| postcard::from_bytes(&entry.read()?).ok()).collect();
+    let missing: Vec<usize> = (0..items.len()).filter(|&n| results[n].is_none()).collect();
     if !missing.is_empty() {
-        for (&n, answer) in missing.iter().zip(read(&missing.iter().map(|&n| units[n]).collect::<Vec<_>>())?) {
-            let answer = answers[n].insert(answer.map_err(|error| in_unit(error, &units[n].origin))?);
-            entries[n].write(&postcard::to_stdvec(answer).expect("an answer has a binary form"));
+        for (&n, result) in missing.iter().zip(make(&missing.iter().map(|&n| items[n]).collect::<Vec<_>>())?) {
+            entries[n].write(&postcard::to_stdvec(results[n].insert(result)).expect("an answer has a binary form"));
         }
     }
-    answers.into_iter().collect::<Option<_>>().ok_or_else(of_another_build)
+    results.into_iter().collect::<Option<_>>().ok_or_else(of_another_build)
+}
+
+/// What the passes must know of a program if they get only some of its units. It follows the order.
+#[derive(Serialize)]
+pub(super) struct Whole {
+    /// The names of its functions.
+    pub(super) defined: BTreeSet<String>,
+    pub(super) sets_cancel_type: bool,
 }
 
 /// Transformed units, by their original bitcode.
@@ -88,7 +104,17 @@ pub(super) fn transform<'u>(
     plan: Option<&Hardening>,
     hooks: Option<Hooks>,
 ) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
-    transformed(units, plan, ask(units, Work::Transform { plan: plan.map(plan_text), hooks })?)
+    transform_within(units, None, plan, hooks)
+}
+
+/// The same for some units of a `whole` program.
+pub(super) fn transform_within<'u>(
+    units: &[&'u Unit],
+    whole: Option<&Whole>,
+    plan: Option<&Hardening>,
+    hooks: Option<Hooks>,
+) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
+    transformed(units, plan, ask(units, whole, Work::Transform { plan: plan.map(plan_text), hooks })?)
 }
 
 /// The same for a file that ships. Calls on libraries' mutexes are announced if there are `announcing` units.
@@ -116,22 +142,16 @@ fn transformed<'u>(units: &[&'u Unit], plan: Option<&Hardening>, answer: Answer)
 /// The plan's locks that one of these units cannot give their mechanism.
 pub(super) fn unlowered(units: &[&Unit], plan: &Hardening) -> Result<Unlowered, Failure> {
     let work = Work::Transform { plan: Some(plan_text(plan)), hooks: None };
-    let order = Order { work, units: units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect() };
-    let answer: Vec<Result<Unlowered, PassError>> =
-        exchange(postcard::to_extend(&order, MECHANISMS.to_vec()).expect("an order has a binary form"))?;
-    let each = answer.into_iter().zip(units).map(|(found, unit)| found.map_err(|error| in_unit(error, &unit.origin)));
-    Ok(each.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
+    let each: Vec<Unlowered> = in_units(units, exchange(order(MECHANISMS, &Order { work, units: bitcode_of(units) }))?)?;
+    Ok(each.into_iter().flatten().collect())
 }
 
 /// Where the user's code names memory orders that could be stronger, each site once.
 pub(crate) fn order_sites(linked: &[Linked]) -> Result<Vec<model::memory::OrderSite>, Failure> {
     let units = distinct(linked);
-    let bitcode: Vec<&Bytes> = units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect();
-    let answer: Vec<Result<Vec<model::memory::OrderSite>, PassError>> =
-        exchange(postcard::to_extend(&bitcode, model::memory::ORDER_SITES.to_vec()).expect("an order has a binary form"))?;
-    let each = answer.into_iter().zip(units).map(|(found, unit)| found.map_err(|error| in_unit(error, &unit.origin)));
+    let each: Vec<Vec<model::memory::OrderSite>> = in_units(&units, exchange(order(model::memory::ORDER_SITES, &bitcode_of(&units)))?)?;
     let mut seen = BTreeSet::new();
-    Ok(each.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().filter(|site| seen.insert(site.site)).collect())
+    Ok(each.into_iter().flatten().filter(|site| seen.insert(site.site)).collect())
 }
 
 /// The error, with the unit that it is about.
@@ -140,9 +160,24 @@ pub(super) fn in_unit(error: PassError, origin: &str) -> Failure {
     Failure { what: format!("{origin}: {}", failure.what), ..failure }
 }
 
-fn ask(units: &[&Unit], work: Work) -> Result<Answer, Failure> {
-    let order = Order { work, units: units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect() };
-    exchange(postcard::to_stdvec(&order).expect("an order has a binary form"))
+/// The answer about each unit, or the first error.
+pub(super) fn in_units<T>(units: &[&Unit], answers: Vec<Result<T, PassError>>) -> Result<Vec<T>, Failure> {
+    if answers.len() != units.len() {
+        return Err(of_another_build());
+    }
+    units.iter().zip(answers).map(|(unit, answer)| answer.map_err(|error| in_unit(error, &unit.origin))).collect()
+}
+
+fn ask(units: &[&Unit], whole: Option<&Whole>, work: Work) -> Result<Answer, Failure> {
+    exchange(order(&[], &(Order { work, units: bitcode_of(units) }, whole)))
+}
+
+pub(super) fn bitcode_of<'u>(units: &[&'u Unit]) -> Vec<&'u Bytes> {
+    units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect()
+}
+
+pub(super) fn order(tag: &[u8], content: &impl Serialize) -> Vec<u8> {
+    postcard::to_extend(content, tag.to_vec()).expect("an order has a binary form")
 }
 
 /// Units with the events of properties in them.

@@ -15,9 +15,11 @@ use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Place, Program
 use super::boundary::{Boundary, Objects};
 use super::monitors::{Monitors, Woven};
 use super::runtime::Runtime;
-use super::{parts, sanitizers, shared_units, support, units};
+use super::{sanitizers, shared_units, support, units};
 use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
 use crate::base::input::scratch;
+use crate::base::parallel::in_parallel;
 use crate::project::Project;
 use crate::project::linked::Linked;
 
@@ -117,6 +119,11 @@ pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &
     Ok(modules.filter(|(module, _)| module.functions.iter().any(matters)).map(|(_, unit)| unit).collect())
 }
 
+/// Compiles the new bitcode of units into the cache, on all cores.
+fn compile(units: &[(&Unit, &[u8])], cache: &Cache, observer: Observer<'_>) -> Result<(), Failure> {
+    Ok(capture::compile_ahead(units, cache, &|done, units| observer(Event::Compiling { done, units }))?)
+}
+
 /// Programs and libraries that get hooks together. The runtime and the table of locks are in the programs.
 pub(crate) struct Instrumented<'a> {
     pub(crate) linked: &'a [Linked],
@@ -129,39 +136,36 @@ pub(crate) struct Instrumented<'a> {
 }
 
 impl Instrumented<'_> {
-    /// Builds them in their order, each whole or not at all. Returns the functions that got no hooks.
-    pub(crate) fn build(&self, cache: &Cache) -> Result<Vec<Uncovered>, Failure> {
-        self.link(cache, |units| match (self.plan, self.hooks) {
-            (None, Hooks::Gate) => Ok((parts::gated(units, cache)?, None)),
-            _ => units::transform(units, self.plan, Some(self.hooks)),
-        })
-    }
-
-    /// The same with the gate, in a cache that other programs use too.
-    pub(crate) fn build_shared(&self, cache: &Cache) -> Result<Vec<Uncovered>, Failure> {
-        if self.plan.is_some() { self.build(cache) } else { self.link(cache, |units| Ok((shared_units::gated(units, cache)?, None))) }
+    /// Builds them, each whole or not at all. Returns the functions that got no hooks.
+    pub(crate) fn build(&self, cache: &Cache, observer: Observer<'_>) -> Result<Vec<Uncovered>, Failure> {
+        self.link(cache, observer, |units| shared_units::hooked(units, self.plan, self.hooks, cache))
     }
 
     /// The same, where the gate can repeat the test's calls into the code under test.
-    pub(crate) fn build_wrapping(&self, program: &Program, cache: &Cache) -> Result<Vec<Uncovered>, Failure> {
+    pub(crate) fn build_wrapping(&self, program: &Program, cache: &Cache, observer: Observer<'_>) -> Result<Vec<Uncovered>, Failure> {
         let sites = Boundary::of(program, &Objects::of(self.linked, cache)?).calls.into_keys().collect();
         let table = self.plan.map(|plan| units::transform(&[], Some(plan), None)).transpose()?.and_then(|(_, table)| table);
-        self.link(cache, |units| Ok((shared_units::wrapping(units, &sites, self.plan, cache)?, table)))
+        self.link(cache, observer, |units| Ok((shared_units::wrapping(units, &sites, self.plan, cache)?, table)))
     }
 
     fn link<'u>(
         &'u self,
         cache: &Cache,
+        observer: Observer<'_>,
         transform: impl FnOnce(&[&'u Unit]) -> Result<(units::ByOriginal<'u>, Option<Vec<u8>>), Failure>,
     ) -> Result<Vec<Uncovered>, Failure> {
         let runtime = if self.hooks == Hooks::Gate { Runtime::Gate } else { Runtime::Record };
         self.linked.iter().try_for_each(|linked| sanitizers::refuse_conflict(&linked.capture, runtime))?;
         let (transformed, table) = transform(&units::distinct(self.linked))?;
-        let scratch = scratch()?;
-        let archive = runtime.unpack(scratch.path())?;
+        // Monitors change the bitcode once more.
+        let unwoven = self.linked.iter().filter(|linked| self.plan.is_none() || linked.capture.properties.is_none());
+        let new = unwoven.flat_map(|linked| &linked.capture.units).map(|unit| (unit, &*transformed[&*unit.bitcode].bitcode));
+        compile(&Vec::from_iter(new), cache, observer)?;
+        let folder = scratch()?;
+        let archive = runtime.unpack(folder.path())?;
         let uses_openmp = self.linked.iter().any(Linked::uses_openmp);
-        for (linked, out) in self.linked.iter().zip(self.outs) {
-            let is_program = !linked.is_library();
+        let link = |&(linked, out): &(&Linked, &PathBuf)| -> Result<(), Failure> {
+            let (is_program, scratch) = (!linked.is_library(), scratch()?);
             let mut request = Relink {
                 bitcode: linked.capture.units.iter().map(|unit| Some(transformed[&*unit.bitcode].bitcode.clone())).collect(),
                 extra_bitcode: table
@@ -178,8 +182,12 @@ impl Instrumented<'_> {
             if let Some(monitors) = Monitors::of(linked)?.filter(|_| self.plan.is_some()) {
                 monitors.weave(linked, self.plan, Some(self.hooks), &units::distinct(self.linked))?.add_to(&mut request, scratch.path())?;
             }
-            relink_cached(&self.redirected(linked), &request, Some(cache))?;
-        }
+            Ok(relink_cached(&self.redirected(linked), &request, Some(cache))?)
+        };
+        // A library may need an earlier one.
+        let (libraries, programs): (Vec<_>, Vec<_>) = self.linked.iter().zip(self.outs).partition(|(linked, _)| linked.is_library());
+        libraries.iter().try_for_each(link)?;
+        in_parallel(&programs, std::thread::available_parallelism().map_or(1, usize::from), link).into_iter().collect::<Result<(), _>>()?;
         let refused: BTreeSet<(String, String)> = transformed.into_values().flat_map(|unit| unit.refused).collect();
         Ok(refused.into_iter().map(|(what, why)| Uncovered { what, why, gap: Gap::Function }).collect())
     }

@@ -92,8 +92,13 @@ fn profile_then<T>(
     let profile = if *shape == Shape::Tree { Observations::default() } else { project.own_profile(&program, observer)? };
 
     observer(Event::Building);
-    let builds =
-        recorded::recorded(project, linked, if options.paper { Hooks::Record } else { Hooks::RecordInline }, target.is_in_place())?;
+    let builds = recorded::recorded(
+        project,
+        linked,
+        if options.paper { Hooks::Record } else { Hooks::RecordInline },
+        target.is_in_place(),
+        observer,
+    )?;
     let folder = recorded::recordings(project)?;
     let (recordings, scratch) = (folder.path().join("recordings"), folder.path().join("scratch"));
     for path in [&recordings, &scratch] {

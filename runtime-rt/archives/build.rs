@@ -118,6 +118,10 @@ fn reduce(from: &Path, doors: &BTreeSet<String>, object: &Path, package: &str) {
         .args(["-zibt", "-zshstk"].into_iter().filter(|_| SHIPPED.contains(&package)))
         .args(doors.iter().map(|door| format!("--undefined={door}")))
         .arg(from));
+    // `capture` prunes a shipped runtime by its sections.
+    if !SHIPPED.contains(&package) {
+        join_sections(object);
+    }
     let kept = object.with_extension("doors");
     fs::write(&kept, doors.iter().map(|door| format!("{door}\n")).collect::<String>()).expect("OUT_DIR can be written");
     // The bitcode of `core` and of the runtime itself has no business in a program.
@@ -128,6 +132,15 @@ fn reduce(from: &Path, doors: &BTreeSet<String>, object: &Path, package: &str) {
         .arg(object));
     // Linkers keep one section group of a name, and would give the program's Rust code our empty personality routine.
     run(tool("llvm-objcopy").arg("--redefine-sym=DW.ref.rust_eh_personality=DW.ref.atomfix_eh_personality").arg(object));
+}
+
+/// Joins the sections of each kind. The gate has 9,000, on which GNU's linker would spend two thirds of each link.
+fn join_sections(object: &Path) {
+    let (script, joined) = (object.with_extension("ld"), object.with_extension("joined"));
+    let rules = [".text", ".rodata", ".data.rel.ro"].map(|kind| format!("{kind} 0 : {{ *({kind} {kind}.*) }}\n")).concat();
+    fs::write(&script, format!("SECTIONS {{\n{rules}}}\n")).expect("OUT_DIR can be written");
+    run(Command::new("ld.bfd").args(["-r", "-T"]).arg(script).arg(object).arg("-o").arg(&joined));
+    fs::rename(joined, object).expect("OUT_DIR can be written");
 }
 
 /// Compiles the object that defines the functions of libc for which the lock `runtime` has stand-ins, and has these call the originals

@@ -10,6 +10,8 @@
 //! The folder is kept in the user's cache; where there is none to write to, it is temporary, and this process waits for
 //! clang to remove it.
 
+mod usual_ld;
+
 use std::env;
 use std::ffi::{OsStr, OsString};
 use std::fs;
@@ -46,6 +48,8 @@ pub(super) struct Call {
     pub(super) arguments: Option<Vec<String>>,
     /// The linker that `--ld-path` names.
     pub(super) linker: Option<PathBuf>,
+    /// What clang would run as `ld`, if that is known.
+    pub(super) ld: Option<PathBuf>,
     /// The user's own `COMPILER_PATH`.
     pub(super) search: Option<String>,
 }
@@ -148,8 +152,9 @@ fn placed<'a>(arguments: &'a [OsString], after: &[&'static str]) -> Vec<&'a OsSt
 }
 
 fn interpose(command: &mut Command, folder: &Path, compiler: &Path, language: Language, arguments: &[OsString], additions: &Additions) {
+    let expanded = response::expand(arguments);
     // A `-B` of the user's comes before the variable, ours before it.
-    if response::expand(arguments).iter().any(|argument| argument.as_encoded_bytes().starts_with(b"-B")) {
+    if expanded.iter().any(|argument| argument.as_encoded_bytes().starts_with(b"-B")) {
         let mut ours = OsString::from("-B");
         ours.push(folder);
         command.arg(ours);
@@ -169,6 +174,7 @@ fn interpose(command: &mut Command, folder: &Path, compiler: &Path, language: La
         compiler: compiler.to_owned(),
         arguments: arguments.iter().map(|argument| argument.to_str().map(str::to_owned)).collect(),
         linker,
+        ld: (additions.linker == Linker::Default).then(|| usual_ld::find(compiler, &expanded, &folder.join("found"))).flatten(),
         search: user.clone(),
     };
     let mut text = serde_json::to_string(&call).expect("a call has a JSON form");

@@ -75,10 +75,10 @@ pub fn run(program: &OsStr, arguments: &[OsString]) -> Result<ExitStatus, Captur
 
 /// The linker that clang would have called.
 fn real_linker(program: &OsStr, call: &Call) -> Result<PathBuf, CaptureError> {
-    if let Some(linker) = &call.linker {
+    let name = Path::new(program).file_name().and_then(OsStr::to_str).unwrap_or("ld");
+    if let Some(linker) = call.linker.as_ref().or(call.ld.as_ref().filter(|_| name == "ld")) {
         return absolute(linker);
     }
-    let name = Path::new(program).file_name().and_then(OsStr::to_str).unwrap_or("ld");
     let mut command = Command::new(&call.compiler);
     command.arg(format!("-print-prog-name={name}")).args(call.arguments.iter().flatten());
     restore_environment(&mut command, call);

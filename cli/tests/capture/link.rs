@@ -268,3 +268,12 @@ fn what_is_added_to_a_link_comes_before_the_users_libraries() {
         assert!(symbols.contains(symbol), "{symbol} in {symbols}");
     }
 }
+
+#[test]
+fn a_linker_that_is_installed_between_two_links_makes_the_second() {
+    let sandbox = objects();
+    sandbox.write("new", "#!/bin/sh\necho mine >> chosen\nexec /usr/bin/ld \"$@\"\n");
+    let call = "COMPILER_PATH=$PWD/mine atomfix cc main.o one.o two.o assembled.o -o app";
+    sandbox.shell(&format!("mkdir mine; {call} && install new mine/ld && {call} && rm mine/ld && {call}")).good();
+    assert_eq!(sandbox.read("chosen"), "mine\n");
+}

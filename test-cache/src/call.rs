@@ -7,6 +7,8 @@ use crate::names::Names;
 use crate::trace::{Use, state};
 
 const STANDARD_INPUT: &str = "/proc/self/fd/0";
+/// Programs with the gate are linked each time. At 3 MB each, they would fill the cache.
+const GATE: &str = "/libatomfix_rt_gate.o";
 
 pub(crate) struct Call {
     /// The folder of the cache.
@@ -21,6 +23,9 @@ impl Call {
     pub(crate) fn of_this_process() -> Option<Self> {
         let cache = PathBuf::from(env::var_os("ATOMFIX_TEST_CACHE").filter(|folder| !folder.is_empty())?);
         let words: Vec<String> = env::args_os().skip(1).map(|word| word.into_string().ok()).collect::<Option<_>>()?;
+        if words.iter().any(|word| word.ends_with(GATE)) {
+            return None;
+        }
         let folder = env::current_dir().ok()?.into_os_string().into_string().ok()?;
         let names = Names::of(&words, &folder)?;
         let mut hasher = blake3::Hasher::new();

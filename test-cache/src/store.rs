@@ -16,7 +16,7 @@ use crate::call::Call;
 use crate::names::Names;
 use crate::trace::{Input, Used, state};
 
-const MOST_BYTES: u64 = 8 << 30;
+const MOST_BYTES: u64 = 4 << 30;
 /// Begins clang's precompiled headers and modules, which are valid only with the times of their sources.
 const PRECOMPILED: &[u8] = b"CPCH";
 

@@ -47,5 +47,8 @@ fn a_unit_gets_new_hooks_when_the_program_comes_to_define_what_it_calls() {
 
 #[test]
 fn a_plan_changes_only_the_units_that_it_names() {
-    check("{ work check ./app; work $profile; work harden ./app -o hard; } >&2; work check ./hard", &["unit_a 1"]);
+    check(
+        "{ work check ./app; rm -r app.atomfix/schedules; work $profile; work harden ./app -o hard; rm app.atomfix/build/gate-*; } >&2; work check ./hard",
+        &["unit_a 1"],
+    );
 }

@@ -38,3 +38,6 @@ pub(crate) const SCALAR_BYTES: u32 = 8;
 
 /// What is left of a suspect's score for each reason to doubt it.
 pub(crate) const DOUBTED: f64 = 0.6;
+
+/// Where more functions than this lack a mutex for each that holds it, that is the design.
+pub(crate) const MOST_LACKING: usize = 2;

@@ -18,4 +18,5 @@ mod ranges;
 mod repair;
 mod spin;
 mod support;
+mod suspects;
 mod witnesses;

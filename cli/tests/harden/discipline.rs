@@ -83,6 +83,17 @@ fn a_call_that_lacks_the_mutex_of_its_callee_takes_it() {
 }
 
 #[test]
+fn coverage_ranks_the_suspect_with_a_precaution_above_a_doubtful_one_without() {
+    let peek = "static void peek(void) { if (depth > 2 && slots[depth - 1]) pthread_mutex_lock(&mutex), pthread_mutex_unlock(&mutex); }
+        static void operation(long round) { clear(); peek();";
+    let (sandbox, summary) = hardened(&STACK.replace("static void operation(long round) {", peek));
+    assert!(suspects(&summary) == 1 && summary.contains("(pop)") && !summary.contains("(peek)"), "{summary}");
+    let listed = sandbox.test("./app --coverage -- 1 2").has(0, &[" without mutex"]).out;
+    let [pop, peek] = ["pop uses", "peek uses"].map(|text| listed.find(text));
+    assert!(pop.is_some() && pop < peek, "{listed}");
+}
+
+#[test]
 fn a_call_that_lacks_a_stripe_excludes_the_holders_of_all_stripes() {
     is_protected(STRIPES, "which is locked elsewhere;");
 }

@@ -81,8 +81,9 @@ pub(super) fn unguarded(modules: Vec<Module>) -> Vec<Unguarded> {
     let placed = inference::decide::suspects(&program, readable).into_iter().filter_map(|suspect| {
         let (place, name) = suspect.data?;
         let member = name.split_once('.').or_else(|| name.rsplit_once("::")).filter(|_| matches!(place, Place::Field { .. }));
+        let outermost = |name: &str| readable(name.split(['.', '[']).next().unwrap_or(name));
         let (record, data) =
-            member.map_or_else(|| (None, readable(&name)), |(record, member)| (Some(record.to_owned()), member.to_owned()));
+            member.map_or_else(|| (None, outermost(&name)), |(record, member)| (Some(record.to_owned()), outermost(member)));
         let [uses, locks] = [suspect.sites, suspect.locks].map(|sites| sites.iter().filter_map(position).collect());
         Some(Unguarded { score: suspect.score, record, data, uses, rival: suspect.rivals.last().and_then(position), locks })
     });

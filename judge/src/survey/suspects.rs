@@ -31,8 +31,10 @@ impl Survey<'_> {
             self.state(runs, lead.frames[0]).filter(|&state| state != State::Never || !may_lack_hook)
         };
         let splits = self.functions().flat_map(|function| self.split_sections(function).into_iter().chain(self.split_atomics(function)));
-        let mut leads: Vec<Lead> =
-            splits.chain(unguarded.iter().filter_map(|one| self.unguarded(one))).chain(self.notifications()).collect();
+        let mut leads: Vec<Lead> = splits.chain(self.notifications()).collect();
+        let is_listed = |at: &Frame| leads.iter().any(|lead| lead.kind == SuspectKind::SplitAtomic && lead.frames.contains(at));
+        let unguarded = unguarded.iter().filter_map(|one| self.unguarded(one)).filter(|lead| !lead.frames.iter().all(is_listed));
+        leads.extend(Vec::from_iter(unguarded));
         // A header with `main` is a test framework.
         let frameworks = Vec::from_iter(mains.iter().filter(|file| file.ends_with(".h") || file.ends_with(".hpp")));
         leads.retain(|lead| !frameworks.contains(&&&*code.functions[lead.frames[0].function].outline.file));

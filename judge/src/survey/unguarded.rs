@@ -7,7 +7,7 @@ use crate::flow::pointer::Name;
 use crate::flow::site::Frame;
 
 /// A function's linkage name, with `@` and its unit if it is local, and a line and column in it.
-pub type Position = (String, [u32; 2]);
+type Position = (String, [u32; 2]);
 
 /// One function that uses some data without its mutex.
 pub struct Unguarded {
@@ -15,7 +15,7 @@ pub struct Unguarded {
     pub score: f64,
     /// The record, if the data is a member of one.
     pub record: Option<String>,
-    /// The member or the global.
+    /// The global or the member, or `+` and its offset.
     pub data: String,
     /// Its uses of the data.
     pub uses: Vec<Position>,
@@ -31,7 +31,7 @@ impl Survey<'_> {
         let frames = Vec::from_iter(found.uses.iter().filter_map(|at| self.frame(at)));
         frames.first()?;
         let data = match &found.record {
-            Some(record) => Name::Field(Field { record: plain(record).into(), member: found.data.as_str().into() }),
+            Some(record) => Name::Field(self.field(&plain(record), &found.data)),
             None => Name::Global(found.data.as_str().into()),
         };
         let mutex = found.locks.iter().filter_map(|at| self.frame(at)).find_map(|lock| {
@@ -39,6 +39,15 @@ impl Survey<'_> {
         });
         let conflict = found.rival.as_ref().and_then(|at| self.frame(at));
         Some(Lead { kind: SuspectKind::UnguardedAccess, score: found.score, frames, data: vec![data], mutex, conflict })
+    }
+
+    /// The outlines also name the members of a structure that only a `typedef` names.
+    fn field(&self, record: &str, member: &str) -> Field {
+        let named = member.strip_prefix('+').and_then(|offset| offset.parse().ok()).and_then(|offset: u64| {
+            let all = self.version.code.units.iter().flat_map(|linked| &linked.unit.fields);
+            all.filter(|own| own.offset == offset && own.record == record).find_map(|own| own.member.as_deref())
+        });
+        Field { record: record.into(), member: named.unwrap_or(member).into() }
     }
 
     /// Where several programs define a symbol, all but the first have `@` and their file behind it.

@@ -14,7 +14,7 @@ use super::guard::{Guarded, Tie, functions};
 use super::set_up::{is_set_up, may_be_new};
 use crate::locks::nesting::Nesting;
 use crate::observed::code::Point;
-use crate::policy::DOUBTED;
+use crate::policy::{DOUBTED, MOST_LACKING};
 
 /// What a function does without the guard, the clearest fault first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,9 +48,12 @@ pub(super) struct Lack {
 /// The suspects on some data.
 pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<Lack> {
     let updated: BTreeSet<Point> = uses.updates().gather();
-    let counts = |point: &Point| updated.contains(point) || uses.record().is_none() || !may_be_new(held, *point);
-    let (writes, all) = (held.contexts(uses.writes().filter(counts)), held.contexts(uses.points().filter(counts)));
-    let (updating, writing) = (unheld(data, &held.contexts(uses.updates())), unheld(data, &writes));
+    let is_old = |point: &Point| uses.record().is_none() || !may_be_new(held, *point);
+    let changes = |point: &Point| is_old(point) || held.holds.nesting.context.code.call(*point).is_some();
+    let writes = held.contexts(uses.writes().filter(changes));
+    let all = held.contexts(uses.points().filter(|point| updated.contains(point) || is_old(point)));
+    let updating = unheld(data, &held.contexts(uses.updates()));
+    let writing = &updating | &unheld(data, &writes);
     let mut by_fault = BTreeMap::<Fault, BTreeSet<Point>>::new();
     // To read what no holder writes needs no lock.
     for point in if writes.holding.is_empty() { writing.clone() } else { unheld(data, &all) } {
@@ -67,6 +70,9 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
     let rated = |fault: Fault, points: &BTreeSet<Point>, lacking: usize, rivals: &Contexts| {
         let doubts = [fault != Fault::Updates, fault == Fault::Other, tie != Tie::Own, tie == Tie::Loose].into_iter().filter(|&one| one);
         let holders = functions(&rivals.holding).len().max(1);
+        if lacking > MOST_LACKING * holders {
+            return Vec::new();
+        }
         let is_likely = doubts.clone().count() <= 1 && lacking <= holders;
         let score = doubts.fold(holders as f64 / (holders + lacking) as f64, |score, _| score * DOUBTED);
         let (all, own) = (functions(points), |function| points.iter().copied().filter(|point| point.0 == function).gather());

@@ -29,7 +29,7 @@ pub(super) enum Tie {
     Own,
     /// The data is a global, or the runs shared it.
     Shared,
-    /// The data may belong to one thread, whatever locks that happens to hold.
+    /// Only that a holder uses the data itself. It may belong to one thread, whatever locks that happens to hold.
     Loose,
 }
 
@@ -87,7 +87,7 @@ impl<'a> Guards<'a> {
             let tie = match uses.record() {
                 record if is_own(guard) && (record.is_some() || !writers.is_empty()) => Tie::Own,
                 Some(_) if uses.is_generic => return None,
-                Some(_) if !uses.all.iter().any(is_shared) => Tie::Loose,
+                Some(_) if !uses.all.iter().any(is_shared) => uses.points().any(|point| holds.has(guard, point)).then_some(Tie::Loose)?,
                 _ => Tie::Shared,
             };
             let rank = (tie == Tie::Loose && lacking > 0, lacking, tie, writers.iter().any(|&point| held.is_outer(point)));

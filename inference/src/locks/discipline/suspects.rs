@@ -58,13 +58,14 @@ pub(crate) fn suspects(context: &Context<'_>) -> Vec<Suspect> {
         if lacks.is_empty() {
             continue;
         }
-        let (writers, all) = (held.contexts(uses.writes()).holding, held.contexts(uses.points()).holding);
-        let (rivals, locks) = (Vec::from_iter(all.difference(&writers).chain(&writers).copied().filter_map(site)), locks(held.guard));
+        let (writers, all) = (held.contexts(uses.writes()).holding, held.contexts(uses.points()));
+        let (rivals, locks) =
+            (Vec::from_iter(all.holding.difference(&writers).chain(&writers).copied().filter_map(site)), locks(held.guard));
         found.extend(lacks.into_iter().map(|lack| Suspect {
             data: Some((uses.place.clone(), source_name(code, uses.place))),
             score: lack.score,
             is_likely: lack.is_likely,
-            sites: lack.points.into_iter().filter_map(site).collect(),
+            sites: lack.points.union(&all.bare).copied().filter(|point| point.0 == lack.function).filter_map(site).collect(),
             rivals: rivals.clone(),
             locks: locks.clone(),
         }));

@@ -87,7 +87,7 @@ mod tests {
         let facts = |name: &str| {
             let row = find(name).unwrap_or_else(|| panic!("{name} has no row"));
             let layout = [Attribute::KindInAttributes, Attribute::KindInFlags];
-            let attributes = alloc::vec::Vec::from_iter(row.attributes.iter().filter(|own| !layout.contains(own)));
+            let attributes = Vec::from_iter(row.attributes.iter().filter(|own| !layout.contains(own)));
             (External { name: "", ..row.external }, row.has_effects, attributes, row.pointers.is_some())
         };
         for (c11, posix, operations) in [

@@ -2,7 +2,7 @@
 //!
 //! The standard library compiles a whole stable sort for each closure of `sort_by`, for each iterator that is collected into a `BTreeMap`,
 //! and for each type of `BTreeSet`. Here B-trees are filled by insertion, and all slices share one sort of indices. A hot loop over plain
-//! values should still use `sort_unstable`.
+//! values should still use `sort_unstable`, and one that builds large sets `collect`.
 
 use core::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};

@@ -69,7 +69,8 @@ impl Code {
     }
 }
 
-/// The missing locks, by the analysis that also gives `harden` its precautions.
+/// The missing locks, by the analysis that also gives `harden` its precautions. Data that no holder of the mutex uses is left out:
+/// nothing shows that it is meant to be shared, and `api` reports the failures of a suspect as bugs.
 pub(super) fn unguarded(modules: Vec<Module>) -> Vec<Unguarded> {
     let program = Program::link(modules);
     let sites = program.sites();
@@ -85,7 +86,7 @@ pub(super) fn unguarded(modules: Vec<Module>) -> Vec<Unguarded> {
         let (record, data) =
             member.map_or_else(|| (None, outermost(&name)), |(record, member)| (Some(record.to_owned()), outermost(member)));
         let [uses, locks] = [suspect.sites, suspect.locks].map(|sites| sites.iter().filter_map(position).collect());
-        Some(Unguarded { score: suspect.score, record, data, uses, rival: suspect.rivals.last().and_then(position), locks })
+        Some(Unguarded { score: suspect.score, record, data, uses, rival: position(suspect.rivals.last()?), locks })
     });
     placed.collect()
 }

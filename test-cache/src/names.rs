@@ -41,6 +41,9 @@ impl Names {
 
     /// The reverse of [`Self::hide`].
     pub(crate) fn show(&self, text: &str) -> String {
+        if !text.contains('\u{1}') {
+            return text.to_owned();
+        }
         let name = |number: &str| self.0.get(number.parse::<usize>().ok()?);
         text.split('\u{1}').enumerate().map(|(at, part)| name(part).filter(|_| at % 2 == 1).map_or(part, String::as_str)).collect()
     }

@@ -58,8 +58,15 @@ impl Trace {
     pub(crate) fn finish(self, names: &Names) -> Option<Used> {
         let log = fs::read_to_string(self.log.path()).ok().filter(|log| !log.is_empty())?;
         let (mut used, mut written) = (BTreeSet::new(), BTreeSet::new());
-        for record in log.split_terminator('\0') {
-            match record.split_at_checked(1)? {
+        // One process may write `app`, and another read it by its whole path.
+        let folder = env::current_dir().ok()?;
+        let whole = |record| match str::split_at_checked(record, 1)? {
+            (letter, name) if letter == "e" || (name.starts_with('/') && !name.contains("/./")) => Some((letter, name.to_owned())),
+            (letter, name) => Some((letter, std::path::absolute(folder.join(name)).ok()?.to_str()?.to_owned())),
+        };
+        let records: Vec<_> = log.split_terminator('\0').map(whole).collect::<Option<_>>()?;
+        for (letter, name) in &records {
+            match (*letter, name.as_str()) {
                 (_, LIBRARY | "/dev/null" | "/dev/urandom" | "/proc/self/exe") => false,
                 ("w", name) if !used.contains(&(Use::Content, name)) => written.insert(name),
                 (_, name) if written.contains(name) => false,

@@ -69,3 +69,8 @@ fn a_damaged_run_is_made_again_and_old_ones_make_room() {
         "1 ran, 1 ran, 1 cached",
     );
 }
+
+#[test]
+fn a_file_that_the_call_made_is_no_input_under_another_name() {
+    check(r#"for n in 1 2; do "$CACHE" /bin/sh -c 'echo $$ > out; cat $PWD/out'; rm out; done | uniq | wc -l"#, "1");
+}

@@ -43,7 +43,7 @@ fn an_old_profile_gives_the_same_plan_and_is_kept_whole_when_extended() {
     succeed(folder, "infer ./app");
     assert_eq!(fs::read_to_string(folder.join("app.atomfix/plan.toml")).expect("a plan"), for_build(folder, OLD_PLAN));
 
-    succeed(folder, "profile ./app --no-experiments --runs 6 --seed 1");
+    succeed(folder, "profile ./app --runs 6 --seed 1");
     let bytes = fs::read(folder.join("app.atomfix/profile")).expect("a profile");
     let extended: Observations = postcard::from_bytes(unframe(OBSERVATIONS, &bytes).expect("framed")).expect("a profile");
     assert_eq!(extended.runs.len(), 6);

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use predictor::ordered::{Arrange, Gather};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
+use crate::borrowers;
 use crate::code::FunctionId;
 use crate::compared::{Build, Compared};
 use crate::effects::{Effect, effects};
@@ -76,6 +77,7 @@ pub(crate) fn concerned(compared: &Compared<'_>) -> Concerned {
 }
 
 /// The unpatched functions that synchronize as a patched one of their file or class did, and are more like what it was than what it is.
+/// All [`borrowers`] that are left come first.
 pub(crate) fn lookalikes(compared: &Compared<'_>) -> Vec<Line> {
     let (after, version, mut found) = (&compared.after, &compared.after.version, Vec::new());
     let plain = || version.project().filter(|&function| !version.is_special[function]);
@@ -103,7 +105,10 @@ pub(crate) fn lookalikes(compared: &Compared<'_>) -> Vec<Line> {
     }
     found.arrange_by_key(|(likeness, _)| std::cmp::Reverse(*likeness));
     let mut seen = BTreeSet::new();
-    found.into_iter().map(|(_, line)| line).filter(|line| seen.insert((line.file.clone(), line.line))).take(MOST_ALIKE).collect()
+    let borrowers = borrowers::left(compared);
+    let most = borrowers.len() + MOST_ALIKE;
+    let lines = borrowers.into_iter().chain(found.into_iter().map(|(_, line)| line));
+    lines.filter(|line| seen.insert((line.file.clone(), line.line))).take(most).collect()
 }
 
 /// The effects of a function without the project's names.

@@ -37,6 +37,8 @@ mod effects;
 
 mod compared;
 
+mod borrowers;
+
 mod extent;
 
 mod unemitted;

@@ -103,6 +103,9 @@ pub enum ClientKind {
     Sequential,
     /// Generated scenarios on several threads.
     Concurrent,
+    /// Pairs of the tests' calls.
+    #[doc(hidden)]
+    Overlapped,
 }
 
 /// A patch that compiles, and with which exploration no longer finds the failure.

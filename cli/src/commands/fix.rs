@@ -37,6 +37,9 @@ pub(crate) struct Arguments {
     /// Judge the unified diff in this file, and change nothing; exit with 0 if it is verified
     #[arg(long = "try", value_name = "FILE", conflicts_with_all = ["output", "patch", "schedule"])]
     tried: Option<PathBuf>,
+    /// With --try: count data races as failures
+    #[arg(long, requires = "tried", conflicts_with_all = ["output", "patch"])]
+    races: bool,
     /// Limit the whole repair, after profiling, to this time and keep the best result; -o and --patch get half each
     #[arg(long, value_name = "SECONDS", default_value = "120", value_parser = options::seconds)]
     timeout: Duration,
@@ -62,10 +65,11 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let Arguments { program, output, patch, tried, timeout, max_schedules, seed, schedule, machine, arguments, json, choices } = arguments;
+    let Arguments { program, output, patch, tried, races, timeout, max_schedules, seed, schedule, machine, arguments, json, choices } =
+        arguments;
     json.prepare()?;
     let mut settings = machine.settings();
-    (settings.seed, settings.max_schedules) = (seed, max_schedules);
+    (settings.seed, settings.max_schedules, settings.races) = (seed, max_schedules, races);
     patch.iter().try_for_each(|patch| driver::patch::refuse_output(&program, patch))?;
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;

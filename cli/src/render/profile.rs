@@ -67,7 +67,11 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, done: &Done, detail: 
         println!("the last failing run wrote: {}", tally.complaint);
     }
     println!("{}", summary(&tally.observations, program, detail));
-    println!("{}", if options.paper { correlated(profiled.steps, &tally.watched) } else { adequacy(tally) });
+    match &done.overlapped {
+        _ if options.paper => println!("{}", correlated(profiled.steps, &tally.watched)),
+        Some(overlapped) if tally.conflicting.is_empty() && overlapped.counts.pairs > 0 => println!("no test runs this code concurrently"),
+        _ => println!("{}", adequacy(tally)),
+    }
     for library in &profiled.libraries {
         println!("recorded library: {}", relative(&pasted(library)));
     }

@@ -173,3 +173,134 @@ fn a_case_that_a_runner_lists_in_a_table_calls_a_static_library() {
 atomfix cc -g -O2 -pthread runner.c test.o libpart.a -o build/test";
     sandbox.shell(&format!("{build}; {OVERLAP}")).has(1, &["trip_end (cases/test.c:2) beside trip_advance"]);
 }
+
+const BOX: &str = "struct box { pthread_mutex_t m; int *item, uses; };
+struct box *make(void) { struct box *b = calloc(1, sizeof *b); b->item = calloc(1, 4); return b; }
+void drop(struct box *b) { free(b->item), free(b); }
+void clear(struct box *b) { pthread_mutex_lock(&b->m); free(b->item), b->item = 0; pthread_mutex_unlock(&b->m); }
+int peek(struct box *b) { return b->item ? *b->item : 0; }
+int count(struct box *b) { return ++b->uses; }
+int use(struct box *b) { pthread_mutex_lock(&b->m); int n = count(b); pthread_mutex_unlock(&b->m); return n; }
+long table[256];
+int grind(long turns, struct box *b) { for (long i = 0; i < turns; i++) ((volatile long *)table)[i & 255]; return b ? peek(b) : 0; }";
+
+fn with_boxes(test: &str) -> Sandbox {
+    let declared = "void *make(void), drop(void *), clear(void *); int peek(void *), count(void *), use(void *), grind(long, void *);";
+    written(BOX, &format!("{declared}\nint main(void) {{ void *b = make(); {test} drop(b); }}"))
+}
+
+#[test]
+fn calls_of_two_cases_meet_on_the_object_of_the_later_one() {
+    let sandbox = with_boxes("peek(b); drop(b); b = make(); clear(b);");
+    sandbox.shell(OVERLAP).has(1, &["clear (", "beside peek (", "1 distinct bug"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", "by taking the program's mutex"]);
+}
+
+#[test]
+fn a_function_that_the_library_wraps_in_a_critical_section_leaves_the_lock_to_its_caller() {
+    with_boxes("use(b); count(b);").shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
+}
+
+#[test]
+fn a_bug_is_found_at_the_end_of_a_long_call_in_a_long_test() {
+    let sandbox = with_boxes("grind(30000000, 0); grind(200000, b); clear(b);");
+    sandbox.shell(OVERLAP).has(1, &["beside grind ("]);
+    sandbox.shell("atomfix replay $(ls build/test.atomfix/overlap/*/*.schedule | head -1)").has(1, &["peek"]);
+}
+
+#[test]
+fn a_spin_lock_shows_that_calls_may_overlap() {
+    let lock = "#define pthread_mutex_lock(m) while (__atomic_exchange_n((int *)m, 1, __ATOMIC_ACQUIRE)) {}
+#define pthread_mutex_unlock(m) __atomic_store_n((int *)m, 0, __ATOMIC_RELEASE)";
+    let test =
+        "void *make(void), clear(void *); int peek(void *), use(void *); int main(void) { void *b = make(); use(b), peek(b), clear(b); }";
+    let said =
+        written(&format!("{lock}\n{BOX}"), test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside peek (", "1 repair, always on"]);
+    assert!(!said.out.contains("beside use ("), "{}", said.out);
+}
+
+#[test]
+fn an_object_is_its_makers_own_until_it_is_handed_over() {
+    let library = "static pthread_mutex_t m; static int *current;
+int *make(void) { return calloc(1, 4); } void tune(int *options) { ++*options; }
+void start(int *options) { pthread_mutex_lock(&m); current = options, ++*current; pthread_mutex_unlock(&m); }";
+    let test = "int *make(void); void tune(int *), start(int *); int main(void) { int *options = make(); tune(options), start(options); }";
+    written(library, test).shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
+}
+
+#[test]
+fn a_repair_covers_a_callee_whose_own_section_is_split() {
+    let library = format!("{ACCESSORS}\nint next(void) {{ add(); return get(); }}");
+    let sandbox = written(&library, "int next(void); int main(void) { return next() != 1; }");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(next): implicated", "(add): implicated"]);
+}
+
+#[test]
+fn the_mutex_is_taken_in_the_caller_that_forgot_it_and_not_in_a_shared_helper() {
+    let library = format!("{BOX}\nint forgetful(struct box *b) {{ return count(b); }}");
+    let test = "void *make(void); int use(void *), forgetful(void *); int main(void) { void *b = make(); use(b), forgetful(b); }";
+    let said =
+        written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(forgetful): implicated"]);
+    assert!(!said.out.contains("(count): implicated"), "{}", said.out);
+}
+
+#[test]
+fn overlapped_calls_count_for_coverage() {
+    let sandbox = with_boxes("peek(b); clear(b);");
+    sandbox.shell(&format!("{OVERLAP} --coverage")).has(1, &["25%  lib.c"]);
+    sandbox.shell("atomfix test build/test --coverage").has(4, &[" 0%  lib.c"]);
+}
+
+#[test]
+fn a_runner_that_forks_for_each_case_is_followed() {
+    let cases = ["use(b)", "peek(b), clear(b)"].map(|case| format!("if (!fork()) {case}, exit(0); wait(0);")).concat();
+    let sandbox = with_boxes(&format!("int fork(void), wait(int *); {cases}"));
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside peek (", "1 repair, always on"]);
+    sandbox.shell("atomfix replay $(ls build/test.atomfix/overlap/*/*.schedule | head -1)").has(1, &["peek"]);
+}
+
+#[test]
+fn a_destructor_overlaps_calls_on_other_objects() {
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "pool.h",
+        "#include <mutex>
+struct Pool { std::mutex m; int free = 0; void grow() { std::lock_guard<std::mutex> hold(m); ++free; } ~Pool() { --free; } };
+struct Lease { Pool &pool; ~Lease() { ++pool.free; } };",
+    );
+    let test = "#include \"pool.h\"\nint main() { Pool pool; pool.grow(); Lease lease{pool}; }\n";
+    sandbox.write("test.cpp", test);
+    let said = sandbox.shell(&format!("mkdir build; atomfix c++ -g -O2 test.cpp -o build/test; {OVERLAP}"));
+    assert!(!said.has(1, &["Lease::~Lease (", "beside Pool::grow"]).out.contains("~Pool"));
+}
+
+#[test]
+fn an_address_is_no_result_though_it_is_returned_as_a_number() {
+    let library = "static pthread_mutex_t m; static void *one;
+static long get(void) { pthread_mutex_lock(&m); long own = (long)one; pthread_mutex_unlock(&m); return own; }
+long renew(void) { long old = get(); void *own = malloc(old ? 400 : 8); pthread_mutex_lock(&m); one = own; pthread_mutex_unlock(&m); return (long)own; }";
+    written(library, "long renew(void); int main(void) { return !renew(); }").shell(OVERLAP).has(0, &["1 pair overlapped"]);
+}
+
+#[test]
+fn a_source_that_the_runner_includes_is_part_of_the_test() {
+    let sandbox = copied("trip/*");
+    sandbox.shell(&format!("mkdir cases; mv test.c cases/all.c; echo '#include \"cases/all.c\"' > test.c; FLAGS=; {BUILD}")).has(0, &[]);
+    sandbox.shell(OVERLAP).has(1, &["all.c:2) beside trip_advance ("]);
+}
+
+#[test]
+fn a_static_buffer_of_a_long_call_is_repaired() {
+    let library = "int *sum(void) { static volatile char all[40000]; int *own = calloc(1, 4);
+for (int i = 0; i < 40000; i++) all[i] = i; for (int i = 0; i < 40000; i++) *own += all[i]; return own; }";
+    written(library, "int *sum(void); int main(void) { sum(); }").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+}
+
+#[test]
+fn a_repair_covers_an_exported_callee_that_makes_all_the_writes() {
+    let library = format!(
+        "{BOX}\nint bump(struct box *b) {{ return ++b->uses; }} int bump_low(struct box *b) {{ return b->uses < 9 ? bump(b) : 0; }}"
+    );
+    let test = "void *make(void); int use(void *), bump_low(void *); int main(void) { void *b = make(); use(b), bump_low(b); }";
+    written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): implicated", "(bump): implicated"]);
+}

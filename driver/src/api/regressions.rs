@@ -51,6 +51,8 @@ pub(crate) struct Patch<'a> {
     pub(crate) apply: &'a (dyn Fn(&Subject) -> Result<Subject, String> + Sync),
     pub(crate) seed: u64,
     pub(crate) stop: fn() -> bool,
+    /// When the command has to end.
+    pub(crate) end: Option<Instant>,
     /// The patched test with some of its traces, and whether its failure was a hang.
     pub(crate) test: (&'a Program, &'a [Vec<Record>]),
     pub(crate) hangs: bool,
@@ -162,8 +164,9 @@ fn of_type(
     let (mut before, mut after) = (side(0)?, side(1)?);
     (before.worker.is_thorough, after.worker.spin_locks) = (true, SpinLocks::of(&programs[1], &patch.concerned.changed));
     let (begin, is_late) = (Instant::now(), Cell::new(false));
+    let time = patch.end.map_or(MOST_TIME, |end| MOST_TIME.min(end.saturating_duration_since(begin) / 2));
     let spent = || {
-        is_late.set(begin.elapsed() > MOST_TIME || (patch.stop)());
+        is_late.set(begin.elapsed() > time || (patch.stop)());
         if is_late.get() { f64::INFINITY } else { work.get().div_duration_f64(WORK) }
     };
     let found = scenarios::search::compare(api, &aim, patch.seed, [&mut before, &mut after], &spent);
@@ -180,7 +183,7 @@ fn of_type(
         let samples =
             kinds.flat_map(|(plans, mode)| plans.iter().step_by(plans.len().div_ceil(MOST_TRACED).max(1)).map(move |plan| (plan, mode)));
         // Without a trace, a line only counts as not run.
-        let samples = samples.take_while(|_| begin.elapsed() < MOST_TIME * 3 / 2 && !(patch.stop)());
+        let samples = samples.take_while(|_| begin.elapsed() < time * 3 / 2 && !(patch.stop)());
         tracer.sampled(&built[1].1, &mut samples.zip(0..).filter_map(|((plan, mode), seed)| after.worker.trace(plan, mode, seed).ok()))?;
     }
     let [regression, doubtful, same_bug, other_bug] =

@@ -15,6 +15,8 @@ pub struct SearchSettings {
     pub max_schedules: Option<u64>,
     /// For how long a thread may be stalled, so that a timer ends first.
     pub max_stall: MaxStall,
+    /// For `try_patch`: data races are failures, even if the program has others.
+    pub races: bool,
 }
 
 impl From<MemoryModel> for SearchSettings {

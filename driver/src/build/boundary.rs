@@ -121,7 +121,9 @@ impl Boundary {
             |own: &&Function| own.name == "main" || (program.constructors.contains(&own.call_name()) && !called.contains(&*own.module));
         let tests = &functions.iter().filter(starts).map(|function| &*function.module).collect() & &objects;
         let tests = if tests.is_empty() || has_shared_library { &objects } else { &tests };
-        let is_test = |function: &Function| is_primary(function) && tests.contains(&*function.module);
+        // A runner may include the sources of its cases. Without a library, an included source is rather the code under test.
+        let is_included = |own: &Function| has_shared_library && Path::new(file(own)).extension() == Path::new(&own.module).extension();
+        let is_test = |function: &Function| (is_primary(function) || is_included(function)) && tests.contains(&*function.module);
         let folders: BTreeSet<_> = functions.iter().filter(|function| is_test(function)).map(folder).collect();
         let is_beside = |function: &Function| objects.contains(&*function.module) && folders.contains(&folder(function));
         let has_others = functions.iter().any(|own| !is_beside(own) && !is_installed(own) && !is_standard_library(&own.name));
@@ -145,7 +147,7 @@ impl Role {
 
 /// Whether it comes from a header of the system or the compiler.
 pub(crate) fn is_installed(function: &Function) -> bool {
-    ["/usr/include", "/usr/lib", "/usr/bin"].iter().any(|folder| Path::new(file(function)).starts_with(folder))
+    report::is_system_header(file(function))
 }
 
 fn folder(function: &Function) -> Option<&Path> {

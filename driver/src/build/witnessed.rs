@@ -55,6 +55,10 @@ pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'
     stored.into_iter().filter_map(locate).collect()
 }
 
+pub(crate) fn program_name(linked: &Linked) -> String {
+    linked.path.file_name().unwrap_or_default().display().to_string()
+}
+
 /// The witnesses of a file's profiles that its plan must repair. An executable needs none in code that only `main` calls.
 pub(crate) fn applying(
     project: &Project,
@@ -67,7 +71,7 @@ pub(crate) fn applying(
         stored.extend(other.witnesses()?);
     }
     let own = std::cell::LazyCell::new(|| program.sites());
-    stored.retain(|witness| witness.test.is_none_or(|call| !own.contains_key(&call)));
+    stored.retain(|witness| witness.test_program != Some(program_name(linked)) && witness.test.is_none_or(|call| !own.contains_key(&call)));
     let mut found = located(program, stored.iter().filter(|own| !promises.forbid(own.functions.each_ref().map(String::as_str))));
     if !found.is_empty() && !linked.is_library() {
         let functions = Boundary::of(program, &Objects::default()).beyond_main(program).into_iter();

@@ -1,7 +1,6 @@
 //! The last experiments of `profile`: it overlaps the calls of each profiled test, and stores the witnesses that a repair removes.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -19,10 +18,12 @@ use crate::check::exploration::without_preemption;
 use crate::check::runner::Runner;
 use crate::overlap::evidence::code::{Callers, Code};
 use crate::overlap::evidence::trace::Run;
-use crate::overlap::stage::{Findings, Session, Test, Unknown, share};
+use crate::overlap::stage::{Findings, Session, Unknown, share};
+use crate::overlap::surveyed::Test;
 use crate::overlap::{Contract, Counts};
 use crate::profile::{LEAST_RUNS, Options, Profiled, Tally};
 use crate::project::Project;
+use crate::suite::Case;
 
 /// The limits of the one run that shows how a program uses its threads.
 const LOOK: Duration = Duration::from_secs(1);
@@ -42,14 +43,6 @@ pub struct Overlapped {
     pub skipped: BTreeMap<String, Vec<String>>,
 }
 
-/// A process of the profiled command.
-struct Started {
-    name: String,
-    program: PathBuf,
-    arguments: Vec<OsString>,
-    surroundings: Surroundings,
-}
-
 /// Overlaps the calls of the tests that the last [`profile`](crate::profile()) ran, for `time` besides builds and repairs.
 ///
 /// `None` if no test calls code that only an overlap can run concurrently. `stop` is polled; `true` keeps what was shown so far.
@@ -61,7 +54,8 @@ pub fn overlap_calls(
     observer: Observer<'_>,
 ) -> Result<Option<Overlapped>, Failure> {
     let project = if options.tree { Project::of_tree(&options.program) } else { Project::open(&options.program, &|_| ())? };
-    let tests = tests(options, &project);
+    let mut done = Overlapped::default();
+    let tests = tests(options, &project, &mut done.skipped);
     if options.paper || options.duration.is_some() || profiled.stored.is_err() || options.runs.is_some_and(|runs| runs < LEAST_RUNS) {
         return Ok(None);
     }
@@ -70,9 +64,10 @@ pub fn overlap_calls(
         known.retain(|witness| witness.faults().any(|site| sites.contains_key(&site)));
     })?;
     let callers = if options.tree { Callers::Any } else { Callers::ThisProgram };
-    let (mut session, mut done, mut left) = (Session::new(callers, Unknown::Counted, 0, stop), Overlapped::default(), time);
+    let (mut session, mut left) = (Session::new(callers, Unknown::Counted, 0, stop), time);
+    let mut last: Option<(PathBuf, Result<Code, Failure>)> = None;
     let (total, jobs) = (tests.len(), std::thread::available_parallelism().map_or(1, usize::from));
-    for (ended, Started { name, program, arguments, surroundings }) in tests.into_iter().enumerate().take_while(|_| !stop()) {
+    for (ended, Case { name, program, arguments, surroundings, .. }) in tests.into_iter().enumerate().take_while(|_| !stop()) {
         if left.is_zero() {
             done.skipped.entry("the time ran out; raise --explore".to_owned()).or_default().push(name);
             continue;
@@ -81,26 +76,21 @@ pub fn overlap_calls(
             let mut subject = surroundings.enter(|| Subject::open(&program, &arguments, &|_| ()))?;
             subject.project.shared = options.tree.then(|| project.cache());
             let test = Test { subject, arguments, surroundings, jobs };
-            let Some(code) = Code::of(&test.subject)
-                .ok()
-                .filter(|code| test.subject.plan.is_none() && has_use(&test, code, callers, &profiled.tally, stop))
-            else {
+            last.take_if(|(path, _)| *path != program);
+            let code = last.get_or_insert_with(|| (program, Code::of(&test.subject))).1.as_ref().map_err(Clone::clone)?;
+            if test.subject.plan.is_some() || !has_use(&test, code, callers, &profiled.tally, stop) {
                 return Ok(());
-            };
+            }
             if code.boundary.calls.is_empty() {
                 return Err(no_calls());
             }
             observer(Event::Testing { ended, tests: total });
             let time = share(left, total - ended);
-            let conclude = |findings: Findings<'_>| {
-                left = left.saturating_sub(findings.time);
-                done.counts.add(findings.counts);
-                if findings.counts == Counts::default() {
-                    return Err(no_calls());
-                }
-                repair(&project, &findings).map(|repaired| done.findings.extend(repaired))
-            };
-            session.explore(test, &code, time, conclude).flatten()
+            let conclude = &mut |findings: &Findings<'_>| repair(&project, findings).map(|repaired| done.findings.extend(repaired));
+            let (counts, spent) = session.explore(&test, code, time, conclude)?;
+            left = left.saturating_sub(spent);
+            done.counts.add(counts);
+            if counts == Counts::default() { Err(no_calls()) } else { Ok(()) }
         };
         if let Err(failure) = explore() {
             done.skipped.entry(failure.what).or_default().push(name);
@@ -112,21 +102,30 @@ pub fn overlap_calls(
 }
 
 fn no_calls() -> Failure {
-    Failure::usage("its first process makes no call into a library or another source file", "profile a test that does")
+    Failure::usage("it makes no call into a library or another source file", "profile a test that does")
 }
 
-fn tests(options: &Options, project: &Project) -> Vec<Started> {
+/// The processes of the profiled command that can be started again. The others are added to `skipped`.
+fn tests(options: &Options, project: &Project, skipped: &mut BTreeMap<String, Vec<String>>) -> Vec<Case> {
     let is_ours = |program: &Path| capture::find::record_of(program).is_some_and(|record| record.output != capture::OutputKind::Shared);
     if !options.tree && !options.swap && is_ours(&project.program) {
-        let (program, arguments) = (options.program.clone(), options.arguments.clone());
-        return vec![Started { name: program.display().to_string(), program, arguments, surroundings: Surroundings::default() }];
+        let case = Case::of_program(options.program.display().to_string(), options.program.clone(), Surroundings::default());
+        return vec![Case { arguments: options.arguments.clone(), ..case }];
     }
-    let started = project.take_tests().into_iter().filter(|test| is_ours(test.program.as_ref())).filter_map(|test| {
-        let (start, mut surroundings) = (test.starts.into_iter().next()?, Surroundings::default());
-        (surroundings.folder, surroundings.variables) = (Some(start.folder.into()), test.variables);
-        Some(Started { name: test.shown, program: test.program.into(), arguments: start.arguments, surroundings })
-    });
-    started.collect()
+    let mut found = Vec::new();
+    for test in project.take_tests() {
+        let why = match test.starts.first() {
+            _ if !is_ours(test.program.as_ref()) => "the program was not built with `atomfix cc`, or is gone",
+            None => "the input could not be copied",
+            Some(start) => {
+                let case = Case::of_program(test.shown.clone(), (&test.program).into(), test.surroundings(start));
+                found.push(Case { arguments: start.arguments.clone(), ..case });
+                continue;
+            }
+        };
+        skipped.entry(why.to_owned()).or_default().push(test.shown);
+    }
+    found
 }
 
 /// Whether a test is worth a build. A threaded program's own functions are only if one of its threads runs alone.

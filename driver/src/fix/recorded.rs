@@ -12,7 +12,6 @@ use explorer::expectations::{ENV_SAME_FILES, ENV_SAME_OUTPUT};
 use explorer::strategy::config::Name;
 use explorer::target::habits::Habits;
 use explorer::target::setup::{End, Setup};
-use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
 use model::report::{Build, FailureKind};
 
@@ -138,9 +137,8 @@ fn case(invocation: &Invocation, limits: Limits, observer: Observer<'_>) -> Resu
     if invocation.starts.is_empty() {
         return Err("the input could not be copied".to_owned());
     }
-    let passing = |Start { folder, arguments }: &Start| {
-        let mut surroundings = Surroundings::default();
-        (surroundings.folder, surroundings.variables) = (Some(folder.into()), invocation.variables.clone());
+    let passing = |start @ Start { arguments, .. }: &Start| {
+        let surroundings = invocation.surroundings(start);
         let plain = surroundings.enter(|| PlainRun::new(program, arguments));
         // A test that mostly sleeps is quick in virtual time, so one run may use the time of all.
         let begin = Instant::now();

@@ -42,6 +42,8 @@ pub(crate) struct Rounds<'a> {
     share: Duration,
     /// No search begins later.
     deadline: Instant,
+    /// When every run is cut off, if the command keeps strictly to its time.
+    pub(crate) end: Option<Instant>,
     has_timed_out: Cell<bool>,
     observer: Observer<'a>,
 }
@@ -62,6 +64,16 @@ impl<'a> Rounds<'a> {
         Self { seed: settings.seed, machine: settings.max_stall.into(), chosen: settings.max_schedules, ..own }
     }
 
+    /// The same, but nothing runs after `timeout`. Its last quarter is kept for the searches that have to follow a long one.
+    pub(crate) fn strict(settings: SearchSettings, timeout: Duration, observer: Observer<'a>) -> Self {
+        Self { end: Instant::now().checked_add(timeout), ..Self::new(settings, timeout - timeout / 4, observer) }
+    }
+
+    /// Whether runs may have been cut off, so that their results mean nothing.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.end.is_some_and(|end| end <= Instant::now())
+    }
+
     /// One whose rounds do this `work`, and get this `share` of the time.
     pub(super) fn of(work: Duration, share: Duration, deadline: Instant, observer: Observer<'a>) -> Self {
         let (round, directed) = (Cell::new(LEAST_ROUND), Cell::new(LEAST_ROUND));
@@ -74,6 +86,7 @@ impl<'a> Rounds<'a> {
             work,
             share,
             deadline,
+            end: None,
             has_timed_out: Cell::new(false),
             observer,
         }
@@ -130,7 +143,7 @@ impl<'a> Rounds<'a> {
         Budget::new(executions, self.left())
     }
 
-    fn left(&self) -> Duration {
+    pub(crate) fn left(&self) -> Duration {
         self.deadline.saturating_duration_since(Instant::now())
     }
 

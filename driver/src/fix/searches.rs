@@ -49,7 +49,7 @@ pub(crate) fn limits(time: Duration, stop: fn() -> bool) -> Limits {
 impl<'a> Conditions<'a> {
     pub(crate) fn runner(self, subject: impl Into<Arc<Subject>>, build: Build) -> Result<Runner<'a>, Failure> {
         let setup = Setup { outcomes: true, ..Setup::new(Name::Portfolio, self.rounds.seed, self.rounds.machine) };
-        Ok(Runner::build(subject, build, self.arguments, self.limits, self.observer)?.asking(setup))
+        Ok(Runner { setup, end: self.rounds.end, ..Runner::build(subject, build, self.arguments, self.limits, self.observer)? })
     }
 }
 

@@ -12,7 +12,7 @@ use crate::base::wording::pasted;
 use crate::build::extracted::extracted;
 use crate::build::gated::{Subject, joined};
 use crate::build::sources::Sources;
-use crate::build::witnessed::located;
+use crate::build::witnessed::{located, program_name};
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
 use crate::infer;
@@ -54,8 +54,10 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
     let sources = Sources::of(&bench.subject, &|_| ());
     for (witness, shown) in &findings.found {
         let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
-        let entry = parties(findings.code, findings.survey, findings.candidates, &shown.controls);
-        let entry = StoredWitness { functions: witness.calls.clone().map(|call| call.function), failure: finding.title(), ..entry };
+        let entry = parties(findings.code, findings.survey, findings.candidates, (&shown.question.pair, &shown.controls));
+        let test_program = entry.test.map(|_| program_name(bench.subject.own()));
+        let entry =
+            StoredWitness { test_program, functions: witness.calls.clone().map(|call| call.function), failure: finding.title(), ..entry };
         open.extend((witness.contract != Contract::Unknown).then_some((done.len(), entry)));
         done.push(finding);
     }
@@ -64,7 +66,7 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
     while !open.is_empty() && !(bench.limits.stop)() {
         let repaired = with_repairs(bench, &mut parts, &open)?;
         let passes =
-            |at: usize| repaired.as_ref().is_some_and(|bench| matches!(bench.search(&findings.found[at].1.question), Ok(Searched::Clean)));
+            |at: usize| repaired.as_ref().is_some_and(|bench| matches!(bench.search_again(&findings.found[at].1), Ok(Searched::Clean)));
         let left: Vec<usize> = open.iter().map(|(at, _)| *at).filter(|&at| !passes(at)).collect();
         repaired.iter().for_each(|bench| bench.gated.remove());
         if left.is_empty() {

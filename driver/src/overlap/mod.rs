@@ -6,7 +6,11 @@ pub(crate) mod evidence;
 
 pub(crate) mod trial;
 
+pub(crate) mod surveyed;
+
 pub(crate) mod stage;
+
+pub(crate) mod compared;
 
 pub use evidence::contract::Contract;
 pub use stage::{Counts, TestCall, Witness};

@@ -1,16 +1,9 @@
 //! Overlaps the calls of tests, one test after the other: a survey, and then its pairs until the time is over.
 
 use std::collections::BTreeSet;
-use std::ffi::OsString;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use explorer::strategy::config::Name;
-use explorer::target::machine::{Machine, Pace};
-use explorer::target::setup::Setup;
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::Limits;
 use model::ids::{FunctionId, FunctionKey, SiteKey, fnv1a};
 use model::overlap::Request;
 
@@ -18,22 +11,16 @@ use super::evidence::candidates::{Candidate, candidates, path};
 use super::evidence::code::{Callers, Code};
 use super::evidence::contract::Contract;
 use super::evidence::survey::Survey;
+use super::surveyed::{Surveyed, Test};
 use super::trial::{Answer, Bench, Shown};
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
 use crate::base::wording::counted;
-use crate::build::gated::Subject;
-use crate::check::exploration::{is_failure, is_restored};
-use crate::project::promises::Promises;
-use crate::project::settings::Settings;
 
-/// The steps of a test before a pair, and those of the pair.
-const MOST_STEPS: u64 = 100_000;
-const PAIR_STEPS: u64 = 50_000;
-/// The limit of a survey, and of each run of a pair.
-const LONGEST_RUN: Duration = Duration::from_secs(5);
 /// Pairs run in batches, so that the result does not depend on the number of jobs.
-const BATCH: usize = 4;
+pub(super) const BATCH: usize = 4;
+/// So many pairs take less time than the analysis that would put the suspects first.
+const FEW_PAIRS: usize = 32;
 
 /// What was tried.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,6 +30,8 @@ pub struct Counts {
     pub calls: usize,
     /// The pairs of them that were overlapped.
     pub pairs: usize,
+    /// Those of them that have no witness.
+    pub clean: usize,
     /// Those that were skipped, since a serial order fails or waits, or an argument is gone.
     pub unrepeatable: usize,
     /// Those without a result, mostly since the time ran out.
@@ -73,14 +62,6 @@ pub struct Witness {
     pub contract: Contract,
 }
 
-/// A test to overlap.
-pub(crate) struct Test {
-    pub(crate) subject: Subject,
-    pub(crate) arguments: Vec<OsString>,
-    pub(crate) surroundings: Surroundings,
-    pub(crate) jobs: usize,
-}
-
 /// What is done with pairs whose contract is not known.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Unknown {
@@ -100,16 +81,14 @@ pub(crate) struct Session {
     clean: BTreeSet<[u64; 2]>,
 }
 
-/// The result for one test.
+/// The result for one process of a test.
 pub(crate) struct Findings<'s> {
     pub(crate) bench: &'s Bench,
     pub(crate) code: &'s Code,
     pub(crate) survey: &'s Survey,
     pub(crate) candidates: &'s [Candidate<'s>],
     pub(crate) found: Vec<(Witness, Shown)>,
-    pub(crate) counts: Counts,
-    /// Without its build.
-    pub(crate) time: Duration,
+    counts: Counts,
 }
 
 impl Session {
@@ -117,41 +96,36 @@ impl Session {
         Self { callers, unknown, seed, stop, witnessed: BTreeSet::new(), clean: BTreeSet::new() }
     }
 
-    /// Builds a test, overlaps its calls for this time, and hands the result to `conclude`.
-    pub(crate) fn explore<T>(
+    /// Builds a test, and overlaps its calls for this time. `conclude` gets the result of its first process, and of each that this forks.
+    /// Returns what was tried, and the time without builds and conclusions.
+    pub(crate) fn explore(
         &mut self,
-        test: Test,
+        test: &Test,
         code: &Code,
         time: Duration,
-        conclude: impl FnOnce(Findings<'_>) -> T,
-    ) -> Result<T, Failure> {
-        let Test { subject, arguments, surroundings, jobs } = test;
-        if !sandbox::is_on() {
-            return Err(Failure::usage(
-                "calls are overlapped only in the sandbox, since a repeated call could damage files",
-                "see docs/sandbox.md",
-            ));
+        conclude: &mut dyn FnMut(&Findings<'_>) -> Result<(), Failure>,
+    ) -> Result<(Counts, Duration), Failure> {
+        let (mut all, mut spent, mut pending) = (Counts::default(), Duration::ZERO, 0..1);
+        while spent < time
+            && !(self.stop)()
+            && let Some(child) = pending.next()
+        {
+            let Surveyed { bench, survey, promises, begin, is_cut, children } =
+                &match test.clone().survey(code, child, share(time - spent, pending.len() + 1), self.seed, self.stop) {
+                    // It may need its parent, or start another program. The next ones are likely to do the same.
+                    Err(_) if child > 0 => return Ok((Counts { cut: 1, ..all }, spent)),
+                    surveyed => surveyed?,
+                };
+            pending.end += if child == 0 { *children } else { 0 };
+            let candidates = &candidates(code, survey, promises, self.callers);
+            let counts = Counts { calls: survey.calls.len(), cut: (*is_cut).into(), ..Counts::default() };
+            let mut findings = Findings { bench, code, survey, candidates, found: Vec::new(), counts };
+            self.try_pairs(&mut findings, test.jobs);
+            spent += begin.elapsed();
+            all.add(findings.counts);
+            conclude(&findings)?;
         }
-        let promises = Promises::of(&Settings::find(None, &subject.project.program)?);
-        let subject = Subject { wraps_calls: true, ..subject };
-        let gated = subject.gated(subject.named(), &|_| ())?.into();
-        let (begin, setup) = (Instant::now(), Setup::new(Name::Random, self.seed, Machine::default()).at(Pace::Idle).cut_at(MOST_STEPS));
-        let limits = Limits { whole: Some(LONGEST_RUN), step: LONGEST_RUN, stop: self.stop };
-        let bench = Bench { subject: Arc::new(subject), gated, arguments, surroundings, setup, limits, end: None, forks: false };
-        let (explored, run) = bench.trace(code, &Request::Survey)?;
-        if let Some(found) = explored.found.failures.iter().find(|found| is_failure(found) && run.calls.is_empty()) {
-            return Err(Failure::usage(format!("it fails by itself: {}", found.message), "run it where it passes"));
-        }
-        let is_cut = run.is_cut || explored.timed_out || !explored.found.failures.is_empty();
-        let setup =
-            Setup { threads: explored.threads + 1, ..bench.setup.clone().under(explored.habits()).cut_at(explored.steps + PAIR_STEPS) };
-        let bench = &Bench { setup, end: begin.checked_add(time), forks: !is_restored(&explored), ..bench };
-        let survey = &Survey::of(code, run);
-        let candidates = &candidates(code, survey, &promises, self.callers);
-        let counts = Counts { calls: survey.calls.len(), cut: is_cut.into(), ..Counts::default() };
-        let mut findings = Findings { bench, code, survey, candidates, found: Vec::new(), counts, time };
-        self.try_pairs(&mut findings, jobs);
-        Ok(conclude(Findings { time: begin.elapsed(), ..findings }))
+        Ok((Counts { cut: (all.cut + pending.len()).min(1), ..all }, spent))
     }
 
     fn try_pairs(&mut self, findings: &mut Findings<'_>, jobs: usize) {
@@ -162,7 +136,11 @@ impl Session {
         let (left_out, mut pending): (Vec<_>, Vec<_>) =
             candidates.iter().partition(|candidate| candidate.contract == Contract::Unknown && self.unknown == Unknown::Counted);
         counts.unknown = left_out.len();
-        pending.sort_by_cached_key(|own| (own.contract == Contract::Unknown, self.clean.contains(&own.calls.map(path))));
+        let has_many = pending.len() > FEW_PAIRS;
+        let is_lead = |own: &Candidate<'_>| has_many && own.suspects.iter().any(|&(function, site)| code.is_suspect(function, site));
+        pending.sort_by_cached_key(|own| {
+            (own.contract == Contract::Unknown, self.clean.contains(&own.calls.map(path)), own.turn, !is_lead(own))
+        });
         while !pending.is_empty() && !(self.stop)() && bench.end.is_none_or(|end| Instant::now() < end) {
             pending.retain(|own| !own.suspects.iter().all(|suspect| self.witnessed.contains(&key(suspect, own.contract))));
             let batch: Vec<_> = pending.drain(..BATCH.min(pending.len())).collect();
@@ -171,8 +149,8 @@ impl Session {
                     Ok(Answer::Unrepeatable) => counts.unrepeatable += 1,
                     // A repeated call may overwrite the engine's own memory.
                     Ok(Answer::Undecided) | Err(_) => counts.undecided += 1,
-                    Ok(Answer::Clean) => {
-                        counts.pairs += 1;
+                    Ok(Answer::Clean | Answer::Tolerated) => {
+                        (counts.pairs, counts.clean) = (counts.pairs + 1, counts.clean + 1);
                         self.clean.insert(candidate.calls.map(path));
                     }
                     Ok(Answer::Shown(shown)) => {
@@ -207,7 +185,7 @@ impl Findings<'_> {
 }
 
 impl Witness {
-    fn of(code: &Code, candidate: &Candidate<'_>, contract: Contract) -> Self {
+    pub(super) fn of(code: &Code, candidate: &Candidate<'_>, contract: Contract) -> Self {
         Self { calls: candidate.calls.map(|call| TestCall { function: code.name(call.function), line: code.line(call.id.site) }), contract }
     }
 
@@ -239,9 +217,9 @@ impl Witness {
 
 impl Counts {
     pub(crate) fn add(&mut self, more: Self) {
-        let Self { calls, pairs, unrepeatable, undecided, unknown, cut } = self;
-        let sums = [calls, pairs, unrepeatable, undecided, unknown, cut];
-        let more = [more.calls, more.pairs, more.unrepeatable, more.undecided, more.unknown, more.cut];
+        let Self { calls, pairs, clean, unrepeatable, undecided, unknown, cut } = self;
+        let sums = [calls, pairs, clean, unrepeatable, undecided, unknown, cut];
+        let more = [more.calls, more.pairs, more.clean, more.unrepeatable, more.undecided, more.unknown, more.cut];
         sums.into_iter().zip(more).for_each(|(sum, more)| *sum += more);
     }
 

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use explorer::strategy::config::Name;
 use explorer::target::found::FoundFailure;
+use explorer::target::habits::Feature;
 use explorer::target::message::{Message, messages};
 use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::Surroundings;
@@ -29,6 +30,10 @@ use crate::check::runner::Runner;
 
 /// The results of so many later calls of the test are compared.
 const LATER_CALLS: u32 = 64;
+/// An interleaving may take twice the steps of both serial orders, and so many more.
+const SPARE_STEPS: u64 = 50_000;
+/// A call with more conflicting accesses is long.
+const LONG_CALL: usize = 500;
 /// The searches of one pair, until one is exhaustive: by rising number of preemptions, and then at random for calls too long for that.
 const SEARCHES: [(Name, u64); 2] = [(Name::DepthFirst, 120), (Name::Pct { depth: 3 }, 80)];
 /// Where a race is expected, a failure would only be the clearer witness. So each of these gets no more time.
@@ -49,6 +54,8 @@ pub(crate) struct Bench {
     pub(crate) end: Option<Instant>,
     /// See [`Pair::forks`].
     pub(crate) forks: bool,
+    /// See [`Pair::child`].
+    pub(crate) child: u32,
 }
 
 /// What to look for in the interleavings of a pair.
@@ -61,6 +68,9 @@ pub(crate) struct Question {
     writers: BTreeSet<SiteKey>,
     /// Whether only those count, since a failure may come from the test's callbacks or from an object that must not be shared.
     is_races_only: bool,
+    /// The limit of an execution.
+    steps: u64,
+    is_long: bool,
 }
 
 /// An interleaving that goes wrong, and that replays.
@@ -76,9 +86,11 @@ pub(crate) struct Shown {
 pub(crate) enum Answer {
     /// A serial order fails or waits, or an argument is gone.
     Unrepeatable,
-    /// The time or the steps ran out before an interleaving had ended, or its failure did not replay.
+    /// The time or the steps ran out before an interleaving had ended, its failure did not replay, or no failure could be attributed.
     Undecided,
     Clean,
+    /// No witness was found, but the calls race, or their results were not compared. A similar build may have one.
+    Tolerated,
     Shown(Box<Shown>),
 }
 
@@ -105,8 +117,8 @@ impl Bench {
     }
 
     pub(crate) fn answer(&self, code: &Code, survey: &Survey, candidate: &Candidate<'_>) -> Result<Answer, Failure> {
-        let pair = Pair { forks: self.forks, later: LATER_CALLS, ..candidate.pair.clone() };
-        let (mut controls, mut outcomes) = (Vec::new(), Vec::new());
+        let pair = Pair { forks: self.forks, child: self.child, later: LATER_CALLS, ..candidate.pair.clone() };
+        let (mut controls, mut outcomes, mut steps) = (Vec::new(), Vec::new(), SPARE_STEPS);
         for order in [Order::After, Order::Before] {
             let (explored, mut run) = self.trace(code, &Request::Pair(Pair { order, ..pair.clone() }))?;
             run.calls.sort_by_key(|call| call.thread != candidate.calls[0].thread);
@@ -115,6 +127,7 @@ impl Bench {
                 Ok(calls) if !run.outcomes.is_empty() && !calls[1].uses_frames_of(&calls[0]) => controls.push(calls),
                 _ => return Ok(Answer::Unrepeatable),
             }
+            steps += 2 * explored.steps;
             outcomes.push(run.outcomes);
         }
         let controls: [[Call; 2]; 2] = controls.try_into().expect("there are two orders");
@@ -137,33 +150,44 @@ impl Bench {
             candidate.is_static_only || orders.iter().flat_map(Meeting::unprotected).any(|access| access.is_in_test && access.writes);
         let accesses = orders.iter().flat_map(|meeting| &meeting.0).flat_map(|side| side.accesses());
         let writers = accesses.filter(|access| access.writes).map(|access| access.site).collect();
-        let question = Question { pair, writers, harmful: harmful(&orders), is_races_only };
+        let is_long = orders.iter().flat_map(|meeting| &meeting.0).any(|side| side.conflicts.len() > LONG_CALL);
+        let question = Question { pair, writers, harmful: harmful(&orders), is_races_only, steps, is_long };
+        let is_strict = compares == candidate.compares_results && orders.iter().flat_map(Meeting::unprotected).next().is_none();
         drop(orders);
-        Ok(match self.search(&question)? {
+        Ok(match self.search(&question, (!question.harmful.is_empty()).then_some(BESIDE_RACE))? {
             Searched::Undecided => Answer::Undecided,
-            Searched::Clean => Answer::Clean,
+            Searched::Clean if is_strict => Answer::Clean,
+            Searched::Clean => Answer::Tolerated,
             Searched::Failed(explored) => Answer::Shown(Shown { question, contract, explored: *explored, controls }.into()),
         })
     }
 
-    /// Looks for a failure, and then for a harmful race.
-    pub(crate) fn search(&self, question: &Question) -> Result<Searched, Failure> {
+    /// The search that found a witness, on another build. A failure gets the whole time, so that load cannot hide it.
+    pub(crate) fn search_again(&self, shown: &Shown) -> Result<Searched, Failure> {
+        self.search(&shown.question, (shown.explored.found.failures[0].kind == FailureKind::DataRace).then_some(BESIDE_RACE))
+    }
+
+    /// Looks for a failure, at most for a `brief` time if there is one, and then for a harmful race.
+    fn search(&self, question: &Question, brief: Option<Duration>) -> Result<Searched, Failure> {
         self.run(&Request::Pair(question.pair.clone()), |runner| {
-            let setup = |(name, executions): (Name, u64)| runner.setup().by(name).times(executions).unsimplified();
-            let time = if question.harmful.is_empty() { runner.limits.whole } else { Some(BESIDE_RACE) };
-            let mut is_decided = question.is_races_only;
-            for search in SEARCHES.into_iter().filter(|_| !question.is_races_only) {
+            let setup = |(name, executions): (Name, u64)| runner.setup().by(name).times(executions).cut_at(question.steps).unsimplified();
+            let (time, mut is_decided) = (brief.or(runner.limits.whole), false);
+            // The gate revokes a hold of very many steps, and their schedule is slow to explain. A coarse one has few.
+            let is_coarse = question.is_long && !question.harmful.is_empty();
+            let detecting = Setup { races: true, ..if is_coarse { setup(RACE_SEARCH).with(Feature::Coarse) } else { setup(RACE_SEARCH) } };
+            for search in SEARCHES.into_iter().filter(|_| !question.is_races_only && !is_coarse) {
                 let explored = runner.clone().lasting(time).search(&setup(search).until(End::FirstFailure))?;
                 if let Some(found) = explored.found.failures.iter().find(|found| is_failure(found)) {
                     return replayed(runner, found.clone(), explored);
                 }
                 is_decided |= has_ended(&explored);
-                if explored.is_exhaustive() {
+                if explored.is_exhaustive() || (explored.timed_out && brief.is_some()) {
                     break;
                 }
             }
-            if !question.harmful.is_empty() {
-                let explored = runner.search(&Setup { races: true, ..setup(RACE_SEARCH) })?;
+            // Each race comes with a schedule, which is dear for long calls. Mostly the first one will do.
+            for end in [End::FirstFailure, End::Strategy].into_iter().filter(|_| !question.harmful.is_empty()) {
+                let explored = runner.search(&detecting.clone().until(end))?;
                 let names = |found: &FoundFailure, sites: &BTreeSet<SiteKey>| {
                     messages(&found.details).any(|message| matches!(message, Message::Access(access) if sites.contains(&access.site)))
                 };
@@ -172,6 +196,9 @@ impl Bench {
                     return replayed(runner, found.clone(), explored);
                 }
                 is_decided = has_ended(&explored);
+                if explored.found.failures.is_empty() {
+                    break;
+                }
             }
             Ok(if is_decided { Searched::Clean } else { Searched::Undecided })
         })

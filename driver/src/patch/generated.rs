@@ -52,6 +52,7 @@ pub(super) fn check(
         seed: conditions.rounds.seed,
         stop: conditions.limits.stop,
         test: (&runner.subject.extracted(&|_| ())?, traces),
+        end: conditions.rounds.end,
         hangs: basis.hangs,
     };
     let types = api::compare(&patch, &mut Reading { judge, lines })?;

@@ -18,6 +18,8 @@ mod races;
 
 mod generated;
 
+mod overlapped;
+
 mod others;
 
 mod harm;

@@ -1,6 +1,7 @@
 //! What can still speak against a patch once a search no longer finds its failure. The cheapest question comes first.
 
 use explorer::target::setup::End;
+use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
 use judge::{Judge, Refusal, Rule};
 use model::report::FailureKind;
@@ -8,6 +9,7 @@ use report::bugs::{Client, ClientKind, Shown};
 use report::patch::{Code, Observed};
 
 use super::lines::Lines;
+use super::overlapped::Overlaps;
 use super::reading::{self, Basis};
 use super::verify::{Author, Verifier, Version, too_brief, unexplored};
 use super::workspace::Overlay;
@@ -80,13 +82,22 @@ impl<'a> Verifier<'a> {
         let mut traces = seeds.filter_map(|number| sample(runner, &explored, conditions.rounds.seed.wrapping_add(number)).ok()?);
         let first: Vec<_> = traces.by_ref().take(FIRST_TRACED).collect();
         lines.add(&runner.subject, first.iter().cloned())?;
-        if let Some(refusal) = others::check((basis, &judge.concerned().changed), (runner, overlay), conditions, (shown, lines))? {
+        let concerned = judge.concerned();
+        let mut overlaps = Overlaps::new(&concerned, conditions);
+        if let Some(refusal) = others::check((basis, &concerned.changed), (runner, overlay), conditions, (shown, lines, &mut overlaps))? {
             return Ok(Some(refusal));
+        }
+        if conditions.rounds.has_ended() {
+            return Ok(Some(too_brief()));
         }
         (conditions.observer)(Event::Judging);
         if let Some(refusal) = generated::check(judge, basis, ((runner, overlay), &first), conditions, (shown, lines))? {
             return Ok(Some(refusal));
         }
+        if let Some(refusal) = overlaps.check([&basis.subject, &runner.subject], conditions.arguments, &Surroundings::current()) {
+            return Ok(Some(refusal));
+        }
+        overlaps.conclude(shown);
         if conditions.is_stopped() {
             return Ok(Some(too_brief()));
         }

@@ -20,6 +20,7 @@ use proposer::change::decode;
 use report::bugs::{Client, ClientKind, Shown};
 
 use super::lines::Lines;
+use super::overlapped::Overlaps;
 use super::races::{self, Edited};
 use super::reading::Basis;
 use super::workspace::{Overlay, Warnings, Workspace};
@@ -68,7 +69,7 @@ pub(super) fn check(
     basis: Changed<'_>,
     patched: Edited<'_, '_>,
     conditions: Conditions<'_>,
-    results: (&mut Shown, &mut Lines),
+    results: (&mut Shown, &mut Lines, &mut Overlaps<'_>),
 ) -> Result<Option<Refusal>, Failure> {
     let suite = Suite::around(&basis.0.subject.program, conditions.arguments, conditions.limits.stop);
     let mut fixtures = suite.fixtures();
@@ -82,7 +83,7 @@ fn run_all<'s>(
     (basis, changed): Changed<'_>,
     (patched, overlay): Edited<'_, '_>,
     conditions: Conditions<'_>,
-    (shown, lines): (&mut Shown, &mut Lines),
+    (shown, lines, overlaps): (&mut Shown, &mut Lines, &mut Overlaps<'_>),
 ) -> Result<Option<Refusal>, Failure> {
     let (before, unedited) = (&basis.subject, &Overlay::new());
     let own = before.program.canonicalize().unwrap_or_default();
@@ -120,7 +121,8 @@ fn run_all<'s>(
         let explored = case.surroundings.enter(|| search::resume(&running(after, case, &setup, budget), &mut seen));
         searched += usize::from(seen.steps.len() > 1);
         let longer = Budget::new(SCHEDULES * u64::from(EFFORT), TIME * EFFORT);
-        let [before, after] = [running(before, case, &setup, longer), running(after, case, &setup, budget)];
+        let [before, after] = [running(before, case, &setup, longer), running(after, case, &setup, budget)]
+            .map(|own| Runner { end: conditions.rounds.end, ..own });
         let versions = [(&before, if is_own { &basis.overlay } else { unedited }), (&after, overlay)];
         let compared = explored.and_then(|Joined { explored, .. }| {
             Ok((case.surroundings.enter(|| difference(case, versions, changed, &explored))?, explored))
@@ -141,6 +143,9 @@ fn run_all<'s>(
             shown.clients.push(Client::new(ClientKind::OtherTest, &case.name, explored.counts.schedules));
             let trace = || case.surroundings.enter(|| after.trace(&setup.times(1))).map(|(_, trace)| trace).unwrap_or_default();
             lines.add(&after.subject, std::iter::once_with(trace))?;
+            if let Some(refusal) = overlaps.check([&before.subject, &after.subject], &case.arguments, &case.surroundings) {
+                return Ok(Some(refusal));
+            }
         } else {
             left += 1;
         }

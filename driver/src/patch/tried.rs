@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::Feature;
 use explorer::target::message::{Message, messages};
+use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
@@ -26,7 +27,7 @@ use crate::build::units::order_sites;
 use crate::check::causes::Classes;
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
-use crate::check::exploration::is_failure;
+use crate::check::exploration::{is_failure, without_cuts};
 use crate::fix;
 use crate::fix::memory_orders::Trials;
 use crate::fix::rounds::Rounds;
@@ -54,18 +55,25 @@ pub struct Judged {
 
 /// Judges the unified diff in `file` against the program and the arguments of `test`. No source file is written.
 pub fn try_patch(test: &fix::Options, settings: SearchSettings, file: &Path, observer: Observer<'_>) -> Result<Judged, Failure> {
+    let rounds = &Rounds::strict(settings, test.timeout, observer);
     let stored = Stored::new(test.arguments.clone(), test.timeout);
     let opened = Opened::new(&test.infer.program, &stored, observer)?;
     let (overlay, unused) = diff::applied(file, &opened.workspace)?;
-    let rounds = &Rounds::new(settings, test.timeout, observer);
     let conditions = Conditions { arguments: &stored.arguments, limits: limits(test.timeout, test.stop), rounds, observer };
     let mut verifier = Verifier { author: Author::Other, repairs: Vec::new(), ..opened.verifier(conditions) };
     let runner = conditions.runner(opened.subject.clone(), Build::Original)?;
-    rounds.measure(&runner)?;
-    let mut original = first_failure(&mut verifier, runner, Failures::Unknown, Goal::DataRacesToo)?;
-    search_weak(rounds, &mut original, settings.memory_model)?;
-    observer(Event::Patching(&file.display().to_string()));
-    Ok(Judged { unused, ..judge(&verifier, &original, overlay, settings.memory_model)? })
+    let judged = rounds.measure(&runner).and_then(|()| {
+        let races = settings.races.then(|| rounds.seek(&runner, Goal::DataRacesToo, End::FirstFailure, rounds.round())).transpose()?;
+        let mut original = match races.map(without_cuts).filter(|explored| !explored.found.failures.is_empty()) {
+            Some(explored) => Version::new(runner, Overlay::new(), Goal::DataRacesToo, explored),
+            None => first_failure(&mut verifier, runner, Failures::Unknown, Goal::DataRacesToo)?,
+        };
+        search_weak(rounds, &mut original, settings.memory_model)?;
+        observer(Event::Patching(&file.display().to_string()));
+        if rounds.has_ended() { Ok(Judged::default()) } else { judge(&verifier, &original, overlay, settings) }
+    });
+    let late = || Judged { refusals: vec![Refusal::new(Rule::NotJudged, too_brief().message)], ..Judged::default() };
+    Ok(Judged { unused, ..if rounds.has_ended() { late() } else { judged? } })
 }
 
 /// If a version has passed so far, a failure in the C11 memory model takes the place of its search.
@@ -104,7 +112,7 @@ fn too_weak(found: &FoundFailure) -> impl Iterator<Item = &str> {
     messages(&found.details).filter_map(|message| if let Message::TooWeak(what) = message { Some(what) } else { None })
 }
 
-fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, model: MemoryModel) -> Result<Judged, Failure> {
+fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, settings: SearchSettings) -> Result<Judged, Failure> {
     let Some(found) = original.explored.found.failures.iter().min_by_key(|found| !is_failure(found)) else {
         let why =
             "cannot be verified, since exploration finds no failure without it; give a test that reaches the bug, or raise --max-schedules";
@@ -119,9 +127,16 @@ fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, 
         Ok(version) => version,
         Err(refusals) => return Ok(Judged { refusals, ..judged }),
     };
+    if settings.races && version.goal != Goal::DataRacesToo && version.explored.found.failures.is_empty() {
+        let budget = verifier.conditions.outlasting(found.first);
+        version.explored = without_cuts(rounds.seek(&version.runner, Goal::DataRacesToo, End::FirstFailure, budget)?);
+        version.goal = Goal::DataRacesToo;
+    }
     let sequential = version.explored.clone();
-    search_weak(rounds, &mut version, model)?;
-    excuse_older_races(rounds, original, &mut version, sequential)?;
+    search_weak(rounds, &mut version, settings.memory_model)?;
+    if !settings.races {
+        excuse_older_races(rounds, original, &mut version, sequential)?;
+    }
     if let Some(left) = version.explored.found.failures.first() {
         let bug = verifier.cause(&version, &Explanation::of(&version.runner, &version.explored, left))?;
         let within = if version.explored.has(Feature::C11) { " in the C11 memory model" } else { "" };

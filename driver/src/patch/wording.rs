@@ -36,6 +36,7 @@ fn sentences(shown: &Shown) -> Vec<String> {
         let sequential = counted(one.runs, "generated scenario");
         format!("It was compared with the original in {sequential} of {} on one thread, and {} on several.", one.name, several.runs)
     }));
+    all.extend(of(ClientKind::Overlapped).map(|own| format!("It passes {} of overlapped calls.", counted(own.runs, "pair"))));
     all.extend(shown.left_out.iter().map(|what| format!("Not run: {}.", what.lines().next().unwrap_or_default())));
     all.push(match (shown.lines_run.len(), shown.lines_not_run.len()) {
         (0, 0) => "It adds no line with code in this program.".to_owned(),

@@ -6,6 +6,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::PathBuf;
 
+use explorer::target::surroundings::Surroundings;
 use serde::{Deserialize, Serialize};
 
 use super::Project;
@@ -29,6 +30,14 @@ pub(crate) struct Invocation {
 pub(crate) struct Start {
     pub(crate) folder: OsString,
     pub(crate) arguments: Vec<OsString>,
+}
+
+impl Invocation {
+    pub(crate) fn surroundings(&self, start: &Start) -> Surroundings {
+        let mut surroundings = Surroundings::default();
+        (surroundings.folder, surroundings.variables) = (Some((&start.folder).into()), self.variables.clone());
+        surroundings
+    }
 }
 
 impl Project {

@@ -21,6 +21,8 @@ pub(crate) struct StoredWitness {
     pub(crate) failure: String,
     /// The test's call, if nothing shows that its own program overlaps it. That program then needs no repair.
     pub(crate) test: Option<SiteKey>,
+    /// The name of that program's file, which outlasts an edit of the test.
+    pub(crate) test_program: Option<String>,
     pub(crate) needs_lock: bool,
     pub(crate) data: BTreeSet<SiteKey>,
     #[serde(rename = "party")]

@@ -16,7 +16,8 @@ use crate::build::sources::Sources;
 use crate::check::explanation::explain::Depth;
 use crate::check::{conclusion, stage};
 use crate::overlap::evidence::code::{Callers, Code};
-use crate::overlap::stage::{Findings, Session, Test, Unknown, share};
+use crate::overlap::stage::{Findings, Session, Unknown, share};
+use crate::overlap::surveyed::Test;
 use crate::overlap::trial::{Bench, Shown};
 use crate::overlap::{Contract, Witness};
 
@@ -36,21 +37,25 @@ pub(super) fn explore(options: &Options, known: &Known, tests: &[(&Case, &Progra
         surroundings.sites.clone_from(&program.sites);
         let test = Test { subject: Subject::clone(&program.subject), arguments: case.arguments.clone(), surroundings, jobs };
         let time = share(left, tests.len() - done);
-        let conclude = |findings: Findings<'_>| {
-            left = left.saturating_sub(findings.time);
-            let sources = Sources::sharing(&program.subject, &program.last_read);
+        let (sources, mut witnesses) = (Sources::sharing(&program.subject, &program.last_read), 0);
+        let conclude = &mut |findings: &Findings<'_>| {
             for (witness, shown) in &findings.found {
-                record(unless_known(options, known, &case.name, described(case, &findings, (witness, shown), &sources)?));
+                record(unless_known(options, known, &case.name, described(case, findings, (witness, shown), &sources)?));
+                witnesses += 1;
             }
-            let status = match findings.counts {
-                counts if counts.pairs > findings.found.len() => Status::Passed,
-                counts if counts.undecided + counts.cut > 0 => Status::Inconclusive,
-                _ => Status::Skipped,
-            };
-            let name = if findings.found.is_empty() { whole.name.clone() } else { format!("{} (other pairs)", case.name) };
-            Ok(Outcome { name, time: findings.time, ..Outcome::new(whole, status, &findings.counts.words()) })
+            Ok(())
         };
-        let outcome = code.as_ref().map_err(Clone::clone).and_then(|code| session.explore(test, code, time, conclude).flatten());
+        let explored = code.as_ref().map_err(Clone::clone).and_then(|code| session.explore(&test, code, time, conclude));
+        let outcome = explored.map(|(counts, time)| {
+            left = left.saturating_sub(time);
+            let status = match () {
+                () if counts.clean > 0 => Status::Passed,
+                () if counts.undecided + counts.cut > 0 => Status::Inconclusive,
+                () => Status::Skipped,
+            };
+            let name = if witnesses == 0 { whole.name.clone() } else { format!("{} (other pairs)", case.name) };
+            Outcome { name, time, ..Outcome::new(whole, status, &counts.words()) }
+        });
         record(outcome.unwrap_or_else(|failure| Outcome::new(whole, Status::Inconclusive, &failure.what)));
     }
 }

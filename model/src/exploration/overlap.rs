@@ -36,7 +36,10 @@ pub struct CallId {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
     /// Run it unchanged, and trace a sample of its calls.
-    Survey,
+    Survey {
+        /// See [`Pair::child`].
+        child: u32,
+    },
     Pair(Pair),
 }
 
@@ -45,10 +48,14 @@ pub enum Request {
 pub struct Pair {
     pub at: CallId,
     pub repeated: CallId,
+    /// The test is followed into the child of its `fork` with this number, from 1. Earlier children exit at once. 0 is the test itself.
+    pub child: u32,
     /// The operands of the repeated call that point to a private copy, each with its size.
     pub arguments: Vec<(u32, u32)>,
     /// Heap blocks that these copies point to, and that are copied with them.
     pub blocks: Vec<Range>,
+    /// An operand of the repeated call, and the operand of the test's call that takes its place.
+    pub object: Option<(u32, u32)>,
     /// Whether executions are forked from the first thread's creation, since the test has made system calls that cannot be undone.
     pub forks: bool,
     pub order: Order,
@@ -95,6 +102,8 @@ pub enum Mark {
     Outcome(u64),
     /// The survey has reached its limit before the end of the test.
     Enough,
+    /// The test has forked a child that is not followed.
+    Forks,
 }
 
 impl Mark {
@@ -110,6 +119,7 @@ impl Mark {
             Self::Statics(range) => of(6, range),
             Self::Outcome(digest) => [7, digest, 0, 0, 0],
             Self::Enough => [8, 0, 0, 0, 0],
+            Self::Forks => [9, 0, 0, 0, 0],
         }
     }
 
@@ -125,6 +135,7 @@ impl Mark {
             6 => Self::Statics(range),
             7 => Self::Outcome(first),
             8 => Self::Enough,
+            9 => Self::Forks,
             _ => return None,
         })
     }
@@ -135,29 +146,38 @@ impl Pair {
     #[must_use]
     pub fn new(at: CallId, repeated: CallId) -> Self {
         let (arguments, blocks, outcomes) = Default::default();
-        Self { at, repeated, arguments, blocks, forks: false, order: Order::Overlapped, later: 0, outcomes }
+        Self { at, repeated, child: 0, arguments, blocks, object: None, forks: false, order: Order::Overlapped, later: 0, outcomes }
     }
 }
 
 impl Request {
+    #[must_use]
+    pub fn child(&self) -> u32 {
+        let (Self::Survey { child } | Self::Pair(Pair { child, .. })) = self;
+        *child
+    }
+
     /// `None` if the argument is no request of this version.
     #[must_use]
     pub fn read(argument: &str) -> Option<Self> {
         let text = argument.strip_prefix(ARGUMENT)?.strip_prefix(VERSION)?.strip_prefix(',')?;
+        let (child, text) = text.strip_prefix("child=").map_or(Some(("0", text)), |rest| rest.split_once(','))?;
+        let child = u32::from_str_radix(child, 16).ok()?;
         if text == "survey" {
-            return Some(Self::Survey);
+            return Some(Self::Survey { child });
         }
         let wide = |text: &str| u64::from_str_radix(text, 16).ok();
         let two = |text: &str| text.split_once('.').and_then(|(first, second)| Some((wide(first)?, u32::try_from(wide(second)?).ok()?)));
         let mut parts = text.split(',');
         let mut call = |key: &str| two(parts.next()?.strip_prefix(key)?).map(|(site, number)| CallId { site: SiteKey(site), number });
-        let mut pair = Pair::new(call("at=")?, call("repeat=")?);
+        let mut pair = Pair { child, ..Pair::new(call("at=")?, call("repeat=")?) };
         for part in parts {
             match part.split_once('=').unwrap_or((part, "")) {
                 ("argument", value) => {
                     pair.arguments.push(two(value).and_then(|(operand, bytes)| Some((operand.try_into().ok()?, bytes)))?)
                 }
                 ("block", value) => pair.blocks.push(two(value).map(|(address, length)| Range { address, length })?),
+                ("object", value) => pair.object = Some(two(value).and_then(|(own, other)| Some((own.try_into().ok()?, other)))?),
                 ("forks", "") => pair.forks = true,
                 ("before", "") => pair.order = Order::Before,
                 ("after", "") => pair.order = Order::After,
@@ -173,12 +193,16 @@ impl Request {
 impl fmt::Display for Request {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{ARGUMENT}{VERSION},")?;
-        let Self::Pair(Pair { at, repeated, arguments, blocks, forks, order, later, outcomes }) = self else {
+        if self.child() > 0 {
+            write!(f, "child={:x},", self.child())?;
+        }
+        let Self::Pair(Pair { at, repeated, arguments, blocks, object, forks, order, later, outcomes, .. }) = self else {
             return f.write_str("survey");
         };
         write!(f, "at={:016x}.{:x},repeat={:016x}.{:x}", at.site.0, at.number, repeated.site.0, repeated.number)?;
         arguments.iter().try_for_each(|(operand, bytes)| write!(f, ",argument={operand:x}.{bytes:x}"))?;
         blocks.iter().try_for_each(|block| write!(f, ",block={:x}.{:x}", block.address, block.length))?;
+        object.iter().try_for_each(|(own, other)| write!(f, ",object={own:x}.{other:x}"))?;
         let words = [(*forks, "forks"), (*order == Order::Before, "before"), (*order == Order::After, "after")];
         words.iter().filter(|(is_set, _)| *is_set).try_for_each(|(_, word)| write!(f, ",{word}"))?;
         write!(f, ",later={later:x}")?;
@@ -194,8 +218,8 @@ mod tests {
 
     #[test]
     fn a_request_reads_back_and_other_text_is_refused() {
-        let pair = "--atomfix-overlap=1,at=00112233445566aa.2,repeat=00112233445566bb.11,argument=2.20,block=2010.8,forks,after,later=5,outcome=9f";
-        for text in [pair, "--atomfix-overlap=1,survey"] {
+        let pair = "--atomfix-overlap=1,at=00112233445566aa.2,repeat=00112233445566bb.11,argument=2.20,block=2010.8,object=1.2,forks,after,later=5,outcome=9f";
+        for text in [pair, "--atomfix-overlap=1,survey", "--atomfix-overlap=1,child=1f,survey"] {
             assert_eq!(Request::read(text).unwrap().to_string(), text);
         }
         for text in ["--atomfix-overlap=2,survey", "--atomfix-overlap=1,at=1.1", &(pair.to_string() + ",more"), "survey"] {

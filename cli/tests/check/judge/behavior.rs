@@ -46,7 +46,7 @@ fn the_verdict_names_the_clients_and_the_lines_that_none_ran() {
     let all = |list: &str, field: &str| shown[list].as_array().expect("a list").iter().map(|own| own[field].clone()).collect::<Vec<_>>();
     assert_eq!(all("lines_run", "function"), ["tray_take", "tray_length"]);
     assert_eq!(all("lines_not_run", "line"), [44]);
-    assert_eq!(all("clients", "kind"), ["test", "sequential", "concurrent"]);
+    assert_eq!(all("clients", "kind"), ["test", "sequential", "concurrent", "overlapped"]);
 }
 
 #[test]

@@ -4,6 +4,7 @@ mod analysis;
 mod behavior;
 mod builds;
 mod diffs;
+mod overlaps;
 mod rules;
 
 use super::sandbox::{Said, Sandbox};

@@ -11,6 +11,7 @@ use super::code::{Callers, Code};
 use super::contract::{self, Contract, is_outside_life, manages_library};
 use super::footprint::{Argument, Call, is_on_stack};
 use super::meeting::{Meeting, may_meet};
+use super::spans::byte;
 use super::survey::Survey;
 use crate::project::promises::Promises;
 
@@ -37,6 +38,8 @@ pub(crate) struct Candidate<'s> {
     pub(crate) is_static_only: bool,
     /// Whether the program itself makes these calls in different threads, or a rule says that it may.
     pub(crate) is_for_program: bool,
+    /// How many pairs of the same two functions come before it.
+    pub(crate) turn: usize,
     has_race: bool,
 }
 
@@ -61,12 +64,14 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
     let is_open = |function: FunctionId| !is_closed(function) || survey.solitary.contains(&function);
     let mut latest: BTreeMap<FunctionId, Vec<(u64, &Call)>> = BTreeMap::new();
     let mut found: BTreeMap<[&str; 2], Vec<(usize, Candidate<'_>)>> = BTreeMap::new();
+    let mut repeatable = BTreeSet::new();
     let mut seen: BTreeMap<_, usize> = BTreeMap::new();
     for at in survey.calls.iter().filter(|call| !call.did.is_under_lock) {
-        // C++ allows no call beside a destructor, and none on its object afterwards.
-        if names[&at.function].contains("::~") {
-            latest.values_mut().for_each(|calls| calls.retain(|(_, call)| at.subject().is_none_or(|this| !is_given(call, this))));
-            continue;
+        // C++ allows no call on an object beside its destructor or afterwards. It may overlap calls on others, and is never repeated.
+        let destroys = names[&at.function].contains("::~");
+        if let Some(this) = at.subject().filter(|_| destroys) {
+            let needs = |call: &Call| is_given(call, this) || call.mutexes().any(|mutex| this.memory.overlaps(byte(mutex)));
+            latest.values_mut().for_each(|calls| calls.retain(|(_, call)| !needs(call)));
         }
         if manages_library(survey, at) && !promises.allow([&names[&at.function]; 2].map(String::as_str)) {
             continue;
@@ -74,8 +79,11 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
         let (path, own) = (path(at), latest.entry(at.function).or_default());
         let previous =
             own.iter().position(|(other, _)| *other == path).or((own.len() == ALIKE).then_some(0)).map(|index| own.remove(index));
-        own.push((path, at));
-        for &(other_path, repeated) in latest.values().flatten().chain(&previous) {
+        own.extend((!destroys).then_some((path, at)));
+        repeatable.extend((!destroys).then_some(at.function));
+        let is_movable = |call: &&Call| !destroys && repeatable.contains(&call.function) && !call.did.is_under_lock;
+        let moved = survey.moved.get(&at.began).into_iter().flatten().filter(is_movable).map(|call| (!self::path(call), call));
+        for (other_path, repeated) in latest.values().flatten().chain(&previous).copied().chain(moved) {
             let key = (path, other_path, std::ptr::eq(at, repeated));
             let both = [&*names[&at.function], &*names[&repeated.function]];
             if seen.get(&key) >= Some(&ALIKE) || !may_meet(at, repeated) || promises.forbid(both) {
@@ -102,12 +110,14 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
     }
     let mut ranked = Vec::new();
     for mut tries in found.into_values() {
-        tries.sort_by_key(|(turn, candidate)| (candidate.contract == Contract::Unknown, *turn, !candidate.shares_object));
+        tries.sort_by_key(|(turn, candidate)| {
+            (candidate.contract == Contract::Unknown, *turn, candidate.calls[1].is_moved, !candidate.shares_object)
+        });
         ranked.extend(tries.into_iter().map(|(_, candidate)| candidate).take(MOST_TRIES).enumerate());
     }
     ranked.retain(|(turn, candidate)| *turn == 0 || candidate.contract != Contract::Unknown);
     ranked.sort_by_key(|(turn, own)| (own.contract == Contract::Unknown, *turn, !own.has_race, own.calls[0].began));
-    ranked.into_iter().map(|(_, candidate)| candidate).collect()
+    ranked.into_iter().map(|(turn, candidate)| Candidate { turn, ..candidate }).collect()
 }
 
 /// A hash of the sites that a call has passed.
@@ -117,9 +127,19 @@ pub(crate) fn path(call: &Call) -> u64 {
 }
 
 /// `None` if an object of the repeated call is gone. It has no suspects if the calls cannot interleave.
-fn candidate<'s>(code: &Code, survey: &Survey, [at, repeated]: [&'s Call; 2], declared: Option<Contract>) -> Option<Candidate<'s>> {
-    let (copied, kept): (Vec<&Argument>, Vec<&Argument>) =
-        repeated.did.arguments.iter().partition(|argument| is_private(survey, at, repeated, argument));
+pub(crate) fn candidate<'s>(
+    code: &Code,
+    survey: &Survey,
+    [at, repeated]: [&'s Call; 2],
+    declared: Option<Contract>,
+) -> Option<Candidate<'s>> {
+    let object = repeated.subject().zip(at.subject()).filter(|_| repeated.is_moved).map(|(own, other)| (own.operand, other.operand));
+    let arguments = repeated.did.arguments.iter().filter(|argument| object.is_none_or(|(own, _)| own != argument.operand));
+    let (copied, kept): (Vec<&Argument>, Vec<&Argument>) = arguments.partition(|argument| is_private(survey, at, repeated, argument));
+    // Such an argument may belong to the call's own object, as an iterator does.
+    if repeated.is_moved && kept.iter().any(|argument| repeated.touches(argument.memory)) {
+        return None;
+    }
     let block = |range: Range| survey.memory.block(range.address, repeated.began);
     if kept.iter().any(|argument| block(argument.memory).is_some_and(|block| block.died < at.began || at.transient.overlaps(block.range))) {
         return None;
@@ -131,15 +151,16 @@ fn candidate<'s>(code: &Code, survey: &Survey, [at, repeated]: [&'s Call; 2], de
         return None;
     }
     // What the test has built for this call, such as the text of a string.
-    let touched = repeated.did.accesses.iter().filter(|_| !copied.is_empty()).filter_map(|access| block(access.range));
+    let traced = &survey.calls[survey.calls.partition_point(|call| call.began < repeated.began)];
+    let touched = traced.did.accesses.iter().filter(|_| !copied.is_empty()).filter_map(|access| block(access.range));
     let inputs = touched.filter(|block| !survey.is_librarys(block) && !block.is_exposed && block.first_use == repeated.began);
     let blocks: BTreeMap<u64, Range> = inputs.map(|block| (block.range.address, block.range)).collect();
-    let mut pair = Pair::new(at.id, repeated.id);
+    let mut pair = Pair { object, ..Pair::new(at.id, repeated.id) };
     pair.arguments = copied.iter().map(|argument| (argument.operand, argument.memory.length)).collect();
     pair.blocks = blocks.into_values().take(MOST_BLOCKS).collect();
     let copied = Vec::from_iter(copied.iter().map(|argument| argument.memory));
     let meeting = Meeting::expected(at, repeated, &copied);
-    let shares_object = kept.iter().any(|argument| is_given(at, argument));
+    let shares_object = repeated.is_moved || kept.iter().any(|argument| is_given(at, argument));
     let observed = |meeting: &Meeting<'_>| contract::observed(survey, [at, repeated], shares_object, meeting);
     let contract = declared.unwrap_or_else(|| observed(&meeting));
     let statics =
@@ -163,6 +184,7 @@ fn candidate<'s>(code: &Code, survey: &Survey, [at, repeated]: [&'s Call; 2], de
         suspects,
         is_static_only,
         is_for_program: false,
+        turn: 0,
         has_race,
     })
 }

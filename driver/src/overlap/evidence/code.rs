@@ -1,12 +1,14 @@
 //! The test program's code, indexed by site.
 
 use std::collections::{BTreeSet, HashMap};
+use std::sync::OnceLock;
 
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::program::{Call, Node, NodeKind, Program};
 
 use crate::base::error::Failure;
+use crate::base::wording::readable;
 use crate::build::boundary::{Boundary, Objects, Role, is_installed};
 use crate::build::gated::Subject;
 use crate::build::names::{file, plain_name};
@@ -26,6 +28,7 @@ pub(crate) struct Code {
     pub(crate) program: Program,
     pub(crate) boundary: Boundary,
     sites: HashMap<SiteKey, (FunctionId, NodeId)>,
+    suspects: OnceLock<BTreeSet<FunctionId>>,
 }
 
 impl Code {
@@ -44,6 +47,7 @@ impl Code {
             can_create_threads,
             boundary: Boundary::of(&program, &Objects::of(&subject.linked, &subject.project.cache())?),
             sites: program.sites().into_iter().collect(),
+            suspects: OnceLock::new(),
             program,
         })
     }
@@ -66,6 +70,32 @@ impl Code {
             Callers::ThisProgram => !self.has_shared_library && (has_threads || self.can_create_threads),
             Callers::Any => has_threads && self.boundary.is_one_file && self.role(function) == Role::Program,
         }
+    }
+
+    /// Whether a function is under test, and may have callers beyond this program.
+    pub(crate) fn may_be_overlapped(&self, function: FunctionId) -> bool {
+        self.role(function).is_tested() && !self.is_closed(function, Callers::Any, self.can_create_threads)
+    }
+
+    /// The functions with these linkage names, and all that call them.
+    pub(crate) fn leading_to(&self, names: &BTreeSet<String>) -> BTreeSet<FunctionId> {
+        let names: BTreeSet<&str> = names.iter().filter_map(|name| name.split('@').next()).collect();
+        let mut found = Vec::from_iter(self.program.functions.iter().map(|function| names.contains(&*function.name)));
+        loop {
+            let callers =
+                self.boundary.callees.iter().zip(&found).map(|(callees, &own)| own || callees.iter().any(|&callee| found[callee]));
+            let wider = Vec::from_iter(callers);
+            if std::mem::replace(&mut found, wider) == found {
+                return (0..found.len()).filter(|&function| found[function]).map(FunctionId::new).collect();
+            }
+        }
+    }
+
+    /// Whether a function, or the one that has a site, breaks the locking discipline.
+    pub(crate) fn is_suspect(&self, function: FunctionId, site: SiteKey) -> bool {
+        let sites = || inference::decide::suspects(&self.program, readable).into_iter().flat_map(|suspect| suspect.sites);
+        let suspects = self.suspects.get_or_init(|| sites().filter_map(|site| self.function(site)).collect());
+        self.function(site).iter().chain([&function]).any(|function| suspects.contains(function))
     }
 
     /// As the rules of `[api]` name it.

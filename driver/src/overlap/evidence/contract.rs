@@ -59,7 +59,10 @@ pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_objec
     let is_for_callers = !mutexes().any(|mutex| survey.internal_mutexes.contains(&mutex)) || is_careful(one) || is_careful(other);
     // What a guarded object points to is a part of it, unless the test knows that as an object of its own.
     let has_guarded = racing.iter().any(|access| is_guarded(access));
+    let leaves_locking = |side: &Side<'_>| survey.unlocked_variants.contains(&side.call.function) && side.call.mutexes().next().is_none();
     if uses_mutex
+        && !meeting.0.iter().any(leaves_locking)
+        && !meeting.0.iter().zip([at, repeated]).any(|(side, call)| precedes_publication(survey, at, call, side))
         && is_for_callers
         && racing.iter().all(|access| is_guarded(access) || is_hidden(access) || (has_guarded && !is_exposed(access)))
     {
@@ -71,10 +74,29 @@ pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_objec
     };
     // Static data may point to more, and so may an object that both are given.
     let is_behind_static = |access: &&Access| is_hidden(access) || !(shares_object || is_exposed(access));
-    if racing.iter().any(|access| is_hidden(access)) && racing.iter().all(is_behind_static) && has_object(at) && has_object(repeated) {
+    let is_callers_job = |access: &Access| meeting.0.iter().any(leaves_locking) && survey.statically_guarded.overlaps(access.range);
+    if racing.iter().any(|access| is_hidden(access) && !is_callers_job(access))
+        && racing.iter().all(is_behind_static)
+        && has_object(at)
+        && has_object(repeated)
+    {
         return Contract::HiddenState;
     }
     Contract::Unknown
+}
+
+/// Whether a call works without a lock on objects that come under a mutex only later, as on options that the test then hands over.
+fn precedes_publication(survey: &Survey, at: &Call, call: &Call, side: &Side<'_>) -> bool {
+    let mut objects = side.accesses().filter_map(|access| survey.memory.object(access.range.address, at)).peekable();
+    // A getter that the test calls before the first locked setter is no such call.
+    let began = match () {
+        () if !side.writes() => at.began,
+        () if call.is_moved => at.began - 1,
+        () => call.began,
+    };
+    side.accesses().all(|access| access.held.is_empty() && !survey.is_hidden(at, access))
+        && objects.peek().is_some()
+        && objects.all(|object| !object.has_mutex && object.first_locked > began)
 }
 
 /// Whether a surveyed call sets up or tears down the whole library.
@@ -100,7 +122,7 @@ pub(crate) fn manages_library(survey: &Survey, call: &Call) -> bool {
 /// Whether a surveyed call makes or ends a mutex that the other takes or that lies in the other's object, or comes before that exists.
 pub(crate) fn is_outside_life(survey: &Survey, call: &Call, other: &Call) -> bool {
     let manages = |mutex: u64| call.did.managed.contains(&mutex) || call.transient.overlaps(byte(mutex)) || call.writes(byte(mutex));
-    let is_younger = |mutex: u64| survey.memory.block(mutex, other.began).is_some_and(|block| block.born > call.began);
+    let is_younger = |mutex: u64| !call.is_moved && survey.memory.block(mutex, other.began).is_some_and(|block| block.born > call.began);
     let is_lazy = std::ptr::eq(call, other) && call.did.freed.is_empty();
     let is_of_other = |object: &u64| other.subject().is_some_and(|subject| subject.memory.overlaps(byte(*object)));
     let manages_object = call.mutexes().next().is_none() && call.did.managed.iter().any(is_of_other);

@@ -79,6 +79,8 @@ pub(crate) struct Call {
     pub(super) classes: Vec<Class>,
     /// The blocks that it allocated or freed.
     pub(super) transient: Spans,
+    /// Whether this is what it would do on another object (`moved`).
+    pub(super) is_moved: bool,
 }
 
 /// What is collected while a call runs.
@@ -95,14 +97,19 @@ pub(crate) struct Deeds {
     pub(super) gives_object: bool,
     /// Whether it began or ended with a mutex held.
     pub(super) is_under_lock: bool,
-    /// Whether it may tell by design that another thread is busy: it tries a lock, or another thread runs before it returns.
+    /// Whether it may tell by design that another thread is busy: it may only try a lock, or another thread runs before it returns.
     pub(crate) sees_threads: bool,
 }
 
 impl Place {
-    /// It and the calls that led to it, the outermost first.
+    /// It and the calls that led to it.
+    pub(super) fn outward(&self) -> impl Iterator<Item = &Self> {
+        std::iter::successors(Some(self), |place| place.caller.as_deref())
+    }
+
+    /// The same, the outermost first.
     pub(crate) fn stack(&self) -> Vec<&Self> {
-        let mut stack: Vec<&Self> = std::iter::successors(Some(self), |place| place.caller.as_deref()).collect();
+        let mut stack: Vec<&Self> = self.outward().collect();
         stack.reverse();
         stack
     }

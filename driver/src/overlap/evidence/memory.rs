@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::event::Range;
 use model::ids::SiteKey;
 
-use super::footprint::{Call, Time};
+use super::footprint::{Call, Hold, Time};
 use super::spans::byte;
 
 #[derive(Clone, Copy, Debug)]
@@ -20,8 +20,10 @@ pub(crate) struct Object {
     /// Whether the test has passed it to a call.
     pub(super) is_exposed: bool,
     pub(super) has_mutex: bool,
-    /// Whether a call other than its maker has written it under a mutex.
+    /// Whether a call has written it under a mutex. Its maker counts only if it has also made that mutex.
     pub(super) is_written_locked: bool,
+    /// When the first call began that used it under a mutex, or set it up together with one.
+    pub(super) first_locked: Time,
 }
 
 #[derive(Default)]
@@ -35,7 +37,17 @@ pub(crate) struct Memory {
 
 impl Object {
     fn new(range: Range, born: Time, maker: Option<SiteKey>) -> Self {
-        Self { range, born, died: Time::MAX, maker, first_use: Time::MAX, is_exposed: false, has_mutex: false, is_written_locked: false }
+        Self {
+            range,
+            born,
+            died: Time::MAX,
+            maker,
+            first_use: Time::MAX,
+            is_exposed: false,
+            has_mutex: false,
+            is_written_locked: false,
+            first_locked: Time::MAX,
+        }
     }
 }
 
@@ -90,10 +102,25 @@ impl Memory {
             self.change(range.address, call, |object| object.is_exposed = true);
         }
         call.mutexes().for_each(|mutex| self.change(mutex, call, |object| object.has_mutex = true));
+        let note_locked = |object: &mut Object| object.first_locked = object.first_locked.min(call.began);
+        if let Some(subject) = call.subject().filter(|_| !call.did.managed.is_empty()) {
+            self.change(subject.memory.address, call, note_locked);
+        }
+        for block in call.did.allocated.iter().filter(|_| !call.did.managed.is_empty() || !call.did.acquisitions.is_empty()) {
+            let all = self.blocks.get_mut(&block.address).map(Vec::as_mut_slice).unwrap_or_default();
+            let Some(object) = all.get_mut(all.partition_point(|own| own.born < call.began)) else { continue };
+            note_locked(object);
+            let is_own = |hold: &Hold| call.did.managed.contains(&hold.mutex);
+            object.is_written_locked |=
+                call.classes.iter().any(|own| own.sample.writes && own.sample.held.iter().any(is_own) && own.memory.overlaps(*block));
+        }
         for access in &call.did.accesses {
             self.change(access.range.address, call, |object| {
                 object.first_use = object.first_use.min(call.began);
                 object.is_written_locked |= access.writes && !access.held.is_empty();
+                if !access.held.is_empty() {
+                    note_locked(object);
+                }
             });
         }
     }

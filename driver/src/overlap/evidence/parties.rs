@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::ids::FunctionId;
+use model::overlap::Pair;
 
 use super::candidates::Candidate;
 use super::code::Code;
@@ -14,21 +15,28 @@ use crate::build::witnessed::positions;
 use crate::project::witnesses::{StoredParty, StoredWitness};
 
 /// The entry for two calls, given in both serial orders. Its texts are left empty.
-pub(crate) fn parties(code: &Code, survey: &Survey, candidates: &[Candidate<'_>], controls: &[[Call; 2]; 2]) -> StoredWitness {
-    let is_shown = |own: &&Candidate<'_>| own.calls.map(|call| call.id) == controls[0].each_ref().map(|call| call.id);
+pub(crate) fn parties(
+    code: &Code,
+    survey: &Survey,
+    candidates: &[Candidate<'_>],
+    (pair, controls): (&Pair, &[[Call; 2]; 2]),
+) -> StoredWitness {
+    let is_shown = |own: &&Candidate<'_>| (own.pair.at, own.pair.repeated, own.pair.object) == (pair.at, pair.repeated, pair.object);
     let shown = candidates.iter().find(is_shown).expect("a witness was a candidate");
     let (mut entry, mut at_fault) =
         (StoredWitness { test: (!shown.is_for_program).then_some(shown.pair.at.site), ..StoredWitness::default() }, BTreeSet::new());
     for meeting in controls.iter().map(|[at, repeated]| shown.part_of(survey, Meeting::of(at, repeated))).filter(Meeting::can_interleave) {
         at_fault.extend(meeting.suspects().flat_map(|side| side.accesses().map(|access| (side.call.function, access.place.site))));
-        add(&mut entry, survey, &meeting);
+        add(&mut entry, code, survey, &meeting);
     }
     for candidate in candidates.iter().filter(|own| own.contract != Contract::Unknown && !own.suspects.is_disjoint(&at_fault)) {
         let meeting = candidate.part_of(survey, Meeting::expected(candidate.calls[0], candidate.calls[1], &candidate.copied));
-        // Without a witness of its own, a single read is taken to be meant without a lock.
-        let only_peeks = |side: &Side<'_>| side.conflicts.len() == 1 && !side.writes() && !side.is_locked();
+        // Without a witness of its own, a single read or a use of atomics is taken to be meant without a lock.
+        let only_peeks = |side: &Side<'_>| {
+            ((side.conflicts.len() == 1 && !side.writes()) || side.accesses().all(|own| own.is_atomic)) && !side.is_locked()
+        };
         if !meeting.0.iter().any(only_peeks) {
-            add(&mut entry, survey, &meeting);
+            add(&mut entry, code, survey, &meeting);
         }
     }
     let sites: BTreeSet<_> =
@@ -42,13 +50,15 @@ pub(crate) fn parties(code: &Code, survey: &Survey, candidates: &[Candidate<'_>]
     entry
 }
 
-fn add(entry: &mut StoredWitness, survey: &Survey, meeting: &Meeting<'_>) {
+fn add(entry: &mut StoredWitness, code: &Code, survey: &Survey, meeting: &Meeting<'_>) {
     let is_static = |address| survey.memory.is_static(address);
     // The mutex of one object does not guard static data. Nor does either of two that the calls hold.
     let is_local_lock = |access: &Access| !access.held.is_empty() && !access.held.iter().any(|hold| is_static(hold.mutex));
     let has_static_race = meeting.unprotected().any(|access| is_static(access.range.address));
     entry.needs_lock |=
         (has_static_race && meeting.0.iter().flat_map(Side::accesses).any(is_local_lock)) || meeting.0.iter().all(Side::is_locked);
+    let has_unguarded_static =
+        meeting.unprotected().any(|own| is_static(own.range.address) && !survey.statically_guarded.overlaps(own.range));
     for side in &meeting.0 {
         let at_fault = meeting.suspects().any(|suspect| std::ptr::eq(suspect, side));
         let accesses: Vec<&Access> = side.accesses().collect();
@@ -59,21 +69,58 @@ fn add(entry: &mut StoredWitness, survey: &Survey, meeting: &Meeting<'_>) {
         let is_repeated = accesses.iter().take(2).any(|own| own.writes && own.range == accesses[0].range) && accesses[0].held.is_empty();
         for episode in accesses.chunk_by(|_, next| !(is_repeated && begins_anew(next))) {
             let hold = side.sections().last().or(episode[0].held.last());
-            let places = Vec::from_iter(episode.iter().map(|access| &*access.place));
-            add_party(entry, &places, hold, (episode.iter().any(|access| access.writes), at_fault));
+            let stacks = Vec::from_iter(episode.iter().map(|access| access.place.stack()));
+            let (depth, writes) = (common_depth(&stacks), episode.iter().any(|access| access.writes));
+            // A lock in a helper that the library also calls under the mutex would slow down the callers that are right.
+            let is_helper = |place: &&Place| code.function(place.site).is_some_and(|function| survey.called_locked.contains(&function));
+            let caller = stacks[0][1..=depth].iter().position(is_helper).filter(|_| hold.is_none() && !has_unguarded_static);
+            add_party(entry, &stacks, caller.unwrap_or(depth), hold, (writes, at_fault));
+            if at_fault {
+                add_split_callees(entry, episode, &stacks, depth + 1);
+            }
+            // Others may directly call the function that makes all the writes.
+            let writing = Vec::from_iter(episode.iter().zip(&stacks).filter(|(own, _)| own.writes).map(|(_, stack)| stack.clone()));
+            let callees = writing.iter().take(1).flatten().enumerate().take(common_depth(&writing) + 1).skip(depth + 1);
+            let is_exported = |place: &Place| code.function(place.site).is_some_and(|function| !code.program.function(function).local);
+            if let Some((inner, place)) = callees.take_while(|(_, place)| !is_helper(place)).find(|(_, place)| is_exported(place))
+                && at_fault
+                && hold.is_none()
+            {
+                let within = stacks.iter().filter(|stack| stack.get(inner).is_some_and(|own| own.activation == place.activation));
+                add_party(entry, &Vec::from_iter(within.cloned()), inner, None, (true, true));
+            }
         }
-        let acquisitions = Vec::from_iter(side.inverted.iter().filter_map(|hold| hold.place.as_deref()));
+        let acquisitions = Vec::from_iter(side.inverted.iter().filter_map(|hold| hold.place.as_deref()).map(Place::stack));
         entry.needs_lock |= !acquisitions.is_empty();
-        add_party(entry, &acquisitions, None, (true, true));
+        add_party(entry, &acquisitions, common_depth(&acquisitions), None, (true, true));
     }
 }
 
-fn add_party(entry: &mut StoredWitness, places: &[&Place], hold: Option<&Hold>, (writes, at_fault): (bool, bool)) {
-    let stacks: Vec<Vec<&Place>> = places.iter().map(|place| place.stack()).collect();
-    let Some(first) = stacks.first() else { return };
+/// Adds the callees from this depth on whose own accesses lie in several critical sections of one mutex. Others may call them directly.
+fn add_split_callees(entry: &mut StoredWitness, mut accesses: &[&Access], stacks: &[Vec<&Place>], depth: usize) {
+    let activation = |stack: &[&Place]| stack.get(depth).map(|place| place.activation);
+    for stacks in stacks.chunk_by(|one, other| activation(one) == activation(other)) {
+        let own = accesses.split_off(..stacks.len()).expect("each access has a stack");
+        if let (Some(_), Some(first), Some(last)) = (activation(&stacks[0]), own[0].held.first(), own[own.len() - 1].held.first())
+            && first.mutex == last.mutex
+            && first.since != last.since
+        {
+            let inner = common_depth(stacks).max(depth);
+            add_party(entry, stacks, inner, Some(first), (own.iter().any(|access| access.writes), true));
+            add_split_callees(entry, own, stacks, inner + 1);
+        }
+    }
+}
+
+/// That of the innermost activation which all stacks have.
+fn common_depth(stacks: &[Vec<&Place>]) -> usize {
     let is_common =
-        |depth: &usize| stacks.iter().all(|stack| stack.get(*depth).is_some_and(|own| own.activation == first[*depth].activation));
-    let depth = (0..first.len()).take_while(is_common).last().unwrap_or(0);
+        |&(depth, place): &(usize, &&Place)| stacks.iter().all(|own| own.get(depth).is_some_and(|own| own.activation == place.activation));
+    stacks.iter().take(1).flatten().enumerate().take_while(is_common).count().saturating_sub(1)
+}
+
+fn add_party(entry: &mut StoredWitness, stacks: &[Vec<&Place>], depth: usize, hold: Option<&Hold>, (writes, at_fault): (bool, bool)) {
+    let Some(first) = stacks.first() else { return };
     entry.data.extend(stacks.iter().flat_map(|stack| &stack[depth..]).map(|place| place.site));
     entry.parties.insert(StoredParty {
         sites: stacks.iter().map(|stack| stack[depth].site).collect(),

@@ -3,21 +3,31 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, SiteKey, ThreadId};
+use model::overlap::Pair;
 
 use super::code::Code;
 use super::footprint::{Access, Call, Time};
 use super::memory::{Memory, Object};
+use super::moved::moved;
 use super::spans::Spans;
 use super::trace::Run;
 
 pub(crate) struct Survey {
     /// In the order in which they began.
     pub(crate) calls: Vec<Call>,
+    /// Earlier calls on the object of the call that began at each time.
+    pub(super) moved: BTreeMap<Time, Vec<Call>>,
     pub(super) memory: Memory,
+    /// The functions that the library itself wraps in a critical section, and that so leave the locking to their callers.
+    pub(super) unlocked_variants: BTreeSet<FunctionId>,
+    /// All functions that it has called within one.
+    pub(super) called_locked: BTreeSet<FunctionId>,
     /// What any of them has accessed under a mutex.
     pub(super) locked: Spans,
     /// The part of that which was written so. Settings and constants are read under a mutex that does not guard them.
     pub(super) guarded: Spans,
+    /// The part of that whose mutex is static.
+    pub(super) statically_guarded: Spans,
     /// When the first of them began that takes a mutex.
     pub(super) first_lock: Option<Time>,
     /// The mutexes that the library's own threads take.
@@ -43,8 +53,14 @@ impl Survey {
         calls.sort_by_key(|call| call.began);
         calls.iter().for_each(|call| memory.learn(call));
         let accesses = calls.iter().flat_map(|call| &call.did.accesses);
+        let is_under_static = |access: &&Access| access.writes && access.held.iter().any(|hold| memory.is_static(hold.mutex));
+        let guarded = accesses.clone().filter(|access| access.writes && !access.held.is_empty()).map(|access| access.range).collect();
         Self {
-            guarded: accesses.clone().filter(|access| access.writes && !access.held.is_empty()).map(|access| access.range).collect(),
+            moved: moved(code, &calls, &memory),
+            unlocked_variants: calls.iter().flat_map(|call| wrapped(code, call, &guarded)).collect(),
+            called_locked: called_locked(code, accesses.clone()),
+            guarded,
+            statically_guarded: accesses.clone().filter(is_under_static).map(|access| access.range).collect(),
             locked: accesses.filter(|access| !access.held.is_empty()).map(|access| access.range).collect(),
             internal_mutexes: threads.values().filter(|thread| !thread.has_called).flat_map(|thread| &thread.mutexes).copied().collect(),
             solitary: calls.iter().map(|call| call.function).filter(|function| !accompanied.contains(function)).collect(),
@@ -54,6 +70,13 @@ impl Survey {
             memory,
             entering,
         }
+    }
+
+    /// The two calls of a pair that was chosen in another build of the test.
+    pub(crate) fn calls_of(&self, pair: &Pair) -> Option<[&Call; 2]> {
+        let at = self.calls.iter().find(|call| call.id == pair.at)?;
+        let earlier = if pair.object.is_some() { self.moved.get(&at.began)? } else { &self.calls };
+        Some([at, earlier.iter().find(|call| call.id == pair.repeated)?])
     }
 
     /// Whether an access of a call is to static memory that the test has never passed as an argument.
@@ -66,6 +89,24 @@ impl Survey {
     pub(super) fn is_librarys(&self, object: &Object) -> bool {
         object.has_mutex || object.maker.is_some_and(|site| self.entering.contains(&site))
     }
+}
+
+fn called_locked<'c>(code: &Code, accesses: impl Iterator<Item = &'c Access>) -> BTreeSet<FunctionId> {
+    let (mut found, mut seen) = (BTreeSet::new(), BTreeSet::new());
+    for (access, hold) in accesses.filter_map(|access| Some((access, access.held.first()?))) {
+        let frames = access.place.outward().take_while(|place| place.activation > hold.since && seen.insert(place.activation));
+        found.extend(frames.filter_map(|place| code.function(place.site)));
+    }
+    found
+}
+
+/// The functions that a call enters under a mutex, and that make all its accesses to guarded data.
+fn wrapped(code: &Code, call: &Call, guarded: &Spans) -> Vec<FunctionId> {
+    let mut accesses = call.did.accesses.iter().filter(|access| guarded.overlaps(access.range));
+    let Some((first, hold)) = accesses.next().and_then(|first| Some((first, first.held.first()?))) else { return Vec::new() };
+    let frames = first.place.stack().into_iter().zip(accesses.next_back().unwrap_or(first).place.stack());
+    let inner = frames.filter(|(one, other)| one.activation == other.activation && one.activation > hold.since);
+    inner.filter_map(|(place, _)| code.function(place.site)).collect()
 }
 
 /// The files of the code that runs the test: it has `main`, or the test calls unrelated code from within it.

@@ -16,6 +16,7 @@ use model::trace::{Operation, Record};
 use super::code::Code;
 use super::footprint::{Access, Argument, Call, Deeds, Hold, Place, Time, classes, is_in_frames};
 use super::memory::Memory;
+use super::spin_locks;
 use crate::build::boundary::Role;
 
 /// One traced execution.
@@ -27,10 +28,14 @@ pub(crate) struct Run {
     pub(crate) outcomes: Vec<u64>,
     /// Whether the survey ended before the test.
     pub(crate) is_cut: bool,
+    /// The processes that the test has forked.
+    pub(crate) children: u32,
     pub(super) memory: Memory,
     /// The function that a call at each site has entered first, which is the test's own for some indirect calls.
     pub(super) entries: BTreeMap<SiteKey, FunctionId>,
     pub(super) threads: BTreeMap<ThreadId, Thread>,
+    /// The operations on spin locks.
+    spinning: BTreeSet<Time>,
 }
 
 #[derive(Default)]
@@ -74,7 +79,7 @@ impl call_stack::Frame for Frame {
 
 impl Run {
     pub(crate) fn read(code: &Code, records: &[Record]) -> Self {
-        let mut run = Self::default();
+        let mut run = Self { spinning: spin_locks::operations(records), ..Self::default() };
         for (now, record) in records.iter().enumerate() {
             match *record {
                 Record::Mark(thread, mark) => run.mark(code, thread, mark, now),
@@ -128,7 +133,7 @@ impl Run {
                 let did = Deeds { gives_object, is_under_lock: did.is_under_lock || !thread.held.is_empty(), ..did };
                 let (within, classes) = (thread.open.iter().map(|outer| outer.id.site).collect(), classes(&did.accesses));
                 let transient = did.allocated.iter().chain(&did.freed).copied().collect();
-                let call = Call { id: call, thread: id, function, began, stack, within, did, classes, transient };
+                let call = Call { id: call, thread: id, function, began, stack, within, did, classes, transient, is_moved: false };
                 self.calls.extend(code.role(function).is_tested().then_some(call));
             }
             Mark::Allocates(block) => {
@@ -142,6 +147,7 @@ impl Run {
             Mark::Manages(address) => open.into_iter().for_each(|open| open.did.managed.push(address)),
             Mark::Statics(range) => self.memory.statics.push(range),
             Mark::Outcome(digest) => self.outcomes.push(digest),
+            Mark::Forks => self.children += 1,
             Mark::Enough => self.is_cut = true,
         }
     }
@@ -165,6 +171,12 @@ impl Run {
             EventKind::Access { atomic: false, .. } => {}
             _ => self.accompany(operation.thread),
         }
+        let is_of_lock = self.spinning.contains(&now);
+        let locking = match operation.value {
+            _ if !is_of_lock => operation.kind.locking(),
+            0 => Some(Locking::Acquire { lock: LockKind::Mutex, shared: false, waits: Waits::Forever }),
+            _ => Some(Locking::Release(LockKind::Mutex)),
+        };
         let Thread { open, held, mutexes, .. } = self.thread(operation.thread);
         let Some(range) = operation.range else { return };
         let place = open.last_mut().zip(operation.site).and_then(|(open, site)| open.visit(code, site, now));
@@ -172,11 +184,13 @@ impl Run {
             let released = held.iter().rposition(|hold| hold.mutex == mutex);
             held.iter().zip(0..).filter(|(_, at)| Some(*at) != released).map(|(hold, _)| hold.clone()).collect()
         };
-        match (operation.kind.kind(), operation.kind.locking(), open.last_mut()) {
-            (EventKind::Access { rw, atomic }, _, Some(open)) if !is_in_frames(open.stack, range.address) => {
+        match (operation.kind.kind(), locking, open.last_mut()) {
+            (EventKind::Access { rw, atomic }, None, Some(open)) if !is_in_frames(open.stack, range.address) => {
                 let Some((site, place)) = operation.site.zip(place) else { return };
                 let (is_opaque, is_in_test, held) = (code.is_opaque(site), open.is_in_test, Arc::clone(held));
-                let (reads, writes) = (rw != Rw::Write || is_opaque, rw.writes());
+                // Portable code loads by an update that adds 0.
+                let only_loads = atomic && rw == Rw::Update && range.length <= 8 && operation.value == operation.operand;
+                let (reads, writes) = (rw != Rw::Write || is_opaque, rw.writes() && !only_loads);
                 // Prebuilt code that synchronizes itself, as `printf` does, is no state of the code under test.
                 if !(atomic && is_opaque) {
                     open.did.accesses.push(Access { range, reads, writes, is_atomic: atomic, is_in_test, site, place, held });
@@ -189,7 +203,7 @@ impl Run {
                 }
                 if let Some(open) = open.filter(|open| open.entry.is_some()) {
                     open.did.acquisitions.push(Arc::clone(held));
-                    open.did.sees_threads |= waits != Waits::Forever;
+                    open.did.sees_threads |= waits != Waits::Forever || is_of_lock;
                 }
             }
             (_, Some(Locking::Release(LockKind::Mutex)), _) => *held = without(range.address),

@@ -21,7 +21,7 @@ use model::trace;
 use super::{export, locks, mutex, orders};
 use crate::engine::libraries::handed::{self, Touch};
 use crate::engine::points::atomics::{self, Step};
-use crate::engine::points::{coarse, interrupts, lifetime, quick};
+use crate::engine::points::{coarse, fast_forward, interrupts, lifetime, quick};
 use crate::engine::runtime::circle;
 use crate::engine::runtime::fiber::Fiber;
 use crate::engine::runtime::instance::{Engine, running};
@@ -104,6 +104,9 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
         }
         return false;
     }
+    if fast_forward::passes(engine) {
+        return false;
+    }
     if fiber.is_full(frame) {
         signals::end_full(engine, site);
     }
@@ -160,6 +163,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     if !stops {
         engine.trace(me, || trace::Kind::Done(EventKind::Access { rw, atomic }.code()), Some(site), Some(range));
     }
+    fast_forward::begin_unless_surveyed(engine);
     if engine.coverage.is_on() && (shared || atomic) {
         engine.coverage.access(me, site, range, rw);
     }
@@ -301,6 +305,10 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
         if engine.with_current(|fiber| fiber.is_full(frame)) {
             signals::end_full(engine, site);
         }
+        if engine.points.is_fast_forward.get() {
+            engine.with_current(|fiber| enter_call(engine, fiber, site, frame));
+            return engine.note_progress();
+        }
         engine.catch_up();
         if engine.coverage.is_on() {
             engine.coverage.call(engine.current(), site);
@@ -313,16 +321,21 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
             note_unseen(engine, unseen);
         }
         engine.with_current(|fiber| {
-            locks::end_dead_frames(engine, fiber, frame);
-            engine.search.guide.pass(engine.current(), site);
-            fiber.call_site.set(Some(site));
-            fiber.last_call.set(Some((site, frame + PUSHED)));
-            fiber.last_site.set(Some(site));
+            enter_call(engine, fiber, site, frame);
             circle::pass(engine, fiber, &mut fiber.circle.borrow_mut(), site, frame);
             // The function may be one of ours, which asks without another place.
             circle::stand(engine, fiber, site, frame);
         });
     }
+}
+
+#[inline(always)]
+fn enter_call(engine: &Engine, fiber: &Fiber, site: SiteKey, frame: usize) {
+    locks::end_dead_frames(engine, fiber, frame);
+    engine.search.guide.pass(engine.current(), site);
+    fiber.call_site.set(Some(site));
+    fiber.last_call.set(Some((site, frame + PUSHED)));
+    fiber.last_site.set(Some(site));
 }
 
 /// What the function that is called changes, or depends on, that no hook sees.
@@ -364,7 +377,7 @@ export! {
         if let Some(engine) = running().filter(|engine| engine.coverage.is_on()) {
             engine.coverage.call(engine.current(), SiteKey(site));
         }
-        if let Some(engine) = running().filter(|engine| engine.points.wants_calls.get()) {
+        if let Some(engine) = running().filter(|engine| engine.points.wants_calls.get() && !engine.points.is_fast_forward.get()) {
             engine.note_call(SiteKey(site));
             engine.trace(engine.current(), || trace::Kind::Call, Some(SiteKey(site)), None);
             engine.search.guide.pass(engine.current(), SiteKey(site));

@@ -9,6 +9,7 @@ use model::report::FailureKind;
 use super::{export, interpose};
 use crate::engine::host::failure::Failed;
 use crate::engine::host::{control, panic};
+use crate::engine::overlap::forks::{self, Child};
 use crate::engine::points::endings::{end_process, end_process_at_once, fail};
 use crate::engine::points::{exit_handlers, interrupts};
 use crate::engine::runtime::instance::running;
@@ -64,8 +65,15 @@ interpose! {
     }
 
     fn fork() -> libc::pid_t = wrapped(real) {
+        let fate = running().map_or(Child::Runs, forks::next);
+        if fate == Child::IsFollowed {
+            return 0;
+        }
         let explored = note_fork();
         let made = real();
+        if made == 0 && fate == Child::Exits {
+            crate::sys::call::exit_process(0);
+        }
         if made == 0 && explored {
             child::settle();
         }

@@ -16,7 +16,7 @@ use super::{deadline, interpose, storage, store};
 use crate::engine::execution::fibers::{equip, make_room};
 use crate::engine::host::control;
 use crate::engine::points::interrupts::{self, EXIT};
-use crate::engine::points::lifetime;
+use crate::engine::points::{fast_forward, lifetime};
 use crate::engine::runtime::fiber::Routine;
 use crate::engine::runtime::habits::{self, Habit};
 use crate::engine::runtime::instance::{Engine, Stop, installed, running};
@@ -96,6 +96,7 @@ fn writes<T>(engine: &Engine, place: *mut T, site: Option<SiteKey>) -> Option<(R
 
 /// In a fiber: creates a thread.
 pub(super) fn start(engine: &Engine, place: *mut libc::pthread_t, attributes: *const Attributes, routine: Routine) -> c_int {
+    fast_forward::end(engine);
     make_room(engine);
     let site = engine.take_site();
     // Its identity is stored in that step, before the new thread can look.

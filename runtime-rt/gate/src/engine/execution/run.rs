@@ -106,6 +106,7 @@ fn begin(engine: &Engine) {
         engine.liveness.rounds.watch_late();
     }
     engine.points.pieces.begin();
+    engine.points.is_fast_forward.set(false);
     engine.libraries.streams.begin();
     engine.search.guide.begin();
     engine.traps.refuges.borrow_mut().begin();

@@ -2,6 +2,8 @@
 
 pub(crate) mod argument;
 
+pub(crate) mod forks;
+
 pub(crate) mod site;
 
 mod copies;

@@ -6,16 +6,17 @@ use core::ffi::c_void;
 use model::ids::{SiteKey, ThreadId};
 use model::overlap::{Mark, Order, Pair, Request};
 use model::report::FailureKind;
-use model::trace::mix;
+use model::trace::{Kind, mix};
 
-use super::site::Site;
+use super::site::{SLOT, Site, pointer};
 use super::{copies, survey};
-use crate::engine::points::lifetime;
 use crate::engine::points::quick::SPELL;
+use crate::engine::points::{fast_forward, lifetime};
 use crate::engine::runtime::fiber::{Fiber, Routine};
 use crate::engine::runtime::instance::{Engine, Stop, running};
 use crate::engine::runtime::prefix;
 use crate::gate::ask::Ask;
+use crate::sys::given;
 use crate::sys::switch::stack_pointer;
 
 /// Later calls are compared for so many accesses, since every schedule repeats them.
@@ -28,7 +29,8 @@ pub(crate) type Spawn = fn(&Engine, Routine) -> ThreadId;
 
 #[derive(Clone, Copy)]
 enum Phase {
-    /// Before the pair, or within a serial order.
+    Before,
+    /// Within a serial order.
     Alone,
     /// The test's thread and the second one.
     Overlapped([ThreadId; 2]),
@@ -50,7 +52,7 @@ struct State {
 // SAFETY: only the engine and its fibers use it, and they all run on one thread of the system.
 unsafe impl Sync for State {}
 
-static STATE: State = State { phase: Cell::new(Phase::Alone), kept: Cell::new(None), repeated_result: Cell::new(0) };
+static STATE: State = State { phase: Cell::new(Phase::Before), kept: Cell::new(None), repeated_result: Cell::new(0) };
 
 /// The two threads, while their calls overlap.
 pub(super) fn overlapping() -> Option<[ThreadId; 2]> {
@@ -59,6 +61,9 @@ pub(super) fn overlapping() -> Option<[ThreadId; 2]> {
 
 /// Returns the token for [`end`].
 pub(crate) fn begin(engine: &Engine, pair: &Pair, site: &'static Site, (operands, stack): (usize, usize), spawn: Spawn) -> u64 {
+    if matches!(STATE.phase.get(), Phase::Before) {
+        fast_forward::begin(engine);
+    }
     if ![pair.at.site, pair.repeated.site].contains(&SiteKey(site.key)) {
         return 0;
     }
@@ -66,15 +71,20 @@ pub(crate) fn begin(engine: &Engine, pair: &Pair, site: &'static Site, (operands
     if call == pair.repeated {
         STATE.kept.set(Some((site, copies::keep(pair, site, operands))));
     }
-    if call != pair.at || STATE.kept.get().is_none() {
-        return 0;
+    let Some((repeated, kept)) = STATE.kept.get().filter(|_| call == pair.at) else { return 0 };
+    if let Some((own, other)) = pair.object.filter(|&(own, other)| own < repeated.operands && other < site.operands) {
+        given::store(kept + own as usize * SLOT, pointer(operands, other));
     }
+    STATE.phase.set(Phase::Alone);
+    fast_forward::end(engine);
     prefix::end(engine, SPELL);
     match pair.order {
         Order::Overlapped => STATE.phase.set(Phase::Overlapped([engine.current(), spawn(engine, SECOND)])),
         Order::Before => join(engine, spawn(engine, SECOND)),
         Order::After => {}
     }
+    // The call's own hook was fast-forwarded, and a report needs the test's line.
+    engine.trace(engine.current(), || Kind::Call, Some(call.site), None);
     survey::open(engine, call, stack);
     CHOSEN
 }
@@ -83,7 +93,7 @@ pub(crate) fn end(engine: &Engine, pair: &Pair, site: &Site, (token, result): (u
     let (calls, digest, last_access) = match STATE.phase.get() {
         _ if token == CHOSEN => (0, finish(engine, pair, site, result, spawn), engine.with_current(Fiber::ordinal) + MOST_LATER_ACCESSES),
         Phase::Later { calls, digest, last_access } => (calls + 1, mix(digest, site.key ^ site.comparable(result)), last_access),
-        Phase::Alone | Phase::Overlapped(_) => return,
+        Phase::Before | Phase::Alone | Phase::Overlapped(_) => return,
     };
     if pair.order != Order::Overlapped && engine.with_current(Fiber::ordinal) > last_access {
         engine.leave_for_good(Stop::Exited(0));

@@ -5,6 +5,7 @@ use core::cell::Cell;
 use model::ids::SiteKey;
 use model::overlap::{CallId, MOST_OPERANDS};
 
+use crate::engine::runtime::heap;
 use crate::sys::given;
 
 pub(super) const POINTER: u32 = 1;
@@ -37,9 +38,9 @@ impl Site {
         self.result == POINTER
     }
 
-    /// What executions may compare of a result. An address depends on which thread has allocated it.
+    /// What executions may compare of a result. An address depends on which thread has allocated it, also as a numeric handle.
     pub(super) fn comparable(&self, result: u64) -> u64 {
-        if self.returns_pointer() { u64::from(result != 0) } else { result }
+        if self.returns_pointer() || heap::owns(result) { u64::from(result != 0) } else { result }
     }
 }
 

@@ -5,26 +5,34 @@ use model::ids::SiteKey;
 use model::overlap::{CallId, Mark};
 
 use super::site::{Site, VALUE_IN_MEMORY, pointer};
-use crate::engine::runtime::fiber::Fiber;
+use crate::engine::points::fast_forward;
+use crate::engine::record::follower::Follower;
 use crate::engine::runtime::instance::{Engine, Stop};
-use crate::sys::text;
+use crate::sys::{call, text};
 
 const FIRST_CALLS: u32 = 8;
-/// So many accesses and calls of one call are traced.
-const MOST_OF_CALL: u32 = 100_000;
-/// The survey ends after so many records, or accesses of one thread. Each pair runs the test up to its call again.
-const MOST_RECORDS: usize = 2_000_000;
-const MOST_ACCESSES: u64 = 20_000_000;
+/// So many accesses and calls are looked at in all. One call may use a share of what is left, and at least a fixed number.
+const MOST_SAMPLED: u32 = 16_000_000;
+const SHARES: u32 = 32;
+const LEAST_OF_CALL: u32 = 5_000;
+/// The survey ends after so many records, or nanoseconds of processor time. Each pair runs the test up to its call again.
+const MOST_RECORDS: usize = 1_000_000;
+const MOST_TIME: u64 = 2_000_000_000;
 
 /// Returns the token for [`end`]: what the enclosing call may still trace.
 pub(crate) fn begin(engine: &Engine, site: &Site, (operands, stack): (usize, usize)) -> u64 {
     let call = site.count();
-    if engine.follow(|follower| follower.records.len()) > Some(MOST_RECORDS) || engine.with_current(Fiber::ordinal) > MOST_ACCESSES {
+    let now = || call::time_by(libc::CLOCK_THREAD_CPUTIME_ID);
+    if engine.follow(|follower| follower.survey_began.is_none()) == Some(true) {
+        engine.follow(|follower| follower.survey_began = Some(now()));
+        mark_statics(engine);
+    }
+    // The clock costs a system call, so a hot site reads it at ever fewer calls: at 128 in each doubling.
+    let reads_clock = call.number.is_multiple_of(1 << call.number.ilog2().saturating_sub(7));
+    let is_late = |began: u64| reads_clock && now().saturating_sub(began) > MOST_TIME;
+    if engine.follow(|follower| follower.records.len() > MOST_RECORDS || follower.survey_began.is_some_and(is_late)) == Some(true) {
         engine.mark(Mark::Enough);
         engine.leave_for_good(Stop::Exited(0));
-    }
-    if engine.follow(|follower| core::mem::replace(&mut follower.has_statics, true)) == Some(false) {
-        mark_statics(engine);
     }
     let outer = open(engine, call, stack).into();
     // Containers tend to grow just after a power of two.
@@ -49,7 +57,8 @@ pub(crate) fn end(engine: &Engine, site: &Site, token: u64, result: u64) {
 /// Begins to trace a call. Returns what the enclosing call may still trace.
 pub(super) fn open(engine: &Engine, call: CallId, stack: usize) -> u32 {
     engine.mark(Mark::Begins { call, stack: stack as u64 });
-    allow(engine, MOST_OF_CALL)
+    let left = MOST_SAMPLED.saturating_sub(engine.follow(|follower| follower.sampled).unwrap_or(0));
+    allow(engine, LEAST_OF_CALL.max(left / SHARES))
 }
 
 pub(super) fn close(engine: &Engine, site: &Site, result: u64) {
@@ -58,7 +67,11 @@ pub(super) fn close(engine: &Engine, site: &Site, result: u64) {
 }
 
 fn allow(engine: &Engine, records: u32) -> u32 {
-    engine.follow(|follower| core::mem::replace(&mut follower.thread(engine.current()).allowance, records)).unwrap_or(0)
+    if records > 0 {
+        fast_forward::end(engine);
+    }
+    engine.follow(Follower::settle);
+    engine.follow(|follower| follower.thread(engine.current()).sample.allow(records)).unwrap_or(0)
 }
 
 /// Callers also pass small numbers as pointers.

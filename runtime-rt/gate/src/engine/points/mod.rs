@@ -7,6 +7,7 @@ pub(crate) mod coarse;
 pub(crate) mod destroyed;
 pub(crate) mod endings;
 pub(crate) mod exit_handlers;
+pub(crate) mod fast_forward;
 pub(crate) mod interrupts;
 pub(crate) mod keys;
 pub(crate) mod lifetime;

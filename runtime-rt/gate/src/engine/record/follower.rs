@@ -4,10 +4,13 @@ use alloc::vec::Vec;
 
 use model::event::{Event, EventKind, KindCode, Range};
 use model::ids::{FunctionId, SiteKey, ThreadId};
+use model::locking::Locking;
+use model::overlap::Mark;
 use model::prediction::direction::{Adherence, Direction};
 use model::trace::{MOST_ENTRIES, Operation, Record, mix};
 
 use super::call_stack::TracedStack;
+use super::sample::Sample;
 use crate::gate::ask::Ask;
 use crate::gate::compare::word;
 use crate::gate::model::{Model, Spurious};
@@ -17,14 +20,13 @@ use crate::gate::thread::entry;
 /// The trace of a directed run ends after so many records; predictions are then made from that prefix.
 const MOST_RECORDS: usize = 30_000_000;
 
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(crate) struct Followed {
     pub(crate) position: u32,
     stack: TracedStack,
     /// Whether the trace says who woke it.
     is_woken: bool,
-    /// How many more of its calls and accesses a sparse trace takes.
-    pub(crate) allowance: u32,
+    pub(crate) sample: Sample,
 }
 
 #[derive(Default)]
@@ -32,10 +34,12 @@ pub(crate) struct Follower {
     /// `None` if the setup steers the run. Its trace is then a full one.
     pub(crate) direction: Option<Direction>,
     pub(crate) subject: u64,
-    /// Whether a full trace has calls and accesses only within each thread's allowance. Such a trace also has marks.
+    /// Whether a full trace has calls and accesses only of each thread's sample. Such a trace also has marks.
     pub(crate) is_sparse: bool,
-    /// Whether it has the marks of static memory.
-    pub(crate) has_statics: bool,
+    /// The processor time at a survey's first call.
+    pub(crate) survey_began: Option<u64>,
+    /// The calls and accesses that its samples have looked at.
+    pub(crate) sampled: u32,
     /// The function of each site of the user's code.
     functions: AddressMap,
     threads: Vec<Followed>,
@@ -66,7 +70,7 @@ impl Follower {
     pub(crate) fn begin(&mut self) {
         self.threads.clear();
         self.records.clear();
-        self.has_statics = false;
+        (self.survey_began, self.sampled) = (None, 0);
         (self.picked, self.ended_by, self.unsettled) = (None, None, None);
         (self.entries, self.step, self.has_record) = (0, 0, false);
     }
@@ -84,15 +88,51 @@ impl Follower {
     }
 
     /// Whether the trace takes another call or access of a thread.
-    fn takes(&mut self, thread: ThreadId) -> bool {
-        !self.is_sparse || self.thread(thread).allowance.checked_sub(1).map(|left| self.thread(thread).allowance = left).is_some()
+    fn takes(&mut self, thread: ThreadId, site: Option<SiteKey>) -> bool {
+        if !self.is_sparse || self.has_enough(thread) {
+            return !self.is_sparse;
+        }
+        self.sampled = self.sampled.saturating_add(1);
+        let takes = site.is_some_and(|site| self.thread(thread).sample.takes(site));
+        if takes {
+            self.add_left_out_calls(thread);
+        }
+        takes
+    }
+
+    /// Whether the trace wants no further access of a thread for now.
+    pub(crate) fn has_enough(&mut self, thread: ThreadId) -> bool {
+        self.is_sparse && !self.thread(thread).sample.is_open()
+    }
+
+    fn add_left_out_calls(&mut self, thread: ThreadId) {
+        self.thread(thread).sample.take_calls().for_each(|site| self.add(Record::Call(thread, site)));
+    }
+
+    /// Outside its samples, a sparse trace needs only what lasts. Removes the last record if this one undoes it; whether it did.
+    pub(crate) fn cancels(&mut self, thread: ThreadId, record: Record) -> bool {
+        let undoes = |last: &mut Record| match (*last, record) {
+            (Record::Mark(by, Mark::Begins { call, .. }), Record::Mark(_, Mark::Returns { site, .. })) => (by, call.site) == (thread, site),
+            (Record::Mark(_, Mark::Allocates(block)), Record::Mark(_, Mark::Frees(freed))) => block.address == freed.address,
+            (Record::Done(last), Record::Done(own)) => {
+                matches!((last.kind.locking(), own.kind.locking()), (Some(Locking::Acquire { .. }), Some(Locking::Release(_))))
+                    && (last.thread, last.range, last.value) == (thread, own.range, 0)
+            }
+            _ => false,
+        };
+        self.has_enough(thread) && self.records.pop_if(undoes).is_some()
     }
 
     pub(crate) fn call(&mut self, thread: ThreadId, site: SiteKey) {
+        if self.has_enough(thread) {
+            return;
+        }
         self.visit(thread, site).into_iter().for_each(TracedStack::call);
-        if self.direction.is_none() && self.takes(thread) {
+        if self.direction.is_none() && self.takes(thread, Some(site)) {
             self.add(Record::Call(thread, site));
             self.entries += 1;
+        } else if self.is_sparse {
+            self.thread(thread).sample.leave_out_call(site);
         }
     }
 
@@ -100,7 +140,7 @@ impl Follower {
     pub(crate) fn pass(&mut self, thread: ThreadId, kind: KindCode, site: Option<SiteKey>, range: Option<Range>, step: usize) {
         let position = self.thread(thread).position;
         self.thread(thread).position += 1;
-        if self.direction.is_some() || (kind.access().is_some() && !self.has_record && !self.takes(thread)) {
+        if self.direction.is_some() || (kind.access().is_some() && !self.has_record && !self.takes(thread, site)) {
             return;
         }
         if !core::mem::take(&mut self.has_record) {
@@ -120,7 +160,7 @@ impl Follower {
 
     /// Whether the execution was too long for a full trace, of which a prefix is of no use.
     pub(crate) fn is_cut_short(&self) -> bool {
-        self.entries >= MOST_ENTRIES
+        (if self.is_sparse { self.records.len() } else { self.entries }) >= MOST_ENTRIES
     }
 
     pub(crate) fn context(&mut self, thread: ThreadId, event: &Event) -> u32 {
@@ -175,16 +215,23 @@ impl Follower {
     /// The model has performed an event with this result. An access has not touched memory yet.
     pub(crate) fn perform(&mut self, model: &Model, thread: ThreadId, event: &Event, result: i32) {
         self.settle();
-        if !self.is_recording() {
+        // A sample decides on a plain access when that is passed.
+        if !self.is_recording() || (self.is_sparse && matches!(event.kind, EventKind::Access { atomic: false, .. })) {
             self.context(thread, event);
             return;
         }
         let access = event.kind.access();
         let value = if access.is_some() { event.range.and_then(word).unwrap_or_default() } else { result.unsigned_abs().into() };
         let operation = self.operation(model, thread, event, value);
+        self.has_record = true;
+        if self.is_sparse {
+            self.add_left_out_calls(thread);
+            if model.is_last() && self.cancels(thread, Record::Done(operation)) {
+                return;
+            }
+        }
         self.unsettled = access.is_some_and(|(rw, _)| rw.writes()).then_some(self.records.len());
         self.records.push(Record::Done(operation));
-        self.has_record = true;
         self.records.extend(self.picked.take());
         if matches!(event.kind, EventKind::Signal | EventKind::Broadcast | EventKind::BarrierArrive | EventKind::FutexWake) {
             for (other, entry) in (0..).map(ThreadId).zip(&model.threads) {

@@ -9,5 +9,6 @@ pub(crate) mod lock_order;
 pub(crate) mod pieces;
 pub(crate) mod race_stacks;
 pub(crate) mod recorder;
+mod sample;
 pub(crate) mod steps;
 pub(crate) mod unconfirmed;

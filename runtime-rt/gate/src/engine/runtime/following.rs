@@ -58,7 +58,8 @@ impl Engine {
     /// Adds a mark to a sparse trace.
     #[inline]
     pub(crate) fn mark(&self, mark: overlap::Mark) {
-        self.follow(|follower| follower.is_sparse.then(|| follower.add(Record::Mark(self.current(), mark))));
+        let record = || Record::Mark(self.current(), mark);
+        self.follow(|follower| (follower.is_sparse && !follower.cancels(self.current(), record())).then(|| follower.add(record())));
     }
 
     /// Whether a direction steers the run.

@@ -63,6 +63,8 @@ pub(crate) struct Points {
     pub(crate) wants_each: Cell<bool>,
     /// The same for each call.
     pub(crate) wants_calls: Cell<bool>,
+    /// See `points::fast_forward`.
+    pub(crate) is_fast_forward: Cell<bool>,
 }
 
 /// The kernel objects of an execution.

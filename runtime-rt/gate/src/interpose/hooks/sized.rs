@@ -5,7 +5,7 @@ use model::ids::SiteKey;
 use model::pair::Rw;
 
 use super::__atomfix_gate_access;
-use crate::engine::points::quick;
+use crate::engine::points::{fast_forward, quick};
 use crate::engine::runtime::instance::running;
 use crate::sys::frame::PUSHED;
 use crate::sys::switch::stack_pointer;
@@ -16,7 +16,8 @@ macro_rules! sized {
         extern "C" fn $name(address: u64, site: u64) {
             let Some(engine) = running() else { return };
             let range = Range { address, length: $bytes };
-            if !(address.is_multiple_of($bytes) && quick::at_once(engine, (range, Rw::$rw, SiteKey(site)), stack_pointer() - PUSHED)) {
+            let is_done = address.is_multiple_of($bytes) && quick::at_once(engine, (range, Rw::$rw, SiteKey(site)), stack_pointer() - PUSHED);
+            if !is_done && !fast_forward::passes(engine) {
                 // Compiled to a jump, so that the hook finds the program's registers and return address.
                 __atomfix_gate_access(address, $bytes, Rw::$rw as u32, site);
             }

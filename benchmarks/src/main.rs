@@ -116,6 +116,11 @@ enum Command {
     Planted(mutation::planted::Options),
     /// Plant bugs in Debian's source packages, harden each by the package's own tests, and count those that are gone under load
     Shipped(benchmarks::shipped::Options),
+    /// Harden Debian's source packages by their own tests, and see which of their real bugs are gone under load
+    ShippedReal {
+        /// Packages to take; all if none is named
+        names: Vec<String>,
+    },
     /// Damage right patches, and count the wrong ones that `fix --try` refuses
     DamagedPatches(benchmarks::damaged::Options),
     /// Find bugs in programs on prebuilt libraries, beside ThreadSanitizer
@@ -319,6 +324,12 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
         Command::Shipped(options) => {
             let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
             let (report, problems) = benchmarks::shipped::run(&environment, options, &|line| println!("{line}"))?;
+            print!("\n{report}");
+            Ok(problems)
+        }
+        Command::ShippedReal { names } => {
+            let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
+            let (report, problems) = benchmarks::shipped::real_bugs(&environment, names, &|line| println!("{line}"))?;
             print!("\n{report}");
             Ok(problems)
         }

@@ -18,14 +18,14 @@ use crate::measure::Cost;
 /// The chance that a bug which is still there passes as gone.
 const LUCK: f64 = 0.01;
 /// A bug that fails every run may only have become rarer, which one or two runs would not show.
-const FEWEST_RUNS: u32 = 20;
+pub(super) const FEWEST_RUNS: u32 = 20;
 
 pub(super) struct Load {
     program: PathBuf,
     /// The shipped file.
     file: PathBuf,
     limit: Duration,
-    /// The variable that selects a mutant of a screening build.
+    /// The variable that selects a mutant of a screening build, or the serial form of the load.
     selection: Option<String>,
 }
 
@@ -45,6 +45,11 @@ impl Load {
 
     pub(super) fn with_mutant(self, number: usize) -> Self {
         Self { selection: Some(format!("MUTANT={number}")), ..self }
+    }
+
+    /// The load of a real bug, with one thread after the other.
+    pub(super) fn serial(self) -> Self {
+        Self { selection: Some("SERIAL=1".to_owned()), ..self }
     }
 
     /// Runs it until `most.wrong` runs were wrong, or `most.runs` were made.

@@ -2,16 +2,20 @@
 //!
 //! `catalog` and `held_out` list the packages, `tree` builds their variants, `load` runs one, `screen` selects the bugs, `trial` hardens
 //! one and judges it, `cost` times the program without a bug, `summary` counts, and `run` takes the packages through these stages.
+//! `real_bugs` plants nothing, and judges the bugs of `real_catalog`.
 //! atomfix never sees a load, and the selection of bugs never sees a result of atomfix.
 
 mod catalog;
 mod cost;
 mod held_out;
 mod load;
+mod real_bugs;
+mod real_catalog;
 mod run;
 mod screen;
 mod summary;
 mod tree;
 mod trial;
 
+pub use real_bugs::real_bugs;
 pub use run::{Options, run};

@@ -35,7 +35,11 @@ pub(super) struct Variant {
 impl<'a> Tree<'a> {
     /// Builds the package unless an earlier run did, and its load.
     pub(super) fn open(environment: &'a Environment, package: &'a Package) -> Result<Self> {
-        let source = source::fetch(&environment.work, package.source.0, package.source.1)?;
+        Self::of_source(environment, package, source::fetch(&environment.work, package.source.0, package.source.1)?)
+    }
+
+    /// The same, from a source that is already unpacked.
+    pub(super) fn of_source(environment: &'a Environment, package: &'a Package, source: PathBuf) -> Result<Self> {
         let folder = environment.work.join("shipped").join(package.name);
         fs::create_dir_all(&folder)?;
         let turn = File::open(&folder)?;

@@ -1,0 +1,70 @@
+//! The command for real bugs: hardens each unmodified package once by its own tests, and gives both files the load.
+//!
+//! A bug that stays is a result. It is an error if atomfix fails, or if the load cannot tell: it fails serially, or never.
+
+use std::fs;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail, ensure};
+use model::hardening::{Class, Hardening};
+
+use super::load::{FEWEST_RUNS, Load, Rate};
+use super::real_catalog::{BUGS, Bug};
+use super::tree::Tree;
+use super::trial::Flags;
+use crate::measure::{alternate, ratio};
+use crate::real::Environment;
+use crate::real::session::LIMIT;
+use crate::table::Table;
+
+/// Each load takes a fraction of a second.
+const HANG: Duration = Duration::from_secs(20);
+/// The hardened file gets so many runs, unless a fifth of them have failed. A precaution can make a bug too rare for fewer to show it.
+const HARDENED_RUNS: u32 = 5 * FEWEST_RUNS;
+const TIMED_ROUNDS: usize = 5;
+const HEAD: [&str; 8] = ["package", "original fails", "hardened fails", "bug", "repairs", "profile+harden", "its CPU time", "serial load"];
+
+/// The table of the named packages, or of all, and the errors. `progress` gets a line for each package.
+pub fn real_bugs(environment: &Environment, names: &[String], progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
+    if let Some(unknown) = names.iter().find(|name| BUGS.iter().all(|bug| bug.package.name != **name)) {
+        bail!("there is no package '{unknown}'");
+    }
+    let (mut table, mut problems) = (Table::new(HEAD), Vec::new());
+    for bug in BUGS.iter().filter(|bug| names.is_empty() || names.iter().any(|name| name == bug.package.name)) {
+        progress(&format!("measuring {}", bug.package.name));
+        match row(environment, bug) {
+            Ok(row) => table.row(row),
+            Err(error) => problems.push(format!("{}: {error:#}", bug.package.name)),
+        }
+    }
+    Ok((table, problems))
+}
+
+fn row(environment: &Environment, Bug { fetch, package }: &Bug) -> Result<[String; HEAD.len()]> {
+    let tree = Tree::of_source(environment, package, fetch(&environment.work, package.source.0, package.source.1)?)?;
+    let variant = tree.unmutated()?;
+    let build = Flags::Default.build(&variant);
+    let loads = || [&variant.original(), &build].map(|build| Load::new(&tree, build, HANG));
+    let ([original, hardened], serial) = (loads(), loads().map(Load::serial));
+
+    serial[0].cost().context("the load fails without concurrency")?;
+    let before = original.rate(Rate { wrong: FEWEST_RUNS, runs: FEWEST_RUNS })?;
+    ensure!(before.wrong > 0, "the original never fails the load");
+
+    let took = variant.step(Flags::Default.name(), LIMIT)?.succeeded();
+    let took = took.with_context(|| format!("profile or harden failed; the logs are in {}", build.display()))?;
+    let plan: Hardening = toml::from_str(&fs::read_to_string(build.join("plan.toml")).context("harden left no plan")?)?;
+
+    let after = hardened.rate(Rate { wrong: FEWEST_RUNS, runs: HARDENED_RUNS })?;
+    let costs = alternate(TIMED_ROUNDS, &mut [&mut || serial[0].cost(), &mut || serial[1].cost()])?;
+    Ok([
+        package.name.to_owned(),
+        format!("{}/{}", before.wrong, before.runs),
+        format!("{}/{}", after.wrong, after.runs),
+        if after.wrong == 0 { "gone" } else { "left" }.to_owned(),
+        plan.of_class(Class::Repair).count().to_string(),
+        format!("{:.0} s", took.wall.as_secs_f64()),
+        format!("{:.0} s", took.cpu.as_secs_f64()),
+        format!("{:.2}", ratio(costs[1].cpu, costs[0].cpu)),
+    ])
+}

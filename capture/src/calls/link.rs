@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use model::abi::{self, Hook};
 use model::budget::METERED;
+use model::external::{Attribute, SyncOp, has, mutex_operation};
 
 use super::elf::Object;
 use super::interpose::{self, NEXT};
@@ -86,11 +87,11 @@ pub(crate) fn lead(
 
 /// The functions whose calls are redirected in a file with these imports. Only a reservation needs the calls on a mutex that cannot wait.
 fn without_needless(names: &BTreeSet<String>, imports: &BTreeSet<String>) -> BTreeSet<String> {
-    const NEVER_WAIT: [&str; 4] = ["pthread_mutex_unlock", "pthread_mutex_trylock", "mtx_unlock", "mtx_trylock"];
+    let never_waits = |name: &str| matches!(mutex_operation(name), Some(SyncOp::Unlock | SyncOp::TryLock)) && !has(name, Attribute::Timed);
     let calls =
         |hook: Hook| imports.contains(hook.name) || METERED.iter().any(|(plain, metered)| *plain == hook && imports.contains(metered.name));
     let reserves = calls(abi::SCOPE_OPEN) && (calls(abi::SCOPE_PIN) || calls(abi::SCOPE_TAKE));
-    names.iter().filter(|name| reserves || !NEVER_WAIT.contains(&name.as_str())).cloned().collect()
+    names.iter().filter(|name| reserves || !never_waits(name)).cloned().collect()
 }
 
 /// Writes the changed form of an input, under its name.

@@ -8,16 +8,15 @@
 
 use std::collections::HashSet;
 
+use model::external::{Attribute, SyncOp, has, mutex_operation};
+
 use crate::llvm::{Block, Function, Instruction, Module, Opcode, Predicate, Signature, Value};
 
 /// A call by this prefix gets no stand-in. Relinking takes it off (`capture::calls`).
 pub(super) const ORIGINAL: &str = "__atomfix_next_";
 
-const LOCKS: [&str; 2] = ["pthread_mutex_lock", "mtx_lock"];
-const UNLOCKS: [&str; 2] = ["pthread_mutex_unlock", "mtx_unlock"];
-
 pub(super) fn locks_or_unlocks(one: Instruction<'_>) -> bool {
-    calls(one, &LOCKS) || calls(one, &UNLOCKS)
+    calls(one, SyncOp::Lock) || calls(one, SyncOp::Unlock)
 }
 
 /// Has such a call go straight to libc.
@@ -27,17 +26,22 @@ pub(super) fn call_directly<'m>(module: Module<'m>, call: Instruction<'m>) {
 
 /// False if [`calls_out_of_reach`] would find nothing, however the module is inlined.
 pub(super) fn may_have_own_mutex(module: Module<'_>) -> bool {
-    LOCKS.iter().any(|name| module.function(name).is_some()) && own_variables(module).next().is_some()
+    module.functions().any(|function| does(function, SyncOp::Lock)) && own_variables(module).next().is_some()
 }
 
 /// The calls that lock and unlock the mutexes which no injected lock can reach. Guards and wrappers count only if they were inlined.
 pub(super) fn calls_out_of_reach(module: Module<'_>) -> Vec<Instruction<'_>> {
-    let are_closed = |all: &Vec<Instruction<'_>>| all.iter().all(|&call| !calls(call, &LOCKS) || is_closed(call));
+    let are_closed = |all: &Vec<Instruction<'_>>| all.iter().all(|&call| !calls(call, SyncOp::Lock) || is_closed(call));
     own_variables(module).filter_map(|variable| calls_on(module, variable)).filter(are_closed).flatten().collect()
 }
 
-fn calls(one: Instruction<'_>, names: &[&str]) -> bool {
-    one.is_call() && one.called().as_function().is_some_and(|callee| !callee.is_defined() && names.contains(&callee.name().as_str()))
+fn calls(one: Instruction<'_>, operation: SyncOp) -> bool {
+    one.is_call() && one.called().as_function().is_some_and(|callee| does(callee, operation))
+}
+
+/// Whether it is a function of libc that does this to a mutex.
+fn does(function: Function<'_>, operation: SyncOp) -> bool {
+    !function.is_defined() && mutex_operation(&function.name()) == Some(operation)
 }
 
 /// Other code could find a variable by the bounds of its section.
@@ -59,9 +63,7 @@ fn calls_on<'m>(module: Module<'m>, variable: Value<'m>) -> Option<Vec<Instructi
                 Opcode::LLVMLoad => {}
                 Opcode::LLVMStore if user.operand(0) != Some(address) => {}
                 _ if locks_or_unlocks(one) => found.push(one),
-                // With attributes it may be robust, and then a call that fails may hold it.
-                _ if calls(one, &["pthread_mutex_init"]) && one.argument(1) == Some(module.zero(module.pointer())) => {}
-                _ if calls(one, &["pthread_mutex_destroy", "mtx_init", "mtx_destroy"]) => {}
+                _ if calls(one, SyncOp::Manage) && !sets_attributes(module, one) => {}
                 _ => return None,
             }
         }
@@ -69,11 +71,16 @@ fn calls_on<'m>(module: Module<'m>, variable: Value<'m>) -> Option<Vec<Instructi
     Some(found)
 }
 
+/// With attributes a mutex may be robust, and then a call that fails may hold it.
+fn sets_attributes<'m>(module: Module<'m>, call: Instruction<'m>) -> bool {
+    has(&call.called().name(), Attribute::KindInAttributes) && call.argument(1) != Some(module.zero(module.pointer()))
+}
+
 /// Whether each path from a successful lock call comes to its unlock, and only computes until then.
 fn is_closed(lock: Instruction<'_>) -> bool {
     let (mut work, mut seen, mut callees) = (after(lock, lock), HashSet::new(), HashSet::new());
     while let Some(one) = work.pop() {
-        if !seen.insert(one) || calls(one, &UNLOCKS) && one.argument(0) == lock.argument(0) {
+        if !seen.insert(one) || calls(one, SyncOp::Unlock) && one.argument(0) == lock.argument(0) {
             continue;
         }
         if matches!(one.opcode(), Opcode::LLVMRet | Opcode::LLVMResume) || !only_computes(one, &mut callees) {

@@ -27,7 +27,6 @@ const MOST_EXPLORED: usize = 6;
 const MOST_PARTIAL: usize = 2;
 /// One failure gets the edits of at most so many candidates.
 const MOST_JOINED: usize = 3;
-pub(super) const OUT_OF_TIME: &str = "the time ran out; run `atomfix fix` with a longer --timeout";
 
 /// The search for edits that remove one failure of `base`, its target. They may leave the others, and no more.
 pub(super) struct Patching<'t, 'a> {
@@ -42,6 +41,8 @@ pub(super) struct Patching<'t, 'a> {
     others: Classes,
     /// It gets the verdict on each candidate.
     pub(super) bug: Bug,
+    /// Whether the time ran out with candidates left.
+    pub(super) is_late: bool,
     /// What the last edit has achieved. `None` if no candidate was left.
     progress: Option<Progress>,
     /// The failures of `base`, once they are needed.
@@ -81,7 +82,7 @@ impl<'t, 'a> Patching<'t, 'a> {
         others: Classes,
         bug: Bug,
     ) -> Self {
-        Self { verifier, base, basis, class, first, latest: first, others, bug, progress: None, known: OnceCell::new() }
+        Self { verifier, base, basis, class, first, latest: first, others, bug, is_late: false, progress: None, known: OnceCell::new() }
     }
 
     /// Adds edits to a first one. Returns them if they reach the target.
@@ -111,7 +112,7 @@ impl<'t, 'a> Patching<'t, 'a> {
                     continue;
                 }
                 if verifier.conditions.is_over() {
-                    self.bug.reasons.insert(0, OUT_OF_TIME.to_owned());
+                    self.is_late = true;
                     return Ok(None);
                 }
                 (verifier.conditions.observer)(Event::Patching(&candidate.title));

@@ -10,7 +10,7 @@ use judge::{Refusal, Rule};
 use report::bugs::{Bug, Verified};
 use report::patch::Candidate;
 
-use super::candidates::{OUT_OF_TIME, Patching, Progress, Step};
+use super::candidates::{Patching, Progress, Step};
 use super::proposals::Depth;
 use super::reading::Basis;
 use super::verify::{Verifier, Version};
@@ -26,6 +26,7 @@ const MOST_PATCHED: usize = 8;
 const MOST_UNPATCHED: usize = 3;
 /// A bug without a patch has so many reasons.
 const MOST_REASONS: usize = 5;
+const OUT_OF_TIME: &str = "the time ran out; run `atomfix fix` with a longer --timeout";
 
 /// A bug without a patch so far.
 struct Open<'a> {
@@ -33,6 +34,8 @@ struct Open<'a> {
     /// Its failures, the one that was tried first; and the execution that found that.
     classes: Vec<Class>,
     first: u64,
+    /// Whether the time ran out before all its candidates were tried.
+    is_late: bool,
     /// Its best candidate, if further edits on top of that are yet to be tried.
     start: Option<(Step<'a>, Rc<Basis>)>,
 }
@@ -77,10 +80,10 @@ impl<'a> Verifier<'a> {
             let left = self.classes(&version)?;
             open.retain(|one| one.start.is_none() && one.classes.iter().any(|class| left.contains(class)));
         }
-        let (mut patched, open): (Vec<Bug>, Vec<Bug>) =
-            (patched.into_iter().map(|one| one.bug).collect(), open.into_iter().map(|one| one.bug).collect());
-        let withheld = withhold_partial(&mut patched, &open);
-        Ok(patched.into_iter().chain(withheld.into_iter().chain(open).map(with_lines_to_look_at)).collect())
+        let mut patched: Vec<Bug> = patched.into_iter().map(|one| one.bug).collect();
+        let open: Vec<Bug> = open.into_iter().map(|one| with_lines_to_look_at(one.bug, one.is_late.then_some(OUT_OF_TIME))).collect();
+        let withheld = withhold_partial(&mut patched, &open).into_iter().map(|bug| with_lines_to_look_at(bug, None));
+        Ok(patched.into_iter().chain(withheld).chain(open).collect())
     }
 
     /// The next failure of a version that edits remove. The bugs that have none are added to `open`.
@@ -105,16 +108,16 @@ impl<'a> Verifier<'a> {
             if let Some(same) = open.iter_mut().find(|one| have_one_cause(&one.bug, &bug)) {
                 same.classes.push(class.clone());
             } else if candidates.is_empty() {
-                let why = if has_room { OUT_OF_TIME } else { "apply the other patches, and run `atomfix fix` again" };
-                bug.reasons.splice(..0, is_over.then(|| why.to_owned()));
-                open.push(Open { bug, classes: vec![class.clone()], first, start: None });
+                bug.reasons.splice(..0, (!has_room).then(|| "apply the other patches, and run `atomfix fix` again".to_owned()));
+                open.push(Open { bug, classes: vec![class.clone()], first, is_late: is_over && has_room, start: None });
             } else {
                 let basis = Rc::new(Basis::new(self.conditions.rounds, &base.runner, &base.overlay, explored, &explanation)?);
                 let mut patching = Patching::new(self, (base, basis), (class.clone(), first), others, bug);
                 match patching.best(base, &failing, candidates)? {
                     Some(step) if step.progress == Progress::Gone => return Ok(Some((patching, step.after(&[])))),
                     start => {
-                        open.push(Open { bug: patching.bug, classes: vec![patching.class], first, start: start.zip(Some(patching.basis)) })
+                        let Patching { bug, class, is_late, basis, .. } = patching;
+                        open.push(Open { bug, classes: vec![class], first, is_late, start: start.zip(Some(basis)) });
                     }
                 }
             }
@@ -130,7 +133,7 @@ impl<'a> Verifier<'a> {
                 open.remove(n);
                 return Ok(Some((patching, state)));
             }
-            open[n].bug = patching.bug;
+            (open[n].bug, open[n].is_late) = (patching.bug, patching.is_late);
         }
         Ok(None)
     }
@@ -181,10 +184,10 @@ pub(super) fn have_one_cause(one: &Bug, other: &Bug) -> bool {
     Identity::across_versions(one).is_same(&Identity::across_versions(other))
 }
 
-fn with_lines_to_look_at(mut bug: Bug) -> Bug {
+fn with_lines_to_look_at(mut bug: Bug, first_reason: Option<&str>) -> Bug {
     let refused = bug.candidates.iter().filter_map(|verdict| Some(format!("\"{}\" {}", verdict.title, verdict.refusals.first()?)));
-    let (mut seen, is_late) = (BTreeSet::new(), bug.reasons.first().is_some_and(|reason| reason == OUT_OF_TIME));
-    bug.reasons.splice(usize::from(is_late)..usize::from(is_late), refused.filter(|reason| seen.insert(reason.clone())));
+    let mut seen = BTreeSet::new();
+    bug.reasons.splice(..0, first_reason.map(str::to_owned).into_iter().chain(refused.filter(|reason| seen.insert(reason.clone()))));
     bug.reasons.truncate(MOST_REASONS);
     if bug.reasons.is_empty() {
         bug.reasons.push("no kind of patch fits this failure".to_owned());

@@ -52,7 +52,8 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         return postcard::to_stdvec(&units.par_iter().map(|unit| crate::outline::outline(unit)).collect::<Vec<_>>()).map_err(unwritable);
     }
     if let Some(crates) = order.strip_prefix(RUST) {
-        return postcard::to_stdvec(&rust::link(&postcard::from_bytes(crates).map_err(unreadable)?).map(ByteBuf::from)).map_err(unwritable);
+        let (crates, indexes) = postcard::take_from_bytes(crates).map_err(unreadable)?;
+        return postcard::to_stdvec(&rust::link(&crates, postcard::from_bytes(indexes).unwrap_or_default())).map_err(unwritable);
     }
     if let Some(order) = order.strip_prefix(SYMBOLS) {
         let units: Vec<&Bytes> = postcard::from_bytes(order).map_err(unreadable)?;

@@ -30,6 +30,13 @@ pub fn is_requested(program: &OsStr) -> bool {
     Path::new(program).file_name().is_some_and(|name| name == support::LINKER)
 }
 
+/// The cache of all programs that this rustc builds. `None` unless this process is its linker.
+#[doc(hidden)]
+#[must_use]
+pub fn shared_cache() -> Option<Cache> {
+    env::var_os(SUPPORT_VARIABLE).map(|support| Cache::open(Path::new(&support).join("indexes")))
+}
+
 /// Links. `merge` makes one module of the crates, which its parts may follow (`model::pass::RUST`).
 pub fn run<E: From<CaptureError>>(arguments: &[OsString], merge: impl FnOnce(&Crates) -> Result<Vec<u8>, E>) -> Result<ExitStatus, E> {
     let arguments = response::expand(arguments);

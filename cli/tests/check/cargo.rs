@@ -3,6 +3,8 @@
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 
+use model::pass::{Crates, PassError, RUST};
+
 use crate::check::sandbox::{Said, Sandbox};
 use crate::check::suites::statuses;
 
@@ -69,6 +71,28 @@ fn an_edit_compiles_only_its_crate_again() {
     let assembly = r#"std::arch::global_asm!(".globl twice", "twice: lea eax, [rdi + rdi]", "ret");"#;
     sandbox.write("app/src/main.rs", sandbox.read("app/src/main.rs") + assembly);
     assert_eq!(numbers(shell(&sandbox, run).has(0, &[]))[..2], [131, before[1] + 1]);
+}
+
+/// Keys hash the numbers that the merge gives to equal local names, so stored schedules need the very same module.
+#[test]
+fn a_dependency_is_read_whole_only_once_and_the_merged_module_is_the_same() {
+    const PASSES: &str = "--- passes\n#!/bin/sh\ntee \"$0.order\" | atomfix-passes | tee \"$0.answer\"\n";
+    let sandbox = unpacked(&[include_str!("cargo/parts.txt"), PASSES].concat());
+    let build = |program: &str| {
+        shell(&sandbox, &format!("ATOMFIX_PASSES_BIN=$PWD/passes cargo atomfix build --bin {program}")).has(0, &[]);
+        let order = fs::read(sandbox.path("passes.order")).expect("an order");
+        let (crates, indexes): (Crates, Vec<Option<&[u8]>>) = postcard::from_bytes(&order[RUST.len()..]).expect("crates");
+        (crates, indexes.iter().flatten().count())
+    };
+    assert_eq!(build("app").1, 0);
+    shell(&sandbox, "mkdir app/src/bin; echo 'fn main() { std::thread::spawn(|| tally::add(1)); }' >app/src/bin/other.rs").has(0, &[]);
+    let (crates, cached) = build("other");
+    // rustc makes two modules for a program: its crate, and the shim of its allocator.
+    assert_eq!(crates.own.len() + crates.precompiled.len() - cached, 2);
+
+    let merged = |answer: &[u8]| blake3::hash(postcard::from_bytes::<Result<_, PassError>>(answer).expect("an answer").expect("a module"));
+    let whole = passes::serve(&postcard::to_extend(&crates, RUST.to_vec()).expect("an order")).expect("an answer");
+    assert_eq!(merged(&fs::read(sandbox.path("passes.answer")).expect("an answer")), merged(&whole));
 }
 
 #[test]

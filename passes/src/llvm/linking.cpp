@@ -7,6 +7,7 @@
 #include "llvm/IR/Constants.h"
 #include "llvm/IR/DebugInfoMetadata.h"
 #include "llvm/IR/InstIterator.h"
+#include "llvm/IR/Instructions.h"
 #include "llvm/IR/Module.h"
 #include "llvm/Linker/Linker.h"
 #include "llvm/Support/MemoryBufferRef.h"
@@ -170,6 +171,41 @@ struct Part final : ValueMaterializer {
   }
 };
 
+/// A module whose bodies are still to be read, and its symbols by their numbers. Reading bodies may add and remove intrinsics.
+struct Unread {
+  std::unique_ptr<Module> module;
+  std::vector<WeakTrackingVH> symbols;
+
+  Unread(StringRef bitcode, LLVMContext &context) {
+    if (!errorToBool(getLazyBitcodeModule(MemoryBufferRef(bitcode, "crate"), context).moveInto(module)))
+      for (GlobalValue &symbol : module->global_values())
+        symbols.emplace_back(&symbol);
+  }
+};
+
+/// The constants that a symbol uses, in the order in which the linker meets them.
+struct Uses {
+  SmallSetVector<const Constant *, 32> constants;
+
+  explicit Uses(const GlobalValue &symbol) {
+    add(symbol.operand_values());
+    if (const auto *function = dyn_cast<Function>(&symbol))
+      for (const Instruction &instruction : instructions(*function)) {
+        add(instruction.operand_values());
+        for (const DbgVariableRecord &record : filterDbgVars(instruction.getDbgRecordRange()))
+          add(record.location_ops());
+      }
+  }
+
+  template <class Values> void add(Values values) {
+    for (const Value *value : values) {
+      const auto *constant = dyn_cast_or_null<Constant>(value);
+      if (constant && !isa<ConstantData>(constant) && constants.insert(constant) && !isa<GlobalValue>(constant))
+        add(constant->operand_values());
+    }
+  }
+};
+
 } // namespace
 
 extern "C" {
@@ -179,21 +215,80 @@ struct AtomfixBitcode {
   size_t size;
 };
 
+struct AtomfixSymbol {
+  uint32_t number;
+  const uint32_t *uses;
+  size_t count;
+};
+
+struct AtomfixInput {
+  AtomfixBitcode bitcode;
+  const AtomfixSymbol *stubs;
+  size_t count;
+};
+
+/// Hands out each symbol with the numbers of those that it uses. Returns 0, or 1 if the module cannot be read.
+int atomfix_each_symbol(AtomfixBitcode bitcode, void (*take)(void *, LLVMValueRef, const uint32_t *, size_t), void *state) {
+  LLVMContext context;
+  const Unread read(StringRef(bitcode.data, bitcode.size), context);
+  DenseMap<const Value *, uint32_t> numbers;
+  for (Value *symbol : read.symbols)
+    numbers.try_emplace(symbol, numbers.size());
+  for (Value *value : read.symbols) {
+    auto *symbol = cast<GlobalValue>(value);
+    if (errorToBool(symbol->materialize()))
+      return 1;
+    SmallVector<uint32_t, 32> uses;
+    for (const Constant *constant : Uses(*symbol).constants)
+      if (auto found = numbers.find(constant); found != numbers.end())
+        uses.push_back(found->second);
+    take(state, wrap(symbol), uses.data(), uses.size());
+  }
+  return !read.module;
+}
+
+/// Reads all bodies but those of the stubs, which only name what they use. `linking.rs` knows their attribute.
+static bool read_with_stubs(Unread &read, ArrayRef<AtomfixSymbol> stubs) {
+  LLVMContext &context = read.module->getContext();
+  // Of equal struct types the linker keeps the name that it meets first, which may be in any body. rustc rarely names a type.
+  if (!read.module->getIdentifiedStructTypes().empty())
+    stubs = {};
+  std::vector<std::pair<Instruction *, AtomfixSymbol>> ends;
+  for (const AtomfixSymbol &stub : stubs) {
+    Value *symbol = read.symbols.at(stub.number);
+    if (auto *function = dyn_cast<Function>(symbol); function && function->isMaterializable()) {
+      function->setIsMaterializable(false);
+      function->addFnAttr("atomfix-stub");
+      ends.emplace_back(new UnreachableInst(context, BasicBlock::Create(context, "", function)), stub);
+    }
+  }
+  // This also runs the verifier, which would refuse an intrinsic as an argument.
+  if (errorToBool(read.module->materializeAll()))
+    return false;
+  FunctionType *type = FunctionType::get(Type::getVoidTy(context), true);
+  for (const auto &[end, stub] : ends) {
+    SmallVector<Value *, 32> uses;
+    for (uint32_t number : ArrayRef(stub.uses, stub.count))
+      if (Value *used = read.symbols.at(number))
+        uses.push_back(used);
+    CallInst::Create(type, PoisonValue::get(PointerType::getUnqual(context)), uses, "", end->getIterator());
+  }
+  return true;
+}
+
 /// Links the modules in their order. Returns 0, 1 if one cannot be read, or 2 if it does not link.
 ///
 /// One linker takes them all, since each new one first walks the whole destination.
-int atomfix_link(LLVMModuleRef raw, const AtomfixBitcode *modules, size_t count) {
+int atomfix_link(LLVMModuleRef raw, const AtomfixInput *inputs, size_t count) {
   Module &module = *unwrap(raw);
   Linker linker(module);
-  for (const AtomfixBitcode &bitcode : ArrayRef(modules, count)) {
-    auto read = parseBitcodeFile(MemoryBufferRef(StringRef(bitcode.data, bitcode.size), "crate"), module.getContext());
-    if (!read) {
-      consumeError(read.takeError());
+  for (const AtomfixInput &input : ArrayRef(inputs, count)) {
+    Unread read(StringRef(input.bitcode.data, input.bitcode.size), module.getContext());
+    if (!read.module || !read_with_stubs(read, ArrayRef(input.stubs, input.count)))
       return 1;
-    }
     // clang and rustc name the vendor differently.
-    (*read)->setTargetTriple(module.getTargetTriple());
-    if (linker.linkInModule(std::move(*read)))
+    read.module->setTargetTriple(module.getTargetTriple());
+    if (linker.linkInModule(std::move(read.module)))
       return 2;
   }
   return 0;

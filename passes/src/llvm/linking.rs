@@ -1,9 +1,10 @@
 //! Merging and dividing modules, and changing whole symbols.
 
 use std::ffi::{c_int, c_void};
+use std::marker::PhantomData;
 
-use inkwell::llvm_sys::prelude::LLVMModuleRef;
-use inkwell::llvm_sys::{LLVMLinkage, core, debuginfo};
+use inkwell::llvm_sys::prelude::{LLVMModuleRef, LLVMValueRef};
+use inkwell::llvm_sys::{LLVMLinkage, comdat, core, debuginfo};
 
 use super::build::{Builder, Signature};
 use super::handles::{Function, Instruction, Value};
@@ -11,23 +12,72 @@ use super::module::Module;
 use super::shim::Text;
 use crate::PassError;
 
+/// `AtomfixSymbol`: a symbol that is linked without its body, and those that this uses. The numbers are those of [`each_symbol`].
+#[repr(C)]
+pub(crate) struct Stub<'u> {
+    number: u32,
+    uses: *const u32,
+    count: usize,
+    borrowed: PhantomData<&'u u32>,
+}
+
+/// `AtomfixInput`.
+#[repr(C)]
+struct Input<'u> {
+    bitcode: Text,
+    stubs: *const Stub<'u>,
+    count: usize,
+}
+
+type Visit<'v> = &'v mut dyn FnMut(Value<'_>, &[u32]);
+
 // `linking.cpp`, whose `AtomfixBitcode` has the layout of `Text`.
 unsafe extern "C" {
-    fn atomfix_link(module: LLVMModuleRef, modules: *const Text, count: usize) -> c_int;
+    fn atomfix_each_symbol(bitcode: Text, take: extern "C" fn(*mut c_void, LLVMValueRef, *const u32, usize), state: *mut c_void) -> c_int;
+    fn atomfix_link(module: LLVMModuleRef, inputs: *const Input<'_>, count: usize) -> c_int;
     fn atomfix_divide(module: LLVMModuleRef, take: extern "C" fn(*mut c_void, Text), context: *mut c_void);
 }
 
+impl<'u> Stub<'u> {
+    pub(crate) fn new(number: u32, uses: &'u [u32]) -> Self {
+        Self { number, uses: uses.as_ptr(), count: uses.len(), borrowed: PhantomData }
+    }
+}
+
+/// Visits the symbols of a module in the order of their numbers, each with the numbers of those that it uses.
+pub(crate) fn each_symbol(bitcode: &[u8], mut visit: Visit<'_>) -> Result<(), PassError> {
+    extern "C" fn take(visit: *mut c_void, symbol: LLVMValueRef, uses: *const u32, count: usize) {
+        // SAFETY: it is the data of a live `SmallVector`, which is never null.
+        let uses = unsafe { std::slice::from_raw_parts(uses, count) };
+        // SAFETY: it is the parameter above, which nothing else uses during the call.
+        let visit = unsafe { &mut *visit.cast::<Visit<'_>>() };
+        visit(Value::new(symbol), uses);
+    }
+    // SAFETY: the range is readable, and no handle outlives its visit.
+    outcome(unsafe { atomfix_each_symbol(range(bitcode), take, (&raw mut visit).cast()) })
+}
+
+fn range(bytes: &[u8]) -> Text {
+    Text { data: bytes.as_ptr().cast(), size: bytes.len() }
+}
+
+fn outcome(code: c_int) -> Result<(), PassError> {
+    let message = match code {
+        0 => return Ok(()),
+        1 => "it is no module",
+        _ => "two crates define the same symbol",
+    };
+    Err(PassError::Unreadable { message: message.to_owned() })
+}
+
 impl<'m> Module<'m> {
-    /// Adds all that these modules have. **Handles of declarations are dead afterwards.**
-    pub(crate) fn link(self, modules: &[impl AsRef<[u8]>]) -> Result<(), PassError> {
-        let modules: Vec<Text> = modules.iter().map(|own| Text { data: own.as_ref().as_ptr().cast(), size: own.as_ref().len() }).collect();
+    /// Adds all that these modules have, each with its stubs. **Handles of declarations are dead afterwards.**
+    pub(crate) fn link(self, modules: &[impl AsRef<[u8]>], stubs: &[Vec<Stub<'_>>]) -> Result<(), PassError> {
+        let inputs = modules.iter().zip(stubs);
+        let inputs: Vec<_> =
+            inputs.map(|(own, stubs)| Input { bitcode: range(own.as_ref()), stubs: stubs.as_ptr(), count: stubs.len() }).collect();
         // SAFETY: the module is alive, the ranges are readable, and a module that is read whole keeps nothing of its range.
-        let message = match unsafe { atomfix_link(self.raw, modules.as_ptr(), modules.len()) } {
-            0 => return Ok(()),
-            1 => "it is no module",
-            _ => "two crates define the same symbol",
-        };
-        Err(PassError::Unreadable { message: message.to_owned() })
+        outcome(unsafe { atomfix_link(self.raw, inputs.as_ptr(), inputs.len()) })
     }
 
     /// The bitcode of a module for each compile unit; none if it cannot be divided. What they share gets other names, also in this module.
@@ -69,6 +119,11 @@ impl Value<'_> {
         llvm!(core::LLVMSetValueName2(self.raw, name.as_ptr().cast(), name.len()));
     }
 
+    /// Whether a symbol is in a group, which stays or goes whole.
+    pub(crate) fn has_comdat(self) -> bool {
+        !llvm!(core::LLVMIsAGlobalObject(self.raw)).is_null() && !llvm!(comdat::LLVMGetComdat(self.raw)).is_null()
+    }
+
     /// Hides a global's definition from other modules.
     pub(crate) fn internalize(self) {
         llvm!(core::LLVMSetLinkage(self.raw, LLVMLinkage::LLVMInternalLinkage));
@@ -92,6 +147,11 @@ impl<'m> Instruction<'m> {
 }
 
 impl Function<'_> {
+    /// Whether it was linked as a [`Stub`].
+    pub(crate) fn is_stub(self) -> bool {
+        self.has_string("atomfix-stub")
+    }
+
     /// Whether debug information describes it.
     pub(crate) fn has_subprogram(self) -> bool {
         !llvm!(debuginfo::LLVMGetSubprogram(self.raw)).is_null()

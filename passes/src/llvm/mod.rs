@@ -38,6 +38,7 @@ pub(crate) use build::{Builder, Signature};
 pub(crate) use debug::{inlining_chain, source_of};
 pub(crate) use fields::Records;
 pub(crate) use handles::{Block, Function, Instruction, Type, Value};
+pub(crate) use linking::{Stub, each_symbol};
 pub(crate) use memory::{Step, demangle};
 pub(crate) use module::{Module, defined, symbols, with_module, with_new_module};
 pub use plugin::{PluginInfo, atomfix_plugin_run, llvmGetPassPluginInfo};

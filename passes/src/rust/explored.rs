@@ -2,7 +2,7 @@
 
 use super::sources::Item;
 use crate::PassError;
-use crate::llvm::Module;
+use crate::llvm::{Function, Module};
 
 /// The function of `runtime-rt/rust/src/start.rs`.
 pub(super) const OUR_START: &str = "atomfix_rust_start";
@@ -31,5 +31,9 @@ pub(crate) fn trim(module: Module<'_>) -> Result<bool, PassError> {
 
 /// A panic then prints no backtrace, and captured ones have no names.
 pub(super) fn drop_symbolizer(module: Module<'_>) {
-    SYMBOLIZER.iter().flat_map(|item| item.functions(module)).for_each(|symbolizer| module.empty(symbolizer));
+    module.functions().filter(|function| is_symbolizer(*function)).for_each(|symbolizer| module.empty(symbolizer));
+}
+
+pub(super) fn is_symbolizer(function: Function<'_>) -> bool {
+    function.is_defined().then(|| function.position()).is_some_and(|position| SYMBOLIZER.iter().any(|item| item.is(&position)))
 }

@@ -8,8 +8,11 @@ use std::collections::HashSet;
 
 use model::pass::Crates;
 use model::rust::{LIBRARY_MARK, is_library_file};
+use rayon::prelude::*;
+use serde_bytes::ByteBuf;
 
 use super::explored::{OUR_START, START, drop_symbolizer};
+use super::needed::{self, Index, Symbolizer, has_rust_name};
 use super::primitives::{self, Primitive};
 use super::sources::{Item, is_in};
 use crate::PassError;
@@ -22,16 +25,29 @@ const THREAD_NAME: [Item; 2] = [Item("std/src/thread/thread.rs", "name"), Item("
 /// Folds what constant orders and replaced atomics decide.
 const SIMPLIFY: &str = "function(lower-expect,sroa,instsimplify,simplifycfg,sroa,sccp,instsimplify,simplifycfg),globaldce";
 
-/// The merged module, and then its parts (`model::pass::RUST`). A primitive of which anything is left after lowering is not lowered at all,
-/// so each object has one protocol.
-pub(crate) fn link(crates: &Crates) -> Result<Vec<u8>, PassError> {
+/// The merged module followed by its parts (`model::pass::RUST`), and the index of each module but the first.
+///
+/// `known` has a place for each of those indexes. If it is empty, or any symbol may be used from outside, all bodies are read.
+pub(crate) fn link(crates: &Crates, known: Vec<Option<ByteBuf>>) -> Result<(ByteBuf, Vec<ByteBuf>), PassError> {
+    let dependencies: Vec<_> = crates.own.iter().chain(&crates.precompiled).skip(1).zip(known).filter(|_| !crates.is_shared).collect();
+    let stored = dependencies.into_par_iter().map(|(bitcode, known)| known.map_or_else(|| Index::write(bitcode), Ok));
+    let stored: Vec<ByteBuf> = stored.collect::<Result<_, _>>()?;
+    let indexes: Vec<Index> = stored.iter().map(|index| Index::read(index)).collect::<Result<_, _>>()?;
+    Ok((merge(crates, &indexes)?.into(), stored))
+}
+
+/// A primitive of which anything is left after lowering is not lowered at all, so each object has one protocol.
+fn merge(crates: &Crates, indexes: &[Index]) -> Result<Vec<u8>, PassError> {
     let (first, own) = crates.own.split_first().ok_or_else(|| PassError::Unreadable { message: "no crate has bitcode".to_owned() })?;
     let mut lowered = Primitive::ALL.to_vec();
     loop {
         let attempt = with_module(first, |module| {
-            module.link(own)?;
+            let mut stubs = needed::stubs(module, indexes, if crates.is_optimized { Symbolizer::Kept } else { Symbolizer::Dropped });
+            stubs.resize_with(own.len() + crates.precompiled.len(), Vec::new);
+            let (of_own, of_precompiled) = stubs.split_at(own.len());
+            module.link(own, of_own)?;
             let own: HashSet<String> = module.functions().filter(|function| function.is_defined()).map(Function::name).collect();
-            module.link(&crates.precompiled)?;
+            module.link(&crates.precompiled, of_precompiled)?;
             let is_own = |function: Function<'_>| own.contains(&function.name());
             prune(module, crates, &is_own)?;
             inline_small(module, &is_own)?;
@@ -56,9 +72,8 @@ pub(crate) fn link(crates: &Crates) -> Result<Vec<u8>, PassError> {
 
 /// Removes what nothing reaches. Symbols without a Rust name stay, since C code may use them.
 fn prune(module: Module<'_>, crates: &Crates, is_own: &dyn Fn(Function<'_>) -> bool) -> Result<(), PassError> {
-    let symbols = module.functions().map(Value::from).chain(module.globals()).chain(module.aliases());
-    let is_rusts = |symbol: &Value<'_>| !symbol.is_declaration() && ["_R", "_ZN"].iter().any(|start| symbol.name().starts_with(start));
-    symbols.filter(|symbol| !crates.is_shared && !symbol.is_local() && is_rusts(symbol)).for_each(Value::internalize);
+    let is_rusts = |symbol: &Value<'_>| !symbol.is_declaration() && has_rust_name(*symbol);
+    needed::symbols(module).filter(|symbol| !crates.is_shared && !symbol.is_local() && is_rusts(symbol)).for_each(Value::internalize);
     if let Some(ours) = module.function(OUR_THREAD_NAME) {
         let callers = module.functions().filter(|function| *function != ours && is_own(*function)).collect();
         THREAD_NAME.iter().flat_map(|item| item.functions(module)).for_each(|name| primitives::redirect(name, ours, &callers));
@@ -71,7 +86,9 @@ fn prune(module: Module<'_>, crates: &Crates, is_own: &dyn Fn(Function<'_>) -> b
     if let Some(ours) = module.function(OUR_START).filter(|_| crates.is_shared || START.functions(module).is_empty()) {
         Value::from(ours).internalize();
     }
-    module.run_passes("function(simplifycfg),globaldce")
+    module.run_passes("function(simplifycfg),globaldce")?;
+    let stub = module.functions().find(|function| function.is_stub());
+    stub.map_or(Ok(()), |stub| Err(PassError::Internal { what: format!("{} is used, but its body was not merged", stub.name()) }))
 }
 
 fn inline_small(module: Module<'_>, is_own: &dyn Fn(Function<'_>) -> bool) -> Result<(), PassError> {

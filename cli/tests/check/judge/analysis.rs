@@ -1,5 +1,6 @@
 //! What the judge reads from the code alone. No header declares the faulty functions, so no generated client runs them.
 
+use super::recorded::both_ways;
 use super::{Edit, LOCKED_ADD, LOCKED_IS_EMPTY, Sandbox, built, refuses, tried};
 
 /// Verified, and no rule has anything to say.
@@ -31,7 +32,6 @@ fn data_is_claimed_though_as_many_accesses_hold_the_mutex_as_before() {
     refuses(&built("atomfix cc -g -pthread note.c -o app"), &[local, stored], &["coverage: ", "note_set_number still writes it"]);
 }
 
-#[test]
 fn a_lock_through_a_table_of_functions_is_followed() {
     let sandbox = built("atomfix cc -g -O2 -pthread hooks.c -o app");
     let lock = ("hooks.c", "int amount) {\n", "int amount) {\n    tally_locking.lock(&tally->mutex);\n");
@@ -40,7 +40,6 @@ fn a_lock_through_a_table_of_functions_is_followed() {
     clears(&sandbox, &[lock, unlock, ("hooks.c", "return -1;", "return tally_locking.unlock(&tally->mutex), -1;")]);
 }
 
-#[test]
 fn a_virtual_call_is_foreign_only_if_a_client_can_choose_the_object() {
     let build = "atomfix c++ -g -O2 -pthread gauge.cpp -o app";
     let guard = ("gauge.cpp", "        int before", "        std::lock_guard<std::mutex> lock(mutex_);\n        int before");
@@ -49,7 +48,6 @@ fn a_virtual_call_is_foreign_only_if_a_client_can_choose_the_object() {
     remarks(&built(&format!("{setter}; {build}")), &[guard], "over a callback or virtual call through Gauge::smoother_");
 }
 
-#[test]
 fn a_call_through_a_table_is_foreign_only_if_a_client_can_change_the_table() {
     let code = "int (*steps[])(int) = {next, is_odd};\nint cache_step(struct cache *cache, int n) {\n  n = steps[n](n);\n  return n;\n}\n";
     let locked = "  pthread_mutex_lock(&cache->mutex);\n  n = steps[n](n);\n  pthread_mutex_unlock(&cache->mutex);\n";
@@ -58,7 +56,6 @@ fn a_call_through_a_table_is_foreign_only_if_a_client_can_change_the_table() {
     remarks(&cache_with(code), &edits, "over a callback or virtual call through steps");
 }
 
-#[test]
 fn a_guard_that_only_tries_to_lock_leaves_nothing_locked() {
     let guard = "std::unique_lock<std::mutex> lock(mutex_, std::try_to_lock);\n        if (!lock) return false;\n        int at";
     clears(&built("atomfix c++ -g -O2 -pthread inbox.cpp -o app"), &[("inbox.cpp", "int at", guard)]);
@@ -85,4 +82,11 @@ fn a_client_does_not_take_the_mutex_of_a_class() {
         ("widget.cpp", "{ theme.reset();", "{ std::lock_guard<std::mutex> hold(themes); theme.reset();"),
     ];
     remarks(&sandbox, &edits, "a client; other clients keep the bug");
+}
+
+both_ways! {
+    a_lock_through_a_table_of_functions_is_followed,
+    a_virtual_call_is_foreign_only_if_a_client_can_choose_the_object,
+    a_call_through_a_table_is_foreign_only_if_a_client_can_change_the_table,
+    a_guard_that_only_tries_to_lock_leaves_nothing_locked,
 }

@@ -5,6 +5,7 @@ mod behavior;
 mod builds;
 mod diffs;
 mod overlaps;
+mod recorded;
 mod rules;
 
 use super::sandbox::{Said, Sandbox};
@@ -47,7 +48,7 @@ fn write_diff(sandbox: &Sandbox, edits: &[Edit<'_>]) {
 
 fn tried(sandbox: &Sandbox, edits: &[Edit<'_>]) -> Said {
     write_diff(sandbox, edits);
-    sandbox.atomfix(&["fix", "./app", "--try", "my.patch"])
+    if recorded::IS_ON.get() { recorded::judged(sandbox) } else { sandbox.atomfix(&["fix", "./app", "--try", "my.patch"]) }
 }
 
 #[track_caller]

@@ -1,5 +1,6 @@
 //! Most of these patches remove the failure from their test, and are wrong for another caller.
 
+use super::recorded::both_ways;
 use super::{ADD, Edit, LOCKED_ADD, LOCKED_IS_EMPTY, Sandbox, accepts, built, cache, refuses, tried, warns};
 
 const LOCK: &str = "  pthread_mutex_lock(&cache->mutex);\n";
@@ -28,7 +29,6 @@ fn coverage_reaches_a_function_template_that_nothing_calls() {
     accepts(&sandbox, &[add, ("journal.cpp", "{ entries_ += range", "{ std::lock_guard<std::mutex> hold(mutex_); entries_ += range")]);
 }
 
-#[test]
 fn coverage_spares_the_initializer_of_a_global() {
     let sandbox = built("atomfix c++ -g -pthread table.cpp -o app");
     let guard = "  std::lock_guard<std::mutex> hold(mutex);\n";
@@ -50,7 +50,6 @@ fn coverage_does_not_spare_the_callers_of_a_lazy_initializer() {
     accepts(&sandbox, &[in_file, ("lazy_siblings.c", &prepared(console), &locked(console))]);
 }
 
-#[test]
 fn a_lock_of_two_kinds_a_singleton_and_an_older_race_refuse_no_right_patch() {
     let (sandbox, add) = (built("atomfix c++ -g -pthread kinds.cpp -o app"), "    count = count + 1;\n");
     accepts(&sandbox, &[("kinds.cpp", add, &format!("    acquire(&lock);\n{add}    release(&lock);\n"))]);
@@ -91,7 +90,6 @@ fn no_callback_or_wait_comes_under_a_mutex() {
     );
 }
 
-#[test]
 fn a_callback_that_outlives_its_cancellation_may_run_under_a_recursive_mutex() {
     let sandbox = built("atomfix cc -g -pthread cancel.c -o app");
     let locked = |statement: &str| format!("  pthread_mutex_lock(&watch->mutex);\n{statement}  pthread_mutex_unlock(&watch->mutex);\n");
@@ -124,7 +122,6 @@ fn the_lock_order_gets_no_new_fault() {
     with(("cache.c", "  caches++;\n", "  caches += cache_count(cache) + 1;\n"), &["locks cache::mutex before it is initialized"]);
 }
 
-#[test]
 fn a_lock_under_a_condition_that_is_tested_twice_is_balanced() {
     let sandbox = cache();
     let optional = "  if (cache->hits & 4 && pthread_mutex_lock(&cache->log_mutex) < 0) return 0;\n  next(cache->hits);\n  \
@@ -152,12 +149,10 @@ fn work_that_overlapped_still_does() {
     );
 }
 
-#[test]
 fn a_recursive_mutex_is_no_reason_to_hold_it_over_the_jobs_of_a_pool() {
     warns_of_jobs_under_the_mutex(0);
 }
 
-#[test]
 fn an_error_path_that_keeps_the_mutex_is_no_reason_to_hold_it_over_a_callback() {
     warns_of_jobs_under_the_mutex(1);
 }
@@ -178,7 +173,6 @@ fn every_waiter_tests_its_flag_under_the_mutex() {
     accepts(&sandbox, &[open, wait, ("twin_waiters.cpp", "seconds(1));", "seconds(1), [this] { return is_open_.load(); });")]);
 }
 
-#[test]
 fn a_loop_of_output_stays_outside_the_mutex() {
     let (sandbox, unlock) = (built("atomfix cc -g -pthread journal.c -o app"), "  pthread_mutex_unlock(&mutex);\n");
     let fill = "  entry->letter = 'a';\n";
@@ -220,7 +214,6 @@ fn an_error_path_that_keeps_the_mutex_excuses_no_relock_and_no_cycle() {
     accepts(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY]);
 }
 
-#[test]
 fn a_function_that_is_called_only_on_a_dead_path_is_no_entry() {
     let code =
         "int cache_undo(struct cache *cache) { return cache->count--; }\nvoid cache_retry(struct cache *cache) {\n  int failed = 0;\n";
@@ -241,14 +234,12 @@ fn a_function_that_is_passed_and_not_kept_runs_under_the_mutex_of_its_caller() {
     refuses(&with("kept = test; return test(cache);", [LOCK, UNLOCK]), &edits, &bare);
 }
 
-#[test]
 fn a_wait_under_a_mutex_may_move_to_a_function_of_another_name() {
     let code = "int usleep(unsigned);\nstatic void rest(void) {\n  usleep(1);\n}\nvoid cache_rest(struct cache *cache) {\n";
     let sandbox = cache_with(&[code, LOCK, "  rest();\n", UNLOCK, "}\n"].concat());
     accepts(&sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY, ("cache.c", "void rest(", "void nap("), ("cache.c", "  rest();", "  nap();")]);
 }
 
-#[test]
 fn taking_over_the_critical_section_of_a_callee_protects_nothing_new() {
     let sandbox = built("atomfix cc -g -pthread rounds.c -o app");
     let (lock, reset) = ("  pthread_mutex_lock(&mutex);\n", "  reset();\n");
@@ -316,7 +307,6 @@ fn memory_orders_count_before_and_after_the_patch() {
     accepts(&sandbox, &[("publish.c", &weak, &right)]);
 }
 
-#[test]
 fn guards_and_a_projects_own_mutex_class_are_followed() {
     let sandbox = built("atomfix c++ -std=c++17 -g -pthread registry.cpp -o app");
     let [push, added, clear] = ["    listeners_.push_back(listener);\n", "    listener->added();\n", "    listeners_.clear();\n"];
@@ -334,4 +324,18 @@ fn guards_and_a_projects_own_mutex_class_are_followed() {
     warns(&sandbox, &[over_virtual, swapped], &["foreign-code: ", "a callback or virtual call", "at registry.cpp:28"]);
     let over_functor = ("registry.cpp", over_virtual.1, &*[added, guard, push].concat());
     warns(&sandbox, &[over_functor, swapped], &["foreign-code: ", "as a template argument", "at registry.cpp:29"]);
+}
+
+both_ways! {
+    coverage_spares_the_initializer_of_a_global,
+    a_lock_of_two_kinds_a_singleton_and_an_older_race_refuse_no_right_patch,
+    a_callback_that_outlives_its_cancellation_may_run_under_a_recursive_mutex,
+    a_lock_under_a_condition_that_is_tested_twice_is_balanced,
+    a_recursive_mutex_is_no_reason_to_hold_it_over_the_jobs_of_a_pool,
+    an_error_path_that_keeps_the_mutex_is_no_reason_to_hold_it_over_a_callback,
+    a_loop_of_output_stays_outside_the_mutex,
+    a_function_that_is_called_only_on_a_dead_path_is_no_entry,
+    a_wait_under_a_mutex_may_move_to_a_function_of_another_name,
+    taking_over_the_critical_section_of_a_callee_protects_nothing_new,
+    guards_and_a_projects_own_mutex_class_are_followed,
 }

@@ -183,8 +183,9 @@ fn advice(job: &Job) -> String {
     let Ok(text) = input::read_text(&log, 16) else {
         return format!("it wrote no log: check that the nodes can write to {}", job.folder.display());
     };
-    match text.lines().rev().find_map(|line| line.strip_prefix("atomfix: ")).filter(|error| !error.starts_with("interrupted")) {
-        Some(error) => format!("{} says: {error}", log.display()),
-        None => format!("see {}, and check the jobs' limits (SBATCH_TIMELIMIT, SBATCH_MEM_PER_NODE)", log.display()),
+    let limits = "check the jobs' limits (SBATCH_TIMELIMIT, SBATCH_MEM_PER_NODE)";
+    match text.lines().rev().find_map(|line| line.strip_prefix("atomfix: ")) {
+        Some(message) => format!("if Slurm ended it, {limits}; {} says: {message}", log.display()),
+        None => format!("see {}, and {limits}", log.display()),
     }
 }

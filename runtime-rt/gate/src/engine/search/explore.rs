@@ -201,9 +201,11 @@ fn explore_once(
         if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) {
             let (is_last, may_repeat) = (setup.end == End::FirstFailure, !replays(setup) && engine.search.trace_file.get().is_none());
             let may_lack_points = engine.shadow.borrow().has_grown() || engine.points.habits.has(Habit::Coarse);
-            if is_last && may_repeat && may_lack_points {
+            // A large block that is first used after its end is seen to be shared only when that is repeated.
+            let is_after_end = matches!(&ended, Ended::Failed(failed) if failed.kind == FailureKind::UseAfterFree);
+            if is_last && may_repeat && (may_lack_points || is_after_end) {
                 engine.points.habits.are_final.set(true);
-                refine(engine, *driver, classes);
+                (0..=u8::from(is_after_end)).for_each(|_| refine(engine, *driver, classes));
             }
             if may_repeat && classes.schedules != schedules {
                 complete(engine, *driver, classes);
@@ -335,6 +337,12 @@ fn must_begin_anew(engine: &Engine, driver: &mut InUse, ended: &Ended) -> bool {
             }
         }
         Ended::Learnt => {}
+        // The fork driver has a step for each question about a file, and the schedule may be one of its own.
+        Ended::Diverged
+            if *driver == InUse::Restore && engine.search.is_replay.get() && engine.syscalls.leftovers.has_skipped_step.get() =>
+        {
+            *driver = driver::fall_back(engine, "the program's threads ask about files or limits");
+        }
         Ended::NeedFork(why) => *driver = driver::fall_back(engine, why),
         _ => return false,
     }

@@ -4,12 +4,8 @@ use std::path::PathBuf;
 use std::process::Command;
 
 fn main() {
-    println!("cargo:rerun-if-changed=src/llvm/fields.cpp");
-    println!("cargo:rerun-if-changed=src/llvm/linking.cpp");
-    println!("cargo:rerun-if-changed=src/llvm/loops.cpp");
-    println!("cargo:rerun-if-changed=src/llvm/overlap.cpp");
-    println!("cargo:rerun-if-changed=src/llvm/shim.cpp");
-    println!("cargo:rerun-if-changed=src/llvm/plugin.cpp");
+    let sources = ["copies", "fields", "linking", "loops", "overlap", "shim", "plugin"].map(|name| format!("src/llvm/{name}.cpp"));
+    sources.iter().for_each(|source| println!("cargo:rerun-if-changed={source}"));
     println!("cargo:rerun-if-env-changed=LLVM_SYS_221_PREFIX");
     let prefix = std::env::var_os("LLVM_SYS_221_PREFIX").map_or_else(|| PathBuf::from("/usr/lib/llvm-22"), PathBuf::from);
     let config = prefix.join("bin/llvm-config");
@@ -21,12 +17,7 @@ fn main() {
     cc::Build::new()
         .cpp(true)
         .std("c++17")
-        .file("src/llvm/fields.cpp")
-        .file("src/llvm/linking.cpp")
-        .file("src/llvm/loops.cpp")
-        .file("src/llvm/overlap.cpp")
-        .file("src/llvm/shim.cpp")
-        .file("src/llvm/plugin.cpp")
+        .files(sources)
         .flag(format!("-isystem{include}"))
         .flag("-fno-exceptions")
         .flag("-fno-rtti")

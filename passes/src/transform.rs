@@ -207,8 +207,13 @@ fn transform_announcing(
         // What functions of the C library only read. Not before, since which locals are nodes depends on whether functions keep addresses.
         module.run_passes("inferattrs")?;
     }
+    let shipped = terms.filter(|_| hooks.is_none());
     let planned = match what.plan {
-        Some(plan) => operations_of(terms.and_then(inject::beside_atomics).as_ref().unwrap_or(plan), terms, &bodies)?,
+        Some(plan) => {
+            let locks = terms.and_then(inject::beside_atomics);
+            let locks = locks.as_ref().unwrap_or(plan);
+            operations_of(shipped.and_then(|terms| inject::beside_copies(locks, terms)).as_ref().unwrap_or(locks), terms, &bodies)?
+        }
         None => bodies.iter().map(|_| PlannedBody::default()).collect(),
     };
     let mut private = private_addresses(&bodies);
@@ -264,6 +269,7 @@ fn transform_announcing(
     if mutexes == LibraryMutexes::Announced {
         done.operations += inject::announce_library_mutexes(module)?;
     }
+    done.operations += shipped.map_or(Ok(0), |plan| inject::add_copies(module, &bodies, plan, &mut locking))?;
     leaves.realign(module);
     if what.hooks.is_some() {
         strip_promises(module);

@@ -14,8 +14,9 @@ use crate::project::linked::Linked;
 
 /// Makes an ordinary lock of each atomic one that some module cannot lower.
 pub(crate) fn settle_mechanisms(linked: &Linked, plan: &mut Hardening, cache: &Cache) -> Result<(), Failure> {
-    for lock in unlowered(linked, plan, cache, |lock| plan.mechanism(lock) == Mechanism::Atomic)?.into_keys() {
-        plan.terms.entry(lock).or_default().mechanism = Mechanism::Lock;
+    for lock in unlowered(linked, plan, cache, |lock| plan.mechanism(lock) != Mechanism::Lock)?.into_keys() {
+        let terms = plan.terms.entry(lock).or_default();
+        (terms.mechanism, terms.copied) = Default::default();
     }
     Ok(())
 }
@@ -35,13 +36,15 @@ pub(crate) fn locate(linked: &Linked, sought: &[Sought], cache: &Cache) -> Resul
 
 /// Refuses a plan, read from the file `name`, with a lock that cannot have its mechanism.
 pub(crate) fn refuse_unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, name: &str) -> Result<(), Failure> {
-    let is_atomic = |lock| plan.mechanism(lock) == Mechanism::Atomic;
-    let Some((lock, why)) = unlowered(linked, plan, cache, |lock| is_atomic(lock) || plan.address(lock).is_some())?.pop_first() else {
+    let is_lock_free = |lock| plan.mechanism(lock) != Mechanism::Lock;
+    let Some((lock, why)) = unlowered(linked, plan, cache, |lock| is_lock_free(lock) || plan.address(lock).is_some())?.pop_first() else {
         return Ok(());
     };
-    Err(if is_atomic(lock) {
-        let next = "remove its line 'mechanism = \"atomic\"' to make it an ordinary lock";
-        Failure::usage(format!("{name}: {lock} cannot be an atomic instruction: {why}"), next)
+    Err(if is_lock_free(lock) {
+        let (word, wish) =
+            if plan.mechanism(lock) == Mechanism::Atomic { ("atomic", "be an atomic instruction") } else { ("copies", "use copies") };
+        let next = format!("remove its line 'mechanism = \"{word}\"' to make it an ordinary lock");
+        Failure::usage(format!("{name}: {lock} cannot {wish}: {why}"), next)
     } else {
         Failure::usage(format!("{name}: {lock} cannot take its address: {why}"), "restore its `address`, or remove that access")
     })
@@ -54,5 +57,12 @@ fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, is_meant: impl Fn
         return Ok(Unlowered::new());
     }
     (meant.blocking, meant.endings) = Default::default();
-    units::unlowered(&variant::planned_units(&linked.capture, &meant, cache)?, &meant)
+    let planned = variant::planned_units(&linked.capture, &meant, cache)?;
+    let mut found = units::unlowered(&planned, &meant)?;
+    for (lock, name) in meant.locks.iter().flat_map(|lock| meant.copied(lock.id).iter().map(|name| (lock.id, name))) {
+        if units::extract(&planned, cache)?.iter().all(|module| name.split_once('@').is_none_or(|(_, source)| source != module.name)) {
+            found.insert(lock, format!("{name} is no static variable of this file"));
+        }
+    }
+    Ok(found)
 }

@@ -28,7 +28,7 @@ const TABLE: &str = "the table of locks";
 /// Builds a program or library for production at `out`, whole or not at all. Returns how many operations were inserted.
 pub(crate) fn hardened(linked: &Linked, plan: &Hardening, origin: Option<Hardened>, cache: &Cache, out: &Path) -> Result<u64, Failure> {
     let scratch = scratch()?;
-    let (request, operations) = if is_all_atomic(plan) {
+    let (request, operations) = if is_lock_free(plan) {
         let mut plan = plan.clone();
         // No thread has a hold to give up.
         (plan.blocking, plan.endings) = Default::default();
@@ -41,10 +41,10 @@ pub(crate) fn hardened(linked: &Linked, plan: &Hardening, origin: Option<Hardene
     Ok(operations)
 }
 
-/// Whether a plan has only atomic instructions, and so needs no runtime.
-fn is_all_atomic(plan: &Hardening) -> bool {
+/// Whether a plan has only atomic instructions and copies, and so needs no runtime.
+fn is_lock_free(plan: &Hardening) -> bool {
     let mut enabled = plan.locks.iter().filter(|lock| lock.enabled).peekable();
-    (enabled.peek().is_some() || !plan.memory_orders.is_empty()) && enabled.all(|lock| plan.mechanism(lock.id) == Mechanism::Atomic)
+    (enabled.peek().is_some() || !plan.memory_orders.is_empty()) && enabled.all(|lock| plan.mechanism(lock.id) != Mechanism::Lock)
 }
 
 /// The same with monitors, and with the plan that they were woven with.
@@ -116,7 +116,12 @@ pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &
     let matters = |function: &Function| {
         functions.contains(&function.key) || function.nodes.iter().any(|node| sets_cancel_type(node) || reserves && locks_own(node))
     };
-    Ok(modules.filter(|(module, _)| module.functions.iter().any(matters)).map(|(_, unit)| unit).collect())
+    let copying =
+        BTreeSet::from_iter(plan.locks.iter().flat_map(|lock| plan.copied(lock.id)).filter_map(|name| Some(name.split_once('@')?.1)));
+    Ok(modules
+        .filter(|(module, _)| module.functions.iter().any(matters) || copying.contains(&*module.name))
+        .map(|(_, unit)| unit)
+        .collect())
 }
 
 /// Compiles the new bitcode of units into the cache, on all cores.

@@ -27,6 +27,8 @@ pub(crate) struct Group {
     pub(crate) title: Option<String>,
     /// What its accesses take, if not the accessed address or the mutexes that they hold.
     pub(crate) address: Option<Address>,
+    /// The static scratch variables that it protects, if it protects nothing else.
+    pub(crate) scratch: Option<BTreeSet<String>>,
     /// Its candidates that need no operation: they lie in critical sections of the mutex at that address.
     pub(crate) enclosed: BTreeSet<usize>,
     pub(crate) variables: BTreeMap<VariableId, Rivals>,
@@ -75,6 +77,7 @@ impl Group {
             std::mem::swap(self, &mut other);
         }
         (self.key, self.is_hoisted) = (self.key.min(other.key), false);
+        self.scratch = self.scratch.take().zip(other.scratch).map(|(own, more)| &own | &more);
         self.title = self.title.take().or(other.title);
         for (id, rivals) in other.variables {
             self.variables.entry(id).and_modify(|known| *known = rivals.max(*known)).or_insert(rivals);

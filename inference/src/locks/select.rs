@@ -88,6 +88,8 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
         let lists_its_accesses = chosen[n].group.title.is_none() || chosen[n].group.risks.contains(&Risk::Implicated);
         if chosen[n].class == Class::Repair && lists_its_accesses && is_one_swap(context, &chosen, n) {
             chosen[n].mechanism = Mechanism::Atomic;
+        } else if chosen[n].group.scratch.is_some() {
+            chosen[n].mechanism = Mechanism::Copies;
         }
     }
     let is_gated = |points: &[Point; 2]| always_on.iter().any(|group| points.iter().all(|point| group.usage.contains_key(point)));

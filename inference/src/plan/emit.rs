@@ -67,6 +67,8 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
     for (n, lock) in locks.iter().enumerate() {
         let terms = plan.terms.entry(LockId::new(n)).or_default();
         (terms.class, terms.mechanism, terms.address) = (lock.class, lock.mechanism, lock.group.address.clone());
+        terms.copied =
+            lock.group.scratch.iter().flatten().filter(|_| lock.mechanism == model::hardening::Mechanism::Copies).cloned().collect();
     }
     let repaired = repairs(locks).flat_map(|lock| &lock.group.candidates).map(|&n| &candidates[n]);
     plan.unexplained_failures = u32::try_from(unexplained_failures(context, repaired)).unwrap_or(u32::MAX);

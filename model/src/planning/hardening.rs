@@ -47,6 +47,9 @@ pub struct Terms {
     pub mechanism: Mechanism,
     /// What each listed access of a keyed lock takes. Without one, it locks the accessed address, or keeps the mutexes that it holds.
     pub address: Option<Address>,
+    /// The static variables of [`Mechanism::Copies`], named as in `program::Place`.
+    #[doc(hidden)]
+    pub copied: Vec<String>,
 }
 
 /// Whether a lock may pause.
@@ -71,6 +74,9 @@ pub enum Mechanism {
     Lock,
     /// Each of its regions is one atomic instruction.
     Atomic,
+    /// Once two threads have met in its functions, each thread uses its own copy of some static variables. The gate explores it as a lock.
+    #[doc(hidden)]
+    Copies,
 }
 
 impl Hardening {
@@ -90,6 +96,13 @@ impl Hardening {
     #[must_use]
     pub fn address(&self, lock: LockId) -> Option<&Address> {
         self.terms.get(&lock)?.address.as_ref()
+    }
+
+    /// The variables that are copied in the place of a lock.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn copied(&self, lock: LockId) -> &[String] {
+        self.terms.get(&lock).filter(|terms| terms.mechanism == Mechanism::Copies).map_or(&[], |terms| &terms.copied)
     }
 
     /// The enabled locks of one class.
@@ -187,6 +200,8 @@ struct Entry {
     #[serde(default, skip_serializing_if = "is_default")]
     address: Option<Address>,
     #[serde(default, skip_serializing_if = "is_default")]
+    copied: Vec<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     resumes: bool,
     #[serde(default)]
     cost: u64,
@@ -207,7 +222,8 @@ impl From<File> for Hardening {
         let mut terms = BTreeMap::new();
         let lock = |entry: Entry| {
             let Entry { id, enabled, variable, by, resumes, cost, predicted_ns, pair, access, operation, order, .. } = entry;
-            let own = Terms { class: entry.class.unwrap_or_default(), mechanism: entry.mechanism, address: entry.address };
+            let own =
+                Terms { class: entry.class.unwrap_or_default(), mechanism: entry.mechanism, address: entry.address, copied: entry.copied };
             terms.extend((!is_default(&own)).then_some((id, own)));
             let enabled = enabled.unwrap_or(true);
             Lock { id, enabled, variable, by, resumes, cost, predicted_ns, pairs: pair, accesses: access, operations: operation, order }
@@ -224,10 +240,26 @@ impl From<Hardening> for File {
     fn from(Hardening { plan, max_overhead, unexplained_failures, mut terms, memory_orders: memory_order }: Hardening) -> Self {
         let Repair { schema, build, blocking, endings, baseline_ns, fixed_ns, shares: share, locks, refused, savings: saving } = plan;
         let entry = |Lock { id, enabled, variable, by, resumes, cost, predicted_ns, pairs, accesses, operations, order }| {
-            let Terms { class, mechanism, address } = terms.remove(&id).unwrap_or_default();
+            let Terms { class, mechanism, address, copied } = terms.remove(&id).unwrap_or_default();
             let (enabled, class) = (Some(enabled), (schema >= HARDENING_SCHEMA || class != Class::Repair).then_some(class));
             let (pair, access, operation) = (pairs, accesses, operations);
-            Entry { id, enabled, class, variable, by, mechanism, address, resumes, cost, predicted_ns, pair, access, operation, order }
+            Entry {
+                id,
+                enabled,
+                class,
+                variable,
+                by,
+                mechanism,
+                address,
+                copied,
+                resumes,
+                cost,
+                predicted_ns,
+                pair,
+                access,
+                operation,
+                order,
+            }
         };
         let lock = locks.into_iter().map(entry).collect();
         Self {

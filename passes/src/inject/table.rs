@@ -114,10 +114,10 @@ fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>
 }
 
 pub(super) fn need(plan: &Hardening, lock: &Lock, scoped: &BTreeSet<LockId>) -> Need {
-    let is_atomic = plan.mechanism(lock.id) == Mechanism::Atomic && plan.class(lock.id) == Class::Repair;
+    let is_lock_free = plan.mechanism(lock.id) != Mechanism::Lock && plan.class(lock.id) == Class::Repair;
     let is_merged = joins_sections(plan, lock) && !scoped.contains(&lock.id);
     match lock.by {
-        _ if !lock.enabled || lock.operations.is_empty() || is_atomic || is_merged => Need::Nothing,
+        _ if !lock.enabled || lock.operations.is_empty() || is_lock_free || is_merged => Need::Nothing,
         Key::Mutex => Need::Calls,
         Key::Type | Key::Object => Need::Waits,
     }

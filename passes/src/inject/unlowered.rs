@@ -1,4 +1,4 @@
-//! Which locks of a plan a unit cannot give their mechanism: an atomic instruction, or the address that they name.
+//! Which locks of a plan a unit cannot give their mechanism: an atomic instruction, copies, or the address that they name.
 
 use std::collections::BTreeMap;
 
@@ -8,6 +8,7 @@ use model::repair::Lock;
 
 use super::address::find;
 use super::atomics::Atomics;
+use super::copies;
 use crate::PassError;
 use crate::extract;
 use crate::llvm::with_module;
@@ -18,6 +19,9 @@ pub(crate) fn unlowered(bitcode: &[u8], plan: &Hardening) -> Result<Unlowered, P
         let bodies = extract::bodies(module)?;
         let by_key: BTreeMap<_, _> = bodies.iter().map(|body| (body.key, body)).collect();
         let fault = |lock: &Lock| {
+            if plan.mechanism(lock.id) == Mechanism::Copies {
+                return Some((lock.id, copies::variables(module, plan, lock).err()?));
+            }
             let (body, why) = match plan.address(lock.id) {
                 _ if plan.mechanism(lock.id) == Mechanism::Atomic => {
                     bodies.iter().find_map(|body| Some((body, Atomics::default().add(body, lock, plan).err()?.to_owned())))?

@@ -1,17 +1,20 @@
-//! Wraps calls so that the gate can repeat them in a second thread (`overlap.cpp`).
+//! Wraps calls so that the gate can repeat them in a second thread (`overlap.cpp`), and gives calls that overlap their own variables (`copies.cpp`).
 //!
 //! Calls are marked first and wrapped last, since hooks and locks may replace a call by an invoke.
 
 use inkwell::llvm_sys::prelude::{LLVMModuleRef, LLVMValueRef};
-use model::ids::SiteKey;
+use model::ids::{LockId, SiteKey};
 use model::overlap::MOST_OPERANDS;
 
-use super::handles::Instruction;
 use super::module::Module;
+use super::{Function, Instruction, Value};
 
 unsafe extern "C" {
     fn atomfix_mark_call(call: LLVMValueRef, key: u64);
     fn atomfix_wrap_marked_calls(module: LLVMModuleRef, most_operands: u32);
+    fn atomfix_copyable_bytes(value: LLVMValueRef) -> u64;
+    fn atomfix_copy_for_threads(variable: LLVMValueRef, lock: u32);
+    fn atomfix_detect_overlap(function: LLVMValueRef, lock: u32);
 }
 
 impl Instruction<'_> {
@@ -26,5 +29,25 @@ impl Module<'_> {
     pub(crate) fn wrap_marked_calls(self) {
         let most = u32::try_from(MOST_OPERANDS).expect("a small number");
         llvm!(atomfix_wrap_marked_calls(self.raw, most));
+    }
+}
+
+impl Value<'_> {
+    /// Its size, if it is a static variable that only code refers to.
+    pub(crate) fn copyable_bytes(self) -> Option<u64> {
+        Some(llvm!(atomfix_copyable_bytes(self.raw))).filter(|&bytes| bytes > 0)
+    }
+
+    /// Threads use their own copies of such a variable once [`Function::detect_overlap`] has seen two meet.
+    pub(crate) fn copy_for_threads(self, lock: LockId) {
+        assert!(self.copyable_bytes().is_some(), "only static variables are copied");
+        llvm!(atomfix_copy_for_threads(self.raw, lock.0));
+    }
+}
+
+impl Function<'_> {
+    pub(crate) fn detect_overlap(self, lock: LockId) {
+        assert!(self.is_defined(), "only bodies are changed");
+        llvm!(atomfix_detect_overlap(Value::from(self).raw, lock.0));
     }
 }

@@ -7,7 +7,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
-.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-shipped-real bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -92,6 +92,10 @@ bench-planted: build
 # Planted bugs under load, in files that were hardened by their packages' own tests. PROGRAMS="libuv memcached" selects among them.
 bench-shipped: build
 	"$(RELEASE)/atomfix-bench" shipped --held-out $(PROGRAMS)
+
+# The same for real bugs that Debian's packages still have.
+bench-shipped-real: build
+	"$(RELEASE)/atomfix-bench" shipped-real $(PROGRAMS)
 
 # Bugs in programs on prebuilt libraries. Without PYTHON, a free-threaded one with pytest, it needs micromamba to install one.
 PYTHON ?= target/tmp/python/bin/python

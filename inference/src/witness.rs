@@ -10,6 +10,8 @@ pub struct Witness {
     pub data: Vec<SiteKey>,
     /// Whether no mutex of the program will do.
     pub needs_lock: bool,
+    /// Its data, if those are only static variables that carry nothing from one call to the next.
+    pub scratch: Vec<String>,
 }
 
 /// One use, in the innermost function that has all of it.

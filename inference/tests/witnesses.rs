@@ -32,7 +32,7 @@ fn sequential(case: &Case) -> Observations {
 /// The class of each lock, with the worst tier of its pairs.
 fn locks(case: &Case, observations: &Observations, options: &Options, witnessed: &[SiteKey], tentative: &[Constraint]) -> Vec<String> {
     let party = |&site: &SiteKey| Party { sites: vec![site], writes: true, is_at_fault: true, ..Party::default() };
-    let witness = Witness { parties: witnessed.iter().map(party).collect(), data: witnessed.to_vec(), needs_lock: false };
+    let witness = Witness { parties: witnessed.iter().map(party).collect(), data: witnessed.to_vec(), ..Witness::default() };
     let witnesses = Vec::from_iter((!witnessed.is_empty()).then_some(witness));
     let mut target = Target::new(decide::NOWHERE, MutexCalls::Seen);
     (target.witnesses, target.tentative) = (&witnesses, tentative);

@@ -304,3 +304,132 @@ fn a_repair_covers_an_exported_callee_that_makes_all_the_writes() {
     let test = "void *make(void); int use(void *), bump_low(void *); int main(void) { void *b = make(); use(b), bump_low(b); }";
     written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): implicated", "(bump): implicated"]);
 }
+
+#[test]
+fn a_runner_that_needs_a_report_from_each_child_is_followed() {
+    let cases =
+        ["use(b)", "peek(b), clear(b)"].map(|case| format!("if (!fork()) {case}, exit(7); if (wait(&end), end != 7 << 8) exit(2);"));
+    with_boxes(&format!("int end, fork(void), wait(int *); {}", cases.concat())).shell(OVERLAP).has(1, &["beside peek ("]);
+}
+
+#[test]
+fn two_constructors_make_two_objects() {
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "pipe.h",
+        "#include <deque>\n#include <mutex>
+struct Pipe { std::mutex m; std::deque<int> all; Pipe() {} void put() { std::lock_guard<std::mutex> hold(m); all.push_back(1); } };
+struct Named { int id; Named() { static int next; id = ++next; } };",
+    );
+    sandbox.write("test.cpp", "#include \"pipe.h\"\nint main() { Pipe pipe; pipe.put(); Named named; }\n");
+    let said = sandbox.shell(&format!("mkdir build; atomfix c++ -g -O2 test.cpp -o build/test; {OVERLAP}"));
+    assert!(!said.has(1, &["beside Named::Named ("]).out.contains("Pipe::Pipe"));
+}
+
+const ECHO: &str = "static char digits[12];
+int echo(int n) { if (n >= 0) sprintf(digits, \"%d\", n); return atoi(digits); }";
+const COPIES: &str = "by a copy for each thread";
+
+#[test]
+fn a_scratch_variable_is_shared_until_two_threads_meet_and_then_copied() {
+    let sandbox = written(ECHO, "int echo(int); int main(void) { return echo(7) != 7; }");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", COPIES]);
+    sandbox.write(
+        "load.c",
+        "#include <assert.h>\n#include <pthread.h>\nint echo(int);
+static void *work(void *own) { for (int i = 0; i < 300000; i++) assert(echo((long)own) == (long)own); return 0; }
+int main(void) { pthread_t t; pthread_create(&t, 0, work, (void *)11), pthread_join(t, 0); assert(echo(-1) == 11);
+pthread_create(&t, 0, work, (void *)222), work((void *)3333), pthread_join(t, 0); }",
+    );
+    sandbox.shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
+    let edit = "atomfix infer build/libpart.so; sed s/digits@/other@/ build/libpart.so.atomfix/plan.toml > edited.toml";
+    sandbox.shell(&format!("{edit}; {HARDEN} --plan edited.toml 2>&1")).has(2, &["cannot use copies: other@lib.c is no static variable"]);
+}
+
+#[test]
+fn a_variable_that_may_carry_a_value_or_is_large_gets_a_lock() {
+    let library = format!("{ECHO}\nvoid fill(int *out, int n) {{ *out = echo(n); }}");
+    let others = ["int last(void) { return atoi(digits); }", "char *exported = digits;"].map(|more| (format!("{library}\n{more}"), ""));
+    for (library, more) in [(library.replace("[12]", "[5000]"), ""), (library, "fill(&n, -1);")].into_iter().chain(others) {
+        let sandbox = written(&library, &format!("void fill(int *, int); int main(void) {{ int n; fill(&n, 7); {more} }}"));
+        assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES), "{library}");
+    }
+}
+
+#[test]
+fn the_repair_of_a_lazy_initialization_leaves_the_later_uses_alone() {
+    let library = "static int ready, table[2]; static void prepare(void) { if (!ready) ready = 1, table[0] = 3, table[1] = 4; }
+int look_up(int *out) { prepare(); return *out = table[0] + table[1]; }";
+    let sandbox = written(library, "int look_up(int *); int main(void) { int n; return look_up(&n) != 7; }");
+    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(prepare): implicated"]);
+    assert!(!said.out.contains("(look_up): implicated"), "{}", said.out);
+}
+
+#[test]
+fn stores_to_one_flag_need_no_pair() {
+    let library = "int used; void touch(int *own) { used = 1, *own = 0, used = 1; }";
+    written(library, "void touch(int *); int main(void) { int n; touch(&n); }")
+        .shell(PROFILE)
+        .has(0, &["0 pairs overlapped among 1 traced call\n"]);
+}
+
+#[test]
+fn each_thread_has_its_own_errno() {
+    let library = format!("#include <errno.h>\n{}", ECHO.replace("if (n >= 0)", "if (errno = 0, strtol(\"1\", 0, n) && !errno)"));
+    written(&library, "int echo(int); int main(void) { return echo(7) != 7; }").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[COPIES]);
+}
+
+#[test]
+fn a_race_on_a_value_that_never_changes_is_harmless() {
+    let library = "static volatile int white; int mix(int *own) { white = 5; return *own += white; }";
+    written(library, "int mix(int *); int main(void) { int n = 0, m = 1; mix(&n), mix(&m); }").shell(OVERLAP).has(0, &["PASS"]);
+}
+
+#[test]
+fn a_test_is_told_from_its_library_whatever_its_files_are_called() {
+    for (start, name) in [("", "lib.c"), ("#line 1 \"cases.template\"", "test.c")] {
+        let sandbox = library("trip", "");
+        let build = format!(
+            "mkdir tool; cd tool; (echo '{start}'; cat ../test.c) > {name}; atomfix cc -g -O2 {name} -o ../build/test -L../build -lpart -Wl,-rpath,$PWD/../build"
+        );
+        sandbox.shell(&format!("({build}); {PROFILE}; {HARDEN}")).has(0, &["beside trip_advance (", "1 repair, always on"]);
+    }
+}
+
+#[test]
+fn calls_with_only_temporary_objects_may_overlap() {
+    let library =
+        "static int serial; int weigh(const char *text) { char *own = strdup(text); int n = *own + ++serial; free(own); return n; }";
+    written(library, "int weigh(const char *); int main(void) { weigh(\"a\"); }").shell(OVERLAP).has(1, &["the library's static data"]);
+}
+
+#[test]
+fn a_case_after_a_long_one_is_tried_by_itself() {
+    let sandbox = with_boxes("");
+    let test = "#include <gtest/gtest.h>\nextern \"C\" { void *make(), clear(void *); int peek(void *), use(void *); }
+TEST(Box, Long) { void *b = make(); for (int i = 0; i < 60000; i++) use(b); }
+TEST(Box, Short) { void *b = make(); peek(b), clear(b); }";
+    sandbox.write("cases.cpp", test);
+    let build = "atomfix c++ -g cases.cpp -o build/test -Lbuild -lpart -Wl,-rpath,$PWD/build -lgtest_main -lgtest";
+    sandbox.shell(&format!("{build}; {PROFILE}")).has(0, &["1 test not traced to the end", "beside peek ("]);
+}
+
+#[test]
+fn a_use_of_a_large_block_that_was_just_freed_replays() {
+    let library = "static pthread_mutex_t m; static int *volatile table, turns;
+void load(void) { pthread_mutex_lock(&m); turns++; int *new = calloc(1, 20000); free(table), table = new; pthread_mutex_unlock(&m); }
+int level(void) { return table[2000]; }";
+    written(library, "void load(void); int level(void); int main(void) { load(), level(), load(); }")
+        .shell(OVERLAP)
+        .has(1, &["use-after-free"]);
+}
+
+#[test]
+fn a_schedule_replays_in_which_a_thread_asks_about_a_file_before_it_opens_one() {
+    let library = format!(
+        "#include <unistd.h>\n{ACCESSORS}\nint next(void) {{ access(\"lib.c\", R_OK); add(); fclose(fopen(\"lib.c\", \"r\")); return get(); }}"
+    );
+    let sandbox = written(&library, "int next(void); int main(void) { return next() != 1; }");
+    sandbox.shell(OVERLAP).has(1, &["neither serial order gives"]);
+    sandbox.shell("atomfix replay build/test.atomfix/overlap/*/*.schedule").has(1, &["the same failure as recorded"]);
+}

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use capture::cache::Cache;
-use model::ids::SiteKey;
+use model::ids::{FunctionKey, SiteKey};
 use model::operation::is_standard_library;
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 
@@ -42,6 +42,8 @@ pub(crate) struct Boundary {
 #[derive(Default)]
 pub(crate) struct Objects {
     modules: BTreeSet<String>,
+    /// Their functions. A library may have a module of the same name.
+    functions: BTreeSet<FunctionKey>,
     has_shared_library: bool,
     has_archive: bool,
 }
@@ -52,6 +54,7 @@ impl Objects {
         let modules = units::extract(&Vec::from_iter(own.clone().filter(|unit| !unit.is_in_archive())), cache)?;
         Ok(Self {
             has_archive: own.count() > modules.len(),
+            functions: modules.iter().flat_map(|module| &module.functions).map(|function| function.key).collect(),
             modules: modules.into_iter().map(|module| module.name).collect(),
             has_shared_library: linked.iter().any(Linked::is_library),
         })
@@ -107,7 +110,7 @@ impl Boundary {
     }
 
     fn by_files(&self, program: &Program, objects: &Objects) -> Vec<Role> {
-        let has_archive = objects.has_archive;
+        let (has_archive, linked) = (objects.has_archive, &objects.functions);
         let (has_shared_library, objects) = (objects.has_shared_library, BTreeSet::from_iter(objects.modules.iter().map(String::as_str)));
         let functions = &program.functions;
         let is_primary = |function: &Function| !is_in_header(function);
@@ -122,15 +125,25 @@ impl Boundary {
         let tests = &functions.iter().filter(starts).map(|function| &*function.module).collect() & &objects;
         let tests = if tests.is_empty() || has_shared_library { &objects } else { &tests };
         // A runner may include the sources of its cases. Without a library, an included source is rather the code under test.
-        let is_included = |own: &Function| has_shared_library && Path::new(file(own)).extension() == Path::new(&own.module).extension();
-        let is_test = |function: &Function| (is_primary(function) || is_included(function)) && tests.contains(&*function.module);
+        // A generated one may name its templates by `#line`. No header defines an external function of C.
+        let is_external = |own: &&Function| linked.contains(&own.key) && !own.local && !own.name.starts_with("_Z") && !is_installed(own);
+        let sources: BTreeSet<&str> = functions.iter().filter(|own| !is_primary(own)).filter(is_external).map(file).collect();
+        let is_included = |own: &Function| {
+            has_shared_library && (sources.contains(file(own)) || Path::new(file(own)).extension() == Path::new(&own.module).extension())
+        };
+        let is_test = |function: &Function| {
+            (is_primary(function) || is_included(function)) && tests.contains(&*function.module) && linked.contains(&function.key)
+        };
         let folders: BTreeSet<_> = functions.iter().filter(|function| is_test(function)).map(folder).collect();
-        let is_beside = |function: &Function| objects.contains(&*function.module) && folders.contains(&folder(function));
+        let is_beside = |function: &Function| {
+            linked.contains(&function.key) && objects.contains(&*function.module) && folders.contains(&folder(function))
+        };
         let has_others = functions.iter().any(|own| !is_beside(own) && !is_installed(own) && !is_standard_library(&own.name));
         // A runner may reach its cases through a table.
         let is_listed = |own: &Function| has_archive && is_primary(own) && objects.contains(&*own.module) && !called.contains(&*own.module);
         let role = |function: &Function| match () {
             () if is_standard_library(&function.name) => Role::Standard,
+            () if !linked.contains(&function.key) => Role::Library,
             () if is_test(function) || is_listed(function) || (has_others && is_beside(function)) => Role::Test,
             () if is_primary(function) && objects.contains(&*function.module) => Role::Program,
             () => Role::Library,

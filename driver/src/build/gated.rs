@@ -71,6 +71,22 @@ impl Gated {
     }
 }
 
+/// Builds that are removed when this is dropped.
+#[derive(Default)]
+pub(crate) struct Temporary(Vec<std::sync::Arc<Gated>>);
+
+impl Temporary {
+    pub(crate) fn add(&mut self, gated: &std::sync::Arc<Gated>) {
+        self.0.push(gated.clone());
+    }
+}
+
+impl Drop for Temporary {
+    fn drop(&mut self) {
+        self.0.iter().for_each(|gated| gated.remove());
+    }
+}
+
 impl Subject {
     /// Opens a program that was built or hardened by atomfix, or such a library whose arguments are the command of its host.
     pub(crate) fn open(program: &Path, arguments: &[OsString], observer: Observer<'_>) -> Result<Self, Failure> {

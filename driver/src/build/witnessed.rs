@@ -7,7 +7,8 @@ use std::path::PathBuf;
 
 use inference::witness::{Party, Witness};
 use model::ids::SiteKey;
-use model::program::{Function, Program};
+use model::pointer::Flow;
+use model::program::{Function, Node, Place, Program};
 
 use super::boundary::{Boundary, Objects, is_in_header};
 use super::names::plain_name;
@@ -50,9 +51,28 @@ pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'
         });
         let parties: Vec<Party> = parties.filter(|party| !party.sites.is_empty()).collect();
         let data = stored.data.iter().flat_map(find).collect();
-        parties.iter().any(|party| party.is_at_fault).then_some(Witness { parties, data, needs_lock: stored.needs_lock })
+        // A function that the witness has not run may carry a value in the variable.
+        let is_known = |name: &String| {
+            users(program, name).all(|user| user.nodes.iter().any(|node| node.site.is_some_and(|site| stored.data.contains(&site))))
+        };
+        let is_same = stored.scratch.iter().all(|name| is_known(name) && users(program, name).next().is_some());
+        let scratch = if is_same { stored.scratch.clone() } else { Vec::new() };
+        parties.iter().any(|party| party.is_at_fault).then_some(Witness { parties, data, needs_lock: stored.needs_lock, scratch })
     };
     stored.into_iter().filter_map(locate).collect()
+}
+
+/// The global that a place lies in.
+pub(crate) fn global(place: &Place) -> Option<&String> {
+    if let Place::Global { name, .. } | Place::GlobalElement { name, .. } = place { Some(name) } else { None }
+}
+
+/// The functions that access a global or take its address.
+fn users<'p>(program: &'p Program, wanted: &'p String) -> impl Iterator<Item = &'p Function> {
+    program.functions.iter().filter(move |function| {
+        function.nodes.iter().flat_map(Node::accesses).any(|access| global(&access.place) == Some(wanted))
+            || function.pointers.flows.iter().any(|flow| matches!(flow, Flow::Symbol { name, .. } if name == wanted))
+    })
 }
 
 pub(crate) fn program_name(linked: &Linked) -> String {

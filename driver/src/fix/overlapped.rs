@@ -1,7 +1,8 @@
 //! The last experiments of `profile`: it overlaps the calls of each profiled test, and stores the witnesses that a repair removes.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::ffi::OsString;
+use std::path::Path;
 use std::time::Duration;
 
 use explorer::target::surroundings::Surroundings;
@@ -16,14 +17,14 @@ use crate::build::boundary::is_installed;
 use crate::build::gated::Subject;
 use crate::check::exploration::without_preemption;
 use crate::check::runner::Runner;
-use crate::overlap::evidence::code::{Callers, Code};
+use crate::overlap::evidence::code::{Callers, Code, LastCode};
 use crate::overlap::evidence::trace::Run;
-use crate::overlap::stage::{Findings, Session, Unknown, share};
-use crate::overlap::surveyed::Test;
+use crate::overlap::stage::{Findings, Session, Unknown};
+use crate::overlap::surveyed::{Test, share};
 use crate::overlap::{Contract, Counts};
 use crate::profile::{LEAST_RUNS, Options, Profiled, Tally};
 use crate::project::Project;
-use crate::suite::Case;
+use crate::suite::{Case, Framework};
 
 /// The limits of the one run that shows how a program uses its threads.
 const LOOK: Duration = Duration::from_secs(1);
@@ -65,7 +66,7 @@ pub fn overlap_calls(
     })?;
     let callers = if options.tree { Callers::Any } else { Callers::ThisProgram };
     let (mut session, mut left) = (Session::new(callers, Unknown::Counted, 0, stop), time);
-    let mut last: Option<(PathBuf, Result<Code, Failure>)> = None;
+    let mut last = LastCode::default();
     let (total, jobs) = (tests.len(), std::thread::available_parallelism().map_or(1, usize::from));
     for (ended, Case { name, program, arguments, surroundings, .. }) in tests.into_iter().enumerate().take_while(|_| !stop()) {
         if left.is_zero() {
@@ -76,8 +77,7 @@ pub fn overlap_calls(
             let mut subject = surroundings.enter(|| Subject::open(&program, &arguments, &|_| ()))?;
             subject.project.shared = options.tree.then(|| project.cache());
             let test = Test { subject, arguments, surroundings, jobs };
-            last.take_if(|(path, _)| *path != program);
-            let code = last.get_or_insert_with(|| (program, Code::of(&test.subject))).1.as_ref().map_err(Clone::clone)?;
+            let code = last.of(&test.subject)?;
             if test.subject.plan.is_some() || !has_use(&test, code, callers, &profiled.tally, stop) {
                 return Ok(());
             }
@@ -87,7 +87,7 @@ pub fn overlap_calls(
             observer(Event::Testing { ended, tests: total });
             let time = share(left, total - ended);
             let conclude = &mut |findings: &Findings<'_>| repair(&project, findings).map(|repaired| done.findings.extend(repaired));
-            let (counts, spent) = session.explore(&test, code, time, conclude)?;
+            let (counts, spent) = session.explore((&test, &|| cases(&test, stop)), code, time, conclude)?;
             left = left.saturating_sub(spent);
             done.counts.add(counts);
             if counts == Counts::default() { Err(no_calls()) } else { Ok(()) }
@@ -99,6 +99,15 @@ pub fn overlap_calls(
     done.left =
         done.findings.iter().filter(|own| !own.is_repaired && own.witness.contract != Contract::Unknown).map(Finding::title).collect();
     Ok((done.counts != Counts::default() || !done.skipped.is_empty()).then_some(done))
+}
+
+fn cases(test: &Test, stop: fn() -> bool) -> Vec<Vec<OsString>> {
+    let whole = Case {
+        arguments: test.arguments.clone(),
+        ..Case::of_program(String::new(), test.subject.program.clone(), test.surroundings.clone())
+    };
+    let cases = Framework::of(&whole.program).map(|framework| framework.split(whole, stop)).filter(|cases| cases.len() > 1);
+    cases.into_iter().flatten().map(|case| case.arguments).collect()
 }
 
 fn no_calls() -> Failure {

@@ -16,7 +16,7 @@ use crate::build::witnessed::{located, program_name};
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
 use crate::infer;
-use crate::overlap::evidence::parties::parties;
+use crate::overlap::evidence::parties::entries;
 use crate::overlap::stage::Findings;
 use crate::overlap::trial::{Bench, Searched, Shown};
 use crate::overlap::{Contract, Witness};
@@ -51,18 +51,20 @@ impl Finding {
 /// `profiled` is the project that has the test's profile.
 pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<Finding>, Failure> {
     let (bench, mut done, mut open) = (&Bench { end: None, ..findings.bench.clone() }, Vec::new(), Vec::new());
-    let sources = Sources::of(&bench.subject, &|_| ());
+    let (sources, mut fallbacks) = (Sources::of(&bench.subject, &|_| ()), Vec::new());
     for (witness, shown) in &findings.found {
         let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
-        let entry = parties(findings.code, findings.survey, findings.candidates, (&shown.question.pair, &shown.controls));
-        let test_program = entry.test.map(|_| program_name(bench.subject.own()));
-        let entry =
-            StoredWitness { test_program, functions: witness.calls.clone().map(|call| call.function), failure: finding.title(), ..entry };
-        open.extend((witness.contract != Contract::Unknown).then_some((done.len(), entry)));
+        let mut own = entries(findings.code, findings.survey, findings.candidates, (&shown.question.pair, &shown.controls));
+        for entry in &mut own {
+            entry.test_program = entry.test.map(|_| program_name(bench.subject.own()));
+            (entry.functions, entry.failure) = (witness.calls.clone().map(|call| call.function), finding.title());
+        }
+        open.extend((witness.contract != Contract::Unknown).then_some((done.len(), own.remove(0))));
+        fallbacks.push(own.into_iter());
         done.push(finding);
     }
     let mut parts = if open.is_empty() { Vec::new() } else { parts(profiled, &bench.subject, &open)? };
-    // A witness that the program's mutex leaves gets a lock, and one that a lock leaves is given up. Either changes the plan for the others.
+    // A witness that its repair leaves gets the next dearer one, or is given up. Either changes the plan for the others.
     while !open.is_empty() && !(bench.limits.stop)() {
         let repaired = with_repairs(bench, &mut parts, &open)?;
         let passes =
@@ -81,7 +83,7 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
             }
             break;
         }
-        open.retain_mut(|(at, entry)| !left.contains(at) || !std::mem::replace(&mut entry.needs_lock, true));
+        open.retain_mut(|(at, entry)| !left.contains(at) || fallbacks[*at].next().map(|next| *entry = next).is_some());
     }
     Ok(done)
 }

@@ -1,7 +1,6 @@
 //! Overlaps the calls of tests with a patch. A pair that goes wrong is run without it too: what was clean before must be clean after.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 
 use judge::Concerned;
@@ -12,15 +11,23 @@ use super::evidence::candidates::{Candidate, candidate, candidates, path};
 use super::evidence::code::{Callers, Code};
 use super::evidence::contract::Contract;
 use super::stage::{BATCH, Witness};
-use super::surveyed::{Surveyed, Test};
+use super::surveyed::{Processes, Surveyed, Test};
 use super::trial::Answer;
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
-use crate::build::gated::{Gated, Subject};
+use crate::build::gated::{Subject, Temporary};
 
 /// So many pairs of one test are run, and so many of all.
 const MOST_OF_TEST: usize = 24;
 const MOST_PAIRS: usize = 96;
+
+/// Two calls that go wrong with a patch.
+pub(crate) struct Broken {
+    pub(crate) witness: Witness,
+    pub(crate) kind: FailureKind,
+    /// Whether they pass without it. Otherwise they got no result there.
+    pub(crate) was_clean: bool,
+}
 
 /// What the tests of one patch have shown.
 pub(crate) struct Comparison<'a> {
@@ -29,40 +36,71 @@ pub(crate) struct Comparison<'a> {
     stop: fn() -> bool,
     /// The paths of the pairs that were run.
     tried: BTreeSet<[u64; 2]>,
-    /// The patched builds, which are of no further use.
-    built: Vec<Arc<Gated>>,
+    built: Temporary,
     /// The pairs that pass with the patch, and those that got no result.
     pub(crate) clean: u64,
     pub(crate) open: usize,
+    /// The tests that were not traced to their end.
+    pub(crate) cut: usize,
     /// The allowed overlaps that go wrong in both versions, by their functions.
     pub(crate) left: BTreeMap<BTreeSet<String>, (Witness, FailureKind)>,
 }
 
 impl<'a> Comparison<'a> {
     pub(crate) fn new(concerned: &'a Concerned, seed: u64, stop: fn() -> bool) -> Self {
-        Self { concerned, seed, stop, tried: BTreeSet::new(), built: Vec::new(), clean: 0, open: 0, left: BTreeMap::new() }
+        Self {
+            concerned,
+            seed,
+            stop,
+            tried: BTreeSet::new(),
+            built: Temporary::default(),
+            cut: 0,
+            clean: 0,
+            open: 0,
+            left: BTreeMap::new(),
+        }
     }
 
-    /// Returns two calls of a patched test that go wrong only with the patch.
-    pub(crate) fn add(&mut self, test: Test, original: &Subject, time: Duration) -> Result<Option<(Witness, FailureKind)>, Failure> {
-        let (code, jobs) = (&Code::of(&test.subject)?, test.jobs);
-        let [changed, users] = [&self.concerned.changed, &self.concerned.users].map(|names| code.leading_to(names));
-        if !changed.iter().any(|&function| code.may_be_overlapped(function)) {
+    /// Returns two calls of a patched test that go wrong, and that were not seen to do so without the patch.
+    pub(crate) fn add(&mut self, test: &Test, code: &Code, original: &Subject, time: Duration) -> Result<Option<Broken>, Failure> {
+        let aims = [&self.concerned.changed, &self.concerned.users].map(|names| code.leading_to(names));
+        if !aims[0].iter().any(|&function| code.may_be_overlapped(function)) {
             return Ok(None);
         }
-        let Surveyed { bench, survey, promises, .. } = &test.clone().survey(code, 0, time, self.seed, self.stop)?;
-        self.built.push(Arc::clone(&bench.gated));
+        let (mut processes, mut left) = (Processes::of(test, code, &Vec::new), time);
+        while self.tried.len() < MOST_PAIRS
+            && let Some(surveyed) = processes.next(left, self.seed, self.stop).transpose()?
+        {
+            self.built.add(&surveyed.bench.gated);
+            if let Some(broken) = self.compare((&surveyed, code), &aims, Test { subject: original.clone(), ..test.clone() }, time)? {
+                return Ok(Some(broken));
+            }
+            left = left.saturating_sub(surveyed.begin.elapsed());
+        }
+        self.cut += usize::from(processes.is_cut());
+        Ok(None)
+    }
+
+    fn compare(
+        &mut self,
+        (Surveyed { bench, survey, promises, .. }, code): (&Surveyed, &Code),
+        [changed, users]: &[BTreeSet<FunctionId>; 2],
+        original: Test,
+        time: Duration,
+    ) -> Result<Option<Broken>, Failure> {
         let enters =
             |own: &Candidate<'_>, functions: &BTreeSet<FunctionId>| own.calls.iter().any(|call| functions.contains(&call.function));
-        let all = candidates(code, survey, promises, Callers::Any);
+        let (all, jobs) = (candidates(code, survey, promises, Callers::Any), original.jobs);
         let (first, others): (Vec<_>, Vec<_>) =
-            all.iter().filter(|own| !self.tried.contains(&own.calls.map(path))).partition(|own| enters(own, &changed));
-        let mut aimed = Vec::from_iter(first.into_iter().chain(others.into_iter().filter(|own| enters(own, &users))));
+            all.iter().filter(|own| !self.tried.contains(&own.calls.map(path))).partition(|own| enters(own, changed));
+        let mut aimed = Vec::from_iter(first.into_iter().chain(others.into_iter().filter(|own| enters(own, users))));
         self.open += aimed.drain(aimed.len().min(MOST_OF_TEST).min(MOST_PAIRS - self.tried.len())..).count();
         self.tried.extend(aimed.iter().map(|own| own.calls.map(path)));
         let before = std::cell::LazyCell::new(|| -> Result<_, Failure> {
-            let code = Code::of(original)?;
-            Ok((Test { subject: original.clone(), ..test }.survey(&code, 0, time, self.seed, self.stop)?, code))
+            let code = Code::of(&original.subject)?;
+            let mut surveyed = original.survey(&code, bench.child, time, self.seed, self.stop)?;
+            surveyed.bench.end = None;
+            Ok((surveyed, code))
         });
         let answered =
             aimed.chunks(BATCH).flat_map(|batch| batch.iter().zip(in_parallel(batch, jobs, |own| bench.answer(code, survey, own))));
@@ -70,11 +108,14 @@ impl<'a> Comparison<'a> {
             match answer {
                 Ok(Answer::Clean | Answer::Tolerated) => self.clean += 1,
                 Ok(Answer::Shown(shown)) => {
-                    let found = (Witness::of(code, pair, shown.contract), shown.explored.found.failures[0].kind);
-                    match without_patch(before.as_ref().map_err(Clone::clone)?, pair) {
-                        Some(true) => return Ok(Some(found)),
+                    let (witness, kind) = (Witness::of(code, pair, shown.contract), shown.explored.found.failures[0].kind);
+                    match before.as_ref().map_err(Clone::clone).and_then(|before| without_patch(before, pair)) {
+                        Ok(Answer::Clean) => return Ok(Some(Broken { witness, kind, was_clean: true })),
                         _ if shown.contract == Contract::Unknown => {}
-                        _ => drop(self.left.entry(found.0.calls.iter().map(|call| call.function.clone()).collect()).or_insert(found)),
+                        Ok(Answer::Undecided) | Err(_) => return Ok(Some(Broken { witness, kind, was_clean: false })),
+                        _ => drop(
+                            self.left.entry(witness.calls.iter().map(|call| call.function.clone()).collect()).or_insert((witness, kind)),
+                        ),
                     }
                 }
                 _ => self.open += 1,
@@ -84,15 +125,11 @@ impl<'a> Comparison<'a> {
     }
 }
 
-impl Drop for Comparison<'_> {
-    fn drop(&mut self) {
-        self.built.iter().for_each(|gated| gated.remove());
-    }
-}
-
-/// Whether the same pair is clean in the original; `None` if that has no such pair.
-fn without_patch((Surveyed { bench, survey, .. }, code): &(Surveyed, Code), patched: &Candidate<'_>) -> Option<bool> {
-    let mut same = candidate(code, survey, survey.calls_of(&patched.pair)?, None)?;
+/// Runs the same pair in the original.
+fn without_patch((Surveyed { bench, survey, .. }, code): &(Surveyed, Code), patched: &Candidate<'_>) -> Result<Answer, Failure> {
+    let Some(mut same) = survey.calls_of(&patched.pair).and_then(|calls| candidate(code, survey, calls, None)) else {
+        return Ok(Answer::Unrepeatable);
+    };
     (same.compares_results, same.is_static_only) = (patched.compares_results, patched.is_static_only);
-    Some(matches!(bench.answer(code, survey, &same), Ok(Answer::Clean)))
+    bench.answer(code, survey, &same)
 }

@@ -1,17 +1,17 @@
 //! Overlaps the calls of tests, one test after the other: a survey, and then its pairs until the time is over.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use model::ids::{FunctionId, FunctionKey, SiteKey, fnv1a};
 use model::overlap::Request;
 
-use super::evidence::candidates::{Candidate, candidates, path};
+use super::evidence::candidates::{Candidate, MOST_TRIES, candidates};
 use super::evidence::code::{Callers, Code};
 use super::evidence::contract::Contract;
 use super::evidence::survey::Survey;
-use super::surveyed::{Surveyed, Test};
+use super::surveyed::{Processes, Split, Surveyed, Test};
 use super::trial::{Answer, Bench, Shown};
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
@@ -77,8 +77,8 @@ pub(crate) struct Session {
     stop: fn() -> bool,
     /// The suspects that have a witness, and whether its contract is unknown.
     witnessed: BTreeSet<(FunctionKey, SiteKey, bool)>,
-    /// The paths of the pairs that earlier tests have found clean.
-    clean: BTreeSet<[u64; 2]>,
+    /// How many pairs with each signature were clean.
+    clean: BTreeMap<u64, usize>,
 }
 
 /// The result for one process of a test.
@@ -93,39 +93,40 @@ pub(crate) struct Findings<'s> {
 
 impl Session {
     pub(crate) fn new(callers: Callers, unknown: Unknown, seed: u64, stop: fn() -> bool) -> Self {
-        Self { callers, unknown, seed, stop, witnessed: BTreeSet::new(), clean: BTreeSet::new() }
+        Self { callers, unknown, seed, stop, witnessed: BTreeSet::new(), clean: BTreeMap::new() }
     }
 
     /// Builds a test, and overlaps its calls for this time. `conclude` gets the result of its first process, and of each that this forks.
     /// Returns what was tried, and the time without builds and conclusions.
     pub(crate) fn explore(
         &mut self,
-        test: &Test,
+        (test, split): (&Test, Split<'_>),
         code: &Code,
         time: Duration,
         conclude: &mut dyn FnMut(&Findings<'_>) -> Result<(), Failure>,
     ) -> Result<(Counts, Duration), Failure> {
-        let (mut all, mut spent, mut pending) = (Counts::default(), Duration::ZERO, 0..1);
-        while spent < time
-            && !(self.stop)()
-            && let Some(child) = pending.next()
-        {
-            let Surveyed { bench, survey, promises, begin, is_cut, children } =
-                &match test.clone().survey(code, child, share(time - spent, pending.len() + 1), self.seed, self.stop) {
-                    // It may need its parent, or start another program. The next ones are likely to do the same.
-                    Err(_) if child > 0 => return Ok((Counts { cut: 1, ..all }, spent)),
-                    surveyed => surveyed?,
-                };
-            pending.end += if child == 0 { *children } else { 0 };
+        let (mut all, mut spent, mut processes, mut obstacle) = (Counts::default(), Duration::ZERO, Processes::of(test, code, split), None);
+        loop {
+            let before = Instant::now();
+            let Surveyed { bench, survey, promises, begin, .. } = &match processes.next(time.saturating_sub(spent), self.seed, self.stop) {
+                None => break,
+                Some(Ok(surveyed)) => surveyed,
+                // A child may need its parent, or start another program.
+                Some(Err(failure)) => {
+                    (obstacle, spent) = (obstacle.or(Some(failure)), spent + before.elapsed());
+                    continue;
+                }
+            };
             let candidates = &candidates(code, survey, promises, self.callers);
-            let counts = Counts { calls: survey.calls.len(), cut: (*is_cut).into(), ..Counts::default() };
+            let counts = Counts { calls: survey.calls.len(), ..Counts::default() };
             let mut findings = Findings { bench, code, survey, candidates, found: Vec::new(), counts };
             self.try_pairs(&mut findings, test.jobs);
             spent += begin.elapsed();
             all.add(findings.counts);
             conclude(&findings)?;
         }
-        Ok((Counts { cut: (all.cut + pending.len()).min(1), ..all }, spent))
+        all.cut = (processes.is_cut() || obstacle.is_some()).into();
+        obstacle.filter(|_| all.calls == 0).map_or(Ok((all, spent)), Err)
     }
 
     fn try_pairs(&mut self, findings: &mut Findings<'_>, jobs: usize) {
@@ -138,11 +139,14 @@ impl Session {
         counts.unknown = left_out.len();
         let has_many = pending.len() > FEW_PAIRS;
         let is_lead = |own: &Candidate<'_>| has_many && own.suspects.iter().any(|&(function, site)| code.is_suspect(function, site));
+        let mut earlier = self.clean.clone();
         pending.sort_by_cached_key(|own| {
-            (own.contract == Contract::Unknown, self.clean.contains(&own.calls.map(path)), own.turn, !is_lead(own))
+            let alike = *earlier.entry(own.signature).and_modify(|count| *count += 1).or_insert(1);
+            (own.contract == Contract::Unknown, alike + own.turn, !is_lead(own))
         });
         while !pending.is_empty() && !(self.stop)() && bench.end.is_none_or(|end| Instant::now() < end) {
             pending.retain(|own| !own.suspects.iter().all(|suspect| self.witnessed.contains(&key(suspect, own.contract))));
+            pending.retain(|own| self.clean.get(&own.signature) < Some(&MOST_TRIES));
             let batch: Vec<_> = pending.drain(..BATCH.min(pending.len())).collect();
             for (candidate, answer) in batch.iter().zip(in_parallel(&batch, jobs, |candidate| bench.answer(code, survey, candidate))) {
                 match answer {
@@ -151,7 +155,7 @@ impl Session {
                     Ok(Answer::Undecided) | Err(_) => counts.undecided += 1,
                     Ok(Answer::Clean | Answer::Tolerated) => {
                         (counts.pairs, counts.clean) = (counts.pairs + 1, counts.clean + 1);
-                        self.clean.insert(candidate.calls.map(path));
+                        *self.clean.entry(candidate.signature).or_default() += 1;
                     }
                     Ok(Answer::Shown(shown)) => {
                         counts.pairs += 1;
@@ -169,11 +173,6 @@ impl Session {
         }
         counts.undecided += pending.len();
     }
-}
-
-/// The time for the next of so many tests. Most need far less than an equal share, so each may take several.
-pub(crate) fn share(left: Duration, tests: usize) -> Duration {
-    left / u32::try_from(tests.min(1 + tests.div_ceil(4)).max(1)).unwrap_or(u32::MAX)
 }
 
 impl Findings<'_> {

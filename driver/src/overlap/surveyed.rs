@@ -1,6 +1,7 @@
 //! Builds a test with its calls wrapped, and traces it once.
 
 use std::ffi::OsString;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -9,7 +10,7 @@ use explorer::target::machine::{Machine, Pace};
 use explorer::target::setup::Setup;
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
-use model::overlap::Request;
+use model::overlap::{Child, Request};
 
 use super::evidence::code::Code;
 use super::evidence::survey::Survey;
@@ -27,6 +28,9 @@ const SERIAL_STEPS: u64 = 500_000;
 /// The limit of each run of a pair. A survey may take half of its test's time if that is more.
 const LONGEST_RUN: Duration = Duration::from_secs(5);
 
+/// With less, a process would be surveyed and get no pair.
+const LEAST_SHARE: Duration = Duration::from_secs(2);
+
 /// A test to overlap.
 #[derive(Clone)]
 pub(crate) struct Test {
@@ -43,13 +47,71 @@ pub(super) struct Surveyed {
     /// When the build had ended.
     pub(super) begin: Instant,
     /// Whether the trace ends before the test.
-    pub(super) is_cut: bool,
-    pub(super) children: u32,
+    is_cut: bool,
+    children: u32,
+}
+
+/// Gives the arguments for each case of a test.
+pub(crate) type Split<'a> = &'a dyn Fn() -> Vec<Vec<OsString>>;
+
+/// Surveys a test's first process, and then each that this forks. If its trace is cut short, each of its cases follows by itself.
+pub(super) struct Processes<'t> {
+    test: &'t Test,
+    code: &'t Code,
+    split: Split<'t>,
+    cases: Vec<Vec<OsString>>,
+    pending: Range<u32>,
+    runs_earlier: bool,
+    /// Whether a trace has ended before its process.
+    is_cut: bool,
+}
+
+impl<'t> Processes<'t> {
+    pub(super) fn of(test: &'t Test, code: &'t Code, split: Split<'t>) -> Self {
+        Self { test, code, split, cases: Vec::new(), pending: 0..1, runs_earlier: false, is_cut: false }
+    }
+
+    /// The next one gets a share of the time that is left.
+    pub(super) fn next(&mut self, left: Duration, seed: u64, stop: fn() -> bool) -> Option<Result<Surveyed, Failure>> {
+        if left.is_zero() || stop() {
+            return None;
+        }
+        let (begin, time) = (Instant::now(), share(left, self.pending.len() + self.cases.len()).max(left.min(LEAST_SHARE)));
+        let Some(number) = self.pending.next() else {
+            let surveyed = Test { arguments: self.cases.pop()?, ..self.test.clone() }.survey(self.code, Child::default(), time, seed, stop);
+            return Some(surveyed.map(|surveyed| Surveyed { begin, ..surveyed }));
+        };
+        let survey = |runs_earlier| self.test.clone().survey(self.code, Child { number, runs_earlier }, time, seed, stop);
+        let mut surveyed = survey(self.runs_earlier);
+        if surveyed.is_err() && number > 1 && !self.runs_earlier {
+            surveyed = survey(true);
+            self.runs_earlier = surveyed.is_ok();
+        }
+        if let Ok(own) = &mut surveyed {
+            self.pending.end += if number == 0 { own.children } else { 0 };
+            self.is_cut |= own.is_cut;
+            if number == 0 && own.is_cut {
+                self.cases = (self.split)();
+                own.bench.end = if self.cases.is_empty() { own.bench.end } else { own.begin.checked_add(time / 2) };
+            }
+        }
+        Some(surveyed)
+    }
+
+    /// Whether some part of the test has not been traced.
+    pub(super) fn is_cut(&self) -> bool {
+        self.is_cut || !self.pending.is_empty()
+    }
+}
+
+/// The time for the next of so many tests. Most need far less than an equal share, so each may take several.
+pub(crate) fn share(left: Duration, tests: usize) -> Duration {
+    left / u32::try_from(tests.min(1 + tests.div_ceil(4)).max(1)).unwrap_or(u32::MAX)
 }
 
 impl Test {
-    /// The survey and all pairs together get this time. `child` is the number of a forked process, or 0.
-    pub(super) fn survey(self, code: &Code, child: u32, time: Duration, seed: u64, stop: fn() -> bool) -> Result<Surveyed, Failure> {
+    /// The survey and all pairs together get this time.
+    pub(super) fn survey(self, code: &Code, child: Child, time: Duration, seed: u64, stop: fn() -> bool) -> Result<Surveyed, Failure> {
         let Self { subject, arguments, surroundings, .. } = self;
         if !sandbox::is_on() {
             return Err(Failure::usage(

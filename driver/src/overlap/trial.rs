@@ -13,7 +13,7 @@ use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Explored, Limits};
 use model::ids::SiteKey;
-use model::overlap::{Order, Pair, Request};
+use model::overlap::{Child, Order, Pair, Request};
 use model::report::FailureKind;
 
 use super::evidence::candidates::Candidate;
@@ -54,8 +54,7 @@ pub(crate) struct Bench {
     pub(crate) end: Option<Instant>,
     /// See [`Pair::forks`].
     pub(crate) forks: bool,
-    /// See [`Pair::child`].
-    pub(crate) child: u32,
+    pub(crate) child: Child,
 }
 
 /// What to look for in the interleavings of a pair.
@@ -151,7 +150,7 @@ impl Bench {
         let accesses = orders.iter().flat_map(|meeting| &meeting.0).flat_map(|side| side.accesses());
         let writers = accesses.filter(|access| access.writes).map(|access| access.site).collect();
         let is_long = orders.iter().flat_map(|meeting| &meeting.0).any(|side| side.conflicts.len() > LONG_CALL);
-        let question = Question { pair, writers, harmful: harmful(&orders), is_races_only, steps, is_long };
+        let question = Question { pair, writers, harmful: harmful(&orders, &survey.constant), is_races_only, steps, is_long };
         let is_strict = compares == candidate.compares_results && orders.iter().flat_map(Meeting::unprotected).next().is_none();
         drop(orders);
         Ok(match self.search(&question, (!question.harmful.is_empty()).then_some(BESIDE_RACE))? {
@@ -171,14 +170,18 @@ impl Bench {
     fn search(&self, question: &Question, brief: Option<Duration>) -> Result<Searched, Failure> {
         self.run(&Request::Pair(question.pair.clone()), |runner| {
             let setup = |(name, executions): (Name, u64)| runner.setup().by(name).times(executions).cut_at(question.steps).unsimplified();
-            let (time, mut is_decided) = (brief.or(runner.limits.whole), false);
+            let (time, mut is_decided, mut has_doubt) = (brief.or(runner.limits.whole), false, false);
             // The gate revokes a hold of very many steps, and their schedule is slow to explain. A coarse one has few.
             let is_coarse = question.is_long && !question.harmful.is_empty();
             let detecting = Setup { races: true, ..if is_coarse { setup(RACE_SEARCH).with(Feature::Coarse) } else { setup(RACE_SEARCH) } };
             for search in SEARCHES.into_iter().filter(|_| !question.is_races_only && !is_coarse) {
                 let explored = runner.clone().lasting(time).search(&setup(search).until(End::FirstFailure))?;
                 if let Some(found) = explored.found.failures.iter().find(|found| is_failure(found)) {
-                    return replayed(runner, found.clone(), explored);
+                    match replayed(runner, found.clone(), explored)? {
+                        Searched::Undecided => has_doubt = true,
+                        failed => return Ok(failed),
+                    }
+                    continue;
                 }
                 is_decided |= has_ended(&explored);
                 if explored.is_exhaustive() || (explored.timed_out && brief.is_some()) {
@@ -200,7 +203,7 @@ impl Bench {
                     break;
                 }
             }
-            Ok(if is_decided { Searched::Clean } else { Searched::Undecided })
+            Ok(if is_decided && !has_doubt { Searched::Clean } else { Searched::Undecided })
         })
     }
 }

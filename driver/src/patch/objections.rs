@@ -94,7 +94,7 @@ impl<'a> Verifier<'a> {
         if let Some(refusal) = generated::check(judge, basis, ((runner, overlay), &first), conditions, (shown, lines))? {
             return Ok(Some(refusal));
         }
-        if let Some(refusal) = overlaps.check([&basis.subject, &runner.subject], conditions.arguments, &Surroundings::current()) {
+        if let Some(refusal) = overlaps.check([&basis.subject, &runner.subject], conditions.arguments, &Surroundings::current(), false) {
             return Ok(Some(refusal));
         }
         overlaps.conclude(shown);

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use explorer::strategy::config::Name;
@@ -28,7 +27,7 @@ use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::plain_run::PlainRun;
 use crate::base::wording::counted;
-use crate::build::gated::{Gated, Subject};
+use crate::build::gated::{Subject, Temporary};
 use crate::check::budget::Budget;
 use crate::check::exploration::{self, is_failure};
 use crate::check::parts::Joined;
@@ -53,16 +52,6 @@ type Builds<'a> = [Runner<'a>; 2];
 
 /// The original, with the functions that the patch changes in it.
 type Changed<'a> = (&'a Basis, &'a BTreeSet<String>);
-
-/// The patched builds of other programs, which are of no further use.
-#[derive(Default)]
-struct Made(Vec<Arc<Gated>>);
-
-impl Drop for Made {
-    fn drop(&mut self) {
-        self.0.iter().for_each(|gated| gated.remove());
-    }
-}
 
 /// Returns why a test refuses the patch, and adds all else to what was `shown`.
 pub(super) fn check(
@@ -89,7 +78,7 @@ fn run_all<'s>(
     let own = before.program.canonicalize().unwrap_or_default();
     let (mut programs, mut left) = (BTreeMap::<&Path, Option<Builds<'_>>>::new(), 0_usize);
     let (cases, mut searched) = (&suite.others, 0);
-    let mut made = Made::default();
+    let mut made = Temporary::default();
     for (number, case) in cases.iter().enumerate() {
         let is_own = case.program.canonicalize().is_ok_and(|program| program == own);
         let has_room = is_own || programs.contains_key(&*case.program) || programs.values().flatten().count() <= MOST_PROGRAMS;
@@ -102,7 +91,7 @@ fn run_all<'s>(
             let own = is_own.then(|| Runner::build(before.clone(), Build::Original, &[], conditions.limits, &|_| ())).transpose()?;
             match own.map_or_else(|| built(case, overlay, conditions.limits), |own| Ok(Some([own, patched.clone()]))) {
                 Ok(builds) => {
-                    made.0.extend(builds.iter().filter(|_| !is_own).map(|[_, patched]| Arc::clone(&patched.gated)));
+                    builds.iter().filter(|_| !is_own).for_each(|[_, patched]| made.add(&patched.gated));
                     programs.insert(&case.program, builds);
                 }
                 Err(why) => return Ok(Some(Refusal::new(Rule::OtherClients, format!("{why}, in the test {}", case.name)))),
@@ -143,7 +132,7 @@ fn run_all<'s>(
             shown.clients.push(Client::new(ClientKind::OtherTest, &case.name, explored.counts.schedules));
             let trace = || case.surroundings.enter(|| after.trace(&setup.times(1))).map(|(_, trace)| trace).unwrap_or_default();
             lines.add(&after.subject, std::iter::once_with(trace))?;
-            if let Some(refusal) = overlaps.check([&before.subject, &after.subject], &case.arguments, &case.surroundings) {
+            if let Some(refusal) = overlaps.check([&before.subject, &after.subject], &case.arguments, &case.surroundings, case.is_serial) {
                 return Ok(Some(refusal));
             }
         } else {
@@ -196,7 +185,8 @@ fn other_output(case: &Case, before: &Runner<'_>, overlay: &Overlay, explored: &
         .keys()
         .filter_map(|path| Some((path.clone(), format!("\n{}", decode(&std::fs::read(path).ok()?).trim_start_matches('\u{feff}')))));
     let [_, control] = is_stable.then(|| built(case, &shifted.collect(), before.limits))?.ok()??;
-    let _made = Made(vec![Arc::clone(&control.gated)]);
+    let mut made = Temporary::default();
+    made.add(&control.gated);
     let message = format!("changes what the test {} prints, which has one thread", case.name);
     (printed(&running(&control, case, &before.setup, before.budget()))? == original).then(|| Refusal::new(Rule::Behavior, message))
 }

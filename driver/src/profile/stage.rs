@@ -163,7 +163,12 @@ fn store(target: &Target, tally: &Tally, observer: Observer<'_>) -> Result<usize
         return Err(all_failed(&target.project, tally));
     }
     let what = format!("{}: the runs passed, but none recorded anything", target.project.name());
-    Err(Failure::usage(what, "check that the command really starts this program, and not a copy of it"))
+    let for_host = if target.shape == Shape::Tree {
+        "; if a prebuilt host such as Python loads a library, run `atomfix profile LIBRARY -- COMMAND`"
+    } else {
+        ""
+    };
+    Err(Failure::usage(what, format!("check that the command really starts this program, and not a copy of it{for_host}")))
 }
 
 fn all_failed(project: &Project, tally: &Tally) -> Failure {

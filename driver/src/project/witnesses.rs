@@ -24,6 +24,8 @@ pub(crate) struct StoredWitness {
     /// The name of that program's file, which outlasts an edit of the test.
     pub(crate) test_program: Option<String>,
     pub(crate) needs_lock: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) scratch: Vec<String>,
     pub(crate) data: BTreeSet<SiteKey>,
     #[serde(rename = "party")]
     pub(crate) parties: BTreeSet<StoredParty>,

@@ -1,6 +1,5 @@
 //! `test --overlap`: each test gets a further result for its overlapped calls, and each witness one of its own.
 
-use std::path::Path;
 use std::time::Duration;
 
 use model::overlap::Request;
@@ -15,24 +14,22 @@ use crate::build::gated::Subject;
 use crate::build::sources::Sources;
 use crate::check::explanation::explain::Depth;
 use crate::check::{conclusion, stage};
-use crate::overlap::evidence::code::{Callers, Code};
-use crate::overlap::stage::{Findings, Session, Unknown, share};
-use crate::overlap::surveyed::Test;
+use crate::overlap::evidence::code::{Callers, LastCode};
+use crate::overlap::stage::{Findings, Session, Unknown};
+use crate::overlap::surveyed::{Test, share};
 use crate::overlap::trial::{Bench, Shown};
 use crate::overlap::{Contract, Witness};
 
 /// Overlaps the calls of these tests for this time, not counting their builds.
 pub(super) fn explore(options: &Options, known: &Known, tests: &[(&Case, &Program)], mut left: Duration, record: &mut dyn FnMut(Outcome)) {
     let mut session = Session::new(Callers::Any, Unknown::Run, options.seed, options.stop);
-    let mut last: Option<(&Path, Result<Code, Failure>)> = None;
+    let mut last = LastCode::default();
     for (done, &(case, program)) in tests.iter().enumerate().take_while(|_| !(options.stop)()) {
         let whole = &Case { name: format!("{} (overlapped)", case.name), ..case.clone() };
         if left.is_zero() {
             record(Outcome::new(whole, Status::Inconclusive, "the time ran out; raise --timeout"));
             continue;
         }
-        last.take_if(|(path, _)| *path != case.program);
-        let (_, code) = last.get_or_insert_with(|| (&case.program, Code::of(&program.subject)));
         let (mut surroundings, jobs) = (case.surroundings.clone(), if case.is_serial { 1 } else { options.jobs });
         surroundings.sites.clone_from(&program.sites);
         let test = Test { subject: Subject::clone(&program.subject), arguments: case.arguments.clone(), surroundings, jobs };
@@ -45,7 +42,7 @@ pub(super) fn explore(options: &Options, known: &Known, tests: &[(&Case, &Progra
             }
             Ok(())
         };
-        let explored = code.as_ref().map_err(Clone::clone).and_then(|code| session.explore(&test, code, time, conclude));
+        let explored = last.of(&program.subject).and_then(|code| session.explore((&test, &Vec::new), code, time, conclude));
         let outcome = explored.map(|(counts, time)| {
             left = left.saturating_sub(time);
             let status = match () {

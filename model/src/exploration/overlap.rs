@@ -32,13 +32,21 @@ pub struct CallId {
     pub number: u32,
 }
 
+/// The process of a test that is followed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Child {
+    /// Among the test's forks, from 1. 0 is the test itself.
+    pub number: u32,
+    /// Whether the children before it run, for a runner that needs their reports. Otherwise they exit at once.
+    pub runs_earlier: bool,
+}
+
 /// What the gate is to do with a test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
     /// Run it unchanged, and trace a sample of its calls.
     Survey {
-        /// See [`Pair::child`].
-        child: u32,
+        child: Child,
     },
     Pair(Pair),
 }
@@ -48,8 +56,7 @@ pub enum Request {
 pub struct Pair {
     pub at: CallId,
     pub repeated: CallId,
-    /// The test is followed into the child of its `fork` with this number, from 1. Earlier children exit at once. 0 is the test itself.
-    pub child: u32,
+    pub child: Child,
     /// The operands of the repeated call that point to a private copy, each with its size.
     pub arguments: Vec<(u32, u32)>,
     /// Heap blocks that these copies point to, and that are copied with them.
@@ -145,14 +152,14 @@ impl Pair {
     /// Two overlapped calls with no copies and no later calls.
     #[must_use]
     pub fn new(at: CallId, repeated: CallId) -> Self {
-        let (arguments, blocks, outcomes) = Default::default();
-        Self { at, repeated, child: 0, arguments, blocks, object: None, forks: false, order: Order::Overlapped, later: 0, outcomes }
+        let (child, arguments, blocks, outcomes) = Default::default();
+        Self { at, repeated, child, arguments, blocks, object: None, forks: false, order: Order::Overlapped, later: 0, outcomes }
     }
 }
 
 impl Request {
     #[must_use]
-    pub fn child(&self) -> u32 {
+    pub fn child(&self) -> Child {
         let (Self::Survey { child } | Self::Pair(Pair { child, .. })) = self;
         *child
     }
@@ -162,7 +169,8 @@ impl Request {
     pub fn read(argument: &str) -> Option<Self> {
         let text = argument.strip_prefix(ARGUMENT)?.strip_prefix(VERSION)?.strip_prefix(',')?;
         let (child, text) = text.strip_prefix("child=").map_or(Some(("0", text)), |rest| rest.split_once(','))?;
-        let child = u32::from_str_radix(child, 16).ok()?;
+        let (runs_earlier, text) = text.strip_prefix("earlier,").map_or((false, text), |rest| (true, rest));
+        let child = Child { number: u32::from_str_radix(child, 16).ok()?, runs_earlier };
         if text == "survey" {
             return Some(Self::Survey { child });
         }
@@ -193,8 +201,8 @@ impl Request {
 impl fmt::Display for Request {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{ARGUMENT}{VERSION},")?;
-        if self.child() > 0 {
-            write!(f, "child={:x},", self.child())?;
+        if let Child { number: number @ 1.., runs_earlier } = self.child() {
+            write!(f, "child={number:x},{}", if runs_earlier { "earlier," } else { "" })?;
         }
         let Self::Pair(Pair { at, repeated, arguments, blocks, object, forks, order, later, outcomes, .. }) = self else {
             return f.write_str("survey");
@@ -219,7 +227,9 @@ mod tests {
     #[test]
     fn a_request_reads_back_and_other_text_is_refused() {
         let pair = "--atomfix-overlap=1,at=00112233445566aa.2,repeat=00112233445566bb.11,argument=2.20,block=2010.8,object=1.2,forks,after,later=5,outcome=9f";
-        for text in [pair, "--atomfix-overlap=1,survey", "--atomfix-overlap=1,child=1f,survey"] {
+        for text in
+            [pair, "--atomfix-overlap=1,survey", "--atomfix-overlap=1,child=1f,survey", "--atomfix-overlap=1,child=2,earlier,survey"]
+        {
             assert_eq!(Request::read(text).unwrap().to_string(), text);
         }
         for text in ["--atomfix-overlap=2,survey", "--atomfix-overlap=1,at=1.1", &(pair.to_string() + ",more"), "survey"] {

@@ -17,8 +17,8 @@ use crate::project::promises::Promises;
 
 /// So many calls that took one path through a function are looked at, and so many earlier paths of each function are repeated.
 const ALIKE: usize = 3;
-/// So many pairs are tried for two functions.
-const MOST_TRIES: usize = 8;
+/// So many pairs are tried for two functions, and so many with the same conflicts.
+pub(crate) const MOST_TRIES: usize = 8;
 /// A request names at most so many blocks to copy.
 const MOST_BLOCKS: usize = 64;
 
@@ -38,8 +38,10 @@ pub(crate) struct Candidate<'s> {
     pub(crate) is_static_only: bool,
     /// Whether the program itself makes these calls in different threads, or a rule says that it may.
     pub(crate) is_for_program: bool,
-    /// How many pairs of the same two functions come before it.
+    /// The round in which it is tried. Any two functions have one pair in each.
     pub(crate) turn: usize,
+    /// See [`Meeting::signature`].
+    pub(crate) signature: u64,
     has_race: bool,
 }
 
@@ -67,9 +69,9 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
     let mut repeatable = BTreeSet::new();
     let mut seen: BTreeMap<_, usize> = BTreeMap::new();
     for at in survey.calls.iter().filter(|call| !call.did.is_under_lock) {
-        // C++ allows no call on an object beside its destructor or afterwards. It may overlap calls on others, and is never repeated.
+        // C++ allows no call on an object beside its constructor or destructor. These may overlap calls on others.
         let destroys = names[&at.function].contains("::~");
-        if let Some(this) = at.subject().filter(|_| destroys) {
+        if let Some(this) = at.subject().filter(|_| destroys || code.constructs(at.function)) {
             let needs = |call: &Call| is_given(call, this) || call.mutexes().any(|mutex| this.memory.overlaps(byte(mutex)));
             latest.values_mut().for_each(|calls| calls.retain(|(_, call)| !needs(call)));
         }
@@ -80,8 +82,9 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
         let previous =
             own.iter().position(|(other, _)| *other == path).or((own.len() == ALIKE).then_some(0)).map(|index| own.remove(index));
         own.extend((!destroys).then_some((path, at)));
-        repeatable.extend((!destroys).then_some(at.function));
-        let is_movable = |call: &&Call| !destroys && repeatable.contains(&call.function) && !call.did.is_under_lock;
+        repeatable.extend((!destroys && !code.constructs(at.function)).then_some(at.function));
+        let is_movable =
+            |call: &&Call| !destroys && repeatable.contains(&call.function) && !call.did.is_under_lock && !call.frees_subject();
         let moved = survey.moved.get(&at.began).into_iter().flatten().filter(is_movable).map(|call| (!self::path(call), call));
         for (other_path, repeated) in latest.values().flatten().chain(&previous).copied().chain(moved) {
             let key = (path, other_path, std::ptr::eq(at, repeated));
@@ -117,7 +120,8 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
     }
     ranked.retain(|(turn, candidate)| *turn == 0 || candidate.contract != Contract::Unknown);
     ranked.sort_by_key(|(turn, own)| (own.contract == Contract::Unknown, *turn, !own.has_race, own.calls[0].began));
-    ranked.into_iter().map(|(turn, candidate)| Candidate { turn, ..candidate }).collect()
+    // Few calls can follow the end of their object.
+    ranked.into_iter().map(|(turn, own)| Candidate { turn: turn + usize::from(own.calls[0].frees_subject()), ..own }).collect()
 }
 
 /// A hash of the sites that a call has passed.
@@ -135,7 +139,10 @@ pub(crate) fn candidate<'s>(
 ) -> Option<Candidate<'s>> {
     let object = repeated.subject().zip(at.subject()).filter(|_| repeated.is_moved).map(|(own, other)| (own.operand, other.operand));
     let arguments = repeated.did.arguments.iter().filter(|argument| object.is_none_or(|(own, _)| own != argument.operand));
-    let (copied, kept): (Vec<&Argument>, Vec<&Argument>) = arguments.partition(|argument| is_private(survey, at, repeated, argument));
+    let is_constructed =
+        |own: &Argument| repeated.subject().is_some_and(|this| this.operand == own.operand) && code.constructs(repeated.function);
+    let (copied, kept): (Vec<&Argument>, Vec<&Argument>) =
+        arguments.partition(|argument| is_constructed(argument) || is_private(survey, at, repeated, argument));
     // Such an argument may belong to the call's own object, as an iterator does.
     if repeated.is_moved && kept.iter().any(|argument| repeated.touches(argument.memory)) {
         return None;
@@ -185,6 +192,7 @@ pub(crate) fn candidate<'s>(
         is_static_only,
         is_for_program: false,
         turn: 0,
+        signature: meeting.signature(),
         has_race,
     })
 }

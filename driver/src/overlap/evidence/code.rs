@@ -1,11 +1,13 @@
 //! The test program's code, indexed by site.
 
 use std::collections::{BTreeSet, HashMap};
+use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId, SiteKey};
-use model::program::{Call, Node, NodeKind, Program};
+use model::pointer::{Called, Flow};
+use model::program::{Call, Function, Node, NodeKind, Program};
 
 use crate::base::error::Failure;
 use crate::base::wording::readable;
@@ -28,7 +30,20 @@ pub(crate) struct Code {
     pub(crate) program: Program,
     pub(crate) boundary: Boundary,
     sites: HashMap<SiteKey, (FunctionId, NodeId)>,
+    /// The accesses to `errno`. The gate has that of every thread at one address.
+    pub(super) errno: BTreeSet<SiteKey>,
     suspects: OnceLock<BTreeSet<FunctionId>>,
+}
+
+/// The code of the program that was last asked for. The tests of one program follow each other.
+#[derive(Default)]
+pub(crate) struct LastCode(Option<(PathBuf, Result<Code, Failure>)>);
+
+impl LastCode {
+    pub(crate) fn of(&mut self, subject: &Subject) -> Result<&Code, Failure> {
+        self.0.take_if(|(path, _)| *path != subject.program);
+        self.0.get_or_insert_with(|| (subject.program.clone(), Code::of(subject))).1.as_ref().map_err(Clone::clone)
+    }
 }
 
 impl Code {
@@ -47,6 +62,7 @@ impl Code {
             can_create_threads,
             boundary: Boundary::of(&program, &Objects::of(&subject.linked, &subject.project.cache())?),
             sites: program.sites().into_iter().collect(),
+            errno: program.functions.iter().flat_map(uses_of_errno).collect(),
             suspects: OnceLock::new(),
             program,
         })
@@ -56,7 +72,7 @@ impl Code {
         self.sites.get(&site).map(|&(function, _)| function)
     }
 
-    fn node(&self, site: SiteKey) -> Option<&Node> {
+    pub(super) fn node(&self, site: SiteKey) -> Option<&Node> {
         self.sites.get(&site).map(|&(function, node)| self.program.function(function).node(node))
     }
 
@@ -103,6 +119,13 @@ impl Code {
         plain_name(&self.program.function(function).name)
     }
 
+    /// Whether it is a constructor of C++, which has the name of its class.
+    pub(super) fn constructs(&self, function: FunctionId) -> bool {
+        let name = self.name(function);
+        let mut parts = name.rsplit("::");
+        parts.next() == parts.next()
+    }
+
     /// `FILE:LINE`.
     pub(crate) fn line(&self, site: SiteKey) -> String {
         self.node(site).and_then(|node| node.source.0.first()).map_or_else(|| "?".to_owned(), |at| format!("{}:{}", at.file, at.line))
@@ -124,4 +147,17 @@ impl Code {
         let reached = self.boundary.reached(beside, Role::is_tested).into_iter().map(|reached| &functions[reached]);
         reached.filter(|reached| !is_installed(reached)).map(file).chain([self.file(function)]).collect()
     }
+}
+
+fn uses_of_errno(function: &Function) -> impl Iterator<Item = SiteKey> {
+    let addresses = Vec::from_iter(function.pointers.flows.iter().filter_map(|flow| match flow {
+        Flow::Call { callee: Called::Named(name), result, .. } if name == "__errno_location" => *result,
+        _ => None,
+    }));
+    let places = Vec::from_iter(function.pointers.behind.iter().filter(|(_, pointer)| addresses.contains(pointer)).map(|(place, _)| place));
+    function
+        .nodes
+        .iter()
+        .filter(move |node| matches!(&node.kind, NodeKind::Access(own) if places.contains(&&own.place)))
+        .filter_map(|node| node.site)
 }

@@ -70,15 +70,21 @@ pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_objec
     }
     let has_object = |call: &Call| {
         let is_made = |address| survey.memory.object(address, call).is_some_and(|object| survey.is_librarys(object));
-        call.did.gives_object || call.did.arguments.iter().any(|argument| call.writes(argument.memory) || is_made(argument.memory.address))
+        let has_temporary = !call.did.allocated.is_empty()
+            && call.did.allocated.len() == call.did.freed.len()
+            && call.did.allocated.iter().all(|block| call.did.freed.iter().any(|freed| freed.address == block.address));
+        call.did.gives_object
+            || has_temporary
+            || call.did.arguments.iter().any(|argument| call.writes(argument.memory) || is_made(argument.memory.address))
     };
     // Static data may point to more, and so may an object that both are given.
     let is_behind_static = |access: &&Access| is_hidden(access) || !(shares_object || is_exposed(access));
+    let is_scratch =
+        || racing.iter().any(|access| access.reads) && racing.iter().all(|own| is_hidden(own) && !survey.carried.overlaps(own.range));
     let is_callers_job = |access: &Access| meeting.0.iter().any(leaves_locking) && survey.statically_guarded.overlaps(access.range);
     if racing.iter().any(|access| is_hidden(access) && !is_callers_job(access))
         && racing.iter().all(is_behind_static)
-        && has_object(at)
-        && has_object(repeated)
+        && ((has_object(at) && has_object(repeated)) || is_scratch())
     {
         return Contract::HiddenState;
     }

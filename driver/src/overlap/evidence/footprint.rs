@@ -39,6 +39,8 @@ pub(crate) struct Access {
     pub(crate) range: Range,
     pub(crate) reads: bool,
     pub(crate) writes: bool,
+    /// The value, if it is the store of a scalar.
+    pub(super) stored: Option<u64>,
     pub(crate) is_atomic: bool,
     /// Whether a callback of the test makes it.
     pub(crate) is_in_test: bool,
@@ -138,6 +140,10 @@ impl Call {
     /// Its first pointer argument, which is `this` in C++.
     pub(super) fn subject(&self) -> Option<&Argument> {
         self.did.arguments.iter().find(|argument| !argument.is_value)
+    }
+
+    pub(super) fn frees_subject(&self) -> bool {
+        self.subject().is_some_and(|subject| self.did.freed.iter().any(|block| block.overlaps(subject.memory)))
     }
 
     /// Whether it used the stack that the other call's frames lie in, as through a pointer to a variable that is gone.

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use model::event::Range;
 use model::ids::SiteKey;
+use model::trace::mix;
 
 use super::footprint::{Access, Call, Class, Hold};
 use super::spans::Spans;
@@ -49,8 +50,23 @@ impl<'c> Meeting<'c> {
     pub(crate) fn can_interleave(&self) -> bool {
         let [one, other] = &self.0;
         let is_excluded = one.sections().any(|own| other.sections().any(|theirs| own.excludes(theirs)));
-        let is_one_step = |side: &Side<'_>| side.conflicts.len() == 1 && side.conflicts[0].access.is_atomic;
-        !one.inverted.is_empty() || !(one.conflicts.is_empty() || is_excluded || (is_one_step(one) && is_one_step(other)))
+        let is_scalar = |access: &Access| access.is_atomic || (access.range.length <= 8 && access.reads != access.writes);
+        let is_one_step = |side: &Side<'_>| side.conflicts.len() == 1 && is_scalar(side.conflicts[0].access);
+        // The last of several stores to one variable leaves what a serial order leaves.
+        let only_stores =
+            |side: &Side<'_>| side.accesses().all(|own| is_scalar(own) && !own.reads && own.range == one.conflicts[0].access.range);
+        !one.inverted.is_empty()
+            || !(one.conflicts.is_empty() || is_excluded || self.0.iter().all(is_one_step) || self.0.iter().all(only_stores))
+    }
+
+    /// A hash of the sites that conflict, whichever calls lead there.
+    pub(super) fn signature(&self) -> u64 {
+        let of = |side: &Side<'_>| {
+            let nested = side.inverted.iter().filter_map(|hold| Some(hold.place.as_ref()?.site.0));
+            let sites = side.accesses().map(|own| mix(own.place.site.0, own.held.len() as u64));
+            BTreeSet::from_iter(sites.chain(nested)).into_iter().fold(side.is_locked().into(), mix)
+        };
+        of(&self.0[0]).wrapping_add(of(&self.0[1]))
     }
 
     /// The sides that may be at fault: those that no critical section contains, or else both.
@@ -136,11 +152,11 @@ fn inverted<'c>(call: &'c Call, other: &Call) -> Vec<&'c Hold> {
 /// The sites at which a data race between two calls is harmful, given their meetings in both serial orders.
 ///
 /// Either both calls write the memory and one reads it, as with a counter or a scratch buffer. Or one reads several locations without the mutex
-/// under which the other changes them. A write that only the first call makes may be a lazy initialization, and does not count.
-pub(crate) fn harmful(orders: &[Meeting<'_>; 2]) -> BTreeSet<SiteKey> {
+/// under which the other changes them. A write that only the first call makes may be a lazy initialization, and does not count. Nor does `constant` memory.
+pub(crate) fn harmful(orders: &[Meeting<'_>; 2], constant: &Spans) -> BTreeSet<SiteKey> {
     let mut found = BTreeSet::new();
     for (meeting, swapped) in [(&orders[0], &orders[1]), (&orders[1], &orders[0])] {
-        let counts = |access: &&Access| !access.is_in_test && !meeting.is_transient(access.range);
+        let counts = |access: &&Access| !access.is_in_test && !constant.overlaps(access.range) && !meeting.is_transient(access.range);
         let written = |side: usize, filter: fn(&Access) -> bool| -> Spans {
             let writes = meeting.0[side].accesses().filter(counts).filter(|access| access.writes && filter(access));
             let always: BTreeSet<SiteKey> = swapped.0[side].call.did.accesses.iter().map(|access| access.site).collect();

@@ -8,6 +8,7 @@ pub(crate) mod meeting;
 mod memory;
 mod moved;
 pub(crate) mod parties;
+mod scratch;
 mod spans;
 mod spin_locks;
 pub(crate) mod survey;

@@ -10,24 +10,49 @@ use super::code::Code;
 use super::contract::Contract;
 use super::footprint::{Access, Call, Hold, Place};
 use super::meeting::{Meeting, Side};
+use super::scratch;
+use super::spans::Spans;
 use super::survey::Survey;
 use crate::build::witnessed::positions;
 use crate::project::witnesses::{StoredParty, StoredWitness};
 
-/// The entry for two calls, given in both serial orders. Its texts are left empty.
-pub(crate) fn parties(
+/// The entries to try for two calls, given in both serial orders: the cheapest repair first. Their texts are left empty.
+pub(crate) fn entries(
     code: &Code,
     survey: &Survey,
     candidates: &[Candidate<'_>],
     (pair, controls): (&Pair, &[[Call; 2]; 2]),
-) -> StoredWitness {
+) -> Vec<StoredWitness> {
     let is_shown = |own: &&Candidate<'_>| (own.pair.at, own.pair.repeated, own.pair.object) == (pair.at, pair.repeated, pair.object);
     let shown = candidates.iter().find(is_shown).expect("a witness was a candidate");
+    let orders = controls.each_ref().map(|[at, repeated]| shown.part_of(survey, Meeting::of(at, repeated)));
+    let writers = orders.each_ref().map(|meeting| meeting.0.each_ref().map(Side::writes));
+    let is_lazy = shown.contract == Contract::HiddenState && writers == [[true, false], [false, true]];
+    let entry = |is_lazy| entry(code, survey, candidates, (shown, &orders), is_lazy);
+    let whole = entry(false);
+    let locked = (!whole.needs_lock).then(|| StoredWitness { needs_lock: true, ..whole.clone() });
+    is_lazy.then(|| entry(true)).into_iter().chain([whole]).chain(locked).collect()
+}
+
+/// With `is_lazy`, it covers only the initializations that the first of the calls makes, and not the later uses of their data.
+fn entry(
+    code: &Code,
+    survey: &Survey,
+    candidates: &[Candidate<'_>],
+    (shown, orders): (&Candidate<'_>, &[Meeting<'_>; 2]),
+    is_lazy: bool,
+) -> StoredWitness {
     let (mut entry, mut at_fault) =
         (StoredWitness { test: (!shown.is_for_program).then_some(shown.pair.at.site), ..StoredWitness::default() }, BTreeSet::new());
-    for meeting in controls.iter().map(|[at, repeated]| shown.part_of(survey, Meeting::of(at, repeated))).filter(Meeting::can_interleave) {
+    let mut conflicts = Vec::new();
+    for meeting in orders.iter().filter(|meeting| meeting.can_interleave()) {
         at_fault.extend(meeting.suspects().flat_map(|side| side.accesses().map(|access| (side.call.function, access.place.site))));
-        add(&mut entry, code, survey, &meeting);
+        conflicts.extend(meeting.0.iter().flat_map(Side::accesses));
+        if is_lazy {
+            meeting.0.iter().for_each(|side| add_initializations(&mut entry, side));
+        } else {
+            add(&mut entry, code, survey, meeting);
+        }
     }
     for candidate in candidates.iter().filter(|own| own.contract != Contract::Unknown && !own.suspects.is_disjoint(&at_fault)) {
         let meeting = candidate.part_of(survey, Meeting::expected(candidate.calls[0], candidate.calls[1], &candidate.copied));
@@ -35,10 +60,13 @@ pub(crate) fn parties(
         let only_peeks = |side: &Side<'_>| {
             ((side.conflicts.len() == 1 && !side.writes()) || side.accesses().all(|own| own.is_atomic)) && !side.is_locked()
         };
-        if !meeting.0.iter().any(only_peeks) {
+        let begins_with_check = |side: &Side<'_>| side.accesses().next().is_some_and(|first| entry.data.contains(&first.place.site));
+        if !(meeting.0.iter().any(only_peeks) || (is_lazy && meeting.0.iter().all(begins_with_check))) {
+            conflicts.extend(meeting.0.iter().flat_map(Side::accesses));
             add(&mut entry, code, survey, &meeting);
         }
     }
+    entry.scratch = scratch::variables(code, &survey.inherited, &conflicts).into_iter().flatten().collect();
     let sites: BTreeSet<_> =
         entry.parties.iter().flat_map(|party| party.callers.iter().chain(&party.lock)).chain(&entry.data).copied().collect();
     let functions: BTreeSet<FunctionId> = sites.iter().filter_map(|&site| code.function(site)).collect();
@@ -93,6 +121,27 @@ fn add(entry: &mut StoredWitness, code: &Code, survey: &Survey, meeting: &Meetin
         let acquisitions = Vec::from_iter(side.inverted.iter().filter_map(|hold| hold.place.as_deref()).map(Place::stack));
         entry.needs_lock |= !acquisitions.is_empty();
         add_party(entry, &acquisitions, common_depth(&acquisitions), None, (true, true));
+    }
+}
+
+/// Each reaches from the check of a variable to the last write in the function that has both that check and the variable's write.
+fn add_initializations(entry: &mut StoredWitness, side: &Side<'_>) {
+    // A check is no conflict, since the other call writes nothing.
+    let written: Spans = side.accesses().filter(|access| access.writes).map(|access| access.range).collect();
+    let accesses = Vec::from_iter(side.call.did.accesses.iter().filter(|access| written.overlaps(access.range)));
+    let mut rest = &accesses[..accesses.iter().rposition(|access| access.writes).map_or(0, |last| last + 1)];
+    while let Some((check, write)) = rest
+        .iter()
+        .enumerate()
+        .find_map(|(at, own)| Some((at, rest[at..].iter().find(|later| later.writes && later.range.overlaps(own.range))?)))
+    {
+        rest = &rest[check..];
+        let ends = [rest[0].place.stack(), write.place.stack()];
+        let activation = ends[0][common_depth(&ends)].activation;
+        let last = rest.iter().rposition(|own| own.writes && own.place.outward().any(|place| place.activation == activation)).unwrap_or(0);
+        let stacks = Vec::from_iter(rest[..=last].iter().map(|own| own.place.stack()));
+        add_party(entry, &stacks, common_depth(&stacks), None, (true, true));
+        rest = &rest[last + 1..];
     }
 }
 

@@ -20,6 +20,13 @@ impl Spans {
         self.has_any(bounds(range))
     }
 
+    pub(crate) fn insert(&mut self, range: Range) {
+        let (start, end) = bounds(range);
+        let touching = self.0.partition_point(|span| span.1 < start)..self.0.partition_point(|span| span.0 <= end);
+        let joined = self.0[touching.clone()].iter().fold((start, end), |all, span| (all.0.min(span.0), all.1.max(span.1)));
+        self.0.splice(touching, [joined]);
+    }
+
     pub(crate) fn meets(&self, other: &Self) -> bool {
         let (few, many) = if self.0.len() < other.0.len() { (self, other) } else { (other, self) };
         few.0.iter().any(|&span| many.has_any(span))
@@ -44,7 +51,10 @@ mod tests {
 
     #[test]
     fn nested_and_adjacent_ranges_cover_exactly_their_bytes() {
-        let spans: Spans = [(10, 2), (2, 4), (3, 1), (6, 1)].into_iter().map(|(address, length)| Range { address, length }).collect();
+        let ranges = [(10, 2), (2, 4), (3, 1), (6, 1)].map(|(address, length)| Range { address, length });
+        let (spans, mut grown) = (Spans::from_iter(ranges), Spans::default());
+        ranges.into_iter().for_each(|range| grown.insert(range));
+        assert_eq!(spans.0, grown.0);
         assert_eq!(Vec::from_iter((0..14).filter(|&address| spans.overlaps(byte(address)))), [2, 3, 4, 5, 6, 10, 11]);
     }
 }

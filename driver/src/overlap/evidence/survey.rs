@@ -9,6 +9,7 @@ use super::code::Code;
 use super::footprint::{Access, Call, Time};
 use super::memory::{Memory, Object};
 use super::moved::moved;
+use super::scratch::{constant, inherited};
 use super::spans::Spans;
 use super::trace::Run;
 
@@ -28,6 +29,11 @@ pub(crate) struct Survey {
     pub(super) guarded: Spans,
     /// The part of that whose mutex is static.
     pub(super) statically_guarded: Spans,
+    /// Their reads of static memory that the same call has not written before, and the memory of these.
+    pub(super) inherited: Vec<Access>,
+    pub(super) carried: Spans,
+    /// The static memory that they only ever fill with the same value.
+    pub(crate) constant: Spans,
     /// When the first of them began that takes a mutex.
     pub(super) first_lock: Option<Time>,
     /// The mutexes that the library's own threads take.
@@ -55,7 +61,11 @@ impl Survey {
         let accesses = calls.iter().flat_map(|call| &call.did.accesses);
         let is_under_static = |access: &&Access| access.writes && access.held.iter().any(|hold| memory.is_static(hold.mutex));
         let guarded = accesses.clone().filter(|access| access.writes && !access.held.is_empty()).map(|access| access.range).collect();
+        let inherited = Vec::from_iter(calls.iter().flat_map(|call| inherited(call, &memory)).cloned());
         Self {
+            carried: inherited.iter().map(|access| access.range).collect(),
+            inherited,
+            constant: constant(&calls, &memory),
             moved: moved(code, &calls, &memory),
             unlocked_variants: calls.iter().flat_map(|call| wrapped(code, call, &guarded)).collect(),
             called_locked: called_locked(code, accesses.clone()),

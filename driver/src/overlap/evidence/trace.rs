@@ -11,6 +11,7 @@ use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::locking::{LockKind, Locking, Waits};
 use model::overlap::{CallId, Mark};
 use model::pair::Rw;
+use model::program::NodeKind;
 use model::trace::{Operation, Record};
 
 use super::code::Code;
@@ -186,14 +187,17 @@ impl Run {
         };
         match (operation.kind.kind(), locking, open.last_mut()) {
             (EventKind::Access { rw, atomic }, None, Some(open)) if !is_in_frames(open.stack, range.address) => {
-                let Some((site, place)) = operation.site.zip(place) else { return };
+                let Some((site, place)) = operation.site.filter(|site| !code.errno.contains(site)).zip(place) else { return };
                 let (is_opaque, is_in_test, held) = (code.is_opaque(site), open.is_in_test, Arc::clone(held));
                 // Portable code loads by an update that adds 0.
                 let only_loads = atomic && rw == Rw::Update && range.length <= 8 && operation.value == operation.operand;
                 let (reads, writes) = (rw != Rw::Write || is_opaque, rw.writes() && !only_loads);
                 // Prebuilt code that synchronizes itself, as `printf` does, is no state of the code under test.
                 if !(atomic && is_opaque) {
-                    open.did.accesses.push(Access { range, reads, writes, is_atomic: atomic, is_in_test, site, place, held });
+                    let is_store =
+                        !reads && range.length <= 8 && code.node(site).is_some_and(|node| matches!(node.kind, NodeKind::Access(_)));
+                    let stored = is_store.then_some(operation.operand);
+                    open.did.accesses.push(Access { range, stored, reads, writes, is_atomic: atomic, is_in_test, site, place, held });
                 }
             }
             (kind, Some(Locking::Acquire { lock: LockKind::Mutex, shared, waits }), open) => {

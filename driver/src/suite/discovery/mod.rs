@@ -9,6 +9,6 @@ mod neighbors;
 mod systems;
 
 pub(crate) use case::{Case, LISTING};
-pub(super) use frameworks::Framework;
+pub(crate) use frameworks::Framework;
 pub(super) use neighbors::{neighbors, suite_of};
 pub(super) use systems::{commands, may_have_fixtures};

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::address::Address;
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::Effect;
+use model::program::Place;
 use model::repair::{Key, Risk};
 use predictor::ordered::{Gather, set_of};
 
@@ -75,15 +76,21 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
             && locks.iter().all(|stack| stack.last().is_some_and(|&lock| holds.is_reservable(lock)));
         let own: BTreeSet<Point> = cluster.witnesses.iter().flat_map(|witness| points(context, &witness.data)).gather();
         let used = Vec::from_iter(uses.iter().filter(|uses| uses.points().any(|point| own.contains(&point))));
-        let subject = used.first().map_or_else(|| "shared data".to_owned(), |uses| source_name(&context.code, uses.place));
+        let written = own.iter().flat_map(|&point| context.code.node(point).accesses()).filter(|access| access.rw.writes());
+        let global = written.map(|access| &access.place).find(|place| matches!(place, Place::Global { .. } | Place::GlobalElement { .. }));
+        let place = global.filter(|_| locks.is_empty()).or(used.first().map(|uses| uses.place));
+        let subject = place.map_or_else(|| "shared data".to_owned(), |place| source_name(&context.code, place));
         let title = Some(format!("{subject}, which overlapped calls damage"));
         let made = may_use_mutex.then(|| repairer.by_mutex(&used)).flatten().unwrap_or_else(|| vec![repairer.by_type()]);
+        let is_scratch = cluster.witnesses.iter().all(|witness| !witness.scratch.is_empty());
+        let scratch: BTreeSet<String> = cluster.witnesses.iter().flat_map(|witness| witness.scratch.clone()).gather();
         let known = groups.len();
         for (group, claimed) in made {
             let first = candidates.len();
             candidates.extend(claimed.into_iter().map(|region| candidate(context, region)));
             let enforced = (first..candidates.len()).filter(|&n| candidates[n].region.is_ok()).collect();
-            groups.push(Group { title: title.clone(), candidates: enforced, risks: set_of([Risk::Implicated]), ..group });
+            let scratch = (is_scratch && group.key == Key::Type).then(|| scratch.clone());
+            groups.push(Group { title: title.clone(), scratch, candidates: enforced, risks: set_of([Risk::Implicated]), ..group });
         }
         groups.extract_if(known.., |group| group.candidates.is_empty()).for_each(drop);
     }
@@ -105,7 +112,11 @@ fn clusters<'w>(context: &Context<'w>, uses: &[Uses<'_>]) -> Vec<Cluster<'w>> {
     let mut found: Vec<Cluster<'_>> = Vec::new();
     for witness in context.witnesses {
         let own = set_of(points(context, &witness.data));
-        let others = uses.iter().filter(|uses| !uses.is_generic && uses.points().any(|point| own.contains(&point))).flat_map(Uses::points);
+        // A witness has run all users of its scratch variables. Its other nodes are in helpers that are handed their addresses.
+        let others = uses
+            .iter()
+            .filter(|uses| witness.scratch.is_empty() && !uses.is_generic && uses.points().any(|point| own.contains(&point)))
+            .flat_map(Uses::points);
         let mut joined = Cluster { witnesses: vec![witness], data: others.chain(own.iter().copied()).gather() };
         for other in Vec::from_iter(found.extract_if(.., |other| !other.data.is_disjoint(&joined.data))) {
             joined.witnesses.extend(other.witnesses);

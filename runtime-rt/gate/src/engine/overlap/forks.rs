@@ -22,8 +22,8 @@ static FORKS: AtomicU32 = AtomicU32::new(0);
 pub(crate) fn next(engine: &Engine) -> Child {
     let Some(wanted) = engine.overlap.get().map(Request::child).filter(|_| engine.model.borrow().is_alone()) else { return Child::Runs };
     match FORKS.fetch_add(1, Relaxed) + 1 {
-        number if number < wanted => Child::Exits,
-        number if number == wanted => Child::IsFollowed,
+        number if number < wanted.number && !wanted.runs_earlier => Child::Exits,
+        number if number == wanted.number => Child::IsFollowed,
         _ => {
             engine.mark(Mark::Forks);
             Child::Runs

@@ -1,0 +1,54 @@
+//! Static memory that carries nothing from one call to the next: each call writes it before reading it (*scratch*), or its value never changes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::pair::Rw;
+
+use super::code::Code;
+use super::footprint::{Access, Call};
+use super::memory::Memory;
+use super::spans::{Spans, byte};
+use crate::build::witnessed::global;
+
+/// The reads of static memory that a call makes before it has written there.
+pub(super) fn inherited<'c>(call: &'c Call, memory: &'c Memory) -> impl Iterator<Item = &'c Access> {
+    let mut written = Spans::default();
+    call.did.accesses.iter().filter(|access| memory.is_static(access.range.address)).filter(move |access| {
+        // The length of a string is a guess, so its first byte stands for it.
+        let is_inherited = access.reads && !written.overlaps(byte(access.range.address));
+        if access.writes {
+            written.insert(access.range);
+        }
+        is_inherited
+    })
+}
+
+/// The variables that some conflicting accesses are to, if all are scratch. `carried` has the inherited reads of the whole test.
+pub(super) fn variables(code: &Code, carried: &[Access], conflicts: &[&Access]) -> Option<BTreeSet<String>> {
+    let places = |access: &Access| code.node(access.site).map_or(&[][..], |node| node.accesses());
+    let written = |access: &&Access| match Vec::from_iter(places(access).iter().filter(|own| own.rw.writes()))[..] {
+        [only] if !only.atomic => global(&only.place).cloned(),
+        _ => None,
+    };
+    let writes = || conflicts.iter().filter(|access| access.writes);
+    let names: BTreeSet<String> = writes().filter_map(written).collect();
+    let named: Spans = writes().filter(|access| written(access).is_some()).map(|access| access.range).collect();
+    let names_it =
+        |read: &Access| places(read).iter().any(|own| own.rw != Rw::Write && global(&own.place).is_some_and(|name| names.contains(name)));
+    let is_carried = carried.iter().any(|read| named.overlaps(read.range) || names_it(read));
+    (!is_carried && conflicts.iter().all(|access| named.overlaps(access.range))).then_some(names)
+}
+
+/// The static memory to which several calls of the test have written, and always the same value.
+pub(super) fn constant(calls: &[Call], memory: &Memory) -> Spans {
+    let (mut firsts, mut repeated, mut varying) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+    for call in calls {
+        for write in call.did.accesses.iter().filter(|access| access.writes && memory.is_static(access.range.address)) {
+            let (value, site) = *firsts.entry(write.range.address).or_insert((write.stored, call.id.site));
+            varying.extend((value.is_none() || value != write.stored).then_some(write.range));
+            repeated.extend((site != call.id.site).then_some((write.range.address, write.range)));
+        }
+    }
+    let varying = Spans::from_iter(varying);
+    repeated.into_values().filter(|&range| !varying.overlaps(range)).collect()
+}

@@ -119,6 +119,11 @@ impl Shadow {
         }
     }
 
+    /// Counts an address as touched in an earlier execution.
+    pub(crate) fn know(&mut self, address: u64) {
+        self.block(address).stamp.update(|stamp| stamp.max(1));
+    }
+
     /// All memory that is known to be shared, in ascending order.
     pub(crate) fn shared(&self) -> Vec<Range> {
         let mut pages: Vec<(u64, u32)> = self.index.iter().collect();

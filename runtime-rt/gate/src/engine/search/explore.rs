@@ -201,11 +201,9 @@ fn explore_once(
         if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) {
             let (is_last, may_repeat) = (setup.end == End::FirstFailure, !replays(setup) && engine.search.trace_file.get().is_none());
             let may_lack_points = engine.shadow.borrow().has_grown() || engine.points.habits.has(Habit::Coarse);
-            // A large block that is first used after its end is seen to be shared only when that is repeated.
-            let is_after_end = matches!(&ended, Ended::Failed(failed) if failed.kind == FailureKind::UseAfterFree);
-            if is_last && may_repeat && (may_lack_points || is_after_end) {
+            if is_last && may_repeat && may_lack_points {
                 engine.points.habits.are_final.set(true);
-                (0..=u8::from(is_after_end)).for_each(|_| refine(engine, *driver, classes));
+                refine(engine, *driver, classes);
             }
             if may_repeat && classes.schedules != schedules {
                 complete(engine, *driver, classes);

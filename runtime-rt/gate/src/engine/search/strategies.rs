@@ -41,6 +41,11 @@ fn plain(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
         }
         Some(steps) => {
             engine.recorder.borrow_mut().points = (setup.sequel == Sequel::Nothing).then(|| points(steps));
+            // The end of a large block is noted only in memory that is known, as the search knew that of the failing access.
+            let of_last_thread = steps.iter().rev().filter(|step| steps.last().is_some_and(|last| last.thread == step.thread));
+            if let Some(range) = of_last_thread.take(2).find_map(|step| step.range) {
+                engine.shadow.borrow_mut().know(range.address);
+            }
             Box::new(Replay::new(steps.iter().map(expected).collect(), Discipline::Strict))
         }
         None => match (&setup.part, setup.strategy.executions) {

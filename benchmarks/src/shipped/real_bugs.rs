@@ -25,6 +25,7 @@ const TIMED_ROUNDS: usize = 5;
 const HEAD: [&str; 8] = ["package", "original fails", "hardened fails", "bug", "repairs", "profile+harden", "its CPU time", "serial load"];
 
 /// The table of the named packages, or of all, and the errors. `progress` gets a line for each package.
+#[doc(hidden)]
 pub fn real_bugs(environment: &Environment, names: &[String], progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
     if let Some(unknown) = names.iter().find(|name| BUGS.iter().all(|bug| bug.package.name != **name)) {
         bail!("there is no package '{unknown}'");

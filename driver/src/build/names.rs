@@ -2,6 +2,8 @@
 
 use model::program::Function;
 
+use crate::base::wording::readable;
+
 /// The file that defines a function. An alias has no lines.
 pub(crate) fn file(function: &Function) -> &str {
     let mut files = function.nodes.iter().filter_map(|node| node.source.0.last()).map(|position| &*position.file);
@@ -22,7 +24,18 @@ pub(crate) fn plain_name(symbol: &str) -> String {
         depth == 0 && *letter != '>'
     };
     // The angle brackets of an operator's own name enclose nothing.
-    let name = source_name(symbol);
+    let name = readable(&source_name(symbol));
     let operator = ["operator<", "operator>", "operator->"].iter().filter_map(|word| name.rfind(word)).max().unwrap_or(name.len());
     name[..operator].chars().filter(is_outside).chain(name[operator..].chars().take_while(|&letter| letter != ' ')).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn instances_of_a_template_with_a_constraint_have_one_name() {
+        for element in ["i", "l"] {
+            let symbol = format!("_ZN3BagI{element}E4takeIiTnNSt9enable_ifIXntsr3std7is_sameIT_cEE5valueEiE4typeELi0EEEvv");
+            assert_eq!(super::plain_name(&symbol), "Bag::take");
+        }
+    }
 }

@@ -48,6 +48,7 @@ pub(super) struct Surveyed {
     pub(super) begin: Instant,
     /// Whether the trace ends before the test.
     is_cut: bool,
+    has_failed: bool,
     children: u32,
 }
 
@@ -83,9 +84,10 @@ impl<'t> Processes<'t> {
         };
         let survey = |runs_earlier| self.test.clone().survey(self.code, Child { number, runs_earlier }, time, seed, stop);
         let mut surveyed = survey(self.runs_earlier);
-        if surveyed.is_err() && number > 1 && !self.runs_earlier {
+        let has_ended = |surveyed: &Result<Surveyed, Failure>| surveyed.as_ref().is_ok_and(|own| !own.has_failed);
+        if !has_ended(&surveyed) && number > 1 && !self.runs_earlier {
             surveyed = survey(true);
-            self.runs_earlier = surveyed.is_ok();
+            self.runs_earlier = has_ended(&surveyed);
         }
         if let Ok(own) = &mut surveyed {
             self.pending.end += if number == 0 { own.children } else { 0 };
@@ -135,6 +137,14 @@ impl Test {
         // Only a fork spares the race detector the way to the pair.
         let forks = run.is_cut || !is_restored(&explored);
         let bench = Bench { setup, limits: of_pair, end: begin.checked_add(time), forks, ..bench };
-        Ok(Surveyed { bench, children: run.children, survey: Survey::of(code, run), promises, begin, is_cut })
+        Ok(Surveyed {
+            bench,
+            children: run.children,
+            survey: Survey::of(code, run),
+            promises,
+            begin,
+            is_cut,
+            has_failed: explored.found.failures.iter().any(is_failure),
+        })
     }
 }

@@ -145,13 +145,13 @@ impl Bench {
             Ok(calls) if compares => Pair { later: calls, outcomes: outcomes.iter().map(|all| all[later]).collect(), ..pair },
             _ => Pair { later: 0, ..pair },
         };
-        let is_races_only =
-            candidate.is_static_only || orders.iter().flat_map(Meeting::unprotected).any(|access| access.is_in_test && access.writes);
+        let is_races_only = candidate.is_static_only || orders.iter().any(Meeting::has_racing_callbacks);
         let accesses = orders.iter().flat_map(|meeting| &meeting.0).flat_map(|side| side.accesses());
         let writers = accesses.filter(|access| access.writes).map(|access| access.site).collect();
         let is_long = orders.iter().flat_map(|meeting| &meeting.0).any(|side| side.conflicts.len() > LONG_CALL);
         let question = Question { pair, writers, harmful: harmful(&orders, &survey.constant), is_races_only, steps, is_long };
-        let is_strict = compares == candidate.compares_results && orders.iter().flat_map(Meeting::unprotected).next().is_none();
+        let is_strict =
+            compares == candidate.compares_results && !is_races_only && orders.iter().flat_map(Meeting::unprotected).next().is_none();
         drop(orders);
         Ok(match self.search(&question, (!question.harmful.is_empty()).then_some(BESIDE_RACE))? {
             Searched::Undecided => Answer::Undecided,

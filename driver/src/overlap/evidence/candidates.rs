@@ -71,7 +71,7 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
     for at in survey.calls.iter().filter(|call| !call.did.is_under_lock) {
         // C++ allows no call on an object beside its constructor or destructor. These may overlap calls on others.
         let destroys = names[&at.function].contains("::~");
-        if let Some(this) = at.subject().filter(|_| destroys || code.constructs(at.function)) {
+        if let Some(this) = at.subject().filter(|_| destroys || constructs(code, survey, at)) {
             let needs = |call: &Call| is_given(call, this) || call.mutexes().any(|mutex| this.memory.overlaps(byte(mutex)));
             latest.values_mut().for_each(|calls| calls.retain(|(_, call)| !needs(call)));
         }
@@ -82,7 +82,7 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
         let previous =
             own.iter().position(|(other, _)| *other == path).or((own.len() == ALIKE).then_some(0)).map(|index| own.remove(index));
         own.extend((!destroys).then_some((path, at)));
-        repeatable.extend((!destroys && !code.constructs(at.function)).then_some(at.function));
+        repeatable.extend((!destroys && !constructs(code, survey, at)).then_some(at.function));
         let is_movable =
             |call: &&Call| !destroys && repeatable.contains(&call.function) && !call.did.is_under_lock && !call.frees_subject();
         let moved = survey.moved.get(&at.began).into_iter().flatten().filter(is_movable).map(|call| (!self::path(call), call));
@@ -139,8 +139,9 @@ pub(crate) fn candidate<'s>(
 ) -> Option<Candidate<'s>> {
     let object = repeated.subject().zip(at.subject()).filter(|_| repeated.is_moved).map(|(own, other)| (own.operand, other.operand));
     let arguments = repeated.did.arguments.iter().filter(|argument| object.is_none_or(|(own, _)| own != argument.operand));
-    let is_constructed =
-        |own: &Argument| repeated.subject().is_some_and(|this| this.operand == own.operand) && code.constructs(repeated.function);
+    let is_constructed = |own: &Argument| {
+        repeated.subject().is_some_and(|this| this.operand == own.operand) && !repeated.is_moved && constructs(code, survey, repeated)
+    };
     let (copied, kept): (Vec<&Argument>, Vec<&Argument>) =
         arguments.partition(|argument| is_constructed(argument) || is_private(survey, at, repeated, argument));
     // Such an argument may belong to the call's own object, as an iterator does.
@@ -195,6 +196,14 @@ pub(crate) fn candidate<'s>(
         signature: meeting.signature(),
         has_race,
     })
+}
+
+/// Whether a call makes its object: it is a constructor, or it overwrites the object's mutex, as an inherited one does.
+fn constructs(code: &Code, survey: &Survey, call: &Call) -> bool {
+    let mutex = call.subject().filter(|_| !call.frees_subject()).and_then(|this| survey.memory.object(this.memory.address, call)?.mutex);
+    let overwrites =
+        |mutex: u64| call.did.accesses.iter().any(|access| !access.reads && !access.is_atomic && access.range.overlaps(byte(mutex)));
+    mutex.is_some_and(overwrites) || code.constructs(call.function)
 }
 
 fn is_given(call: &Call, argument: &Argument) -> bool {

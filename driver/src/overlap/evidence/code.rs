@@ -14,6 +14,8 @@ use crate::base::wording::readable;
 use crate::build::boundary::{Boundary, Objects, Role, is_installed};
 use crate::build::gated::Subject;
 use crate::build::names::{file, plain_name};
+use crate::build::units;
+use crate::project::linked::Linked;
 
 /// Whom the functions in an executable are written for.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,7 +27,8 @@ pub(crate) enum Callers {
 }
 
 pub(crate) struct Code {
-    has_shared_library: bool,
+    /// The source files of each shared library, headers included.
+    libraries: Vec<BTreeSet<String>>,
     can_create_threads: bool,
     pub(crate) program: Program,
     pub(crate) boundary: Boundary,
@@ -57,8 +60,12 @@ impl Code {
         }
         let creates = |node: &Node| matches!(&node.kind, NodeKind::Call(Call { sync: Some((SyncOp::Create, _)), .. }));
         let can_create_threads = program.functions.iter().flat_map(|function| &function.nodes).any(creates);
+        let files = |linked: &Linked| {
+            let modules = units::extract(&Vec::from_iter(&linked.capture.units), &subject.project.cache());
+            modules.map(|all| all.iter().flat_map(|module| &module.functions).map(|function| file(function).to_owned()).collect())
+        };
         Ok(Self {
-            has_shared_library: subject.linked.len() > 1,
+            libraries: subject.linked.iter().filter(|linked| linked.is_library()).map(files).collect::<Result<_, _>>()?,
             can_create_threads,
             boundary: Boundary::of(&program, &Objects::of(&subject.linked, &subject.project.cache())?),
             sites: program.sites().into_iter().collect(),
@@ -83,7 +90,7 @@ impl Code {
     /// Whether a function has all its callers in this threaded program, so that they say which of its calls overlap.
     pub(crate) fn is_closed(&self, function: FunctionId, callers: Callers, has_threads: bool) -> bool {
         match callers {
-            Callers::ThisProgram => !self.has_shared_library && (has_threads || self.can_create_threads),
+            Callers::ThisProgram => self.libraries.is_empty() && (has_threads || self.can_create_threads),
             Callers::Any => has_threads && self.boundary.is_one_file && self.role(function) == Role::Program,
         }
     }
@@ -138,6 +145,10 @@ impl Code {
 
     pub(super) fn file(&self, function: FunctionId) -> &str {
         file(self.program.function(function))
+    }
+
+    pub(super) fn are_of_one_library(&self, functions: [FunctionId; 2]) -> bool {
+        self.libraries.iter().any(|files| functions.iter().all(|&function| files.contains(self.file(function))))
     }
 
     /// The file of a function, and the files that any function of that file leads to without passing through the test.

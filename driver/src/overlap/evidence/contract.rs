@@ -40,7 +40,7 @@ pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_objec
     let is_hidden = |access: &Access| survey.is_hidden(at, access);
     // To read the caller's object under a mutex of the library says nothing about that object.
     let is_guarded = |access: &Access| {
-        object(access).is_some_and(|object| object.has_mutex || object.is_written_locked)
+        object(access).is_some_and(|object| object.mutex.is_some() || object.is_written_locked)
             || (!is_exposed(access) && survey.guarded.overlaps(access.range))
     };
     let [one, other] = &meeting.0;
@@ -102,7 +102,7 @@ fn precedes_publication(survey: &Survey, at: &Call, call: &Call, side: &Side<'_>
     };
     side.accesses().all(|access| access.held.is_empty() && !survey.is_hidden(at, access))
         && objects.peek().is_some()
-        && objects.all(|object| !object.has_mutex && object.first_locked > began)
+        && objects.all(|object| object.mutex.is_none() && object.first_locked > began)
 }
 
 /// Whether a surveyed call sets up or tears down the whole library.

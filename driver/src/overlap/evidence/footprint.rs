@@ -165,7 +165,7 @@ pub(super) fn classes(accesses: &[Access]) -> Vec<Class> {
     let mut found: BTreeMap<_, Vec<&Access>> = BTreeMap::new();
     for access in accesses {
         let locks: Vec<(u64, bool)> = access.held.iter().map(|hold| (hold.mutex, hold.is_shared)).collect();
-        found.entry((access.writes, access.is_atomic, locks)).or_default().push(access);
+        found.entry((access.writes, access.is_atomic, access.is_in_test, locks)).or_default().push(access);
     }
     found.into_values().map(|alike| Class { sample: alike[0].clone(), memory: alike.iter().map(|access| access.range).collect() }).collect()
 }

@@ -78,6 +78,15 @@ impl<'c> Meeting<'c> {
         self.0.iter().flat_map(Side::unprotected)
     }
 
+    /// Whether the test's callbacks race with each other.
+    pub(crate) fn has_racing_callbacks(&self) -> bool {
+        let [mut one, other] = self.0.each_ref().map(|side| side.call.classes.iter().filter(|class| class.sample.is_in_test));
+        let race = |own: &Class, theirs: &Class| {
+            (own.sample.writes || theirs.sample.writes) && is_unprotected(&own.sample, &theirs.sample) && own.memory.meets(&theirs.memory)
+        };
+        one.any(|own| other.clone().any(|theirs| race(own, theirs)))
+    }
+
     /// Whether one of the calls has allocated or freed this memory.
     pub(crate) fn is_transient(&self, range: Range) -> bool {
         self.0.iter().any(|side| side.call.transient.overlaps(range))
@@ -87,7 +96,7 @@ impl<'c> Meeting<'c> {
 impl<'c> Side<'c> {
     fn of(call: &'c Call, other: &Call, apart: &Spans) -> Self {
         let conflict = |access: &'c Access| {
-            let rivals = other.classes.iter().filter(|class| (access.writes || class.sample.writes) && class.memory.overlaps(access.range));
+            let rivals = other.classes.iter().filter(|class| can_conflict(access, &class.sample) && class.memory.overlaps(access.range));
             Some(Conflict { access, is_unprotected: rivals.map(|class| is_unprotected(access, &class.sample)).max()? })
         };
         let conflicts = call.did.accesses.iter().filter(|access| !apart.overlaps(access.range)).filter_map(conflict).collect();
@@ -132,8 +141,13 @@ impl<'c> Side<'c> {
 
 /// A quick test that most pairs of calls fail.
 pub(crate) fn may_meet(one: &Call, other: &Call) -> bool {
-    let conflict = |own: &Class, theirs: &Class| (own.sample.writes || theirs.sample.writes) && own.memory.meets(&theirs.memory);
+    let conflict = |own: &Class, theirs: &Class| can_conflict(&own.sample, &theirs.sample) && own.memory.meets(&theirs.memory);
     one.classes.iter().any(|own| other.classes.iter().any(|theirs| conflict(own, theirs))) || !inverted(one, other).is_empty()
+}
+
+/// What the test's callbacks share only with each other, as its allocator does, is no data of the library.
+fn can_conflict(one: &Access, other: &Access) -> bool {
+    (one.writes || other.writes) && !(one.is_in_test && other.is_in_test)
 }
 
 fn is_unprotected(one: &Access, other: &Access) -> bool {

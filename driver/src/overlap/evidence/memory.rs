@@ -19,7 +19,8 @@ pub(crate) struct Object {
     pub(super) first_use: Time,
     /// Whether the test has passed it to a call.
     pub(super) is_exposed: bool,
-    pub(super) has_mutex: bool,
+    /// One that lies in it.
+    pub(super) mutex: Option<u64>,
     /// Whether a call has written it under a mutex. Its maker counts only if it has also made that mutex.
     pub(super) is_written_locked: bool,
     /// When the first call began that used it under a mutex, or set it up together with one.
@@ -44,7 +45,7 @@ impl Object {
             maker,
             first_use: Time::MAX,
             is_exposed: false,
-            has_mutex: false,
+            mutex: None,
             is_written_locked: false,
             first_locked: Time::MAX,
         }
@@ -101,7 +102,7 @@ impl Memory {
             }
             self.change(range.address, call, |object| object.is_exposed = true);
         }
-        call.mutexes().for_each(|mutex| self.change(mutex, call, |object| object.has_mutex = true));
+        call.mutexes().for_each(|mutex| self.change(mutex, call, |object| object.mutex = Some(mutex)));
         let note_locked = |object: &mut Object| object.first_locked = object.first_locked.min(call.began);
         if let Some(subject) = call.subject().filter(|_| !call.did.managed.is_empty()) {
             self.change(subject.memory.address, call, note_locked);

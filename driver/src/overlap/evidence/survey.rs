@@ -12,6 +12,7 @@ use super::moved::moved;
 use super::scratch::{constant, inherited};
 use super::spans::Spans;
 use super::trace::Run;
+use crate::build::boundary::is_installed;
 
 pub(crate) struct Survey {
     /// In the order in which they began.
@@ -56,6 +57,11 @@ impl Survey {
         // What a callback calls may rely on the call that it runs in.
         calls
             .retain(|call| is_tested(call.function) && !call.classes.is_empty() && !call.within.iter().any(|site| entering.contains(site)));
+        // Beside the project's own code, installed headers are the test's tools.
+        let is_own = |call: &Call| !is_installed(code.program.function(call.function));
+        if calls.iter().any(is_own) {
+            calls.retain(is_own);
+        }
         calls.sort_by_key(|call| call.began);
         calls.iter().for_each(|call| memory.learn(call));
         let accesses = calls.iter().flat_map(|call| &call.did.accesses);
@@ -97,7 +103,7 @@ impl Survey {
 
     /// Whether an object belongs to the code under test, and not to its caller.
     pub(super) fn is_librarys(&self, object: &Object) -> bool {
-        object.has_mutex || object.maker.is_some_and(|site| self.entering.contains(&site))
+        object.mutex.is_some() || object.maker.is_some_and(|site| self.entering.contains(&site))
     }
 }
 
@@ -133,6 +139,7 @@ fn framework<'c>(code: &'c Code, run: &Run) -> BTreeSet<&'c str> {
     let nested: BTreeSet<[FunctionId; 2]> = with_accesses.filter_map(|call| Some([outermost(call)?, call.function])).collect();
     nested
         .into_iter()
+        .filter(|&pair| !code.are_of_one_library(pair))
         .map(|pair| pair.map(&mut behind))
         .filter(|[outer, inner]| outer.is_disjoint(inner))
         .flat_map(|[outer, _]| outer)

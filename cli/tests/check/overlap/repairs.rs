@@ -1,0 +1,184 @@
+//! What `profile` and `harden` make of a witness.
+
+use super::{ACCESSORS, BOX, COPIES, ECHO, HARDEN, OVERLAP, PROFILE, copied, is_repaired, library, with_boxes, written};
+
+#[test]
+fn a_check_before_the_lock_takes_the_mutex() {
+    is_repaired("trip", "trip_advance", "by taking the program's mutex");
+}
+
+#[test]
+fn a_hidden_counter_becomes_atomic() {
+    is_repaired("label", "label_new", "by an atomic instruction");
+}
+
+#[test]
+fn an_inner_mutex_does_not_hide_the_forgotten_one() {
+    is_repaired("sums", "sums_debit", "by taking the program's mutex");
+}
+
+#[test]
+fn a_virtual_hook_takes_the_mutex_of_its_base() {
+    is_repaired("outlet", "Outlet::drain", "by taking the program's mutex");
+}
+
+#[test]
+fn functions_that_threads_call_one_after_the_other_are_repaired_in_their_program() {
+    for (compiler, file) in [("cc", "lone_store.c"), ("c++", "two_mutexes.cpp")] {
+        let sandbox = copied(file);
+        let build =
+            format!("atomfix {compiler} -g -O2 -pthread {file} -o app; atomfix profile ./app --seed 1; atomfix harden ./app -o hard");
+        sandbox.shell(&build).has(0, &["which overlapped calls damage"]);
+        sandbox.shell("atomfix check ./hard --max-schedules 2000 -- concurrent").has(0, &["no failure found"]);
+    }
+}
+
+#[test]
+fn a_rule_against_an_overlap_removes_its_failure_and_its_stored_repair() {
+    let sandbox = library("trip", "");
+    sandbox.shell(PROFILE).has(0, &["\"trip_end|trip_advance\" = { thread = \"owner\" }"]);
+    sandbox.write("atomfix.toml", "[api]\n\"trip_end|trip_advance\" = { thread = \"owner\" }\n");
+    assert!(!sandbox.shell(&format!("{OVERLAP}; {HARDEN}")).has(0, &["PASS"]).out.contains("always on"));
+    sandbox.write("build/build-tree.atomfix/witnesses.toml", "schema = 1\n[[witness]]\nfailure = 3\n");
+    sandbox.shell(&format!("{HARDEN} 2>&1")).has(2, &["witnesses.toml", "atomfix profile"]);
+}
+
+#[test]
+fn an_overlap_that_nothing_allows_is_only_listed_until_a_rule_does() {
+    let library = "int *make(void) { return calloc(1, 4); } int next(int *n) { return ++*n; }";
+    let sandbox = written(library, "int *make(void), next(int *); int main(void) { return next(make()) != 1; }");
+    sandbox.shell(OVERLAP).has(4, &["INCONCLUSIVE", "\"next\" = \"concurrent\"", "0 distinct bugs"]);
+    assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 pair not known to be allowed"]).out.contains("always on"));
+    sandbox.write("atomfix.toml", "[api]\nnext = \"concurrent\"\n");
+    sandbox.shell(OVERLAP).has(1, &["atomfix.toml says that they may overlap"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+}
+
+#[test]
+fn a_later_call_shows_a_lost_update_and_the_repeated_calls_leave_no_file_changed() {
+    let test = "void add(void); int get(void);
+int main(void) { FILE *log = fopen(\"log\", \"a\"); fputs(\"run\\n\", log), fflush(log), add(); return get() != 1; }";
+    let sandbox = written(ACCESSORS, test);
+    sandbox.shell(OVERLAP).has(1, &["neither serial order gives"]);
+    assert_eq!(sandbox.read("log"), "run\n");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", "by keeping the program's mutex"]);
+}
+
+#[test]
+fn a_template_is_repaired_for_another_type_in_another_program_and_not_in_its_test() {
+    let sandbox = copied("bag/*");
+    let build = "mkdir build; atomfix c++ -g -O2 test.cpp -o build/test; atomfix c++ -g -O2 -pthread client.cpp -o client";
+    sandbox.shell(&format!("{build}; {PROFILE}")).has(0, &["  repair: ", "Bag::add ("]);
+    sandbox.shell("atomfix harden ./client --profile build -o hard; atomfix check ./hard").has(0, &["1 repair, always on", " gone"]);
+    assert!(!sandbox.shell("atomfix infer build/test").has(0, &[]).out.contains("always on"));
+}
+
+#[test]
+fn calls_of_two_cases_meet_on_the_object_of_the_later_one() {
+    let sandbox = with_boxes("peek(b); drop(b); b = make(); clear(b);");
+    sandbox.shell(OVERLAP).has(1, &["clear (", "beside peek (", "1 distinct bug"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", "by taking the program's mutex"]);
+}
+
+#[test]
+fn a_spin_lock_shows_that_calls_may_overlap() {
+    let lock = "#define pthread_mutex_lock(m) while (__atomic_exchange_n((int *)m, 1, __ATOMIC_ACQUIRE)) {}
+#define pthread_mutex_unlock(m) __atomic_store_n((int *)m, 0, __ATOMIC_RELEASE)";
+    let test =
+        "void *make(void), clear(void *); int peek(void *), use(void *); int main(void) { void *b = make(); use(b), peek(b), clear(b); }";
+    let said =
+        written(&format!("{lock}\n{BOX}"), test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside peek (", "1 repair, always on"]);
+    assert!(!said.out.contains("beside use ("), "{}", said.out);
+}
+
+#[test]
+fn a_repair_covers_a_callee_whose_own_section_is_split() {
+    let library = format!("{ACCESSORS}\nint next(void) {{ add(); return get(); }}");
+    let sandbox = written(&library, "int next(void); int main(void) { return next() != 1; }");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(next): implicated", "(add): implicated"]);
+}
+
+#[test]
+fn the_mutex_is_taken_in_the_caller_that_forgot_it_and_not_in_a_shared_helper() {
+    let library = format!("{BOX}\nint forgetful(struct box *b) {{ return count(b); }}");
+    let test = "void *make(void); int use(void *), forgetful(void *); int main(void) { void *b = make(); use(b), forgetful(b); }";
+    let said =
+        written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(forgetful): implicated"]);
+    assert!(!said.out.contains("(count): implicated"), "{}", said.out);
+}
+
+#[test]
+fn a_runner_that_forks_for_each_case_is_followed() {
+    let cases = ["use(b)", "peek(b), clear(b)"].map(|case| format!("if (!fork()) {case}, exit(0); wait(0);")).concat();
+    let sandbox = with_boxes(&format!("int fork(void), wait(int *); {cases}"));
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside peek (", "1 repair, always on"]);
+    sandbox.shell("atomfix replay $(ls build/test.atomfix/overlap/*/*.schedule | head -1)").has(1, &["peek"]);
+}
+
+#[test]
+fn a_static_buffer_of_a_long_call_is_repaired() {
+    let library = "int *sum(void) { static volatile char all[40000]; int *own = calloc(1, 4);
+for (int i = 0; i < 40000; i++) all[i] = i; for (int i = 0; i < 40000; i++) *own += all[i]; return own; }";
+    written(library, "int *sum(void); int main(void) { sum(); }").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+}
+
+#[test]
+fn a_repair_covers_an_exported_callee_that_makes_all_the_writes() {
+    let library = format!(
+        "{BOX}\nint bump(struct box *b) {{ return ++b->uses; }} int bump_low(struct box *b) {{ return b->uses < 9 ? bump(b) : 0; }}"
+    );
+    let test = "void *make(void); int use(void *), bump_low(void *); int main(void) { void *b = make(); use(b), bump_low(b); }";
+    written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): implicated", "(bump): implicated"]);
+}
+
+#[test]
+fn a_scratch_variable_is_shared_until_two_threads_meet_and_then_copied() {
+    let sandbox = written(ECHO, "int echo(int); int main(void) { return echo(7) != 7; }");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", COPIES]);
+    sandbox.write(
+        "load.c",
+        "#include <assert.h>\n#include <pthread.h>\nint echo(int);
+static void *work(void *own) { for (int i = 0; i < 300000; i++) assert(echo((long)own) == (long)own); return 0; }
+int main(void) { pthread_t t; pthread_create(&t, 0, work, (void *)11), pthread_join(t, 0); assert(echo(-1) == 11);
+pthread_create(&t, 0, work, (void *)222), work((void *)3333), pthread_join(t, 0); }",
+    );
+    sandbox.shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
+    let edit = "atomfix infer build/libpart.so; sed s/digits@/other@/ build/libpart.so.atomfix/plan.toml > edited.toml";
+    sandbox.shell(&format!("{edit}; {HARDEN} --plan edited.toml 2>&1")).has(2, &["cannot use copies: other@lib.c is no static variable"]);
+}
+
+#[test]
+fn a_variable_that_may_carry_a_value_or_is_large_gets_a_lock() {
+    let library = format!("{ECHO}\nvoid fill(int *out, int n) {{ *out = echo(n); }}");
+    let others = ["int last(void) { return atoi(digits); }", "char *exported = digits;"].map(|more| (format!("{library}\n{more}"), ""));
+    for (library, more) in [(library.replace("[12]", "[5000]"), ""), (library, "fill(&n, -1);")].into_iter().chain(others) {
+        let sandbox = written(&library, &format!("void fill(int *, int); int main(void) {{ int n; fill(&n, 7); {more} }}"));
+        assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES), "{library}");
+    }
+}
+
+#[test]
+fn the_repair_of_a_lazy_initialization_leaves_the_later_uses_alone() {
+    let library = "static int ready, table[2]; static void prepare(void) { if (!ready) ready = 1, table[0] = 3, table[1] = 4; }
+int look_up(int *out) { prepare(); return *out = table[0] + table[1]; }";
+    let sandbox = written(library, "int look_up(int *); int main(void) { int n; return look_up(&n) != 7; }");
+    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(prepare): implicated"]);
+    assert!(!said.out.contains("(look_up): implicated"), "{}", said.out);
+}
+
+#[test]
+fn each_thread_has_its_own_errno() {
+    let library = format!("#include <errno.h>\n{}", ECHO.replace("if (n >= 0)", "if (errno = 0, strtol(\"1\", 0, n) && !errno)"));
+    written(&library, "int echo(int); int main(void) { return echo(7) != 7; }").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[COPIES]);
+}
+
+#[test]
+fn a_test_is_told_from_its_library_whatever_its_files_are_called() {
+    for (start, name) in [("", "lib.c"), ("#line 1 \"cases.template\"", "test.c")] {
+        let sandbox = library("trip", "");
+        let build = format!(
+            "mkdir tool; cd tool; (echo '{start}'; cat ../test.c) > {name}; atomfix cc -g -O2 {name} -o ../build/test -L../build -lpart -Wl,-rpath,$PWD/../build"
+        );
+        sandbox.shell(&format!("({build}); {PROFILE}; {HARDEN}")).has(0, &["beside trip_advance (", "1 repair, always on"]);
+    }
+}

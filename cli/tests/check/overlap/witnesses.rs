@@ -163,7 +163,8 @@ fn calls_with_only_temporary_objects_may_overlap() {
 fn a_case_after_a_long_one_is_tried_by_itself() {
     let sandbox = with_boxes("");
     let test = "#include <gtest/gtest.h>\nextern \"C\" { void *make(), clear(void *); int peek(void *), use(void *); }
-TEST(Box, Long) { void *b = make(); for (int i = 0; i < 700000; i++) use(b); }
+static void *stress(void *b) { for (int i = 0; i < 60000; i++) use(b); return b; }
+TEST(Box, Long) { pthread_t t; pthread_create(&t, 0, stress, make()), stress(make()), pthread_join(t, 0); }
 TEST(Box, Short) { void *b = make(); peek(b), clear(b); }";
     sandbox.write("cases.cpp", test);
     let build = "atomfix c++ -g cases.cpp -o build/test -Lbuild -lpart -Wl,-rpath,$PWD/build -lgtest_main -lgtest";

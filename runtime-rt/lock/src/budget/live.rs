@@ -105,6 +105,11 @@ pub(crate) fn numbered(number: usize) -> Option<Precaution<'static>> {
     entry(number).filter(|one| one.meter.weight != 0)
 }
 
+/// Whether the lock of this number pauses when threads wait long for it.
+pub(super) fn can_pause(number: usize) -> bool {
+    numbered(number).is_some() && BUDGET.load(Relaxed) != UNLIMITED
+}
+
 fn of(lock: &Lock) -> Option<Precaution<'static>> {
     numbered(table::number(lock))
 }

@@ -4,8 +4,8 @@
 //! timed locks: a delay is a schedule of the original program, a failure might not be. For the same reason no call fails because of
 //! such a passing owner.
 //!
-//! A thread without holds calls libc's lock directly if the mutex looks free. If it loses the race, its wait is not shown, and a cycle
-//! through it ends by the time limit. While no lock that is on reserves mutexes, that call is a jump, and so are `unlock` and `trylock`.
+//! A thread without holds calls libc's lock directly if the mutex looks free, or if all locks can pause. Its wait is then not shown, and a
+//! cycle through it ends by a pause or by the time limit. While no lock that is on reserves mutexes, `unlock` and `trylock` are jumps.
 
 use core::ffi::c_int;
 use core::sync::atomic::Ordering;
@@ -16,7 +16,7 @@ use super::define::{interpose, original};
 use super::take::await_owner;
 use super::{begin_lock, end_lock, is_involved};
 use crate::budget::live::{self, Call};
-use crate::budget::summary::need_is;
+use crate::budget::summary::{need_is, shows_all_waits};
 use crate::process;
 use crate::protocol::entry::Entry;
 use crate::protocol::graph::Blocked;
@@ -85,11 +85,13 @@ impl Family {
         if need_is(Need::Nothing) {
             return call(self.lock, mutex);
         }
-        if !mutex.seems_free() || is_involved() || live::is_due(Call::Lock) {
+        // Reading a contended mutex before the lock call costs a transfer of its cache line.
+        let may_read = shows_all_waits();
+        if (may_read && !mutex.seems_free()) || is_involved() || live::is_due(Call::Lock) {
             return Self::lock_carefully(mutex, self);
         }
         // A hint from before a pause has to be cleared, or a later `trylock` would take this thread for a passing owner.
-        if !need_is(Need::Calls) && !mutex.may_have_hint() {
+        if may_read && !need_is(Need::Calls) && !mutex.may_have_hint() {
             return call(self.lock, mutex);
         }
         lock_and_look(mutex)

@@ -6,7 +6,12 @@ void __atomfix_metered_acquire(void *lock, uint32_t mode, uint32_t label, void *
 void __atomfix_metered_release(void *lock, uint32_t label, void *frame);
 
 // The default budget; then a line of switches, and a line for each lock, which begins with its weight.
+#ifdef ONLY_PRECAUTIONS
+// The live bits and the needs follow. The other locks need nothing.
+__attribute__((aligned(64), visibility("hidden"))) uint64_t __atomfix_budget[8 * 8] = {2, UINT64_MAX - 1, [16] = 16, [24] = 16, [56] = 0x02020101};
+#else
 __attribute__((aligned(64), visibility("hidden"))) uint64_t __atomfix_budget[6 * 8] = {1, UINT64_MAX - 1, [16] = 16, [24] = 16};
+#endif
 
 static inline int is_on(int n) { return !__atomic_load_n((unsigned char *)&__atomfix_budget[8] + n, __ATOMIC_RELAXED); }
 

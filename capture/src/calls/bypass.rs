@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use model::external::{Attribute, SyncOp, has, lookup, names_with};
 use object::{Object as _, ObjectSymbol};
 
 use super::elf::Object;
-use super::redirect::{Extent, MUTEX_CALLS, STAND_IN, redirect};
+use super::redirect::{Extent, STAND_IN, redirect};
 use super::survey::{Claim, Survey};
 use crate::bitcode::MAGIC;
 use crate::files::read;
@@ -43,16 +44,6 @@ pub enum Route {
     Versioned(String),
 }
 
-/// The functions of C11, each with that of POSIX on which a program may build its own.
-const BUILT_ON: [(&str, &str); 6] = [
-    ("mtx_lock", "pthread_mutex_lock"),
-    ("mtx_trylock", "pthread_mutex_trylock"),
-    ("mtx_timedlock", "pthread_mutex_timedlock"),
-    ("mtx_unlock", "pthread_mutex_unlock"),
-    ("cnd_wait", "pthread_cond_wait"),
-    ("cnd_timedwait", "pthread_cond_timedwait"),
-];
-
 impl Bypass {
     /// Whether they are the file's own calls. The others may well be on mutexes that its plan does not concern.
     #[must_use]
@@ -63,7 +54,7 @@ impl Bypass {
     /// Whether the function waits for a condition.
     #[must_use]
     pub fn is_wait(&self) -> bool {
-        model::external::lookup(self.function).is_some_and(|known| matches!(known.sync, Some((model::external::SyncOp::Wait, _))))
+        operation(self.function) == Some(SyncOp::Wait)
     }
 }
 
@@ -83,26 +74,26 @@ impl fmt::Display for Bypass {
 
 /// The bypasses in a link of these inputs. If it has been made, the `linked` file itself says what it interposes.
 pub(crate) fn bypasses(inputs: &[PathBuf], output: OutputKind, linked: Option<&Path>) -> Result<Vec<Bypass>, CaptureError> {
-    let mut names = MUTEX_CALLS.map(str::to_owned).into();
+    let calls = || names_with(Attribute::SeesReservations);
+    let mut names = calls().map(str::to_owned).collect();
     let mut survey = Survey::of(inputs, &mut names)?;
     let mut found = Vec::new();
     for member in survey.statics.values().flat_map(|file| &file.members) {
         if let Some(mut object) = Object::parse(&member.content) {
-            let versioned = |import: &str| MUTEX_CALLS.into_iter().find(|&function| import.split_once('@').unzip().0 == Some(function));
+            let versioned = |import: &str| calls().find(|&function| import.split_once('@').unzip().0 == Some(function));
             let functions = object.imports().filter_map(|(_, import)| versioned(import));
             found.extend(functions.map(|function| Bypass { function, route: Route::Versioned(member.name.clone()) }));
             survey.callers.addresses.extend(redirect(&mut object, &names, STAND_IN, Extent::Calls).addresses);
         } else if member.content.starts_with(MAGIC) {
-            found.push(Bypass { function: MUTEX_CALLS[0], route: Route::Bitcode(member.name.clone()) });
+            found.push(Bypass { function: "pthread_mutex_lock", route: Route::Bitcode(member.name.clone()) });
         }
     }
     let is_executable = output == OutputKind::Executable;
     let planned = if is_executable { survey.interposed(&names) } else { BTreeSet::new() };
     let interposed = linked.map_or_else(|| Ok(planned.clone()), |file| Ok::<_, CaptureError>(&exports(file)? - &survey.sanitized))?;
-    for function in MUTEX_CALLS {
-        let forwards = |claim: &Claim| {
-            (is_executable || !claim.is_shared) && BUILT_ON.iter().any(|(own, posix)| *own == function && claim.imports.contains(*posix))
-        };
+    for function in calls() {
+        let forwards =
+            |claim: &Claim| (is_executable || !claim.is_shared) && claim.imports.iter().any(|posix| is_built_on(function, posix));
         let route = match survey.claims.get(function) {
             Some(claim) if !claim.wraps => (!forwards(claim)).then(|| Route::Defined(claim.input.clone())),
             _ if interposed.contains(function) => None,
@@ -113,6 +104,16 @@ pub(crate) fn bypasses(inputs: &[PathBuf], output: OutputKind, linked: Option<&P
         found.extend(route.map(|route| Bypass { function, route }));
     }
     Ok(found)
+}
+
+/// Whether the program's own version of a function of C11 may call this one of POSIX for its work.
+fn is_built_on(own: &str, posix: &str) -> bool {
+    let kind = |name: &str| (operation(name), has(name, Attribute::Timed));
+    !has(own, Attribute::Interposed) && has(posix, Attribute::Interposed) && kind(own) == kind(posix)
+}
+
+fn operation(name: &str) -> Option<SyncOp> {
+    Some(lookup(name)?.sync?.0)
 }
 
 /// What a linked file defines for the loader.

@@ -6,17 +6,13 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use super::redirect::{MUTEX_CALLS, STAND_IN};
+use model::external::{Attribute, names_with};
+
+use super::redirect::STAND_IN;
 use crate::{CaptureError, command};
 
 /// The start of the symbol by which the runtime calls the original of an interposed function.
 pub(super) const NEXT: &str = "__atomfix_next_";
-
-/// Beside the POSIX functions of mutexes and conditions.
-const CONTROL: [&str; 8] = ["pthread_join", "sem_wait", "longjmp", "_longjmp", "siglongjmp", "__longjmp_chk", "prctl", "syscall"];
-
-/// What the streams of C++ wait in.
-const STREAMS: [&str; 8] = ["read", "write", "writev", "getc", "fread", "putc", "fwrite", "fflush"];
 
 /// Parts of the names by which a program reaches libstdc++'s streams of files.
 const OF_STREAMS: [&str; 6] = ["_ZSt3cin", "_ZSt4cout", "_ZSt4cerr", "_ZSt4clog", "fstreamI", "basic_filebufI"];
@@ -49,9 +45,8 @@ impl Callers {
         let has_streams = self.imports.iter().any(|name| OF_STREAMS.iter().any(|part| name.contains(part)));
         let all = self.has_unknown_libraries();
         let is_called = |name: &str| self.of_libraries.contains(name) || self.addresses.contains(name);
-        let posix = MUTEX_CALLS.into_iter().filter(|name| name.starts_with("pthread_"));
-        let control = posix.chain(CONTROL).filter(|name| all || waits_in_cxx || is_called(name));
-        let streams = STREAMS.into_iter().filter(|name| all || has_streams || is_called(name));
+        let control = names_with(Attribute::Interposed).filter(|name| all || waits_in_cxx || is_called(name));
+        let streams = names_with(Attribute::UnderStreams).filter(|name| all || has_streams || is_called(name));
         control.chain(streams).filter(|name| stand_ins.contains(*name)).map(str::to_owned).collect()
     }
 }

@@ -2,30 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::external::{Attribute, has};
 use object::elf::STB_GLOBAL;
 
 use super::elf::{Form, Object, Reference};
 
 /// The start of the symbol of a stand-in, which the name of its original follows.
 pub(crate) const STAND_IN: &str = "__atomfix_instead_of_";
-
-/// The functions that reservations depend on.
-pub(super) const MUTEX_CALLS: [&str; 14] = [
-    "pthread_mutex_lock",
-    "pthread_mutex_trylock",
-    "pthread_mutex_timedlock",
-    "pthread_mutex_clocklock",
-    "pthread_mutex_unlock",
-    "pthread_cond_wait",
-    "pthread_cond_timedwait",
-    "pthread_cond_clockwait",
-    "mtx_lock",
-    "mtx_trylock",
-    "mtx_timedlock",
-    "mtx_unlock",
-    "cnd_wait",
-    "cnd_timedwait",
-];
 
 /// Which references to change.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -59,7 +42,7 @@ pub(super) fn redirect(object: &mut Object, names: &BTreeSet<String>, prefix: &s
     let mut added = BTreeMap::new();
     for reference @ Reference { symbol, form, .. } in references {
         let Some(name) = imports.get(&symbol) else { continue };
-        let is_locking = MUTEX_CALLS.contains(&name.as_str());
+        let is_locking = has(name, Attribute::SeesReservations);
         // C++ gives no meaning to the addresses of its library's functions, and `std::async` joins through a pointer.
         let is_any = extent == Extent::All || name.starts_with("_Z");
         if is_any || matches!(form, Form::Call | Form::CallThroughTable) || form == Form::Load && has_no_plt && is_locking {

@@ -54,6 +54,13 @@ pub enum Attribute {
     /// Creates a key of thread-specific data.
     CreatesKey,
 
+    /// Takes or releases a mutex that the lock runtime may have reserved. A reservation is void unless the runtime sees all such calls.
+    SeesReservations,
+    /// A hardened executable interposes it for its libraries, or it would miss a reservation, a jump, a sandbox or a common wait.
+    Interposed,
+    /// The streams of C++ wait in it.
+    UnderStreams,
+
     /// Gives up the processor.
     Yields,
     /// May block in the kernel. Only for a function whose effects are not described.

@@ -25,7 +25,7 @@ pub use tables::conduct::{
 };
 pub use tables::effects::{gives_back, lookup};
 #[doc(hidden)]
-pub use tables::effects::{has, has_any, is_listed, mutex_operation, pointer_effects};
+pub use tables::effects::{has, has_any, is_listed, mutex_operation, names_with, pointer_effects};
 #[doc(hidden)]
 pub use tables::mutexes;
 pub use tables::{formatted, handed, kept};

@@ -46,6 +46,12 @@ pub fn has_any(name: &str, wanted: &[Attribute]) -> bool {
         || (fits(&mutexes::ATTRIBUTES) && mutexes::find(name).is_some_and(|row| fits(row.attributes)))
 }
 
+/// The rows with an attribute, by name.
+#[doc(hidden)]
+pub fn names_with(attribute: Attribute) -> impl Iterator<Item = &'static str> {
+    CALLS.iter().filter(move |row| row.attributes.contains(&attribute)).map(|row| row.external.name)
+}
+
 /// What a function does to a mutex of POSIX or C11.
 #[doc(hidden)]
 #[must_use]
@@ -86,8 +92,8 @@ mod tests {
     fn a_function_of_c11_threads_has_the_row_of_its_posix_counterpart() {
         let facts = |name: &str| {
             let row = find(name).unwrap_or_else(|| panic!("{name} has no row"));
-            let layout = [Attribute::KindInAttributes, Attribute::KindInFlags];
-            let attributes = Vec::from_iter(row.attributes.iter().filter(|own| !layout.contains(own)));
+            let of_abi = [Attribute::KindInAttributes, Attribute::KindInFlags, Attribute::Interposed];
+            let attributes = Vec::from_iter(row.attributes.iter().filter(|own| !of_abi.contains(own)));
             (External { name: "", ..row.external }, row.has_effects, attributes, row.pointers.is_some())
         };
         for (c11, posix, operations) in [

@@ -173,6 +173,7 @@ impl Repairer<'_> {
         let takers =
             at_fault().filter(|member| member.may_begin_unlocked).flat_map(|own| own.points.iter().chain(own.callers.iter().flatten()));
         let namers = namers(self.context, takers.flat_map(|&point| routes.iter().map(move |route| (route, point))).collect());
+        let is_kept_at = |call: &Point| at_fault().any(|member| !member.may_begin_unlocked && member.points.contains(call));
         let mut made: BTreeMap<Option<&Address>, Made> = BTreeMap::new();
         for member in at_fault() {
             let taking = |route| {
@@ -184,7 +185,12 @@ impl Repairer<'_> {
                 Some((Some(route), calls.iter().map(|&call| single(self.context, call)).collect(), calls))
             };
             let (route, regions, accesses) = if member.may_begin_unlocked {
-                routes.iter().find_map(taking)?
+                match routes.iter().find_map(taking) {
+                    Some(taken) => taken,
+                    // A caller covers it. A lock by type would miss the critical sections that no test ran, if the mutex has no name.
+                    None if self.holds.nesting.with_callers(member.points.iter().copied()).iter().any(is_kept_at) => continue,
+                    None => return None,
+                }
             } else {
                 (None, self.regions(&member.points), self.data.clone())
             };

@@ -227,7 +227,7 @@ fn transform_announcing(
             private.clear();
         }
     }
-    let bare = Bare { quiet: quiet_functions(&bodies, &private), private, own: what.own };
+    let bare = Bare { quiet: quiet_functions(&bodies, &private), private, own: what.own, shows_results: !repeated.is_empty() };
     let mut done = Transformed { bitcode: Vec::new(), sites: 0, skipped: BTreeMap::new(), refused: Vec::new(), operations: 0 };
     done.operations += strengthened.iter().sum::<usize>() as u64;
     let leaves = Leaves::of(module);

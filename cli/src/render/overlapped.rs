@@ -54,6 +54,7 @@ pub(super) fn json(Overlapped { counts, findings, skipped, .. }: &Overlapped) ->
         "unrepeatable": counts.unrepeatable,
         "undecided": counts.undecided,
         "unknown": counts.unknown,
+        "similar": counts.similar,
         "witnesses": findings.iter().map(witness).collect::<Value>(),
         "skipped": skipped.collect::<Value>(),
     })

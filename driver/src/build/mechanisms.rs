@@ -59,8 +59,10 @@ fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, is_meant: impl Fn
     (meant.blocking, meant.endings) = Default::default();
     let planned = variant::planned_units(&linked.capture, &meant, cache)?;
     let mut found = units::unlowered(&planned, &meant)?;
+    let modules = std::cell::LazyCell::new(|| units::extract(&planned, cache));
     for (lock, name) in meant.locks.iter().flat_map(|lock| meant.copied(lock.id).iter().map(|name| (lock.id, name))) {
-        if units::extract(&planned, cache)?.iter().all(|module| name.split_once('@').is_none_or(|(_, source)| source != module.name)) {
+        if modules.as_ref().map_err(Clone::clone)?.iter().all(|module| name.split_once('@').is_none_or(|(_, source)| source != module.name))
+        {
             found.insert(lock, format!("{name} is no static variable of this file"));
         }
     }

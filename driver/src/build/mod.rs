@@ -14,7 +14,7 @@ pub(crate) mod reliance;
 pub(crate) mod runtime;
 pub(crate) mod rust;
 mod sanitizers;
-mod shared_units;
+pub(crate) mod shared_units;
 pub(crate) mod source_files;
 pub(crate) mod sources;
 pub(crate) mod support;

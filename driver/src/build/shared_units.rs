@@ -8,11 +8,12 @@ use std::collections::BTreeSet;
 use capture::Unit;
 use capture::cache::Cache;
 use model::external::SETS_CANCEL_TYPE;
+use model::external::kept::kept;
 use model::hardening::Hardening;
 use model::ids::SiteKey;
 use model::overlap::ORDER;
 use model::pass::{Hooks, SYMBOLS, Symbols, Transformed};
-use model::program::Module;
+use model::program::{Call, Callee, Module, Node, NodeKind};
 
 use super::parts;
 use super::units::{self, ByOriginal, Whole, bitcode_of, cached, cached_in, exchange, extract, in_units, order, own_version};
@@ -44,7 +45,8 @@ pub(super) fn hooked<'u>(
     Ok((done, table))
 }
 
-/// The gate's hooks, wrappers around the calls at these sites, and a plan's locks. Units that have neither are those of any gated build.
+/// The gate's hooks, wrappers around the calls at these sites, and a plan's locks. Other units are those of any gated build,
+/// unless they use a static buffer of the C library.
 pub(super) fn wrapping<'u>(
     units: &[&'u Unit],
     sites: &BTreeSet<SiteKey>,
@@ -55,7 +57,7 @@ pub(super) fn wrapping<'u>(
     let is_planned = planned(&modules, plan);
     let has_calls = |unit: usize| {
         let mut nodes = modules[unit].functions.iter().flat_map(|function| &function.nodes);
-        nodes.any(|node| node.site.is_some_and(|site| sites.contains(&site)))
+        nodes.any(|node| node.site.is_some_and(|site| sites.contains(&site)) || returns_static(node))
     };
     let wrapped = |is_chosen: &dyn Fn(usize) -> bool, plan: Option<String>| {
         program.transformed(is_chosen, &order(ORDER, &(sites, &plan)), &|missing| {
@@ -66,6 +68,12 @@ pub(super) fn wrapping<'u>(
     done.extend(wrapped(&|unit| !is_planned[unit] && has_calls(unit), None)?);
     done.extend(wrapped(&|unit| is_planned[unit], plan.map(plan_text))?);
     Ok(done)
+}
+
+/// Whether a node calls a function that returns a static buffer of the C library.
+pub(crate) fn returns_static(node: &Node) -> bool {
+    let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &node.kind else { return false };
+    kept(name).any(|(state, _)| state.has_static_result())
 }
 
 /// For each unit, whether the plan may change it.

@@ -98,9 +98,7 @@ impl<'a> Comparison<'a> {
         self.tried.extend(aimed.iter().map(|own| own.calls.map(path)));
         let before = std::cell::LazyCell::new(|| -> Result<_, Failure> {
             let code = Code::of(&original.subject)?;
-            let mut surveyed = original.survey(&code, bench.child, time, self.seed, self.stop)?;
-            surveyed.bench.end = None;
-            Ok((surveyed, code))
+            Ok((original.survey(&code, bench.child, time, self.seed, self.stop)?, code))
         });
         let answered =
             aimed.chunks(BATCH).flat_map(|batch| batch.iter().zip(in_parallel(batch, jobs, |own| bench.answer(code, survey, own))));

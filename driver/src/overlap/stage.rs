@@ -38,6 +38,8 @@ pub struct Counts {
     pub undecided: usize,
     /// Those that were not run, since nothing shows that they may overlap.
     pub unknown: usize,
+    /// Those that were not run, since others with the same conflicts were clean.
+    pub similar: usize,
     /// The tests that were too long to be traced to their end.
     pub cut: usize,
 }
@@ -146,7 +148,7 @@ impl Session {
         });
         while !pending.is_empty() && !(self.stop)() && bench.end.is_none_or(|end| Instant::now() < end) {
             pending.retain(|own| !own.suspects.iter().all(|suspect| self.witnessed.contains(&key(suspect, own.contract))));
-            pending.retain(|own| self.clean.get(&own.signature) < Some(&MOST_TRIES));
+            counts.similar += pending.extract_if(.., |own| self.clean.get(&own.signature) >= Some(&MOST_TRIES)).count();
             let batch: Vec<_> = pending.drain(..BATCH.min(pending.len())).collect();
             for (candidate, answer) in batch.iter().zip(in_parallel(&batch, jobs, |candidate| bench.answer(code, survey, candidate))) {
                 match answer {
@@ -216,9 +218,9 @@ impl Witness {
 
 impl Counts {
     pub(crate) fn add(&mut self, more: Self) {
-        let Self { calls, pairs, clean, unrepeatable, undecided, unknown, cut } = self;
-        let sums = [calls, pairs, clean, unrepeatable, undecided, unknown, cut];
-        let more = [more.calls, more.pairs, more.clean, more.unrepeatable, more.undecided, more.unknown, more.cut];
+        let Self { calls, pairs, clean, unrepeatable, undecided, unknown, similar, cut } = self;
+        let sums = [calls, pairs, clean, unrepeatable, undecided, unknown, similar, cut];
+        let more = [more.calls, more.pairs, more.clean, more.unrepeatable, more.undecided, more.unknown, more.similar, more.cut];
         sums.into_iter().zip(more).for_each(|(sum, more)| *sum += more);
     }
 
@@ -229,6 +231,7 @@ impl Counts {
             (self.unrepeatable, "pair", "could not be repeated"),
             (self.undecided, "pair", "left undecided"),
             (self.unknown, "pair", "not known to be allowed"),
+            (self.similar, "pair", "skipped after similar ones passed"),
             (self.cut, "test", "not traced to the end"),
         ];
         let rest = rest.into_iter().filter(|(count, ..)| *count > 0).map(|(count, noun, why)| format!("; {} {why}", counted(count, noun)));

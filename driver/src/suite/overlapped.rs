@@ -46,7 +46,7 @@ pub(super) fn explore(options: &Options, known: &Known, tests: &[(&Case, &Progra
         let outcome = explored.map(|(counts, time)| {
             left = left.saturating_sub(time);
             let status = match () {
-                () if counts.clean > 0 => Status::Passed,
+                () if counts.clean > 0 && counts.undecided <= counts.pairs => Status::Passed,
                 () if counts.undecided + counts.cut > 0 => Status::Inconclusive,
                 () => Status::Skipped,
             };

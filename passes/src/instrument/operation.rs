@@ -16,7 +16,7 @@ use crate::llvm::{Instruction, Module, Opcode, Value, ValueKind};
 /// Bytes of a string's pointer and length, which every use of it touches.
 const STRING_HEADER: u32 = 16;
 /// Bytes of `struct tm`, which cover the beginning of the other static results too.
-const STATIC_RESULT: u32 = 56;
+pub(super) const STATIC_RESULT: u32 = 56;
 /// How many blocks before a call are searched for stored buffers.
 const BLOCKS: usize = 4;
 

@@ -123,6 +123,47 @@ for (int i = 0; i < 40000; i++) all[i] = i; for (int i = 0; i < 40000; i++) *own
 }
 
 #[test]
+fn a_static_result_of_the_c_library_is_repaired() {
+    let library = |result| format!("#include <time.h>\nint year(time_t at) {{ struct tm own; return {result}->tm_year; }}");
+    let test = "int year(long); int main(void) { return year(0) == year(1L << 30); }";
+    let sandbox = written(&library("gmtime(&at)"), test);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside year (", "1 repair, always on"]);
+    let load = "#include <assert.h>\n#include <pthread.h>\nint year(long);
+void *work(void *at) { for (int i = 0; i < 200000; i++) assert(year((long)at) == (at ? 104 : 70)); return 0; }
+int main(void) { pthread_t other; pthread_create(&other, 0, work, 0), work((void *)(1L << 30)), pthread_join(other, 0); }";
+    sandbox.write("load.c", load);
+    sandbox.shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
+    let fixed = written(&library("gmtime_r(&at, &own)"), test).shell(PROFILE).has(0, &["overlapped calls: "]);
+    assert!(!fixed.out.contains(" beside "), "{}", fixed.out);
+}
+
+#[test]
+fn each_reader_of_a_file_has_its_own_position() {
+    let library = |storage| {
+        format!(
+            "int *parse(FILE *from) {{ {storage} volatile int sum; if (getc(from) != '#' || getc(from) != 'i') return 0;
+sum = 0; for (int i = 0; i < 4; i++) sum += getc(from); int *own = malloc(4); return *own = sum, own; }}"
+        )
+    };
+    let test = "int *parse(FILE *); int main(void) { FILE *from = fopen(\"test.c\", \"r\"); return !parse(from); }";
+    written(&library("static"), test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside parse (", "1 repair, always on"]);
+    let fixed = written(&library("auto"), test).shell(OVERLAP).has(0, &[]);
+    assert!(!fixed.out.contains(" beside "), "{}", fixed.out);
+}
+
+#[test]
+fn a_mutex_without_a_name_is_kept_though_a_callee_cannot_take_it() {
+    let library = "static pthread_mutex_t locks[4]; static int used[4];
+int *find(int key) { pthread_mutex_lock(locks + key); int *at = used[key] ? used + key : 0; pthread_mutex_unlock(locks + key); return at; }
+void put(int key) { pthread_mutex_lock(locks + key); used[key] = 1; pthread_mutex_unlock(locks + key); }
+int has(int key) { return !!find(key); }
+void erase(volatile int *at) { if (!*at) abort(); *at = 0; }
+int extract(int key) { int *at = find(key); if (at) erase(at); return !!at; }";
+    let test = "void put(int); int has(int), extract(int); int main(void) { put(1), has(1); return !extract(1); }";
+    written(library, test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", "by keeping the program's mutex"]);
+}
+
+#[test]
 fn a_repair_covers_an_exported_callee_that_makes_all_the_writes() {
     let library = format!(
         "{BOX}\nint bump(struct box *b) {{ return ++b->uses; }} int bump_low(struct box *b) {{ return b->uses < 9 ? bump(b) : 0; }}"
@@ -155,6 +196,14 @@ fn a_variable_that_may_carry_a_value_or_is_large_gets_a_lock() {
         let sandbox = written(&library, &format!("void fill(int *, int); int main(void) {{ int n; fill(&n, 7); {more} }}"));
         assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES), "{library}");
     }
+}
+
+#[test]
+fn a_buffer_whose_tail_carries_a_value_gets_no_copies() {
+    let library = "static union { char head[8]; long whole; } kept;
+long stamp(long *out, int n) { if (n < 0) kept.whole = 1L << 40; kept.head[0] = n; return *out = kept.whole; }";
+    let sandbox = written(library, "long stamp(long *, int); int main(void) { long n; stamp(&n, -1), stamp(&n, 1); }");
+    assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES));
 }
 
 #[test]

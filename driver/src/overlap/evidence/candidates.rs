@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::event::Range;
 use model::ids::{FunctionId, SiteKey};
 use model::overlap::Pair;
+use model::program::NodeKind;
 use model::trace::mix;
 
 use super::code::{Callers, Code};
 use super::contract::{self, Contract, is_outside_life, manages_library};
-use super::footprint::{Argument, Call, is_on_stack};
+use super::footprint::{Access, Argument, Call, is_on_stack};
 use super::meeting::{Meeting, may_meet};
 use super::spans::byte;
 use super::survey::Survey;
@@ -143,7 +144,7 @@ pub(crate) fn candidate<'s>(
         repeated.subject().is_some_and(|this| this.operand == own.operand) && !repeated.is_moved && constructs(code, survey, repeated)
     };
     let (copied, kept): (Vec<&Argument>, Vec<&Argument>) =
-        arguments.partition(|argument| is_constructed(argument) || is_private(survey, at, repeated, argument));
+        arguments.partition(|argument| is_constructed(argument) || is_private(code, survey, at, repeated, argument));
     // Such an argument may belong to the call's own object, as an iterator does.
     if repeated.is_moved && kept.iter().any(|argument| repeated.touches(argument.memory)) {
         return None;
@@ -211,10 +212,14 @@ fn is_given(call: &Call, argument: &Argument) -> bool {
 }
 
 /// Whether an argument is the caller's input or output buffer, of which a second caller would have its own.
-fn is_private(survey: &Survey, at: &Call, repeated: &Call, argument: &Argument) -> bool {
+fn is_private(code: &Code, survey: &Survey, at: &Call, repeated: &Call, argument: &Argument) -> bool {
     let memory = argument.memory;
     let is_librarys = survey.memory.object(memory.address, repeated).is_some_and(|object| survey.is_librarys(object));
-    let has_state = repeated.did.accesses.iter().find(|access| access.range.overlaps(memory)).is_some_and(|first| first.reads);
+    // A `FILE` is input or output too. Only calls of the C library touch it, which lock it.
+    let is_of_stream =
+        |access: &&Access| access.is_atomic && matches!(code.node(access.site).map(|node| &node.kind), Some(NodeKind::Call(_)));
+    let mut accesses = repeated.did.accesses.iter().filter(|access| access.range.overlaps(memory));
+    let has_state = accesses.find(|access| !is_of_stream(access)).is_some_and(|first| first.reads);
     let is_subject = repeated.subject().is_some_and(|subject| subject.operand == argument.operand);
     memory.length > 0
         && (argument.is_value || (repeated.touches(memory) && !is_librarys && !(is_subject && has_state && is_given(at, argument))))

@@ -70,11 +70,8 @@ pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_objec
     }
     let has_object = |call: &Call| {
         let is_made = |address| survey.memory.object(address, call).is_some_and(|object| survey.is_librarys(object));
-        let has_temporary = !call.did.allocated.is_empty()
-            && call.did.allocated.len() == call.did.freed.len()
-            && call.did.allocated.iter().all(|block| call.did.freed.iter().any(|freed| freed.address == block.address));
         call.did.gives_object
-            || has_temporary
+            || call.did.has_only_temporaries
             || call.did.arguments.iter().any(|argument| call.writes(argument.memory) || is_made(argument.memory.address))
     };
     // Static data may point to more, and so may an object that both are given.

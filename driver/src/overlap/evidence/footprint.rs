@@ -97,6 +97,8 @@ pub(crate) struct Deeds {
     /// The synchronization objects that it initialized or destroyed.
     pub(super) managed: Vec<u64>,
     pub(super) gives_object: bool,
+    /// Whether it allocated blocks, and freed exactly those.
+    pub(super) has_only_temporaries: bool,
     /// Whether it began or ended with a mutex held.
     pub(super) is_under_lock: bool,
     /// Whether it may tell by design that another thread is busy: it may only try a lock, or another thread runs before it returns.

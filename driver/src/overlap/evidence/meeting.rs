@@ -50,7 +50,7 @@ impl<'c> Meeting<'c> {
     pub(crate) fn can_interleave(&self) -> bool {
         let [one, other] = &self.0;
         let is_excluded = one.sections().any(|own| other.sections().any(|theirs| own.excludes(theirs)));
-        let is_scalar = |access: &Access| access.is_atomic || (access.range.length <= 8 && access.reads != access.writes);
+        let is_scalar = |access: &Access| access.is_atomic || access.stored.is_some() || (access.range.length <= 8 && !access.writes);
         let is_one_step = |side: &Side<'_>| side.conflicts.len() == 1 && is_scalar(side.conflicts[0].access);
         // The last of several stores to one variable leaves what a serial order leaves.
         let only_stores =

@@ -72,6 +72,7 @@ fn translated(call: &Call, from: Instance<'_>, to: Instance<'_>) -> Call {
         accesses: call.did.accesses.iter().filter_map(access).collect(),
         acquisitions: call.did.acquisitions.iter().map(holds).collect(),
         allocated: Vec::new(),
+        has_only_temporaries: false,
         freed: call.did.freed.iter().copied().filter_map(range).collect(),
         managed: call.did.managed.iter().copied().filter_map(address).collect(),
         ..call.did

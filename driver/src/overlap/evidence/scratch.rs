@@ -11,11 +11,12 @@ use super::spans::{Spans, byte};
 use crate::build::witnessed::global;
 
 /// The reads of static memory that a call makes before it has written there.
-pub(super) fn inherited<'c>(call: &'c Call, memory: &'c Memory) -> impl Iterator<Item = &'c Access> {
+pub(super) fn inherited<'c>(code: &'c Code, call: &'c Call, memory: &'c Memory) -> impl Iterator<Item = &'c Access> {
     let mut written = Spans::default();
     call.did.accesses.iter().filter(|access| memory.is_static(access.range.address)).filter(move |access| {
-        // The length of a string is a guess, so its first byte stands for it.
-        let is_inherited = access.reads && !written.overlaps(byte(access.range.address));
+        // How much code without bitcode reads is a guess, so the first byte stands for it.
+        let is_inherited =
+            access.reads && !written.contains(if code.is_opaque(access.site) { byte(access.range.address) } else { access.range });
         if access.writes {
             written.insert(access.range);
         }

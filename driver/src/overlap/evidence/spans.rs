@@ -20,6 +20,11 @@ impl Spans {
         self.has_any(bounds(range))
     }
 
+    pub(crate) fn contains(&self, range: Range) -> bool {
+        let (start, end) = bounds(range);
+        self.0.get(self.0.partition_point(|span| span.1 < end)).is_some_and(|span| span.0 <= start)
+    }
+
     pub(crate) fn insert(&mut self, range: Range) {
         let (start, end) = bounds(range);
         let touching = self.0.partition_point(|span| span.1 < start)..self.0.partition_point(|span| span.0 <= end);
@@ -56,5 +61,6 @@ mod tests {
         ranges.into_iter().for_each(|range| grown.insert(range));
         assert_eq!(spans.0, grown.0);
         assert_eq!(Vec::from_iter((0..14).filter(|&address| spans.overlaps(byte(address)))), [2, 3, 4, 5, 6, 10, 11]);
+        assert_eq!(Vec::from_iter((0..14).filter(|&address| spans.contains(Range { address, length: 4 }))), [2, 3]);
     }
 }

@@ -67,7 +67,7 @@ impl Survey {
         let accesses = calls.iter().flat_map(|call| &call.did.accesses);
         let is_under_static = |access: &&Access| access.writes && access.held.iter().any(|hold| memory.is_static(hold.mutex));
         let guarded = accesses.clone().filter(|access| access.writes && !access.held.is_empty()).map(|access| access.range).collect();
-        let inherited = Vec::from_iter(calls.iter().flat_map(|call| inherited(call, &memory)).cloned());
+        let inherited = Vec::from_iter(calls.iter().flat_map(|call| inherited(code, call, &memory)).cloned());
         Self {
             carried: inherited.iter().map(|access| access.range).collect(),
             inherited,

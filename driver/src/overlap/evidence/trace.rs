@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::call_stack::{self, CallStack};
-use model::event::EventKind;
+use model::event::{EventKind, Range};
 use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::locking::{LockKind, Locking, Waits};
 use model::overlap::{CallId, Mark};
@@ -19,6 +19,7 @@ use super::footprint::{Access, Argument, Call, Deeds, Hold, Place, Time, classes
 use super::memory::Memory;
 use super::spin_locks;
 use crate::build::boundary::Role;
+use crate::build::shared_units::returns_static;
 
 /// One traced execution.
 #[derive(Default)]
@@ -131,7 +132,11 @@ impl Run {
                     return;
                 };
                 self.entries.insert(site, function);
-                let did = Deeds { gives_object, is_under_lock: did.is_under_lock || !thread.held.is_empty(), ..did };
+                let starts = |blocks: &[Range]| BTreeSet::from_iter(blocks.iter().map(|block| block.address));
+                let has_only_temporaries =
+                    !did.allocated.is_empty() && did.allocated.len() == did.freed.len() && starts(&did.allocated) == starts(&did.freed);
+                let is_under_lock = did.is_under_lock || !thread.held.is_empty();
+                let did = Deeds { gives_object, has_only_temporaries, is_under_lock, ..did };
                 let (within, classes) = (thread.open.iter().map(|outer| outer.id.site).collect(), classes(&did.accesses));
                 let transient = did.allocated.iter().chain(&did.freed).copied().collect();
                 let call = Call { id: call, thread: id, function, began, stack, within, did, classes, transient, is_moved: false };
@@ -191,7 +196,8 @@ impl Run {
                 let (is_opaque, is_in_test, held) = (code.is_opaque(site), open.is_in_test, Arc::clone(held));
                 // Portable code loads by an update that adds 0.
                 let only_loads = atomic && rw == Rw::Update && range.length <= 8 && operation.value == operation.operand;
-                let (reads, writes) = (rw != Rw::Write || is_opaque, rw.writes() && !only_loads);
+                let (reads, writes) =
+                    (rw != Rw::Write || (is_opaque && !code.node(site).is_some_and(returns_static)), rw.writes() && !only_loads);
                 // Prebuilt code that synchronizes itself, as `printf` does, is no state of the code under test.
                 if !(atomic && is_opaque) {
                     let is_store =

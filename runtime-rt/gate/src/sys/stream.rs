@@ -1,4 +1,4 @@
-//! The C library's standard output, as its own structure tells: what waits in its buffer can be taken out without a system call.
+//! The C library's streams, as their own structure tells: what waits in the buffer of standard output can be taken out without a system call.
 //!
 //! The beginning of the structure is part of the C library's interface for programs, and has stayed the same since 1999 (`struct _IO_FILE`
 //! of glibc). Whatever does not look like it is left alone.
@@ -6,6 +6,7 @@
 use core::ffi::{c_char, c_int};
 
 use super::real::Real;
+use super::{call, file, guarded};
 
 /// The beginning of a stream.
 #[repr(C)]
@@ -25,6 +26,10 @@ pub(crate) static FIRST: Real = Real::new(c"_IO_list_all");
 
 /// The upper half of the flags of every stream.
 const MAGIC: u32 = 0xfbad_0000;
+/// The flag of a stream that was opened only for reading.
+const NO_WRITES: u32 = 8;
+/// A longer file is not copied.
+const MOST_COPIED: usize = 1 << 24;
 
 unsafe extern "C" {
     static stdout: *mut Stream;
@@ -83,6 +88,23 @@ pub(crate) fn empty(take: impl FnOnce(usize, usize, usize) -> bool) {
     let sound = found.flags & 0xffff_0000 == MAGIC && !wide && found.write_base != 0;
     if sound && take(descriptor, found.write_base, length) {
         found.write_at = found.write_base;
+    }
+}
+
+/// If this is a stream that only reads a regular file: another one, at the same position in a copy of the file's content.
+pub(crate) fn second_reader(address: usize, allocate: fn(usize, usize) -> *mut u8) -> Option<usize> {
+    guarded::word(address).filter(|flags| flags & u64::from(0xffff_0000 | NO_WRITES) == u64::from(MAGIC | NO_WRITES))?;
+    let descriptor = c_int::try_from(guarded::word(address + core::mem::offset_of!(Stream, descriptor))? & u64::from(u32::MAX)).ok()?;
+    let status = file::status_of(descriptor).ok().filter(|status| status.st_mode & libc::S_IFMT == libc::S_IFREG)?;
+    let length = usize::try_from(status.st_size).ok().filter(|length| (1..=MOST_COPIED).contains(length))?;
+    let content = core::ptr::NonNull::new(allocate(length, 16))?.as_ptr();
+    // SAFETY: the block is as long, is never given back, and nothing else points to it.
+    let read = call::read_at(descriptor, unsafe { core::slice::from_raw_parts_mut(content, length) }, 0).ok()?;
+    // SAFETY: the original has the flags and the descriptor of a stream, and the copy is used only if it was made.
+    unsafe {
+        let copy = libc::fmemopen(content.cast(), read, c"r".as_ptr());
+        let position = libc::ftell(core::ptr::with_exposed_provenance_mut(address));
+        (!copy.is_null() && libc::fseek(copy, position, libc::SEEK_SET) == 0).then(|| copy.expose_provenance())
     }
 }
 

@@ -9,18 +9,22 @@ use model::overlap::Pair;
 
 use super::site::{SLOT, Site, pointer};
 use crate::engine::runtime::heap;
-use crate::sys::{given, guarded};
+use crate::engine::runtime::instance::Engine;
+use crate::sys::{given, guarded, stream};
 
 /// Enough for any type, vectors included.
 const ALIGNMENT: usize = 64;
 
 /// Returns the address of the kept operands.
-pub(super) fn keep(pair: &Pair, site: &Site, operands: usize) -> usize {
+pub(super) fn keep(engine: &Engine, pair: &Pair, site: &Site, operands: usize) -> usize {
     let arguments = pair.arguments.iter().filter(|(operand, _)| *operand < site.operands);
     let buffers =
         arguments.map(|&(operand, length)| Range { address: pointer(operands, operand), length }).chain(pair.blocks.iter().copied());
     let spans = buffers.map(|range| (given::place::<u8>(range.address).addr(), range.length as usize));
-    let copies: Vec<_> = spans.map(|(address, bytes)| (address, bytes, copy(address, bytes))).collect();
+    // A stream's bytes would share the position in its file. Its copy is another stream, in which nothing is moved.
+    let reader = |address| engine.aside(|| heap::apart(|| stream::second_reader(address, heap::allocate)));
+    let copied = |(address, bytes)| reader(address).map_or_else(|| (address, bytes, copy(address, bytes)), |stream| (address, 1, stream));
+    let copies: Vec<_> = spans.map(copied).collect();
     let moved = |word: usize, past_end: usize| {
         copies.iter().find_map(|&(address, bytes, copy)| (word.wrapping_sub(address) < bytes + past_end).then(|| copy + (word - address)))
     };

@@ -69,7 +69,7 @@ pub(crate) fn begin(engine: &Engine, pair: &Pair, site: &'static Site, (operands
     }
     let call = site.count();
     if call == pair.repeated {
-        STATE.kept.set(Some((site, copies::keep(pair, site, operands))));
+        STATE.kept.set(Some((site, copies::keep(engine, pair, site, operands))));
     }
     let Some((repeated, kept)) = STATE.kept.get().filter(|_| call == pair.at) else { return 0 };
     if let Some((own, other)) = pair.object.filter(|&(own, other)| own < repeated.operands && other < site.operands) {

@@ -23,6 +23,20 @@ pub struct Diagnosed {
     pub precautions: BTreeSet<LockId>,
     /// The folder that paths in patches are relative to.
     pub root: PathBuf,
+    /// What a suite has shown that fails no test.
+    #[doc(hidden)]
+    pub listed: Vec<Listed>,
+}
+
+/// A data race, a lock-order inversion or a warning.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Listed {
+    /// Its kind as the name of a SARIF rule, and in words.
+    pub rule: [&'static str; 2],
+    pub title: String,
+    /// The source positions that are involved. Never empty.
+    pub places: Vec<String>,
 }
 
 /// The cause of a failure.

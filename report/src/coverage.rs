@@ -78,17 +78,19 @@ impl Coverage {
         Self { counts: Counts::of(files.iter().flat_map(|file| &file.points)), files, suspects }
     }
 
-    /// An LCOV tracefile. A line is hit if one of its points ran. Each point is also a branch, which is taken if it ran concurrently.
+    /// An LCOV tracefile. A line is hit if one of its points ran. Each point also has two branches, since lcov refuses a line that is hit
+    /// and has none taken: the first is taken if it ran, and the second if it ran concurrently.
     #[must_use]
     pub fn lcov(&self) -> String {
         let mut text = String::new();
         for file in &self.files {
             let has_run = |line: &[Point]| line.iter().any(|point| point.state != State::Never);
             let _ = writeln!(text, "TN:atomfix\nSF:{}", file.file.replace(char::is_control, "?"));
-            for (branch, point) in file.lines().flat_map(|line| line.iter().enumerate()) {
-                let _ = writeln!(text, "BRDA:{},0,{branch},{}", point.line, ["-", "0", "1"][point.state as usize]);
+            for (block, Point { line, state, .. }) in file.lines().flat_map(|line| line.iter().enumerate()) {
+                let [ran, concurrent] = [["-", "-"], ["1", "0"], ["1", "1"]][*state as usize];
+                let _ = writeln!(text, "BRDA:{line},{block},0,{ran}\nBRDA:{line},{block},1,{concurrent}");
             }
-            let _ = writeln!(text, "BRF:{}\nBRH:{}", file.points.len(), file.counts.concurrent);
+            let _ = writeln!(text, "BRF:{}\nBRH:{}", 2 * file.points.len(), 2 * file.counts.concurrent + file.counts.alone);
             text.extend(file.lines().map(|line| format!("DA:{},{}\n", line[0].line, u8::from(has_run(line)))));
             let _ = writeln!(text, "LF:{}\nLH:{}\nend_of_record", file.lines().count(), file.lines().filter(|line| has_run(line)).count());
         }

@@ -22,6 +22,8 @@ pub mod suite;
 mod compat;
 
 pub use compat::{Patch, SourceFile, is_system_header, patch};
+#[doc(hidden)]
+pub use html::page;
 pub use html::{html, html_with, html_with_coverage};
 pub use input::{Finding, Search, Step, Subject, line_of};
 pub use junit::junit;

@@ -8,7 +8,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use similar::{DiffOp, DiffTag, TextDiff};
 
-use crate::bugs::{Bug, Diagnosed};
+use crate::bugs::{Bug, Diagnosed, Listed};
 use crate::input::{Finding, Step, Subject, line_of};
 
 const SCHEMA_URL: &str = "https://schemastore.azurewebsites.net/schemas/json/sarif-2.1.0.json";
@@ -59,6 +59,11 @@ pub fn sarif_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
         let mut result = json!({ "level": "warning", "message": message(&description) });
         add_bug(subject, diagnosed, n, &mut result);
         log.add(subject, [kind, &description], &[location], result);
+    }
+    for Listed { rule, title, places } in &diagnosed.listed {
+        let related: Value = places.iter().skip(1).map(|place| location(subject, place)).collect();
+        let result = json!({ "level": "warning", "message": message(title), "relatedLocations": related });
+        log.add(subject, *rule, &Vec::from_iter(places.iter().map(String::as_str)), result);
     }
     add_pairs(subject, &mut log);
     let rules: Value = log.rules.iter().map(|(id, text)| json!({ "id": id, "shortDescription": { "text": text } })).collect();

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use crate::bugs::Listed;
 use crate::input::Finding;
 use crate::template::render;
 
@@ -31,13 +32,16 @@ pub struct Case {
     pub seconds: f64,
     /// What went wrong, whether or not that counts.
     pub failures: Vec<Finding>,
+    /// What it has shown besides.
+    #[doc(hidden)]
+    pub listed: Vec<Listed>,
 }
 
 impl Case {
     /// A test without failures.
     #[must_use]
     pub fn new(name: &str, verdict: Verdict, summary: &str, seconds: f64) -> Self {
-        Self { name: name.to_owned(), verdict, summary: summary.to_owned(), seconds, failures: Vec::new() }
+        Self { name: name.to_owned(), verdict, summary: summary.to_owned(), seconds, failures: Vec::new(), listed: Vec::new() }
     }
 }
 

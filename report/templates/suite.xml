@@ -15,6 +15,10 @@ at {{ failure.location }}
       {%- else %}
       <system-out>{{ case.summary }}</system-out>
       {%- endif %}
+      {%- if case.listed %}
+      <system-err>{% for one in case.listed %}{{ one.title }}: {{ one.places|join(" and ") }}
+{% endfor %}</system-err>
+      {%- endif %}
     </testcase>
     {%- endfor %}
   </testsuite>

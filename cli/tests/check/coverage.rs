@@ -42,7 +42,13 @@ fn a_library_is_covered_through_its_wrappers_with_its_unlinked_code_in_every_for
     let (sandbox, said) = check(include_str!("coverage/library.txt"), &format!("{TEST} --lcov out.info --html page.html"), &suspects);
     said.has(0, &["4       5       2      36%  store.c", "1. unlinked.c:5,6: take releases store::mutex", "store::size (never ran)"]);
     let lcov = sandbox.read("out.info");
-    for part in ["/store.c\nBRDA:2,0,0,1\n", "BRDA:11,0,0,0\nBRDA:13,0,0,-\n", "BRF:11\nBRH:4\n", "\nDA:11,1\nDA:13,0\n", "LF:11\nLH:9\n"] {
+    for part in [
+        "/store.c\nBRDA:2,0,0,1\nBRDA:2,0,1,1\n",
+        "BRDA:11,0,0,1\nBRDA:11,0,1,0\nBRDA:13,0,0,-\n",
+        "BRF:22\nBRH:13\n",
+        "\nDA:11,1\nDA:13,0\n",
+        "LF:11\nLH:9\n",
+    ] {
         assert!(lcov.contains(part), "{part}: {lcov}");
     }
     let script = "'colors=' + new Set([9, 10, 11, 13].map(n => getComputedStyle(document.getElementById('f1-' + n)).backgroundColor)).size,

@@ -36,8 +36,10 @@ impl SourceFiles {
     }
 
     /// The text of a file. `None` if it is missing, ambiguous or newer than the program: a wrong excerpt is worse than none.
+    /// Bytes that are not UTF-8 are replaced, so the text is only for showing.
     pub fn read(&self, file: &str) -> Option<String> {
-        input::read_text(&self.find(file)?, MOST_MEBIBYTES).ok()
+        let bytes = input::normalized(fs::read(self.find(file)?).ok()?);
+        Some(String::from_utf8_lossy(&bytes).into_owned())
     }
 
     /// Where a file is, under the same conditions.

@@ -1,7 +1,9 @@
 //! A suite's results as JSON, JUnit XML, SARIF and HTML. The last two have each distinct bug once.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use report::bugs::{Diagnosed, Listed};
 use report::suite::{Case, Verdict};
 use report::{Finding, Search, SourceFile, line_of};
 use serde_json::{Value, json};
@@ -10,8 +12,9 @@ use super::options::Options;
 use super::outcome::{Bug, Outcome, Status, Tested};
 use crate::base::error::Failure;
 use crate::base::input;
-use crate::base::wording::counted;
+use crate::base::wording::{counted, readable};
 use crate::build::source_files::SourceFiles;
+use crate::check::explanation::frames::Frame;
 use crate::coverage::Coverage;
 use crate::project::captured::refuse_unwritable;
 
@@ -52,13 +55,13 @@ pub(crate) fn write(options: &Options, results: &impl Results) -> Result<(), Fai
         results.coverage().into_iter().for_each(|coverage| all["coverage"] = json!(coverage));
         all
     };
-    let html =
-        |subject| results.coverage().map_or_else(|| report::html(&subject), |coverage| report::html_with_coverage(&subject, coverage));
+    let mut diagnosed = Diagnosed::default();
+    diagnosed.listed = Vec::from_iter(BTreeSet::from_iter(results.cases().into_iter().flat_map(|case| case.listed)));
     let formats: [(_, &dyn Fn() -> String); 5] = [
         (&options.json, &|| format!("{:#}\n", json())),
         (&options.junit, &|| report::suite::junit(&name, &results.cases())),
-        (&options.sarif, &|| report::sarif(&subject(&name, results))),
-        (&options.html, &|| html(subject(&name, results))),
+        (&options.sarif, &|| report::sarif_with(&subject(&name, results), &diagnosed)),
+        (&options.html, &|| report::page(&subject(&name, results), &diagnosed, results.coverage())),
         (&options.lcov.clone().filter(|_| results.coverage().is_some()), &|| results.coverage().map(Coverage::lcov).unwrap_or_default()),
     ];
     formats.iter().filter_map(|(path, text)| Some(input::write(path.as_ref()?, text().as_bytes()))).fold(Ok(()), Result::and)
@@ -85,8 +88,9 @@ fn subject(name: &str, results: &impl Results) -> report::Subject {
             // The declaration of a function is named by its whole path.
             if !subject.sources.contains_key(file)
                 && let Some(path) = files.and_then(|files| files.find(file)).or_else(|| file.starts_with('/').then(|| file.into()))
-                && let Ok(text) = std::fs::read_to_string(&path)
+                && let Ok(bytes) = std::fs::read(&path)
             {
+                let text = String::from_utf8_lossy(&bytes).into_owned();
                 let path = path.strip_prefix(&root).unwrap_or(&path).display().to_string();
                 subject.sources.insert(file.to_owned(), SourceFile { path, text });
             }
@@ -98,6 +102,26 @@ fn subject(name: &str, results: &impl Results) -> report::Subject {
 fn findings(outcome: &Outcome) -> Vec<Finding> {
     let failures = outcome.checked.iter().flat_map(|checked| checked.summary().failures);
     failures.enumerate().map(|(index, finding)| Finding { replay: outcome.replay(index).unwrap_or_default(), ..finding }).collect()
+}
+
+fn listed(Outcome { races, inversions, warnings, .. }: &Outcome) -> Vec<Listed> {
+    let place = |stack: &[Frame]| stack.first().map_or("?", |frame| &frame.location).to_owned();
+    let races = races.iter().map(|race| Listed {
+        rule: ["listed-data-race", "Two accesses race, and no test fails for it"],
+        title: format!("data race{}", race.variable.as_ref().map(|name| format!(" on {}", readable(name))).unwrap_or_default()),
+        places: race.places().map(str::to_owned).into(),
+    });
+    let inversions = inversions.iter().map(|inversion| Listed {
+        rule: ["lock-order-inversion", "Mutexes are locked in a cycle"],
+        title: "lock-order inversion (potential deadlock)".to_owned(),
+        places: inversion.locks.iter().map(|lock| place(&lock.stack)).collect(),
+    });
+    let warnings = warnings.iter().map(|warning| Listed {
+        rule: ["misuse", "A mutex or a thread is used wrongly"],
+        title: warning.kind.words()[0].to_owned(),
+        places: vec![place(&warning.stack)],
+    });
+    races.chain(inversions).chain(warnings).collect()
 }
 
 fn finding(tested: &Tested, bug: &Bug) -> Finding {
@@ -131,7 +155,12 @@ impl Results for Tested {
     }
 
     fn cases(&self) -> Vec<Case> {
-        self.outcomes.iter().map(|own| case(&own.name, own.status, &own.summary, own.time, findings(own))).collect()
+        let with_listed = |own: &Outcome| {
+            let mut case = case(&own.name, own.status, &own.summary, own.time, findings(own));
+            case.listed = listed(own);
+            case
+        };
+        self.outcomes.iter().map(with_listed).collect()
     }
 
     fn as_search(&self, name: &str) -> (Search, Vec<Option<&SourceFiles>>) {

@@ -38,7 +38,10 @@ pub fn html_with_coverage(subject: &Subject, coverage: &Coverage) -> String {
     page(subject, &Diagnosed::default(), Some(coverage))
 }
 
-fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage>) -> String {
+/// The page with all its optional parts.
+#[doc(hidden)]
+#[must_use]
+pub fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage>) -> String {
     let plan = &subject.plan;
     let mut locks: Vec<&Lock> = subject.locks().collect();
     locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
@@ -60,6 +63,7 @@ fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage>) -
         "cost": cost(subject, plan.predicted_ns()),
         "shares": plan.shares.iter().map(share).collect::<Value>(),
         "bugs": diagnosed.bugs.iter().map(|bug| bug_section(subject, diagnosed, bug)).collect::<Value>(),
+        "listed": diagnosed.listed,
         "worse": is_worse(subject),
         "locks": locks.len(),
         "repairs": rows(false),

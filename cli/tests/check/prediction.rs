@@ -79,6 +79,7 @@ fn units_can_come_from_the_profile() {
 fn a_saved_trace_predicts_and_a_bad_one_is_refused() {
     let sandbox = compiled(LOST_UPDATE);
     let penelope = |before: &str, options: &str| sandbox.shell(&format!("{before}\natomfix check ./app --strategy penelope {options}"));
+    penelope("", "--save-trace saved --max-schedules 1").has(0, &["saved was not written"]);
     penelope("", "--save-trace saved --max-schedules 2").has(0, &[]);
     penelope("", "--trace saved").has(1, &["fill == 2"]);
     penelope("head -c 200 saved >cut", "--trace cut").has(2, &["cut: it is truncated at byte 192", "--save-trace"]);

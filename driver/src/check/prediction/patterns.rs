@@ -79,11 +79,16 @@ impl Search<'_, '_> {
     }
 
     fn observe(&mut self, round: usize) -> Result<Option<Execution>, Failure> {
-        let Some(run) = observe(self.runs, round)? else { return Ok(None) };
-        if let Some(path) = self.options.save_trace.as_ref().filter(|_| round == 0 && run.execution.is_some()) {
-            traces::save(&run.file, path)?;
+        let run = observe(self.runs, round)?.filter(|run| run.execution.is_some());
+        match (self.options.save_trace.as_ref().filter(|_| round == 0), &run) {
+            (Some(path), Some(run)) => traces::save(&run.file, path)?,
+            (Some(path), None) => {
+                self.runs
+                    .remark(format!("{} was not written: the search ended before its second schedule, which is traced", path.display()));
+            }
+            (None, _) => {}
         }
-        Ok(run.execution)
+        Ok(run.and_then(|run| run.execution))
     }
 
     /// Tries at most so many candidates of an execution. Returns how many were due, in all shards.

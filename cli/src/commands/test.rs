@@ -87,6 +87,9 @@ pub(super) struct Search {
     /// Exit with 4 if no failure was found but some test was not explored completely
     #[arg(help_heading = "Report", long)]
     require_complete: bool,
+    /// Exit with 4 if no failure was found but a smaller share of the threaded tests was explored
+    #[arg(help_heading = "Report", long, value_name = "PERCENT", value_parser = clap::value_parser!(u8).range(0..=100))]
+    require_explored: Option<u8>,
 }
 
 /// The report files, which `api` has too.
@@ -192,6 +195,10 @@ impl Search {
         }
         if !outcomes.iter().any(|outcome| matches!(outcome.status, Status::Passed | Status::Timing | Status::Known)) {
             return Some("no test was explored".to_owned());
+        }
+        let [explored, threaded] = render::test::explored(outcomes);
+        if let Some(least) = self.require_explored.filter(|&least| 100 * explored < usize::from(least) * threaded) {
+            return Some(format!("--require-explored {least} is given, and only {explored} of {threaded} threaded tests were explored"));
         }
         let open = outcomes.iter().find(|outcome| self.require_complete && !is_settled(outcome))?;
         Some(format!("--require-complete is given, and {} has not passed a complete search", open.name))

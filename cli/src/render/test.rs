@@ -88,7 +88,17 @@ pub(crate) fn show(tested: &Tested, detail: Detail) {
     let counts: Vec<String> =
         WORDS.iter().filter(|(status, ..)| count(*status) > 0).map(|&(status, _, word)| format!("{} {word}", count(status))).collect();
     let (tests, bugs) = (counted(tested.outcomes.len(), "test"), counted(tested.bugs.len(), "distinct bug"));
-    println!("\n{tests} in {:.1} s: {}; {bugs}{listed}", tested.time.as_secs_f64(), counts.join(", "));
+    match explored(&tested.outcomes) {
+        [_, 0] => println!(),
+        [explored, threaded] => println!("\nexplored {explored} of {}", counted(threaded, "threaded test")),
+    }
+    println!("{tests} in {:.1} s: {}; {bugs}{listed}", tested.time.as_secs_f64(), counts.join(", "));
+}
+
+/// How many tests were explored, and how many have threads or may have some.
+pub(crate) fn explored(outcomes: &[Outcome]) -> [usize; 2] {
+    let threaded = outcomes.iter().filter(|outcome| outcome.status != Status::Skipped);
+    [threaded.clone().filter(|outcome| outcome.status != Status::Inconclusive).count(), threaded.count()]
 }
 
 fn names(tested: &Tested, tests: &[usize], detail: Detail) -> String {

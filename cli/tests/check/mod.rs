@@ -42,6 +42,7 @@ mod mechanisms;
 mod memory;
 mod memory_orders;
 mod migrate;
+mod ordinary;
 mod overlap;
 mod parts;
 mod patch_sources;

@@ -114,6 +114,12 @@ int main(int count, char **arguments) {
     struct timeval left = {.tv_usec = 1000};
     assert(!select(0, 0, 0, 0, &left) && !left.tv_usec);
   }
+  CASE(parent_lives) assert(getppid() > 1);
+  CASE(all_datagrams) {
+    struct mmsghdr batch[2] = {{.msg_hdr = {.msg_iov = bytes, .msg_iovlen = 1}}, {.msg_hdr = {.msg_iov = bytes + 1, .msg_iovlen = 1}}};
+    socketpair(AF_UNIX, SOCK_DGRAM, 0, ends), start(send_two);
+    assert(recvmmsg(ends[0], batch, 2, 0, 0) == 2 && !strcmp(received, "ab"));
+  }
   CASE(own_path) assert(!strcmp(realpath("/proc/self/exe", 0), realpath(arguments[0], 0)));
   CASE(cloned_child) {
     int status;

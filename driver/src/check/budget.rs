@@ -45,6 +45,8 @@ pub(crate) enum Share {
 pub(crate) enum Part {
     /// A test's first run, of the time that is left for all tests.
     FirstRun,
+    /// The first try of that run, of the test's share, if there are many tests.
+    QuickStart,
     /// A computation without a step, of that run.
     Computation,
     /// The race detector, before the search and again at its end. It leads in a long test, and where races fail the run.
@@ -57,6 +59,8 @@ pub(crate) enum Part {
     Batch { is_only: bool },
     /// The schedules that are aimed at races.
     Aims,
+    /// The schedules with sampled steps, in a long test.
+    Sampled,
     /// The first of two rounds of searches, at least.
     FirstRound,
     /// The search in which timers end at any step, if one on a busy machine may follow.
@@ -96,7 +100,7 @@ impl Part {
         match self {
             Self::FreeTimers | Self::Batch { is_only: true } => (3, 4),
             Self::Detector { leads: true } | Self::Computation | Self::ExtraRun => (1, 2),
-            Self::FirstRound | Self::PastFailures | Self::Judging => (1, 2),
+            Self::FirstRound | Self::PastFailures | Self::Judging | Self::Sampled | Self::QuickStart => (1, 2),
             Self::Aims => (1, 3),
             Self::FirstRun | Self::Fallback | Self::Batch { is_only: false } => (1, 4),
             Self::Detector { leads: false } => (1, 5),

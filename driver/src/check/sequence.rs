@@ -1,6 +1,7 @@
 //! Several searches, one after the other, that have one result.
 
 use explorer::parts::total::total;
+use explorer::target::habits::Habits;
 use explorer::target::watch::Explored;
 use model::report::Coverage;
 
@@ -17,7 +18,8 @@ pub(crate) fn followed_by(earlier: &Explored, later: Explored) -> Explored {
 
 /// Two searches without a failure as one. The schedules that hit a limit replay only with the habits of their own search.
 pub(crate) fn joined(mut earlier: Explored, mut later: Explored) -> Explored {
-    if earlier.habits().pace() == later.habits().pace() {
+    let machine = |explored: &Explored| (explored.habits().pace(), explored.has(Habits::SAMPLED_STEPS));
+    if machine(&earlier) == machine(&later) {
         return followed_by(&earlier, later);
     }
     let (kept, other) = if earlier.has_hung() && !later.has_hung() { (&earlier, &mut later) } else { (&later, &mut earlier) };

@@ -1,5 +1,5 @@
 //! A suite from start to end: find its tests, build their programs, run each once, and those with threads under the race detector. Then
-//! search them in two rounds.
+//! search them in two rounds. A test whose first run is long is put off until the others have their verdicts.
 //!
 //! The first round gives every test the same share of at least half the time. The second divides the rest among those that are not finished, by the
 //! chance that a further schedule is a new one. A test with long executions takes both its shares in the second round.
@@ -19,7 +19,7 @@ use super::options::Options;
 use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
 use super::program::Program;
-use super::trial::{Trial, Trials};
+use super::trial::{Trial, Trials, Try};
 use super::{cluster, overlapped, reports};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
@@ -232,9 +232,28 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
     let deadline = begin + time;
     trials.iter_mut().for_each(|(_, trial)| trial.end = Some(begin + with_overtime(time)));
     let left = || if (options.stop)() { Duration::ZERO } else { until(deadline) };
+    // Long first runs must not take the time of the tests after them.
+    if Part::FirstRun.of(time) * u32::try_from(trials.len()).unwrap_or(u32::MAX) > time * u32::try_from(options.jobs).unwrap_or(u32::MAX) {
+        let tried = round(options, trials, deadline, record, |trial, share| {
+            trial.advance(
+                |trial| if left().is_zero() { Ok(None) } else { trial.probe(Part::QuickStart.of(share).max(LEAST_SEARCH), Try::First) },
+            )
+        });
+        let (quick, slow): (Trials<'_>, Trials<'_>) = tried.into_iter().partition(|(_, trial)| trial.has_started);
+        let share = quick.len() as f64 / (quick.len() + slow.len()).max(1) as f64;
+        search(options, quick, Instant::now() + left().mul_f64(share).max(Part::FirstRound.of(left())), record);
+        trials = slow;
+    }
     let trials = round(options, trials, deadline, record, |trial, share| {
-        trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(share.max(Part::FirstRun.of(left())).max(LEAST_SEARCH)) })
+        let time = share.max(Part::FirstRun.of(left())).max(LEAST_SEARCH);
+        trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(time, Try::Last) })
     });
+    search(options, trials, deadline, record);
+}
+
+/// Takes tests from their first run to their verdicts.
+fn search(options: &Options, trials: Trials<'_>, deadline: Instant, record: &mut dyn FnMut(usize, Outcome)) {
+    let left = || if (options.stop)() { Duration::ZERO } else { until(deadline) };
     // With a process for each test there is nothing to divide, and one long search is worth more than two short ones.
     let is_divided = trials.len() > options.jobs;
     // Judging a slow test's failure may take half of the others' time, but not all.

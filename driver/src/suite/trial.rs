@@ -5,6 +5,7 @@ mod detector;
 mod earlier;
 mod known;
 mod report;
+mod sampled;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -66,6 +67,8 @@ pub(super) struct Trial<'a> {
     /// The time before that which those runs leave for other tests.
     pub(super) reserved: Duration,
     first: First,
+    /// Whether that run has had enough time.
+    pub(super) has_started: bool,
     /// Whether that run has failed, or skipped itself.
     first_fails: bool,
     /// Whether all its runs have failed in the sandbox, so that the sandbox may be the cause.
@@ -96,8 +99,17 @@ pub(super) struct Trial<'a> {
     misses_bound: bool,
     /// Whether all its schedules are fewer than the detector has run.
     is_small: bool,
+    /// Whether a schedule with sampled steps has come to its end.
+    is_sampled: bool,
     /// Whether the search itself fails at a race. If some are suppressed, only the detector's own run does.
     seeks_races: bool,
+}
+
+/// Whether a first run that is too long for its time gets another try.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Try {
+    First,
+    Last,
 }
 
 /// Tests by their place in the suite.
@@ -126,6 +138,7 @@ impl<'a> Trial<'a> {
             end: None,
             reserved: Duration::ZERO,
             first: First::DidNotPass,
+            has_started: false,
             first_fails: false,
             never_passes: false,
             first_run: Duration::ZERO,
@@ -142,12 +155,13 @@ impl<'a> Trial<'a> {
             is_over: false,
             misses_bound: false,
             is_small: false,
+            is_sampled: false,
             seeks_races: false,
         }
     }
 
     /// Replays the schedules that failed before, and runs the default schedule.
-    pub(super) fn probe(&mut self, time: Duration) -> Judged {
+    pub(super) fn probe(&mut self, time: Duration, attempt: Try) -> Judged {
         if let Some(outcome) = self.recall(time)? {
             return Ok(Some(outcome));
         }
@@ -157,6 +171,10 @@ impl<'a> Trial<'a> {
         if run.threads == 1 && !run.has(Feature::Tasks) && run.counts.cut > 0 && !run.has_hung() {
             // It may end, or start a thread, after many sleeps.
             run = runner.search(&runner.setup().cut_at(MOST_STEPS))?;
+        }
+        self.has_started = attempt == Try::Last || run.threads > 1 || run.has(Feature::Tasks) || has_ended(&run) || fails(&run);
+        if !self.has_started {
+            return Ok(None);
         }
         if run.threads == 1 && !run.has(Feature::Tasks) {
             self.list_without_threads(&runner, &mut run)?;
@@ -227,9 +245,19 @@ impl<'a> Trial<'a> {
         Ok(outcome)
     }
 
-    /// The last search. Some races show only in rare schedules, so the detector gets the end of this time if some of its runs fit.
-    /// In a long test they are the better schedules too. So they get half, or all if there is time for only a few.
+    /// The last search, after those with sampled steps.
     pub(super) fn search_last(&mut self, time: Duration, round: u64) -> Judged {
+        let begin = Instant::now();
+        match self.search_sampled(time, round)? {
+            None if self.is_sampled && self.detection.execution.is_none() => self.finish(),
+            None => self.search_all_steps(time.saturating_sub(begin.elapsed()), round),
+            judged => Ok(judged),
+        }
+    }
+
+    /// Some races show only in rare schedules, so the detector gets the end of this time if some of its runs fit.
+    /// In a long test they are the better schedules too. So they get half, or all if there is time for only a few.
+    fn search_all_steps(&mut self, time: Duration, round: u64) -> Judged {
         let (begin, part) = (Instant::now(), Part::Detector { leads: !self.length.is_short() }.of(time));
         let searched = match self.detection.fits(Part::ExtraRun.of(part)) {
             true => self.search(time.saturating_sub(part), round)?,
@@ -384,7 +412,8 @@ impl<'a> Trial<'a> {
     /// The verdict on a failure; `None` if it needs a long stall, or may depend on real time, so that the search goes on.
     fn judge(&mut self, mut explored: Explored, origin: Origin, time: Duration) -> Judged {
         let policy = if self.options.timing_fails { Policy::CountsTiming } else { Policy::ExcusesTiming };
-        let runner = self.confirming(self.setup(0), time);
+        let sampled = explored.has(Habits::SAMPLED_STEPS).then_some(Habits::SAMPLED_STEPS);
+        let runner = self.confirming(self.setup(0).with(sampled), time);
         if gaps::needs_real_file_times(&runner, &explored)? {
             self.habits = self.habits.with(Feature::VirtualFileTimes);
             return Ok(None);

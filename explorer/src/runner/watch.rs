@@ -243,6 +243,10 @@ impl Watched {
         }
         if let Some(status) = self.target.child.try_wait()? {
             let mut explored = conclude(&self.target, ending(&self.target, status)?, self.begin.elapsed(), self.timed_out)?;
+            // Before `main` the engine cannot handle the request to end.
+            if matches!(explored.ending, Ending::NeverBegan(_)) && status.code().is_none() && (self.asked.is_some() || self.timed_out) {
+                (explored.ending, explored.timed_out) = (Ending::Stuck, true);
+            }
             if self.killed && matches!(explored.ending, Ending::Died(_)) {
                 explored.ending = Ending::Stuck;
             }

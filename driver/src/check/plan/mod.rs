@@ -8,4 +8,4 @@ mod recipes;
 mod tests;
 
 pub(crate) use observations::{Goal, Length, Observations, Stage, Step};
-pub(crate) use recipes::next;
+pub(crate) use recipes::{MANY, next};

@@ -28,6 +28,8 @@ pub(crate) enum Goal {
     Test,
     /// The same where timers end on time but for short stalls.
     BusyTest,
+    /// `test`, if the executions are too long to have all their steps.
+    SampledTest,
     /// One search of a test that no failure ends.
     PastFailures { is_timed: bool },
     /// A concurrent scenario of `api`.

@@ -1,8 +1,8 @@
 //! Which stage comes next, for each goal.
 
-use explorer::strategy::config::Name;
+use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
-use explorer::target::habits::{Feature, Request};
+use explorer::target::habits::{Feature, Habits, Request};
 use explorer::target::machine::Pace;
 use explorer::target::notes::Sign;
 use explorer::target::page::Note;
@@ -16,7 +16,7 @@ use crate::check::budget::{Budget, Share};
 use crate::check::exploration::{MOST_STEPS, endless_after, fails, is_failure, misses_store};
 
 /// The portfolio is worth its start if there is room for so many executions, and they have no more steps than it measures.
-const MANY: u32 = 50;
+pub(crate) const MANY: u32 = 50;
 /// The executions of each sampler of a test.
 const SAMPLES: u64 = 5_000;
 /// Those that follow the portfolio, for what it cannot explore.
@@ -39,6 +39,7 @@ pub(crate) fn next(seen: &Observations, whole: &Budget) -> Option<Stage> {
         Goal::Portfolio => program(seen, whole).or_else(|| running_clock(seen, whole)),
         Goal::Test => test(seen, whole),
         Goal::BusyTest => busy_test(seen, whole),
+        Goal::SampledTest => sampled_test(seen, whole),
         Goal::PastFailures { is_timed: false } if seen.length.is_short() && !reuses_threads(seen) => portfolio(seen, whole),
         Goal::PastFailures { .. } if seen.steps.is_empty() => {
             stage(Step::Named, sampling(seen, Name::Pos).at(Pace::Busy), whole.at_most(SAMPLES))
@@ -156,6 +157,20 @@ fn busy_test(seen: &Observations, whole: &Budget) -> Option<Stage> {
     let name = *samplers.get(done)?;
     let share = Share::Sampler { parts: 1, of: u32::try_from(samplers.len() - done).ok()? };
     stage(Step::Named, by(name), whole.after(seen.used).share(share).at_most(SAMPLES))
+}
+
+/// The first schedule shows after how many steps another one has hung. A minimizer could not keep the sample of a schedule that it changes.
+fn sampled_test(seen: &Observations, whole: &Budget) -> Option<Stage> {
+    let sampler = Setup { races: false, ..sampling(seen, Name::Random).at(Pace::Idle).with(Habits::SAMPLED_STEPS).unsimplified() };
+    match (&seen.steps[..], seen.length) {
+        _ if seen.is(fails) => None,
+        ([], _) => measure(sampler, *whole),
+        ([Step::Measure], Length::Takes(..)) => {
+            let strategy = Config { seed: sampler.strategy.seed.wrapping_add(1), ..sampler.strategy };
+            stage(Step::Named, Setup { strategy, ..sampler }, whole.after(seen.used).at_most(SAMPLES))
+        }
+        _ => None,
+    }
 }
 
 fn climb(seen: &Observations, whole: &Budget, ladder: Ladder) -> Option<Stage> {

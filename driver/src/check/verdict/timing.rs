@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use explorer::target::detail::{Remark, Timer};
-use explorer::target::found::FoundFailure;
+use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::habits::{Feature, Habits};
 use explorer::target::machine::Pace;
 use explorer::target::notes::Sign;
@@ -14,7 +14,7 @@ use model::ids::ThreadId;
 use model::report::FailureKind;
 use model::trace::Record;
 
-use super::judge::{Needs, Replay, Stall, is_fatal};
+use super::judge::{Needs, Replay, Stall, is_fatal, is_seen};
 use super::owner::Owner;
 use super::timers::{self, Ended};
 use super::{missed_signal, noticed};
@@ -46,6 +46,12 @@ pub(crate) fn is_timed(explored: &Explored, found: &FoundFailure) -> bool {
         || explored.shows(Sign::TimeoutBesideChild)
 }
 
+/// Whether a timer has ended by which a test may give other threads time: a timeout, or a sleep of the initial thread.
+fn has_waited_for_others(explored: &Explored, found: &FoundFailure) -> bool {
+    let waits = |step: &TakenStep| step.kind.kind().is_timeout() || (step.kind.kind() == EventKind::Sleep && step.thread == ThreadId(0));
+    if steps(found).is_empty() { exploration::has_timers(explored) } else { steps(found).iter().any(waits) }
+}
+
 /// Whether a failure needs any stall at all. A patch must not be blamed for one that does.
 pub(crate) fn needs_early_timer(runner: &Runner<'_>, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
     let timely = if explored.habits().pace() == Pace::Free { explored.habits().at(Pace::Timely) } else { explored.habits() };
@@ -56,6 +62,9 @@ pub(crate) fn needs_early_timer(runner: &Runner<'_>, explored: &Explored, found:
 pub(crate) fn needs(traced: &Traced<'_>, explored: &Explored, found: &FoundFailure, sources: &Sources<'_>) -> Result<Needs, Failure> {
     let (runner, habits) = (&traced.runner, explored.habits());
     let (is_stalling, replay_at) = (habits.pace() == Pace::Stalling, |pace| replay(runner, explored, found, habits.at(pace)));
+    if habits.has(Habits::SAMPLED_STEPS) && !is_seen(found.kind) && has_waited_for_others(explored, found) {
+        return Ok(Needs::Stall(None));
+    }
     if habits.pace() != Pace::Free && !is_stalling {
         return Ok(Needs::Little);
     }

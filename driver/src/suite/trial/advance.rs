@@ -13,7 +13,7 @@ use crate::suite::outcome::{Outcome, Status};
 impl Trial<'_> {
     /// Does one stage. An error is the verdict on this test alone.
     pub(in crate::suite) fn advance(&mut self, stage: impl Fn(&mut Self) -> Judged) -> Option<Outcome> {
-        let (begin, is_first) = (Instant::now(), self.spent.is_zero());
+        let (begin, is_first) = (Instant::now(), !self.has_started);
         let (neighborhood, place) = self.home;
         let outcome = loop {
             let turn = (self.ports == Ports::InTurn).then(|| neighborhood.turn());

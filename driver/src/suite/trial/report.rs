@@ -54,6 +54,7 @@ impl Trial<'_> {
         let is_partial = may_hide_races && self.detection.is_partial() && !self.seeks_races;
         let is_gone = status == Status::Passed && self.known.names(&self.case.name);
         let remarks = [
+            (status == Status::Passed && self.is_sampled, "; steps were sampled"),
             (is_partial, "; races were sought only in its beginning"),
             (status == Status::Passed && self.misses_bound, "; time ended a search before --max-schedules"),
             (is_gone, "; its known failure was not found"),

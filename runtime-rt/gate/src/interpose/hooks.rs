@@ -21,7 +21,7 @@ use model::trace;
 use super::{export, locks, mutex, orders};
 use crate::engine::libraries::handed::{self, Touch};
 use crate::engine::points::atomics::{self, Step};
-use crate::engine::points::{coarse, fast_forward, interrupts, lifetime, quick};
+use crate::engine::points::{coarse, fast_forward, interrupts, lifetime, quick, sampled};
 use crate::engine::runtime::circle;
 use crate::engine::runtime::fiber::Fiber;
 use crate::engine::runtime::instance::{Engine, running};
@@ -88,7 +88,7 @@ enum Checks {
 
 /// Notes what the current thread is about to do to memory, and asks for it where others may see it; whether it did.
 #[inline(always)]
-fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Place, frame: usize, ask: impl FnOnce()) -> bool {
+fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, mut place: Place, frame: usize, ask: impl FnOnce()) -> bool {
     let Party { thread: me, site, rw, atomic } = party;
     engine.coverage.pass(site);
     if engine.liveness.hangs.get() {
@@ -106,6 +106,12 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, place: Plac
     }
     if fast_forward::passes(engine) {
         return false;
+    }
+    if engine.points.sampling.is_on() {
+        if !sampled::takes_access(engine, site) {
+            return false;
+        }
+        place.always = true;
     }
     if fiber.is_full(frame) {
         signals::end_full(engine, site);
@@ -213,6 +219,12 @@ framed! {
     __atomfix_scope_lock -> scope_lock(u64, u64, u32, u64)
 }
 
+/// The engine, unless the access at this site is not to be seen.
+#[inline(always)]
+fn seeing(site: u64) -> Option<&'static Engine> {
+    running().filter(|engine| !engine.points.sampling.skips(SiteKey(site)))
+}
+
 extern "C" fn gate_access(address: u64, size: u32, kind: u32, site: u64, frame: usize) {
     if let Some(engine) = running() {
         access(engine, Range { address, length: size.max(1) }, kind, SiteKey(site), frame);
@@ -220,13 +232,13 @@ extern "C" fn gate_access(address: u64, size: u32, kind: u32, site: u64, frame: 
 }
 
 extern "C" fn gate_compare(address: u64, size: u32, expected: u64, site: u64, frame: usize) {
-    if let Some(engine) = running() {
+    if let Some(engine) = seeing(site) {
         compare_and_swap(engine, Range { address, length: size.max(1) }, expected, SiteKey(site), frame);
     }
 }
 
 extern "C" fn gate_atomic(address: u64, kind: u32, expected: u64, site: u64, frame: usize) -> u64 {
-    let Some(engine) = running() else { return address };
+    let Some(engine) = seeing(site) else { return address };
     let (kind, site) = (memory::Kind::from_abi(kind), SiteKey(site));
     let range = Range { address, length: kind.bytes.max(1) };
     atomics::access(engine, range, kind, expected, site, |step| match step {
@@ -255,7 +267,7 @@ extern "C" fn gate_range(address: u64, length: u64, kind: u32, site: u64, frame:
 
 extern "C" fn gate_read(address: u64, length: u64, number: u32, site: u64, frame: usize) -> u64 {
     const READ: u32 = Rw::Read as u32;
-    match running().zip(whole(address, length)) {
+    match seeing(site).and_then(|engine| Some((engine, whole(address, length)?))) {
         Some((engine, range)) if quick::at_once(engine, (range, Rw::Read, SiteKey(site)), frame) => address,
         Some((engine, range)) if access(engine, range, READ, SiteKey(site), frame) => {
             // A string may have another length by now.
@@ -270,7 +282,7 @@ extern "C" fn gate_handed(address: u64, what: u64, callee: u64, site: u64, frame
     let Some(engine) = running() else { return };
     let (handing, site) = (Handing::from_abi(what), SiteKey(site));
     atomics::leaves_program(engine, handing, callee, site);
-    if engine.with_current(|fiber| fiber.mutex_site.get()) == Some(site) {
+    if engine.with_current(|fiber| fiber.mutex_site.get()) == Some(site) || engine.points.sampling.skips(site) {
         return;
     }
     let mut is_shared = false;
@@ -305,7 +317,7 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
         if engine.with_current(|fiber| fiber.is_full(frame)) {
             signals::end_full(engine, site);
         }
-        if engine.points.is_fast_forward.get() {
+        if engine.points.is_fast_forward.get() || engine.points.sampling.is_on() {
             engine.with_current(|fiber| enter_call(engine, fiber, site, frame));
             return engine.note_progress();
         }
@@ -377,7 +389,9 @@ export! {
         if let Some(engine) = running().filter(|engine| engine.coverage.is_on()) {
             engine.coverage.call(engine.current(), SiteKey(site));
         }
-        if let Some(engine) = running().filter(|engine| engine.points.wants_calls.get() && !engine.points.is_fast_forward.get()) {
+        if let Some(engine) = running().filter(|engine| engine.points.wants_calls.get() && !engine.points.is_fast_forward.get())
+            && !engine.points.sampling.is_on()
+        {
             engine.note_call(SiteKey(site));
             engine.trace(engine.current(), || trace::Kind::Call, Some(SiteKey(site)), None);
             engine.search.guide.pass(engine.current(), SiteKey(site));

@@ -43,6 +43,16 @@ pub(crate) fn map_file_at(address: usize, descriptor: i32, bytes: usize) -> Resu
     unsafe { system_call(libc::SYS_mmap, [address, bytes, protection, flags, word(descriptor), 0]) }
 }
 
+/// Maps a part of a file, shared and read-only, in place of these pages.
+///
+/// # Safety
+/// Whatever reads those pages must find the same content in the file.
+pub(crate) unsafe fn replace_view(pages: core::ops::Range<usize>, file: &super::file::File, offset: u64) -> Result<usize, Errno> {
+    let (flags, offset) = (word(libc::MAP_SHARED | libc::MAP_FIXED), usize::try_from(offset).map_err(|_| Errno(libc::EOVERFLOW))?);
+    // SAFETY: the caller's duty.
+    unsafe { system_call(libc::SYS_mmap, [pages.start, pages.len(), word(libc::PROT_READ), flags, word(file.0), offset]) }
+}
+
 /// What may be done with memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Protection {

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
+use explorer::target::habits::Habits;
 use explorer::target::page::{IDLE, Note, Word, woken};
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
@@ -87,6 +88,11 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
 }
 
 fn begin(engine: &Engine) {
+    if Habits::stored(engine.points.habits.all()).has(Habits::SAMPLED_STEPS) {
+        engine.points.sampling.begin();
+    } else {
+        engine.points.sampling.stop();
+    }
     engine.points.wants_each.set(quick::is_each_access_wanted(engine));
     prefix::review(engine);
     engine.model.borrow_mut().begin();
@@ -116,6 +122,7 @@ fn begin(engine: &Engine) {
     engine.timers.take();
     engine.tasks.borrow_mut().begin();
     engine.syscalls.supplies.begin();
+    engine.syscalls.sandboxed.views.begin();
     engine.syscalls.inside.borrow_mut().clear();
     engine.syscalls.instants.borrow_mut().clear();
     engine.unseen.begin();
@@ -247,6 +254,11 @@ pub(crate) fn go_on(engine: &Engine, strategy: &mut dyn Strategy, step: &Step, r
     // It publishes the writes of its critical section, which were no steps. Every other release counts as a change anyway.
     if matches!(event.kind, EventKind::WaitRelease { .. }) && engine.points.habits.has(Habit::Coarse) {
         engine.model.borrow_mut().note_change(thread);
+    }
+    // The thread may go on to write anything without being seen.
+    if engine.points.sampling.is_on() {
+        engine.model.borrow_mut().note_change(thread);
+        engine.liveness.rounds.disturb();
     }
     engine.liveness.overwritten.set(None);
     // A call that times out takes nothing, unless from a timer that is due.

@@ -127,7 +127,7 @@ impl Call {
             SYS_recvmmsg => STEP.waits(Waits::Input(Any, Some(3))).effect(Receives),
             SYS_sendto => SEND.waits(Waits::Room(All, Some(3))).undo(IfOwnPeer(Nothing)),
             SYS_sendmsg => SEND.waits(Waits::Room(AllBuffers, Some(2))),
-            SYS_sendmmsg => STEP.waits(Waits::Room(Any, Some(3))).effect(Sends),
+            SYS_sendmmsg => STEP.waits(Waits::Room(All, Some(3))).effect(Sends),
 
             // Waits for several descriptors.
             SYS_poll => POLL.waits(Waits::Any(Among::List, Milliseconds(2), Mask::Same)).reason(POLLS),
@@ -194,7 +194,8 @@ impl Call {
             SYS_setpgid => STEP.ids(&[0, 1]),
             SYS_getpgid | SYS_getsid => STEP.undo(Traceless(Nothing)).ids(&[0]),
             SYS_getpgrp | SYS_getuid | SYS_geteuid | SYS_getgid | SYS_getegid => STEP.undo(Traceless(Nothing)),
-            SYS_getppid => UNSEEN.undo(Traceless(Nothing)),
+            // In the sandbox only a forked execution has another parent than process 1, which programs take for the death of theirs.
+            SYS_getppid => UNSEEN.reason("the program asks for its parent process"),
             SYS_getrlimit => STEP.undo(Traceless(Object(1, size_of::<rlimit>()))),
             SYS_prlimit64 if third == 0 => STEP.undo(Traceless(Object(3, size_of::<rlimit>()))).ids(&[0]),
             SYS_prlimit64 => STEP.ids(&[0]),

@@ -50,7 +50,7 @@ impl Monitor {
     /// Tests that by waking the thread.
     pub(crate) fn wake(&self, model: &mut Model, recorder: &Recorder, thread: ThreadId, failed: Failed) {
         model.wakes_next = true;
-        let blocked = model.ids().filter(|&other| other != thread && !model.is_spinning(other)).collect();
+        let blocked = model.ids().filter(|&other| other != thread && !model.is_spinning(other) && model.due(other).is_none()).collect();
         self.woken.replace(Some(Woken { failed, thread, condition: model.event(thread).range, steps: recorder.steps.len(), blocked }));
     }
 

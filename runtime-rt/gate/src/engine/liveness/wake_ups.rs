@@ -22,7 +22,7 @@ pub(super) struct Woken {
     pub(super) condition: Option<Range>,
     /// The steps up to its timeout.
     pub(super) steps: usize,
-    /// The other threads that were blocked then. One that spins runs again after any change.
+    /// The other threads that were blocked then. One that spins runs again after any change, and a timer may end at any step.
     pub(super) blocked: ThreadSet,
 }
 
@@ -33,9 +33,12 @@ pub(super) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId,
     let Ask::Waiting { condition, until: Until::Deadline(_), .. } = request.ask else { return None };
     let span = model.span_of_timer(thread).filter(|&span| span >= patience)?;
     let others = || model.ids().filter(|&other| other != thread && model.pending[other.index()].is_some());
-    let may_act =
-        |other: ThreadId| !model.is_spinning(other) && (model.found_enabled().contains(other) || model.span_of_timer(other).is_some());
-    if !signalled_in_vain(model, thread) || model.has_poller() || others().any(may_act) {
+    // A timer that ends after this one could not have ended the wait.
+    let may_act = |other: ThreadId| match model.due(other) {
+        Some(due) => Some(due) <= model.due(thread),
+        None => model.found_enabled().contains(other),
+    };
+    if !signalled_in_vain(model, thread) || model.has_poller() || others().any(|other| !model.is_spinning(other) && may_act(other)) {
         return None;
     }
     let signal = missed_signal(recorder, thread, condition)?;

@@ -101,6 +101,7 @@ pub(crate) fn free(engine: &Engine, block: *mut u8) {
     engine.shadow.borrow_mut().mark(range, true);
     engine.mark(Mark::Frees(range));
     engine.points.lifetimes.add(GivenBack { block: range, by: engine.current(), site });
+    super::sampled::poison(engine, block);
     if is_about_to_be_used(engine, range) { heap::retire(block) } else { heap::free(block) }
 }
 

@@ -14,6 +14,7 @@ pub(crate) mod lifetime;
 pub(crate) mod prebuilt;
 pub(crate) mod quick;
 pub(crate) mod request;
+pub(crate) mod sampled;
 mod skipped;
 pub(crate) mod stamps;
 pub(crate) mod tasks;

@@ -45,8 +45,8 @@ pub(crate) fn is_in_later_spell(fiber: &Fiber) -> bool {
 #[inline]
 pub(crate) fn open(engine: &Engine, fiber: &Fiber) {
     // A signal is taken at the first access after it became due.
-    if !engine.points.wants_each.get() && !engine.points.habits.has(Habit::Interrupts) && engine.prebuilt.last_accesses.borrow().is_empty()
-    {
+    let needs_each = engine.points.wants_each.get() || engine.points.habits.has(Habit::Interrupts) || engine.points.sampling.is_on();
+    if !needs_each && engine.prebuilt.last_accesses.borrow().is_empty() {
         fiber.quick_until.set(fiber.accesses.get() | (PERIOD - 1));
     }
 }

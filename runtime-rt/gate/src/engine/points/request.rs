@@ -7,7 +7,7 @@ use explorer::target::page::{Note, TIMEOUT_BESIDE_CHILD};
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
-use super::{interrupts, lifetime, stamps};
+use super::{interrupts, lifetime, sampled, stamps};
 use crate::engine::host::control;
 use crate::engine::runtime::circle;
 use crate::engine::runtime::fiber::{Fiber, Running};
@@ -159,12 +159,12 @@ impl Engine {
                 self.goes_in_circle(&mut model, me, hope, way);
             }
             let alone = model.is_last() && circle.is_none() && !self.points.tells_all.get();
-            if alone
+            if (alone || sampled::skips_request(self, &mut model, me))
                 && may_be_silent(&model.threads[me.index()].request.ask)
                 && model.enabled().contains(me)
                 && !waits_for_child(self, &model, me)
             {
-                // Nobody else lives, or could have come later: no choice, nothing for a schedule to say.
+                // Nobody else lives or could have come later, or this is no sample: no choice, nothing for a schedule to say.
                 let event = model.event(me);
                 let result = model.perform(me, &event, &mut |_| 0);
                 self.follow(|follower| follower.perform(&model, me, &event, result));

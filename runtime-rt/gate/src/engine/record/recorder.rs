@@ -42,6 +42,8 @@ pub(crate) struct Points {
     pub(crate) steps: usize,
     /// How many of them it has taken.
     pub(crate) taken: usize,
+    /// The sites of its accesses that have no number.
+    pub(crate) unnumbered_sites: Vec<SiteKey>,
     /// Whether its acquisitions of injected locks have no numbers, so that each is a step.
     pub(crate) unnumbered: bool,
 }
@@ -151,6 +153,11 @@ impl Recorder {
     /// Whether the thread's acquisitions of injected locks are counted among its accesses.
     pub(crate) fn numbers_acquisitions(&self, thread: ThreadId) -> bool {
         self.points_of(thread).is_none_or(|points| !points.unnumbered)
+    }
+
+    /// Whether the thread may have a step without a number at this site. A schedule of an older release has none, and its thread goes on.
+    pub(crate) fn may_step_at(&self, thread: ThreadId, site: SiteKey) -> bool {
+        self.is_done_with(thread) || self.points_of(thread).is_none_or(|points| points.unnumbered_sites.contains(&site))
     }
 
     /// Whether this is a replay in which the thread has taken its last step.

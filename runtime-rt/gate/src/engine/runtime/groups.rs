@@ -14,6 +14,7 @@ use super::fiber::{Fiber, Lender};
 use super::habits::Habits;
 use super::lifetimes::Lifetimes;
 use super::prefix::Prefix;
+use super::sampling::Sampling;
 use crate::engine::kernel::named::Names;
 use crate::engine::kernel::supplies::Supplies;
 use crate::engine::process::expected::Expected;
@@ -65,6 +66,7 @@ pub(crate) struct Points {
     pub(crate) wants_calls: Cell<bool>,
     /// See `points::fast_forward`.
     pub(crate) is_fast_forward: Cell<bool>,
+    pub(crate) sampling: Sampling,
 }
 
 /// The kernel objects of an execution.

@@ -16,5 +16,6 @@ mod orders;
 pub(crate) mod prebuilt;
 pub(crate) mod prefix;
 mod rest;
+pub(crate) mod sampling;
 mod tracing;
 mod warnings;

@@ -47,7 +47,7 @@ pub(crate) fn end(engine: &Engine, least: u64) {
 
 /// Whether something follows an execution from its first access on.
 fn is_watched(engine: &Engine) -> bool {
-    engine.points.wants_each.get() || engine.races.clocks.borrow().is_some()
+    engine.points.wants_each.get() || engine.races.clocks.borrow().is_some() || engine.points.sampling.is_on()
 }
 
 fn is_to_be_kept(engine: &Engine, least: u64) -> bool {

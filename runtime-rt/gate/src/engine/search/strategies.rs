@@ -73,6 +73,10 @@ fn points(steps: &[TakenStep]) -> Vec<Points> {
         } else {
             own.accesses.extend(step.ordinal);
         }
+        let is_unnumbered = step.ordinal.is_none() && step.kind.access().is_some();
+        if let Some(site) = step.site.filter(|site| is_unnumbered && !own.unnumbered_sites.contains(site)) {
+            own.unnumbered_sites.push(site);
+        }
         own.plain.extend(PlainStep::of(step));
     }
     (0..u64::BITS).zip(&mut points).for_each(|(bit, own)| own.steps += usize::from((at_rest >> bit) & 1 != 0));

@@ -82,6 +82,7 @@ impl<'a> Caller<'a> {
         let outcome = outcome.or_else(|error| engine.syscalls.sandboxed.meet(call, error));
         if let Ok(result) = outcome {
             file_times::after(engine, call);
+            engine.syscalls.sandboxed.views.look(call, result);
             engine.syscalls.leftovers.look(&engine.restorer, call, result);
         }
         engine.unseen.after(&engine.model, call, outcome);

@@ -67,7 +67,11 @@ impl Transfer {
                 Ok(more) if more == 0 || pieces == Pieces::Any || more >= call.arguments[length] => return Ok(done + more),
                 Ok(more) => {
                     done += more;
-                    call.arguments[1] += if call.number == libc::SYS_sendfile { 0 } else { more };
+                    call.arguments[1] += match call.number {
+                        libc::SYS_sendfile => 0,
+                        libc::SYS_recvmmsg | libc::SYS_sendmmsg => more * size_of::<libc::mmsghdr>(),
+                        _ => more,
+                    };
                     call.arguments[length] -= more;
                     awaited
                 }

@@ -37,6 +37,10 @@ pub(super) fn make(caller: &Caller<'_>, call: &Call) -> Outcome {
         other => retry(caller, &other, call.row().waits, error, Until::Forever),
     };
     match call.row().waits {
+        Waits::Input(_, flags) if call.number == libc::SYS_recvmmsg => {
+            let waits_for_all = argument(flags) & word(libc::MSG_WAITFORONE) == 0 && call.arguments[4] == 0;
+            transfer(libc::POLLIN, if waits_for_all { Pieces::All } else { Pieces::Any }, argument(flags))
+        }
         Waits::Input(whole, flags) => {
             let waits_for_all = argument(flags) & word(libc::MSG_WAITALL | libc::MSG_PEEK) == word(libc::MSG_WAITALL)
                 && engine.aside(|| poll::socket_option(call.int(0), libc::SO_TYPE)) == Some(libc::SOCK_STREAM);

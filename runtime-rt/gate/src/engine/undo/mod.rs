@@ -4,3 +4,4 @@ pub(crate) mod leftovers;
 mod moves;
 pub(crate) mod restorer;
 pub(crate) mod sandboxed;
+pub(crate) mod views;

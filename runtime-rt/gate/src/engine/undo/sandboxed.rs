@@ -20,6 +20,7 @@ pub(crate) struct Sandboxed {
     pub(crate) obstacle: Cell<Option<Obstacle>>,
     /// Whether some execution has needed the keeper for more than its files show. It is then asked after each.
     pub(crate) needs_keeper: Cell<bool>,
+    pub(crate) views: super::views::Views,
     /// How many more files fitted into the sandbox when it was last renewed, and the executions since.
     pub(crate) renewed: Cell<(Option<u64>, u32)>,
 }

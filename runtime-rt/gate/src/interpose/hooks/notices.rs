@@ -65,6 +65,17 @@ fn follow_mutex(engine: &Engine, notice: Notice, lock: Range, site: SiteKey) {
     engine.with_current(|fiber| fiber.mutex_site.set(precedes_call.then_some(site)));
 }
 
+/// Before a call of a mutex whose code has hooks. An attempt is not announced, and needs a step before it takes the real mutex.
+fn mute(engine: &Engine, lock: Range, site: SiteKey) {
+    if engine.with_current(|fiber| fiber.mutex_site.get()) != Some(site) && engine.recorder.borrow().may_step_at(engine.current(), site) {
+        engine.point_at(Some(site), Ask::Access { range: lock, rw: Rw::Read, atomic: true });
+    }
+    engine.with_current(|fiber| {
+        fiber.muted.set(MOST_MUTED);
+        fiber.quick_until.set(0);
+    });
+}
+
 export! {
     fn __atomfix_notice(address: usize, what: u32, site: u64) {
         let Some((engine, notice)) = running().filter(|engine| engine.points.habits.is_current()).zip(Notice::from_abi(what)) else { return };
@@ -74,10 +85,7 @@ export! {
             Notice::Acquires => engine.note_order(address, Rw::Read),
             Notice::CallsPrebuilt => engine.enter_prebuilt(),
             Notice::Polls => prebuilt::wait(engine),
-            Notice::Mutes => engine.with_current(|fiber| {
-                fiber.muted.set(MOST_MUTED);
-                fiber.quick_until.set(0);
-            }),
+            Notice::Mutes => mute(engine, Range { address, length: STAND_IN }, SiteKey(site)),
             Notice::Unmutes => engine.with_current(|fiber| fiber.muted.set(0)),
             Notice::SharesWork => {
                 control::note(Note::UnseenAtomics);

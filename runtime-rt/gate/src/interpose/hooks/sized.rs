@@ -17,7 +17,7 @@ macro_rules! sized {
             let Some(engine) = running() else { return };
             let range = Range { address, length: $bytes };
             let is_done = address.is_multiple_of($bytes) && quick::at_once(engine, (range, Rw::$rw, SiteKey(site)), stack_pointer() - PUSHED);
-            if !is_done && !fast_forward::passes(engine) {
+            if !is_done && !engine.points.sampling.skips(SiteKey(site)) && !fast_forward::passes(engine) {
                 // Compiled to a jump, so that the hook finds the program's registers and return address.
                 __atomfix_gate_access(address, $bytes, Rw::$rw as u32, site);
             }

@@ -153,6 +153,12 @@ fn a_race_on_a_value_that_never_changes_is_harmless() {
 }
 
 #[test]
+fn a_race_on_a_value_that_differs_between_calls_is_harmful() {
+    let library = "static int serial; int *make(void) { int *own = malloc(4); return *own = serial++, own; }";
+    written(library, "int *make(void); int main(void) { make(), make(); }").shell(OVERLAP).has(1, &["data-race", "beside make ("]);
+}
+
+#[test]
 fn calls_with_only_temporary_objects_may_overlap() {
     let library =
         "static int serial; int weigh(const char *text) { char *own = strdup(text); int n = *own + ++serial; free(own); return n; }";

@@ -6,6 +6,7 @@ use model::event::{Event, EventKind, KindCode, Range};
 use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::locking::Locking;
 use model::overlap::Mark;
+use model::pair::Rw;
 use model::prediction::direction::{Adherence, Direction};
 use model::trace::{MOST_ENTRIES, Operation, Record, mix};
 
@@ -140,10 +141,16 @@ impl Follower {
     pub(crate) fn pass(&mut self, thread: ThreadId, kind: KindCode, site: Option<SiteKey>, range: Option<Range>, step: usize) {
         let position = self.thread(thread).position;
         self.thread(thread).position += 1;
+        if self.is_sparse && !self.has_record {
+            self.settle();
+        }
         if self.direction.is_some() || (kind.access().is_some() && !self.has_record && !self.takes(thread, site)) {
             return;
         }
         if !core::mem::take(&mut self.has_record) {
+            if self.is_sparse && self.is_recording() && kind.access().is_some_and(Rw::writes) {
+                self.unsettled = Some(self.records.len());
+            }
             self.add(Record::Done(Operation { position, ..Operation::new(thread, kind, site, range.filter(is_memory)) }));
         }
         if core::mem::replace(&mut self.step, step) != step {

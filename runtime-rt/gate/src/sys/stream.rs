@@ -100,12 +100,12 @@ pub(crate) fn second_reader(address: usize, allocate: fn(usize, usize) -> *mut u
     let content = core::ptr::NonNull::new(allocate(length, 16))?.as_ptr();
     // SAFETY: the block is as long, is never given back, and nothing else points to it.
     let read = call::read_at(descriptor, unsafe { core::slice::from_raw_parts_mut(content, length) }, 0).ok()?;
-    // SAFETY: the original has the flags and the descriptor of a stream, and the copy is used only if it was made.
-    unsafe {
-        let copy = libc::fmemopen(content.cast(), read, c"r".as_ptr());
-        let position = libc::ftell(core::ptr::with_exposed_provenance_mut(address));
-        (!copy.is_null() && libc::fseek(copy, position, libc::SEEK_SET) == 0).then(|| copy.expose_provenance())
-    }
+    // SAFETY: it has the flags and the descriptor of a stream.
+    let position = unsafe { libc::ftell(core::ptr::with_exposed_provenance_mut(address)) };
+    // SAFETY: so many bytes of the block were read, and it stays.
+    let copy = core::ptr::NonNull::new(unsafe { libc::fmemopen(content.cast(), read, c"r".as_ptr()) })?.as_ptr();
+    // SAFETY: the stream that was just made.
+    (unsafe { libc::fseek(copy, position, libc::SEEK_SET) } == 0).then(|| copy.expose_provenance())
 }
 
 const _: () = assert!(core::mem::offset_of!(Stream, chain) == 104 && core::mem::offset_of!(Stream, descriptor) == 112);

@@ -136,6 +136,9 @@ impl Bench {
         else {
             return Ok(Answer::Clean);
         };
+        if candidate.is_static_only && orders.iter().flat_map(Meeting::unprotected).all(|access| survey.constant.overlaps(access.range)) {
+            return Ok(Answer::Tolerated);
+        }
         let contract = if candidate.contract == Contract::Declared { Contract::Declared } else { observed };
         // The test's own checks may reject the extra call. It runs only as far as it does in both serial orders.
         let later = outcomes[0].len().min(outcomes[1].len()) - 1;

@@ -22,7 +22,6 @@ use std::collections::{BTreeSet, HashSet};
 
 use model::abi;
 use model::external::handed::ENTRY_OF_LIST;
-use model::external::kept::kept;
 use model::external::{self, Attribute, Unseen};
 use model::ids::SiteKey;
 use model::operation::{self as by_operation, is_self_synchronized, is_standard_library};
@@ -219,22 +218,10 @@ impl<'m> Context<'_, 'm> {
             }
         }
         guarded.iter().for_each(|pointer| self.handed(pointer, call, site));
-        self.static_result(call, site)?;
-        self.static_guard(call, site)
-    }
-
-    /// A call that returns a static buffer of the C library has written it.
-    fn static_result(&self, call: &CallPoint<'m>, site: SiteKey) -> Result<(), PassError> {
-        let (true, Target::External(callee)) = (self.bare.shows_results, call.target) else { return Ok(()) };
-        let result = Value::from(call.instruction);
-        if result.ty().is_plain_pointer() && kept(&callee.name()).any(|(state, rw)| state.has_static_result() && rw.writes()) {
-            self.builder.before(behind(call.instruction)?);
-            let [whole, none] = [operation::STATIC_RESULT.into(), 0].map(|bytes| self.declared.u64(bytes));
-            let length = self.builder.select(self.builder.is_not_null(result), whole, none);
-            let arguments = [result, length, self.declared.u32(kind(Rw::Write, false)), self.declared.u64(site.0)];
-            self.builder.call(self.declared.hook(&abi::GATE_RANGE), &arguments);
+        if self.bare.shows_results {
+            operation::announce_static_result(call, site, self.builder, self.declared)?;
         }
-        Ok(())
+        self.static_guard(call, site)
     }
 
     /// The C++ runtime orders a local static's initialization before its uses. An atomic range of no length tells the gate so.

@@ -4,19 +4,24 @@
 
 use std::collections::BTreeSet;
 
+use model::abi;
 use model::external::handed::{Callee, Object};
-use model::external::kept::Kept;
+use model::external::kept::{Kept, kept};
 use model::external::{Attribute, Blocking, has};
+use model::ids::SiteKey;
 use model::pair::Rw;
 
+use super::access::behind;
 use super::handed;
+use super::hooks::Declared;
+use crate::PassError;
 use crate::extract::{CallPoint, Target};
-use crate::llvm::{Instruction, Module, Opcode, Value, ValueKind};
+use crate::llvm::{Builder, Instruction, Module, Opcode, Value, ValueKind};
 
 /// Bytes of a string's pointer and length, which every use of it touches.
 const STRING_HEADER: u32 = 16;
 /// Bytes of `struct tm`, which cover the beginning of the other static results too.
-pub(super) const STATIC_RESULT: u32 = 56;
+const STATIC_RESULT: u32 = 56;
 /// How many blocks before a call are searched for stored buffers.
 const BLOCKS: usize = 4;
 
@@ -60,6 +65,22 @@ pub(super) fn operands<'m>(call: &CallPoint<'m>, own: &BTreeSet<String>, module:
         }
     }
     found
+}
+
+/// Tells the gate that a call has written the static buffer of the C library which it returns.
+pub(super) fn announce_static_result<'m>(
+    call: &CallPoint<'m>,
+    site: SiteKey,
+    builder: &Builder<'m>,
+    declared: Declared<'m>,
+) -> Result<(), PassError> {
+    let (Target::External(callee), result) = (call.target, Value::from(call.instruction)) else { return Ok(()) };
+    if result.ty().is_plain_pointer() && kept(&callee.name()).any(|(state, rw)| state.has_static_result() && rw.writes()) {
+        builder.before(behind(call.instruction)?);
+        let length = builder.select(builder.is_not_null(result), declared.u64(STATIC_RESULT.into()), declared.u64(0));
+        builder.call(declared.hook(&abi::GATE_RANGE), &[result, length, declared.u32(Rw::Write as u32), declared.u64(site.0)]);
+    }
+    Ok(())
 }
 
 /// Whether a call waits whenever it runs. The recorder sees synchronization by itself, and times calls that need not wait.

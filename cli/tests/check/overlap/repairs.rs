@@ -147,7 +147,7 @@ sum = 0; for (int i = 0; i < 4; i++) sum += getc(from); int *own = malloc(4); re
     };
     let test = "int *parse(FILE *); int main(void) { FILE *from = fopen(\"test.c\", \"r\"); return !parse(from); }";
     written(&library("static"), test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside parse (", "1 repair, always on"]);
-    let fixed = written(&library("auto"), test).shell(OVERLAP).has(0, &[]);
+    let fixed = written(&library("auto"), test).shell(PROFILE).has(0, &["overlapped calls: "]);
     assert!(!fixed.out.contains(" beside "), "{}", fixed.out);
 }
 

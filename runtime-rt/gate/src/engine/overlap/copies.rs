@@ -21,10 +21,12 @@ pub(super) fn keep(engine: &Engine, pair: &Pair, site: &Site, operands: usize) -
     let buffers =
         arguments.map(|&(operand, length)| Range { address: pointer(operands, operand), length }).chain(pair.blocks.iter().copied());
     let spans = buffers.map(|range| (given::place::<u8>(range.address).addr(), range.length as usize));
-    // A stream's bytes would share the position in its file. Its copy is another stream, in which nothing is moved.
-    let reader = |address| engine.aside(|| heap::apart(|| stream::second_reader(address, heap::allocate)));
-    let copied = |(address, bytes)| reader(address).map_or_else(|| (address, bytes, copy(address, bytes)), |stream| (address, 1, stream));
-    let copies: Vec<_> = spans.map(copied).collect();
+    // Two readers of a stream would share its position. The second gets another stream, in which nothing is moved.
+    let pointers = (0..site.operands).zip(site.shapes).filter(|(_, [kind, _])| *kind != 0).map(|(operand, _)| pointer(operands, operand));
+    let reader = |address| Some((address, 1, engine.aside(|| heap::apart(|| stream::second_reader(address, heap::allocate)))?));
+    let mut copies: Vec<_> =
+        pointers.filter(|&address| heap::owns(address)).map(|address| given::place::<u8>(address).addr()).filter_map(reader).collect();
+    copies.extend(spans.map(|(address, bytes)| (address, bytes, copy(address, bytes))));
     let moved = |word: usize, past_end: usize| {
         copies.iter().find_map(|&(address, bytes, copy)| (word.wrapping_sub(address) < bytes + past_end).then(|| copy + (word - address)))
     };

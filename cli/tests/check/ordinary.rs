@@ -1,6 +1,6 @@
 //! `atomfix test` on what ordinary suites have: stress tests, slow starts, their own locks, older files, and sources in other encodings.
 
-use crate::check::sandbox::{LOST_UPDATE, Sandbox, compiled};
+use crate::check::sandbox::{Sandbox, compiled};
 
 fn built(name: &str, flags: &[&str]) -> Sandbox {
     let (sandbox, path) = (Sandbox::new(), format!("{}/tests/ordinary/{name}", env!("CARGO_MANIFEST_DIR")));
@@ -61,11 +61,17 @@ int main(void) { pthread_t t; pthread_create(&t, 0, serve, 0), serve(0); return 
     }
 }
 
+const SPLIT_UPDATE: &str = "#include <assert.h>\n#include <pthread.h>
+static _Atomic int count;
+static void *add(void *unused) { return count = count + 1, unused; }
+int main(void) { pthread_t other; pthread_create(&other, 0, add, 0), add(0), pthread_join(other, 0);
+  assert(count == 2); }\n";
+
 #[test]
 fn a_source_in_latin_1_is_quoted_and_its_known_failure_survives_an_edit() {
     let sandbox = Sandbox::new();
     let build = |comment: &[u8]| {
-        sandbox.write("app.c", [comment, LOST_UPDATE.as_bytes()].concat());
+        sandbox.write("app.c", [comment, SPLIT_UPDATE.as_bytes()].concat());
         sandbox.shell("atomfix cc -g -O1 -pthread app.c -o app").has(0, &[]);
     };
     build(b"// caf\xe9\n");

@@ -1,4 +1,5 @@
 // With only precautions, a thread without holds does not show its wait for a mutex. A cycle through it ends since the precaution pauses.
+// stats: none
 // options: inspect_ms=100000
 #define ONLY_PRECAUTIONS
 #include "budget.h"

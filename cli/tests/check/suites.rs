@@ -31,7 +31,9 @@ fn each_test_gets_its_own_verdict_and_each_bug_is_told_once() {
     let expected = "alone skipped, skips skipped, joins passed, placed-loses failed, loses-late failed, placed inconclusive, script skipped, unbuilt skipped";
     assert_eq!(statuses(&sandbox).join(", "), expected);
     assert!(sandbox.read("out.xml").contains(r#"tests="8" failures="2""#));
-    assert_eq!(sandbox.read("out.sarif").matches(r#""ruleId""#).count(), 1);
+    let sarif = sandbox.read("out.sarif");
+    let rules: Vec<&str> = sarif.split(r#""ruleId""#).skip(1).filter_map(|rest| rest.split('"').nth(1)).collect();
+    assert_eq!(rules, ["assert", "listed-data-race"]);
     assert!(sandbox.read("out.html").contains("count = seen + 1"));
     let replay = said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command");
     sandbox.shell(replay).has(1, &["reproduced: the same failure"]);

@@ -174,13 +174,13 @@ fn pack(objects: impl Iterator<Item = PathBuf>, to: &Path) {
     run(tool("llvm-ar").arg("s").arg(to));
 }
 
-/// The plain C symbols that an archive's own crate defines for others: hooks and interposed functions.
+/// The symbols of C and of the C++ library that an archive's own crate defines for others: hooks and interposed functions.
 fn doors(archive: &Path) -> BTreeSet<String> {
     let own = archive.file_stem().and_then(|stem| stem.to_str()?.strip_prefix("lib")).expect("lib…").to_owned() + "-";
     let listed = run(tool("llvm-nm").args(["--defined-only", "--extern-only", "--format=posix", "--print-file-name"]).arg(archive));
     // Each line: the archive, its member in brackets and a colon, then the symbol, its kind, and more.
     let parts = listed.lines().filter_map(|line| line.split_once('[')?.1.split_once("]: "));
     let names = parts.filter(|(member, _)| member.starts_with(&own)).filter_map(|(_, rest)| rest.split(' ').next());
-    let plain = |name: &&str| !["_ZN", "_R", "__rust", "rust_"].iter().any(|prefix| name.starts_with(prefix));
+    let plain = |name: &&str| name.starts_with("_ZNSt") || !["_ZN", "_R", "__rust", "rust_"].iter().any(|prefix| name.starts_with(prefix));
     names.filter(plain).map(str::to_owned).collect()
 }

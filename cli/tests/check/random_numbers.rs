@@ -1,6 +1,6 @@
 //! What the kernel's random numbers are is a choice of the schedule.
 
-use crate::check::sandbox::{check, compiled};
+use crate::check::sandbox::{Sandbox, check, compiled};
 
 const DRAWS: &str = r#"#include <assert.h>
 #include <fcntl.h>
@@ -26,4 +26,12 @@ fn a_failure_that_needs_a_key_is_found_and_replayed_and_no_such_search_is_comple
     let [drawn, none] = ["call", "none"].map(|source| check(&sandbox, &format!("-- {source}")));
     assert!(!drawn.complete && drawn.notes.iter().any(|note| note.starts_with("random numbers:")), "{drawn:?}");
     assert!(none.complete, "{none:?}");
+}
+
+#[test]
+fn a_failure_that_needs_a_number_of_random_device_replays() {
+    let sandbox = Sandbox::new();
+    sandbox.write("main.cpp", "#include <cassert>\n#include <random>\nint main() { assert(std::random_device()() % 16 != 5); }\n");
+    sandbox.shell("atomfix c++ -g -pthread main.cpp -o app; atomfix check ./app --max-schedules 200").has(1, &["failure: assert"]);
+    sandbox.shell("atomfix replay app.atomfix/schedules/*.schedule").has(1, &["the same failure as recorded"]);
 }

@@ -27,7 +27,7 @@ pub(crate) static FIRST: Real = Real::new(c"_IO_list_all");
 /// The upper half of the flags of every stream.
 const MAGIC: u32 = 0xfbad_0000;
 /// The flag of a stream that was opened only for reading.
-const NO_WRITES: u32 = 8;
+pub(crate) const NO_WRITES: u32 = 8;
 /// A longer file is not copied.
 const MOST_COPIED: usize = 1 << 24;
 

@@ -51,6 +51,5 @@ fn words(object: u64) -> impl Iterator<Item = u64> {
 
 /// Whether a stream of C cannot be written to (`_IO_NO_WRITES` in its first word).
 fn is_read_only(stream: u64) -> bool {
-    const NO_WRITES: u64 = 8;
-    aligned(stream).is_some_and(|flags| flags & NO_WRITES != 0)
+    aligned(stream).is_some_and(|flags| flags & u64::from(crate::sys::stream::NO_WRITES) != 0)
 }

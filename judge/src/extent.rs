@@ -31,11 +31,14 @@ pub struct Changed {
 
 /// Functions by their linkage names. A local one has `@` and its unit behind that.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Concerned {
     /// Those that a patch adds, changes or deletes, also through a macro or a type.
     pub changed: BTreeSet<String>,
     /// The others that use their data or mutexes, themselves or in a callee.
     pub users: BTreeSet<String>,
+    /// Whether the test races only on global variables. Its threads then need not share an object.
+    pub is_static: bool,
 }
 
 /// Sorted, and each line once.
@@ -73,7 +76,9 @@ pub(crate) fn concerned(compared: &Compared<'_>) -> Concerned {
         edited().flat_map(|(version, function)| version.facts[function].sites.iter().flat_map(|site| names(version, site))).gather();
     let users = after.leading_to(|site| names(after, site).iter().any(|name| used.contains(name)));
     let users = users.into_iter().map(|function| after.code.functions[function].symbol.to_string());
-    Concerned { users: users.filter(|own| !changed.contains(own)).gather(), changed }
+    let racing = &compared.racing.leaves;
+    let is_static = !racing.is_empty() && racing.iter().all(|leaf| matches!(leaf.name, Name::Global(_)));
+    Concerned { users: users.filter(|own| !changed.contains(own)).gather(), changed, is_static }
 }
 
 /// The unpatched functions that synchronize as a patched one of their file or class did, and are more like what it was than what it is.

@@ -206,7 +206,8 @@ fn aim(api: &mut Api, programs: &[Program; 2], patch: &Patch<'_>) -> Aim {
     let [before, after] = programs.each_ref().map(|program| CallGraph::of(program, PREFIX));
     let after = if is_enforced(api) { after.confined() } else { after };
     let is_module = api.is_module();
-    let mut aim = Aim { hangs: patch.hangs, suspects_callbacks: patch.suspects_callbacks, ..Aim::default() };
+    let has_separate_objects = patch.concerned.is_static && !is_module;
+    let mut aim = Aim { hangs: patch.hangs, has_separate_objects, suspects_callbacks: patch.suspects_callbacks, ..Aim::default() };
     for (id, operation) in (0..).map(OperationId).zip(&mut api.operations) {
         let name = function_name(id);
         let (old, new) = (&mut operation.reach, after.of_operation(&name, operation.resolved.as_ref()));

@@ -19,6 +19,8 @@ pub struct Aim {
     pub set_up: BTreeSet<OperationId>,
     /// Those that each thread of the test calls while there are others.
     pub threads: Vec<BTreeSet<OperationId>>,
+    /// Whether the test's threads have met only in global variables, though the type has objects.
+    pub has_separate_objects: bool,
     /// Whether the test's failure is a hang.
     pub hangs: bool,
     /// Whether a callback may have come under a mutex. Callbacks then call back in.
@@ -33,14 +35,17 @@ impl Aim {
 
     /// Whether a failure is the test's own in another client: it is of that kind, and among the calls that the test makes beside each other.
     /// Calls that race may be meant for one thread each, so then the test must have each two of them in different threads.
+    /// They must share no object either, unless the test's threads do.
     pub(super) fn is_same_bug(&self, failure: &Difference, race: Option<&Difference>) -> bool {
         let (scenario, tested) = (&failure.finding.scenario, BTreeSet::from_iter(meetings(&self.threads).into_iter().flatten()));
         let own = scenario.threads.iter().map(|calls| calls.iter().map(|call| call.operation).collect()).collect::<Vec<_>>();
+        let is_shared = |object: u8| scenario.threads.iter().filter(|calls| calls.iter().any(|call| call.object == object)).count() > 1;
+        let shares_object = scenario.concurrent().any(|call| is_shared(call.object));
         failure.finding.symptom.is_hang() == self.hangs
             && scenario.threads.len() > 1
             && scenario.concurrent().all(|call| tested.contains(&call.operation))
             && scenario.concurrent().any(|call| self.changed.contains(&call.operation))
-            && (race.is_none() || meetings(&own).is_subset(&meetings(&self.threads)))
+            && (race.is_none() || (meetings(&own).is_subset(&meetings(&self.threads)) && !(self.has_separate_objects && shares_object)))
     }
 }
 
@@ -72,5 +77,8 @@ mod tests {
         let failure = Difference { finding, plan: Plan { steps: Vec::new(), items: 0 }, is_ordered: false };
         let aim = |threads| Aim { changed: own.clone(), threads: vec![own.clone(); threads], ..Aim::default() };
         assert_eq!([1, 2].map(|threads| aim(threads).is_same_bug(&failure, None)), [false, true]);
+        // Nor do two threads that race only on globals promise anything for one object.
+        let separate = |has_separate_objects| Aim { has_separate_objects, ..aim(2) }.is_same_bug(&failure, Some(&failure));
+        assert_eq!([false, true].map(separate), [true, false]);
     }
 }

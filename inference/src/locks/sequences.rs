@@ -34,7 +34,14 @@ pub(super) fn sequences(context: &Context<'_>, group: &Group) -> Option<Vec<Regi
     }
     let ends: BTreeSet<Point> = frontiers.iter().flat_map(|one| [(one.function, one.head), (one.function, one.tail)]).gather();
     let is_forward = frontiers.iter().all(|frontier| frontier.head < frontier.tail);
-    joined.into_iter().map(|frontier| sequence(context, frontier, &ends).filter(|_| is_forward)).collect()
+    // A critical section of the program stores under a shared hold, which would become a load and a store of their own.
+    let is_exclusive = |point: Point| {
+        scalar(context, point).is_none_or(|access| !access.rw.writes()) || group.usage.get(&point).is_some_and(|usage| usage.exclusive)
+    };
+    joined
+        .into_iter()
+        .map(|frontier| sequence(context, frontier, &ends).filter(|own| is_forward && own.points().all(is_exclusive)))
+        .collect()
 }
 
 /// The one path between two nodes, if it begins with a load, has a store, and has all the `ends` between them and no other access.

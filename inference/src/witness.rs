@@ -10,6 +10,10 @@ pub struct Witness {
     pub data: Vec<SiteKey>,
     /// Whether no mutex of the program will do.
     pub needs_lock: bool,
+    /// Whether it covers only an initialization, and not the later uses of the data.
+    pub is_first_use: bool,
+    /// Whether its lock may pause.
+    pub is_precaution: bool,
     /// Its data, if those are only static variables that carry nothing from one call to the next.
     pub scratch: Vec<String>,
 }

@@ -17,6 +17,7 @@ pub(super) fn show(done: &Overlapped, detail: Detail) {
     for finding in done.findings.iter().take(detail.room(SHOWN)) {
         let witness = &finding.witness;
         let label = match witness.contract {
+            _ if finding.is_repaired && finding.is_precaution => "precaution",
             Contract::Unknown => "not judged",
             _ if finding.is_repaired => "repair",
             _ => "not repaired",
@@ -29,14 +30,16 @@ pub(super) fn show(done: &Overlapped, detail: Detail) {
     for (why, tests) in &done.skipped {
         println!("{}", plain(&format!("  skipped {}, such as {}: {why}", counted(tests.len(), "test"), tests[0])));
     }
-    if done.counts.unknown > 0 {
-        println!(
-            "  help: `atomfix test --overlap` also runs the pairs that are not known to be allowed, and prints the rule that allows each"
-        );
+    if !done.not_allowed.is_empty() {
+        let (names, rest) = done.not_allowed.split_at(done.not_allowed.len().min(detail.room(SHOWN)));
+        let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
+        println!("{}", plain(&format!("  not known to be allowed: {}{more}", names.join(", "))));
+        println!("  help: if threads may call some of these at the same time, add \"one|other\" = \"concurrent\" to [api] in atomfix.toml");
+        println!("  help: `atomfix test --overlap` runs these pairs too, and shows which of them go wrong");
     }
 }
 
-pub(super) fn json(Overlapped { counts, findings, skipped, .. }: &Overlapped) -> Value {
+pub(super) fn json(Overlapped { counts, findings, skipped, not_allowed, .. }: &Overlapped) -> Value {
     let witness = |finding: &Finding| {
         let calls = finding.witness.calls.iter().map(|call| json!({ "function": call.function, "line": call.line }));
         json!({
@@ -44,6 +47,7 @@ pub(super) fn json(Overlapped { counts, findings, skipped, .. }: &Overlapped) ->
             "failure": finding.failure,
             "allowed": finding.witness.contract != Contract::Unknown,
             "repaired": finding.is_repaired,
+            "precaution": finding.is_precaution,
             "schedule": finding.schedule.to_string_lossy(),
         })
     };
@@ -54,6 +58,7 @@ pub(super) fn json(Overlapped { counts, findings, skipped, .. }: &Overlapped) ->
         "unrepeatable": counts.unrepeatable,
         "undecided": counts.undecided,
         "unknown": counts.unknown,
+        "unknown_functions": not_allowed,
         "similar": counts.similar,
         "witnesses": findings.iter().map(witness).collect::<Value>(),
         "skipped": skipped.collect::<Value>(),

@@ -97,7 +97,7 @@ pub(crate) fn show(tested: &Tested, detail: Detail) {
 
 /// How many tests were explored, and how many have threads or may have some.
 pub(crate) fn explored(outcomes: &[Outcome]) -> [usize; 2] {
-    let threaded = outcomes.iter().filter(|outcome| outcome.status != Status::Skipped);
+    let threaded = outcomes.iter().filter(|outcome| outcome.status != Status::Skipped && !outcome.is_overlap);
     [threaded.clone().filter(|outcome| outcome.status != Status::Inconclusive).count(), threaded.count()]
 }
 

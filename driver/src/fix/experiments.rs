@@ -66,7 +66,7 @@ pub fn experiment(
     let runs = tally.runs();
     let is_direct = !options.swap && !options.tree && !options.paper && options.duration.is_none();
     // Threads that share nothing but locks may still deadlock.
-    let has_threads = tally.observations.runs.values().any(|run| run.activity.values().any(|activity| activity.threaded));
+    let has_threads = tally.has_threads();
     if !is_direct || runs < LEAST_RUNS || (tally.conflicting.is_empty() && !has_threads) || profiled.stored.is_err() || stop() {
         return Ok(None);
     }

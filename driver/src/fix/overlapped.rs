@@ -40,6 +40,8 @@ pub struct Overlapped {
     pub findings: Vec<Finding>,
     /// The titles of those that are allowed, and that no repair removes.
     pub left: Vec<String>,
+    /// The functions of the pairs that were not run, since nothing shows that they may overlap.
+    pub not_allowed: Vec<String>,
     /// The command lines of the tests whose calls were not overlapped, by the reason.
     pub skipped: BTreeMap<String, Vec<String>>,
 }
@@ -96,6 +98,7 @@ pub fn overlap_calls(
             done.skipped.entry(failure.what).or_default().push(name);
         }
     }
+    done.not_allowed = session.not_allowed.into_iter().collect();
     done.left =
         done.findings.iter().filter(|own| !own.is_repaired && own.witness.contract != Contract::Unknown).map(Finding::title).collect();
     Ok((done.counts != Counts::default() || !done.skipped.is_empty()).then_some(done))
@@ -139,8 +142,7 @@ fn tests(options: &Options, project: &Project, skipped: &mut BTreeMap<String, Ve
 
 /// Whether a test is worth a build. A threaded program's own functions are only if one of its threads runs alone.
 fn has_use(test: &Test, code: &Code, callers: Callers, tally: &Tally, stop: fn() -> bool) -> bool {
-    let (functions, boundary, runs) = (&code.program.functions, &code.boundary, &tally.observations.runs);
-    let has_threads = runs.values().any(|run| run.activity.values().any(|activity| activity.threaded));
+    let (functions, boundary, has_threads) = (&code.program.functions, &code.boundary, tally.has_threads());
     let is_open = |function: FunctionId| code.role(function).is_tested() && !code.is_closed(function, callers, has_threads);
     if (0..functions.len()).any(|function| is_open(FunctionId::new(function)) && !is_installed(&functions[function])) {
         return true;

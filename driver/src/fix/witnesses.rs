@@ -38,6 +38,8 @@ pub struct Finding {
     pub replay: String,
     /// Whether a repair was stored that removes it.
     pub is_repaired: bool,
+    /// Whether that is a precaution, since the calls only race to initialize static data.
+    pub is_precaution: bool,
 }
 
 impl Finding {
@@ -58,8 +60,9 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
         for entry in &mut own {
             entry.test_program = entry.test.map(|_| program_name(bench.subject.own()));
             (entry.functions, entry.failure) = (witness.calls.clone().map(|call| call.function), finding.title());
+            entry.is_precaution = shown.is_precaution;
         }
-        open.extend((witness.contract != Contract::Unknown).then_some((done.len(), own.remove(0))));
+        open.extend((witness.contract != Contract::Unknown || shown.is_precaution).then_some((done.len(), own.remove(0))));
         fallbacks.push(own.into_iter());
         done.push(finding);
     }
@@ -97,7 +100,7 @@ fn described(bench: &Bench, folder: PathBuf, (witness, shown): (&Witness, &Shown
         let failure = format!("{} at {}", found.kind, Explanation::of(runner, &shown.explored, found).location(sources));
         let prefix = Case::of_program(String::new(), bench.subject.program.clone(), bench.surroundings.clone()).prefix();
         let replay = format!("{prefix}atomfix replay {}", pasted(&schedule));
-        Ok(Finding { witness: witness.clone(), failure, schedule, replay, is_repaired: false })
+        Ok(Finding { witness: witness.clone(), failure, schedule, replay, is_repaired: false, is_precaution: shown.is_precaution })
     })
 }
 
@@ -119,7 +122,9 @@ fn with_repairs(bench: &Bench, parts: &mut [Part], open: &[(usize, StoredWitness
     let mut plans = Vec::new();
     for Part { inputs, .. } in parts.iter_mut().rev() {
         let stored = inputs.witnesses.len();
-        inputs.witnesses.extend(located(&inputs.program, open.iter().map(|(_, entry)| entry)));
+        // The search runs without precautions.
+        let new = located(&inputs.program, open.iter().map(|(_, entry)| entry)).into_iter();
+        inputs.witnesses.extend(new.map(|own| inference::witness::Witness { is_precaution: false, ..own }));
         let decision = inputs.infer()?;
         inputs.witnesses.truncate(stored);
         if !decision.inferred.certificate.checked {

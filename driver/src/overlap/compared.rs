@@ -101,7 +101,7 @@ impl<'a> Comparison<'a> {
             Ok((original.survey(&code, bench.child, time, self.seed, self.stop)?, code))
         });
         let answered =
-            aimed.chunks(BATCH).flat_map(|batch| batch.iter().zip(in_parallel(batch, jobs, |own| bench.answer(code, survey, own))));
+            aimed.chunks(BATCH).flat_map(|batch| batch.iter().zip(in_parallel(batch, jobs, |own| bench.answer(code, survey, own, true))));
         for (pair, answer) in answered {
             match answer {
                 Ok(Answer::Clean | Answer::Tolerated) => self.clean += 1,
@@ -129,5 +129,5 @@ fn without_patch((Surveyed { bench, survey, .. }, code): &(Surveyed, Code), patc
         return Ok(Answer::Unrepeatable);
     };
     (same.compares_results, same.is_static_only) = (patched.compares_results, patched.is_static_only);
-    bench.answer(code, survey, &same)
+    bench.answer(code, survey, &same, true)
 }

@@ -81,6 +81,8 @@ pub(crate) struct Session {
     witnessed: BTreeSet<(FunctionKey, SiteKey, bool)>,
     /// How many pairs with each signature were clean.
     clean: BTreeMap<u64, usize>,
+    /// The functions of the pairs that were only counted.
+    pub(crate) not_allowed: BTreeSet<String>,
 }
 
 /// The result for one process of a test.
@@ -95,7 +97,7 @@ pub(crate) struct Findings<'s> {
 
 impl Session {
     pub(crate) fn new(callers: Callers, unknown: Unknown, seed: u64, stop: fn() -> bool) -> Self {
-        Self { callers, unknown, seed, stop, witnessed: BTreeSet::new(), clean: BTreeMap::new() }
+        Self { callers, unknown, seed, stop, witnessed: BTreeSet::new(), clean: BTreeMap::new(), not_allowed: BTreeSet::new() }
     }
 
     /// Builds a test, and overlaps its calls for this time. `conclude` gets the result of its first process, and of each that this forks.
@@ -136,22 +138,23 @@ impl Session {
         let key = |&(function, site): &(FunctionId, SiteKey), contract| {
             (code.program.function(function).key, site, contract == Contract::Unknown)
         };
-        let (left_out, mut pending): (Vec<_>, Vec<_>) =
-            candidates.iter().partition(|candidate| candidate.contract == Contract::Unknown && self.unknown == Unknown::Counted);
-        counts.unknown = left_out.len();
+        let runs_unknown = self.unknown == Unknown::Run;
+        let (mut left_out, mut pending): (Vec<_>, Vec<_>) =
+            candidates.iter().partition(|own| own.contract == Contract::Unknown && !runs_unknown && !own.is_first_use_only);
         let has_many = pending.len() > FEW_PAIRS;
         let is_lead = |own: &Candidate<'_>| has_many && own.suspects.iter().any(|&(function, site)| code.is_suspect(function, site));
         let mut earlier = self.clean.clone();
         pending.sort_by_cached_key(|own| {
             let alike = *earlier.entry(own.signature).and_modify(|count| *count += 1).or_insert(1);
-            (own.contract == Contract::Unknown, alike + own.turn, !is_lead(own))
+            (own.contract == Contract::Unknown && !own.is_first_use_only, alike + own.turn, !is_lead(own))
         });
         while !pending.is_empty() && !(self.stop)() && bench.end.is_none_or(|end| Instant::now() < end) {
             pending.retain(|own| !own.suspects.iter().all(|suspect| self.witnessed.contains(&key(suspect, own.contract))));
             counts.similar += pending.extract_if(.., |own| self.clean.get(&own.signature) >= Some(&MOST_TRIES)).count();
             let batch: Vec<_> = pending.drain(..BATCH.min(pending.len())).collect();
-            for (candidate, answer) in batch.iter().zip(in_parallel(&batch, jobs, |candidate| bench.answer(code, survey, candidate))) {
+            for (candidate, answer) in batch.iter().zip(in_parallel(&batch, jobs, |own| bench.answer(code, survey, own, runs_unknown))) {
                 match answer {
+                    Ok(Answer::NotAllowed) => left_out.push(candidate),
                     Ok(Answer::Unrepeatable) => counts.unrepeatable += 1,
                     // A repeated call may overwrite the engine's own memory.
                     Ok(Answer::Undecided) | Err(_) => counts.undecided += 1,
@@ -173,7 +176,8 @@ impl Session {
                 }
             }
         }
-        counts.undecided += pending.len();
+        (counts.undecided, counts.unknown) = (counts.undecided + pending.len(), left_out.len());
+        self.not_allowed.extend(left_out.iter().flat_map(|own| own.calls).map(|call| code.name(call.function)));
     }
 }
 

@@ -19,6 +19,7 @@ use model::report::FailureKind;
 use super::evidence::candidates::Candidate;
 use super::evidence::code::Code;
 use super::evidence::contract::{self, Contract};
+use super::evidence::first_use::FirstUse;
 use super::evidence::footprint::Call;
 use super::evidence::meeting::{Meeting, harmful};
 use super::evidence::survey::Survey;
@@ -80,6 +81,8 @@ pub(crate) struct Shown {
     pub(crate) explored: Explored,
     /// The two calls, in each serial order.
     pub(crate) controls: [[Call; 2]; 2],
+    /// Whether it is of an initialization of static data that need not be a bug: nothing allows the overlap, or a race is all that it has shown.
+    pub(crate) is_precaution: bool,
 }
 
 pub(crate) enum Answer {
@@ -87,6 +90,8 @@ pub(crate) enum Answer {
     Unrepeatable,
     /// The time or the steps ran out before an interleaving had ended, its failure did not replay, or no failure could be attributed.
     Undecided,
+    /// The calls were tried only as an initialization, and are none.
+    NotAllowed,
     Clean,
     /// No witness was found, but the calls race, or their results were not compared. A similar build may have one.
     Tolerated,
@@ -115,7 +120,8 @@ impl Bench {
         Ok((explored, Run::read(code, &records)))
     }
 
-    pub(crate) fn answer(&self, code: &Code, survey: &Survey, candidate: &Candidate<'_>) -> Result<Answer, Failure> {
+    /// Unless it `runs_unknown` pairs, it searches one that nothing allows only if that is an initialization.
+    pub(crate) fn answer(&self, code: &Code, survey: &Survey, candidate: &Candidate<'_>, runs_unknown: bool) -> Result<Answer, Failure> {
         let pair = Pair { forks: self.forks, child: self.child, later: LATER_CALLS, ..candidate.pair.clone() };
         let (mut controls, mut outcomes, mut steps) = (Vec::new(), Vec::new(), SPARE_STEPS);
         for order in [Order::After, Order::Before] {
@@ -130,7 +136,7 @@ impl Bench {
             outcomes.push(run.outcomes);
         }
         let controls: [[Call; 2]; 2] = controls.try_into().expect("there are two orders");
-        let orders = controls.each_ref().map(|[at, repeated]| candidate.part_of(survey, Meeting::of(at, repeated)));
+        let orders = Meeting::of_orders(&controls).map(|meeting| candidate.part_of(survey, meeting));
         let observed = orders.iter().filter(|meeting| meeting.can_interleave());
         let Some(observed) = observed.map(|meeting| contract::observed(survey, candidate.calls, candidate.shares_object, meeting)).max()
         else {
@@ -139,7 +145,12 @@ impl Bench {
         if candidate.is_static_only && orders.iter().flat_map(Meeting::unprotected).all(|access| survey.constant.overlaps(access.range)) {
             return Ok(Answer::Tolerated);
         }
-        let contract = if candidate.contract == Contract::Declared { Contract::Declared } else { observed };
+        let first_use = FirstUse::of(survey, &orders);
+        let contract = if candidate.contract == Contract::Declared || candidate.is_first_use_only { candidate.contract } else { observed };
+        let initialization = first_use.as_ref().filter(|own| own.is_static && (contract == Contract::Unknown || !own.recurs));
+        if candidate.is_first_use_only && initialization.is_none() && !runs_unknown {
+            return Ok(Answer::NotAllowed);
+        }
         // The test's own checks may reject the extra call. It runs only as far as it does in both serial orders.
         let later = outcomes[0].len().min(outcomes[1].len()) - 1;
         let compares = candidate.compares_results
@@ -152,7 +163,10 @@ impl Bench {
         let accesses = orders.iter().flat_map(|meeting| &meeting.0).flat_map(|side| side.accesses());
         let writers = accesses.filter(|access| access.writes).map(|access| access.site).collect();
         let is_long = orders.iter().flat_map(|meeting| &meeting.0).any(|side| side.conflicts.len() > LONG_CALL);
-        let question = Question { pair, writers, harmful: harmful(&orders, &survey.constant), is_races_only, steps, is_long };
+        let mut harmful = harmful(&orders, &survey.constant);
+        let is_race_enough = !harmful.is_empty();
+        harmful.extend(first_use.iter().flat_map(|own| own.harmful(&orders)));
+        let question = Question { pair, writers, harmful, is_races_only, steps, is_long };
         let is_strict =
             compares == candidate.compares_results && !is_races_only && orders.iter().flat_map(Meeting::unprotected).next().is_none();
         drop(orders);
@@ -160,7 +174,11 @@ impl Bench {
             Searched::Undecided => Answer::Undecided,
             Searched::Clean if is_strict => Answer::Clean,
             Searched::Clean => Answer::Tolerated,
-            Searched::Failed(explored) => Answer::Shown(Shown { question, contract, explored: *explored, controls }.into()),
+            Searched::Failed(explored) => {
+                let is_weak = explored.found.failures[0].kind == FailureKind::DataRace && !is_race_enough;
+                let is_precaution = initialization.is_some() && (candidate.is_first_use_only || (is_weak && contract != Contract::Unknown));
+                Answer::Shown(Shown { question, contract, explored: *explored, controls, is_precaution }.into())
+            }
         })
     }
 

@@ -88,6 +88,12 @@ impl Task<'_> {
         is_default && may_go_on && tally.passed == 0 && runs < MOST_FAILING
     }
 
+    /// Whether a long command has passed without a second thread. Another default run would only repeat it.
+    fn is_repetition(&self, tally: &Tally, started: Instant) -> bool {
+        let is_default = self.options.runs.is_none() && !self.options.paper && self.target.shape != Shape::Direct;
+        is_default && tally.passed > 0 && started.elapsed() > LONGEST_ROUND && !tally.has_threads()
+    }
+
     fn is_given_up(&self, tally: &Tally) -> bool {
         self.purpose == Purpose::Repair && hangs(tally)
     }
@@ -132,6 +138,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
     for number in 0.. {
         if task.options.interrupt.requested()
             || task.is_given_up(&tally)
+            || task.is_repetition(&tally, started)
             || (number >= runs && !task.needs_a_pass(&tally, &adaptation, number, started))
         {
             break;

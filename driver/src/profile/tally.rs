@@ -47,6 +47,11 @@ pub struct Tally {
 }
 
 impl Tally {
+    /// Whether any recorded code ran beside another thread.
+    pub(crate) fn has_threads(&self) -> bool {
+        self.observations.runs.values().any(|run| run.activity.values().any(|activity| activity.threaded))
+    }
+
     /// How many runs passed and failed, by how they failed.
     pub fn outcome(&self) -> String {
         let failed: u32 = self.failed.values().sum();

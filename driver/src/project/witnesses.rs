@@ -24,6 +24,10 @@ pub(crate) struct StoredWitness {
     /// The name of that program's file, which outlasts an edit of the test.
     pub(crate) test_program: Option<String>,
     pub(crate) needs_lock: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_first_use: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_precaution: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) scratch: Vec<String>,
     pub(crate) data: BTreeSet<SiteKey>,

@@ -61,6 +61,9 @@ pub struct Outcome {
     pub inversions: Vec<Inversion>,
     /// Its wrong uses of mutexes and threads that do not count as failures either.
     pub warnings: Vec<Warning>,
+    /// Whether it is a result of overlapped calls, beside that of the test itself.
+    #[serde(default)]
+    pub is_overlap: bool,
     /// By the index of a failure.
     #[serde(skip)]
     pub(super) stacks: Vec<CallStacks>,
@@ -75,7 +78,7 @@ impl Outcome {
     pub(super) fn new(case: &Case, status: Status, summary: &str) -> Self {
         let (name, summary, case) = (case.name.clone(), summary.to_owned(), case.clone());
         let (time, checked, races, inversions, warnings, stacks, entries) = Default::default();
-        Self { name, status, summary, time, checked, races, inversions, warnings, stacks, entries, case }
+        Self { name, status, summary, time, checked, races, inversions, warnings, stacks, entries, case, is_overlap: false }
     }
 
     /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own.

@@ -24,6 +24,7 @@ use crate::overlap::{Contract, Witness};
 pub(super) fn explore(options: &Options, known: &Known, tests: &[(&Case, &Program)], mut left: Duration, record: &mut dyn FnMut(Outcome)) {
     let mut session = Session::new(Callers::Any, Unknown::Run, options.seed, options.stop);
     let mut last = LastCode::default();
+    let mut record = |outcome: Outcome| record(Outcome { is_overlap: true, ..outcome });
     for (done, &(case, program)) in tests.iter().enumerate().take_while(|_| !(options.stop)()) {
         let whole = &Case { name: format!("{} (overlapped)", case.name), ..case.clone() };
         if left.is_zero() {

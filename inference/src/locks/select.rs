@@ -52,10 +52,10 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     add_other_updates(context, &mut repairs.atomic, candidates);
     let (named, uses) = (named.with_sections(|function| holds.sections(function)), uses(&holds));
     let shown = witnessed(&holds, &uses, loops, candidates);
-    let known = [&shown[..], &repairs.locks].concat();
+    let known = Vec::from_iter(shown.iter().map(|(_, group)| group).chain(&repairs.locks).cloned());
     let mut deviations = unguarded(&holds, &uses, loops, candidates, &known.iter().chain(&repairs.atomic).collect::<Vec<_>>());
     deviations.extend(gaps(&holds, candidates, &known));
-    deviations.extend(shown.into_iter().map(|group| (Class::Repair, group)));
+    deviations.extend(shown);
     let mut of_class = |class| deviations.extract_if(.., |one| one.0 == class).map(|(_, group)| group).collect();
     let witnessed = resolve(&named, of_class(Class::Repair), &repairs.locks, Allowance::UNLIMITED);
     let always_on = [&witnessed[..], &repairs.locks].concat();

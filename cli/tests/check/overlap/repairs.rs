@@ -231,3 +231,26 @@ fn a_test_is_told_from_its_library_whatever_its_files_are_called() {
         sandbox.shell(&format!("({build}); {PROFILE}; {HARDEN}")).has(0, &["beside trip_advance (", "1 repair, always on"]);
     }
 }
+
+#[test]
+fn the_position_of_strtok_is_static_data() {
+    let library = "int words(const char *text) { char *own = strdup(text); int n = 0;
+  for (char *at = strtok(own, \" \"); at; at = strtok(0, \" \")) n++; free(own); return n; }";
+    let sandbox = written(library, "int words(const char *); int main(void) { return words(\"a b\") != 2; }");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside words (", "1 repair, always on"]);
+}
+
+#[test]
+fn an_update_under_a_lock_of_the_caller_stays_whole_beside_a_repaired_one() {
+    let library = "static void (*lock)(int); static int total; void use(void (*own)(int)) { lock = own; } int get(void) { return total; }
+void up(void) { lock(1), total++, lock(0); } void down(void) { total--; }";
+    let shared = "#include <pthread.h>\nvoid use(void (*)(int)), up(void), down(void); int get(void); static pthread_mutex_t m;
+static void lock(int on) { on ? pthread_mutex_lock(&m) : pthread_mutex_unlock(&m); }";
+    let sandbox = written(library, &format!("{shared}\nint main(void) {{ use(lock), up(), down(); }}"));
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+    let main = "void *other(void *no) { up(); return no; }
+int main(void) { pthread_t t; use(lock), pthread_create(&t, 0, other, 0), down(), pthread_join(t, 0); return get(); }";
+    sandbox.write("client.c", format!("{shared}\n{main}"));
+    sandbox.shell("atomfix cc -g -pthread client.c -o client -Lbuild -lpart").has(0, &[]);
+    sandbox.shell("LD_LIBRARY_PATH=$PWD/dist atomfix check ./client").has(0, &["no failure found"]);
+}

@@ -213,3 +213,52 @@ fn a_library_that_calls_back_is_no_test_framework() {
 int main(void) { void *b = make(); each(visit), peek(b), clear(b); }";
     written(&library, test).shell(OVERLAP).has(1, &["beside peek ("]);
 }
+
+#[test]
+fn a_call_that_frees_its_object_is_repeated_on_a_copy() {
+    let library = |storage: &str| {
+        format!(
+            "struct text {{ char *line; }}; static {storage} char *cursor;
+struct text *load(const char *line) {{ struct text *new = malloc(sizeof *new); new->line = strdup(line); return new; }}
+int render(struct text *own) {{ int n = 0; for (cursor = own->line; *cursor; cursor++) n += ++*cursor; free(own->line), free(own); return n; }}"
+        )
+    };
+    let test = "void *load(const char *); int render(void *); int main(void) { return !render(load(\"ab\")); }";
+    written(&library("volatile"), test).shell(OVERLAP).has(1, &["render (test.c:6) beside render (", "separate objects"]);
+    let fixed = written(&library("_Thread_local"), test).shell(&format!("{OVERLAP} || test $? = 4")).has(0, &["0 distinct bugs"]);
+    assert!(!fixed.out.contains(" beside "), "{}", fixed.out);
+}
+
+#[test]
+fn a_block_that_is_read_after_the_unlock_meets_the_call_that_has_made_it() {
+    let library = "static pthread_mutex_t m; static char *name;
+void set(const char *new) { pthread_mutex_lock(&m); free(name), name = strdup(new); pthread_mutex_unlock(&m); }
+int get(void) { pthread_mutex_lock(&m); char *own = name; pthread_mutex_unlock(&m); return *own; }";
+    let sandbox = written(library, "void set(const char *); int get(void); int main(void) { set(\"a\"); return !get(); }");
+    sandbox.shell(OVERLAP).has(1, &["get (", "beside set (", "use-after-free"]);
+}
+
+#[test]
+fn an_argument_may_be_a_virtual_base_of_the_callers_object() {
+    let sandbox = Sandbox::new();
+    let header =
+        "#include <shared_mutex>\nstruct Shape { virtual int size() const = 0; }; struct Named { virtual ~Named() {} long name = 1; };
+struct Box : Named, virtual Shape { int side = 3; int size() const override; };
+struct Index { std::shared_mutex m; int queries = 0; int query(const Shape &); };";
+    let library = "int Box::size() const { return side; }
+int Index::query(const Shape &shape) { if (shape.size() != 3) throw 1; std::shared_lock held(m); return ++queries; }";
+    sandbox.write("lib.cpp", format!("{header}\n{library}\n"));
+    sandbox.write("test.cpp", format!("{header}\nint main() {{ Index index; return index.query(Box()) != 1; }}\n"));
+    sandbox.shell(&format!("FLAGS=; {BUILD}; {OVERLAP}")).has(1, &["Index::query (test.cpp:5) beside Index::query ("]);
+}
+
+#[test]
+fn a_constructor_has_an_object_though_its_trace_ends_before_it_writes_that() {
+    let sandbox = Sandbox::new();
+    let header = "struct Speller { long sum; Speller(); };";
+    let library = "static int users; volatile long table[256];
+Speller::Speller() { users++; long all = 0; for (int i = 0; i < 600000; i++) all += table[i & 255]; sum = all + users; }";
+    sandbox.write("lib.cpp", format!("{header}\n{library}\n"));
+    sandbox.write("test.cpp", format!("{header}\nint main() {{ return Speller().sum != 1; }}\n"));
+    sandbox.shell(&format!("FLAGS=; {BUILD}; {OVERLAP}")).has(1, &["beside Speller::Speller (", "separate objects"]);
+}

@@ -10,6 +10,7 @@ use model::trace::mix;
 
 use super::code::{Callers, Code};
 use super::contract::{self, Contract, is_outside_life, manages_library};
+use super::first_use::may_initialize;
 use super::footprint::{Access, Argument, Call, is_on_stack};
 use super::meeting::{Meeting, may_meet};
 use super::spans::byte;
@@ -21,7 +22,7 @@ const ALIKE: usize = 3;
 /// So many pairs are tried for two functions, and so many with the same conflicts.
 pub(crate) const MOST_TRIES: usize = 8;
 /// A request names at most so many blocks to copy.
-const MOST_BLOCKS: usize = 64;
+const MOST_BLOCKS: usize = 1024;
 
 pub(crate) struct Candidate<'s> {
     /// The call at which the pair runs, and the repeated one.
@@ -37,6 +38,8 @@ pub(crate) struct Candidate<'s> {
     pub(crate) suspects: BTreeSet<(FunctionId, SiteKey)>,
     /// Whether only its races on static memory count. The calls share an object that they must not, but would race so on separate ones too.
     pub(crate) is_static_only: bool,
+    /// Whether it is tried only as an initialization of static data, by one call beside itself. Nothing shows that they may overlap.
+    pub(crate) is_first_use_only: bool,
     /// Whether the program itself makes these calls in different threads, or a rule says that it may.
     pub(crate) is_for_program: bool,
     /// The round in which it is tried. Any two functions have one pair in each.
@@ -67,7 +70,7 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
     let is_open = |function: FunctionId| !is_closed(function) || survey.solitary.contains(&function);
     let mut latest: BTreeMap<FunctionId, Vec<(u64, &Call)>> = BTreeMap::new();
     let mut found: BTreeMap<[&str; 2], Vec<(usize, Candidate<'_>)>> = BTreeMap::new();
-    let mut repeatable = BTreeSet::new();
+    let (mut repeatable, mut initializers, mut first_uses) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
     let mut seen: BTreeMap<_, usize> = BTreeMap::new();
     for at in survey.calls.iter().filter(|call| !call.did.is_under_lock) {
         // C++ allows no call on an object beside its constructor or destructor. These may overlap calls on others.
@@ -76,7 +79,19 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
             let needs = |call: &Call| is_given(call, this) || call.mutexes().any(|mutex| this.memory.overlaps(byte(mutex)));
             latest.values_mut().for_each(|calls| calls.retain(|(_, call)| !needs(call)));
         }
-        if manages_library(survey, at) && !promises.allow([&names[&at.function]; 2].map(String::as_str)) {
+        let twice = [&*names[&at.function]; 2];
+        let is_set_up = manages_library(survey, at) && !promises.allow(twice);
+        if !destroys && !is_closed(at.function) && !promises.forbid(twice) && !promises.allow(twice) && may_initialize(survey, at) {
+            let own = candidate(code, survey, [at, at], None).filter(|own| is_set_up || own.contract == Contract::Unknown);
+            let own = own.filter(|own| !own.suspects.is_empty() && !at.frees_subject());
+            first_uses.extend(own.filter(|_| initializers.insert(at.function)).map(|own| Candidate {
+                contract: Contract::Unknown,
+                is_first_use_only: true,
+                compares_results: promises.are_atomic(twice),
+                ..own
+            }));
+        }
+        if is_set_up {
             continue;
         }
         let (path, own) = (path(at), latest.entry(at.function).or_default());
@@ -120,6 +135,8 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
         ranked.extend(tries.into_iter().map(|(_, candidate)| candidate).take(MOST_TRIES).enumerate());
     }
     ranked.retain(|(turn, candidate)| *turn == 0 || candidate.contract != Contract::Unknown);
+    ranked.retain(|(_, own)| own.contract != Contract::Unknown || first_uses.iter().all(|first| first.pair != own.pair));
+    ranked.splice(..0, first_uses.into_iter().map(|own| (0, own)));
     ranked.sort_by_key(|(turn, own)| (own.contract == Contract::Unknown, *turn, !own.has_race, own.calls[0].began));
     // Few calls can follow the end of their object.
     ranked.into_iter().map(|(turn, own)| Candidate { turn: turn + usize::from(own.calls[0].frees_subject()), ..own }).collect()
@@ -131,7 +148,7 @@ pub(crate) fn path(call: &Call) -> u64 {
     sites.into_iter().fold(call.did.accesses.first().map_or(0, |first| first.place.stack()[0].site.0), mix)
 }
 
-/// `None` if an object of the repeated call is gone. It has no suspects if the calls cannot interleave.
+/// `None` if an object of the repeated call is gone, and no copy stands for it. It has no suspects if the calls cannot interleave.
 pub(crate) fn candidate<'s>(
     code: &Code,
     survey: &Survey,
@@ -143,8 +160,11 @@ pub(crate) fn candidate<'s>(
     let is_constructed = |own: &Argument| {
         repeated.subject().is_some_and(|this| this.operand == own.operand) && !repeated.is_moved && constructs(code, survey, repeated)
     };
-    let (copied, kept): (Vec<&Argument>, Vec<&Argument>) =
+    let (copied, mut kept): (Vec<&Argument>, Vec<&Argument>) =
         arguments.partition(|argument| is_constructed(argument) || is_private(code, survey, at, repeated, argument));
+    // The second caller has an object of its own in place of one that the call frees.
+    let is_freed = |argument: &mut &Argument| !repeated.is_moved && repeated.did.freed.iter().any(|block| block.overlaps(argument.memory));
+    let is_cloned = kept.extract_if(.., is_freed).count() > 0;
     // Such an argument may belong to the call's own object, as an iterator does.
     if repeated.is_moved && kept.iter().any(|argument| repeated.touches(argument.memory)) {
         return None;
@@ -163,11 +183,20 @@ pub(crate) fn candidate<'s>(
     let traced = &survey.calls[survey.calls.partition_point(|call| call.began < repeated.began)];
     let touched = traced.did.accesses.iter().filter(|_| !copied.is_empty()).filter_map(|access| block(access.range));
     let inputs = touched.filter(|block| !survey.is_librarys(block) && !block.is_exposed && block.first_use == repeated.began);
-    let blocks: BTreeMap<u64, Range> = inputs.map(|block| (block.range.address, block.range)).collect();
+    let used = traced.did.accesses.iter().map(|access| access.range).chain(traced.did.freed.iter().copied());
+    let parts = Vec::from_iter(used.filter(|_| is_cloned).filter_map(block).filter(|own| own.mutex.is_none()).map(|own| own.range));
+    let blocks: BTreeMap<u64, Range> = inputs.map(|block| block.range).chain(parts.clone()).map(|own| (own.address, own)).collect();
+    if is_cloned && blocks.len() > MOST_BLOCKS {
+        return None;
+    }
     let mut pair = Pair { object, ..Pair::new(at.id, repeated.id) };
-    pair.arguments = copied.iter().map(|argument| (argument.operand, argument.memory.length)).collect();
+    // A call beside itself can share its inputs. A copy may be no valid object: a pointer to a base class points into the middle of one.
+    let shares_inputs = std::ptr::eq(at, repeated) && !is_cloned && !blocks.values().any(|&block| repeated.changes(block));
+    let needs_copy =
+        |argument: &&&Argument| !shares_inputs || argument.is_value || is_constructed(argument) || repeated.changes(argument.memory);
+    pair.arguments = copied.iter().filter(needs_copy).map(|argument| (argument.operand, argument.memory.length)).collect();
     pair.blocks = blocks.into_values().take(MOST_BLOCKS).collect();
-    let copied = Vec::from_iter(copied.iter().map(|argument| argument.memory));
+    let copied = Vec::from_iter(copied.iter().map(|argument| argument.memory).chain(parts));
     let meeting = Meeting::expected(at, repeated, &copied);
     let shares_object = repeated.is_moved || kept.iter().any(|argument| is_given(at, argument));
     let observed = |meeting: &Meeting<'_>| contract::observed(survey, [at, repeated], shares_object, meeting);
@@ -177,6 +206,10 @@ pub(crate) fn candidate<'s>(
     let statics = statics.filter(|statics| observed(statics) == Contract::HiddenState);
     let is_static_only = statics.is_some();
     let (contract, meeting) = statics.map_or((contract, meeting), |statics| (Contract::HiddenState, statics));
+    // Nothing that is registered points to a copy, so it only stands for a separate object.
+    if is_cloned && contract != Contract::HiddenState {
+        return None;
+    }
     let sides = meeting.suspects().filter(|_| meeting.can_interleave());
     let suspects = sides.flat_map(|side| {
         let places = side.accesses().map(|access| &access.place).chain(side.inverted.iter().flat_map(|hold| &hold.place));
@@ -192,6 +225,7 @@ pub(crate) fn candidate<'s>(
         compares_results: true,
         suspects,
         is_static_only,
+        is_first_use_only: false,
         is_for_program: false,
         turn: 0,
         signature: meeting.signature(),

@@ -5,9 +5,10 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use model::external::SyncOp;
+use model::external::kept::{Kept, kept};
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::pointer::{Called, Flow};
-use model::program::{Call, Function, Node, NodeKind, Program};
+use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 
 use crate::base::error::Failure;
 use crate::base::wording::readable;
@@ -141,6 +142,12 @@ impl Code {
     /// Whether a site calls code without bitcode, of which only the arguments are known.
     pub(super) fn is_opaque(&self, site: SiteKey) -> bool {
         self.node(site).is_some_and(|node| matches!(&node.kind, NodeKind::Call(call) if call.accesses.is_empty()))
+    }
+
+    /// Whether a site calls a function of the C library that goes on where its last call in any thread has stopped, as `strtok` does.
+    pub(super) fn continues_earlier_call(&self, site: SiteKey) -> bool {
+        let Some(NodeKind::Call(Call { callee: Callee::Direct(name), .. })) = self.node(site).map(|node| &node.kind) else { return false };
+        kept(name).any(|(state, _)| state == Kept::Tokens)
     }
 
     pub(super) fn file(&self, function: FunctionId) -> &str {

@@ -76,10 +76,13 @@ pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_objec
     };
     // Static data may point to more, and so may an object that both are given.
     let is_behind_static = |access: &&Access| is_hidden(access) || !(shares_object || is_exposed(access));
-    let is_scratch =
-        || racing.iter().any(|access| access.reads) && racing.iter().all(|own| is_hidden(own) && !survey.carried.overlaps(own.range));
+    let is_scratch = || {
+        racing.iter().any(|access| access.reads)
+            && racing.iter().all(|own| survey.memory.is_static(own.range.address) && is_hidden(own) && !survey.carried.overlaps(own.range))
+    };
     let is_callers_job = |access: &Access| meeting.0.iter().any(leaves_locking) && survey.statically_guarded.overlaps(access.range);
-    if racing.iter().any(|access| is_hidden(access) && !is_callers_job(access))
+    let is_early = |access: &Access| !shares_object && survey.memory.is_early(access.range.address, at.began);
+    if racing.iter().any(|access| (is_hidden(access) || is_early(access)) && !is_callers_job(access))
         && racing.iter().all(is_behind_static)
         && ((has_object(at) && has_object(repeated)) || is_scratch())
     {

@@ -96,6 +96,7 @@ pub(crate) struct Deeds {
     pub(super) freed: Vec<Range>,
     /// The synchronization objects that it initialized or destroyed.
     pub(super) managed: Vec<u64>,
+    /// Whether it returns a pointer to writable memory, or is a constructor.
     pub(super) gives_object: bool,
     /// Whether it allocated blocks, and freed exactly those.
     pub(super) has_only_temporaries: bool,
@@ -137,6 +138,11 @@ impl Call {
 
     pub(super) fn writes(&self, range: Range) -> bool {
         self.classes.iter().any(|class| class.sample.writes && class.memory.overlaps(range))
+    }
+
+    /// Whether it writes or frees some of this memory.
+    pub(super) fn changes(&self, range: Range) -> bool {
+        self.writes(range) || self.transient.overlaps(range)
     }
 
     /// Its first pointer argument, which is `this` in C++.

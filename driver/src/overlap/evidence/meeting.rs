@@ -29,15 +29,37 @@ pub(crate) struct Side<'c> {
 pub(crate) struct Meeting<'c>(pub(crate) [Side<'c>; 2]);
 
 impl<'c> Meeting<'c> {
-    /// Of two calls of one execution.
-    pub(crate) fn of(one: &'c Call, other: &'c Call) -> Self {
-        Self([Side::of(one, other, &Spans::default()), Side::of(other, one, &Spans::default())])
+    /// Of two calls in both serial orders. An access also conflicts with what the other call does in the other order: the check before a
+    /// write meets the same write, though the call that comes second never gets there.
+    pub(crate) fn of_orders(controls: &'c [[Call; 2]; 2]) -> [Self; 2] {
+        let side = |order: usize, own: usize| {
+            let (call, other, swapped) = (&controls[order][own], &controls[order][1 - own], &controls[1 - order][1 - own]);
+            // The blocks that calls allocate have other addresses in the other order.
+            let new: Spans = [call, other].into_iter().flat_map(|own| &own.did.allocated).copied().collect();
+            Side::of(call, other, &|access| meets(access, other).max(meets(access, swapped).filter(|_| !new.overlaps(access.range))))
+        };
+        [0, 1].map(|order| Self([side(order, 0), side(order, 1)]))
     }
 
     /// What is to be expected if a surveyed call is repeated beside another, with copies of some memory. Both then allocate new blocks.
     pub(crate) fn expected(at: &'c Call, repeated: &'c Call, copied: &[Range]) -> Self {
-        let apart = copied.iter().chain(&at.did.allocated).chain(&repeated.did.allocated).copied().collect();
-        Self([Side::of(at, repeated, &apart), Side::of(repeated, at, &apart)])
+        let apart: Spans = copied.iter().chain(&at.did.allocated).chain(&repeated.did.allocated).copied().collect();
+        let side = |call, other| Side::of(call, other, &|access| if apart.overlaps(access.range) { None } else { meets(access, other) });
+        let sides = [side(at, repeated), side(repeated, at)];
+        if std::ptr::eq(at, repeated) || !sides[1].writes() {
+            return Self(sides);
+        }
+        // The repeated call may replace what it has made before, and free that while the other still uses it.
+        let replaced: Spans = repeated.did.allocated.iter().copied().collect();
+        let is_unlocked = |access: &Access| !access.held.iter().any(|hold| repeated.mutexes().any(|mutex| mutex == hold.mutex));
+        let wider = |access: &Access| match () {
+            () if replaced.overlaps(access.range) && !at.transient.overlaps(access.range) => is_unlocked(access).then_some(true),
+            () if apart.overlaps(access.range) => None,
+            () => meets(access, repeated),
+        };
+        let [own, theirs] = sides;
+        let is_excluded = own.sections().any(|hold| theirs.sections().any(|other| hold.excludes(other)));
+        Self([if is_excluded { Side::of(at, repeated, &wider) } else { own }, theirs])
     }
 
     /// The same with only some of its conflicts.
@@ -94,12 +116,9 @@ impl<'c> Meeting<'c> {
 }
 
 impl<'c> Side<'c> {
-    fn of(call: &'c Call, other: &Call, apart: &Spans) -> Self {
-        let conflict = |access: &'c Access| {
-            let rivals = other.classes.iter().filter(|class| can_conflict(access, &class.sample) && class.memory.overlaps(access.range));
-            Some(Conflict { access, is_unprotected: rivals.map(|class| is_unprotected(access, &class.sample)).max()? })
-        };
-        let conflicts = call.did.accesses.iter().filter(|access| !apart.overlaps(access.range)).filter_map(conflict).collect();
+    /// `meets` is as the function of that name.
+    fn of(call: &'c Call, other: &Call, meets: &dyn Fn(&Access) -> Option<bool>) -> Self {
+        let conflicts = call.did.accesses.iter().filter_map(|access| Some(Conflict { access, is_unprotected: meets(access)? })).collect();
         Self { call, conflicts, inverted: inverted(call, other) }
     }
 
@@ -137,6 +156,12 @@ impl<'c> Side<'c> {
     pub(crate) fn unprotected(&self) -> impl Iterator<Item = &'c Access> {
         self.conflicts.iter().filter(|conflict| conflict.is_unprotected).map(|conflict| conflict.access)
     }
+}
+
+/// If an access conflicts with a call: whether no mutex protects that.
+fn meets(access: &Access, other: &Call) -> Option<bool> {
+    let rivals = other.classes.iter().filter(|class| can_conflict(access, &class.sample) && class.memory.overlaps(access.range));
+    rivals.map(|class| is_unprotected(access, &class.sample)).max()
 }
 
 /// A quick test that most pairs of calls fail.

@@ -1,12 +1,15 @@
 //! The objects of a surveyed test: heap blocks with their lifetimes, and the variables that calls were given.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::event::Range;
-use model::ids::SiteKey;
+use model::ids::{FunctionId, SiteKey};
 
 use super::footprint::{Call, Hold, Time};
 use super::spans::byte;
+
+/// The bits in which two addresses in one thread's part of the gate's heap may differ.
+const PART: u64 = u32::MAX as u64;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Object {
@@ -25,6 +28,8 @@ pub(crate) struct Object {
     pub(super) is_written_locked: bool,
     /// When the first call began that used it under a mutex, or set it up together with one.
     pub(super) first_locked: Time,
+    /// The function whose call has allocated it, if that stored its address in static memory and nowhere else.
+    pub(super) static_of: Option<FunctionId>,
 }
 
 #[derive(Default)]
@@ -48,6 +53,7 @@ impl Object {
             mutex: None,
             is_written_locked: false,
             first_locked: Time::MAX,
+            static_of: None,
         }
     }
 }
@@ -94,8 +100,33 @@ impl Memory {
         address >= 1 << 47 || self.statics.iter().any(|range| range.overlaps(byte(address)))
     }
 
+    /// Whether an address lies in a block that was allocated before the trace began, as by the initializer of a static variable.
+    pub(super) fn is_early(&self, address: u64, now: Time) -> bool {
+        let is_in_heap = self.blocks.range(address & !PART..=address | PART).next().is_some();
+        is_in_heap && !self.is_static(address) && self.block(address, now).is_none()
+    }
+
+    /// Notes the blocks that a call has allocated for static variables alone.
+    fn learn_statics(&mut self, call: &Call) {
+        let allocated = BTreeSet::from_iter(call.did.allocated.iter().map(|block| block.address));
+        let mut is_only_static = BTreeMap::new();
+        for (access, block) in call.did.accesses.iter().filter_map(|own| Some((own, *allocated.get(&own.stored?)?))) {
+            *is_only_static.entry(block).or_insert(true) &= self.is_static(access.range.address);
+        }
+        for (block, _) in is_only_static.into_iter().filter(|(_, is_only)| *is_only) {
+            self.allocated_by(call, block).into_iter().for_each(|object| object.static_of = Some(call.function));
+        }
+    }
+
+    fn allocated_by(&mut self, call: &Call, address: u64) -> Option<&mut Object> {
+        let all = self.blocks.get_mut(&address)?;
+        let age = all.partition_point(|own| own.born < call.began);
+        all.get_mut(age)
+    }
+
     /// Notes what a call has done to the objects that existed before it.
     pub(super) fn learn(&mut self, call: &Call) {
+        self.learn_statics(call);
         for range in call.did.arguments.iter().map(|argument| argument.memory) {
             if range.length > 0 && self.block(range.address, call.began).is_none() {
                 self.variables.entry((range.address, range.length)).or_insert_with(|| Object::new(range, 0, None));
@@ -108,8 +139,7 @@ impl Memory {
             self.change(subject.memory.address, call, note_locked);
         }
         for block in call.did.allocated.iter().filter(|_| !call.did.managed.is_empty() || !call.did.acquisitions.is_empty()) {
-            let all = self.blocks.get_mut(&block.address).map(Vec::as_mut_slice).unwrap_or_default();
-            let Some(object) = all.get_mut(all.partition_point(|own| own.born < call.began)) else { continue };
+            let Some(object) = self.allocated_by(call, block.address) else { continue };
             note_locked(object);
             let is_own = |hold: &Hold| call.did.managed.contains(&hold.mutex);
             object.is_written_locked |=

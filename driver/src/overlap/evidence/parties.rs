@@ -25,9 +25,9 @@ pub(crate) fn entries(
 ) -> Vec<StoredWitness> {
     let is_shown = |own: &&Candidate<'_>| (own.pair.at, own.pair.repeated, own.pair.object) == (pair.at, pair.repeated, pair.object);
     let shown = candidates.iter().find(is_shown).expect("a witness was a candidate");
-    let orders = controls.each_ref().map(|[at, repeated]| shown.part_of(survey, Meeting::of(at, repeated)));
+    let orders = Meeting::of_orders(controls).map(|meeting| shown.part_of(survey, meeting));
     let writers = orders.each_ref().map(|meeting| meeting.0.each_ref().map(Side::writes));
-    let is_lazy = shown.contract == Contract::HiddenState && writers == [[true, false], [false, true]];
+    let is_lazy = (shown.contract == Contract::HiddenState || shown.is_first_use_only) && writers == [[true, false], [false, true]];
     let entry = |is_lazy| entry(code, survey, candidates, (shown, &orders), is_lazy);
     let whole = entry(false);
     let locked = (!whole.needs_lock).then(|| StoredWitness { needs_lock: true, ..whole.clone() });
@@ -42,9 +42,9 @@ fn entry(
     (shown, orders): (&Candidate<'_>, &[Meeting<'_>; 2]),
     is_lazy: bool,
 ) -> StoredWitness {
-    let (mut entry, mut at_fault) =
-        (StoredWitness { test: (!shown.is_for_program).then_some(shown.pair.at.site), ..StoredWitness::default() }, BTreeSet::new());
-    let mut conflicts = Vec::new();
+    let (test, is_first_use) = ((!shown.is_for_program).then_some(shown.pair.at.site), is_lazy || shown.is_first_use_only);
+    let mut entry = StoredWitness { test, is_first_use, ..StoredWitness::default() };
+    let (mut at_fault, mut conflicts) = (BTreeSet::new(), Vec::new());
     for meeting in orders.iter().filter(|meeting| meeting.can_interleave()) {
         at_fault.extend(meeting.suspects().flat_map(|side| side.accesses().map(|access| (side.call.function, access.place.site))));
         conflicts.extend(meeting.0.iter().flat_map(Side::accesses));
@@ -126,9 +126,8 @@ fn add(entry: &mut StoredWitness, code: &Code, survey: &Survey, meeting: &Meetin
 
 /// Each reaches from the check of a variable to the last write in the function that has both that check and the variable's write.
 fn add_initializations(entry: &mut StoredWitness, side: &Side<'_>) {
-    // A check is no conflict, since the other call writes nothing.
     let written: Spans = side.accesses().filter(|access| access.writes).map(|access| access.range).collect();
-    let accesses = Vec::from_iter(side.call.did.accesses.iter().filter(|access| written.overlaps(access.range)));
+    let accesses = Vec::from_iter(side.accesses().filter(|access| written.overlaps(access.range)));
     let mut rest = &accesses[..accesses.iter().rposition(|access| access.writes).map_or(0, |last| last + 1)];
     while let Some((check, write)) = rest
         .iter()

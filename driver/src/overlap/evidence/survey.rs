@@ -95,10 +95,12 @@ impl Survey {
         Some([at, earlier.iter().find(|call| call.id == pair.repeated)?])
     }
 
-    /// Whether an access of a call is to static memory that the test has never passed as an argument.
+    /// Whether an access of a call is to static memory that the test has never passed as an argument. A block counts too that an earlier
+    /// call of the same function has allocated for a static variable. That of another function may be an object with a numeric handle.
     pub(crate) fn is_hidden(&self, call: &Call, access: &Access) -> bool {
-        self.memory.is_static(access.range.address)
-            && !self.memory.object(access.range.address, call).is_some_and(|object| object.is_exposed)
+        let object = self.memory.object(access.range.address, call);
+        (self.memory.is_static(access.range.address) || object.is_some_and(|object| object.static_of == Some(call.function)))
+            && !object.is_some_and(|object| object.is_exposed)
     }
 
     /// Whether an object belongs to the code under test, and not to its caller.

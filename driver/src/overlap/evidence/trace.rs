@@ -136,7 +136,7 @@ impl Run {
                 let has_only_temporaries =
                     !did.allocated.is_empty() && did.allocated.len() == did.freed.len() && starts(&did.allocated) == starts(&did.freed);
                 let is_under_lock = did.is_under_lock || !thread.held.is_empty();
-                let did = Deeds { gives_object, has_only_temporaries, is_under_lock, ..did };
+                let did = Deeds { gives_object: gives_object || code.constructs(function), has_only_temporaries, is_under_lock, ..did };
                 let (within, classes) = (thread.open.iter().map(|outer| outer.id.site).collect(), classes(&did.accesses));
                 let transient = did.allocated.iter().chain(&did.freed).copied().collect();
                 let call = Call { id: call, thread: id, function, began, stack, within, did, classes, transient, is_moved: false };
@@ -199,6 +199,7 @@ impl Run {
                 let (reads, writes) =
                     (rw != Rw::Write || (is_opaque && !code.node(site).is_some_and(returns_static)), rw.writes() && !only_loads);
                 // Prebuilt code that synchronizes itself, as `printf` does, is no state of the code under test.
+                let atomic = atomic && !(is_opaque && code.continues_earlier_call(site));
                 if !(atomic && is_opaque) {
                     let is_store =
                         !reads && range.length <= 8 && code.node(site).is_some_and(|node| matches!(node.kind, NodeKind::Access(_)));

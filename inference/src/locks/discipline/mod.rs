@@ -32,6 +32,8 @@ mod gaps;
 
 mod unguarded;
 
+mod siblings;
+
 mod witnessed;
 
 mod inversions;

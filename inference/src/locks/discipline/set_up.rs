@@ -16,6 +16,11 @@ pub(super) fn is_set_up(held: &Held<'_>, point @ (function, _): Point) -> bool {
         || (!held.holds.nesting.context.execution.is_open() && runs_once(held, point, &mut Set::default()))
 }
 
+/// Whether a function itself builds or destroys the guard or its object.
+pub(super) fn is_builder(held: &Held<'_>, function: FunctionId) -> bool {
+    held.is_built_by(function) || manages(held, function)
+}
+
 /// Whether a node uses an object that a call has returned, and whose mutex its function does not hold.
 pub(super) fn may_be_new(held: &Held<'_>, (function, node): Point) -> bool {
     let paths = &held.holds.paths[function.index()];

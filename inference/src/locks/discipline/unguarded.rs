@@ -78,7 +78,8 @@ pub(crate) fn unguarded(
         let updates = || deviation.uses.updates().filter(|&point| context.execution.at(point).ran && context.code.call(point).is_none());
         let is_whole = |group: &&Group| group.key == Key::Mutex || updates().all(|point| group.usage.contains_key(&point));
         let whole: Vec<&Group> = known.iter().copied().filter(is_whole).collect();
-        deviation.faulty.iter().all(|&point| is_within(nesting, &whole, point, &mut BTreeSet::new()))
+        let is_locked = |point: Point| whole.iter().any(|group| group.usage.contains_key(&point));
+        deviation.faulty.iter().all(|&point| is_within(nesting, &is_locked, point, &mut BTreeSet::new()))
     };
     let found = deviations(&Seen::of(context, candidates), &guarded).into_values();
     let found = found.filter(|(_, one)| is_open(context, one.function) && !is_covered(one));
@@ -112,12 +113,10 @@ fn is_open(context: &Context<'_>, function: FunctionId) -> bool {
     context.code.program.function(function).refused.is_none()
 }
 
-/// Whether a node, or each call that leads to it, runs under one of these locks.
-fn is_within(nesting: &Nesting<'_>, locks: &[&Group], point: Point, seen: &mut BTreeSet<FunctionId>) -> bool {
+/// Whether a node is locked, or each call that leads to it.
+pub(super) fn is_within(nesting: &Nesting<'_>, is_locked: &dyn Fn(Point) -> bool, point: Point, seen: &mut BTreeSet<FunctionId>) -> bool {
     let mut callers = nesting.known_callers(point.0).peekable();
-    locks.iter().any(|group| group.usage.contains_key(&point))
-        || !seen.insert(point.0)
-        || (callers.peek().is_some() && callers.all(|call| is_within(nesting, locks, call, seen)))
+    is_locked(point) || !seen.insert(point.0) || (callers.peek().is_some() && callers.all(|call| is_within(nesting, is_locked, call, seen)))
 }
 
 /// The likely ones, by guard and function.

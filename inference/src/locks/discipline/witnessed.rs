@@ -3,11 +3,13 @@
 //! 1. Each party at fault keeps the program's mutex from its first critical section on, or takes it. The other parties pay nothing.
 //! 2. One lock by type: exclusive for the parties at fault, and shared for the critical sections, also for those that no test ran.
 //!
-//! A test shows one path. So a party's region covers all nodes of its function that lead to the same globals and fields.
+//! A test shows one path. So a party's region covers all nodes of its function that lead to the same globals and fields,
+//! and its `siblings` are parties too.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
+use model::hardening::Class;
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::Effect;
 use model::program::Place;
@@ -17,6 +19,7 @@ use predictor::ordered::{Gather, set_of};
 use super::class::{Held, calls_by_function};
 use super::extent::spanning;
 use super::holds::Holds;
+use super::siblings::siblings;
 use super::unguarded::namers;
 use super::uses::Uses;
 use crate::base::sets::Set;
@@ -40,6 +43,8 @@ struct Member {
     callers: BTreeSet<Vec<Point>>,
     writes: bool,
     may_begin_unlocked: bool,
+    /// Whether no witness has it. Then it does not decide the mechanism.
+    is_sibling: bool,
 }
 
 /// The witnesses on the same data.
@@ -59,10 +64,12 @@ struct Repairer<'r> {
     members: BTreeMap<(FunctionId, bool), Member>,
     /// The mutexes that parties held, as far as they have names.
     guards: Vec<Held<'r>>,
+    /// Whether one has none.
+    has_unnamed_guard: bool,
 }
 
 /// The locks of all witnesses. Their candidates are added.
-pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<Group> {
+pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<(Class, Group)> {
     let (context, mut groups) = (holds.nesting.context, Vec::new());
     for cluster in clusters(context, uses) {
         let locks = cluster.witnesses.iter().flat_map(|witness| &witness.parties).map(|party| points(context, &party.lock));
@@ -70,12 +77,17 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
         let named = |stack: &Vec<Point>| stack.iter().flat_map(|&point| holds.steps(point)).find_map(|(_, mutex)| mutex.name.as_ref());
         let (names, calls): (BTreeSet<&Address>, _) = (locks.iter().filter_map(named).gather(), calls_by_function(holds));
         let guards = names.into_iter().map(|guard| Held::of(holds, guard, &calls)).collect();
-        let repairer = Repairer { context, holds, loops, data: &cluster.data, members: members(holds, &cluster), guards };
+        let has_unnamed_guard = locks.iter().any(|stack| named(stack).is_none());
+        let members = members(holds, &cluster);
+        let mut repairer = Repairer { context, holds, loops, data: &cluster.data, members, guards, has_unnamed_guard };
         let may_use_mutex = can_reserve(context)
             && !cluster.witnesses.iter().any(|witness| witness.needs_lock)
             && locks.iter().all(|stack| stack.last().is_some_and(|&lock| holds.is_reservable(lock)));
         let own: BTreeSet<Point> = cluster.witnesses.iter().flat_map(|witness| points(context, &witness.data)).gather();
         let used = Vec::from_iter(uses.iter().filter(|uses| uses.points().any(|point| own.contains(&point))));
+        if cluster.witnesses.iter().any(|witness| witness.scratch.is_empty() && !witness.is_first_use && !witness.is_precaution) {
+            repairer.add_siblings(&used);
+        }
         let written = own.iter().flat_map(|&point| context.code.node(point).accesses()).filter(|access| access.rw.writes());
         let global = written.map(|access| &access.place).find(|place| matches!(place, Place::Global { .. } | Place::GlobalElement { .. }));
         let place = global.filter(|_| locks.is_empty()).or(used.first().map(|uses| uses.place));
@@ -84,22 +96,23 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
         let made = may_use_mutex.then(|| repairer.by_mutex(&used)).flatten().unwrap_or_else(|| vec![repairer.by_type()]);
         let is_scratch = cluster.witnesses.iter().all(|witness| !witness.scratch.is_empty());
         let scratch: BTreeSet<String> = cluster.witnesses.iter().flat_map(|witness| witness.scratch.clone()).gather();
-        let known = groups.len();
+        let is_precaution = cluster.witnesses.iter().all(|witness| witness.is_precaution);
+        let (class, risk) = if is_precaution { (Class::Precaution, Risk::Race) } else { (Class::Repair, Risk::Implicated) };
         for (group, claimed) in made {
             let first = candidates.len();
-            candidates.extend(claimed.into_iter().map(|region| candidate(context, region)));
+            candidates.extend(claimed.into_iter().map(|region| candidate(context, region, risk)));
             let enforced = (first..candidates.len()).filter(|&n| candidates[n].region.is_ok()).collect();
             let scratch = (is_scratch && group.key == Key::Type).then(|| scratch.clone());
-            groups.push(Group { title: title.clone(), scratch, candidates: enforced, risks: set_of([Risk::Implicated]), ..group });
+            let group = Group { title: title.clone(), scratch, candidates: enforced, risks: set_of([risk]), ..group };
+            groups.extend((!group.candidates.is_empty()).then_some((class, group)));
         }
-        groups.extract_if(known.., |group| group.candidates.is_empty()).for_each(drop);
     }
     groups
 }
 
-fn candidate(context: &Context<'_>, region: Region) -> Candidate {
+fn candidate(context: &Context<'_>, region: Region, risk: Risk) -> Candidate {
     let mut candidate = Candidate::new(Unit::Discipline, region.frontier);
-    (candidate.risk, candidate.region) = (Risk::Implicated, Ok(region));
+    (candidate.risk, candidate.region) = (risk, Ok(region));
     ruled::apply(context, &mut candidate);
     candidate
 }
@@ -161,6 +174,32 @@ fn stores(context: &Context<'_>, point: Point) -> bool {
 type Made = (Group, Vec<Region>);
 
 impl Repairer<'_> {
+    /// With several mutexes, or one without a name, nothing tells which of them a function lacks.
+    fn add_siblings(&mut self, used: &[&Uses<'_>]) {
+        if self.guards.len() > 1 || self.has_unnamed_guard {
+            return;
+        }
+        let at_fault = self.members.iter().filter(|((_, is_at_fault), _)| *is_at_fault);
+        let covered = at_fault.flat_map(|(_, member)| &member.points).copied().gather();
+        for (function, (points, writes)) in siblings(self.holds, self.guards.first(), used, &covered) {
+            let new = Member { points, callers: set_of([Vec::new()]), writes, may_begin_unlocked: true, is_sibling: true };
+            self.members.entry((function, true)).or_insert(new);
+        }
+    }
+
+    /// The nodes that lead to the data in the innermost functions that hold any mutex there.
+    fn locked_uses(&self) -> Vec<Point> {
+        let (mut pending, mut entered, mut found) = (Vec::from_iter(self.data.iter().copied()), Set::<FunctionId>::default(), Vec::new());
+        while let Some(point) = pending.pop() {
+            if self.holds.is_locked(point) {
+                found.push(point);
+            } else if entered.insert(point.0) {
+                pending.extend(self.holds.nesting.known_callers(point.0));
+            }
+        }
+        found
+    }
+
     /// `None` unless there is one mutex that every party at fault can keep or take.
     fn by_mutex(&self, used: &[&Uses<'_>]) -> Option<Vec<Made>> {
         let records: BTreeSet<Option<&str>> = used.iter().map(|uses| uses.record()).chain([None]).gather();
@@ -187,7 +226,8 @@ impl Repairer<'_> {
             let (route, regions, accesses) = if member.may_begin_unlocked {
                 match routes.iter().find_map(taking) {
                     Some(taken) => taken,
-                    // A caller covers it. A lock by type would miss the critical sections that no test ran, if the mutex has no name.
+                    None if member.is_sibling => continue,
+                    // A caller covers it, at less cost than a lock by type.
                     None if self.holds.nesting.with_callers(member.points.iter().copied()).iter().any(is_kept_at) => continue,
                     None => return None,
                 }
@@ -206,7 +246,7 @@ impl Repairer<'_> {
     fn by_type(&self) -> Made {
         let (mut group, mut claimed) = Made::default();
         // Critical sections share the lock, so a reader that lacks their mutex needs it exclusively.
-        let has_sections = !self.guards.is_empty() || self.members.keys().any(|(_, is_at_fault)| !is_at_fault);
+        let has_sections = !self.guards.is_empty() || self.has_unnamed_guard || self.members.keys().any(|(_, is_at_fault)| !is_at_fault);
         for (&(_, is_at_fault), member) in &self.members {
             let effect = if is_at_fault && (member.writes || has_sections) { Effect::Write } else { Effect::Read };
             for &point in member.points.iter().filter(|&&point| !self.loops.waits(self.context, point)) {
@@ -221,6 +261,7 @@ impl Repairer<'_> {
             }
         }
         let sections = self.guards.iter().flat_map(|held| held.contexts(self.data.iter().copied()).holding);
+        let sections = sections.chain(self.has_unnamed_guard.then(|| self.locked_uses()).into_iter().flatten());
         let sections = sections.filter(|point| self.context.code.program.function(point.0).refused.is_none()).gather();
         for region in spanning(self.context, self.loops, &sections, &|point| self.holds.is_locked(point)) {
             self.cover(&mut group, &region, Effect::Read);

@@ -1,0 +1,38 @@
+//! A repair also covers the users of its data that no test calls.
+
+use super::{BOX, HARDEN, PROFILE, written};
+
+const TEST: &str = "void *make(void), clear(void *); int peek(void *); int main(void) { void *b = make(); peek(b), clear(b); }";
+
+#[test]
+fn a_writer_takes_the_mutex_and_a_reader_or_a_user_of_other_data_does_not() {
+    let more = "void refill(struct box *b) { free(b->item); b->item = calloc(1, 4); } int is_empty(struct box *b) { return !b->item; }";
+    let said = written(&format!("{BOX}\n{more}"), TEST).shell(&format!("{PROFILE}; {HARDEN} -v"));
+    let said = said.has(0, &["by taking the program's mutex", "(peek): implicated", "(refill): implicated"]);
+    assert!(!said.out.contains("(is_empty): implicated") && !said.out.contains("(count): implicated"), "{}", said.out);
+}
+
+#[test]
+fn all_users_of_a_global_without_a_mutex_share_its_lock() {
+    let library = "static struct node { struct node *next; } *all;
+void *make(void) { struct node *new = malloc(sizeof *new); new->next = all, all = new; return new; }
+void *pop(void) { struct node *first = all; if (first) all = first->next; return first; }";
+    let sandbox = written(library, "void *make(void); int main(void) { make(), make(); }");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(make): implicated", "(pop): implicated"]);
+}
+
+#[test]
+fn a_lock_in_place_of_a_mutex_without_a_name_is_taken_in_a_critical_section_that_no_test_runs() {
+    let library = "static pthread_mutex_t locks[4]; static int *item;
+void put(int key) { pthread_mutex_lock(locks + key); free(item), item = calloc(1, 4); pthread_mutex_unlock(locks + key); }
+void clear(int key) { pthread_mutex_lock(locks + key); free(item), item = 0; pthread_mutex_unlock(locks + key); }
+int peek(void) { return item ? *item : 0; }";
+    let sandbox = written(library, "void put(int); int peek(void); int main(void) { put(1), peek(), put(1); }");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+    let client = "#include <pthread.h>\nvoid put(int), clear(int); int peek(void); void *other(void *no) { clear(1); return no; }
+int main(void) { pthread_t t; put(1), pthread_create(&t, 0, other, 0), peek(), pthread_join(t, 0); }";
+    sandbox.write("client.c", client);
+    sandbox.shell("atomfix cc -g -pthread client.c -o client -Lbuild -lpart").has(0, &[]);
+    sandbox.shell("LD_LIBRARY_PATH=$PWD/build atomfix check ./client").has(1, &["peek"]);
+    sandbox.shell("LD_LIBRARY_PATH=$PWD/dist atomfix check ./client").has(0, &["no failure found"]);
+}

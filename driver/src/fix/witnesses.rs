@@ -1,5 +1,6 @@
 //! Repairs the witnesses of one test. A witness is stored only if its two calls pass the same search with the repair.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use model::overlap::Request;
@@ -57,12 +58,13 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
     for (witness, shown) in &findings.found {
         let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
         let mut own = entries(findings.code, findings.survey, findings.candidates, (&shown.question.pair, &shown.controls));
-        for entry in &mut own {
+        for entry in own.iter_mut().flatten() {
             entry.test_program = entry.test.map(|_| program_name(bench.subject.own()));
             (entry.functions, entry.failure) = (witness.calls.clone().map(|call| call.function), finding.title());
             entry.is_precaution = shown.is_precaution;
         }
-        open.extend((witness.contract != Contract::Unknown || shown.is_precaution).then_some((done.len(), own.remove(0))));
+        let first = (witness.contract != Contract::Unknown || shown.is_precaution).then(|| own.remove(0));
+        open.extend(first.into_iter().flatten().map(|entry| (done.len(), entry)));
         fallbacks.push(own.into_iter());
         done.push(finding);
     }
@@ -72,7 +74,8 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
         let repaired = with_repairs(bench, &mut parts, &open)?;
         let passes =
             |at: usize| repaired.as_ref().is_some_and(|bench| matches!(bench.search_again(&findings.found[at].1), Ok(Searched::Clean)));
-        let left: Vec<usize> = open.iter().map(|(at, _)| *at).filter(|&at| !passes(at)).collect();
+        let mut left = BTreeSet::from_iter(open.iter().map(|(at, _)| *at));
+        left.retain(|&at| !passes(at));
         repaired.iter().for_each(|bench| bench.gated.remove());
         if left.is_empty() {
             open.iter().for_each(|(at, _)| done[*at].is_repaired = true);
@@ -86,7 +89,8 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
             }
             break;
         }
-        open.retain_mut(|(at, entry)| !left.contains(at) || fallbacks[*at].next().map(|next| *entry = next).is_some());
+        open.retain(|(at, _)| !left.contains(at));
+        open.extend(left.into_iter().flat_map(|at| fallbacks[at].next().into_iter().flatten().map(move |entry| (at, entry))));
     }
     Ok(done)
 }

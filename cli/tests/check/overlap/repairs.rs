@@ -254,3 +254,14 @@ int main(void) { pthread_t t; use(lock), pthread_create(&t, 0, other, 0), down()
     sandbox.shell("atomfix cc -g -pthread client.c -o client -Lbuild -lpart").has(0, &[]);
     sandbox.shell("LD_LIBRARY_PATH=$PWD/dist atomfix check ./client").has(0, &["no failure found"]);
 }
+
+#[test]
+fn a_scratch_variable_gets_copies_though_the_same_call_needs_a_lock_for_other_data() {
+    let library = format!(
+        "{ECHO}\nstatic int *last; static void remember(int n) {{ free(last), last = malloc(4), *last = n; }}
+void fill(int *out, int n) {{ remember(n), *out = echo(n); }}"
+    );
+    let sandbox = written(&library, "void fill(int *, int); int main(void) { int n; fill(&n, 7), fill(&n, 8); }");
+    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["2 repairs, always on", COPIES, "(remember): implicated"]);
+    assert!(!said.out.contains("(fill): implicated"), "{}", said.out);
+}

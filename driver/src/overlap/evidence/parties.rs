@@ -16,30 +16,46 @@ use super::survey::Survey;
 use crate::build::witnessed::positions;
 use crate::project::witnesses::{StoredParty, StoredWitness};
 
-/// The entries to try for two calls, given in both serial orders: the cheapest repair first. Their texts are left empty.
+/// The repairs to try for two calls, given in both serial orders: the cheapest first. Each has one or two entries, whose texts are left empty.
 pub(crate) fn entries(
     code: &Code,
     survey: &Survey,
     candidates: &[Candidate<'_>],
     (pair, controls): (&Pair, &[[Call; 2]; 2]),
-) -> Vec<StoredWitness> {
+) -> Vec<Vec<StoredWitness>> {
     let is_shown = |own: &&Candidate<'_>| (own.pair.at, own.pair.repeated, own.pair.object) == (pair.at, pair.repeated, pair.object);
     let shown = candidates.iter().find(is_shown).expect("a witness was a candidate");
-    let orders = Meeting::of_orders(controls).map(|meeting| shown.part_of(survey, meeting));
-    let writers = orders.each_ref().map(|meeting| meeting.0.each_ref().map(Side::writes));
-    let is_lazy = (shown.contract == Contract::HiddenState || shown.is_first_use_only) && writers == [[true, false], [false, true]];
-    let entry = |is_lazy| entry(code, survey, candidates, (shown, &orders), is_lazy);
-    let whole = entry(false);
+    let orders = |counts: Counts<'_>| Meeting::of_orders(controls).map(|meeting| shown.part_of(survey, meeting).within(counts));
+    // The cheaper one first, if there are two.
+    let covering = |counts: Counts<'_>| {
+        let orders = orders(counts);
+        let writers = orders.each_ref().map(|meeting| meeting.0.each_ref().map(Side::writes));
+        let is_lazy = (shown.contract == Contract::HiddenState || shown.is_first_use_only) && writers == [[true, false], [false, true]];
+        let entry = |is_lazy| entry(code, survey, candidates, (shown, &orders, counts), is_lazy);
+        (is_lazy.then(|| entry(true)), entry(false))
+    };
+    let all = orders(&|_| true);
+    let scratch = scratch::memory(code, &survey.inherited, &Vec::from_iter(all.iter().flat_map(|own| &own.0).flat_map(Side::accesses)));
+    let (lazy, whole) = covering(&|_| true);
+    // Scratch variables get copies, and only the other data a lock.
+    let divided = scratch.filter(|_| whole.scratch.is_empty()).map(|scratch| {
+        let parts = [true, false].map(|is_scratch| covering(&|access| scratch.overlaps(access.range) == is_scratch));
+        Vec::from_iter(parts.into_iter().map(|(lazy, whole)| lazy.unwrap_or(whole)).filter(|entry| entry.faults().next().is_some()))
+    });
+    let divided = divided.filter(|entries| entries.iter().any(|entry| !entry.scratch.is_empty()));
     let locked = (!whole.needs_lock).then(|| StoredWitness { needs_lock: true, ..whole.clone() });
-    is_lazy.then(|| entry(true)).into_iter().chain([whole]).chain(locked).collect()
+    divided.into_iter().chain(lazy.into_iter().chain([whole]).chain(locked).map(|entry| vec![entry])).collect()
 }
+
+/// Whether an entry is to cover an access.
+type Counts<'c> = &'c dyn Fn(&Access) -> bool;
 
 /// With `is_lazy`, it covers only the initializations that the first of the calls makes, and not the later uses of their data.
 fn entry(
     code: &Code,
     survey: &Survey,
     candidates: &[Candidate<'_>],
-    (shown, orders): (&Candidate<'_>, &[Meeting<'_>; 2]),
+    (shown, orders, counts): (&Candidate<'_>, &[Meeting<'_>; 2], Counts<'_>),
     is_lazy: bool,
 ) -> StoredWitness {
     let (test, is_first_use) = ((!shown.is_for_program).then_some(shown.pair.at.site), is_lazy || shown.is_first_use_only);
@@ -55,7 +71,8 @@ fn entry(
         }
     }
     for candidate in candidates.iter().filter(|own| own.contract != Contract::Unknown && !own.suspects.is_disjoint(&at_fault)) {
-        let meeting = candidate.part_of(survey, Meeting::expected(candidate.calls[0], candidate.calls[1], &candidate.copied));
+        let meeting =
+            candidate.part_of(survey, Meeting::expected(candidate.calls[0], candidate.calls[1], &candidate.copied)).within(counts);
         // Without a witness of its own, a single read or a use of atomics is taken to be meant without a lock.
         let only_peeks = |side: &Side<'_>| {
             ((side.conflicts.len() == 1 && !side.writes()) || side.accesses().all(|own| own.is_atomic)) && !side.is_locked()

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::pair::Rw;
+use model::program;
 
 use super::code::Code;
 use super::footprint::{Access, Call};
@@ -26,18 +27,37 @@ pub(super) fn inherited<'c>(code: &'c Code, call: &'c Call, memory: &'c Memory) 
 
 /// The variables that some conflicting accesses are to, if all are scratch. `carried` has the inherited reads of the whole test.
 pub(super) fn variables(code: &Code, carried: &[Access], conflicts: &[&Access]) -> Option<BTreeSet<String>> {
-    let places = |access: &Access| code.node(access.site).map_or(&[][..], |node| node.accesses());
-    let written = |access: &&Access| match Vec::from_iter(places(access).iter().filter(|own| own.rw.writes()))[..] {
-        [only] if !only.atomic => global(&only.place).cloned(),
-        _ => None,
-    };
+    let written = |access: &&Access| written(code, access);
     let writes = || conflicts.iter().filter(|access| access.writes);
     let names: BTreeSet<String> = writes().filter_map(written).collect();
     let named: Spans = writes().filter(|access| written(access).is_some()).map(|access| access.range).collect();
-    let names_it =
-        |read: &Access| places(read).iter().any(|own| own.rw != Rw::Write && global(&own.place).is_some_and(|name| names.contains(name)));
+    let names_it = |read: &Access| {
+        places(code, read).iter().any(|own| own.rw != Rw::Write && global(&own.place).is_some_and(|name| names.contains(name)))
+    };
     let is_carried = carried.iter().any(|read| named.overlaps(read.range) || names_it(read));
     (!is_carried && conflicts.iter().all(|access| named.overlaps(access.range))).then_some(names)
+}
+
+/// The memory of those conflicting accesses that are to scratch variables, if any are.
+pub(super) fn memory(code: &Code, carried: &[Access], conflicts: &[&Access]) -> Option<Spans> {
+    let mut writes: BTreeMap<String, Vec<&Access>> = BTreeMap::new();
+    for (name, access) in conflicts.iter().filter(|own| own.writes).filter_map(|&own| Some((written(code, own)?, own))) {
+        writes.entry(name).or_default().push(access);
+    }
+    writes.retain(|_, own| variables(code, carried, own).is_some());
+    (!writes.is_empty()).then(|| writes.values().flatten().map(|access| access.range).collect())
+}
+
+fn places<'c>(code: &'c Code, access: &Access) -> &'c [program::Access] {
+    code.node(access.site).map_or(&[], |node| node.accesses())
+}
+
+/// The global that a plain write names.
+fn written(code: &Code, access: &Access) -> Option<String> {
+    match Vec::from_iter(places(code, access).iter().filter(|own| own.rw.writes()))[..] {
+        [only] if !only.atomic => global(&only.place).cloned(),
+        _ => None,
+    }
 }
 
 /// The static memory to which several calls of the test have written, and always the same value.

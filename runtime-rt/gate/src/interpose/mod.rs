@@ -19,7 +19,6 @@ pub(crate) mod named;
 pub(crate) mod once;
 mod orders;
 pub(crate) mod process;
-mod random;
 pub(crate) mod rwlock;
 pub(crate) mod semaphore;
 pub(crate) mod signals;

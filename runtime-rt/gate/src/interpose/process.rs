@@ -1,5 +1,7 @@
 //! The end of the process, in all its forms, and new processes.
 
+mod random;
+
 use alloc::string::String;
 use core::ffi::{c_char, c_int, c_uint, c_void};
 

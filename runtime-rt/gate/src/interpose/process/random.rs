@@ -2,7 +2,7 @@
 
 use core::ffi::c_uint;
 
-use super::export;
+use crate::interpose::export;
 
 export! {
     #[allow(non_snake_case, reason = "it is the linkage name of `random_device::_M_getval`")]

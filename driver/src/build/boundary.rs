@@ -128,9 +128,7 @@ impl Boundary {
         // A generated one may name its templates by `#line`. No header defines an external function of C.
         let is_external = |own: &&Function| linked.contains(&own.key) && !own.local && !own.name.starts_with("_Z") && !is_installed(own);
         let sources: BTreeSet<&str> = functions.iter().filter(|own| !is_primary(own)).filter(is_external).map(file).collect();
-        let is_included = |own: &Function| {
-            has_shared_library && (sources.contains(file(own)) || Path::new(file(own)).extension() == Path::new(&own.module).extension())
-        };
+        let is_included = |own: &Function| has_shared_library && (sources.contains(file(own)) || is_source(file(own)));
         let is_test = |function: &Function| {
             (is_primary(function) || is_included(function)) && tests.contains(&*function.module) && linked.contains(&function.key)
         };
@@ -161,6 +159,11 @@ impl Role {
 /// Whether it comes from a header of the system or the compiler.
 pub(crate) fn is_installed(function: &Function) -> bool {
     report::is_system_header(file(function))
+}
+
+/// Whether compilers take a file for a source of C or C++. CMake's unity build includes such files in one with another extension.
+fn is_source(file: &str) -> bool {
+    Path::new(file).extension().is_some_and(|own| ["c", "cc", "cp", "cpp", "cxx", "c++", "C", "CPP"].iter().any(|known| own == *known))
 }
 
 fn folder(function: &Function) -> Option<&Path> {

@@ -47,8 +47,10 @@ fn a_rule_against_an_overlap_removes_its_failure_and_its_stored_repair() {
 fn an_overlap_that_nothing_allows_is_only_listed_until_a_rule_does() {
     let library = "int *make(void) { return calloc(1, 4); } int next(int *n) { return ++*n; }";
     let sandbox = written(library, "int *make(void), next(int *); int main(void) { return next(make()) != 1; }");
-    sandbox.shell(OVERLAP).has(4, &["INCONCLUSIVE", "\"next\" = \"concurrent\"", "0 distinct bugs"]);
-    assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 pair not known to be allowed"]).out.contains("always on"));
+    let listed = sandbox.shell(OVERLAP).has(4, &["INCONCLUSIVE", "\"next\" = \"concurrent\"", "0 distinct bugs"]);
+    assert!(!listed.out.contains("threaded test"), "{}", listed.out);
+    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 pair not known to be allowed", "not known to be allowed: next"]);
+    assert!(!said.out.contains("always on"));
     sandbox.write("atomfix.toml", "[api]\nnext = \"concurrent\"\n");
     sandbox.shell(OVERLAP).has(1, &["atomfix.toml says that they may overlap"]);
     sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
@@ -264,4 +266,10 @@ void fill(int *out, int n) {{ remember(n), *out = echo(n); }}"
     let sandbox = written(&library, "void fill(int *, int); int main(void) { int n; fill(&n, 7), fill(&n, 8); }");
     let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["2 repairs, always on", COPIES, "(remember): implicated"]);
     assert!(!said.out.contains("(fill): implicated"), "{}", said.out);
+}
+
+#[test]
+fn a_long_suite_without_threads_is_run_once() {
+    let sandbox = library("label", "");
+    sandbox.shell("atomfix profile --project build -- sh -c 'build/test && sleep 31'").has(0, &["1 run passed", "  repair: "]);
 }

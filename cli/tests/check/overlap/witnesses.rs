@@ -262,3 +262,12 @@ Speller::Speller() { users++; long all = 0; for (int i = 0; i < 600000; i++) all
     sandbox.write("test.cpp", format!("{header}\nint main() {{ return Speller().sum != 1; }}\n"));
     sandbox.shell(&format!("FLAGS=; {BUILD}; {OVERLAP}")).has(1, &["beside Speller::Speller (", "separate objects"]);
 }
+
+#[test]
+fn a_unity_build_includes_cases_that_have_another_extension() {
+    let sandbox = written(ACCESSORS, "int main(void) {}");
+    sandbox.write("case.cc", "extern \"C\" { void add(); int get(); }\nstatic int run() { add(); return get() != 1; }\n");
+    sandbox.write("unity.cxx", "#include \"case.cc\"\nint main() { return run(); }\n");
+    sandbox.shell("atomfix c++ -g unity.cxx -o build/test -Lbuild -lpart -Wl,-rpath,$PWD/build").has(0, &[]);
+    sandbox.shell(OVERLAP).has(1, &["case.cc:2) beside add ("]);
+}

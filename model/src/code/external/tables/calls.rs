@@ -40,6 +40,7 @@ pub(super) static CALLS: &[Row] = &[
     other("_Exit", &[Stateless, EndsProcess]),
     other("_Fork", &[Forks, Process]),
     peer("_ZNSt11this_thread11__sleep_forENSt6chrono8durationIlSt5ratioILl1ELl1EEEENS1_IlS2_ILl1ELl1000000000EEEE"),
+    other("_ZNSt13random_device9_M_getvalEv", &[Quick, Random]),
     sync("_ZNSt18condition_variable10notify_allEv", S::Signal, &[0]).with(&[Broadcasts]),
     sync("_ZNSt18condition_variable10notify_oneEv", S::Signal, &[0]),
     waits("_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE", S::Wait, &[0, 1]).with(&[TakesUniqueLock]),

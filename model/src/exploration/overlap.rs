@@ -70,6 +70,17 @@ pub struct Pair {
     pub later: u32,
     /// The digests of results that pass. Any passes if there is none.
     pub outcomes: Vec<u64>,
+    /// What counts as a result of the two calls, besides what they return.
+    pub outputs: Vec<Output>,
+}
+
+/// Some bytes behind a pointer that is an operand of one of the two calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Output {
+    pub is_repeated: bool,
+    pub operand: u32,
+    pub offset: u32,
+    pub length: u32,
 }
 
 /// When the second thread makes its call.
@@ -152,8 +163,8 @@ impl Pair {
     /// Two overlapped calls with no copies and no later calls.
     #[must_use]
     pub fn new(at: CallId, repeated: CallId) -> Self {
-        let (child, arguments, blocks, outcomes) = Default::default();
-        Self { at, repeated, child, arguments, blocks, object: None, forks: false, order: Order::Overlapped, later: 0, outcomes }
+        let (child, arguments, blocks, outcomes, outputs) = Default::default();
+        Self { at, repeated, child, arguments, blocks, object: None, forks: false, order: Order::Overlapped, later: 0, outcomes, outputs }
     }
 }
 
@@ -186,6 +197,11 @@ impl Request {
                 }
                 ("block", value) => pair.blocks.push(two(value).map(|(address, length)| Range { address, length })?),
                 ("object", value) => pair.object = Some(two(value).and_then(|(own, other)| Some((own.try_into().ok()?, other)))?),
+                (key @ ("output" | "repeated-output"), value) => {
+                    let (operand, bytes) = value.split_once('.')?;
+                    let (operand, (offset, length)) = (wide(operand)?.try_into().ok()?, two(bytes)?);
+                    pair.outputs.push(Output { is_repeated: key != "output", operand, offset: offset.try_into().ok()?, length });
+                }
                 ("forks", "") => pair.forks = true,
                 ("before", "") => pair.order = Order::Before,
                 ("after", "") => pair.order = Order::After,
@@ -204,13 +220,16 @@ impl fmt::Display for Request {
         if let Child { number: number @ 1.., runs_earlier } = self.child() {
             write!(f, "child={number:x},{}", if runs_earlier { "earlier," } else { "" })?;
         }
-        let Self::Pair(Pair { at, repeated, arguments, blocks, object, forks, order, later, outcomes, .. }) = self else {
+        let Self::Pair(Pair { at, repeated, arguments, blocks, object, forks, order, later, outcomes, outputs, .. }) = self else {
             return f.write_str("survey");
         };
         write!(f, "at={:016x}.{:x},repeat={:016x}.{:x}", at.site.0, at.number, repeated.site.0, repeated.number)?;
         arguments.iter().try_for_each(|(operand, bytes)| write!(f, ",argument={operand:x}.{bytes:x}"))?;
         blocks.iter().try_for_each(|block| write!(f, ",block={:x}.{:x}", block.address, block.length))?;
         object.iter().try_for_each(|(own, other)| write!(f, ",object={own:x}.{other:x}"))?;
+        for Output { is_repeated, operand, offset, length } in outputs {
+            write!(f, ",{}output={operand:x}.{offset:x}.{length:x}", if *is_repeated { "repeated-" } else { "" })?;
+        }
         let words = [(*forks, "forks"), (*order == Order::Before, "before"), (*order == Order::After, "after")];
         words.iter().filter(|(is_set, _)| *is_set).try_for_each(|(_, word)| write!(f, ",{word}"))?;
         write!(f, ",later={later:x}")?;
@@ -226,7 +245,7 @@ mod tests {
 
     #[test]
     fn a_request_reads_back_and_other_text_is_refused() {
-        let pair = "--atomfix-overlap=1,at=00112233445566aa.2,repeat=00112233445566bb.11,argument=2.20,block=2010.8,object=1.2,forks,after,later=5,outcome=9f";
+        let pair = "--atomfix-overlap=1,at=00112233445566aa.2,repeat=00112233445566bb.11,argument=2.20,block=2010.8,object=1.2,output=2.0.4,repeated-output=1.10.8,forks,after,later=5,outcome=9f";
         for text in
             [pair, "--atomfix-overlap=1,survey", "--atomfix-overlap=1,child=1f,survey", "--atomfix-overlap=1,child=2,earlier,survey"]
         {

@@ -8,6 +8,8 @@ pub(crate) mod site;
 
 mod copies;
 
+mod outputs;
+
 pub(crate) mod survey;
 
 pub(crate) mod pair;

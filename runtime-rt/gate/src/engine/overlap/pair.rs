@@ -9,7 +9,7 @@ use model::report::FailureKind;
 use model::trace::{Kind, mix};
 
 use super::site::{SLOT, Site, pointer};
-use super::{copies, survey};
+use super::{copies, outputs, survey};
 use crate::engine::points::quick::SPELL;
 use crate::engine::points::{fast_forward, lifetime};
 use crate::engine::runtime::fiber::{Fiber, Routine};
@@ -21,8 +21,6 @@ use crate::sys::switch::stack_pointer;
 
 /// Later calls are compared for so many accesses, since every schedule repeats them.
 const MOST_LATER_ACCESSES: u64 = 20_000;
-/// The token of the call at which the pair runs.
-const CHOSEN: u64 = 1;
 
 /// Creates a thread.
 pub(crate) type Spawn = fn(&Engine, Routine) -> ThreadId;
@@ -59,7 +57,7 @@ pub(super) fn overlapping() -> Option<[ThreadId; 2]> {
     if let Phase::Overlapped(threads) = STATE.phase.get() { Some(threads) } else { None }
 }
 
-/// Returns the token for [`end`].
+/// Returns the token for [`end`]: the address of the operands if the pair runs at this call, and otherwise 0.
 pub(crate) fn begin(engine: &Engine, pair: &Pair, site: &'static Site, (operands, stack): (usize, usize), spawn: Spawn) -> u64 {
     if matches!(STATE.phase.get(), Phase::Before) {
         fast_forward::begin(engine);
@@ -86,12 +84,15 @@ pub(crate) fn begin(engine: &Engine, pair: &Pair, site: &'static Site, (operands
     // The call's own hook was fast-forwarded, and a report needs the test's line.
     engine.trace(engine.current(), || Kind::Call, Some(call.site), None);
     survey::open(engine, call, stack);
-    CHOSEN
+    operands as u64
 }
 
 pub(crate) fn end(engine: &Engine, pair: &Pair, site: &Site, (token, result): (u64, u64), spawn: Spawn) {
     let (calls, digest, last_access) = match STATE.phase.get() {
-        _ if token == CHOSEN => (0, finish(engine, pair, site, result, spawn), engine.with_current(Fiber::ordinal) + MOST_LATER_ACCESSES),
+        _ if token != 0 => {
+            let digest = finish(engine, pair, (site, given::place::<u8>(token).addr()), result, spawn);
+            (0, digest, engine.with_current(Fiber::ordinal) + MOST_LATER_ACCESSES)
+        }
         Phase::Later { calls, digest, last_access } => (calls + 1, mix(digest, site.key ^ site.comparable(result)), last_access),
         Phase::Before | Phase::Alone | Phase::Overlapped(_) => return,
     };
@@ -112,14 +113,15 @@ pub(crate) fn end(engine: &Engine, pair: &Pair, site: &Site, (token, result): (u
 }
 
 /// Waits for the second call. Returns the digest of both results.
-fn finish(engine: &Engine, pair: &Pair, site: &Site, result: u64, spawn: Spawn) -> u64 {
+fn finish(engine: &Engine, pair: &Pair, own @ (site, _): (&Site, usize), result: u64, spawn: Spawn) -> u64 {
     survey::close(engine, site, result);
     if let Some(second) = overlapping().map(|[_, second]| second).or_else(|| (pair.order == Order::After).then(|| spawn(engine, SECOND))) {
         join(engine, second);
     }
     let other = STATE.repeated_result.get();
-    let repeated = STATE.kept.get().map_or(0, |(site, _)| site.comparable(other));
-    [site.comparable(result), repeated, (result == other).into()].into_iter().fold(0, mix)
+    let repeated = STATE.kept.get().unwrap_or(own);
+    let returned = [site.comparable(result), repeated.0.comparable(other), (result == other).into()].into_iter().fold(0, mix);
+    outputs::digest(returned, &pair.outputs, [own, repeated])
 }
 
 fn join(engine: &Engine, child: ThreadId) {

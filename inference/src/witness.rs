@@ -1,6 +1,6 @@
 //! What two overlapped calls have shown: the code that must not interleave.
 
-use model::ids::SiteKey;
+use model::ids::{FunctionId, SiteKey};
 
 /// The uses of some data, two of which went wrong together.
 #[derive(Clone, Debug, Default)]
@@ -16,6 +16,8 @@ pub struct Witness {
     pub is_precaution: bool,
     /// Its data, if those are only static variables that carry nothing from one call to the next.
     pub scratch: Vec<String>,
+    /// The functions that a rule keeps from overlapping its calls. To use its data does not make them parties.
+    pub excluded: Vec<FunctionId>,
 }
 
 /// One use, in the innermost function that has all of it.

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use inference::witness::{Party, Witness};
-use model::ids::SiteKey;
+use model::ids::{FunctionId, SiteKey};
 use model::pointer::Flow;
 use model::program::{Function, Node, Place, Program};
 
@@ -59,7 +59,7 @@ pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'
         let scratch = if is_same { stored.scratch.clone() } else { Vec::new() };
         let &StoredWitness { needs_lock, is_first_use, is_precaution, .. } = stored;
         let is_found = parties.iter().any(|party| party.is_at_fault);
-        is_found.then_some(Witness { parties, data, needs_lock, is_first_use, is_precaution, scratch })
+        is_found.then_some(Witness { parties, data, needs_lock, is_first_use, is_precaution, scratch, excluded: Vec::new() })
     };
     stored.into_iter().filter_map(locate).collect()
 }
@@ -95,6 +95,12 @@ pub(crate) fn applying(
     let own = std::cell::LazyCell::new(|| program.sites());
     stored.retain(|witness| witness.test_program != Some(program_name(linked)) && witness.test.is_none_or(|call| !own.contains_key(&call)));
     let mut found = located(program, stored.iter().filter(|own| !promises.forbid(own.functions.each_ref().map(String::as_str))));
+    let is_excluded = |function: &FunctionId| {
+        let name = plain_name(&program.function(*function).name);
+        stored.iter().flat_map(|own| &own.functions).all(|other| promises.forbid([&name, other]))
+    };
+    let excluded = std::cell::LazyCell::new(|| Vec::from_iter((0..program.functions.len()).map(FunctionId::new).filter(is_excluded)));
+    found.iter_mut().for_each(|witness| witness.excluded.clone_from(&excluded));
     if !found.is_empty() && !linked.is_library() {
         let functions = Boundary::of(program, &Objects::default()).beyond_main(program).into_iter();
         let sites: BTreeSet<SiteKey> =

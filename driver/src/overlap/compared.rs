@@ -12,7 +12,7 @@ use super::evidence::code::{Callers, Code};
 use super::evidence::contract::Contract;
 use super::stage::{BATCH, Witness};
 use super::surveyed::{Processes, Surveyed, Test};
-use super::trial::Answer;
+use super::trial::{Answer, Unknown};
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
 use crate::build::gated::{Subject, Temporary};
@@ -100,8 +100,9 @@ impl<'a> Comparison<'a> {
             let code = Code::of(&original.subject)?;
             Ok((original.survey(&code, bench.child, time, self.seed, self.stop)?, code))
         });
-        let answered =
-            aimed.chunks(BATCH).flat_map(|batch| batch.iter().zip(in_parallel(batch, jobs, |own| bench.answer(code, survey, own, true))));
+        let answered = aimed
+            .chunks(BATCH)
+            .flat_map(|batch| batch.iter().zip(in_parallel(batch, jobs, |own| bench.answer(code, survey, own, Unknown::Run))));
         for (pair, answer) in answered {
             match answer {
                 Ok(Answer::Clean | Answer::Tolerated) => self.clean += 1,
@@ -129,5 +130,5 @@ fn without_patch((Surveyed { bench, survey, .. }, code): &(Surveyed, Code), patc
         return Ok(Answer::Unrepeatable);
     };
     (same.compares_results, same.is_static_only) = (patched.compares_results, patched.is_static_only);
-    bench.answer(code, survey, &same, true)
+    bench.answer(code, survey, &same, Unknown::Run)
 }

@@ -12,7 +12,7 @@ use super::evidence::code::{Callers, Code};
 use super::evidence::contract::Contract;
 use super::evidence::survey::Survey;
 use super::surveyed::{Processes, Split, Surveyed, Test};
-use super::trial::{Answer, Bench, Shown};
+use super::trial::{Answer, Bench, Shown, Unknown};
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
 use crate::base::wording::counted;
@@ -62,13 +62,6 @@ pub struct Witness {
     pub calls: [TestCall; 2],
     /// Why they may overlap.
     pub contract: Contract,
-}
-
-/// What is done with pairs whose contract is not known.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Unknown {
-    Run,
-    Counted,
 }
 
 /// What the tests of one command share.
@@ -138,9 +131,9 @@ impl Session {
         let key = |&(function, site): &(FunctionId, SiteKey), contract| {
             (code.program.function(function).key, site, contract == Contract::Unknown)
         };
-        let runs_unknown = self.unknown == Unknown::Run;
+        let unknown = self.unknown;
         let (mut left_out, mut pending): (Vec<_>, Vec<_>) =
-            candidates.iter().partition(|own| own.contract == Contract::Unknown && !runs_unknown && !own.is_first_use_only);
+            candidates.iter().partition(|own| own.contract == Contract::Unknown && unknown == Unknown::Counted && !own.is_first_use_only);
         let has_many = pending.len() > FEW_PAIRS;
         let is_lead = |own: &Candidate<'_>| has_many && own.suspects.iter().any(|&(function, site)| code.is_suspect(function, site));
         let mut earlier = self.clean.clone();
@@ -152,7 +145,7 @@ impl Session {
             pending.retain(|own| !own.suspects.iter().all(|suspect| self.witnessed.contains(&key(suspect, own.contract))));
             counts.similar += pending.extract_if(.., |own| self.clean.get(&own.signature) >= Some(&MOST_TRIES)).count();
             let batch: Vec<_> = pending.drain(..BATCH.min(pending.len())).collect();
-            for (candidate, answer) in batch.iter().zip(in_parallel(&batch, jobs, |own| bench.answer(code, survey, own, runs_unknown))) {
+            for (candidate, answer) in batch.iter().zip(in_parallel(&batch, jobs, |own| bench.answer(code, survey, own, unknown))) {
                 match answer {
                     Ok(Answer::NotAllowed) => left_out.push(candidate),
                     Ok(Answer::Unrepeatable) => counts.unrepeatable += 1,

@@ -12,11 +12,11 @@ use explorer::target::message::{Message, messages};
 use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Explored, Limits};
-use model::ids::SiteKey;
+use model::ids::{SiteKey, ThreadId};
 use model::overlap::{Child, Order, Pair, Request};
 use model::report::FailureKind;
 
-use super::evidence::candidates::Candidate;
+use super::evidence::candidates::{Candidate, MOST_BLOCKS};
 use super::evidence::code::Code;
 use super::evidence::contract::{self, Contract};
 use super::evidence::first_use::FirstUse;
@@ -56,6 +56,21 @@ pub(crate) struct Bench {
     /// See [`Pair::forks`].
     pub(crate) forks: bool,
     pub(crate) child: Child,
+}
+
+/// What is done with pairs whose contract is not known. An initialization is run either way.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Unknown {
+    Run,
+    Counted,
+}
+
+/// What a pair does in its two serial orders.
+struct Serial {
+    controls: [[Call; 2]; 2],
+    outcomes: Vec<Vec<u64>>,
+    /// The limit that follows for an interleaving.
+    steps: u64,
 }
 
 /// What to look for in the interleavings of a pair.
@@ -120,25 +135,43 @@ impl Bench {
         Ok((explored, Run::read(code, &records)))
     }
 
-    /// Unless it `runs_unknown` pairs, it searches one that nothing allows only if that is an initialization.
-    pub(crate) fn answer(&self, code: &Code, survey: &Survey, candidate: &Candidate<'_>, runs_unknown: bool) -> Result<Answer, Failure> {
-        let pair = Pair { forks: self.forks, child: self.child, later: LATER_CALLS, ..candidate.pair.clone() };
+    /// Traces both serial orders. The error is the answer if they do not both pass.
+    fn serial(&self, code: &Code, pair: &Pair, tests_thread: ThreadId) -> Result<Result<Serial, Answer>, Failure> {
         let (mut controls, mut outcomes, mut steps) = (Vec::new(), Vec::new(), SPARE_STEPS);
         for order in [Order::After, Order::Before] {
             let (explored, mut run) = self.trace(code, &Request::Pair(Pair { order, ..pair.clone() }))?;
-            run.calls.sort_by_key(|call| call.thread != candidate.calls[0].thread);
+            run.calls.sort_by_key(|call| call.thread != tests_thread);
             match <[Call; 2]>::try_from(run.calls) {
-                _ if explored.timed_out => return Ok(Answer::Undecided),
+                _ if explored.timed_out => return Ok(Err(Answer::Undecided)),
                 Ok(calls) if !run.outcomes.is_empty() && !calls[1].uses_frames_of(&calls[0]) => controls.push(calls),
-                _ => return Ok(Answer::Unrepeatable),
+                _ => return Ok(Err(Answer::Unrepeatable)),
             }
             steps += 2 * explored.steps;
             outcomes.push(run.outcomes);
         }
-        let controls: [[Call; 2]; 2] = controls.try_into().expect("there are two orders");
+        Ok(Ok(Serial { controls: controls.try_into().expect("there are two orders"), outcomes, steps }))
+    }
+
+    pub(crate) fn answer(&self, code: &Code, survey: &Survey, candidate: &Candidate<'_>, unknown: Unknown) -> Result<Answer, Failure> {
+        if candidate.pair.blocks.len() > MOST_BLOCKS {
+            return Ok(Answer::Unrepeatable);
+        }
+        let mut written = if candidate.is_static_only { Vec::new() } else { candidate.outputs(code, survey) };
+        let (pair, Serial { controls, outcomes, steps }) = loop {
+            let outputs = written.iter().map(|own| own.output).collect();
+            let pair = Pair { forks: self.forks, child: self.child, later: LATER_CALLS, outputs, ..candidate.pair.clone() };
+            let serial = match self.serial(code, &pair, candidate.calls[0].thread)? {
+                Ok(serial) => serial,
+                Err(answer) => return Ok(answer),
+            };
+            if written.extract_if(.., |own| !own.is_in(&serial.controls)).count() == 0 {
+                break (pair, serial);
+            }
+        };
         let orders = Meeting::of_orders(&controls).map(|meeting| candidate.part_of(survey, meeting));
         let observed = orders.iter().filter(|meeting| meeting.can_interleave());
-        let Some(observed) = observed.map(|meeting| contract::observed(survey, candidate.calls, candidate.shares_object, meeting)).max()
+        let Some(observed) =
+            observed.map(|meeting| contract::observed(code, survey, candidate.calls, candidate.shares_object, meeting)).max()
         else {
             return Ok(Answer::Clean);
         };
@@ -148,7 +181,7 @@ impl Bench {
         let first_use = FirstUse::of(survey, &orders);
         let contract = if candidate.contract == Contract::Declared || candidate.is_first_use_only { candidate.contract } else { observed };
         let initialization = first_use.as_ref().filter(|own| own.is_static && (contract == Contract::Unknown || !own.recurs));
-        if candidate.is_first_use_only && initialization.is_none() && !runs_unknown {
+        if candidate.is_first_use_only && initialization.is_none() && unknown == Unknown::Counted {
             return Ok(Answer::NotAllowed);
         }
         // The test's own checks may reject the extra call. It runs only as far as it does in both serial orders.

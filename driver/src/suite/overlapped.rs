@@ -15,9 +15,9 @@ use crate::build::sources::Sources;
 use crate::check::explanation::explain::Depth;
 use crate::check::{conclusion, stage};
 use crate::overlap::evidence::code::{Callers, LastCode};
-use crate::overlap::stage::{Findings, Session, Unknown};
+use crate::overlap::stage::{Findings, Session};
 use crate::overlap::surveyed::{Test, share};
-use crate::overlap::trial::{Bench, Shown};
+use crate::overlap::trial::{Bench, Shown, Unknown};
 use crate::overlap::{Contract, Witness};
 
 /// Overlaps the calls of these tests for this time, not counting their builds.

@@ -1,6 +1,8 @@
 //! Overlapped calls: `test --overlap` finds bugs with tests that use one thread, and `profile` with `harden` repairs them.
 
+mod contract;
 mod first_use;
+mod outputs;
 mod repairs;
 mod siblings;
 mod witnesses;

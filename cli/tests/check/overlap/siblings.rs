@@ -19,6 +19,9 @@ void *make(void) { struct node *new = malloc(sizeof *new); new->next = all, all 
 void *pop(void) { struct node *first = all; if (first) all = first->next; return first; }";
     let sandbox = written(library, "void *make(void); int main(void) { make(), make(); }");
     sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(make): implicated", "(pop): implicated"]);
+    sandbox.write("atomfix.toml", "[api]\npop = \"not-concurrent\"\n");
+    let said = sandbox.shell(&format!("{HARDEN} -v")).has(0, &["(make): implicated"]);
+    assert!(!said.out.contains("(pop): implicated"), "{}", said.out);
 }
 
 #[test]

@@ -13,6 +13,7 @@ use super::contract::{self, Contract, is_outside_life, manages_library};
 use super::first_use::may_initialize;
 use super::footprint::{Access, Argument, Call, is_on_stack};
 use super::meeting::{Meeting, may_meet};
+use super::outputs::{Written, outputs};
 use super::spans::byte;
 use super::survey::Survey;
 use crate::project::promises::Promises;
@@ -22,7 +23,7 @@ const ALIKE: usize = 3;
 /// So many pairs are tried for two functions, and so many with the same conflicts.
 pub(crate) const MOST_TRIES: usize = 8;
 /// A request names at most so many blocks to copy.
-const MOST_BLOCKS: usize = 1024;
+pub(crate) const MOST_BLOCKS: usize = 1024;
 
 pub(crate) struct Candidate<'s> {
     /// The call at which the pair runs, and the repeated one.
@@ -49,7 +50,15 @@ pub(crate) struct Candidate<'s> {
     has_race: bool,
 }
 
-impl Candidate<'_> {
+impl<'s> Candidate<'s> {
+    /// The results that its calls have written to buffers which the other does not get.
+    pub(crate) fn outputs(&self, code: &Code, survey: &Survey) -> Vec<Written<'s>> {
+        let [at, repeated] = self.calls;
+        let is_copied = |own: &&Argument| self.pair.arguments.iter().any(|&(operand, _)| operand == own.operand);
+        let buffers = at.did.arguments.iter().filter(|own| is_private(code, survey, repeated, at, own)).collect();
+        outputs(code, [(at, buffers), (repeated, repeated.did.arguments.iter().filter(is_copied).collect())])
+    }
+
     /// What counts of a meeting between its calls.
     pub(crate) fn part_of<'c>(&self, survey: &Survey, meeting: Meeting<'c>) -> Meeting<'c> {
         meeting.within(|access| !self.is_static_only || survey.is_hidden(self.calls[0], access))
@@ -75,13 +84,14 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
     for at in survey.calls.iter().filter(|call| !call.did.is_under_lock) {
         // C++ allows no call on an object beside its constructor or destructor. These may overlap calls on others.
         let destroys = names[&at.function].contains("::~");
-        if let Some(this) = at.subject().filter(|_| destroys || constructs(code, survey, at)) {
+        if let Some(this) = at.subject().filter(|_| destroys || constructs(survey, at)) {
             let needs = |call: &Call| is_given(call, this) || call.mutexes().any(|mutex| this.memory.overlaps(byte(mutex)));
             latest.values_mut().for_each(|calls| calls.retain(|(_, call)| !needs(call)));
         }
         let twice = [&*names[&at.function]; 2];
         let is_set_up = manages_library(survey, at) && !promises.allow(twice);
-        if !destroys && !is_closed(at.function) && !promises.forbid(twice) && !promises.allow(twice) && may_initialize(survey, at) {
+        let is_ruled = promises.forbid(twice) || promises.allow(twice);
+        if !destroys && !is_closed(at.function) && !is_ruled && !initializers.contains(&at.function) && may_initialize(survey, at) {
             let own = candidate(code, survey, [at, at], None).filter(|own| is_set_up || own.contract == Contract::Unknown);
             let own = own.filter(|own| !own.suspects.is_empty() && !at.frees_subject());
             first_uses.extend(own.filter(|_| initializers.insert(at.function)).map(|own| Candidate {
@@ -98,7 +108,7 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
         let previous =
             own.iter().position(|(other, _)| *other == path).or((own.len() == ALIKE).then_some(0)).map(|index| own.remove(index));
         own.extend((!destroys).then_some((path, at)));
-        repeatable.extend((!destroys && !constructs(code, survey, at)).then_some(at.function));
+        repeatable.extend((!destroys && !constructs(survey, at)).then_some(at.function));
         let is_movable =
             |call: &&Call| !destroys && repeatable.contains(&call.function) && !call.did.is_under_lock && !call.frees_subject();
         let moved = survey.moved.get(&at.began).into_iter().flatten().filter(is_movable).map(|call| (!self::path(call), call));
@@ -158,7 +168,7 @@ pub(crate) fn candidate<'s>(
     let object = repeated.subject().zip(at.subject()).filter(|_| repeated.is_moved).map(|(own, other)| (own.operand, other.operand));
     let arguments = repeated.did.arguments.iter().filter(|argument| object.is_none_or(|(own, _)| own != argument.operand));
     let is_constructed = |own: &Argument| {
-        repeated.subject().is_some_and(|this| this.operand == own.operand) && !repeated.is_moved && constructs(code, survey, repeated)
+        repeated.subject().is_some_and(|this| this.operand == own.operand) && !repeated.is_moved && constructs(survey, repeated)
     };
     let (copied, mut kept): (Vec<&Argument>, Vec<&Argument>) =
         arguments.partition(|argument| is_constructed(argument) || is_private(code, survey, at, repeated, argument));
@@ -186,20 +196,18 @@ pub(crate) fn candidate<'s>(
     let used = traced.did.accesses.iter().map(|access| access.range).chain(traced.did.freed.iter().copied());
     let parts = Vec::from_iter(used.filter(|_| is_cloned).filter_map(block).filter(|own| own.mutex.is_none()).map(|own| own.range));
     let blocks: BTreeMap<u64, Range> = inputs.map(|block| block.range).chain(parts.clone()).map(|own| (own.address, own)).collect();
-    if is_cloned && blocks.len() > MOST_BLOCKS {
-        return None;
-    }
     let mut pair = Pair { object, ..Pair::new(at.id, repeated.id) };
     // A call beside itself can share its inputs. A copy may be no valid object: a pointer to a base class points into the middle of one.
     let shares_inputs = std::ptr::eq(at, repeated) && !is_cloned && !blocks.values().any(|&block| repeated.changes(block));
     let needs_copy =
         |argument: &&&Argument| !shares_inputs || argument.is_value || is_constructed(argument) || repeated.changes(argument.memory);
     pair.arguments = copied.iter().filter(needs_copy).map(|argument| (argument.operand, argument.memory.length)).collect();
-    pair.blocks = blocks.into_values().take(MOST_BLOCKS).collect();
+    // A part of an object is no object, so such a pair stays too large to be run.
+    pair.blocks = blocks.into_values().take(MOST_BLOCKS + usize::from(is_cloned)).collect();
     let copied = Vec::from_iter(copied.iter().map(|argument| argument.memory).chain(parts));
     let meeting = Meeting::expected(at, repeated, &copied);
     let shares_object = repeated.is_moved || kept.iter().any(|argument| is_given(at, argument));
-    let observed = |meeting: &Meeting<'_>| contract::observed(survey, [at, repeated], shares_object, meeting);
+    let observed = |meeting: &Meeting<'_>| contract::observed(code, survey, [at, repeated], shares_object, meeting);
     let contract = declared.unwrap_or_else(|| observed(&meeting));
     let statics =
         (contract == Contract::Unknown).then(|| Meeting::expected(at, repeated, &copied).within(|access| survey.is_hidden(at, access)));
@@ -234,11 +242,11 @@ pub(crate) fn candidate<'s>(
 }
 
 /// Whether a call makes its object: it is a constructor, or it overwrites the object's mutex, as an inherited one does.
-fn constructs(code: &Code, survey: &Survey, call: &Call) -> bool {
+fn constructs(survey: &Survey, call: &Call) -> bool {
     let mutex = call.subject().filter(|_| !call.frees_subject()).and_then(|this| survey.memory.object(this.memory.address, call)?.mutex);
     let overwrites =
         |mutex: u64| call.did.accesses.iter().any(|access| !access.reads && !access.is_atomic && access.range.overlaps(byte(mutex)));
-    mutex.is_some_and(overwrites) || code.constructs(call.function)
+    call.did.is_constructor || mutex.is_some_and(overwrites)
 }
 
 fn is_given(call: &Call, argument: &Argument) -> bool {

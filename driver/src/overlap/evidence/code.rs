@@ -1,15 +1,17 @@
 //! The test program's code, indexed by site.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
+use inference::decide::Suspect;
 use model::external::SyncOp;
 use model::external::kept::{Kept, kept};
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 
+use super::footprint::Place;
 use crate::base::error::Failure;
 use crate::base::wording::readable;
 use crate::build::boundary::{Boundary, Objects, Role, is_installed};
@@ -36,7 +38,7 @@ pub(crate) struct Code {
     sites: HashMap<SiteKey, (FunctionId, NodeId)>,
     /// The accesses to `errno`. The gate has that of every thread at one address.
     pub(super) errno: BTreeSet<SiteKey>,
-    suspects: OnceLock<BTreeSet<FunctionId>>,
+    suspects: OnceLock<BTreeMap<FunctionId, Vec<Suspect>>>,
 }
 
 /// The code of the program that was last asked for. The tests of one program follow each other.
@@ -117,9 +119,32 @@ impl Code {
 
     /// Whether a function, or the one that has a site, breaks the locking discipline.
     pub(crate) fn is_suspect(&self, function: FunctionId, site: SiteKey) -> bool {
-        let sites = || inference::decide::suspects(&self.program, readable).into_iter().flat_map(|suspect| suspect.sites);
-        let suspects = self.suspects.get_or_init(|| sites().filter_map(|site| self.function(site)).collect());
-        self.function(site).iter().chain([&function]).any(|function| suspects.contains(function))
+        self.function(site).iter().chain([&function]).any(|function| self.suspects().contains_key(function))
+    }
+
+    /// The suspect at an access whose data has a mutex of its own, which other functions take. A function that those call under it is
+    /// none, since it leaves the locking to its callers.
+    pub(super) fn lacked_mutex(&self, place: &Place) -> Option<&Suspect> {
+        let mut own = place.outward().filter_map(|own| Some((own.site, self.suspects().get(&self.function(own.site)?)?)));
+        let found = own.find_map(|(site, all)| all.iter().find(|one| one.is_likely && one.has_own_mutex && one.sites.contains(&site)))?;
+        let entry = self.program.function(self.function(place.outward().last()?.site)?).call_name();
+        found.rivals.iter().all(|&rival| self.callee(rival) != Some(&entry)).then_some(found)
+    }
+
+    fn suspects(&self) -> &BTreeMap<FunctionId, Vec<Suspect>> {
+        self.suspects.get_or_init(|| {
+            let mut found = BTreeMap::<_, Vec<_>>::new();
+            for suspect in inference::decide::suspects(&self.program, readable) {
+                if let Some(function) = suspect.sites.first().and_then(|&site| self.function(site)) {
+                    found.entry(function).or_default().push(suspect);
+                }
+            }
+            found
+        })
+    }
+
+    fn callee(&self, site: SiteKey) -> Option<&String> {
+        if let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &self.node(site)?.kind { Some(name) } else { None }
     }
 
     /// As the rules of `[api]` name it.
@@ -146,8 +171,7 @@ impl Code {
 
     /// Whether a site calls a function of the C library that goes on where its last call in any thread has stopped, as `strtok` does.
     pub(super) fn continues_earlier_call(&self, site: SiteKey) -> bool {
-        let Some(NodeKind::Call(Call { callee: Callee::Direct(name), .. })) = self.node(site).map(|node| &node.kind) else { return false };
-        kept(name).any(|(state, _)| state == Kept::Tokens)
+        self.callee(site).is_some_and(|name| kept(name).any(|(state, _)| state == Kept::Tokens))
     }
 
     pub(super) fn file(&self, function: FunctionId) -> &str {

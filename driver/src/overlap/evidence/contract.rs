@@ -1,5 +1,8 @@
 //! Whether a library means two calls to overlap, by its own behavior.
 
+use std::collections::BTreeSet;
+
+use super::code::Code;
 use super::footprint::{Access, Call};
 use super::meeting::{Meeting, Side};
 use super::spans::byte;
@@ -33,7 +36,7 @@ impl Contract {
 }
 
 /// What the library's behavior says of a meeting between two surveyed calls, the second of which is repeated at the first.
-pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_object: bool, meeting: &Meeting<'_>) -> Contract {
+pub(crate) fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2], shares_object: bool, meeting: &Meeting<'_>) -> Contract {
     let racing: Vec<&Access> = meeting.unprotected().filter(|access| !access.is_in_test && !meeting.is_transient(access.range)).collect();
     let object = |access: &Access| survey.memory.object(access.range.address, at);
     let is_exposed = |access: &Access| object(access).is_some_and(|object| object.is_exposed);
@@ -41,16 +44,15 @@ pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_objec
     // To read the caller's object under a mutex of the library says nothing about that object.
     let is_guarded = |access: &Access| {
         object(access).is_some_and(|object| object.mutex.is_some() || object.is_written_locked)
-            || (!is_exposed(access) && survey.guarded.overlaps(access.range))
+            || (!is_exposed(access) && survey.is_guarded(access.range, at.began))
     };
     let [one, other] = &meeting.0;
     let mutexes = || one.call.mutexes().chain(other.call.mutexes());
-    let uses_mutex = one.call.mutexes().any(|mutex| other.call.mutexes().any(|theirs| theirs == mutex))
-        || meeting
-            .0
-            .iter()
-            .flat_map(Side::accesses)
-            .any(|access| survey.guarded.overlaps(access.range) || (!access.held.is_empty() && (access.writes || is_guarded(access))));
+    let uses_mutex =
+        one.call.mutexes().any(|mutex| other.call.mutexes().any(|theirs| theirs == mutex))
+            || meeting.0.iter().flat_map(Side::accesses).any(|access| {
+                survey.is_guarded(access.range, at.began) || (!access.held.is_empty() && (access.writes || is_guarded(access)))
+            });
     // A mutex may be there only for the library's own threads. Then it takes a call that has locked all its writes.
     let is_careful = |side: &Side<'_>| {
         side.accesses().any(|access| !access.held.is_empty())
@@ -88,7 +90,11 @@ pub(crate) fn observed(survey: &Survey, [at, repeated]: [&Call; 2], shares_objec
     {
         return Contract::HiddenState;
     }
-    Contract::Unknown
+    // The test need not call the functions that take the mutex.
+    let lacking = Vec::from_iter(racing.iter().filter(|access| !uses_mutex && code.lacked_mutex(&access.place).is_some()));
+    let objects = BTreeSet::from_iter(lacking.iter().filter_map(|access| Some(object(access)?.range.address)));
+    let is_of_these = |access: &&Access| object(access).is_none_or(|own| !own.is_exposed || objects.contains(&own.range.address));
+    if !lacking.is_empty() && racing.iter().all(is_of_these) { Contract::Locked } else { Contract::Unknown }
 }
 
 /// Whether a call works without a lock on objects that come under a mutex only later, as on options that the test then hands over.

@@ -37,6 +37,7 @@ pub(crate) struct Hold {
 #[derive(Clone, Debug)]
 pub(crate) struct Access {
     pub(crate) range: Range,
+    pub(super) time: Time,
     pub(crate) reads: bool,
     pub(crate) writes: bool,
     /// The value, if it is the store of a scalar.
@@ -98,6 +99,7 @@ pub(crate) struct Deeds {
     pub(super) managed: Vec<u64>,
     /// Whether it returns a pointer to writable memory, or is a constructor.
     pub(super) gives_object: bool,
+    pub(super) is_constructor: bool,
     /// Whether it allocated blocks, and freed exactly those.
     pub(super) has_only_temporaries: bool,
     /// Whether it began or ended with a mutex held.

@@ -85,6 +85,10 @@ impl Memory {
         self.find_block(address, now).map(|(start, age)| &self.blocks[&start][age])
     }
 
+    pub(super) fn birth(&self, address: u64, now: Time) -> Option<Time> {
+        self.block(address, now).map(|block| block.born)
+    }
+
     pub(super) fn rest_of_block(&self, address: u64, now: Time) -> Option<Range> {
         let whole = self.block(address, now)?.range;
         Some(Range { address, length: whole.length - u32::try_from(address - whole.address).ok()? })

@@ -8,6 +8,7 @@ pub(crate) mod footprint;
 pub(crate) mod meeting;
 mod memory;
 mod moved;
+pub(crate) mod outputs;
 pub(crate) mod parties;
 mod scratch;
 mod spans;

@@ -84,6 +84,16 @@ fn entry(
         }
     }
     entry.scratch = scratch::variables(code, &survey.inherited, &conflicts).into_iter().flatten().collect();
+    // A critical section that no test runs tells the repair which mutex to take.
+    if shown.contract == Contract::Locked && entry.parties.iter().all(|party| party.lock.is_empty()) {
+        entry.parties.extend(conflicts.iter().find_map(|access| code.lacked_mutex(&access.place)).map(|suspect| StoredParty {
+            sites: suspect.rivals.last().copied().into_iter().collect(),
+            callers: Vec::new(),
+            lock: suspect.locks.first().copied().into_iter().collect(),
+            writes: true,
+            at_fault: false,
+        }));
+    }
     let sites: BTreeSet<_> =
         entry.parties.iter().flat_map(|party| party.callers.iter().chain(&party.lock)).chain(&entry.data).copied().collect();
     let functions: BTreeSet<FunctionId> = sites.iter().filter_map(|&site| code.function(site)).collect();

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::event::Range;
 use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::overlap::Pair;
 
@@ -26,9 +27,9 @@ pub(crate) struct Survey {
     pub(super) called_locked: BTreeSet<FunctionId>,
     /// What any of them has accessed under a mutex.
     pub(super) locked: Spans,
-    /// The part of that which was written so. Settings and constants are read under a mutex that does not guard them.
-    pub(super) guarded: Spans,
-    /// The part of that whose mutex is static.
+    /// The part of that which was written so, by the birth of its heap block. A later block at the same address is other data.
+    guarded: BTreeMap<Option<Time>, Spans>,
+    /// What was written under a static mutex.
     pub(super) statically_guarded: Spans,
     /// Their reads of static memory that the same call has not written before, and the memory of these.
     pub(super) inherited: Vec<Access>,
@@ -66,14 +67,17 @@ impl Survey {
         calls.iter().for_each(|call| memory.learn(call));
         let accesses = calls.iter().flat_map(|call| &call.did.accesses);
         let is_under_static = |access: &&Access| access.writes && access.held.iter().any(|hold| memory.is_static(hold.mutex));
-        let guarded = accesses.clone().filter(|access| access.writes && !access.held.is_empty()).map(|access| access.range).collect();
+        let mut guarded: BTreeMap<_, Spans> = BTreeMap::new();
+        for write in accesses.clone().filter(|access| access.writes && !access.held.is_empty()) {
+            guarded.entry(memory.birth(write.range.address, write.time)).or_default().insert(write.range);
+        }
         let inherited = Vec::from_iter(calls.iter().flat_map(|call| inherited(code, call, &memory)).cloned());
-        Self {
+        let survey = Self {
             carried: inherited.iter().map(|access| access.range).collect(),
             inherited,
             constant: constant(&calls, &memory),
             moved: moved(code, &calls, &memory),
-            unlocked_variants: calls.iter().flat_map(|call| wrapped(code, call, &guarded)).collect(),
+            unlocked_variants: BTreeSet::new(),
             called_locked: called_locked(code, accesses.clone()),
             guarded,
             statically_guarded: accesses.clone().filter(is_under_static).map(|access| access.range).collect(),
@@ -85,7 +89,13 @@ impl Survey {
             calls,
             memory,
             entering,
-        }
+        };
+        Self { unlocked_variants: survey.calls.iter().flat_map(|call| wrapped(code, call, &survey)).collect(), ..survey }
+    }
+
+    /// Whether a call writes under a mutex what lies there at this time. Settings and constants are read under one that does not guard them.
+    pub(super) fn is_guarded(&self, range: Range, now: Time) -> bool {
+        self.guarded.get(&self.memory.birth(range.address, now)).is_some_and(|written| written.overlaps(range))
     }
 
     /// The two calls of a pair that was chosen in another build of the test.
@@ -119,8 +129,8 @@ fn called_locked<'c>(code: &Code, accesses: impl Iterator<Item = &'c Access>) ->
 }
 
 /// The functions that a call enters under a mutex, and that make all its accesses to guarded data.
-fn wrapped(code: &Code, call: &Call, guarded: &Spans) -> Vec<FunctionId> {
-    let mut accesses = call.did.accesses.iter().filter(|access| guarded.overlaps(access.range));
+fn wrapped(code: &Code, call: &Call, survey: &Survey) -> Vec<FunctionId> {
+    let mut accesses = call.did.accesses.iter().filter(|access| survey.is_guarded(access.range, access.time));
     let Some((first, hold)) = accesses.next().and_then(|first| Some((first, first.held.first()?))) else { return Vec::new() };
     let frames = first.place.stack().into_iter().zip(accesses.next_back().unwrap_or(first).place.stack());
     let inner = frames.filter(|(one, other)| one.activation == other.activation && one.activation > hold.since);

@@ -136,7 +136,9 @@ impl Run {
                 let has_only_temporaries =
                     !did.allocated.is_empty() && did.allocated.len() == did.freed.len() && starts(&did.allocated) == starts(&did.freed);
                 let is_under_lock = did.is_under_lock || !thread.held.is_empty();
-                let did = Deeds { gives_object: gives_object || code.constructs(function), has_only_temporaries, is_under_lock, ..did };
+                let is_constructor = code.constructs(function);
+                let did =
+                    Deeds { gives_object: gives_object || is_constructor, is_constructor, has_only_temporaries, is_under_lock, ..did };
                 let (within, classes) = (thread.open.iter().map(|outer| outer.id.site).collect(), classes(&did.accesses));
                 let transient = did.allocated.iter().chain(&did.freed).copied().collect();
                 let call = Call { id: call, thread: id, function, began, stack, within, did, classes, transient, is_moved: false };
@@ -204,7 +206,18 @@ impl Run {
                     let is_store =
                         !reads && range.length <= 8 && code.node(site).is_some_and(|node| matches!(node.kind, NodeKind::Access(_)));
                     let stored = is_store.then_some(operation.operand);
-                    open.did.accesses.push(Access { range, stored, reads, writes, is_atomic: atomic, is_in_test, site, place, held });
+                    open.did.accesses.push(Access {
+                        range,
+                        time: now,
+                        stored,
+                        reads,
+                        writes,
+                        is_atomic: atomic,
+                        is_in_test,
+                        site,
+                        place,
+                        held,
+                    });
                 }
             }
             (kind, Some(Locking::Acquire { lock: LockKind::Mutex, shared, waits }), open) => {

@@ -7,8 +7,9 @@ use predictor::ordered::Arrange;
 
 use super::fault::lacks;
 use super::gaps::after;
-use super::guard::{Guarded, Guards};
+use super::guard::{Guarded, Guards, Tie};
 use super::holds::{Holds, Operation};
+use super::paths::owner;
 use super::uses::uses;
 use crate::calls::program_lock::ProgramLocks;
 use crate::context::Context;
@@ -27,6 +28,8 @@ pub struct Suspect {
     pub score: f64,
     /// Whether it is likely enough for a precaution.
     pub is_likely: bool,
+    /// Whether the mutex lies in the same record as the data, or both are globals and a holder writes the data.
+    pub has_own_mutex: bool,
     /// Its accesses without the mutex, or its calls that lead to them. For a split section, the unlock and the lock.
     pub sites: Vec<SiteKey>,
     /// The uses of the data, or the calls that lead to them, in the functions that hold the mutex there. Writes come last.
@@ -50,10 +53,10 @@ pub(crate) fn suspects(context: &Context<'_>) -> Vec<Suspect> {
         for gap in after(&holds, mutex, unlock) {
             let sites = [unlock, (unlock.0, gap.frontier.tail)].into_iter().filter_map(site).collect();
             let locks = mutex.name.as_ref().map(locks).unwrap_or_default();
-            found.push(Suspect { data: None, score: 1.0, is_likely: true, sites, rivals: locks.clone(), locks });
+            found.push(Suspect { data: None, score: 1.0, is_likely: true, has_own_mutex: false, sites, rivals: locks.clone(), locks });
         }
     }
-    for data @ Guarded { uses, held, .. } in guards.guarded(&uses) {
+    for data @ Guarded { uses, held, tie } in guards.guarded(&uses) {
         let lacks = lacks(data);
         if lacks.is_empty() {
             continue;
@@ -65,6 +68,7 @@ pub(crate) fn suspects(context: &Context<'_>) -> Vec<Suspect> {
             data: Some((uses.place.clone(), source_name(code, uses.place))),
             score: lack.score,
             is_likely: lack.is_likely,
+            has_own_mutex: tie == Tie::Own && uses.record().is_none_or(|record| owner(held.guard) == Some(record)),
             sites: lack.points.union(&all.bare).copied().filter(|point| point.0 == lack.function).filter_map(site).collect(),
             rivals: rivals.clone(),
             locks: locks.clone(),

@@ -86,7 +86,7 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
         let own: BTreeSet<Point> = cluster.witnesses.iter().flat_map(|witness| points(context, &witness.data)).gather();
         let used = Vec::from_iter(uses.iter().filter(|uses| uses.points().any(|point| own.contains(&point))));
         if cluster.witnesses.iter().any(|witness| witness.scratch.is_empty() && !witness.is_first_use && !witness.is_precaution) {
-            repairer.add_siblings(&used);
+            repairer.add_siblings(&used, &cluster.witnesses);
         }
         let written = own.iter().flat_map(|&point| context.code.node(point).accesses()).filter(|access| access.rw.writes());
         let global = written.map(|access| &access.place).find(|place| matches!(place, Place::Global { .. } | Place::GlobalElement { .. }));
@@ -175,13 +175,16 @@ type Made = (Group, Vec<Region>);
 
 impl Repairer<'_> {
     /// With several mutexes, or one without a name, nothing tells which of them a function lacks.
-    fn add_siblings(&mut self, used: &[&Uses<'_>]) {
+    fn add_siblings(&mut self, used: &[&Uses<'_>], witnesses: &[&Witness]) {
         if self.guards.len() > 1 || self.has_unnamed_guard {
             return;
         }
         let at_fault = self.members.iter().filter(|((_, is_at_fault), _)| *is_at_fault);
         let covered = at_fault.flat_map(|(_, member)| &member.points).copied().gather();
         for (function, (points, writes)) in siblings(self.holds, self.guards.first(), used, &covered) {
+            if witnesses.iter().all(|witness| witness.excluded.contains(&function)) {
+                continue;
+            }
             let new = Member { points, callers: set_of([Vec::new()]), writes, may_begin_unlocked: true, is_sibling: true };
             self.members.entry((function, true)).or_insert(new);
         }

@@ -1,0 +1,35 @@
+//! What shows that a library means two calls to overlap.
+
+use super::{BOX, HARDEN, OVERLAP, PROFILE, with_boxes, written};
+
+#[test]
+fn a_mutex_counts_that_only_untested_functions_take() {
+    let library = "struct box { pthread_mutex_t m; int uses; }; void *make(void) { return calloc(1, sizeof(struct box)); }
+void up(struct box *b) { pthread_mutex_lock(&b->m), b->uses++, pthread_mutex_unlock(&b->m); }
+int down(struct box *b) { return --b->uses; }";
+    let declared = "#include <pthread.h>\nvoid *make(void), up(void *); int down(void *);";
+    let sandbox = written(library, &format!("{declared} int main(void) {{ down(make()); }}"));
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside down (", "1 repair, always on", "by taking the program's mutex"]);
+    let main = "void *other(void *b) { up(b); return 0; }
+int main(void) { pthread_t t; void *b = make(); pthread_create(&t, 0, other, b), down(b), pthread_join(t, 0); return down(b) != -1; }";
+    sandbox.write("client.c", format!("{declared}\n{main}"));
+    sandbox.shell("atomfix cc -g -pthread client.c -o client -Lbuild -lpart").has(0, &[]);
+    sandbox.shell("LD_LIBRARY_PATH=$PWD/build atomfix check ./client").has(1, &[]);
+    sandbox.shell("LD_LIBRARY_PATH=$PWD/dist atomfix check ./client").has(0, &["no failure found"]);
+}
+
+#[test]
+fn a_function_that_an_untested_one_wraps_in_a_critical_section_leaves_the_lock_to_its_caller() {
+    with_boxes("count(b);").shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
+}
+
+#[test]
+fn a_block_is_not_guarded_because_an_earlier_one_at_its_address_was() {
+    let library = format!(
+        "{BOX}\nint **plain(void) {{ int *all = calloc(1, sizeof(struct box)), **own = malloc(8); *own = all + 12; return own; }}
+int next(int **own) {{ return ++**own; }}"
+    );
+    let test = "void *make(void), *plain(void), drop(void *); int use(void *), next(void *);
+int main(void) { void *b = make(); use(b), drop(b), next(plain()); }";
+    written(&library, test).shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
+}

@@ -137,6 +137,12 @@ impl Unit {
         self.origin.ends_with(')')
     }
 
+    /// Adds an argument of `clang -cc1` for when it is compiled again.
+    #[doc(hidden)]
+    pub fn add_argument(&mut self, argument: &str) {
+        self.command.push(argument.to_owned());
+    }
+
     /// What tells it from others: BLAKE3 of its bitcode, in hex.
     pub(super) fn identity(&self) -> String {
         blake3::hash(&self.bitcode).to_hex().to_string()

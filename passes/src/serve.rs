@@ -12,7 +12,7 @@ use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
 
 use crate::inject::LibraryMutexes;
-use crate::instrument::Cancellation;
+use crate::instrument::{Cancellation, for_thread_sanitizer};
 use crate::llvm::{defined, symbols};
 use crate::transform::{finish_hardened, finish_part, gate_for_overlap, gate_in_parts, harden_unit, rewrite_unit};
 use crate::weave::{Survey, Weaver};
@@ -46,6 +46,10 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
         return postcard::to_stdvec(&units.par_iter().map(|unit| extract::memory_orders::order_sites(unit)).collect::<Vec<_>>())
             .map_err(unwritable);
+    }
+    if let Some(units) = order.strip_prefix(b"sanitized") {
+        let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
+        return postcard::to_stdvec(&units.par_iter().map(|unit| for_thread_sanitizer(unit)).collect::<Vec<_>>()).map_err(unwritable);
     }
     if let Some(units) = order.strip_prefix(outline::ORDER) {
         let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;

@@ -48,6 +48,7 @@ pub(crate) fn run(arguments: &Arguments, detail: Detail) -> anyhow::Result<ExitC
     findings.push(("C++ programs".to_owned(), makes_programs(Tool::ClangCxx, CXX_PROGRAM)));
     findings.push((format!("{}-{}", Tool::Lld.name(), toolchain::VERSION), optional(version(Tool::Lld), "`-fuse-ld=lld`")));
     findings.push(("libclang".to_owned(), libclang()));
+    findings.push(("ThreadSanitizer".to_owned(), thread_sanitizer()));
     findings.push(("make".to_owned(), optional(runs("make", "make"), "a project with a Makefile")));
     findings.push(("z3".to_owned(), optional(runs("z3", "z3"), "`check --strategy mcr`")));
     findings.push(("git".to_owned(), optional(runs("git", "git"), "`check --changed-since`")));
@@ -137,6 +138,13 @@ fn has_sandbox() -> Finding {
 
 fn libclang() -> Finding {
     driver::libclang_version().map_or_else(|Failure { what, next, .. }| Finding::Note(format!("{what}: {next}")), Finding::Good)
+}
+
+fn thread_sanitizer() -> Finding {
+    match driver::suite::thread_sanitizer_runtime() {
+        Ok(path) => Finding::Good(path.display().to_string()),
+        Err(failure) => Finding::Note(format!("missing; only tests that cannot be explored to their end need it: {}", failure.next)),
+    }
 }
 
 /// Whether `cargo atomfix` would find a toolchain here.

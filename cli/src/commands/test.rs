@@ -173,7 +173,7 @@ impl Search {
             fix(&tested, options)?;
         }
         Ok(match self.why_incomplete(&tested.outcomes) {
-            _ if !tested.bugs.is_empty() => Exit::Found,
+            _ if tested.outcomes.iter().any(|outcome| outcome.status == Status::Failed) => Exit::Found,
             _ if interruption::requested() => Exit::Interrupted,
             Some(why) => {
                 eprintln!("{}", render::test::plain(&format!("atomfix: exit code 4: {why}")));

@@ -72,5 +72,6 @@ mod tasks;
 mod test_schedules;
 mod trust;
 mod ui;
+mod uncontrolled;
 mod verdicts;
 mod written;

@@ -22,6 +22,8 @@ pub(crate) const ONLY_OUTSIDE: &str = "it fails in the sandbox, but a plain run 
 #[derive(Clone, Debug)]
 pub(crate) struct PlainRun {
     program: PathBuf,
+    /// The file that runs under its name.
+    file: PathBuf,
     arguments: Vec<OsString>,
     surroundings: Surroundings,
 }
@@ -40,7 +42,12 @@ pub(crate) enum Left {
 impl PlainRun {
     /// In the calling thread's surroundings.
     pub(crate) fn new(program: &Path, arguments: &[OsString]) -> Self {
-        Self { program: program.to_owned(), arguments: arguments.to_vec(), surroundings: Surroundings::current() }
+        Self { program: program.to_owned(), file: program.to_owned(), arguments: arguments.to_vec(), surroundings: Surroundings::current() }
+    }
+
+    /// The same with another build of the program.
+    pub(crate) fn by(self, file: &Path) -> Self {
+        Self { file: file.to_owned(), ..self }
     }
 
     /// `None` if it did not start, or did not end in time.
@@ -62,7 +69,7 @@ impl PlainRun {
     fn command(&self) -> Option<Command> {
         let (mut command, name, arguments) = match self.arguments.split_first().filter(|_| capture::find::is_library(&self.program)) {
             Some((host, arguments)) => (Command::new(host), host.as_os_str(), arguments),
-            None => (Command::new(std::path::absolute(&self.program).ok()?), self.program.as_os_str(), &self.arguments[..]),
+            None => (Command::new(std::path::absolute(&self.file).ok()?), self.program.as_os_str(), &self.arguments[..]),
         };
         command.arg0(name).args(arguments).stdin(self.surroundings.enter(stdin::for_run).ok()?);
         Some(command)

@@ -18,6 +18,7 @@ pub(crate) mod shared_units;
 pub(crate) mod source_files;
 pub(crate) mod sources;
 pub(crate) mod support;
+pub(crate) mod thread_sanitizer;
 pub(crate) mod units;
 pub(crate) mod variant;
 pub(crate) mod witnessed;

@@ -45,6 +45,15 @@ pub(super) fn openmp(scratch: &Path) -> Result<Vec<String>, Failure> {
     )
 }
 
+/// Those that add ThreadSanitizer's `runtime`, and have it write its races to a file.
+pub(super) fn thread_sanitizer(runtime: &Path, scratch: &Path) -> Result<Vec<String>, Failure> {
+    let mut arguments = linked(include_str!("support/races.c"), &[], &scratch.join("races.o"))?;
+    let (archive, exports) = (runtime.display().to_string(), format!("--dynamic-list={}.syms", runtime.display()));
+    let libraries = "-Wl,--no-whole-archive,--no-as-needed,-lpthread,-lrt,-lm,-ldl,-lresolv,--pop-state";
+    arguments.extend(["-Wl,--push-state,--whole-archive".to_owned(), archive, libraries.to_owned(), exports]);
+    Ok(arguments)
+}
+
 /// Makes the program that runs a prebuilt host with the gate and the instrumented libraries of a `folder`.
 pub(super) fn launcher<'p>(replaced: impl Iterator<Item = [&'p Path; 2]>, folder: &Path, out: &Path) -> Result<(), Failure> {
     let scratch = input::scratch()?;

@@ -187,7 +187,7 @@ impl Instrumented<'_> {
             if let Some(monitors) = Monitors::of(linked)?.filter(|_| self.plan.is_some()) {
                 monitors.weave(linked, self.plan, Some(self.hooks), &units::distinct(self.linked))?.add_to(&mut request, scratch.path())?;
             }
-            Ok(relink_cached(&self.redirected(linked), &request, Some(cache))?)
+            Ok(relink_cached(&redirected(linked, &Vec::from_iter(self.replaced())), &request, Some(cache))?)
         };
         // A library may need an earlier one.
         let (libraries, programs): (Vec<_>, Vec<_>) = self.linked.iter().zip(self.outs).partition(|(linked, _)| linked.is_library());
@@ -225,26 +225,26 @@ impl Instrumented<'_> {
         }
         Ok(arguments)
     }
+}
 
-    /// Its link, changed so that the result finds the instrumented libraries, and what lay beside its original.
-    fn redirected(&self, linked: &Linked) -> Capture {
-        let mut capture = linked.capture.clone();
-        let (arguments, origin) = (&mut capture.record.arguments, linked.path.parent().unwrap_or(&linked.path).display().to_string());
-        for argument in arguments.iter_mut() {
-            *argument = argument.replace("${ORIGIN}", &origin).replace("$ORIGIN", &origin);
-        }
-        for (input, path) in linked.needed() {
-            if let Some([_, out]) = self.replaced().find(|[original, out]| *original == path && out.exists()) {
-                arguments[input.argument] = out.display().to_string();
-            }
-        }
-        if let Some(folder) = self.replaced().next().and_then(|[_, out]| out.parent()) {
-            // First among the search paths, and of the old kind, which comes before LD_LIBRARY_PATH.
-            arguments.insert(0, format!("-rpath={}", folder.display()));
-            capture.record.inputs.iter_mut().for_each(|input| input.argument += 1);
-            arguments.push("--disable-new-dtags".to_owned());
-            arguments.extend(["-z", "undefs"].map(str::to_owned).into_iter().filter(|_| linked.is_library()));
-        }
-        capture
+/// A file's link, changed so that the result finds the libraries that replace its own, and what lay beside its original.
+pub(super) fn redirected(linked: &Linked, replaced: &[[&Path; 2]]) -> Capture {
+    let mut capture = linked.capture.clone();
+    let (arguments, origin) = (&mut capture.record.arguments, linked.path.parent().unwrap_or(&linked.path).display().to_string());
+    for argument in arguments.iter_mut() {
+        *argument = argument.replace("${ORIGIN}", &origin).replace("$ORIGIN", &origin);
     }
+    for (input, path) in linked.needed() {
+        if let Some([_, out]) = replaced.iter().find(|[original, out]| *original == path && out.exists()) {
+            arguments[input.argument] = out.display().to_string();
+        }
+    }
+    if let Some(folder) = replaced.first().and_then(|[_, out]| out.parent()) {
+        // First among the search paths, and of the old kind, which comes before LD_LIBRARY_PATH.
+        arguments.insert(0, format!("-rpath={}", folder.display()));
+        capture.record.inputs.iter_mut().for_each(|input| input.argument += 1);
+        arguments.push("--disable-new-dtags".to_owned());
+        arguments.extend(["-z", "undefs"].map(str::to_owned).into_iter().filter(|_| linked.is_library()));
+    }
+    capture
 }

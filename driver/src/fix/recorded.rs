@@ -81,7 +81,8 @@ pub fn explore_recorded(
         }
     }
     let jobs = std::thread::available_parallelism().map_or(1, usize::from);
-    let searching = suite::Options { timeout: time, time_option: "--explore", jobs, stop, ..suite::Options::new("") };
+    let searching =
+        suite::Options { timeout: time, time_option: "--explore", needs_schedules: true, jobs, stop, ..suite::Options::new("") };
     let tested = suite::test_cases(&searching, &cases, quiet, &|_| ())?;
     let failing = done.count(cases.iter().zip(&tested.outcomes));
     for program in failing.iter().take_while(|_| !stop()) {

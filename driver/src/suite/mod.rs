@@ -31,9 +31,11 @@ mod cluster;
 pub(crate) mod reports;
 
 mod overlapped;
+mod uncontrolled;
 
 mod stage;
 
+pub use crate::build::thread_sanitizer::thread_sanitizer_runtime;
 pub use crate::check::explanation::backtraces::{Backtrace, Role};
 pub use crate::check::explanation::frames::Frame;
 pub(crate) use discovery::{Case, Framework, LISTING};

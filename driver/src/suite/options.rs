@@ -30,6 +30,8 @@ pub struct Options {
     pub max_stall: MaxStall,
     /// The option that sets `timeout`, for advice.
     pub(crate) time_option: &'static str,
+    /// Whether only what a schedule replays is of use, so that no test runs under ThreadSanitizer.
+    pub(crate) needs_schedules: bool,
     /// The time for all tests together, without the time to build.
     pub timeout: Duration,
     /// How long an execution may go without a step before it is given up.
@@ -77,6 +79,7 @@ impl Options {
             max_schedules: None,
             max_stall: MaxStall::default(),
             time_option: "--timeout",
+            needs_schedules: false,
             timeout: Duration::from_secs(60),
             step_timeout: STEP_TIMEOUT,
             jobs: 1,

@@ -64,6 +64,9 @@ pub struct Outcome {
     /// Whether it is a result of overlapped calls, beside that of the test itself.
     #[serde(default)]
     pub is_overlap: bool,
+    /// Whether it may have threads that the race detector has not seen to their end.
+    #[serde(skip)]
+    pub(super) lacks_whole_run: bool,
     /// By the index of a failure.
     #[serde(skip)]
     pub(super) stacks: Vec<CallStacks>,
@@ -78,7 +81,21 @@ impl Outcome {
     pub(super) fn new(case: &Case, status: Status, summary: &str) -> Self {
         let (name, summary, case) = (case.name.clone(), summary.to_owned(), case.clone());
         let (time, checked, races, inversions, warnings, stacks, entries) = Default::default();
-        Self { name, status, summary, time, checked, races, inversions, warnings, stacks, entries, case, is_overlap: false }
+        Self {
+            name,
+            status,
+            summary,
+            time,
+            checked,
+            races,
+            inversions,
+            warnings,
+            stacks,
+            entries,
+            case,
+            is_overlap: false,
+            lacks_whole_run: false,
+        }
     }
 
     /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own.

@@ -20,7 +20,7 @@ use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
 use super::program::Program;
 use super::trial::{Trial, Trials, Try};
-use super::{cluster, overlapped, reports};
+use super::{cluster, overlapped, reports, uncontrolled};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE};
@@ -159,7 +159,16 @@ fn run(
         (_, Some(job)) => cluster::work(options, job, trials, &mut record, |trials, record| explore(options, trials, record)),
         (Some(cluster), None) => cluster::submit(options, cluster, trials, observer, &mut record)?,
         (None, None) => {
-            explore(options, trials, &mut record);
+            let mut lacking = BTreeMap::new();
+            explore(options, trials, &mut |index, outcome| match programs.get(&cases[index].program) {
+                Some(Ok(program)) if uncontrolled::is_due(options, &program.subject, &outcome) => {
+                    drop(lacking.insert(index, (program, outcome)))
+                }
+                _ => record(index, outcome),
+            });
+            for (index, (program, outcome)) in lacking {
+                record(index, uncontrolled::complete(options, known, &program.subject, outcome));
+            }
             Ok(())
         }
     };

@@ -209,7 +209,10 @@ impl<'a> Trial<'a> {
             Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
             None if self.first != First::Passed => (Status::Inconclusive, self.unfinished("its first run ended")),
             None if exploration::has_unexplored_tasks(&run) => (Status::Skipped, unknown_runtime()),
-            None if run.shows(Note::Forks) => (Status::Skipped, "no threads; its child processes are not explored".to_owned()),
+            None if run.shows(Note::Forks) => {
+                let skipped = self.outcome(Status::Skipped, "no threads; its child processes are not explored", None);
+                return Ok(Some(Outcome { lacks_whole_run: true, ..skipped }));
+            }
             None => (Status::Skipped, "no threads".to_owned()),
         };
         Ok(Some(self.outcome(status, why, None)))

@@ -22,6 +22,10 @@ pub struct Frame {
 }
 
 impl Frame {
+    pub(crate) fn at(function: &str, location: &str) -> Self {
+        Self { function: function.to_owned(), location: location.to_owned(), may_have_returned: false, symbolized: Vec::new() }
+    }
+
     /// The frames at these sites, which come innermost first; or else that of `site` alone.
     pub(crate) fn stack(sites: impl Iterator<Item = SiteKey>, site: Option<SiteKey>, sources: &Sources<'_>) -> Vec<Self> {
         let frame = |site: Option<SiteKey>, may_have_returned: bool| Self {

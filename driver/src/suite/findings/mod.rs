@@ -4,4 +4,5 @@ pub(super) mod suppressions;
 
 pub(super) mod inversions;
 pub(super) mod races;
+pub(super) mod sanitized;
 pub(super) mod warnings;

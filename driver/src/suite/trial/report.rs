@@ -64,6 +64,7 @@ impl Trial<'_> {
         let summary = remarks.iter().filter(|(holds, _)| *holds).fold(readable(summary.as_ref()), |line, (_, remark)| line + remark);
         Outcome {
             time: self.spent,
+            lacks_whole_run: is_partial || (status == Status::Inconclusive && self.detection.execution.is_none()),
             checked,
             races: self.detection.races.clone(),
             inversions: self.detection.inversions.clone(),

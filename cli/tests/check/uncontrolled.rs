@@ -1,0 +1,51 @@
+//! The one run under ThreadSanitizer of a test that the gate cannot see to its end.
+
+use crate::check::sandbox::{Sandbox, compiled};
+
+/// Two threads of a child process call `work`.
+fn forking(work: &str) -> String {
+    format!(
+        "{work}\n#include <pthread.h>\n#include <sys/wait.h>\n#include <unistd.h>
+static int turn; static void *start(void *no) {{ work(1), __atomic_store_n(&turn, 1, __ATOMIC_RELAXED); return no; }}
+int main(void) {{ pthread_t t; int status; if (fork()) return wait(&status), status != 0;
+  pthread_create(&t, 0, start, 0); while (!__atomic_load_n(&turn, __ATOMIC_RELAXED)) usleep(100);
+  work(0), pthread_join(t, 0); }}\n"
+    )
+}
+
+const RACY: &str = "void work(int first) { static volatile int hits; hits++; }";
+
+#[test]
+fn a_race_in_a_child_process_is_listed_fails_on_request_and_can_be_known_or_suppressed() {
+    let sandbox = compiled(&forking(RACY));
+    sandbox.test("./app").has(4, &["INCONCLUSIVE", "ran once under ThreadSanitizer", "data race on work.hits", "in work at", ".c:1:"]);
+    sandbox.test("./app --races --junit out.xml").has(1, &["FAIL", "no schedule to replay"]);
+    assert!(sandbox.read("out.xml").contains("<failure"));
+    sandbox.test("./app --races --known-failures known.toml --record-failures").has(0, &["KNOWN"]);
+    sandbox.test("./app --races --known-failures known.toml").has(0, &["KNOWN"]);
+    sandbox.write("ignored", "race:work\n");
+    let said = sandbox.shell("TSAN_OPTIONS=suppressions=ignored atomfix test ./app --races").has(4, &["ran once under ThreadSanitizer"]);
+    assert!(!said.out.contains("data race"), "{}", said.out);
+}
+
+#[test]
+fn a_race_that_fences_may_order_fails_nothing() {
+    let work = "void work(int first) { static volatile int hits; __sync_synchronize(), hits++, __sync_synchronize(); }";
+    compiled(&forking(work)).test("./app --races").has(4, &["fences or assembly", "1 data race"]);
+}
+
+#[test]
+fn a_function_that_is_not_to_be_sanitized_has_no_race() {
+    let sandbox = compiled(&forking(&format!("__attribute__((no_sanitize(\"thread\"))) {RACY}")));
+    let said = sandbox.test("./app --races").has(4, &["ran once under ThreadSanitizer"]);
+    assert!(!said.out.contains("data race"), "{}", said.out);
+}
+
+#[test]
+fn a_shared_library_of_cxx_is_instrumented_without_optimization() {
+    let sandbox = Sandbox::new();
+    sandbox.write("lib.cpp", "#include <vector>\nextern \"C\" void work(int n) { static std::vector<int> all; all.push_back(n); }\n");
+    sandbox.write("main.c", forking("void work(int);"));
+    let build = "atomfix c++ -g -fPIC -shared lib.cpp -o libpart.so; atomfix cc -g main.c -o app -L. -lpart -Wl,-rpath,$PWD";
+    sandbox.shell(&format!("{build}; atomfix test ./app --races")).has(1, &["FAIL", "lib.cpp:2:"]);
+}

@@ -1,0 +1,111 @@
+//! One run under ThreadSanitizer, with real threads, time and child processes, for a test that the race detector has not seen to its end.
+//!
+//! No schedule replays such a run. So only a race can fail it, with `--races`, and only one that nothing unseen may order.
+
+use std::ffi::OsString;
+use std::process::ExitStatus;
+use std::time::{Duration, Instant};
+
+use model::report::FailureKind;
+
+use super::discovery::Case;
+use super::findings::races::Race;
+use super::findings::sanitized::Log;
+use super::known::{Entry, Known};
+use super::options::Options;
+use super::outcome::{Outcome, Status};
+use crate::base::error::Failure;
+use crate::base::input;
+use crate::base::plain_run::PlainRun;
+use crate::build::gated::Subject;
+use crate::build::source_files::SourceFiles;
+use crate::build::thread_sanitizer::{Sanitized, sanitized};
+
+/// The run may take so many times as long as a plain one, and `--step-timeout` more for its reports.
+const SLOWDOWN: u32 = 20;
+const MOST_MEBIBYTES: u64 = 64;
+const VARIABLE: &str = "TSAN_OPTIONS";
+/// They follow the user's own. A report must not change how the test ends.
+const OPTIONS: &str = " exitcode=0 halt_on_error=0 atexit_sleep_ms=0 die_after_fork=0 allocator_may_return_null=1";
+
+/// It takes a program of C or C++ that is not hardened.
+pub(super) fn is_due(options: &Options, subject: &Subject, outcome: &Outcome) -> bool {
+    let is_program = !subject.own().is_library() && !subject.has_own_host && outcome.case.cargo_folder.is_none();
+    outcome.lacks_whole_run && !options.needs_schedules && is_program && subject.plan.is_none()
+}
+
+/// Adds that run to a test's result.
+pub(super) fn complete(options: &Options, known: &Known, subject: &Subject, mut outcome: Outcome) -> Outcome {
+    let begin = Instant::now();
+    let remark = match run(options, subject, &outcome.case) {
+        _ if (options.stop)() => return outcome,
+        Ok((build, status, log)) => {
+            if outcome.status == Status::Skipped && !log.has_threads {
+                return outcome;
+            }
+            if outcome.status == Status::Skipped {
+                (outcome.status, outcome.summary) =
+                    (Status::Inconclusive, "its threads are in a child process, which is not explored".into());
+            }
+            let counted = log.races.iter().filter(|own| options.races && !build.has_unseen_order && !own.is_of_system);
+            let counted = Vec::from_iter(counted.map(|own| &own.race));
+            judge(options, known, subject, &mut outcome, &counted);
+            let has_doubt = log.races.iter().any(|own| build.has_unseen_order || own.is_of_system);
+            for race in log.races.into_iter().map(|own| own.race) {
+                if outcome.races.iter().all(|other| lines(other) != lines(&race)) {
+                    outcome.races.push(race);
+                }
+            }
+            let end = match status {
+                Some(status) if status.success() => "ran once under ThreadSanitizer".to_owned(),
+                Some(status) => format!("its run under ThreadSanitizer ended with {status}"),
+                None => "its run under ThreadSanitizer did not end".to_owned(),
+            };
+            end + if has_doubt { ", which cannot see what its prebuilt code, fences or assembly order" } else { "" }
+        }
+        Err(failure) => format!("not run under ThreadSanitizer: {}", failure.what.lines().next().unwrap_or_default()),
+    };
+    Outcome { summary: format!("{}; {remark}", outcome.summary), time: outcome.time + begin.elapsed(), ..outcome }
+}
+
+/// ThreadSanitizer names files by their whole paths.
+fn lines(race: &Race) -> [Option<&str>; 2] {
+    let mut lines = race.places().map(|place| place.rsplit('/').next());
+    lines.sort_unstable();
+    lines
+}
+
+/// Fails a test for the first of these races that is not known.
+fn judge(options: &Options, known: &Known, subject: &Subject, outcome: &mut Outcome, races: &[&Race]) {
+    let Some(&first) = races.first() else { return };
+    let files = SourceFiles::of(&subject.project.program, &subject.linked);
+    let entry = |race: &&Race| Entry::of_race(race.places().map(|place| Entry::of(&outcome.name, FailureKind::DataRace, place, &files)));
+    let new = races.iter().copied().find(|race| !options.records_failures && !known.covers(&entry(race)));
+    outcome.entries.extend(races.iter().map(entry));
+    outcome.status = if new.is_some() { Status::Failed } else { Status::Known };
+    outcome.summary = format!("{} at {}, with no schedule to replay", FailureKind::DataRace, new.unwrap_or(first).places()[0]);
+    outcome.checked = None;
+}
+
+fn run(options: &Options, subject: &Subject, case: &Case) -> Result<(Sanitized, Option<ExitStatus>, Log), Failure> {
+    let time = plain_time(options, case)?;
+    let (build, folder) = (sanitized(subject)?, input::scratch()?);
+    let path = folder.path().join("races");
+    input::write(&path, b"")?;
+    let mut surroundings = case.surroundings.clone().keeping(folder.path());
+    let flags = OsString::from_iter([case.variable(VARIABLE).unwrap_or_default(), OPTIONS.into()]);
+    surroundings.variables.extend([(VARIABLE.into(), flags), ("ATOMFIX_RACES".into(), path.clone().into())]);
+    let run = surroundings.enter(|| PlainRun::new(&subject.program, &case.arguments)).by(build.files.last().expect("it has a program"));
+    let status = run.status((time * SLOWDOWN).saturating_add(options.step_timeout), options.stop);
+    let text = input::read_at_most(&path, MOST_MEBIBYTES).map_err(|error| Failure::usage(format!("its reports: {error}"), ""))?;
+    let log = Log::read(&String::from_utf8_lossy(&text), &build.files);
+    Ok((build, status, log))
+}
+
+/// A test that never ends must not hold up the command.
+fn plain_time(options: &Options, case: &Case) -> Result<Duration, Failure> {
+    let (limit, option) = (options.step_timeout, "--step-timeout").min((options.timeout, options.time_option));
+    let (begin, plain) = (Instant::now(), case.surroundings.enter(|| PlainRun::new(&case.program, &case.arguments)));
+    let ended = plain.status(limit, options.stop).map(|_| begin.elapsed());
+    ended.ok_or_else(|| Failure::usage(format!("a plain run takes longer than {option}"), ""))
+}

@@ -190,9 +190,9 @@ fn interpose(command: &mut Command, folder: &Path, compiler: &Path, language: La
     command.args(after).env(CALL_VARIABLE, text).env(SEARCH_VARIABLE, search);
 }
 
-/// The user's cache of ours: `$XDG_CACHE_HOME/atomfix` or `~/.cache/atomfix`.
+/// The user's cache of ours: `$XDG_CACHE_HOME/atomfix` or `~/.cache/atomfix`. It must fit into a search path, so it has no colon.
 pub(super) fn cache() -> Option<PathBuf> {
-    let folder = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    let folder = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute() && env::join_paths([path]).is_ok());
     let base = folder("XDG_CACHE_HOME").or_else(|| folder("HOME").map(|home| home.join(".cache")))?;
     Some(base.join("atomfix"))
 }

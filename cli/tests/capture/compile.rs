@@ -186,9 +186,11 @@ fn gnu_tools_take_the_objects_for_ordinary_ones() {
 }
 
 #[test]
-fn a_home_that_cannot_be_written_is_no_obstacle() {
+fn a_home_that_cannot_be_written_or_has_a_colon_is_no_obstacle() {
     let sandbox = Sandbox::new(FILES);
-    for (home, cache) in [("/dev/null", ""), ("", ""), ("/nonexistent", "/dev/null/cache")] {
+    let elsewhere = tempfile::tempdir().unwrap();
+    let with_colon = format!("{}/a:b", elsewhere.path().display());
+    for (home, cache) in [("/dev/null", ""), ("", ""), ("/nonexistent", "/dev/null/cache"), (&*with_colon, "")] {
         let mut command = sandbox.command("atomfix");
         command.args(["cc", "a.c", "b.c", "plain.s", "-o", "app"]).env("HOME", home).env("XDG_CACHE_HOME", cache);
         let ran = sandbox.finish(&mut command).good();

@@ -177,6 +177,10 @@ fn explore(
         (None, None) => search::run(runner, Goal::Portfolio, model),
     };
     let Joined { explored, saved } = isolation::for_workers(&runner, options).enter(|| guided.run(&runner, search))?;
+    if options.cluster.is_none() && options.prediction.is_none() && in_parts(options, subject, build).is_none() {
+        let first = || Ok(guided.run(&runner.asking(runner.setup().at_most(1).unsimplified()), search)?.explored);
+        isolation::refuse_leftovers(&runner.name(), &explored, first)?;
+    }
     let ordinary =
         options.prediction.as_ref().map_or_else(|| options.strategy.to_string(), |prediction| prediction.method.name().to_owned());
     let mut concluded = conclusion::conclude_as(&runner, guided.name(&ordinary), &explored, sources)?;

@@ -2,10 +2,12 @@
 
 mod first_run;
 
+mod leftovers;
 mod network;
 mod real_run;
 
 pub(crate) use first_run::{first_run, sampling};
+pub(super) use leftovers::refuse_leftovers;
 pub(super) use network::for_workers;
 pub(crate) use network::with_own_network;
 pub(super) use real_run::leave_files;

@@ -109,3 +109,16 @@ int main(void) { pthread_t t; pthread_create(&t, 0, nap, 0), pthread_create(&t, 
     );
     sandbox.test("./app").has(1, &["FAIL", "lost-wake-up"]);
 }
+
+#[test]
+fn without_a_sandbox_what_a_cut_execution_leaves_is_no_failure() {
+    let sandbox = built("scratch_folder.c", &[]);
+    sandbox.shell("atomfix check ./app --no-sandbox --until-failure --timeout 250").has(2, &["has left something behind"]);
+}
+
+#[test]
+fn a_mutex_that_no_test_has_gets_a_warning() {
+    let sandbox = compiled("void enter(int *m) {} void leave(int *m) {} int main(void) { int m; enter(&m), leave(&m); }\n");
+    sandbox.write("atomfix.toml", "[[mutex]]\nlock = \"enter\"\nunlock = \"leaf\"\n");
+    assert!(!sandbox.test("./app").has(4, &["[[mutex]] names leaf"]).err.contains("names enter"));
+}

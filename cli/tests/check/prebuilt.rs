@@ -201,3 +201,13 @@ fn pytest_is_a_host() {
     let said = sandbox.shell(&format!("PLUGIN=./bug.so atomfix check ./bug.so --until-failure --timeout 250 -- {pytest}"));
     said.has(1, &["plugin.c:8", "FAILED test_plugin.py::test_ids_differ"]);
 }
+
+#[test]
+fn each_test_of_pytest_gets_its_own_verdict() {
+    let sandbox = plugins("clang-22");
+    sandbox.write("test_alone.py", "def test_sum():\n    assert sum([1, 2]) == 3\n");
+    let said = sandbox.shell("PLUGIN=./bug.so atomfix test ./bug.so --timeout 250 -- /usr/bin/python3 -m pytest -v");
+    let said = said.has(1, &["test_alone.py::test_sum: no threads", "found by: bug.so test_plugin.py::test_ids_differ"]);
+    let replay = said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command");
+    sandbox.shell(&format!("PLUGIN=./bug.so {replay}")).has(1, &["the same failure as recorded"]);
+}

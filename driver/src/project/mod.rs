@@ -19,4 +19,4 @@ pub(crate) mod unrepaired;
 pub(crate) mod witnesses;
 
 pub(crate) use folder::{Project, parse_plan, plan_in, plan_text, read_plan};
-mod mutexes;
+pub(crate) mod mutexes;

@@ -1,7 +1,8 @@
 //! The entries `[[mutex]]` of `atomfix.toml`, which extend the table of libraries' mutexes.
 
 use model::external::SyncOp;
-use model::external::mutexes::added;
+use model::external::mutexes::{added, find};
+use model::program::{Call, Callee, NodeKind, Program};
 use serde::Deserialize;
 
 #[derive(Deserialize)]
@@ -37,4 +38,21 @@ impl Mutex {
         rows.iter().for_each(|(name, op)| added::add(name, *op, self.recursive));
         Ok(())
     }
+}
+
+/// The added functions that none of these programs defines or calls. A program is read only while some are left.
+pub(crate) fn unmatched(mut programs: impl Iterator<Item = Program>) -> Vec<String> {
+    let mut left = Vec::from_iter(added::text().split(';').filter_map(|entry| Some(entry.split_once(' ')?.0.to_owned())));
+    while !left.is_empty()
+        && let Some(Program { functions, .. }) = programs.next()
+    {
+        let called = functions.iter().flat_map(|function| &function.nodes).filter_map(|node| match &node.kind {
+            NodeKind::Call(Call { callee: Callee::Direct(name), .. }) => Some(name),
+            _ => None,
+        });
+        for row in called.chain(functions.iter().map(|function| &function.name)).filter_map(|name| find(name)) {
+            left.retain(|name| name != row.external.name);
+        }
+    }
+    left
 }

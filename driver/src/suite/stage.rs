@@ -27,7 +27,7 @@ use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE};
 use crate::build::gated::Subject;
 use crate::check::budget::{Part, with_overtime};
 use crate::coverage::Meter;
-use crate::project::Project;
+use crate::project::{Project, mutexes};
 
 /// A run that gets less time may be over before its process has started.
 const LEAST_SEARCH: Duration = Duration::from_millis(200);
@@ -49,6 +49,10 @@ pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome))
     let (mut cases, subjects) = find(options, commands, observer)?;
     exclude(options, &mut cases, observer);
     let ((programs, meter), mut prepared) = (build(options, &cases, subjects, observer), Prepared::default());
+    let code = programs.values().flatten().filter_map(|program| program.subject.extracted(&|_| ()).ok());
+    for name in mutexes::unmatched(code).into_iter().filter(|_| !(options.stop)()) {
+        observer(Event::Warning(&format!("atomfix.toml: [[mutex]] names {name}, which no test program defines or calls")));
+    }
     for case in cases.iter().filter(|case| case.excluded.is_none() && !options.is_job()) {
         prepared.prepare(case, &helpers, options.stop);
     }
@@ -218,6 +222,7 @@ fn find(options: &Options, commands: Vec<Case>, observer: Observer<'_>) -> Resul
             (command.excluded.is_none() && !(options.stop)()).then(|| &*subjects.entry(command.program.clone()).or_insert_with(open));
         match subject {
             Some(Ok((_, Some(framework)))) => cases.extend(framework.split(command, options.stop)),
+            Some(Ok((subject, _))) if subject.own().is_library() => cases.extend(discovery::pytest::split(command, options.stop)),
             _ => cases.push(command),
         }
     }

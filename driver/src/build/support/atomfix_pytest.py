@@ -20,6 +20,11 @@ def pytest_configure(config: pytest.Config) -> None:
     config.option.tbstyle = "native"
 
 
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    if only := os.environ.get("ATOMFIX_PYTEST_ONLY"):
+        items[:] = [item for item in items if item.nodeid == only]
+
+
 def pytest_collection_finish(session: pytest.Session) -> None:
     _last.extend(item.nodeid for item in session.items[-1:] if not session.testsfailed)
 

@@ -6,6 +6,7 @@ mod ctest;
 mod frameworks;
 mod meson;
 mod neighbors;
+pub(super) mod pytest;
 mod systems;
 
 pub(crate) use case::{Case, LISTING};

@@ -139,3 +139,17 @@ fn only_a_mutex_that_no_lock_can_reach_is_called_directly() {
 fn a_direct_call_gets_past_the_interposer_for_libraries() {
     calls_only_mutexes_out_of_reach_directly("-DOPENS", "<__atomfix_next_pthread_mutex_lock>");
 }
+
+#[test]
+fn a_function_whose_recursion_becomes_a_loop_is_hardened() {
+    let program = "#include <pthread.h>
+struct __attribute__((packed)) { char tag; long count; } totals;
+__attribute__((noinline)) int walk(int depth) { totals.count++; if (depth < 1) return depth; walk(depth - 1); return 1; }
+static void *work(void *p) { walk(0); return p; }
+int main(int count, char **words) { pthread_t t; pthread_create(&t, 0, work, 0), work(0), pthread_join(t, 0); return walk(count) != 1; }
+";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", program, &["-O2"]);
+    let script = "atomfix profile ./app --seed 1 --runs 5 --no-experiments; atomfix harden ./app -o hard; ./hard; nm hard";
+    sandbox.shell(script).has(0, &["walk.locked"]);
+}

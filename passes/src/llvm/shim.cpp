@@ -363,8 +363,9 @@ LLVMValueRef atomfix_divert(LLVMValueRef before, LLVMValueRef condition, LLVMVal
   CallInst *call = builder.CreateCall(unwrap<Function>(copy), SmallVector<Value *>(make_pointer_range(f->args())));
   call->setCallingConv(f->getCallingConv());
   call->setAttributes(f->getAttributes().removeFnAttributes(f->getContext()));
+  // Not `musttail`: if recursion later becomes a loop, a select follows the call, and the back end aborts.
   if (none_of(f->args(), [](Argument &one) { return one.hasPassPointeeByValueCopyAttr(); }))
-    call->setTailCallKind(CallInst::TCK_MustTail);
+    call->setTailCallKind(CallInst::TCK_Tail);
   call->getType()->isVoidTy() ? builder.CreateRetVoid() : builder.CreateRet(call);
   end->eraseFromParent();
   return wrap(call);

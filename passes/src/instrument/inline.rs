@@ -1,10 +1,11 @@
-//! Calls of recording hooks become calls of the short ways in `inline.ll`, which the compiler then puts in their place: while recording
-//! pauses, a hook is a comparison, not a call, and the registers of hot loops stay what they are.
+//! Calls of recording hooks become calls of the short ways in `inline.ll`, which the compiler puts in their place in loops that call
+//! nothing else: while recording pauses, a hook is then a comparison, and the loop keeps its registers. To inline all of them would
+//! make compiling four times as slow.
 //!
 //! Each place gets a word of its own, the pause in which it was last found to be nothing new (`runtime-rt/record`, `pace`). Modules
 //! without this step call the hooks themselves, which do the same more slowly.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use model::abi;
 
@@ -62,11 +63,16 @@ fn replace<'m>(module: Module<'m>, function: Function<'m>, calls: &[Instruction<
         return;
     }
     let builder = Builder::new(module, function);
+    let calls_out = |one: &Instruction<'m>| {
+        one.is_call() && !ways.contains_key(&one.called()) && !one.called().as_function().is_some_and(Function::is_intrinsic)
+    };
+    let tight: HashSet<_> = function.natural_loops().into_iter().filter(|all| !all.iter().any(calls_out)).flatten().collect();
     for &call in calls {
         let mut arguments = call.arguments();
         arguments.push(module.private_word());
         builder.before(call);
         let short = builder.call(ways[&call.called()], &arguments);
+        short.as_instruction().filter(|_| !tight.contains(&call)).into_iter().for_each(|short| short.forbid_inlining(module));
         call.give_way_to(short);
     }
 }

@@ -108,6 +108,11 @@ impl<'m> Instruction<'m> {
         llvm!(core::LLVMAddCallSiteAttribute(self.raw, LLVMAttributeFunctionIndex, made));
     }
 
+    pub(crate) fn forbid_inlining(self, module: Module<'_>) {
+        let made = llvm!(core::LLVMCreateEnumAttribute(module.context, kind("noinline"), 0));
+        llvm!(core::LLVMAddCallSiteAttribute(self.raw, LLVMAttributeFunctionIndex, made));
+    }
+
     /// Takes back what the front end promised about a call.
     pub(crate) fn strip_promises(self) {
         for promise in PROMISES {

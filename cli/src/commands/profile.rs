@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use driver::profile::Options;
 use driver::{Event, Failure, Observer};
@@ -56,7 +56,7 @@ pub(crate) struct Arguments {
     /// Do not explore the program afterwards. By default forced interleavings show which pairs need a repair, in many more runs
     #[arg(help_heading = "Runs", long)]
     no_experiments: bool,
-    /// Explore the processes that a command has started for this long, and overlap the tests' calls for as long again, not counting builds and repairs
+    /// Explore the processes that a command has started for this long, and overlap the tests' calls for the rest of twice that time, not counting builds and repairs
     #[arg(help_heading = "Runs", long, value_name = "SECONDS", default_value = "30", value_parser = options::seconds, conflicts_with = "no_experiments")]
     explore: Duration,
     /// Record for `harden --paper`: passing runs only, by address, with correlated sets
@@ -101,9 +101,11 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         let (profiled, forced) = driver::profile::profile_and_force(&options, observer)?;
         let observer = &|event: Event<'_>| Some(event).filter(is_shown).map_or((), observer);
         let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
+        let begin = Instant::now();
         let recorded = driver::fix::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
-        let overlapped =
-            or_warn(driver::fix::overlap_calls(&options, &profiled, arguments.explore, interruption::requested, observer), observer);
+        // Tests with one thread leave all that time.
+        let time = arguments.explore.saturating_add(arguments.explore.saturating_sub(begin.elapsed()));
+        let overlapped = or_warn(driver::fix::overlap_calls(&options, &profiled, time, interruption::requested, observer), observer);
         Ok((profiled, Done { overlapped, experiments: or_warn(experiments, observer), forced, recorded: or_warn(recorded, observer) }))
     })
     .map_err(interruption::explain)?;

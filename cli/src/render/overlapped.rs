@@ -30,6 +30,9 @@ pub(super) fn show(done: &Overlapped, detail: Detail) {
     for (why, tests) in &done.skipped {
         println!("{}", plain(&format!("  skipped {}, such as {}: {why}", counted(tests.len(), "test"), tests[0])));
     }
+    if done.counts.undecided > 0 {
+        println!("  help: an undecided pair may hide a bug; raise --explore, or profile fewer tests at a time");
+    }
     if !done.not_allowed.is_empty() {
         let (names, rest) = done.not_allowed.split_at(done.not_allowed.len().min(detail.room(SHOWN)));
         let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };

@@ -69,7 +69,9 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, done: &Done, detail: 
     println!("{}", summary(&tally.observations, program, detail));
     match &done.overlapped {
         _ if options.paper => println!("{}", correlated(profiled.steps, &tally.watched)),
-        Some(overlapped) if tally.conflicting.is_empty() && overlapped.counts.pairs > 0 => println!("no test runs this code concurrently"),
+        Some(overlapped) if tally.conflicting.is_empty() && overlapped.counts.pairs + overlapped.counts.undecided > 0 => {
+            println!("no test runs this code concurrently")
+        }
         _ => println!("{}", adequacy(tally)),
     }
     for library in &profiled.libraries {

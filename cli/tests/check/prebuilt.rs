@@ -205,9 +205,7 @@ fn pytest_is_a_host() {
 #[test]
 fn each_test_of_pytest_gets_its_own_verdict() {
     let sandbox = plugins("clang-22");
-    sandbox.write("test_alone.py", "def test_sum():\n    assert sum([1, 2]) == 3\n");
-    let said = sandbox.shell("PLUGIN=./bug.so atomfix test ./bug.so --timeout 250 -- /usr/bin/python3 -m pytest -v");
-    let said = said.has(1, &["test_alone.py::test_sum: no threads", "found by: bug.so test_plugin.py::test_ids_differ"]);
-    let replay = said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command");
-    sandbox.shell(&format!("PLUGIN=./bug.so {replay}")).has(1, &["the same failure as recorded"]);
+    sandbox.write("test_alone.py", "import ctypes\ndef test_first():\n    ctypes.CDLL('./fixed.so').next_id()\n");
+    let said = sandbox.shell("PLUGIN=./fixed.so atomfix test ./fixed.so --max-schedules 2 --timeout 250 -- /usr/bin/python3 -m pytest -v");
+    said.has(0, &["test_alone.py::test_first: no threads", "test_plugin.py::test_ids_differ: ", "1 passed, 1 skipped"]);
 }

@@ -17,6 +17,7 @@ use crate::build::witnessed::{located, program_name};
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
 use crate::infer;
+use crate::overlap::evidence::covered::Covered;
 use crate::overlap::evidence::parties::entries;
 use crate::overlap::stage::Findings;
 use crate::overlap::trial::{Bench, Searched, Shown};
@@ -53,11 +54,16 @@ impl Finding {
 
 /// `profiled` is the project that has the test's profile.
 pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<Finding>, Failure> {
-    let (bench, mut done, mut open) = (&Bench { end: None, ..findings.bench.clone() }, Vec::new(), Vec::new());
+    let (bench, mut done, mut open) = (&Bench { end: None, ..findings.bench.clone() }, Vec::new(), Vec::<(usize, StoredWitness)>::new());
     let (sources, mut fallbacks) = (Sources::of(&bench.subject, &|_| ()), Vec::new());
+    let stored = profiled.witnesses()?;
     for (witness, shown) in &findings.found {
         let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
         let mut own = entries(findings.code, findings.survey, findings.candidates, (&shown.question.pair, &shown.controls));
+        let mut earlier = open.iter().map(|(_, entry)| entry).chain(&stored);
+        if let Some(same) = earlier.find(|entry| Covered::by(entry).may_repair(&shown.controls)) {
+            own.insert(0, vec![StoredWitness { test: own[0][0].test, ..same.clone() }]);
+        }
         for entry in own.iter_mut().flatten() {
             entry.test_program = entry.test.map(|_| program_name(bench.subject.own()));
             (entry.functions, entry.failure) = (witness.calls.clone().map(|call| call.function), finding.title());
@@ -83,7 +89,7 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
             let libraries = parts.iter().map(|part| &part.project).filter(|own| own.profile_path().is_file());
             for project in libraries.chain([profiled]) {
                 project.change_witnesses(|known| {
-                    known.retain(|old| open.iter().all(|(_, new)| old.parties != new.parties));
+                    known.retain(|old| open.iter().all(|(_, new)| (&old.parties, &old.functions) != (&new.parties, &new.functions)));
                     known.extend(open.iter().map(|(_, entry)| entry.clone()));
                 })?;
             }

@@ -12,7 +12,7 @@ use super::evidence::code::{Callers, Code};
 use super::evidence::contract::Contract;
 use super::evidence::survey::Survey;
 use super::surveyed::{Processes, Split, Surveyed, Test};
-use super::trial::{Answer, Bench, Shown, Unknown};
+use super::trial::{Answer, Bench, LONG_CALL, Shown, Unknown};
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
 use crate::base::wording::counted;
@@ -94,7 +94,7 @@ impl Session {
     }
 
     /// Builds a test, and overlaps its calls for this time. `conclude` gets the result of its first process, and of each that this forks.
-    /// Returns what was tried, and the time without builds and conclusions.
+    /// Returns what was tried, and the time without builds, analyses and conclusions.
     pub(crate) fn explore(
         &mut self,
         (test, split): (&Test, Split<'_>),
@@ -114,11 +114,16 @@ impl Session {
                     continue;
                 }
             };
+            let choosing = Instant::now();
             let candidates = &candidates(code, survey, promises, self.callers);
+            let ordered = self.ordered(code, candidates);
+            // The analysis of a large library would leave its pairs no time.
+            let analysis = choosing.elapsed();
+            let bench = &Bench { end: bench.end.and_then(|end| end.checked_add(analysis)), ..bench.clone() };
             let counts = Counts { calls: survey.calls.len(), ..Counts::default() };
             let mut findings = Findings { bench, code, survey, candidates, found: Vec::new(), counts };
-            self.try_pairs(&mut findings, test.jobs);
-            spent += begin.elapsed();
+            self.try_pairs(&mut findings, ordered, test.jobs);
+            spent += begin.elapsed().saturating_sub(analysis);
             all.add(findings.counts);
             conclude(&findings)?;
         }
@@ -126,21 +131,29 @@ impl Session {
         obstacle.filter(|_| all.calls == 0).map_or(Ok((all, spent)), Err)
     }
 
-    fn try_pairs(&mut self, findings: &mut Findings<'_>, jobs: usize) {
-        let &mut Findings { bench, code, survey, candidates, ref mut found, ref mut counts, .. } = findings;
-        let key = |&(function, site): &(FunctionId, SiteKey), contract| {
-            (code.program.function(function).key, site, contract == Contract::Unknown)
-        };
-        let unknown = self.unknown;
-        let (mut left_out, mut pending): (Vec<_>, Vec<_>) =
-            candidates.iter().partition(|own| own.contract == Contract::Unknown && unknown == Unknown::Counted && !own.is_first_use_only);
+    /// The pairs to run, the first first, and those that are only counted.
+    fn ordered<'s>(&self, code: &Code, candidates: &'s [Candidate<'s>]) -> [Vec<&'s Candidate<'s>>; 2] {
+        let (left_out, mut pending): (Vec<_>, Vec<_>) = candidates
+            .iter()
+            .partition(|own| own.contract == Contract::Unknown && self.unknown == Unknown::Counted && !own.is_first_use_only);
         let has_many = pending.len() > FEW_PAIRS;
         let is_lead = |own: &Candidate<'_>| has_many && own.suspects.iter().any(|&(function, site)| code.is_suspect(function, site));
         let mut earlier = self.clean.clone();
         pending.sort_by_cached_key(|own| {
             let alike = *earlier.entry(own.signature).and_modify(|count| *count += 1).or_insert(1);
-            (own.contract == Contract::Unknown && !own.is_first_use_only, alike + own.turn, !is_lead(own))
+            // One pair of long calls takes the time of many short ones, so each doubling puts it off by a round.
+            let length = (1 + own.calls.iter().map(|call| call.did.accesses.len()).sum::<usize>() / LONG_CALL).ilog2() as usize;
+            (own.contract == Contract::Unknown && !own.is_first_use_only, alike + own.turn + length, !is_lead(own))
         });
+        [pending, left_out]
+    }
+
+    fn try_pairs(&mut self, findings: &mut Findings<'_>, [mut pending, mut left_out]: [Vec<&Candidate<'_>>; 2], jobs: usize) {
+        let &mut Findings { bench, code, survey, ref mut found, ref mut counts, .. } = findings;
+        let key = |&(function, site): &(FunctionId, SiteKey), contract| {
+            (code.program.function(function).key, site, contract == Contract::Unknown)
+        };
+        let unknown = self.unknown;
         while !pending.is_empty() && !(self.stop)() && bench.end.is_none_or(|end| Instant::now() < end) {
             pending.retain(|own| !own.suspects.iter().all(|suspect| self.witnessed.contains(&key(suspect, own.contract))));
             counts.similar += pending.extract_if(.., |own| self.clean.get(&own.signature) >= Some(&MOST_TRIES)).count();

@@ -134,7 +134,6 @@ impl Test {
         let is_cut = run.is_cut || explored.timed_out || !explored.found.failures.is_empty();
         let setup =
             Setup { threads: explored.threads + 1, ..bench.setup.clone().under(explored.habits()).cut_at(explored.steps + SERIAL_STEPS) };
-        // Only a fork spares the race detector the way to the pair.
         let forks = run.is_cut || !is_restored(&explored);
         let bench = Bench { setup, limits: of_pair, end: begin.checked_add(time), forks, ..bench };
         Ok(Surveyed {

@@ -21,7 +21,7 @@ use super::evidence::code::Code;
 use super::evidence::contract::{self, Contract};
 use super::evidence::first_use::FirstUse;
 use super::evidence::footprint::Call;
-use super::evidence::meeting::{Meeting, harmful};
+use super::evidence::meeting::{Meeting, harmful, have_racing_callbacks};
 use super::evidence::survey::Survey;
 use super::evidence::trace::Run;
 use crate::base::error::Failure;
@@ -34,7 +34,7 @@ const LATER_CALLS: u32 = 64;
 /// An interleaving may take twice the steps of both serial orders, and so many more.
 const SPARE_STEPS: u64 = 50_000;
 /// A call with more conflicting accesses is long.
-const LONG_CALL: usize = 500;
+pub(super) const LONG_CALL: usize = 500;
 /// The searches of one pair, until one is exhaustive: by rising number of preemptions, and then at random for calls too long for that.
 const SEARCHES: [(Name, u64); 2] = [(Name::DepthFirst, 120), (Name::Pct { depth: 3 }, 80)];
 /// Where a race is expected, a failure would only be the clearer witness. So each of these gets no more time.
@@ -186,19 +186,23 @@ impl Bench {
         }
         // The test's own checks may reject the extra call. It runs only as far as it does in both serial orders.
         let later = outcomes[0].len().min(outcomes[1].len()) - 1;
+        // Both calls may get as far as the first of each order, as when both miss a cache. A mock that counts would reject that.
         let compares = candidate.compares_results
+            && !have_racing_callbacks([&controls[0][0], &controls[1][1]])
             && !orders.iter().flat_map(|meeting| &meeting.0).any(|side| side.call.did.sees_threads || side.is_stepwise());
         let pair = match u32::try_from(later) {
             Ok(calls) if compares => Pair { later: calls, outcomes: outcomes.iter().map(|all| all[later]).collect(), ..pair },
             _ => Pair { later: 0, ..pair },
         };
-        let is_races_only = candidate.is_static_only || orders.iter().any(Meeting::has_racing_callbacks);
+        let is_races_only = candidate.is_static_only || controls.iter().any(|calls| have_racing_callbacks(calls.each_ref()));
         let accesses = orders.iter().flat_map(|meeting| &meeting.0).flat_map(|side| side.accesses());
         let writers = accesses.filter(|access| access.writes).map(|access| access.site).collect();
         let is_long = orders.iter().flat_map(|meeting| &meeting.0).any(|side| side.conflicts.len() > LONG_CALL);
         let mut harmful = harmful(&orders, &survey.constant);
         let is_race_enough = !harmful.is_empty();
         harmful.extend(first_use.iter().flat_map(|own| own.harmful(&orders)));
+        // Only a fork spares the race detector the way to the pair.
+        let pair = Pair { forks: pair.forks || !harmful.is_empty(), ..pair };
         let question = Question { pair, writers, harmful, is_races_only, steps, is_long };
         let is_strict =
             compares == candidate.compares_results && !is_races_only && orders.iter().flat_map(Meeting::unprotected).next().is_none();

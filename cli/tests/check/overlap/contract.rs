@@ -33,3 +33,13 @@ int next(int **own) {{ return ++**own; }}"
 int main(void) { void *b = make(); use(b), drop(b), next(plain()); }";
     written(&library, test).shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
 }
+
+#[test]
+fn a_mutex_for_one_part_of_an_object_says_nothing_about_the_rest() {
+    let library =
+        "struct context { pthread_mutex_t m; int strings, depth, modules; }; void *make(void) { return calloc(1, sizeof(struct context)); }
+void intern(struct context *c) { pthread_mutex_lock(&c->m), c->strings++, pthread_mutex_unlock(&c->m); }
+void enter(struct context *c) { c->depth++; } void parse(struct context *c) { enter(c), intern(c), c->modules++; }";
+    let sandbox = written(library, "void *make(void), parse(void *); int main(void) { parse(make()); }");
+    sandbox.shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
+}

@@ -24,3 +24,13 @@ void take(void **block, long *when, long *item) {{ struct timespec now; LOCKED(c
     let test = "void take(void **, long *, long *); int main(void) { void *block; long when, item; take(&block, &when, &item); }";
     written(&library, test).shell(OVERLAP).has(0, &["1 pair overlapped"]);
 }
+
+#[test]
+fn two_calls_may_both_miss_a_cache_though_a_mock_counts_them() {
+    let library = format!(
+        "{LOCKED}\nstatic int kept; int get(int (*fetch)(void)) {{ int n; LOCKED(n = kept); if (!n) n = fetch(), LOCKED(kept = n); return n; }}"
+    );
+    let test = "int get(int (*)(void)); static int fetched; static int fetch(void) { return fetched++, 7; }
+int main(void) { get(fetch); if (fetched != 1) abort(); get(fetch); }";
+    written(&library, test).shell(OVERLAP).has(0, &["overlapped", "0 distinct bugs"]);
+}

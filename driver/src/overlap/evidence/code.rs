@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use inference::decide::Suspect;
 use model::external::SyncOp;
 use model::external::kept::{Kept, kept};
-use model::ids::{FunctionId, NodeId, SiteKey};
+use model::ids::{FunctionId, FunctionKey, NodeId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 
@@ -38,6 +38,8 @@ pub(crate) struct Code {
     sites: HashMap<SiteKey, (FunctionId, NodeId)>,
     /// The accesses to `errno`. The gate has that of every thread at one address.
     pub(super) errno: BTreeSet<SiteKey>,
+    /// Tests of the same code share this analysis.
+    analyzed: Arc<OnceLock<Vec<Suspect>>>,
     suspects: OnceLock<BTreeMap<FunctionId, Vec<Suspect>>>,
 }
 
@@ -47,8 +49,12 @@ pub(crate) struct LastCode(Option<(PathBuf, Result<Code, Failure>)>);
 
 impl LastCode {
     pub(crate) fn of(&mut self, subject: &Subject) -> Result<&Code, Failure> {
-        self.0.take_if(|(path, _)| *path != subject.program);
-        self.0.get_or_insert_with(|| (subject.program.clone(), Code::of(subject))).1.as_ref().map_err(Clone::clone)
+        let last = self.0.take_if(|(path, _)| *path != subject.program).and_then(|(_, code)| code.ok());
+        let inheriting = |code: Code| match last {
+            Some(last) if last.tested().eq(code.tested()) => Code { analyzed: last.analyzed, ..code },
+            _ => code,
+        };
+        self.0.get_or_insert_with(|| (subject.program.clone(), Code::of(subject).map(inheriting))).1.as_ref().map_err(Clone::clone)
     }
 }
 
@@ -73,9 +79,15 @@ impl Code {
             boundary: Boundary::of(&program, &Objects::of(&subject.linked, &subject.project.cache())?),
             sites: program.sites().into_iter().collect(),
             errno: program.functions.iter().flat_map(uses_of_errno).collect(),
+            analyzed: Arc::default(),
             suspects: OnceLock::new(),
             program,
         })
+    }
+
+    fn tested(&self) -> impl Iterator<Item = FunctionKey> {
+        let all = self.program.functions.iter().zip(&self.boundary.roles);
+        all.filter(|(function, role)| role.is_tested() && !is_installed(function)).map(|(function, _)| function.key)
     }
 
     pub(crate) fn function(&self, site: SiteKey) -> Option<FunctionId> {
@@ -134,9 +146,9 @@ impl Code {
     fn suspects(&self) -> &BTreeMap<FunctionId, Vec<Suspect>> {
         self.suspects.get_or_init(|| {
             let mut found = BTreeMap::<_, Vec<_>>::new();
-            for suspect in inference::decide::suspects(&self.program, readable) {
+            for suspect in self.analyzed.get_or_init(|| inference::decide::suspects(&self.program, readable)) {
                 if let Some(function) = suspect.sites.first().and_then(|&site| self.function(site)) {
-                    found.entry(function).or_default().push(suspect);
+                    found.entry(function).or_default().push(suspect.clone());
                 }
             }
             found

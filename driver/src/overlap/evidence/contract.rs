@@ -66,6 +66,7 @@ pub(crate) fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2],
         && !meeting.0.iter().any(leaves_locking)
         && !meeting.0.iter().zip([at, repeated]).any(|(side, call)| precedes_publication(survey, at, call, side))
         && is_for_callers
+        && !is_mostly_unlocked(code, survey, at, meeting)
         && racing.iter().all(|access| is_guarded(access) || is_hidden(access) || (has_guarded && !is_exposed(access)))
     {
         return Contract::Locked;
@@ -95,6 +96,21 @@ pub(crate) fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2],
     let objects = BTreeSet::from_iter(lacking.iter().filter_map(|access| Some(object(access)?.range.address)));
     let is_of_these = |access: &&Access| object(access).is_none_or(|own| !own.is_exposed || objects.contains(&own.range.address));
     if !lacking.is_empty() && racing.iter().all(is_of_these) { Contract::Locked } else { Contract::Unknown }
+}
+
+/// Whether more functions write data that is never locked, than use data that is. The mutex is then for one part of a large object,
+/// such as the pool of strings in a parser's context.
+fn is_mostly_unlocked(code: &Code, survey: &Survey, at: &Call, meeting: &Meeting<'_>) -> bool {
+    let (mut guarded, mut others) = (BTreeSet::new(), BTreeSet::new());
+    for access in meeting.0.iter().flat_map(Side::accesses).filter(|own| !own.is_in_test && !own.is_atomic) {
+        let Some(function) = code.function(access.place.site) else { continue };
+        if !access.held.is_empty() || survey.called_locked.contains(&function) || survey.is_guarded(access.range, at.began) {
+            guarded.insert(function);
+        } else if access.writes && !survey.is_hidden(at, access) {
+            others.insert(function);
+        }
+    }
+    others.len() > guarded.len().max(1)
 }
 
 /// Whether a call works without a lock on objects that come under a mutex only later, as on options that the test then hands over.

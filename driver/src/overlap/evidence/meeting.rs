@@ -100,15 +100,6 @@ impl<'c> Meeting<'c> {
         self.0.iter().flat_map(Side::unprotected)
     }
 
-    /// Whether the test's callbacks race with each other.
-    pub(crate) fn has_racing_callbacks(&self) -> bool {
-        let [mut one, other] = self.0.each_ref().map(|side| side.call.classes.iter().filter(|class| class.sample.is_in_test));
-        let race = |own: &Class, theirs: &Class| {
-            (own.sample.writes || theirs.sample.writes) && is_unprotected(&own.sample, &theirs.sample) && own.memory.meets(&theirs.memory)
-        };
-        one.any(|own| other.clone().any(|theirs| race(own, theirs)))
-    }
-
     /// Whether one of the calls has allocated or freed this memory.
     pub(crate) fn is_transient(&self, range: Range) -> bool {
         self.0.iter().any(|side| side.call.transient.overlaps(range))
@@ -162,6 +153,15 @@ impl<'c> Side<'c> {
 fn meets(access: &Access, other: &Call) -> Option<bool> {
     let rivals = other.classes.iter().filter(|class| can_conflict(access, &class.sample) && class.memory.overlaps(access.range));
     rivals.map(|class| is_unprotected(access, &class.sample)).max()
+}
+
+/// Whether the test's callbacks within two calls race with each other.
+pub(crate) fn have_racing_callbacks(calls: [&Call; 2]) -> bool {
+    let [mut one, other] = calls.map(|call| call.classes.iter().filter(|class| class.sample.is_in_test));
+    let race = |own: &Class, theirs: &Class| {
+        (own.sample.writes || theirs.sample.writes) && is_unprotected(&own.sample, &theirs.sample) && own.memory.meets(&theirs.memory)
+    };
+    one.any(|own| other.clone().any(|theirs| race(own, theirs)))
 }
 
 /// A quick test that most pairs of calls fail.

@@ -3,6 +3,7 @@
 pub(crate) mod candidates;
 pub(crate) mod code;
 pub(crate) mod contract;
+pub(crate) mod covered;
 pub(crate) mod first_use;
 pub(crate) mod footprint;
 pub(crate) mod meeting;

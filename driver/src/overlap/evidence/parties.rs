@@ -8,6 +8,7 @@ use model::overlap::Pair;
 use super::candidates::Candidate;
 use super::code::Code;
 use super::contract::Contract;
+use super::covered::Covered;
 use super::footprint::{Access, Call, Hold, Place};
 use super::meeting::{Meeting, Side};
 use super::scratch;
@@ -67,9 +68,10 @@ fn entry(
         if is_lazy {
             meeting.0.iter().for_each(|side| add_initializations(&mut entry, side));
         } else {
-            add(&mut entry, code, survey, meeting);
+            add(&mut entry, code, survey, meeting, &|_| true);
         }
     }
+    let (covered, faulty) = (Covered::by(&entry), BTreeSet::from_iter(at_fault.iter().map(|&(function, _)| function)));
     for candidate in candidates.iter().filter(|own| own.contract != Contract::Unknown && !own.suspects.is_disjoint(&at_fault)) {
         let meeting =
             candidate.part_of(survey, Meeting::expected(candidate.calls[0], candidate.calls[1], &candidate.copied)).within(counts);
@@ -80,7 +82,11 @@ fn entry(
         let begins_with_check = |side: &Side<'_>| side.accesses().next().is_some_and(|first| entry.data.contains(&first.place.site));
         if !(meeting.0.iter().any(only_peeks) || (is_lazy && meeting.0.iter().all(begins_with_check))) {
             conflicts.extend(meeting.0.iter().flat_map(Side::accesses));
-            add(&mut entry, code, survey, &meeting);
+            // Nor is it a fault to have several critical sections, or to call the function that is repaired.
+            let takes_part = |side: &Side<'_>| {
+                faulty.contains(&side.call.function) || side.is_locked() || !side.inverted.is_empty() || covered.is_raced_by(&meeting, side)
+            };
+            add(&mut entry, code, survey, &meeting, &takes_part);
         }
     }
     entry.scratch = scratch::variables(code, &survey.inherited, &conflicts).into_iter().flatten().collect();
@@ -105,7 +111,7 @@ fn entry(
     entry
 }
 
-fn add(entry: &mut StoredWitness, code: &Code, survey: &Survey, meeting: &Meeting<'_>) {
+fn add(entry: &mut StoredWitness, code: &Code, survey: &Survey, meeting: &Meeting<'_>, takes_part: &dyn Fn(&Side<'_>) -> bool) {
     let is_static = |address| survey.memory.is_static(address);
     // The mutex of one object does not guard static data. Nor does either of two that the calls hold.
     let is_local_lock = |access: &Access| !access.held.is_empty() && !access.held.iter().any(|hold| is_static(hold.mutex));
@@ -114,7 +120,7 @@ fn add(entry: &mut StoredWitness, code: &Code, survey: &Survey, meeting: &Meetin
         (has_static_race && meeting.0.iter().flat_map(Side::accesses).any(is_local_lock)) || meeting.0.iter().all(Side::is_locked);
     let has_unguarded_static =
         meeting.unprotected().any(|own| is_static(own.range.address) && !survey.statically_guarded.overlaps(own.range));
-    for side in &meeting.0 {
+    for side in meeting.0.iter().filter(|side| takes_part(side)) {
         let at_fault = meeting.suspects().any(|suspect| std::ptr::eq(suspect, side));
         let accesses: Vec<&Access> = side.accesses().collect();
         // A call may use a static buffer or counter many times over. Each use begins with the same access.

@@ -90,7 +90,9 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
         }
         let written = own.iter().flat_map(|&point| context.code.node(point).accesses()).filter(|access| access.rw.writes());
         let global = written.map(|access| &access.place).find(|place| matches!(place, Place::Global { .. } | Place::GlobalElement { .. }));
-        let place = global.filter(|_| locks.is_empty()).or(used.first().map(|uses| uses.place));
+        let is_faulty = |point: Point| repairer.members.get(&(point.0, true)).is_some_and(|member| !member.is_sibling);
+        let faulty = used.iter().find(|uses| uses.points().any(|point| own.contains(&point) && is_faulty(point)));
+        let place = global.filter(|_| locks.is_empty()).or(faulty.or(used.first()).map(|uses| uses.place));
         let subject = place.map_or_else(|| "shared data".to_owned(), |place| source_name(&context.code, place));
         let title = Some(format!("{subject}, which overlapped calls damage"));
         let made = may_use_mutex.then(|| repairer.by_mutex(&used)).flatten().unwrap_or_else(|| vec![repairer.by_type()]);

@@ -45,7 +45,9 @@ fn a_long_call_that_only_calls_the_faulty_function_gets_no_lock() {
     let library = "static pthread_mutex_t m; static volatile int wanted, found;
 int find(int key) { wanted = key; pthread_mutex_lock(&m); int is = wanted == key; found++; pthread_mutex_unlock(&m); return is; }
 int parse(void) { return find(1) + find(2); }";
-    let sandbox = written(library, "int find(int), parse(void); int main(void) { find(3), parse(); }");
-    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(find): implicated"]);
-    assert!(!said.out.contains("(parse): implicated") && !said.out.contains("not repaired"), "{}", said.out);
+    for calls in ["find(3), parse()", "parse()"] {
+        let sandbox = written(library, &format!("int find(int), parse(void); int main(void) {{ {calls}; }}"));
+        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(find): implicated"]);
+        assert!(!said.out.contains("(parse): implicated") && !said.out.contains("not repaired"), "{}", said.out);
+    }
 }

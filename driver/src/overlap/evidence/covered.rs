@@ -1,6 +1,6 @@
 //! Keeps a repair in the function that has the fault. A long call that races only by calling that function needs no lock of its own.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::SiteKey;
 
@@ -37,6 +37,19 @@ impl Covered {
     fn has(&self, access: &Access) -> bool {
         access.place.outward().any(|place| self.0.contains(&place.site))
     }
+}
+
+/// For each race of a side, the accesses of the innermost function that also has a critical section. `None` if there is no such function.
+pub(super) fn racing_callees<'c>(meeting: &Meeting<'c>, side: &Side<'c>) -> Option<Vec<Vec<&'c Access>>> {
+    let activations = |access: &'c Access| access.place.outward().map(|place| place.activation);
+    let locking = BTreeSet::from_iter(side.accesses().filter(|own| !own.held.is_empty()).flat_map(activations));
+    let mut callees = BTreeMap::new();
+    for access in unlocked(side).filter(|own| !meeting.is_transient(own.range)) {
+        let place = access.place.outward().find(|place| locking.contains(&place.activation))?;
+        callees.entry(place.site).or_insert(place.activation);
+    }
+    let within = |callee| Vec::from_iter(side.accesses().filter(|&own| activations(own).any(|one| one == callee)));
+    Some(BTreeSet::from_iter(callees.into_values()).into_iter().map(within).collect())
 }
 
 fn unlocked<'c>(side: &Side<'c>) -> impl Iterator<Item = &'c Access> {

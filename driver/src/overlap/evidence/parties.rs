@@ -8,7 +8,7 @@ use model::overlap::Pair;
 use super::candidates::Candidate;
 use super::code::Code;
 use super::contract::Contract;
-use super::covered::Covered;
+use super::covered::{Covered, racing_callees};
 use super::footprint::{Access, Call, Hold, Place};
 use super::meeting::{Meeting, Side};
 use super::scratch;
@@ -32,43 +32,64 @@ pub(crate) fn entries(
         let orders = orders(counts);
         let writers = orders.each_ref().map(|meeting| meeting.0.each_ref().map(Side::writes));
         let is_lazy = (shown.contract == Contract::HiddenState || shown.is_first_use_only) && writers == [[true, false], [false, true]];
-        let entry = |is_lazy| entry(code, survey, candidates, (shown, &orders, counts), is_lazy);
-        (is_lazy.then(|| entry(true)), entry(false))
+        let entry = |extent| entry(code, survey, candidates, (shown, &orders, counts), extent);
+        let whole = entry(Extent::Calls);
+        let is_inner = || !whole.needs_lock && races_in_callees(&orders);
+        (is_lazy.then_some(Extent::Initializations).or_else(|| is_inner().then_some(Extent::RacingCallees)).map(entry), whole)
     };
     let all = orders(&|_| true);
     let scratch = scratch::memory(code, &survey.inherited, &Vec::from_iter(all.iter().flat_map(|own| &own.0).flat_map(Side::accesses)));
-    let (lazy, whole) = covering(&|_| true);
+    let (narrow, whole) = covering(&|_| true);
     // Scratch variables get copies, and only the other data a lock.
     let divided = scratch.filter(|_| whole.scratch.is_empty()).map(|scratch| {
         let parts = [true, false].map(|is_scratch| covering(&|access| scratch.overlaps(access.range) == is_scratch));
-        Vec::from_iter(parts.into_iter().map(|(lazy, whole)| lazy.unwrap_or(whole)).filter(|entry| entry.faults().next().is_some()))
+        Vec::from_iter(parts.into_iter().map(|(narrow, whole)| narrow.unwrap_or(whole)).filter(|entry| entry.faults().next().is_some()))
     });
     let divided = divided.filter(|entries| entries.iter().any(|entry| !entry.scratch.is_empty()));
     let locked = (!whole.needs_lock).then(|| StoredWitness { needs_lock: true, ..whole.clone() });
-    divided.into_iter().chain(lazy.into_iter().chain([whole]).chain(locked).map(|entry| vec![entry])).collect()
+    divided.into_iter().chain(narrow.into_iter().chain([whole]).chain(locked).map(|entry| vec![entry])).collect()
 }
 
 /// Whether an entry is to cover an access.
 type Counts<'c> = &'c dyn Fn(&Access) -> bool;
 
-/// With `is_lazy`, it covers only the initializations that the first of the calls makes, and not the later uses of their data.
+/// How much of two calls an entry covers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Extent {
+    /// Those that the first call makes, and not the later uses of their data.
+    Initializations,
+    /// The functions that take the mutex too late, or release it too early.
+    RacingCallees,
+    Calls,
+}
+
+/// Whether all races lie in such functions, and these are less than the calls.
+fn races_in_callees(orders: &[Meeting<'_>; 2]) -> bool {
+    let sides = orders.iter().flat_map(|meeting| meeting.0.iter().map(move |side| Some((side, racing_callees(meeting, side)?))));
+    let Some(sides) = sides.collect::<Option<Vec<_>>>() else { return false };
+    let is_less =
+        |(side, callees): &(&Side<'_>, Vec<Vec<&Access>>)| !side.is_locked() && callees.iter().all(|own| own.len() < side.conflicts.len());
+    sides.iter().any(|(_, callees)| !callees.is_empty()) && sides.iter().any(is_less)
+}
+
 fn entry(
     code: &Code,
     survey: &Survey,
     candidates: &[Candidate<'_>],
     (shown, orders, counts): (&Candidate<'_>, &[Meeting<'_>; 2], Counts<'_>),
-    is_lazy: bool,
+    extent: Extent,
 ) -> StoredWitness {
+    let is_lazy = extent == Extent::Initializations;
     let (test, is_first_use) = ((!shown.is_for_program).then_some(shown.pair.at.site), is_lazy || shown.is_first_use_only);
     let mut entry = StoredWitness { test, is_first_use, ..StoredWitness::default() };
     let (mut at_fault, mut conflicts) = (BTreeSet::new(), Vec::new());
     for meeting in orders.iter().filter(|meeting| meeting.can_interleave()) {
         at_fault.extend(meeting.suspects().flat_map(|side| side.accesses().map(|access| (side.call.function, access.place.site))));
         conflicts.extend(meeting.0.iter().flat_map(Side::accesses));
-        if is_lazy {
-            meeting.0.iter().for_each(|side| add_initializations(&mut entry, side));
-        } else {
-            add(&mut entry, code, survey, meeting, &|_| true);
+        match extent {
+            Extent::Initializations => meeting.0.iter().for_each(|side| add_initializations(&mut entry, side)),
+            Extent::RacingCallees => meeting.0.iter().for_each(|side| add_racing_callees(&mut entry, meeting, side)),
+            Extent::Calls => add(&mut entry, code, survey, meeting, &|_| true),
         }
     }
     let (covered, faulty) = (Covered::by(&entry), BTreeSet::from_iter(at_fault.iter().map(|&(function, _)| function)));
@@ -84,7 +105,10 @@ fn entry(
             conflicts.extend(meeting.0.iter().flat_map(Side::accesses));
             // Nor is it a fault to have several critical sections, or to call the function that is repaired.
             let takes_part = |side: &Side<'_>| {
-                faulty.contains(&side.call.function) || side.is_locked() || !side.inverted.is_empty() || covered.is_raced_by(&meeting, side)
+                (extent != Extent::RacingCallees && faulty.contains(&side.call.function))
+                    || side.is_locked()
+                    || !side.inverted.is_empty()
+                    || covered.is_raced_by(&meeting, side)
             };
             add(&mut entry, code, survey, &meeting, &takes_part);
         }
@@ -154,6 +178,16 @@ fn add(entry: &mut StoredWitness, code: &Code, survey: &Survey, meeting: &Meetin
         let acquisitions = Vec::from_iter(side.inverted.iter().filter_map(|hold| hold.place.as_deref()).map(Place::stack));
         entry.needs_lock |= !acquisitions.is_empty();
         add_party(entry, &acquisitions, common_depth(&acquisitions), None, (true, true));
+    }
+}
+
+/// With the side's critical sections, which are not at fault.
+fn add_racing_callees<'c>(entry: &mut StoredWitness, meeting: &Meeting<'c>, side: &Side<'c>) {
+    let (callees, locked) = (racing_callees(meeting, side), Vec::from_iter(side.accesses().filter(|own| !own.held.is_empty())));
+    let sections = locked.chunk_by(|one, next| one.held[0].since == next.held[0].since).map(|own| (own, false));
+    for (accesses, at_fault) in callees.iter().flatten().map(|own| (&own[..], true)).chain(sections) {
+        let stacks = Vec::from_iter(accesses.iter().map(|own| own.place.stack()));
+        add_party(entry, &stacks, common_depth(&stacks), accesses[0].held.last(), (accesses.iter().any(|own| own.writes), at_fault));
     }
 }
 

@@ -338,7 +338,7 @@ fn only_live_threads_count_and_addresses_do_not_depend_on_their_number() {
 fn a_stress_test_is_sampled_to_its_end_and_replayed_by_its_seed() {
     let sandbox = built("stress.c", &["-w"]);
     // The schedule without preemption passes, so the verdict does not rest on plain runs, which seldom fail on one core.
-    sandbox.shell("atomfix test ./app --timeout 100 -- long-loses").has(1, &["FAIL", "app: assert at stress.c:34\n", "beats == 2200000"]);
+    sandbox.shell("atomfix test ./app --timeout 100 -- long-loses").has(1, &["FAIL", "app: assert at stress.c:38\n", "beats == 2200000"]);
     sandbox.shell("grep ' seed=' app.atomfix/tests/*/*.schedule; atomfix replay app.atomfix/tests/*/*.schedule").has(1, &["reproduced"]);
 }
 

@@ -1,20 +1,23 @@
 // Long tests, and one whose addresses matter, chosen by the first argument. Those with `loses` in their name have a lost update.
 #include <assert.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 static atomic_int total, beats, slots[61];
 static _Thread_local int calls;
 static int loses;
+static sem_t ticks;
 static void *add(void *unused) {
   assert(!calls++);
   if (loses) total = total + 1;
   else total++;
   return unused;
 }
+// Sampling skips no call on a semaphore, so each schedule is too long to store.
 static void *beat(void *unused) {
-  for (int i = 0; i < 1100000; i++) beats++;
+  for (int i = 0; i < 1100000; i++) beats++, sem_post(&ticks);
   return unused;
 }
 int main(int argc, char **argv) {
@@ -28,6 +31,7 @@ int main(int argc, char **argv) {
       assert(total == 2 * round);
     }
   } else if (strstr(argv[1], "long")) {
+    sem_init(&ticks, 0, 0);
     pthread_create(t, 0, beat, 0);
     for (int i = 0; i < 1100000; i++) beats = beats + 1;
     pthread_join(*t, 0);

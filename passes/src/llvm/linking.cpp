@@ -11,7 +11,7 @@
 #include "llvm/IR/Module.h"
 #include "llvm/Linker/Linker.h"
 #include "llvm/Support/MemoryBufferRef.h"
-#include "llvm/Transforms/Utils/Cloning.h"
+#include "llvm/Transforms/Utils/ValueMapper.h"
 
 using namespace llvm;
 
@@ -93,7 +93,7 @@ void promote(GlobalValue &value) {
   value.setVisibility(GlobalValue::HiddenVisibility);
 }
 
-/// A module with copies of some definitions, which declares what they use in the order of its first use.
+/// A module with some definitions, which declares what they use in the order of its first use. It takes the bodies out of the whole.
 struct Part final : ValueMaterializer {
   Module module;
   ValueToValueMapTy copies;
@@ -104,7 +104,7 @@ struct Part final : ValueMaterializer {
     module.setTargetTriple(whole.getTargetTriple());
     for (const GlobalValue *definition : definitions)
       copies[definition] = begin(*definition);
-    for (const GlobalValue *definition : definitions)
+    for (GlobalValue *definition : definitions)
       fill(*definition, *cast<GlobalValue>(copies[definition]));
     if (const NamedMDNode *flags = whole.getModuleFlagsMetadata())
       for (const MDNode *flag : flags->operands())
@@ -157,12 +157,14 @@ struct Part final : ValueMaterializer {
     return copy;
   }
 
-  void fill(const GlobalValue &old, GlobalValue &copy) {
-    if (const auto *function = dyn_cast<Function>(&old)) {
-      for (auto [from, to] : zip(function->args(), cast<Function>(copy).args()))
-        copies[&from] = &to;
-      SmallVector<ReturnInst *, 8> returns;
-      CloneFunctionInto(cast<Function>(&copy), function, copies, CloneFunctionChangeType::ClonedModule, returns, "", nullptr, nullptr, this);
+  void fill(GlobalValue &old, GlobalValue &copy) {
+    if (auto *function = dyn_cast<Function>(&old)) {
+      Function &moved = cast<Function>(copy);
+      moved.copyAttributesFrom(function);
+      moved.copyMetadata(function, 0);
+      moved.stealArgumentListFrom(*function);
+      moved.splice(moved.end(), function);
+      RemapFunction(moved, copies, RF_IgnoreMissingLocals, nullptr, this);
     } else if (const auto *variable = dyn_cast<GlobalVariable>(&old)) {
       cast<GlobalVariable>(copy).setInitializer(MapValue(variable->getInitializer(), copies, RF_None, nullptr, this));
     } else {

@@ -80,7 +80,7 @@ impl<'m> Module<'m> {
         outcome(unsafe { atomfix_link(self.raw, inputs.as_ptr(), inputs.len()) })
     }
 
-    /// The bitcode of a module for each compile unit; none if it cannot be divided. What they share gets other names, also in this module.
+    /// The bitcode of a module for each compile unit; none if it cannot be divided. **If there are any, this one has lost its bodies.**
     pub(crate) fn divide(self) -> Vec<Vec<u8>> {
         extern "C" fn take(parts: *mut c_void, bitcode: Text) {
             // SAFETY: it is the vector below, which nothing else uses during the call.

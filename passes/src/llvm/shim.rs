@@ -21,7 +21,8 @@ impl Default for Text {
 impl Text {
     /// A copy; `None` when there is no text.
     pub(super) fn to_text(self) -> Option<String> {
-        self.to_bytes().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+        // The lossy conversion alone is several times as slow, and Rust's symbols are long.
+        Some(String::from_utf8(self.to_bytes()?).unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned()))
     }
 
     /// A copy; `None` when there is nothing.

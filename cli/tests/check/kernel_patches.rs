@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 
 use benchmarks::expect::{self, Verdict};
 
-use crate::check::patches::repaired_whatever_the_names;
+use crate::check::patches::{Patcher, repaired_whatever_the_names};
+use crate::check::proposed::cases;
 use crate::check::sandbox::Sandbox;
 
-fn check(name: &str) {
+fn check(name: &str, patcher: Patcher) {
     let (sandbox, kernel) = (Sandbox::new(), expect::named(&[name.to_owned()]).expect("a well-formed kernel").remove(0));
     let name = format!("{name}.{}", kernel.source.extension().expect("a suffix").display());
     sandbox.write(&name, std::fs::read(&kernel.source).expect("a source"));
-    let patch = repaired_whatever_the_names(&sandbox, &[&name], &kernel.expectation.arguments.check.join(" "));
+    let patch = repaired_whatever_the_names(&sandbox, &[&name], &kernel.expectation.arguments.check.join(" "), patcher);
     assert!(patch.lines().filter(|line| line.starts_with('+') && !line.starts_with("+++")).count() <= 15, "{patch}");
 }
 
@@ -28,48 +29,53 @@ fn a_bug_that_only_hardening_repairs_is_called_not_patched() {
 }
 
 macro_rules! kernels {
-    ($($name:ident,)*) => {
-        $(#[test] fn $name() { check(stringify!($name)); })*
+    (whole { $($name:ident,)* } further { $($further:ident,)* }) => {
+        cases! { check, whole { $($name: stringify!($name),)* } further { $($further: stringify!($further),)* } }
 
         #[test]
         fn every_kernel_that_hardening_repairs_is_tested() {
             let repaired = expect::kernels().expect("kernels").into_iter().filter(|kernel| kernel.expectation.verdict == Verdict::Suppressed);
-            let tested: BTreeSet<String> = [$(stringify!($name)),*].into_iter().chain(UNPATCHED).map(str::to_owned).collect();
+            let listed = [$(stringify!($name),)* $(stringify!($further),)*];
+            let tested: BTreeSet<String> = listed.into_iter().chain(UNPATCHED).map(str::to_owned).collect();
             assert_eq!(tested, repaired.map(|kernel| kernel.name).collect());
         }
     };
 }
 
 kernels! {
-    auth_table,
-    cache_size,
-    cleared_on_input,
-    double_release,
-    dropped_count,
-    event_kind,
-    flag_pair,
-    flag_setters,
-    frame_stamps,
-    freed_behind_lock,
-    freed_in_use,
-    freed_slots,
-    guarded_field,
-    late_bandwidth,
-    log_buffer,
-    log_rotation,
-    lost_update,
-    message_id,
-    packet_text,
-    recycled_node,
-    reset_pointer,
-    resume_file,
-    row_log,
-    shown_query,
-    stopping_driver,
-    tagged_fields,
-    thread_id,
-    twin_counters,
-    two_calls,
-    two_stages,
-    wiped_stats,
+    whole {
+        auth_table,
+        freed_behind_lock,
+        freed_in_use,
+        late_bandwidth,
+        log_rotation,
+        lost_update,
+        thread_id,
+    }
+    further {
+        cache_size,
+        cleared_on_input,
+        double_release,
+        dropped_count,
+        event_kind,
+        flag_pair,
+        flag_setters,
+        frame_stamps,
+        freed_slots,
+        guarded_field,
+        log_buffer,
+        message_id,
+        packet_text,
+        recycled_node,
+        reset_pointer,
+        resume_file,
+        row_log,
+        shown_query,
+        stopping_driver,
+        tagged_fields,
+        twin_counters,
+        two_calls,
+        two_stages,
+        wiped_stats,
+    }
 }

@@ -51,6 +51,7 @@ mod prebuilt;
 mod prediction;
 mod primitives;
 mod projects;
+mod proposed;
 mod races;
 mod random_numbers;
 mod released;

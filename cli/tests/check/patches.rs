@@ -4,8 +4,12 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use crate::check::proposed::cases;
 use crate::check::renaming::Renaming;
 use crate::check::sandbox::{LOST_UPDATE, Sandbox, compiled};
+
+/// Makes a patch, from the arguments that compile a program and those that it runs with.
+pub(super) type Patcher = fn(&Sandbox, &str, &str) -> String;
 
 /// The patch for the failure that `check` finds, which must repair the program.
 #[track_caller]
@@ -22,11 +26,11 @@ pub(super) fn repaired(sandbox: &Sandbox, compile: &str, arguments: &str) -> Str
 ///
 /// `ATOMFIX_BLESS=1` writes those from the program as it is. Otherwise the program gets misleading names first.
 #[track_caller]
-pub(super) fn repaired_whatever_the_names(sandbox: &Sandbox, files: &[&str], arguments: &str) -> String {
+pub(super) fn repaired_whatever_the_names(sandbox: &Sandbox, files: &[&str], arguments: &str, patcher: Patcher) -> String {
     let is_blessing = std::env::var_os("ATOMFIX_BLESS").is_some();
     let renaming = if is_blessing { Renaming::default() } else { Renaming::apply(sandbox, files) };
     let compile = format!("{} {}", if files[0].ends_with(".c") { "cc" } else { "c++" }, files[0]);
-    let patch = renaming.undo(&repaired(sandbox, &compile, arguments));
+    let patch = renaming.undo(&patcher(sandbox, &compile, arguments));
     let (message, diff) = patch.split_at(patch.find("\n--- ").expect("a diff"));
     let essence = format!("{}{diff}", message.lines().next().unwrap_or_default());
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/patches/expected/{}.diff", files[0]));
@@ -124,7 +128,7 @@ int main(void) {\n  pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  stop = 1;
 }
 
 /// Each program of `tests/patches` with the files of its folder. Its lines `// patch: TEXT` are in the patch, and no `// not: TEXT` is.
-fn check_mechanism(name: &str) {
+fn check_mechanism(name: &str, patcher: Patcher) {
     let (sandbox, folder) = (Sandbox::new(), Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/patches")));
     let source = std::fs::read_to_string(folder.join(name)).expect("a program");
     let (notes, code): (Vec<&str>, _) = source.lines().partition(|line| line.starts_with("// patch: ") || line.starts_with("// not: "));
@@ -133,79 +137,75 @@ fn check_mechanism(name: &str) {
     for header in &headers {
         sandbox.write(header, std::fs::read(folder.join(header)).expect("a header"));
     }
-    let patch = repaired_whatever_the_names(&sandbox, &[&[name], &headers[..]].concat(), "");
+    let patch = repaired_whatever_the_names(&sandbox, &[&[name], &headers[..]].concat(), "", patcher);
     assert!(!notes.is_empty());
     for (note, text) in notes.iter().filter_map(|note| note.split_once(": ")) {
         assert_eq!(patch.contains(&text.replace("\\n", "\n")), note == "// patch", "{note}: {text}\n{patch}");
     }
 }
 
-macro_rules! mechanisms {
-    ($($test:ident: $name:literal,)*) => {$(
-        #[test]
-        fn $test() {
-            check_mechanism($name);
-        }
-    )*};
-}
-
-mechanisms! {
-    a_reference_count_in_a_c_header_gets_builtins_that_cpp_can_compile: "reference_count.c",
-    guards_without_a_name_are_all_named: "unnamed_guard.cpp",
-    methods_that_the_test_never_ran_get_the_guard: "siblings.cpp",
-    of_two_mutexes_that_of_the_data_is_held_over_all_its_uses: "two_mutexes.cpp",
-    no_guard_goes_into_a_virtual_function_that_unused_code_calls_under_the_mutex: "virtual_under_lock.cpp",
-    the_lock_goes_into_the_wrapper_as_elsewhere: "wrapper_layer.c",
-    a_gap_between_a_test_and_its_wait_is_closed: "gap_before_wait.c",
-    a_weak_pointer_is_locked_once: "weak_pointer.cpp",
-    a_weak_pointer_is_not_locked_before_the_test_that_makes_it_valid: "guarded_twin.cpp",
-    a_block_from_an_allocator_hook_needs_no_lock: "allocator_hook.c",
-    a_write_under_a_read_lock_gets_the_write_lock: "read_lock.c",
-    a_flag_that_is_tested_and_set_is_exchanged: "test_and_set.c",
-    a_signal_of_c11_for_two_waiters_becomes_a_broadcast: "c11_two_waiters.c",
-    a_wait_is_put_in_a_loop: "stolen_wake_up.c",
-    a_wait_gets_the_predicate_that_its_notifier_establishes: "no_predicate.c",
-    a_missing_notification_is_added: "no_notification.c",
-    all_waiters_are_woken: "one_waiter.c",
-    a_signal_that_the_test_never_ran_is_only_named: "twin_signals.c",
-    a_waiter_that_the_test_never_ran_tests_under_the_mutex_too: "twin_waiters.cpp",
-    a_store_that_the_test_never_ran_is_only_named: "twin_stores.c",
-    a_lost_wake_up_is_mended_while_another_thread_polls: "polled_stop.cpp",
-    a_teardown_moves_behind_the_join_that_needs_a_signal: "teardown_before_stop.c",
-    a_notification_moves_under_the_mutex: "late_notification.c",
-    a_number_is_drawn_under_the_mutex: "drawn_early.c",
-    a_thread_member_is_declared_last: "member_order.cpp",
-    two_mutexes_are_taken_in_one_order: "lock_order.c",
-    two_objects_are_locked_by_address: "transfer.c",
-    a_mutex_is_released_before_the_call_that_deadlocks: "call_under_lock.c",
-    functions_that_share_a_static_buffer_become_reentrant: "static_buffer.c",
-    no_write_comes_under_a_mutex_that_is_held_to_wait_for_it: "spin_under_lock.c",
-    a_counter_under_two_mutexes_becomes_atomic: "split_counter.c",
-    a_section_begins_after_the_initialization_of_its_mutex: "late_init.c",
-    another_caller_of_a_lazy_initializer_gets_the_lock_too: "lazy_siblings.c",
-    an_unlock_through_a_pointer_is_known_from_traces: "lock_table.c",
-    a_mutex_is_named_through_a_member_of_a_nested_class: "nested_notifier.cpp",
-    a_recursive_mutex_is_taken_earlier_though_a_caller_holds_it: "recursive.c",
-    a_new_mutex_is_of_the_projects_class_though_the_test_takes_none: "own_mutex.cpp",
-    a_new_global_stays_in_its_namespace: "first_in_namespace.cpp",
-    an_edit_that_a_later_one_makes_needless_is_dropped: "needless_edit.c",
-    a_lock_repeats_the_test_of_its_pointer: "null_pointer.c",
-    a_lock_stands_under_the_flag_and_the_directive_of_the_others: "optional_lock.c",
-    a_lock_behind_a_pointer_wins_over_a_new_one: "lock_pointer.c",
-    the_mutex_of_the_enclosing_object_wins_over_a_new_one: "owners_mutex.c",
-    branches_and_overloads_that_never_ran_get_the_guard: "other_branches.cpp",
-    an_atomic_update_that_needs_no_lock_gets_none: "lone_update.c",
-    the_message_names_the_field_that_races: "copied_field.c",
-    a_pointer_is_copied_before_the_unlock: "copied_pointer.c",
-    a_flag_is_tested_again_under_the_lock: "tested_early.c",
-    a_return_gets_its_unlock: "missing_unlock.c",
-    a_derived_destructor_stops_the_thread: "derived_teardown.cpp",
-    a_load_moves_below_its_check: "early_load.c",
-    a_cancellation_waits_for_its_callback: "late_callback.cpp",
-    a_cancellation_in_c_waits_for_its_callback: "late_callback.c",
-    a_struct_gets_a_mutex_in_each_object: "struct_member.c",
-    a_twin_function_notifies_under_the_mutex_too: "twin_notifier.c",
-    a_twin_function_widens_its_section_too: "twin_sections.c",
+cases! {
+    check_mechanism,
+    whole {
+        a_reference_count_in_a_c_header_gets_builtins_that_cpp_can_compile: "reference_count.c",
+        guards_without_a_name_are_all_named: "unnamed_guard.cpp",
+        methods_that_the_test_never_ran_get_the_guard: "siblings.cpp",
+        no_guard_goes_into_a_virtual_function_that_unused_code_calls_under_the_mutex: "virtual_under_lock.cpp",
+        the_lock_goes_into_the_wrapper_as_elsewhere: "wrapper_layer.c",
+        a_gap_between_a_test_and_its_wait_is_closed: "gap_before_wait.c",
+        a_weak_pointer_is_locked_once: "weak_pointer.cpp",
+        a_write_under_a_read_lock_gets_the_write_lock: "read_lock.c",
+        a_flag_that_is_tested_and_set_is_exchanged: "test_and_set.c",
+        a_signal_of_c11_for_two_waiters_becomes_a_broadcast: "c11_two_waiters.c",
+        a_wait_is_put_in_a_loop: "stolen_wake_up.c",
+        a_wait_gets_the_predicate_that_its_notifier_establishes: "no_predicate.c",
+        a_missing_notification_is_added: "no_notification.c",
+        a_signal_that_the_test_never_ran_is_only_named: "twin_signals.c",
+        a_waiter_that_the_test_never_ran_tests_under_the_mutex_too: "twin_waiters.cpp",
+        a_store_that_the_test_never_ran_is_only_named: "twin_stores.c",
+        a_lost_wake_up_is_mended_while_another_thread_polls: "polled_stop.cpp",
+        a_teardown_moves_behind_the_join_that_needs_a_signal: "teardown_before_stop.c",
+        a_notification_moves_under_the_mutex: "late_notification.c",
+        a_number_is_drawn_under_the_mutex: "drawn_early.c",
+        a_thread_member_is_declared_last: "member_order.cpp",
+        two_mutexes_are_taken_in_one_order: "lock_order.c",
+        two_objects_are_locked_by_address: "transfer.c",
+        a_mutex_is_released_before_the_call_that_deadlocks: "call_under_lock.c",
+        functions_that_share_a_static_buffer_become_reentrant: "static_buffer.c",
+        no_write_comes_under_a_mutex_that_is_held_to_wait_for_it: "spin_under_lock.c",
+        an_edit_that_a_later_one_makes_needless_is_dropped: "needless_edit.c",
+        a_pointer_is_copied_before_the_unlock: "copied_pointer.c",
+        a_flag_is_tested_again_under_the_lock: "tested_early.c",
+        a_return_gets_its_unlock: "missing_unlock.c",
+        a_derived_destructor_stops_the_thread: "derived_teardown.cpp",
+        a_load_moves_below_its_check: "early_load.c",
+        a_cancellation_in_c_waits_for_its_callback: "late_callback.c",
+        a_struct_gets_a_mutex_in_each_object: "struct_member.c",
+        a_twin_function_widens_its_section_too: "twin_sections.c",
+    }
+    further {
+        of_two_mutexes_that_of_the_data_is_held_over_all_its_uses: "two_mutexes.cpp",
+        a_weak_pointer_is_not_locked_before_the_test_that_makes_it_valid: "guarded_twin.cpp",
+        a_block_from_an_allocator_hook_needs_no_lock: "allocator_hook.c",
+        all_waiters_are_woken: "one_waiter.c",
+        a_counter_under_two_mutexes_becomes_atomic: "split_counter.c",
+        a_section_begins_after_the_initialization_of_its_mutex: "late_init.c",
+        another_caller_of_a_lazy_initializer_gets_the_lock_too: "lazy_siblings.c",
+        an_unlock_through_a_pointer_is_known_from_traces: "lock_table.c",
+        a_mutex_is_named_through_a_member_of_a_nested_class: "nested_notifier.cpp",
+        a_recursive_mutex_is_taken_earlier_though_a_caller_holds_it: "recursive.c",
+        a_new_mutex_is_of_the_projects_class_though_the_test_takes_none: "own_mutex.cpp",
+        a_new_global_stays_in_its_namespace: "first_in_namespace.cpp",
+        a_lock_repeats_the_test_of_its_pointer: "null_pointer.c",
+        a_lock_stands_under_the_flag_and_the_directive_of_the_others: "optional_lock.c",
+        a_lock_behind_a_pointer_wins_over_a_new_one: "lock_pointer.c",
+        the_mutex_of_the_enclosing_object_wins_over_a_new_one: "owners_mutex.c",
+        branches_and_overloads_that_never_ran_get_the_guard: "other_branches.cpp",
+        an_atomic_update_that_needs_no_lock_gets_none: "lone_update.c",
+        the_message_names_the_field_that_races: "copied_field.c",
+        a_cancellation_waits_for_its_callback: "late_callback.cpp",
+        a_twin_function_notifies_under_the_mutex_too: "twin_notifier.c",
+    }
 }
 
 /// Two threads update `n` around a call of `pause_here`.

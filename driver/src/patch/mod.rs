@@ -42,6 +42,8 @@ mod stage;
 
 mod tried;
 
+mod unverified;
+
 mod compat;
 
 pub use compat::find_and_patch_in;
@@ -49,3 +51,5 @@ pub(crate) use stage::knows_arguments;
 pub use stage::{Options, diagnosed, find_and_patch, find_and_patch_with, patch, refuse_output, remember, spare_output};
 pub(crate) use stored::known;
 pub use tried::{Judged, try_patch};
+#[doc(hidden)]
+pub use unverified::first_candidate;

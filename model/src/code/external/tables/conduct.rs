@@ -70,7 +70,7 @@ impl Unseen {
 #[must_use]
 pub fn unseen(name: &str) -> Unseen {
     const STREAMS: [&str; 3] = ["stream", "filebuf", "getline"];
-    if has(name, Random) || name.contains("random_device") {
+    if has(name, Random) {
         return Unseen::Numbers;
     }
     let is_cpp = name.starts_with("_Z");
@@ -142,13 +142,14 @@ mod tests {
         {
             assert_eq!(unseen(name), Unseen::Nothing, "{name}");
         }
-        for name in ["rand", "_ZNSt13random_device9_M_getvalEv"] {
+        for name in ["rand", "_ZNSt13random_device9_M_getvalEv", "_ZNSt13random_device7_M_finiEv", "_ZNSt3__113random_deviceclEv"] {
             assert_eq!(unseen(name), Unseen::Numbers, "{name}");
         }
         for name in ["fgetc", "fgets", "strtok", "inflate", "event_base_loop", "_ZSt7getlineIcE", "_ZNSi3getEv", "_ZNSt13basic_filebufIcE"]
         {
             assert_eq!(unseen(name), Unseen::State, "{name}");
         }
+        assert_eq!(unseen("open_random_device"), Unseen::State);
         for code in [Unseen::Nothing, Unseen::Numbers, Unseen::State] {
             assert_eq!(Unseen::from_abi(code as u32), Some(code));
         }

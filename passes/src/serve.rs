@@ -47,7 +47,7 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         return postcard::to_stdvec(&units.par_iter().map(|unit| extract::memory_orders::order_sites(unit)).collect::<Vec<_>>())
             .map_err(unwritable);
     }
-    if let Some(units) = order.strip_prefix(b"sanitized") {
+    if let Some(units) = order.strip_prefix(model::pass::SANITIZED) {
         let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
         return postcard::to_stdvec(&units.par_iter().map(|unit| for_thread_sanitizer(unit)).collect::<Vec<_>>()).map_err(unwritable);
     }

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use capture::toolchain::{self, Tool};
 use capture::{Relink, relink_cached};
+use model::pass::SANITIZED;
 use serde_bytes::ByteBuf;
 
 use super::gated::Subject;
@@ -14,8 +15,6 @@ use super::units::{bitcode_of, cached, exchange, order};
 use super::variant::redirected;
 use crate::base::error::Failure;
 use crate::base::input::scratch;
-
-const SANITIZED: &[u8] = b"sanitized";
 
 /// A build that reports its races as `support/races.c` describes.
 pub(crate) struct Sanitized {

@@ -23,6 +23,10 @@ pub const HARDENED: &[u8] = b"hardened";
 
 /// Before a list of units, asks for their [`Symbols`]. The answer is a `Vec<Result<Symbols, PassError>>`, unit by unit.
 pub const SYMBOLS: &[u8] = b"symbols";
+
+/// Before a list of units, asks to mark them for ThreadSanitizer. The answer has each one's bitcode, and whether it has fences or assembly.
+#[doc(hidden)]
+pub const SANITIZED: &[u8] = b"sanitized";
 /// Before the names of a program's functions and a list of some of its units, asks for those units with the gate's hooks. The answer is a
 /// `Vec<Result<Transformed, PassError>>`, unit by unit.
 pub const GATED: &[u8] = b"gated";

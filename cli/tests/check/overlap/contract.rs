@@ -43,3 +43,14 @@ void enter(struct context *c) { c->depth++; } void parse(struct context *c) { en
     let sandbox = written(library, "void *make(void), parse(void *); int main(void) { parse(make()); }");
     sandbox.shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
 }
+
+#[test]
+fn a_global_that_lacks_its_mutex_says_nothing_about_a_handle() {
+    let library =
+        "static pthread_mutex_t m; static int errors; int **make(void) { int **file = malloc(8); *file = calloc(1, 4); return file; }
+void reset(void) { pthread_mutex_lock(&m), errors--, pthread_mutex_unlock(&m); }
+static int seek(int **file) { if (**file < 0) errors++; return ++**file; } int next(int **file) { return seek(file); }
+int locked(int **file) { pthread_mutex_lock(&m); int n = seek(file); pthread_mutex_unlock(&m); return n; }";
+    let sandbox = written(library, "void *make(void); int next(void *); int main(void) { next(make()); }");
+    sandbox.shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
+}

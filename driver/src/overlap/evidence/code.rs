@@ -137,8 +137,9 @@ impl Code {
     /// The suspect at an access whose data has a mutex of its own, which other functions take. A function that those call under it is
     /// none, since it leaves the locking to its callers.
     pub(super) fn lacked_mutex(&self, place: &Place) -> Option<&Suspect> {
-        let mut own = place.outward().filter_map(|own| Some((own.site, self.suspects().get(&self.function(own.site)?)?)));
-        let found = own.find_map(|(site, all)| all.iter().find(|one| one.is_likely && one.has_own_mutex && one.sites.contains(&site)))?;
+        // A suspect call further out may be one for other data.
+        let own = self.suspects().get(&self.function(place.site)?)?;
+        let found = own.iter().find(|one| one.is_likely && one.has_own_mutex && one.sites.contains(&place.site))?;
         let entry = self.program.function(self.function(place.outward().last()?.site)?).call_name();
         found.rivals.iter().all(|&rival| self.callee(rival) != Some(&entry)).then_some(found)
     }

@@ -94,7 +94,10 @@ pub(crate) fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2],
     // The test need not call the functions that take the mutex.
     let lacking = Vec::from_iter(racing.iter().filter(|access| !uses_mutex && code.lacked_mutex(&access.place).is_some()));
     let objects = BTreeSet::from_iter(lacking.iter().filter_map(|access| Some(object(access)?.range.address)));
-    let is_of_these = |access: &&Access| object(access).is_none_or(|own| !own.is_exposed || objects.contains(&own.range.address));
+    let is_of_these = |access: &&Access| {
+        let is_part = || object(access).is_none_or(|own| !own.is_exposed || objects.contains(&own.range.address));
+        if objects.is_empty() { is_behind_static(access) } else { is_part() }
+    };
     if !lacking.is_empty() && racing.iter().all(is_of_these) { Contract::Locked } else { Contract::Unknown }
 }
 

@@ -40,10 +40,14 @@ pub(crate) fn entries(
     let all = orders(&|_| true);
     let scratch = scratch::memory(code, &survey.inherited, &Vec::from_iter(all.iter().flat_map(|own| &own.0).flat_map(Side::accesses)));
     let (narrow, whole) = covering(&|_| true);
-    // Scratch variables get copies, and only the other data a lock.
+    // Scratch variables get copies, and only other data that races a lock.
     let divided = scratch.filter(|_| whole.scratch.is_empty()).map(|scratch| {
-        let parts = [true, false].map(|is_scratch| covering(&|access| scratch.overlaps(access.range) == is_scratch));
-        Vec::from_iter(parts.into_iter().map(|(narrow, whole)| narrow.unwrap_or(whole)).filter(|entry| entry.faults().next().is_some()))
+        let has_race = |is_scratch: &bool| all.iter().flat_map(Meeting::unprotected).any(|own| scratch.overlaps(own.range) == *is_scratch);
+        let parts = [true, false]
+            .into_iter()
+            .filter(|is_scratch| *is_scratch || has_race(is_scratch))
+            .map(|is_scratch| covering(&|access| scratch.overlaps(access.range) == is_scratch));
+        Vec::from_iter(parts.map(|(narrow, whole)| narrow.unwrap_or(whole)).filter(|entry| entry.faults().next().is_some()))
     });
     let divided = divided.filter(|entries| entries.iter().any(|entry| !entry.scratch.is_empty()));
     let locked = (!whole.needs_lock).then(|| StoredWitness { needs_lock: true, ..whole.clone() });

@@ -205,7 +205,12 @@ fn pytest_is_a_host() {
 #[test]
 fn each_test_of_pytest_gets_its_own_verdict() {
     let sandbox = plugins("clang-22");
-    sandbox.write("test_alone.py", "import ctypes\ndef test_first():\n    ctypes.CDLL('./fixed.so').next_id()\n");
-    let said = sandbox.shell("PLUGIN=./fixed.so atomfix test ./fixed.so --max-schedules 2 --timeout 250 -- /usr/bin/python3 -m pytest -v");
-    said.has(0, &["test_alone.py::test_first: no threads", "test_plugin.py::test_ids_differ: ", "1 passed, 1 skipped"]);
+    let tests = "import test_plugin\nran = []
+def test_first(capfd):\n    assert not ran\n    ran.append(test_plugin.test_ids_differ(capfd))\ntest_second = test_first\n";
+    sandbox.write("alone.py", tests);
+    let pytest = "/usr/bin/python3 -m pytest -v alone.py";
+    let said = sandbox.shell(&format!("PLUGIN=./fixed.so atomfix test ./fixed.so --max-schedules 2 --timeout 250 -- {pytest}"));
+    said.has(0, &["alone.py::test_first: ", "alone.py::test_second: ", "2 passed"]);
+    sandbox.write("known.toml", "[[failure]]\ntest = 'fixed.so'\n");
+    sandbox.test(&format!("./fixed.so --known-failures known.toml --filter test_first -- {pytest}")).has(2, &["no test's name"]);
 }

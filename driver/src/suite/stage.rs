@@ -46,7 +46,7 @@ pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome))
     let mut commands = discovery::commands(options, observer)?;
     let mut helpers = fixtures::take_helpers(&mut commands);
     helpers.retain(|helper| !options.excluded.iter().any(|text| helper.name.contains(text)));
-    let (mut cases, subjects) = find(options, commands, observer)?;
+    let (mut cases, subjects) = find(options, &known, commands, observer)?;
     exclude(options, &mut cases, observer);
     let ((programs, meter), mut prepared) = (build(options, &cases, subjects, observer), Prepared::default());
     let code = programs.values().flatten().filter_map(|program| program.subject.extracted(&|_| ()).ok());
@@ -170,8 +170,12 @@ fn run(
                 }
                 _ => record(index, outcome),
             });
-            for (index, (program, outcome)) in lacking {
-                record(index, uncontrolled::complete(options, known, &program.subject, outcome));
+            let mut left = options.timeout;
+            while let Some((index, (program, outcome))) = lacking.pop_first() {
+                let (time, before) = (if lacking.is_empty() { left } else { left / 2 }, outcome.time);
+                let outcome = uncontrolled::complete(options, known, &program.subject, outcome, time);
+                left = left.saturating_sub(outcome.time.saturating_sub(before));
+                record(index, outcome);
             }
             Ok(())
         }
@@ -209,7 +213,7 @@ fn run(
 }
 
 /// The tests that the options select, and their programs.
-fn find(options: &Options, commands: Vec<Case>, observer: Observer<'_>) -> Result<(Vec<Case>, Programs<Opened>), Failure> {
+fn find(options: &Options, known: &Known, commands: Vec<Case>, observer: Observer<'_>) -> Result<(Vec<Case>, Programs<Opened>), Failure> {
     let (mut cases, mut subjects) = (Vec::new(), Programs::new());
     let shared = options.target.is_dir().then(|| Project::of_tree(&options.target).cache());
     for command in commands {
@@ -222,7 +226,10 @@ fn find(options: &Options, commands: Vec<Case>, observer: Observer<'_>) -> Resul
             (command.excluded.is_none() && !(options.stop)()).then(|| &*subjects.entry(command.program.clone()).or_insert_with(open));
         match subject {
             Some(Ok((_, Some(framework)))) => cases.extend(framework.split(command, options.stop)),
-            Some(Ok((subject, _))) if subject.own().is_library() => cases.extend(discovery::pytest::split(command, options.stop)),
+            // An entry for the whole command would cover none of its tests.
+            Some(Ok((subject, _))) if subject.own().is_library() && !known.names(&command.name) => {
+                cases.extend(discovery::pytest::split(command, options.stop))
+            }
             _ => cases.push(command),
         }
     }

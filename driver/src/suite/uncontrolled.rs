@@ -34,16 +34,16 @@ pub(super) fn is_due(options: &Options, subject: &Subject, outcome: &Outcome) ->
     outcome.lacks_whole_run && !options.needs_schedules && is_program && subject.plan.is_none()
 }
 
-/// Adds that run to a test's result.
-pub(super) fn complete(options: &Options, known: &Known, subject: &Subject, mut outcome: Outcome) -> Outcome {
-    let begin = Instant::now();
-    let remark = match run(options, subject, &outcome.case) {
+/// Adds that run to a test's result. It gets this time, besides its build.
+pub(super) fn complete(options: &Options, known: &Known, subject: &Subject, mut outcome: Outcome, time: Duration) -> Outcome {
+    let mut left = time;
+    let remark = match run(options, subject, &outcome.case, &mut left) {
         _ if (options.stop)() => return outcome,
         Ok((build, status, log)) => {
-            if outcome.status == Status::Skipped && !log.has_threads {
-                return outcome;
+            if outcome.status == Status::Skipped && !log.has_threads && status.is_some() {
+                return Outcome { time: outcome.time + time.saturating_sub(left), ..outcome };
             }
-            if outcome.status == Status::Skipped {
+            if outcome.status == Status::Skipped && log.has_threads {
                 (outcome.status, outcome.summary) =
                     (Status::Inconclusive, "its threads are in a child process, which is not explored".into());
             }
@@ -59,13 +59,13 @@ pub(super) fn complete(options: &Options, known: &Known, subject: &Subject, mut 
             let end = match status {
                 Some(status) if status.success() => "ran once under ThreadSanitizer".to_owned(),
                 Some(status) => format!("its run under ThreadSanitizer ended with {status}"),
-                None => "its run under ThreadSanitizer did not end".to_owned(),
+                None => "its run under ThreadSanitizer did not end in time".to_owned(),
             };
             end + if has_doubt { ", which cannot see what its prebuilt code, fences or assembly order" } else { "" }
         }
         Err(failure) => format!("not run under ThreadSanitizer: {}", failure.what.lines().next().unwrap_or_default()),
     };
-    Outcome { summary: format!("{}; {remark}", outcome.summary), time: outcome.time + begin.elapsed(), ..outcome }
+    Outcome { summary: format!("{}; {remark}", outcome.summary), time: outcome.time + time.saturating_sub(left), ..outcome }
 }
 
 /// ThreadSanitizer names files by their whole paths.
@@ -87,8 +87,8 @@ fn judge(options: &Options, known: &Known, subject: &Subject, outcome: &mut Outc
     outcome.checked = None;
 }
 
-fn run(options: &Options, subject: &Subject, case: &Case) -> Result<(Sanitized, Option<ExitStatus>, Log), Failure> {
-    let time = plain_time(options, case)?;
+fn run(options: &Options, subject: &Subject, case: &Case, left: &mut Duration) -> Result<(Sanitized, Option<ExitStatus>, Log), Failure> {
+    let time = plain_time(options, case, left)?;
     let (build, folder) = (sanitized(subject)?, input::scratch()?);
     let path = folder.path().join("races");
     input::write(&path, b"")?;
@@ -96,16 +96,19 @@ fn run(options: &Options, subject: &Subject, case: &Case) -> Result<(Sanitized, 
     let flags = OsString::from_iter([case.variable(VARIABLE).unwrap_or_default(), OPTIONS.into()]);
     surroundings.variables.extend([(VARIABLE.into(), flags), ("ATOMFIX_RACES".into(), path.clone().into())]);
     let run = surroundings.enter(|| PlainRun::new(&subject.program, &case.arguments)).by(build.files.last().expect("it has a program"));
-    let status = run.status((time * SLOWDOWN).saturating_add(options.step_timeout), options.stop);
+    let begin = Instant::now();
+    let status = run.status((time * SLOWDOWN).saturating_add(options.step_timeout).min(*left), options.stop);
+    *left = left.saturating_sub(begin.elapsed());
     let text = input::read_at_most(&path, MOST_MEBIBYTES).map_err(|error| Failure::usage(format!("its reports: {error}"), ""))?;
     let log = Log::read(&String::from_utf8_lossy(&text), &build.files);
     Ok((build, status, log))
 }
 
 /// A test that never ends must not hold up the command.
-fn plain_time(options: &Options, case: &Case) -> Result<Duration, Failure> {
-    let (limit, option) = (options.step_timeout, "--step-timeout").min((options.timeout, options.time_option));
+fn plain_time(options: &Options, case: &Case, left: &mut Duration) -> Result<Duration, Failure> {
+    let (limit, option) = (options.step_timeout, "--step-timeout").min((*left / 2, options.time_option));
     let (begin, plain) = (Instant::now(), case.surroundings.enter(|| PlainRun::new(&case.program, &case.arguments)));
     let ended = plain.status(limit, options.stop).map(|_| begin.elapsed());
-    ended.ok_or_else(|| Failure::usage(format!("a plain run takes longer than {option}"), ""))
+    *left = left.saturating_sub(begin.elapsed());
+    ended.ok_or_else(|| Failure::usage(format!("a plain run takes too long; raise {option}"), ""))
 }

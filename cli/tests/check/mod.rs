@@ -69,6 +69,7 @@ mod settings;
 mod shipped;
 mod stored;
 mod suites;
+mod system;
 mod tasks;
 mod test_schedules;
 mod trust;

@@ -2,7 +2,7 @@
 
 use crate::check::sandbox::{Sandbox, compiled};
 
-fn built(name: &str, flags: &[&str]) -> Sandbox {
+pub(super) fn built(name: &str, flags: &[&str]) -> Sandbox {
     let (sandbox, path) = (Sandbox::new(), format!("{}/tests/ordinary/{name}", env!("CARGO_MANIFEST_DIR")));
     sandbox.compile(name, &std::fs::read_to_string(path).expect("a program"), flags);
     sandbox

@@ -17,6 +17,10 @@ pub(crate) enum Readiness {
     Always,
     /// That a descriptor is ready for one of these events.
     Descriptor { descriptor: i32, events: i16 },
+    /// That a stream socket has so many bytes, or will get no more.
+    Bytes { descriptor: i32, count: usize },
+    /// That a FIFO, which this descriptor reads, has had a writer.
+    Writer { descriptor: i32 },
     /// That one of a list is, as `poll` takes it: its address and length.
     List { list: usize, count: usize },
     /// That one of three sets is, as `select` takes them: the highest descriptor plus one, and their addresses.
@@ -49,6 +53,8 @@ impl Readiness {
     pub(crate) fn holds(self) -> bool {
         match self {
             Self::Always => true,
+            Self::Bytes { descriptor, count } => poll::has_bytes(descriptor, count),
+            Self::Writer { descriptor } => poll::has_had_writer(descriptor),
             Self::Calls { .. } | Self::Refused { .. } => false,
             Self::Queue { kind, id, mark, .. } => ipc::mark(kind, id) != mark,
             Self::Descriptor { descriptor, events } | Self::Outside(Fed::Descriptor { descriptor, events }) => {
@@ -114,6 +120,8 @@ impl fmt::Display for Readiness {
             }
             Self::Outside(Fed::Child { .. }) => f.write_str("for the end of a process"),
             Self::Refused { descriptor, .. } => write!(f, "for more room to write to descriptor {descriptor}"),
+            Self::Bytes { descriptor, count } => write!(f, "for {count} bytes from descriptor {descriptor}"),
+            Self::Writer { .. } => f.write_str("for a writer to open its FIFO"),
             Self::Calls { .. } => f.write_str("for the other end of a pipe, or a lock of a file"),
             Self::Queue { kind: Kind::Messages, id, .. } => write!(f, "for messages, or for room for them, in queue {id}"),
             Self::Queue { kind: Kind::Memory, id, .. } => write!(f, "for shared memory {id}"),

@@ -17,6 +17,22 @@ pub(crate) fn is_ready(descriptor: i32, events: i16) -> bool {
     poll(&mut one)
 }
 
+/// Whether a stream socket has so many bytes to read, or will get no more.
+pub(crate) fn has_bytes(socket: i32, count: usize) -> bool {
+    const FIONREAD: usize = 0x541b;
+    let mut bytes = 0_u32;
+    // SAFETY: the kernel writes only to `bytes`.
+    let asked = unsafe { system_call(libc::SYS_ioctl, [word(socket), FIONREAD, (&raw mut bytes).expose_provenance(), 0, 0, 0]) };
+    asked.is_err() || bytes as usize >= count || is_ready(socket, libc::POLLRDHUP)
+}
+
+/// Whether a FIFO has had a writer since this descriptor, which does not block, was opened for reading.
+pub(crate) fn has_had_writer(reader: i32) -> bool {
+    // SAFETY: without a buffer the kernel moves no data, and the pipe keeps it. Only an empty one without a writer gives 0.
+    let probe = unsafe { system_call(libc::SYS_read, [word(reader), 0, 1, 0, 0, 0]) };
+    probe != Ok(0) || is_ready(reader, libc::POLLHUP)
+}
+
 /// Of a process's descriptors, from 0 on: what each is ready for.
 pub(crate) struct States {
     list: Vec<libc::pollfd>,

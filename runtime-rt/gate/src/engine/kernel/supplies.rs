@@ -134,6 +134,7 @@ pub(crate) fn watched(ready: Readiness) -> Vec<i32> {
         }
         Readiness::List { list, count } | Readiness::Outside(Fed::List { list, count }) => poll::descriptors(list, count),
         Readiness::Sets { below, sets } | Readiness::Outside(Fed::Sets { below, sets }) => poll::selected(below, sets),
+        Readiness::Bytes { descriptor, .. } => Vec::from([descriptor]),
         _ => Vec::new(),
     }
 }

@@ -34,7 +34,7 @@ pub(crate) struct Timers {
     pub(super) alarm: Alarm,
     /// Whether others are set (`timer_settime`), which never go off. Who waits for one is no deadlock.
     pub(crate) has_others: bool,
-    /// Whether any socket was given a time limit, so that all are asked for theirs.
+    /// Whether any socket was given a time limit or a low-water mark, so that all are asked for theirs.
     pub(crate) limits_sockets: bool,
 }
 

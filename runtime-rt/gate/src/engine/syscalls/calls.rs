@@ -8,7 +8,7 @@ use model::event::Range;
 use model::ids::ThreadId;
 
 use super::caller::Caller;
-use super::{entropy, futexes, process_id, thread_names, waits};
+use super::{entropy, futexes, libc_threads, process_id, thread_names, waits};
 use crate::engine::host::control;
 use crate::engine::kernel::call::{Call, Outcome, in_register};
 use crate::engine::kernel::row::{Caveat, Effect, Order};
@@ -82,6 +82,7 @@ fn in_model(engine: &Engine, call: &Call) -> Option<Outcome> {
             control::note(Note::Forks);
             endings::end_process_at_once(engine, 0)
         }
+        libc::SYS_clone | libc::SYS_clone3 => libc_threads::start(engine, call),
         libc::SYS_exit => endings::end_thread(engine, core::ptr::null_mut()),
         libc::SYS_sched_yield => {
             engine.point(Ask::Yield);
@@ -126,7 +127,7 @@ fn note(engine: &Engine, call: &Call) {
             engine.syscalls.supplies.reach(call.int(1));
         }
         Effect::Copies(Some(least)) => engine.syscalls.supplies.reach(call.int(least)),
-        _ if call.number == libc::SYS_setsockopt && poll::is_time_limit(call.arguments[2]) => {
+        _ if call.number == libc::SYS_setsockopt && (poll::is_time_limit(call.arguments[2]) || call.int(2) == libc::SO_RCVLOWAT) => {
             engine.timers.borrow_mut().limits_sockets = true
         }
         _ => {}

@@ -69,7 +69,8 @@ pub(crate) fn perform(engine: &Engine, [address, operation, value, time, second,
     let operation = operation & 0x7f;
     let bits = if matches!(operation, WAIT_BITSET | WAKE_BITSET) { number(third) } else { u32::MAX };
     let wake = |address, count| {
-        let woken = engine.point(Ask::FutexWake { word: word(address), count: number(count), bits });
+        // The count is signed, and Linux looks at it only after it has woken a thread.
+        let woken = engine.point(Ask::FutexWake { word: word(address), count: call::descriptor(count).max(1).cast_unsigned(), bits });
         usize::try_from(woken).unwrap_or(0)
     };
     match operation {

@@ -9,6 +9,7 @@ pub(crate) mod fault_actions;
 mod file_times;
 pub(crate) mod futexes;
 mod handovers;
+pub(crate) mod libc_threads;
 pub(crate) mod outside;
 pub(crate) mod own_path;
 pub(crate) mod process_id;

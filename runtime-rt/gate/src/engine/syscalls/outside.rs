@@ -79,7 +79,11 @@ pub(crate) fn is_awaited(engine: &Engine) -> bool {
 pub(crate) fn source(ready: Readiness) -> Origin {
     match ready {
         Readiness::Outside(_) => Origin::Outside,
-        Readiness::Descriptor { descriptor, .. } | Readiness::Refused { descriptor, .. } => origin(descriptor),
+        Readiness::Writer { .. } => Origin::Either,
+        Readiness::Descriptor { descriptor, .. } | Readiness::Refused { descriptor, .. } | Readiness::Bytes { descriptor, .. } => {
+            origin(descriptor)
+        }
+        Readiness::Calls { .. } if has_children() => Origin::Either,
         Readiness::List { list, count } => poll::descriptors(list, count).into_iter().map(origin).max().unwrap_or(Origin::Inside),
         Readiness::Sets { below, sets } => poll::selected(below, sets).into_iter().map(origin).max().unwrap_or(Origin::Inside),
         Readiness::Queue { kind, id, .. } if !has_children() && ipc::is_private(kind, id) => Origin::Inside,
@@ -107,7 +111,9 @@ pub(crate) fn wait(engine: &Engine, patience: Patience) -> bool {
     control::set(Word::AwaitsOutside, u64::from(patience == Patience::Endless));
     loop {
         let may_try_again = |ready: &Readiness| {
-            matches!(ready, Readiness::Refused { .. }) && patience == Patience::Endless && tries % REFUSED == REFUSED - 1
+            matches!(ready, Readiness::Refused { .. } | Readiness::Calls { .. })
+                && patience == Patience::Endless
+                && tries % REFUSED == REFUSED - 1
         };
         if awaited.iter().any(|ready| ready.holds() || may_try_again(ready)) {
             control::set(Word::AwaitsOutside, 0);
@@ -130,6 +136,7 @@ pub(crate) fn comes_within(model: &Model, span: Nanoseconds) -> Option<bool> {
     let is_fed = |&ready: &Readiness| match ready {
         Readiness::Outside(_) => true,
         Readiness::Descriptor { .. } | Readiness::List { .. } | Readiness::Sets { .. } => has_children(),
+        Readiness::Bytes { .. } | Readiness::Writer { .. } => has_children(),
         _ => false,
     };
     let awaited = || model.awaited().filter(is_fed);

@@ -10,8 +10,8 @@ use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::Until;
 use crate::gate::readiness::Readiness;
 use crate::sys::call::{Errno, system_call, word};
-use crate::sys::guarded;
 use crate::sys::poll::{self, Waiting};
+use crate::sys::{file, guarded};
 
 /// How such a call waits.
 #[derive(Clone, Copy)]
@@ -35,8 +35,10 @@ impl Transfer {
             caller.step();
             return caller.kernel(&call);
         }
+        let awaited =
+            |call: &Call| engine.aside(|| self.least(engine, call)).map_or(awaited, |count| Readiness::Bytes { descriptor, count });
         // A write may fit although `poll` reports no room.
-        let (mut done, mut ready) = (0, if call.row().is_sending() { Readiness::Always } else { awaited });
+        let (mut done, mut ready) = (0, if call.row().is_sending() { Readiness::Always } else { awaited(&call) });
         let length = if call.number == libc::SYS_sendfile { 3 } else { 2 };
         let so_far = |done, error| if done == 0 { Err(error) } else { Ok(done) };
         // A wait may have ended by a timer that is due before.
@@ -52,7 +54,7 @@ impl Transfer {
                 Err(Errno(libc::EAGAIN)) if engine.aside(|| poll::is_ready(descriptor, events)) => {
                     Readiness::Refused { descriptor, known: engine.model.borrow().calls() }
                 }
-                Err(Errno(libc::EAGAIN)) => awaited,
+                Err(Errno(libc::EAGAIN)) => awaited(&call),
                 Err(error) => return so_far(done, error),
                 Ok(mut done @ 1..) if pieces == Pieces::AllBuffers => {
                     for rest in rest(call, done) {
@@ -73,10 +75,28 @@ impl Transfer {
                         _ => more,
                     };
                     call.arguments[length] -= more;
-                    awaited
+                    awaited(&call)
                 }
             };
         }
+    }
+
+    /// How many bytes a blocking read of a stream socket waits for, where `poll` does not tell.
+    fn least(self, engine: &Engine, call: &Call) -> Option<usize> {
+        let (option, peek_all) = (|name| poll::socket_option(call.int(0), name), word(libc::MSG_PEEK | libc::MSG_WAITALL));
+        let (peeks, peeks_all) = (self.flags & word(libc::MSG_PEEK) != 0, self.flags & peek_all == peek_all);
+        if !(peeks_all || engine.timers.borrow().limits_sockets) || option(libc::SO_TYPE) != Some(libc::SOCK_STREAM) {
+            return None;
+        }
+        let room: usize = match call.number {
+            // A Unix socket shows what it has.
+            _ if peeks && option(libc::SO_DOMAIN) == Some(libc::AF_UNIX) => return None,
+            libc::SYS_read | libc::SYS_recvfrom => call.arguments[2],
+            libc::SYS_readv | libc::SYS_recvmsg => rest(*call, 0).map(|part| part.arguments[2]).sum(),
+            _ => return None,
+        };
+        let mark = if peeks_all { room } else { usize::try_from(option(libc::SO_RCVLOWAT)?).ok()? };
+        (mark > 1).then(|| mark.min(room))
     }
 }
 
@@ -97,6 +117,11 @@ fn is_shut_down(socket: i32) -> bool {
 /// Only the kernel knows all reasons. So it gets the call without its buffer, which can move no data.
 pub(super) fn is_refused(engine: &Engine, call: &Call, awaited: Readiness) -> bool {
     let Readiness::Descriptor { descriptor, events } = awaited else { return false };
+    if call.number == libc::SYS_readv {
+        // Without its list the kernel would not see the length.
+        let length = rest(*call, 0).map(|part| part.arguments[2]).sum();
+        return is_refused(engine, &Call { number: libc::SYS_read, ..call.with(2, length) }, awaited);
+    }
     let (number, is_empty) = (call.number, call.arguments[2] == 0);
     if descriptor < 0 || (number == libc::SYS_read && is_empty) {
         return true;
@@ -105,8 +130,9 @@ pub(super) fn is_refused(engine: &Engine, call: &Call, awaited: Readiness) -> bo
         return false;
     }
     let has_limit = call.row().is_epoll_wait();
-    // What comes from outside may arrive just now, and the kernel would drop it. It keeps an event that it cannot deliver.
-    if !has_limit && origin(descriptor) != Origin::Inside {
+    // What comes from outside may arrive just now, and the kernel would drop it. It keeps an event, or a pipe's data, that it cannot deliver.
+    let reads_pipe = || events == libc::POLLIN && file::status_of(descriptor).is_ok_and(|own| own.st_mode & libc::S_IFMT == libc::S_IFIFO);
+    if !has_limit && origin(descriptor) != Origin::Inside && !reads_pipe() {
         let listens = poll::socket_option(descriptor, libc::SO_ACCEPTCONN) == Some(1);
         return listens != matches!(number, libc::SYS_accept | libc::SYS_accept4);
     }

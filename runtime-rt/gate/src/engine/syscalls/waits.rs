@@ -15,7 +15,7 @@ use crate::engine::kernel::row::{Among, Limit, Mask, Pieces, Waits};
 use crate::engine::points::interrupts;
 use crate::gate::ask::Until;
 use crate::gate::readiness::{Fed, Readiness};
-use crate::sys::call::{Errno, descriptor, word};
+use crate::sys::call::{Errno, close, descriptor, word};
 use crate::sys::ipc::{self, Kind};
 use crate::sys::poll::{self, Waiting};
 use crate::sys::time::{Fraction, Nanoseconds};
@@ -58,9 +58,15 @@ pub(super) fn make(caller: &Caller<'_>, call: &Call) -> Outcome {
         Waits::FileLock => with_flag(1, libc::LOCK_NB, libc::EWOULDBLOCK),
         Waits::RecordLock => retry(caller, &call.with(1, word(libc::F_OFD_SETLK)), Waits::RecordLock, libc::EAGAIN, Until::Forever),
         Waits::OtherEnd(path) if engine.aside(|| opens_pipe(call, path)) => {
-            // What was opened waits from now on. That its reading end is there before the writing one shows in nothing else.
-            let settle = |opened: &usize| engine.aside(|| poll::set_waiting(descriptor(*opened), Waiting::Allowed));
-            with_flag(path + 1, libc::O_NONBLOCK, libc::ENXIO).inspect(settle)
+            let descriptor = descriptor(with_flag(path + 1, libc::O_NONBLOCK, libc::ENXIO)?);
+            let writer = Readiness::Writer { descriptor };
+            let must_wait = call.int(path + 1) & libc::O_ACCMODE == libc::O_RDONLY && !engine.aside(|| writer.holds());
+            if must_wait && caller.wait(writer, Until::Forever) == libc::EINTR {
+                engine.aside(|| close(descriptor));
+                return Err(Errno(libc::EINTR));
+            }
+            engine.aside(|| poll::set_waiting(descriptor, Waiting::Allowed));
+            Ok(word(descriptor))
         }
         Waits::Splice(flags) => with_flag(flags, libc::SPLICE_F_NONBLOCK.cast_signed(), libc::EAGAIN),
         Waits::Queue(flags, error) => with_flag(flags, libc::IPC_NOWAIT, error),

@@ -15,7 +15,7 @@ use crate::engine::kernel::call::{Call, Outcome, in_register};
 use crate::engine::kernel::row::Undo;
 use crate::engine::points::interrupts;
 use crate::engine::runtime::instance::{Engine, Stop};
-use crate::engine::syscalls::{answers, calls, fault_actions, process_id, thread_names};
+use crate::engine::syscalls::{answers, calls, fault_actions, libc_threads, process_id, thread_names};
 use crate::engine::time::clock;
 use crate::sys::call::{system_call, word};
 use crate::sys::signal::restorer_range;
@@ -190,13 +190,15 @@ fn irregular(engine: &Engine, call @ &Call { number, arguments }: &Call) -> Opti
         }
         libc::SYS_vfork | libc::SYS_clone | libc::SYS_clone3 => {
             if shares_memory(call) {
+                if trap::is_possible() && libc_threads::is_adopted(engine, call) {
+                    return Some(Verdict::ByFiber);
+                }
                 if number == libc::SYS_clone {
                     control::unable(
                         "it creates a thread by the system call `clone`, which cannot be controlled",
                         "create it with pthread_create, or leave it out of the test",
                     );
                 }
-                // The C library's own, for `aio` and its like.
                 control::note(Note::RawThreads);
             } else {
                 control::note(Note::Forks);

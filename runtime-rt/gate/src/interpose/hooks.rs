@@ -108,7 +108,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, mut place: 
         return false;
     }
     if engine.points.sampling.is_on() {
-        if !sampled::takes_access(engine, site) {
+        if !sampled::takes_access(engine, site, rw) {
             return false;
         }
         place.always = true;

@@ -7,7 +7,7 @@ use explorer::target::warning;
 
 use super::{deadline, initialize, interpose, peek, storage};
 use crate::engine::host::control;
-use crate::engine::points::{destroyed, stamps};
+use crate::engine::points::{destroyed, sampled, stamps};
 use crate::engine::runtime::instance::Engine;
 use crate::gate::ask::{Ask, Until};
 use crate::gate::holds::RESERVED;
@@ -101,6 +101,11 @@ pub(super) fn destroy(engine: &Engine, mutex: *mut Mutex) -> c_int {
     0
 }
 
+#[inline(always)]
+fn request(engine: &Engine, ask: Ask) -> c_int {
+    if sampled::passes_mutex(engine, ask) { 0 } else { engine.point(ask) }
+}
+
 interpose! {
     fn pthread_mutex_init(mutex: *mut Mutex, attributes: *const Attributes) -> c_int = wrapped(real) {
         initialize(mutex, real, || State::Lock(Lock::new(kind(mutex))))
@@ -111,7 +116,7 @@ interpose! {
     }
 
     fn pthread_mutex_lock(mutex: *mut Mutex) -> c_int = modeled(engine) {
-        engine.point(Ask::Lock { lock: storage(mutex), kind: kind(mutex), until: Until::Forever })
+        request(engine, Ask::Lock { lock: storage(mutex), kind: kind(mutex), until: Until::Forever })
     }
 
     fn pthread_mutex_trylock(mutex: *mut Mutex) -> c_int = modeled(engine) {
@@ -134,6 +139,6 @@ interpose! {
     }
 
     fn pthread_mutex_unlock(mutex: *mut Mutex) -> c_int = modeled(engine) {
-        engine.point(Ask::Unlock { lock: storage(mutex), kind: kind(mutex) })
+        request(engine, Ask::Unlock { lock: storage(mutex), kind: kind(mutex) })
     }
 }

@@ -1,6 +1,6 @@
 //! The heap blocks that an execution has freed (`points::lifetime`), and the synchronization objects that it has destroyed (`points::destroyed`).
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
@@ -9,6 +9,7 @@ use explorer::target::message::Message;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 
+use crate::gate::objects::AddressMap;
 use crate::sys::given::place;
 
 /// A shorter list of freed blocks is not worth compacting.
@@ -76,8 +77,14 @@ impl Lifetimes {
         let mut all = self.given_back.borrow_mut();
         if all.len() == all.capacity() && all.len() >= self.kept.get() + LONG {
             // Only the last time that a block was given back is asked for.
-            let mut seen = BTreeSet::new();
-            let last = Vec::from_iter(all.drain(self.kept.get()..).rev().filter(|one| seen.insert(one.block)));
+            let mut seen = AddressMap::default();
+            let mut is_last = |Range { address, length }| {
+                seen.get(address).map(|later| later < length).unwrap_or_else(|| {
+                    seen.insert(address, length);
+                    true
+                })
+            };
+            let last = Vec::from_iter(all.drain(self.kept.get()..).rev().filter(|one| is_last(one.block)));
             all.reserve(2 * last.len());
             all.extend(last.into_iter().rev());
         }

@@ -12,12 +12,16 @@ use alloc::vec;
 use core::cell::Cell;
 
 use model::ids::SiteKey;
+use model::pair::Rw;
 use model::trace::mix;
 
 /// Sites whose keys end alike share a counter.
 const COUNTERS: usize = 1 << 14;
 /// A gap has at most so many bits.
 const WIDEST: u32 = 16;
+/// After so many samples in a row that only read, threads may be polling for a paused one. A gap then has only so many bits.
+const READS: u32 = 16;
+const WHILE_POLLING: u32 = 10;
 
 #[derive(Default)]
 pub(crate) struct Sampling {
@@ -26,6 +30,8 @@ pub(crate) struct Sampling {
     /// Those of earlier executions.
     spare: Cell<Option<&'static [Counter; COUNTERS]>>,
     random: Cell<u64>,
+    /// The samples since the last one that wrote.
+    reads: Cell<u32>,
 }
 
 #[derive(Clone, Default)]
@@ -49,6 +55,7 @@ impl Sampling {
         self.spare.set(counters);
         self.counters.set(counters);
         self.random.set(0);
+        self.reads.set(0);
     }
 
     /// One begins that does not.
@@ -67,13 +74,18 @@ impl Sampling {
         self.counter(site).is_some_and(|Counter { left, .. }| left.get().checked_sub(1).map(|less| left.set(less)).is_some())
     }
 
+    /// What the next sample does.
+    pub(crate) fn note(&self, rw: Rw) {
+        self.reads.update(|reads| if rw.writes() { 0 } else { reads.saturating_add(1) });
+    }
+
     /// Takes a sample at a site. Returns how many of its executions that stands for.
     pub(crate) fn take(&self, site: SiteKey) -> u64 {
         let Some(Counter { left, gap, samples }) = self.counter(site) else { return 1 };
         samples.set(samples.get().saturating_add(1));
         self.random.set(mix(self.random.get(), site.0));
         let [bits, low, high, ..] = (self.random.get() >> 16).to_le_bytes();
-        let widest = (samples.get() / 8).min(samples.get().ilog2() + 2).min(WIDEST);
+        let widest = (samples.get() / 8).min(samples.get().ilog2() + 2).min(if self.reads.get() > READS { WHILE_POLLING } else { WIDEST });
         left.set(u16::from_le_bytes([low, high]).unbounded_shr(WIDEST - u32::from(bits) % (widest + 1)));
         u64::from(gap.replace(left.get())) + 1
     }

@@ -178,8 +178,7 @@ fn explore(
     };
     let Joined { explored, saved } = isolation::for_workers(&runner, options).enter(|| guided.run(&runner, search))?;
     if options.cluster.is_none() && options.prediction.is_none() && in_parts(options, subject, build).is_none() {
-        let first = || Ok(guided.run(&runner.asking(runner.setup().at_most(1).unsimplified()), search)?.explored);
-        isolation::refuse_leftovers(&runner.name(), &explored, first)?;
+        isolation::refuse_leftovers(&runner, &explored, |runner| Ok(guided.run(runner, search)?.explored))?;
     }
     let ordinary =
         options.prediction.as_ref().map_or_else(|| options.strategy.to_string(), |prediction| prediction.method.name().to_owned());

@@ -1,29 +1,34 @@
 //! Without a sandbox, an execution that was cut short leaves its files as a kill would, and later ones may fail over them.
 
 use explorer::target::found::FoundFailure;
+use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Explored;
 
 use crate::base::error::Failure;
 use crate::check::exploration::is_failure;
+use crate::check::runner::Runner;
 
-/// Refuses a search whose failures all come in its first execution now, and did not then. `first` repeats that execution.
+/// Refuses a search whose failures all come in its first execution now, and did not then. `again` searches by another setup.
 pub(in crate::check) fn refuse_leftovers(
-    name: &str,
+    runner: &Runner<'_>,
     explored: &Explored,
-    first: impl FnOnce() -> Result<Explored, Failure>,
+    again: impl Fn(&Runner<'_>) -> Result<Explored, Failure>,
 ) -> Result<(), Failure> {
     let failures = Vec::from_iter(explored.found.failures.iter().filter(|found| is_failure(found)));
     if sandbox::is_on() || failures.is_empty() {
         return Ok(());
     }
-    let again = first()?.found.failures;
-    let comes_earlier =
-        |found: &&FoundFailure| again.iter().any(|now| (now.kind, now.site) == (found.kind, found.site) && now.first < found.first);
-    if !failures.iter().all(comes_earlier) {
+    let come_earlier = |setup: Setup| {
+        let now = again(&runner.asking(setup.unsimplified())).map(|now| now.found.failures).unwrap_or_default();
+        let is_earlier = |now: &FoundFailure, then: &FoundFailure| (now.kind, now.site) == (then.kind, then.site) && now.first < then.first;
+        failures.iter().all(|then| now.iter().any(|now| is_earlier(now, then)))
+    };
+    // One execution is quick, but only a search with the same bound is sure to begin with the same schedule.
+    if !come_earlier(runner.setup().at_most(1)) || !come_earlier(runner.setup().until(End::FirstFailure)) {
         return Ok(());
     }
     Err(Failure::usage(
-        format!("{name}: a schedule that passed at first fails now, so an earlier execution has left something behind"),
+        format!("{}: a schedule that passed at first fails now, so an earlier execution has left something behind", runner.name()),
         "remove what it has left, and run with a sandbox (see `atomfix doctor`), or have the test clean up before it starts",
     ))
 }

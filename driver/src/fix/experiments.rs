@@ -21,7 +21,7 @@ use crate::base::error::Failure;
 use crate::base::event::{Observer, without_warnings};
 use crate::base::input::scratch;
 use crate::build::gated::Subject;
-use crate::check::exploration::fails;
+use crate::check::exploration::{fails, has_ended};
 use crate::infer;
 use crate::profile::{LEAST_RUNS, LONGEST_ROUND, Options, Profiled, ROUNDS, run_plain};
 use crate::project::constraints::Justified;
@@ -98,7 +98,12 @@ fn explore(options: &Options, subject: Subject, runs: &Observations, conditions:
     let searched = rounds.search(&original, End::FirstFailure, rounds.round())?;
     let parts = parts_without_statistics(&original.subject, &infer::Options::new(&options.program), conditions.observer)?;
     let forcing = Forcing::of(parts.iter().flat_map(|part| part.inputs.suspects()).collect());
-    let before = forcing.after(rounds, &original, End::FirstFailure, searched)?;
+    let is_too_long = !has_ended(&searched);
+    let mut before = forcing.after(rounds, &original, End::FirstFailure, searched)?;
+    if is_too_long && !fails(&before) && !original.is_stopped() {
+        rounds.samples_steps.set(true);
+        before = Some(rounds.search(&original, End::FirstFailure, rounds.round())?).filter(has_ended).unwrap_or(before);
+    }
     let (failed, pairs) = (fails(&before), forcing.pairs.len());
     let mut done = Experiments { schedules: before.counts.schedules, failed, pairs, ..Experiments::default() };
     if !failed {

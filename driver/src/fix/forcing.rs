@@ -29,10 +29,16 @@ impl Forcing {
         Self { pairs, reached: RefCell::default() }
     }
 
-    /// Continues a search that has this `end`, unless it was complete, has found what it looks for, or saw no execution end.
+    /// Continues a search that has this `end`, unless it was complete, has found what it looks for, samples its steps, or saw no execution end.
     pub(super) fn after(&self, rounds: &Rounds<'_>, runner: &Runner<'_>, end: End, searched: Explored) -> Result<Explored, Failure> {
         let has_found = end == End::FirstFailure && fails(&searched);
-        if self.pairs.is_empty() || searched.counts.schedules == 0 || has_found || searched.is_exhaustive() || runner.is_stopped() {
+        if self.pairs.is_empty()
+            || rounds.samples_steps.get()
+            || searched.counts.schedules == 0
+            || has_found
+            || searched.is_exhaustive()
+            || runner.is_stopped()
+        {
             return Ok(searched);
         }
         let setup = Setup { shared: searched.found.shared.clone(), ..runner.setup().under(searched.habits()).until(end) };

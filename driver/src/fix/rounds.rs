@@ -45,6 +45,8 @@ pub(crate) struct Rounds<'a> {
     /// When every run is cut off, if the command keeps strictly to its time.
     pub(crate) end: Option<Instant>,
     has_timed_out: Cell<bool>,
+    /// Whether the test is too long for schedules with all their steps.
+    pub(super) samples_steps: Cell<bool>,
     observer: Observer<'a>,
 }
 
@@ -88,6 +90,7 @@ impl<'a> Rounds<'a> {
             deadline,
             end: None,
             has_timed_out: Cell::new(false),
+            samples_steps: Cell::new(false),
             observer,
         }
     }
@@ -133,7 +136,9 @@ impl<'a> Rounds<'a> {
         let rounds = u32::try_from(executions.div_ceil(self.round.get().max(1))).unwrap_or(u32::MAX);
         let time = match self.chosen {
             Some(_) => Duration::MAX,
-            None => self.share.saturating_mul(rounds.saturating_mul(if self.has_timed_out() { 1 } else { MARGIN })),
+            None => {
+                self.share.saturating_mul(rounds.saturating_mul(if self.has_timed_out() && !self.samples_steps.get() { 1 } else { MARGIN }))
+            }
         };
         Budget::new(executions, time.min(self.left()).max(self.share))
     }

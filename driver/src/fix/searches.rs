@@ -77,8 +77,9 @@ impl Rounds<'_> {
 
     /// Searches as `check` does in the sequential model.
     pub(crate) fn search(&self, runner: &Runner<'_>, end: End, budget: Budget) -> Result<Explored, Failure> {
+        let goal = if self.samples_steps.get() { plan::Goal::SampledTest } else { plan::Goal::Portfolio };
         self.spend(&runner.asking(runner.setup().until(end)), budget, |runner| {
-            search::run(runner, plan::Goal::Portfolio, MemoryModel::Sequential)?.into_result()
+            search::run(runner, goal, MemoryModel::Sequential)?.into_result()
         })
     }
 

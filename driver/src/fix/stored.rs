@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use explorer::target::habits::Feature;
+use explorer::target::habits::{Feature, Habits};
 use explorer::target::setup::End;
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
@@ -189,6 +189,7 @@ fn exclude(
 ) -> Result<(), Failure> {
     let (rounds, output) = (conditions.rounds, &*original.subject.program);
     rounds.measure(original)?;
+    rounds.samples_steps.set(replayed.iter().any(|one| one.has(Habits::SAMPLED_STEPS)));
     let before = rounds.search(original, End::Strategy, rounds.round())?;
     let mut search = Search::new(Problem { goal: Goal::Atomicity, parts, original, conditions, before: (&before, &[]), output });
     let mut searched: Vec<String> =

@@ -17,11 +17,11 @@ use super::backtraces::{self, CallStacks, caller_of_abort};
 use super::callers::Callers;
 use super::diagnosis::{Critical, Diagnosis, Interleaving, Step};
 use super::failure::Explanation;
-use super::holds;
 use super::passing::Passing;
 use super::tasks::{Story, cancellations};
 use super::unprotected::Protection;
 use super::violated::{by_calls, likeliest};
+use super::{faulty, holds};
 use crate::build::sources::Sources;
 use crate::check::exploration::{self, misses_store};
 use crate::check::missed::missed_stores;
@@ -93,7 +93,14 @@ pub(crate) fn diagnose<'t>(
                 (Some(story), None) => story.pairs(found.critical, sources).iter().map(|pair| Interleaving::of(pair, sources)).collect(),
                 (story, fatal) => {
                     let calls = explained.filter(|_| story.is_none()).and_then(|traced| calls_of_package(traced, shown, sources));
-                    interleavings(shown, (traced.steps(), calls.as_deref(), fatal), (sources, &passing), protection.as_ref())
+                    let pairs = interleavings(shown, (traced.steps(), calls.as_deref(), fatal), (sources, &passing), protection.as_ref());
+                    // No mutex need be what keeps freed memory from its users.
+                    if let Some(&(likeliest, _)) =
+                        pairs.first().filter(|_| is_replayed && fatal.is_none() && calls.is_none() && build == Build::Original)
+                    {
+                        diagnosis.details.extend(faulty::told(traced, exploration::steps(shown), likeliest, sources));
+                    }
+                    pairs.into_iter().map(|(_, pair)| pair).collect()
                 }
             });
         }
@@ -177,7 +184,7 @@ fn interleavings(
     (unmapped, calls, fatal): (&[TakenStep], Option<&[TakenStep]>, Option<Violation>),
     (sources, passing): (&Sources<'_>, &Passing<'_>),
     protection: Option<&Protection<'_>>,
-) -> Vec<Interleaving> {
+) -> Vec<(Violation, Interleaving)> {
     let steps = &without_rusts_own(found, unmapped, sources);
     let critical = found.critical.and_then(|number| usize::try_from(number).ok()?.checked_sub(1));
     // Within one call of a dependency, the fault would be that dependency's.
@@ -191,6 +198,9 @@ fn interleavings(
         // In a long schedule, code that runs all the time is interleaved by any context switch.
         violated.sort_by_cached_key(|violation| steps.iter().filter(|step| step.site == steps[violation.first].site).count());
     }
+    // A test's own variables mostly show what its library has let happen.
+    let function = |violation: &Violation| sources.users_function(steps[violation.first].site?);
+    violated.sort_by_key(|violation| !function(violation).is_some_and(|function| sources.is_from_library(function)));
     if let Some(fatal) = fatal {
         // A pair on the same memory says more than the thread's previous step.
         let own = violated.iter().position(|other| (other.remote, other.second) == (fatal.remote, fatal.second));
@@ -203,7 +213,7 @@ fn interleavings(
         let [first, remote, second] = [violation.first, violation.remote, violation.second].map(step);
         let accesses = steps[violation.first].site.zip(steps[violation.second].site);
         let unprotected = protection.zip(accesses).map(|(protection, accesses)| protection.explain(accesses, first.variable.as_deref()));
-        Interleaving { first, remote, second, unprotected }
+        (violation, Interleaving { first, remote, second, unprotected })
     };
     violated.into_iter().map(described).collect()
 }

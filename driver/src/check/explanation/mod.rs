@@ -2,6 +2,7 @@
 
 pub(crate) mod callers;
 mod failure;
+mod faulty;
 pub(crate) mod frames;
 pub(crate) mod holds;
 mod passing;

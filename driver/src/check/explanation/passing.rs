@@ -1,12 +1,12 @@
 //! What passing schedules interleave too. Such a pair, like the two reads of a polling loop, is not why another schedule fails.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use explorer::strategy::config::Name;
 use explorer::target::setup::Setup;
 use explorer::target::watch::{Ending, Explored};
-use model::ids::SiteKey;
+use model::ids::{SiteKey, ThreadId};
 use model::trace::Operation;
 use predictor::execution::Execution;
 
@@ -34,6 +34,12 @@ impl<'p> Passing<'p> {
     pub(super) fn interleave(&self, sites: [SiteKey; 3]) -> bool {
         let seen: Vec<bool> = self.runs.get_or_init(|| self.run()).iter().filter_map(|run| is_interleaved(run, sites)).collect();
         2 * seen.iter().filter(|&&is| is).count() > seen.len()
+    }
+
+    /// Whether two sites run on separate memory, unless the `earlier` pair is interleaved. That is so if it hands out an index or an object.
+    pub(super) fn meet_only_after(&self, earlier: [SiteKey; 3], sites: [SiteKey; 2]) -> bool {
+        let intact = self.runs.get_or_init(|| self.run()).iter().filter(|run| is_interleaved(run, earlier) == Some(false));
+        intact.filter_map(|run| meet(run, sites)).max() == Some(false)
     }
 
     fn run(&self) -> Vec<Vec<Operation>> {
@@ -73,4 +79,14 @@ fn is_interleaved(run: &[Operation], [first, remote, second]: [SiteKey; 3]) -> O
         }
     }
     found
+}
+
+/// Whether different threads access one address at two sites. `None` if different threads do not come to them at all.
+fn meet(run: &[Operation], sites: [SiteKey; 2]) -> Option<bool> {
+    let [one, other] = sites.map(|site| {
+        BTreeSet::from_iter(run.iter().filter(|own| own.site == Some(site)).filter_map(|own| Some((own.range?.address, own.thread))))
+    });
+    let threads = BTreeSet::from_iter(other.iter().map(|&(_, thread)| thread));
+    let rivals = |own: ThreadId| threads.iter().copied().filter(move |&thread| thread != own);
+    one.iter().flat_map(|&(address, own)| rivals(own).map(move |rival| (address, rival))).map(|access| other.contains(&access)).max()
 }

@@ -5,13 +5,36 @@ use std::collections::BTreeMap;
 use explorer::target::found::TakenStep;
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
-use model::ids::ThreadId;
+use model::ids::{SiteKey, ThreadId};
 use model::pair::{Atomicity, Rw};
 
 use super::passing::Passing;
 
-/// A pair that is open at the critical step is the likeliest cause, most of all on the memory of that step.
+/// The likeliest cause comes first.
 pub(super) fn likeliest(steps: &[TakenStep], critical: Option<usize>, passing: &Passing<'_>) -> Vec<Violation> {
+    let mut found = at_critical(steps, critical, passing);
+    if let Some(origin) = found.first().and_then(|&late| origin(steps, late, passing)) {
+        found.retain(|other| *other != origin);
+        found.insert(0, origin);
+    }
+    found
+}
+
+/// The earlier pair without which the accesses of this one would not have met, as when two threads have drawn the same slot.
+fn origin(steps: &[TakenStep], late: Violation, passing: &Passing<'_>) -> Option<Violation> {
+    let (before, [first, remote, _]) = (&steps[..late.remote], sites(steps, late)?);
+    // Accesses of different extents can meet without having one address.
+    steps[late.first].range.filter(|&range| Some(range) == steps[late.remote].range)?;
+    let leads_to_it = |early: &Violation| sites(steps, *early).is_some_and(|early| passing.meet_only_after(early, [first, remote]));
+    violations(before, &consecutive(before, None)).into_iter().find(leads_to_it)
+}
+
+fn sites(steps: &[TakenStep], Violation { first, remote, second }: Violation) -> Option<[SiteKey; 3]> {
+    Some([steps[first].site?, steps[remote].site?, steps[second].site?])
+}
+
+/// Those that are open at the critical step, most of all on the memory of that step.
+fn at_critical(steps: &[TakenStep], critical: Option<usize>, passing: &Passing<'_>) -> Vec<Violation> {
     let mut open = separating(steps, consecutive(steps, critical), passing);
     if open.is_empty() {
         return separating(steps, consecutive(steps, None), passing);
@@ -38,7 +61,7 @@ pub(super) fn by_calls(steps: &[TakenStep], calls: &[TakenStep]) -> Vec<TakenSte
 fn separating(steps: &[TakenStep], mut pairs: Pairs, passing: &Passing<'_>) -> Vec<Violation> {
     loop {
         let (found, count) = (violations(steps, &pairs), pairs.len());
-        let sites = found.iter().filter_map(|own| Some([steps[own.first].site?, steps[own.remote].site?, steps[own.second].site?]));
+        let sites = found.iter().filter_map(|&own| sites(steps, own));
         sites.filter(|&sites| passing.interleave(sites)).for_each(|[first, _, second]| _ = pairs.remove(&(first, second)));
         if pairs.len() == count {
             return found;

@@ -82,7 +82,7 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, done: &Done, detail: 
     done.recorded.iter().for_each(|recorded| super::recorded::show(recorded, detail));
     done.overlapped.iter().for_each(|overlapped| super::overlapped::show(overlapped, detail));
     let named = |file: &PathBuf| if *file == options.program { pasted(file) } else { relative(&pasted(file)) };
-    let files = if options.tree { vec!["TARGET".to_owned()] } else { concerned(options, profiled).iter().map(named).collect() };
+    let files = if options.tree { vec!["PROGRAM_OR_LIBRARY".to_owned()] } else { concerned(options, profiled).iter().map(named).collect() };
     let commands: Vec<String> = files.iter().map(|file| format!("atomfix harden {file} -o OUT")).collect();
     println!("The profile has {}. Next: {}", counted(processes, "process"), commands.join("\nThen: "));
 }

@@ -1,9 +1,9 @@
 //! The output of `atomfix test`: a line for each test, each distinct bug once, and the counts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use driver::suite::{Backtrace, Frame, Inversion, Outcome, Race, Role, Status, Tested, Warning};
+use driver::suite::{Backtrace, Frame, Inversion, Outcome, Race, RacingLine, Role, Status, Tested, Warning};
 use driver::wording::{counted, readable};
 
 use super::check::{say, show_rest, show_search};
@@ -32,7 +32,7 @@ const WORDS: [(Status, &str, &str); 6] = [
 /// One test's line.
 pub(crate) fn line(outcome: &Outcome) -> String {
     let label = WORDS.iter().find(|(status, ..)| *status == outcome.status).map_or("", |(_, label, _)| label);
-    let listed = listed(outcome.races.len(), outcome.inversions.len(), outcome.warnings.len());
+    let listed = listed(RacingLine::all(&outcome.races).len(), outcome.inversions.len(), outcome.warnings.len());
     plain(&format!("{label:>12} [{:7.2} s] {}: {}{listed}", outcome.time.as_secs_f64(), outcome.name, outcome.summary))
 }
 
@@ -70,7 +70,7 @@ pub(crate) fn show(tested: &Tested, detail: Detail) {
         }
     }
     let listed = listed(
-        show_distinct(tested, "data race", |outcome| &outcome.races, Race::places, show_race, detail),
+        show_races(tested, detail),
         show_distinct(tested, "lock-order inversion", |outcome| &outcome.inversions, Inversion::places, show_inversion, detail),
         show_distinct(tested, "warning", |outcome| &outcome.warnings, |warning| (warning.kind, warning.places()), show_warning, detail),
     );
@@ -128,8 +128,24 @@ fn show_distinct<'t, T: 't, K: Ord>(
     distinct.len()
 }
 
+/// The same for races, of which those of one line count once.
+fn show_races(tested: &Tested, detail: Detail) -> usize {
+    let lines = RacingLine::all(tested.outcomes.iter().flat_map(|outcome| &outcome.races));
+    for line in lines.iter().take(detail.room(RACES_SHOWN)) {
+        println!("\n{}", plain(&line.title()));
+        let mut seen = BTreeSet::new();
+        line.races.iter().filter(|race| seen.insert(race.places())).take(detail.room(1)).for_each(|race| show_race(race, detail));
+        if let others @ [_, ..] = &line.places()[2..] {
+            println!("  {}", plain(&format!("{} also races with {}", line.line(), others.join(", "))));
+        }
+        let has_it = |&test: &usize| tested.outcomes[test].races.iter().any(|race| line.races.contains(&race));
+        println!("  seen in: {}", names(tested, &Vec::from_iter((0..tested.outcomes.len()).filter(has_it)), detail));
+    }
+    show_rest(lines.len().saturating_sub(detail.room(RACES_SHOWN)), "more data race");
+    lines.len()
+}
+
 fn show_race(race: &Race, detail: Detail) {
-    println!("\n{}", plain(&format!("data race{}", race.variable.as_ref().map(|name| format!(" on {name}")).unwrap_or_default())));
     for access in &race.accesses {
         println!("  t{} {}", access.thread, access.operation);
         show_stack(&access.stack, detail);

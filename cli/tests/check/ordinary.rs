@@ -122,3 +122,28 @@ fn a_mutex_that_no_test_has_gets_a_warning() {
     sandbox.write("atomfix.toml", "[[mutex]]\nlock = \"enter\"\nunlock = \"leaf\"\n");
     assert!(!sandbox.test("./app").has(4, &["[[mutex]] names leaf"]).err.contains("names enter"));
 }
+
+#[test]
+fn a_hang_that_needs_equal_time_stamps_is_a_matter_of_timing() {
+    let sandbox = compiled(
+        "#include <pthread.h>\n#include <semaphore.h>\n#include <time.h>\nstatic long before; static sem_t later;
+static long now(void) { struct timespec t; return clock_gettime(CLOCK_MONOTONIC, &t), t.tv_nsec; }
+static void *look(void *p) { if (now() != before) sem_post(&later); return p; }
+int main(void) { pthread_t t; before = now(), pthread_create(&t, 0, look, 0), sem_wait(&later); return pthread_join(t, 0); }\n",
+    );
+    sandbox.test("./app").has(0, &["TIMING"]);
+}
+
+#[test]
+fn a_failure_behind_sampled_locks_replays() {
+    let sandbox = built("late_update.c", &[]);
+    sandbox.shell("atomfix test ./app --timeout 250 --max-schedules 100").has(1, &["FAIL", "total == 2"]);
+    sandbox.shell("atomfix replay app.atomfix/tests/*/*.schedule").has(1, &["the same failure as recorded"]);
+}
+
+#[test]
+fn a_profile_repairs_what_only_sampled_steps_reach() {
+    built("late_update.c", &[])
+        .shell("atomfix profile ./app --seed 1 && atomfix harden ./app -o hard -v")
+        .has(0, &["a forced interleaving fails the test", "1 repair, always on"]);
+}

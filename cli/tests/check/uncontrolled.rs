@@ -1,6 +1,8 @@
 //! The one run under ThreadSanitizer of a test that the gate cannot see to its end.
 
+use crate::check::cargo;
 use crate::check::sandbox::{Sandbox, compiled};
+use crate::check::suites::statuses;
 
 /// Two threads of a child process call `work`.
 fn forking(work: &str) -> String {
@@ -48,4 +50,12 @@ fn a_shared_library_of_cxx_is_instrumented_without_optimization() {
     sandbox.write("main.c", forking("void work(int);"));
     let build = "atomfix c++ -g -fPIC -shared lib.cpp -o libpart.so; atomfix cc -g main.c -o app -L. -lpart -Wl,-rpath,$PWD";
     sandbox.shell(&format!("{build}; atomfix test ./app --races")).has(1, &["FAIL", "lib.cpp:2:"]);
+}
+
+#[test]
+fn a_rust_test_has_only_its_own_races() {
+    let sandbox = cargo::unpacked(include_str!("cargo/child.txt"));
+    let said = cargo::shell(&sandbox, "cargo atomfix test --races --timeout 250 --json out.json");
+    said.has(1, &["ran once under ThreadSanitizer", "src/lib.rs:12:", "; 1 data race"]);
+    assert_eq!(statuses(&sandbox).join(", "), "child ordered inconclusive, child racy failed");
 }

@@ -72,6 +72,18 @@ pub(super) fn launcher<'p>(replaced: impl Iterator<Item = [&'p Path; 2]>, folder
     Ok(capture::compile_c(&(table + include_str!("support/launcher.c")), &[], out)?)
 }
 
+/// Makes a library to preload, with which threaded processes describe their start in the folder `notes`.
+pub(crate) fn noting_starts(notes: &Path, library: &Path) -> Result<(), Failure> {
+    let text = strings("notes", [notes.as_os_str()].into_iter()) + include_str!("support/starts.c");
+    Ok(capture::compile_c(&text, &["-shared".as_ref()], library)?)
+}
+
+/// Makes one with which the second program runs in place of the first.
+pub(crate) fn exchanging(programs: [&Path; 2], library: &Path) -> Result<(), Failure> {
+    let text = strings("files", programs.into_iter().map(Path::as_os_str)) + include_str!("support/exchange.c");
+    Ok(capture::compile_c(&text, &["-shared".as_ref()], library)?)
+}
+
 /// A library of hooks that do nothing.
 pub(super) fn no_recorder(folder: &Path) -> Result<PathBuf, Failure> {
     let library = folder.join("libatomfix-no-recorder.so");

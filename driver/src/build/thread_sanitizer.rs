@@ -1,4 +1,4 @@
-//! Builds a C or C++ program and its libraries with ThreadSanitizer, from their bitcode.
+//! Builds a program and its libraries with ThreadSanitizer, from their bitcode.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

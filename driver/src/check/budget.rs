@@ -59,8 +59,8 @@ pub(crate) enum Part {
     Batch { is_only: bool },
     /// The schedules that are aimed at races.
     Aims,
-    /// The schedules with sampled steps, in a long test.
-    Sampled,
+    /// The schedules with sampled steps, in a long test. They may be the only ones that come to their end.
+    Sampled { is_only: bool },
     /// The first of two rounds of searches, at least.
     FirstRound,
     /// The search in which timers end at any step, if one on a busy machine may follow.
@@ -98,9 +98,10 @@ impl Part {
 
     fn fraction(self) -> (u32, u32) {
         match self {
+            Self::Sampled { is_only: true } => (9, 10),
             Self::FreeTimers | Self::Batch { is_only: true } => (3, 4),
             Self::Detector { leads: true } | Self::Computation | Self::ExtraRun => (1, 2),
-            Self::FirstRound | Self::PastFailures | Self::Judging | Self::Sampled | Self::QuickStart => (1, 2),
+            Self::FirstRound | Self::PastFailures | Self::Judging | Self::Sampled { is_only: false } | Self::QuickStart => (1, 2),
             Self::Aims => (1, 3),
             Self::FirstRun | Self::Fallback | Self::Batch { is_only: false } => (1, 4),
             Self::Detector { leads: false } => (1, 5),

@@ -40,6 +40,7 @@ pub use crate::check::explanation::backtraces::{Backtrace, Role};
 pub use crate::check::explanation::frames::Frame;
 pub(crate) use discovery::{Case, Framework, LISTING};
 pub use findings::inversions::{Inversion, NestedLock};
+pub use findings::lines::RacingLine;
 pub use findings::races::{Access, Race};
 pub(crate) use findings::races::{SpinLocks, add as add_races};
 pub use findings::warnings::{Warning, WarningKind};

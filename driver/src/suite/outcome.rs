@@ -40,6 +40,13 @@ pub enum Status {
     Known,
 }
 
+/// A test's schedules with sampled steps that came to their end, and the time of their searches.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Sampled {
+    pub(super) schedules: u64,
+    pub(super) seconds: f64,
+}
+
 /// The result of one test.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -67,6 +74,10 @@ pub struct Outcome {
     /// Whether it may have threads that the race detector has not seen to their end.
     #[serde(skip)]
     pub(super) lacks_whole_run: bool,
+    /// Whether it has only run out of time, and nothing says that it would not end.
+    #[serde(skip)]
+    pub(super) is_only_slow: bool,
+    pub(super) sampled: Option<Sampled>,
     /// By the index of a failure.
     #[serde(skip)]
     pub(super) stacks: Vec<CallStacks>,
@@ -95,6 +106,8 @@ impl Outcome {
             case,
             is_overlap: false,
             lacks_whole_run: false,
+            is_only_slow: false,
+            sampled: None,
         }
     }
 

@@ -8,11 +8,12 @@ use report::suite::{Case, Verdict};
 use report::{Finding, Search, SourceFile, line_of};
 use serde_json::{Value, json};
 
+use super::findings::lines::RacingLine;
 use super::options::Options;
 use super::outcome::{Bug, Outcome, Status, Tested};
 use crate::base::error::Failure;
 use crate::base::input;
-use crate::base::wording::{counted, readable};
+use crate::base::wording::counted;
 use crate::build::source_files::SourceFiles;
 use crate::check::explanation::frames::Frame;
 use crate::coverage::Coverage;
@@ -106,10 +107,10 @@ fn findings(outcome: &Outcome) -> Vec<Finding> {
 
 fn listed(Outcome { races, inversions, warnings, .. }: &Outcome) -> Vec<Listed> {
     let place = |stack: &[Frame]| stack.first().map_or("?", |frame| &frame.location).to_owned();
-    let races = races.iter().map(|race| Listed {
+    let races = RacingLine::all(races).into_iter().map(|line| Listed {
         rule: ["listed-data-race", "Two accesses race, and no test fails for it"],
-        title: format!("data race{}", race.variable.as_ref().map(|name| format!(" on {}", readable(name))).unwrap_or_default()),
-        places: race.places().map(str::to_owned).into(),
+        title: line.title(),
+        places: line.places().into_iter().map(str::to_owned).collect(),
     });
     let inversions = inversions.iter().map(|inversion| Listed {
         rule: ["lock-order-inversion", "Mutexes are locked in a cycle"],
@@ -143,7 +144,7 @@ impl Results for Tested {
             let result = checked.as_ref().map(|checked| &checked.result);
             json!({
                 "name": name, "status": status, "summary": summary, "seconds": time.as_secs_f64(), "result": result,
-                "races": races, "inversions": inversions, "warnings": warnings,
+                "races": races, "inversions": inversions, "warnings": warnings, "sampled": outcome.sampled,
             })
         };
         let bug = |bug: &Bug| {

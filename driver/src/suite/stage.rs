@@ -46,6 +46,7 @@ pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome))
     let mut commands = discovery::commands(options, observer)?;
     let mut helpers = fixtures::take_helpers(&mut commands);
     helpers.retain(|helper| !options.excluded.iter().any(|text| helper.name.contains(text)));
+    let commands = discovery::scripts::expanded(options, commands, observer)?;
     let (mut cases, subjects) = find(options, &known, commands, observer)?;
     exclude(options, &mut cases, observer);
     let ((programs, meter), mut prepared) = (build(options, &cases, subjects, observer), Prepared::default());
@@ -190,7 +191,7 @@ fn run(
     }
     let mut outcomes: Vec<Outcome> = outcomes.into_values().collect();
     if options.overlap && job.is_none() {
-        let runnable = cases.iter().filter(|case| case.excluded.is_none() && prepared.lacks(case).is_none());
+        let runnable = cases.iter().filter(|case| case.excluded.is_none() && case.script.is_none() && prepared.lacks(case).is_none());
         let tests: Vec<_> = runnable.filter_map(|case| Some((case, programs.get(&case.program)?.as_ref().ok()?))).collect();
         overlapped::explore(
             options,
@@ -225,7 +226,7 @@ fn find(options: &Options, known: &Known, commands: Vec<Case>, observer: Observe
         let subject =
             (command.excluded.is_none() && !(options.stop)()).then(|| &*subjects.entry(command.program.clone()).or_insert_with(open));
         match subject {
-            Some(Ok((_, Some(framework)))) => cases.extend(framework.split(command, options.stop)),
+            Some(Ok((_, Some(framework)))) if command.script.is_none() => cases.extend(framework.split(command, options.stop)),
             // An entry for the whole command would cover none of its tests.
             Some(Ok((subject, _))) if subject.own().is_library() && !known.names(&command.name) => {
                 cases.extend(discovery::pytest::split(command, options.stop))
@@ -253,18 +254,24 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
     let deadline = begin + time;
     trials.iter_mut().for_each(|(_, trial)| trial.end = Some(begin + with_overtime(time)));
     let left = || if (options.stop)() { Duration::ZERO } else { until(deadline) };
-    // Long first runs must not take the time of the tests after them.
-    if Part::FirstRun.of(time) * u32::try_from(trials.len()).unwrap_or(u32::MAX) > time * u32::try_from(options.jobs).unwrap_or(u32::MAX) {
-        let tried = round(options, trials, deadline, record, |trial, share| {
-            trial.advance(
-                |trial| if left().is_zero() { Ok(None) } else { trial.probe(Part::QuickStart.of(share).max(LEAST_SEARCH), Try::First) },
-            )
+    // Long first runs must not take the time of the tests after them. Each round leaves fewer tests, and so has more for each.
+    let count = |items: usize| u32::try_from(items.max(1)).unwrap_or(u32::MAX);
+    let mut last = Duration::ZERO;
+    while Part::FirstRun.of(time) * count(trials.len()) > time * count(options.jobs)
+        && let each = Part::QuickStart.of(left() * count(options.jobs) / count(trials.len())).max(LEAST_SEARCH)
+        && each >= last * 2
+    {
+        let tried = round(options, trials, deadline, record, |trial, _| {
+            // The same limit would end it again.
+            let is_slow = trial.known_cost() * 2 > each;
+            trial.advance(|trial| if left().is_zero() || is_slow { Ok(None) } else { trial.probe(each, Try::First) })
         });
         let (quick, slow): (Trials<'_>, Trials<'_>) = tried.into_iter().partition(|(_, trial)| trial.has_started);
         let share = quick.len() as f64 / (quick.len() + slow.len()).max(1) as f64;
         search(options, quick, Instant::now() + left().mul_f64(share).max(Part::FirstRound.of(left())), record);
-        trials = slow;
+        (trials, last) = (slow, each);
     }
+    trials.sort_by_cached_key(|(_, trial)| trial.known_cost());
     let trials = round(options, trials, deadline, record, |trial, share| {
         let time = share.max(Part::FirstRun.of(left())).max(LEAST_SEARCH);
         trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(time, Try::Last) })

@@ -1,6 +1,7 @@
 //! One test on its way to a verdict: its stored schedules, one run to see whether it has threads, the race detector, and then searches.
 
 mod advance;
+mod cost;
 mod detector;
 mod earlier;
 mod known;
@@ -29,7 +30,7 @@ use super::findings::suppressions::Suppressions;
 use super::known::Known;
 use super::neighborhood::{Neighborhood, Ports, Resident};
 use super::options::Options;
-use super::outcome::{Outcome, Status};
+use super::outcome::{Outcome, Sampled, Status};
 use super::program::Program;
 use super::{stalls, stored, wording};
 use crate::base::error::Failure;
@@ -99,8 +100,7 @@ pub(super) struct Trial<'a> {
     misses_bound: bool,
     /// Whether all its schedules are fewer than the detector has run.
     is_small: bool,
-    /// Whether a schedule with sampled steps has come to its end.
-    is_sampled: bool,
+    sampled: Option<Sampled>,
     /// Whether the search itself fails at a race. If some are suppressed, only the detector's own run does.
     seeks_races: bool,
 }
@@ -155,13 +155,16 @@ impl<'a> Trial<'a> {
             is_over: false,
             misses_bound: false,
             is_small: false,
-            is_sampled: false,
+            sampled: None,
             seeks_races: false,
         }
     }
 
     /// Replays the schedules that failed before, and runs the default schedule.
     pub(super) fn probe(&mut self, time: Duration, attempt: Try) -> Judged {
+        if self.case.script.is_some() {
+            return Ok(Some(self.outcome(Status::Inconclusive, "its program does not pass without its script", None)));
+        }
         if let Some(outcome) = self.recall(time)? {
             return Ok(Some(outcome));
         }
@@ -173,6 +176,7 @@ impl<'a> Trial<'a> {
             run = runner.search(&runner.setup().cut_at(MOST_STEPS))?;
         }
         self.has_started = attempt == Try::Last || run.threads > 1 || run.has(Feature::Tasks) || has_ended(&run) || fails(&run);
+        self.keep_cost(if self.has_started { run.time } else { time });
         if !self.has_started {
             return Ok(None);
         }
@@ -207,7 +211,7 @@ impl<'a> Trial<'a> {
                 (Status::Inconclusive, format!("it fails before it starts a thread: {what}"))
             }
             Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
-            None if self.first != First::Passed => (Status::Inconclusive, self.unfinished("its first run ended")),
+            None if self.first != First::Passed => return Ok(Some(self.too_slow("its first run ended"))),
             None if exploration::has_unexplored_tasks(&run) => (Status::Skipped, unknown_runtime()),
             None if run.shows(Note::Forks) => {
                 let skipped = self.outcome(Status::Skipped, "no threads; its child processes are not explored", None);
@@ -252,7 +256,7 @@ impl<'a> Trial<'a> {
     pub(super) fn search_last(&mut self, time: Duration, round: u64) -> Judged {
         let begin = Instant::now();
         match self.search_sampled(time, round)? {
-            None if self.is_sampled && self.detection.execution.is_none() => self.finish(),
+            None if self.sampled.is_some() && self.detection.execution.is_none() => self.finish(),
             None => self.search_all_steps(time.saturating_sub(begin.elapsed()), round),
             judged => Ok(judged),
         }
@@ -393,7 +397,7 @@ impl<'a> Trial<'a> {
             (searched, detected) => detected.or(searched),
         };
         let Some(searched) = searched else {
-            return Ok(Some(self.outcome(Status::Inconclusive, self.unfinished("its search began"), None)));
+            return Ok(Some(self.too_slow("its search began")));
         };
         let limit = searched.found.failures.first().map(|found| found.message.clone());
         let (checked, _) = self.describe(searched, Status::Inconclusive, None)?;
@@ -409,7 +413,7 @@ impl<'a> Trial<'a> {
         self.spent = sent.time;
         let explored = search.map(|search| Explored { time: sent.time, ..search.explored() });
         let (checked, stacks) = explored.map(|explored| self.describe(explored, sent.status, None)).transpose()?.unzip();
-        Ok(Some(Outcome { stacks: stacks.unwrap_or_default(), ..self.outcome(sent.status, &sent.summary, checked) }))
+        Ok(Some(Outcome { stacks: stacks.unwrap_or_default(), sampled: sent.sampled, ..self.outcome(sent.status, &sent.summary, checked) }))
     }
 
     /// The verdict on a failure; `None` if it needs a long stall, or may depend on real time, so that the search goes on.

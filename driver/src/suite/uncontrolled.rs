@@ -19,7 +19,9 @@ use crate::base::input;
 use crate::base::plain_run::PlainRun;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
+use crate::build::support;
 use crate::build::thread_sanitizer::{Sanitized, sanitized};
+use crate::check::isolation::with_own_network;
 
 /// The run may take so many times as long as a plain one, and `--step-timeout` more for its reports.
 const SLOWDOWN: u32 = 20;
@@ -27,17 +29,19 @@ const MOST_MEBIBYTES: u64 = 64;
 const VARIABLE: &str = "TSAN_OPTIONS";
 /// They follow the user's own. A report must not change how the test ends.
 const OPTIONS: &str = " exitcode=0 halt_on_error=0 atexit_sleep_ms=0 die_after_fork=0 allocator_may_return_null=1";
+/// ThreadSanitizer ignores fences, on which Rust's `Arc` and channels rely.
+const FOR_FENCES: &str = " force_seq_cst_atomics=1";
 
-/// It takes a program of C or C++ that is not hardened.
+/// It takes a program that is not hardened.
 pub(super) fn is_due(options: &Options, subject: &Subject, outcome: &Outcome) -> bool {
-    let is_program = !subject.own().is_library() && !subject.has_own_host && outcome.case.cargo_folder.is_none();
+    let is_program = !subject.own().is_library() && !subject.has_own_host;
     outcome.lacks_whole_run && !options.needs_schedules && is_program && subject.plan.is_none()
 }
 
 /// Adds that run to a test's result. It gets this time, besides its build.
 pub(super) fn complete(options: &Options, known: &Known, subject: &Subject, mut outcome: Outcome, time: Duration) -> Outcome {
     let mut left = time;
-    let remark = match run(options, subject, &outcome.case, &mut left) {
+    let remark = match run(options, subject, &outcome, &mut left) {
         _ if (options.stop)() => return outcome,
         Ok((build, status, log)) => {
             if outcome.status == Status::Skipped && !log.has_threads && status.is_some() {
@@ -84,27 +88,46 @@ fn judge(options: &Options, known: &Known, subject: &Subject, outcome: &mut Outc
     outcome.entries.extend(races.iter().map(entry));
     outcome.status = if new.is_some() { Status::Failed } else { Status::Known };
     outcome.summary = format!("{} at {}, with no schedule to replay", FailureKind::DataRace, new.unwrap_or(first).places()[0]);
-    outcome.checked = None;
+    // A hang decides the exit code even beside a known race.
+    outcome.checked.take_if(|checked| new.is_some() || !checked.explored.has_hung());
 }
 
-fn run(options: &Options, subject: &Subject, case: &Case, left: &mut Duration) -> Result<(Sanitized, Option<ExitStatus>, Log), Failure> {
-    let time = plain_time(options, case, left)?;
+fn run(
+    options: &Options,
+    subject: &Subject,
+    outcome: &Outcome,
+    left: &mut Duration,
+) -> Result<(Sanitized, Option<ExitStatus>, Log), Failure> {
+    let limit = match outcome.is_only_slow || outcome.case.script.is_some() {
+        true => *left,
+        false => (plain_time(options, &outcome.case, left)? * SLOWDOWN).saturating_add(options.step_timeout),
+    };
     let (build, folder) = (sanitized(subject)?, input::scratch()?);
     let path = folder.path().join("races");
     input::write(&path, b"")?;
+    let (file, library) = (build.files.last().expect("it has a program"), folder.path().join("libatomfix-exchange.so"));
+    let (case, name, file) = match &outcome.case.script {
+        Some(script) => {
+            support::exchanging([&subject.program, file], &library)?;
+            let case = script.preloading(&library);
+            (Case { surroundings: with_own_network(case.surroundings), ..case }, &script.program, &script.program)
+        }
+        None => (outcome.case.clone(), &subject.program, file),
+    };
     let mut surroundings = case.surroundings.clone().keeping(folder.path());
-    let flags = OsString::from_iter([case.variable(VARIABLE).unwrap_or_default(), OPTIONS.into()]);
+    let orders = if case.cargo_folder.is_some() { FOR_FENCES } else { "" };
+    let flags = OsString::from_iter([case.variable(VARIABLE).unwrap_or_default(), OPTIONS.into(), orders.into()]);
     surroundings.variables.extend([(VARIABLE.into(), flags), ("ATOMFIX_RACES".into(), path.clone().into())]);
-    let run = surroundings.enter(|| PlainRun::new(&subject.program, &case.arguments)).by(build.files.last().expect("it has a program"));
+    let run = surroundings.enter(|| PlainRun::new(name, &case.arguments)).by(file);
     let begin = Instant::now();
-    let status = run.status((time * SLOWDOWN).saturating_add(options.step_timeout).min(*left), options.stop);
+    let status = run.status(limit.min(*left), options.stop);
     *left = left.saturating_sub(begin.elapsed());
     let text = input::read_at_most(&path, MOST_MEBIBYTES).map_err(|error| Failure::usage(format!("its reports: {error}"), ""))?;
     let log = Log::read(&String::from_utf8_lossy(&text), &build.files);
     Ok((build, status, log))
 }
 
-/// A test that never ends must not hold up the command.
+/// A test that has hung or failed under the gate may never end, and must not hold up the command.
 fn plain_time(options: &Options, case: &Case, left: &mut Duration) -> Result<Duration, Failure> {
     let (limit, option) = (options.step_timeout, "--step-timeout").min((*left / 2, options.time_option));
     let (begin, plain) = (Instant::now(), case.surroundings.enter(|| PlainRun::new(&case.program, &case.arguments)));

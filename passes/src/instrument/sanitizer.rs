@@ -1,5 +1,6 @@
 //! Marks a unit's functions as clang's front end would under `-fsanitize=thread`. Its back end then instruments them.
 
+use model::rust::is_library_file;
 use serde_bytes::ByteBuf;
 
 use super::annotations::marks;
@@ -11,7 +12,8 @@ pub(crate) fn for_thread_sanitizer(bitcode: &[u8]) -> Result<(ByteBuf, bool), Pa
     with_module(bitcode, |module| {
         let mut has_unseen_order = false;
         for function in module.functions().filter(|function| function.is_defined()) {
-            has_unseen_order |= function.instructions().any(may_order_unseen);
+            // Rust's library fences only beside atomics, which the run takes for sequentially consistent.
+            has_unseen_order |= !is_library_file(&function.position().file) && function.instructions().any(may_order_unseen);
             if marks(function) == 0 {
                 function.add(module, "sanitize_thread");
             }

@@ -6,6 +6,7 @@ use explorer::target::found::FoundFailure;
 use explorer::target::habits::Request;
 use explorer::target::message::{Message, messages};
 use explorer::target::notes::Sign;
+use explorer::target::page::Note;
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::memory::MemoryModel;
@@ -137,7 +138,7 @@ impl Observations {
             return;
         }
         // Samplers are fair in the long run, so an execution that goes on and on has hung.
-        if stage.setup.has(Request::StopsAtOnce) && later.counts.cut > 0 {
+        if stage.setup.has(Request::StopsAtOnce) && later.counts.cut > 0 && !later.shows(Note::TooManyThreads) {
             later.note(Sign::Hung);
         }
         match stage.step {

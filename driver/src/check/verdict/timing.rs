@@ -72,10 +72,8 @@ pub(crate) fn needs(traced: &Traced<'_>, explored: &Explored, found: &FoundFailu
         return Ok(if exploration::has_timers(explored) { Needs::Stall(None) } else { Needs::Little });
     }
     if !is_timed(explored, found) && !is_stalling {
-        // Its steps took no time. A result that is computed from the clock counts only if it comes again where they take some.
-        let is_result =
-            matches!(found.kind, FailureKind::Assert | FailureKind::ExitStatus | FailureKind::OutputMismatch | FailureKind::Signal);
-        let again = if is_result && explored.shows(Sign::StillClock) { replay_at(Pace::Idle)? } else { Replay::Fails };
+        // Its steps took no time. What may follow from equal time stamps counts only if it comes again where they take some.
+        let again = if !is_seen(found.kind) && explored.shows(Sign::StillClock) { replay_at(Pace::Idle)? } else { Replay::Fails };
         return Ok(match again {
             Replay::Fails => Needs::Little,
             Replay::Differs => Needs::StillClock,

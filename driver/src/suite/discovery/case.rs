@@ -1,6 +1,6 @@
 //! One test, as its suite would start it.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -38,6 +38,8 @@ pub(crate) struct Case {
     pub(crate) cargo_folder: Option<PathBuf>,
     /// Whether it has had its real run, as a process of a profiled command.
     pub(crate) has_run: bool,
+    /// The test's own command, if this is a process of it that does not pass by itself.
+    pub(crate) script: Option<Box<Self>>,
 }
 
 /// The names of the fixtures that a test has to do with.
@@ -77,6 +79,21 @@ impl Case {
     /// Sets a variable of its environment.
     pub(super) fn set(&mut self, name: &str, value: impl Into<OsString>) {
         self.surroundings.variables.push((name.into(), value.into()));
+    }
+
+    /// The same with a further library in all its processes. The loader would split a path that has a space.
+    pub(crate) fn preloading(&self, library: &Path) -> Self {
+        let (mut case, mut entry) = (self.clone(), library.as_os_str());
+        let mut prepend = |name: &str, entry: &OsStr| {
+            let old = self.variable(name).filter(|old| !old.is_empty());
+            case.set(name, old.map_or_else(|| entry.to_owned(), |old| OsString::from_iter([entry, ":".as_ref(), &old])));
+        };
+        if let Some((folder, name)) = library.parent().zip(library.file_name()).filter(|_| entry.as_encoded_bytes().contains(&b' ')) {
+            prepend("LD_LIBRARY_PATH", folder.as_os_str());
+            entry = name;
+        }
+        prepend("LD_PRELOAD", entry);
+        case
     }
 
     /// A variable of its environment.

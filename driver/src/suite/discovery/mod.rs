@@ -7,6 +7,7 @@ mod frameworks;
 mod meson;
 mod neighbors;
 pub(super) mod pytest;
+pub(super) mod scripts;
 mod systems;
 
 pub(crate) use case::{Case, LISTING};

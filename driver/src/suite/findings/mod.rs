@@ -6,3 +6,5 @@ pub(super) mod inversions;
 pub(super) mod races;
 pub(super) mod sanitized;
 pub(super) mod warnings;
+
+pub(super) mod lines;

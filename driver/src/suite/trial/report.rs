@@ -54,7 +54,7 @@ impl Trial<'_> {
         let is_partial = may_hide_races && self.detection.is_partial() && !self.seeks_races;
         let is_gone = status == Status::Passed && self.known.names(&self.case.name);
         let remarks = [
-            (status == Status::Passed && self.is_sampled, "; steps were sampled"),
+            (status == Status::Passed && self.sampled.is_some(), "; steps were sampled"),
             (is_partial, "; races were sought only in its beginning"),
             (status == Status::Passed && self.misses_bound, "; time ended a search before --max-schedules"),
             (is_gone, "; its known failure was not found"),
@@ -65,12 +65,18 @@ impl Trial<'_> {
         Outcome {
             time: self.spent,
             lacks_whole_run: is_partial || (status == Status::Inconclusive && self.detection.execution.is_none()),
+            is_only_slow: checked.as_ref().is_some_and(|own| !own.explored.has_hung() && own.explored.found.failures.is_empty()),
             checked,
+            sampled: self.sampled,
             races: self.detection.races.clone(),
             inversions: self.detection.inversions.clone(),
             warnings: self.detection.warnings.listed.clone(),
             ..Outcome::new(self.case, status, &summary)
         }
+    }
+
+    pub(super) fn too_slow(&self, what: &str) -> Outcome {
+        Outcome { is_only_slow: true, ..self.outcome(Status::Inconclusive, self.unfinished(what), None) }
     }
 
     pub(super) fn unfinished(&self, what: &str) -> String {

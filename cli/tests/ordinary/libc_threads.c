@@ -16,7 +16,8 @@ static char **words;
 static void resolve(void) {
   struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
   struct gaicb request = {"127.0.0.1", "80", &hints}, *list = &request;
-  getaddrinfo_a(GAI_WAIT, &list, 1, 0);
+  getaddrinfo_a(GAI_NOWAIT, &list, 1, 0);
+  while (gai_error(&request) == EAI_INPROGRESS) gai_suspend((const struct gaicb *const *)&list, 1, &(struct timespec){5});
   assert(request.ar_result->ai_family == AF_INET);
   freeaddrinfo(request.ar_result);
 }

@@ -90,7 +90,12 @@ fn in_model(engine: &Engine, call: &Call) -> Option<Outcome> {
         }
         libc::SYS_nanosleep => sleep(libc::CLOCK_MONOTONIC, 0, [first, second]),
         libc::SYS_clock_nanosleep => sleep(call.int(0), call.int(1), [third, fourth]),
-        libc::SYS_futex => futexes::perform(engine, call.arguments)?,
+        libc::SYS_futex => loop {
+            match futexes::perform(engine, call.arguments)? {
+                Err(Errno(libc::ETIMEDOUT)) if libc_threads::delays_timeout(engine) => {}
+                outcome => break outcome,
+            }
+        },
         _ => return None,
     })
 }

@@ -7,11 +7,15 @@ use core::ffi::c_void;
 use core::mem::offset_of;
 
 use explorer::target::page::Note;
+use model::ids::ThreadId;
 
 use crate::engine::host::control;
 use crate::engine::kernel::call::{Call, Outcome};
 use crate::engine::runtime::fiber::Routine;
 use crate::engine::runtime::instance::Engine;
+use crate::gate::ask::{Ask, Until};
+use crate::gate::readiness::Readiness;
+use crate::gate::thread::Thread;
 use crate::sys::call::{Errno, process};
 use crate::sys::{given, text};
 
@@ -37,6 +41,20 @@ pub(super) fn start(engine: &Engine, call: &Call) -> Outcome {
     // Any of them may hand work over by the locks that no hook sees.
     engine.execution.fibers.borrow().iter().for_each(|fiber| fiber.has_run_prebuilt.set(true));
     Ok(process())
+}
+
+/// In a fiber of the program whose wait within glibc has timed out: whether it waits on, since one of those threads is at work.
+/// If `gai_suspend` times out while its request ends, glibc keeps a pointer to its stack. No test could avoid that crash.
+pub(super) fn delays_timeout(engine: &Engine) -> bool {
+    let (model, fibers) = (engine.model.borrow(), engine.execution.fibers.borrow());
+    let is_helper = |thread: ThreadId| fibers[thread.index()].routine.is_some_and(is_of_libc);
+    let is_at_work = |thread: &Thread| match thread.request.ask {
+        Ask::FutexReturn { until, .. } => thread.woken || until == Until::Forever,
+        Ask::Call { ready, .. } => ready == Readiness::Always,
+        ask => !ask.waits(),
+    };
+    let any_works = || model.alive().any(|thread| is_at_work(&model.threads[thread.index()]) && is_helper(thread));
+    engine.prebuilt.has_threads.get() && engine.aside(|| !is_helper(engine.current()) && any_works())
 }
 
 /// The new thread's `struct pthread`, which is also its thread pointer.

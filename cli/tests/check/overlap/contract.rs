@@ -54,3 +54,23 @@ int locked(int **file) { pthread_mutex_lock(&m); int n = seek(file); pthread_mut
     let sandbox = written(library, "void *make(void); int next(void *); int main(void) { next(make()); }");
     sandbox.shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
 }
+
+#[test]
+fn a_static_object_that_the_library_hands_out_is_no_hidden_state() {
+    let library = "static struct loop { int flags, active; } own; void *default_loop(void) { return &own; }
+void start(struct loop *loop, int *request) { *request = ++loop->active; }";
+    let test = "void *default_loop(void), start(void *, int *); int main(void) { int a, b; start(default_loop(), &a), start(default_loop(), &b); }";
+    written(library, test).shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
+}
+
+#[test]
+fn a_worker_stays_the_librarys_own_if_its_callback_calls_the_library() {
+    let library = "struct loop { pthread_mutex_t m; int active, queued; void (*job)(void); }; volatile int naps; void nap(void) { naps; }
+static void *work(void *p) { struct loop *l = p; pthread_mutex_lock(&l->m), l->queued = 0, pthread_mutex_unlock(&l->m), l->job(); return 0; }
+void *make(void (*job)(void)) { struct loop *l = calloc(1, sizeof *l); pthread_t t; l->job = job, pthread_create(&t, 0, work, l), pthread_join(t, 0); return l; }
+int submit(struct loop *l) { int n = ++l->active; pthread_mutex_lock(&l->m), l->queued++, pthread_mutex_unlock(&l->m); return n; }";
+    let test =
+        "void *make(void (*)(void)), nap(void); int submit(void *); static void job(void) { nap(); } int main(void) { submit(make(job)); }";
+    let said = written(library, test).shell(OVERLAP);
+    assert!(said.out.contains("nothing shows that they may overlap") && said.out.contains("0 distinct bugs"), "{}", said.out);
+}

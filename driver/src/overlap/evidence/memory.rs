@@ -39,6 +39,8 @@ pub(crate) struct Memory {
     /// Arguments on a stack or in static memory, by address and length. Their lifetimes are not known.
     variables: BTreeMap<(u64, u32), Object>,
     pub(super) statics: Vec<Range>,
+    /// The lengths of the static variables that calls were given, where their callers did not know them.
+    lengths: BTreeMap<u64, u32>,
 }
 
 impl Object {
@@ -61,6 +63,11 @@ impl Object {
 impl Memory {
     pub(super) fn allocate(&mut self, range: Range, now: Time, maker: Option<SiteKey>) {
         self.blocks.entry(range.address).or_default().push(Object::new(range, now, maker));
+    }
+
+    /// The gate names each writable segment, and later single variables in them.
+    pub(super) fn add_static(&mut self, range: Range) {
+        if self.is_static(range.address) { _ = self.lengths.insert(range.address, range.length) } else { self.statics.push(range) }
     }
 
     pub(super) fn free(&mut self, range: Range, now: Time) {
@@ -132,6 +139,9 @@ impl Memory {
     pub(super) fn learn(&mut self, call: &Call) {
         self.learn_statics(call);
         for range in call.did.arguments.iter().map(|argument| argument.memory) {
+            // A library may hand out a static object, such as its default context. A static result is only read.
+            let whole = self.lengths.get(&range.address).map(|&length| Range { length, ..range });
+            let range = whole.filter(|&whole| range.length == 0 && call.writes(whole)).unwrap_or(range);
             if range.length > 0 && self.block(range.address, call.began).is_none() {
                 self.variables.entry((range.address, range.length)).or_insert_with(|| Object::new(range, 0, None));
             }

@@ -82,7 +82,7 @@ impl Survey {
             guarded,
             statically_guarded: accesses.clone().filter(is_under_static).map(|access| access.range).collect(),
             locked: accesses.filter(|access| !access.held.is_empty()).map(|access| access.range).collect(),
-            internal_mutexes: threads.values().filter(|thread| !thread.has_called).flat_map(|thread| &thread.mutexes).copied().collect(),
+            internal_mutexes: threads.values().flat_map(|thread| &thread.own_mutexes).copied().collect(),
             solitary: calls.iter().map(|call| call.function).filter(|function| !accompanied.contains(function)).collect(),
             first_lock: calls.iter().find(|call| call.mutexes().next().is_some()).map(|call| call.began),
             has_threads: threads.len() > 1,

@@ -45,8 +45,8 @@ pub(super) struct Thread {
     open: Vec<Open>,
     held: Arc<[Hold]>,
     is_alive: bool,
-    /// Whether it has made a wrapped call, as only the test's threads do.
-    pub(super) has_called: bool,
+    /// The mutexes that it has taken outside of all wrapped calls, as a library's own thread does.
+    pub(super) own_mutexes: BTreeSet<u64>,
     /// Whether another thread did more than wait for it during its life.
     pub(super) had_company: bool,
     pub(super) mutexes: BTreeSet<u64>,
@@ -116,7 +116,6 @@ impl Run {
         let open = thread.open.last_mut();
         match mark {
             Mark::Begins { call, stack } => {
-                thread.has_called = true;
                 thread.open.retain(|outer| outer.stack > stack);
                 let did = Deeds { is_under_lock: !thread.held.is_empty(), ..Deeds::default() };
                 thread.open.push(Open { id: call, stack, began: now, entry: None, frames: CallStack::default(), is_in_test: false, did });
@@ -153,7 +152,7 @@ impl Run {
                 open.into_iter().for_each(|open| open.did.freed.push(block));
             }
             Mark::Manages(address) => open.into_iter().for_each(|open| open.did.managed.push(address)),
-            Mark::Statics(range) => self.memory.statics.push(range),
+            Mark::Statics(range) => self.memory.add_static(range),
             Mark::Outcome(digest) => self.outcomes.push(digest),
             Mark::Forks => self.children += 1,
             Mark::Enough => self.is_cut = true,
@@ -185,7 +184,7 @@ impl Run {
             0 => Some(Locking::Acquire { lock: LockKind::Mutex, shared: false, waits: Waits::Forever }),
             _ => Some(Locking::Release(LockKind::Mutex)),
         };
-        let Thread { open, held, mutexes, .. } = self.thread(operation.thread);
+        let Thread { open, held, mutexes, own_mutexes, .. } = self.thread(operation.thread);
         let Some(range) = operation.range else { return };
         let place = open.last_mut().zip(operation.site).and_then(|(open, site)| open.visit(code, site, now));
         let without = |mutex: u64| {
@@ -224,6 +223,7 @@ impl Run {
                 if operation.value == 0 || kind == EventKind::WaitReacquire {
                     *held = held.iter().cloned().chain([Hold { mutex: range.address, is_shared: shared, since: now, place }]).collect();
                     mutexes.insert(range.address);
+                    own_mutexes.extend((open.is_none() && operation.thread != ThreadId(0)).then_some(range.address));
                 }
                 if let Some(open) = open.filter(|open| open.entry.is_some()) {
                     open.did.acquisitions.push(Arc::clone(held));

@@ -7,6 +7,7 @@ use model::overlap::{CallId, Mark};
 use super::site::{Site, VALUE_IN_MEMORY, pointer};
 use crate::engine::points::fast_forward;
 use crate::engine::record::follower::Follower;
+use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::{Engine, Stop};
 use crate::sys::{call, text};
 
@@ -43,6 +44,10 @@ pub(crate) fn begin(engine: &Engine, site: &Site, (operands, stack): (usize, usi
     for (operand, [kind, length]) in (0..site.operands).zip(site.shapes).filter(|(_, [kind, _])| *kind != 0) {
         let address = pointer(operands, operand);
         if is_object(address) {
+            let variable = || engine.aside(|| engine.libraries.own_variables.rest_in_any_file(address));
+            if let Some(length) = (length == 0 && !heap::owns(address)).then(variable).flatten() {
+                engine.mark(Mark::Statics(Range { address, length }));
+            }
             engine.mark(Mark::Argument { operand, memory: Range { address, length }, is_value: kind == VALUE_IN_MEMORY });
         }
     }

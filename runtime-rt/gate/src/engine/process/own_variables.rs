@@ -1,18 +1,24 @@
 //! Where the program's own variables begin and end, as the symbol table of its file says it (System V ABI, 4.19).
 //!
-//! It is read when it is first asked for. Not handled: variables of libraries, and of programs that were stripped.
+//! It is read when it is first asked for. Not handled: files that were stripped.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::cell::RefCell;
+use core::ffi::CStr;
 
 use object::elf::{ET_EXEC, FileHeader64, SHT_SYMTAB, STT_OBJECT, SectionHeader64, Sym64};
 use object::{LittleEndian as LE, Pod, pod};
 
-use crate::sys::call;
+use crate::sys::{call, given, text};
 
 /// What is known of them.
 #[derive(Default)]
-pub(crate) struct OwnVariables(RefCell<Option<Vec<Extent>>>);
+pub(crate) struct OwnVariables {
+    program: RefCell<Option<Vec<Extent>>>,
+    /// By the address at which each is loaded.
+    libraries: RefCell<BTreeMap<u64, Vec<Extent>>>,
+}
 
 /// The first byte of a variable, and one behind its last.
 type Extent = (u64, u64);
@@ -20,12 +26,26 @@ type Extent = (u64, u64);
 impl OwnVariables {
     /// In the engine: how many bytes there are from here to the end of the variable.
     pub(crate) fn rest_of(&self, address: u64) -> Option<u32> {
-        find(self.0.borrow_mut().get_or_insert_with(|| look().unwrap_or_default()), address)
+        find(self.program.borrow_mut().get_or_insert_with(|| look().unwrap_or_default()), address)
+    }
+
+    /// The same for the variables of shared libraries too.
+    pub(crate) fn rest_in_any_file(&self, address: u64) -> Option<u32> {
+        let mut found = self.rest_of(address);
+        text::each_object(&mut |object| {
+            let (base, has_it) =
+                (object.dlpi_addr, |own: &libc::Elf64_Phdr| address.wrapping_sub(object.dlpi_addr + own.p_vaddr) < own.p_memsz);
+            if found.is_none() && text::headers(object).iter().any(has_it) {
+                let read = || given::text(object.dlpi_name).and_then(|path| extents(path, |_| base)).unwrap_or_default();
+                found = find(self.libraries.borrow_mut().entry(base).or_insert_with(read), address);
+            }
+        });
+        found
     }
 
     /// Whether nobody is at work on it.
     pub(crate) fn is_at_rest(&self) -> bool {
-        self.0.try_borrow_mut().is_ok()
+        self.program.try_borrow_mut().is_ok() && self.libraries.try_borrow_mut().is_ok()
     }
 }
 
@@ -35,17 +55,19 @@ fn find(variables: &[Extent], address: u64) -> Option<u32> {
     (address < end).then(|| u32::try_from(end - address).unwrap_or(u32::MAX))
 }
 
-/// All of them, in ascending order.
+/// Those of the program.
 fn look() -> Option<Vec<Extent>> {
-    let file = call::open(c"/proc/self/exe").ok()?;
+    // SAFETY: asks for what the kernel told the process.
+    extents(c"/proc/self/exe", |header| unsafe { libc::getauxval(libc::AT_PHDR) }.wrapping_sub(header.e_phoff.get(LE)))
+}
+
+/// Those of a file that is loaded at this `base`, in ascending order.
+fn extents(path: &CStr, base: impl FnOnce(&FileHeader64<LE>) -> u64) -> Option<Vec<Extent>> {
+    let file = call::open(path).ok()?;
     let found = read(file);
     call::close(file);
     let (header, symbols) = found?;
-    let bias = match header.e_type.get(LE) {
-        ET_EXEC => 0,
-        // SAFETY: asks for what the kernel told the process.
-        _ => unsafe { libc::getauxval(libc::AT_PHDR) }.wrapping_sub(header.e_phoff.get(LE)),
-    };
+    let bias = if header.e_type.get(LE) == ET_EXEC { 0 } else { base(&header) };
     let extent = |symbol: &Sym64<LE>| {
         let (begin, length) = (bias.wrapping_add(symbol.st_value.get(LE)), symbol.st_size.get(LE));
         (symbol.st_type() == STT_OBJECT && length > 0).then(|| (begin, begin.saturating_add(length)))

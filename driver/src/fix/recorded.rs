@@ -51,7 +51,7 @@ pub struct Recorded {
 }
 
 /// Explores the processes that the command of the last [`profile`](crate::profile()) has started, for `time`, and stores a repair for each failure.
-/// Preparing them takes up to as long again, and each repair has its own limit.
+/// Preparing them takes up to as long again besides builds, and each repair has its own limit.
 ///
 /// `None` if no command ran the program, or no threads shared data. `stop` is polled; `true` keeps what was shown so far.
 pub fn explore_recorded(
@@ -68,12 +68,12 @@ pub fn explore_recorded(
     }
     // Profiling has given the warnings about these files.
     let quiet = &without_warnings(observer);
-    let (begin, mut cases) = (Instant::now(), Vec::new());
+    let (begin, mut building, mut cases) = (Instant::now(), Duration::ZERO, Vec::new());
     for invocation in &invocations {
         let case = match () {
             () if !sandbox::is_on() => Err("there is no sandbox".to_owned()),
-            () if begin.elapsed() > time || stop() => Err("the time ran out".to_owned()),
-            () => case(invocation, Limits { whole: Some(time / RUN_PART), step: time / RUN_PART, stop }, quiet),
+            () if begin.elapsed().saturating_sub(building) > time || stop() => Err("the time ran out".to_owned()),
+            () => case(invocation, Limits { whole: Some(time / RUN_PART), step: time / RUN_PART, stop }, &mut building, quiet),
         };
         match case {
             Ok(case) => cases.push(case),
@@ -129,8 +129,8 @@ impl Recorded {
     }
 }
 
-/// The test that repeats an invocation, or why there is none.
-fn case(invocation: &Invocation, limits: Limits, observer: Observer<'_>) -> Result<Case, String> {
+/// The test that repeats an invocation, or why there is none. Adds the time of its build to `building`.
+fn case(invocation: &Invocation, limits: Limits, building: &mut Duration, observer: Observer<'_>) -> Result<Case, String> {
     let program = Path::new(&invocation.program);
     if capture::find::record_of(program).is_none() {
         return Err("the program was not built with `atomfix cc`, or is gone".to_owned());
@@ -152,8 +152,10 @@ fn case(invocation: &Invocation, limits: Limits, observer: Observer<'_>) -> Resu
         return Ok(case);
     }
     let others: Vec<_> = (1..LEAST_RUNS).map(|_| plain.result(limits.step, limits.stop)).collect();
+    let begin = Instant::now();
     let subject = case.surroundings.enter(|| Subject::open(program, &case.arguments, observer)).map_err(|failure| failure.what)?;
     let runner = Runner::build(subject, Build::Original, &case.arguments, limits, observer).map_err(|failure| failure.what)?;
+    *building += begin.elapsed();
     // Virtual time and the fixed process ID can change a result too, so the default schedule must give it.
     let setup = sampling(&Setup::new(Name::Pairs, 0, Habits::default()), Name::Pairs, 1).until(End::FirstFailure);
     for (part, name) in [ENV_SAME_OUTPUT, ENV_SAME_FILES].into_iter().enumerate() {

@@ -20,7 +20,8 @@ fn seeded_sequences_of_calls_give_the_results_of_the_real_kernel() {
 fn threads_that_libc_starts_are_explored() {
     let sandbox = built("libc_threads.c", &["-w"]);
     for way in ["resolve", "suspend", "poll", "notify", "timer"] {
-        sandbox.test(&format!("./app --races -- {way}")).has(0, &["PASS"]);
+        let said = sandbox.test(&format!("./app --races -- {way}")).has(0, &["PASS"]);
+        assert!(!said.out.contains("sampled"), "{}", said.out);
         sandbox.test(&format!("./app -- {way} lost")).has(1, &["FAIL", "count == 2"]);
     }
 }

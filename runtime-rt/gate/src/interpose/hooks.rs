@@ -25,6 +25,7 @@ use crate::engine::points::{coarse, fast_forward, interrupts, lifetime, quick, s
 use crate::engine::runtime::circle;
 use crate::engine::runtime::fiber::Fiber;
 use crate::engine::runtime::instance::{Engine, running};
+use crate::engine::syscalls::libc_threads;
 use crate::engine::traps::signals;
 use crate::gate::ask::{Ask, Request};
 use crate::gate::compare::{WORD, word};
@@ -330,7 +331,7 @@ extern "C" fn gate_call(site: u64, unseen: u32, _: u64, _: u64, frame: usize) {
         }
         engine.trace(engine.current(), || trace::Kind::Call, Some(site), None);
         if unseen != Unseen::Nothing as u32 {
-            note_unseen(engine, unseen);
+            note_unseen(engine, unseen, site);
         }
         engine.with_current(|fiber| {
             enter_call(engine, fiber, site, frame);
@@ -352,11 +353,11 @@ fn enter_call(engine: &Engine, fiber: &Fiber, site: SiteKey, frame: usize) {
 
 /// What the function that is called changes, or depends on, that no hook sees.
 #[inline(never)]
-fn note_unseen(engine: &Engine, unseen: u32) {
+fn note_unseen(engine: &Engine, unseen: u32, site: SiteKey) {
     match Unseen::from_abi(unseen) {
         Some(Unseen::State) => {
-            engine.with_current(|fiber| fiber.circle.borrow_mut().progress());
-            engine.liveness.rounds.disturb();
+            engine.note_progress();
+            libc_threads::let_run(engine, site);
         }
         Some(Unseen::Numbers) => engine.hope(Hope::Luck),
         Some(Unseen::Nothing) | None => {}

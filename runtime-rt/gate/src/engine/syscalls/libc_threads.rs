@@ -5,9 +5,11 @@
 
 use core::ffi::c_void;
 use core::mem::offset_of;
+use core::sync::atomic::AtomicBool;
+use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::target::page::Note;
-use model::ids::ThreadId;
+use model::ids::{SiteKey, ThreadId};
 
 use crate::engine::host::control;
 use crate::engine::kernel::call::{Call, Outcome};
@@ -18,6 +20,16 @@ use crate::gate::readiness::Readiness;
 use crate::gate::thread::Thread;
 use crate::sys::call::{Errno, process};
 use crate::sys::{given, text};
+
+/// Whether the execution has started any. It has a process of its own, since a thread's stack cannot be undone.
+static HAS_ANY: AtomicBool = AtomicBool::new(false);
+
+/// In a fiber that calls a library function with state that no hook sees. It may poll one of these threads, as by `aio_error`.
+pub(crate) fn let_run(engine: &Engine, site: SiteKey) {
+    if HAS_ANY.load(Relaxed) {
+        engine.point_at(Some(site), Ask::Yield);
+    }
+}
 
 /// In the engine: whether a call that makes a thread is to go to [`start`].
 pub(crate) fn is_adopted(engine: &Engine, call: &Call) -> bool {
@@ -37,6 +49,7 @@ pub(super) fn start(engine: &Engine, call: &Call) -> Outcome {
     // SAFETY: that thread was just made.
     unsafe { libc::pthread_detach(identity) };
     control::note(Note::UnseenAtomics);
+    HAS_ANY.store(true, Relaxed);
     engine.prebuilt.has_threads.set(true);
     // Any of them may hand work over by the locks that no hook sees.
     engine.execution.fibers.borrow().iter().for_each(|fiber| fiber.has_run_prebuilt.set(true));
@@ -54,7 +67,7 @@ pub(super) fn delays_timeout(engine: &Engine) -> bool {
         ask => !ask.waits(),
     };
     let any_works = || model.alive().any(|thread| is_at_work(&model.threads[thread.index()]) && is_helper(thread));
-    engine.prebuilt.has_threads.get() && engine.aside(|| !is_helper(engine.current()) && any_works())
+    HAS_ANY.load(Relaxed) && engine.aside(|| !is_helper(engine.current()) && any_works())
 }
 
 /// The new thread's `struct pthread`, which is also its thread pointer.

@@ -36,12 +36,14 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
     const STEPS: usize = 2_000_000;
     // Of longer ones it is not asked from where on failure is certain: that takes hundreds of executions.
     const LONG: usize = 40_000;
+    // A replay that no longer fails would run a stress test to its end. No systematic search has a higher limit than this.
+    const FAR: u64 = 400_000;
     for (index, class) in classes.list.iter().enumerate().filter(|(_, class)| can_be_simplified(class)).take(CLASSES) {
-        let mut taken = Vec::new();
+        let (limit, mut taken, mut wasted) = (limit.min(FAR.max(2 * class.steps.len() as u64)), Vec::new(), 0);
         let mut replay = |candidate: &[Expected]| {
             // In a box: fresh processes find it in the engine's memory.
             let mut strategy = Box::new(Replay::new(candidate.to_vec(), Discipline::Tolerant));
-            if control::get(Word::Stop) != 0 || !strategy.begin() {
+            if control::get(Word::Stop) != 0 || wasted > STEPS as u64 || !strategy.begin() {
                 return None;
             }
             engine.libraries.printed.clear();
@@ -52,7 +54,10 @@ pub(super) fn simplify(engine: &Engine, limit: u64, driver: InUse, classes: &Cla
                     taken.push((recorder.traced(), recorder.taken()));
                     Some(recorder.traced())
                 }
-                _ => None,
+                _ => {
+                    wasted += engine.recorder.borrow().length().saturating_sub(class.steps.len() as u64);
+                    None
+                }
             }
         };
         // The first replay is of the whole schedule: what it does not reach again is not to be made simpler.

@@ -147,3 +147,14 @@ fn a_profile_repairs_what_only_sampled_steps_reach() {
         .shell("atomfix profile ./app --seed 1 && atomfix harden ./app -o hard -v")
         .has(0, &["a forced interleaving fails the test", "1 repair, always on"]);
 }
+
+#[test]
+fn a_stress_test_that_fails_early_in_every_random_schedule_has_a_bug() {
+    let sandbox = compiled(
+        "#include <assert.h>\n#include <pthread.h>\nstatic _Atomic int inside;
+static void *work(void *p) { for (int i = 0; i < 1000000; i++) { int others = inside++; inside--; assert(!others || i < 20000); } return p; }
+int main(void) { pthread_t t; pthread_create(&t, 0, work, 0), work(0); return pthread_join(t, 0); }\n",
+    );
+    let said = sandbox.test("./app").has(1, &["FAIL"]);
+    assert!(!said.out.contains("plain run"), "{}", said.out);
+}

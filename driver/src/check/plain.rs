@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SAME_FILES, ENV_SAME_OUTPUT, ENV_TAP};
 use explorer::target::found::FoundFailure;
-use explorer::target::habits::Request;
+use explorer::target::habits::{Feature, Habits, Request};
 use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
@@ -52,8 +52,15 @@ pub(crate) fn would_show(found: &FoundFailure) -> bool {
 
 /// Whether the test passes in the schedule without preemption. No sampler tries it in a long test: they all go on as a random walk.
 pub(crate) fn passes_without_preemption(runner: &Runner<'_>, fair: &Explored) -> Result<bool, Failure> {
-    let setup = without_preemption(runner.setup.habits(), endless_after(fair.steps / fair.counts.schedules.max(1)));
-    let run = runner.search(&Setup { threads: fair.threads, ..setup.with(Request::StopsAtOnce) })?;
+    let search = |habits: Habits| {
+        let setup = without_preemption(habits, endless_after(fair.steps / fair.counts.schedules.max(1)));
+        runner.search(&Setup { threads: fair.threads, ..setup.with(Request::StopsAtOnce) })
+    };
+    let (habits, mut run) = (runner.setup.habits(), search(runner.setup.habits())?);
+    // It has gone far past the failure. A stress test comes to its end only with fewer steps.
+    if run.counts.cut > 0 && !run.has_hung() && !habits.has(Habits::SAMPLED_STEPS) && !habits.has(Feature::C11) {
+        run = search(habits.with(Habits::SAMPLED_STEPS))?;
+    }
     Ok(has_ended(&run) && run.found.failures.is_empty())
 }
 

@@ -12,6 +12,7 @@ use model::report::FailureKind;
 
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
+use crate::check::budget::Part;
 use crate::check::explanation::Explanation;
 use crate::check::exploration::{self, is_failure};
 use crate::check::isolation::{self, sampling};
@@ -91,11 +92,16 @@ pub(super) fn gather<'t>(
     }
     let Origin::Search(first) = origin else { return Ok((evidence, Some(explanation))) };
     let is_timing = rule(&evidence, policy) == Ruling::Timing;
+    let mut early = Plain::Unknown;
     if rule(&evidence, policy) == Ruling::Bug && !is_seen(found.kind) && !runner.is_stopped() {
+        // The schedules of a long test may use up the time, and its plain runs are far cheaper. One that is cut must leave no files.
+        if first == First::Cut && sandbox::is_on() {
+            early = plain::runs(runner, runner.limits.step.min(Part::Least.of(runner.left())));
+        }
         evidence.baseline = baseline(runner, found, first)?;
     }
     if evidence.baseline == Baseline::AllFail {
-        evidence.plain = plain::runs(runner, runner.limits.step);
+        evidence.plain = if early == Plain::Fail { early } else { plain::runs(runner, runner.limits.step) };
     } else if evidence.baseline == Baseline::Passes {
         evidence.replay = timing::replay(runner, explored, found, explored.habits())?;
     }

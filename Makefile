@@ -7,7 +7,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
-.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-shipped bench-shipped-real bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-stress bench-shipped bench-shipped-real bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -88,6 +88,10 @@ bench-suites: build
 # Planted bugs, beside ThreadSanitizer. PROGRAMS=--suspects ranks them among the suspects.
 bench-planted: build
 	"$(RELEASE)/atomfix-bench" planted $(PROGRAMS)
+
+# The same in stress tests. PROGRAMS="xenium ck" selects among them.
+bench-stress: build
+	"$(RELEASE)/atomfix-bench" stress $(PROGRAMS)
 
 # Planted bugs under load, in files that were hardened by their packages' own tests. PROGRAMS="libuv memcached" selects among them.
 bench-shipped: build

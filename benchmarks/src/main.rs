@@ -206,6 +206,8 @@ enum Command {
     },
     /// Compare one thread under `check` with ThreadSanitizer, and explore a test with a long set-up
     GateSpeed,
+    /// Compare `test` with ThreadSanitizer on stress tests with planted bugs
+    Stress(real::stress::Options),
     /// Compare searches with the sandbox and without it
     Sandbox,
 }
@@ -335,6 +337,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
         }
         Command::DamagedPatches(options) => benchmarks::damaged::run(&atomfix, &work, options, &|line| println!("{line}")),
         Command::Libraries(options) => benchmarks::libraries::run(&atomfix, &work, options, &|line| println!("{line}")),
+        Command::Stress(options) => real::stress::run(&atomfix, &work, options, &|line| println!("{line}")),
         Command::PreparePbzip2 => {
             let environment = Environment { atomfix, work, length: Length::Short, rounds: 1 };
             println!("{}", real::pbzip2::prepare(&environment)?.display());

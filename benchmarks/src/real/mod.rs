@@ -20,6 +20,8 @@ pub mod schedules;
 pub mod session;
 pub mod source;
 pub mod sqlite;
+#[doc(hidden)]
+pub mod stress;
 mod suite_catalog;
 pub mod test_suites;
 pub mod zstd;

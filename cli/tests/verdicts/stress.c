@@ -15,9 +15,9 @@ static void *add(void *unused) {
   else total++;
   return unused;
 }
-// Sampling skips no call on a semaphore, so each schedule is too long to store.
+// Sampling skips no sem_trywait, so each schedule is too long to store.
 static void *beat(void *unused) {
-  for (int i = 0; i < 1100000; i++) beats++, sem_post(&ticks);
+  for (int i = 0; i < 1100000; i++) beats++, sem_trywait(&ticks);
   return unused;
 }
 int main(int argc, char **argv) {

@@ -1,0 +1,213 @@
+//! The search of a server: it visits one window after the other. Both serial orders come first, as the control.
+//!
+//! Then a thread is held at each place that no earlier visit has tried against the same rival, and at a few others.
+//! Partial order sampling follows, for the failures that need more switches.
+
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::vec;
+use alloc::vec::Vec;
+
+use explorer::random::Random;
+use explorer::strategy::pos::Pos;
+use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
+use model::trace::mix;
+
+use crate::partners::{Partners, below};
+use crate::plan::{Order, Partner, Plan, Window};
+use crate::recording::Recording;
+use crate::window::{Hold, Scheduler};
+
+const ROUNDS: usize = 32;
+
+/// The holds of one visit that were tried before, and the most of all. A window that has failed before gets all of its own.
+const OLD_HOLDS: usize = 3;
+const MOST_HOLDS: usize = 48;
+
+/// A visit has one sample, and one more for so many holds.
+const HOLDS_FOR_SAMPLE: usize = 4;
+
+/// What the clients got in an execution, as hashes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Answers {
+    pub all: u32,
+    /// What each of the two clients got within the window.
+    pub parties: [u64; 2],
+    /// How many never came.
+    pub missing: u32,
+}
+
+/// What an execution's answers are, beside those of the serial orders.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Novelty {
+    /// A serial order gives them, or nothing can be said.
+    None,
+    /// None does, and the test can judge them.
+    ForTest,
+    /// None does, and both requests were served as if each came first.
+    BothFirst,
+}
+
+#[derive(Clone, Copy)]
+enum Run {
+    Control(Order),
+    /// Without a hold, to see the steps of both requests now that their shared memory is known.
+    Scout,
+    Held(Hold),
+    Sample,
+}
+
+pub struct Search<'r> {
+    recording: &'r Recording,
+    random: Random,
+    sampler: Pos,
+    /// By event: the sites that the server ran for it without a window.
+    code: Vec<BTreeSet<u64>>,
+    partners: Option<Partners>,
+    round: usize,
+    /// The current one comes first.
+    windows: VecDeque<Window>,
+    /// Those that have failed before.
+    suspects: Vec<Window>,
+    /// The current one comes first.
+    runs: VecDeque<Run>,
+    controls: Vec<Answers>,
+    holds: BTreeSet<Hold>,
+    tried: BTreeMap<[u64; 2], usize>,
+    scheduler: Scheduler,
+}
+
+impl<'r> Search<'r> {
+    #[must_use]
+    pub fn new(recording: &'r Recording, seed: u64, suspects: Vec<Window>) -> Self {
+        let windows = [Window::default()].into_iter().chain(suspects.iter().copied()).collect();
+        // The first run only finds the memory that is shared.
+        let runs = [Run::Control(Order::Serial); 2].into();
+        let (code, partners, round, controls, holds, tried, scheduler) = Default::default();
+        let (random, sampler) = (Random::new(seed), Pos::new(seed));
+        Self { recording, random, sampler, code, partners, round, windows, suspects, runs, controls, holds, tried, scheduler }
+    }
+
+    /// The plan of the next execution, if there is one.
+    pub fn begin(&mut self) -> Option<Plan> {
+        if self.runs.is_empty() {
+            self.next_window()?;
+        }
+        let (window, run) = (*self.windows.front()?, *self.runs.front()?);
+        if window.partner == Partner::None {
+            self.code = vec![BTreeSet::new(); self.recording.events.len()];
+        }
+        self.scheduler = Scheduler::default();
+        match run {
+            Run::Control(order) => return Some(Plan { window, order, ..Plan::default() }),
+            Run::Held(hold) => self.scheduler.aim = Some(hold),
+            Run::Scout | Run::Sample => _ = self.sampler.begin(),
+        }
+        let has_all_orders = !matches!(window.partner, Partner::Burst(_) | Partner::Timer(_));
+        let missing = self.controls.iter().map(|control| control.missing).max().filter(|_| has_all_orders);
+        Some(Plan { window, order: Order::Overlapped, missing, wrong: None })
+    }
+
+    fn next_window(&mut self) -> Option<()> {
+        self.windows.pop_front();
+        if self.windows.is_empty() && self.round < ROUNDS {
+            let code = || Vec::from_iter(self.code.iter().map(|sites| sites.iter().copied().fold(0, mix)));
+            self.windows =
+                self.partners.get_or_insert_with(|| Partners::of(self.recording, &code())).round(self.round, &mut self.random).into();
+            self.round += 1;
+        }
+        let has_two = matches!(self.windows.front()?.partner, Partner::Request(_) | Partner::Copy(..));
+        self.runs =
+            [Run::Control(Order::Serial)].into_iter().chain(has_two.then_some(Run::Control(Order::Reversed))).chain([Run::Scout]).collect();
+        if self.is_suspect() {
+            // Its first run has had few steps, since little memory is known to be shared so early.
+            self.runs.insert(self.runs.len() - 1, Run::Control(Order::Serial));
+        }
+        (self.controls, self.holds) = Default::default();
+        Some(())
+    }
+
+    /// Whether the windows that have failed before are still to come, or under way.
+    #[must_use]
+    pub fn is_retrying(&self) -> bool {
+        self.round == 0 && !self.suspects.is_empty()
+    }
+
+    /// Whether the current window has failed before.
+    #[must_use]
+    pub fn is_suspect(&self) -> bool {
+        self.windows.front().is_some_and(|window| self.suspects.contains(window))
+    }
+
+    /// Within an overlapped window.
+    pub fn choose(&mut self, point: &Point<'_>) -> Choice {
+        match self.runs.front() {
+            Some(Run::Sample) => self.sampler.choose(point),
+            _ => self.scheduler.choose(point, &mut self.random).map_or(Choice::Abandon, Choice::Run),
+        }
+    }
+
+    /// Likewise.
+    pub fn pick(&mut self, pick: &Pick<'_>) -> u32 {
+        if let Some(Run::Sample) = self.runs.front() { self.random.below(pick.options()) } else { 0 }
+    }
+
+    pub fn executed_within(&mut self, step: &Step) {
+        self.scheduler.executed(step);
+    }
+
+    /// A step outside of the window, after the request with this event.
+    pub fn executed_for(&mut self, request: usize, step: &Step) {
+        if self.windows.front().is_some_and(|window| window.partner == Partner::None) {
+            self.code[request].extend(step.event.site.map(|site| site.0));
+        }
+    }
+
+    /// The execution is over. It has no answers if it has failed, was cut, or has left the recording.
+    pub fn end(&mut self, answers: Option<Answers>) -> Novelty {
+        match (self.runs.pop_front(), answers) {
+            (Some(Run::Control(_)), None) => self.leave_window(),
+            (Some(Run::Control(_)), Some(answers)) => {
+                self.controls.push(answers);
+                self.holds.extend(self.scheduler.holds());
+            }
+            (Some(Run::Scout), _) => self.add_holds(),
+            _ => {}
+        }
+        let Some(answers) = answers.filter(|own| self.controls.iter().all(|control| control.all != own.all)) else { return Novelty::None };
+        match (self.windows.front().map(|window| window.partner), &self.controls[..]) {
+            (Some(partner), _) if partner.is_recorded() && self.recording.judge.is_some() => Novelty::ForTest,
+            (Some(Partner::Copy(..)), [serial, reversed, ..]) if answers.parties == [serial.parties[0], reversed.parties[1]] => {
+                Novelty::BothFirst
+            }
+            _ => Novelty::None,
+        }
+    }
+
+    /// Ends the visit. Without its window the recording has to pass, or nothing else is tried.
+    fn leave_window(&mut self) {
+        self.runs.clear();
+        if self.windows.front().is_some_and(|window| window.partner == Partner::None) {
+            (self.round, self.windows) = (ROUNDS, VecDeque::new());
+        }
+    }
+
+    fn add_holds(&mut self) {
+        self.holds.extend(self.scheduler.holds());
+        let tries = |hold: &Hold| self.tried.get(&[hold.place, hold.rival]).map_or(0, |&tries| tries);
+        let mut holds = Vec::from_iter(self.holds.iter().map(|hold| (tries(hold), below(&mut self.random, usize::MAX), *hold)));
+        holds.sort_unstable();
+        if !self.is_suspect() {
+            let mut places = BTreeSet::new();
+            holds.retain(|(.., hold)| places.insert(hold.place));
+            holds.truncate((holds.partition_point(|&(tries, ..)| tries == 0) + OLD_HOLDS * self.round).min(MOST_HOLDS));
+        }
+        for &(.., hold) in &holds {
+            self.holds
+                .iter()
+                .filter(|same| same.place == hold.place)
+                .for_each(|same| *self.tried.entry([same.place, same.rival]).or_default() += 1);
+            self.runs.push_back(Run::Held(hold));
+        }
+        self.runs.extend(core::iter::repeat_n(Run::Sample, holds.len().div_ceil(HOLDS_FOR_SAMPLE)));
+    }
+}

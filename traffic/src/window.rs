@@ -1,0 +1,89 @@
+//! Schedules the threads within a window: one is held before a conflicting step until the others can go no further.
+
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
+
+use explorer::dependence::dependent;
+use explorer::random::Random;
+use explorer::strategy::{Point, Step};
+use explorer::threads::ThreadSet;
+use model::event::Event;
+use model::ids::ThreadId;
+use model::trace::mix;
+
+/// The distinct steps of a window that are compared with each other.
+const MOST_STEPS: usize = 1024;
+
+/// A held thread goes on once the others have taken so many steps, in case they poll. One that gives way counts for many.
+const PATIENCE: u32 = 4096;
+const GIVING_WAY: u32 = 256;
+
+/// A hash of a step's site and of the two before it, which tell the callers of a small function apart.
+type Place = u64;
+
+/// Where a thread is held.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Hold {
+    pub(crate) place: Place,
+    /// The last place of another thread that conflicts with it.
+    pub(crate) rival: Place,
+    thread: ThreadId,
+}
+
+#[derive(Default)]
+pub(crate) struct Scheduler {
+    pub(crate) aim: Option<Hold>,
+    /// With the patience that is used up.
+    held: Option<(ThreadId, u32)>,
+    /// The last two sites of each thread.
+    history: BTreeMap<ThreadId, [u64; 2]>,
+    seen: BTreeSet<(ThreadId, Place, Option<u64>)>,
+    steps: Vec<(Place, Step)>,
+}
+
+fn site(event: &Event) -> u64 {
+    event.site.map_or(0, |site| site.0) ^ u64::from(event.kind.code().number())
+}
+
+impl Scheduler {
+    fn place(&self, thread: ThreadId, event: &Event) -> Place {
+        self.history.get(&thread).into_iter().flatten().fold(site(event), |hash, &earlier| mix(hash, earlier))
+    }
+
+    /// Switches threads only where one cannot go on, gives way, or is held.
+    pub(crate) fn choose(&mut self, point: &Point<'_>, random: &mut Random) -> Option<ThreadId> {
+        let is_eager = |thread: ThreadId| point.event(thread).is_some_and(|event| !event.kind.is_timeout() && !event.kind.is_yield());
+        let others = self.held.filter(|&(_, used)| used < PATIENCE).map(|(held, _)| point.enabled.difference(&ThreadSet::one(held)));
+        let others = others.filter(|others| !others.is_empty());
+        let released = self.held.take_if(|(held, _)| others.is_none() && point.enabled.contains(*held)).map(|(held, _)| held);
+        let free = others.unwrap_or(*point.enabled);
+        let mut preferred = [self.aim.map(|aim| aim.thread), point.current].into_iter().flatten();
+        let next = released
+            .or_else(|| preferred.find(|&own| free.contains(own) && is_eager(own)))
+            .or_else(|| free.nth(random.below(free.len())))?;
+        let place = self.place(next, point.event(next)?);
+        if self.aim.take_if(|aim| aim.place == place).is_some() {
+            self.held = Some((next, 0));
+            return self.choose(point, random);
+        }
+        self.held.iter_mut().for_each(|(_, used)| *used += if is_eager(next) { 1 } else { GIVING_WAY });
+        Some(next)
+    }
+
+    pub(crate) fn executed(&mut self, step: &Step) {
+        let place = self.place(step.thread, &step.event);
+        let last = self.history.entry(step.thread).or_default();
+        *last = [site(&step.event), last[0]];
+        if self.steps.len() < MOST_STEPS && self.seen.insert((step.thread, place, step.event.range.map(|range| range.address))) {
+            self.steps.push((place, *step));
+        }
+    }
+
+    /// The holds that would change the order of two conflicting steps of this window.
+    pub(crate) fn holds(&self) -> impl Iterator<Item = Hold> {
+        self.steps.iter().filter_map(|&(place, Step { thread, ref event })| {
+            let conflicts = |(_, other): &&(Place, Step)| other.thread != thread && dependent(event, &other.event);
+            Some(Hold { place, rival: self.steps.iter().rfind(conflicts)?.0, thread })
+        })
+    }
+}

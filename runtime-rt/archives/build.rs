@@ -33,7 +33,9 @@ const INTERPOSERS: &str = "interposers.c";
 fn main() {
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
     let workspace = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets CARGO_MANIFEST_DIR")).join("../..");
-    for part in ["runtime-rt/record", "runtime-rt/lock", "runtime-rt/gate", "runtime-rt/monitor", "model", "monitors", "explorer"] {
+    for part in
+        ["runtime-rt/record", "runtime-rt/lock", "runtime-rt/gate", "runtime-rt/monitor", "model", "monitors", "explorer", "traffic"]
+    {
         for changing in ["src", "Cargo.toml"] {
             println!("cargo::rerun-if-changed={}", workspace.join(part).join(changing).display());
         }

@@ -17,6 +17,10 @@ pub const ENV_SAME_OUTPUT: &str = "ATOMFIX_SAME_OUTPUT";
 pub const ENV_SAME_FILES: &str = "ATOMFIX_SAME_FILES";
 /// Likewise: a file that is its standard input.
 pub const ENV_INPUT: &str = "ATOMFIX_INPUT";
+
+/// The child of a forking runner that is followed, from 1. Those before it exit at once, unless the number is negative.
+#[doc(hidden)]
+pub const ENV_CHILD: &str = "ATOMFIX_CHILD";
 /// Likewise: the milliseconds after which its suite gives it up, if that is sooner than [`PATIENCE_MS`].
 pub const ENV_TIME_LIMIT: &str = "ATOMFIX_TIME_LIMIT";
 /// A wake-up that is late by so many milliseconds counts as lost.

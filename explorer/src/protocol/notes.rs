@@ -24,6 +24,7 @@ pub enum Sign {
     OtherTasks = page::OTHER_TASKS,
     ReadsFileTimes = page::READS_FILE_TIMES,
     Skips = page::SKIPS,
+    RealPeer = page::REAL_PEER,
     StillClock = page::STILL_CLOCK,
     TimeoutBesideChild = page::TIMEOUT_BESIDE_CHILD,
     Timers = page::TIMERS,

@@ -476,6 +476,10 @@ pub const TIMEOUT_BESIDE_CHILD: u64 = 1 << 58;
 /// Among the notes: the output of an execution has said that the test skips itself.
 #[doc(hidden)]
 pub const SKIPS: u64 = 1 << 38;
+
+/// A note: a server outside of the program has answered it.
+#[doc(hidden)]
+pub const REAL_PEER: u64 = 1 << 37;
 /// Among the notes: the process has exited while another thread could run, or waited for a timer.
 pub const LEAVES_THREADS: u64 = 1 << 59;
 

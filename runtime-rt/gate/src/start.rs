@@ -171,15 +171,18 @@ extern "C" fn on_own_stack() -> ! {
     vdso::redirect();
     clock::take();
     crate::engine::overlap::argument::read(engine);
+    crate::engine::overlap::forks::read();
     if let Some(file) = named_descriptor(c"ATOMFIX_TRACE").filter(|_| exec::job().is_none()) {
         engine.open_trace(file);
     }
     if let Some(job) = exec::job() {
         close_descriptors();
+        crate::engine::serving::start::prepare(engine);
         job.run(engine);
     }
     crate::engine::syscalls::own_path::look(engine);
     keeper::open();
+    crate::engine::serving::start::prepare(engine);
     let line = Line::open();
     let setup = if control::is_told() { control::setup() } else { line.as_ref().and_then(Line::wait) };
     engine.search.guide.adopt(control::guidance());

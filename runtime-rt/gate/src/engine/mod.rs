@@ -17,6 +17,8 @@ pub(crate) mod liveness;
 
 pub(crate) mod process;
 
+pub(crate) mod peers;
+
 pub(crate) mod runtime;
 
 pub(crate) mod libraries;
@@ -30,6 +32,8 @@ pub(crate) mod syscalls;
 pub(crate) mod traps;
 
 pub(crate) mod overlap;
+
+pub(crate) mod serving;
 
 pub(crate) mod execution;
 

@@ -12,7 +12,7 @@ use super::model::Model;
 use super::thread::{Hope, Life, Thread};
 
 /// The stalls of one execution on a busy machine. It is less than 10 ms, since tests often take that for long enough.
-const SLACK: Nanoseconds = Nanoseconds(9_000_000);
+pub(crate) const SLACK: Nanoseconds = Nanoseconds(9_000_000);
 /// What a busy machine lets pass at a read of the clock in a polling loop.
 const POLL_STALL: Nanoseconds = Nanoseconds(1_000_000);
 

@@ -58,7 +58,7 @@ impl Model {
     }
 
     /// The process is sent a signal. Linux passes over an initial thread that has yet to take another.
-    pub(super) fn send_to_all(&mut self, signal: i32, prefers_initial: bool) {
+    pub(crate) fn send_to_all(&mut self, signal: i32, prefers_initial: bool) {
         if prefers_initial && self.threads[0].deliverable() == 0 {
             self.for_initial |= bit(signal);
         }

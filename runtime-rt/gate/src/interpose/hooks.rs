@@ -122,7 +122,7 @@ fn point(engine: &Engine, fiber: &Fiber, range: Range, party: Party, mut place: 
     let shared = engine.shadow.borrow_mut().touch(me, range, rw);
     let is_ordered = shared && !place.always && place.checks == Checks::All && coarse::passes(engine, fiber, party, range);
     let is_first = fiber.stops_next.take() && engine.points.habits.is_current();
-    let asks = engine.recorder.borrow().wants(me, ordinal).unwrap_or((shared && !is_ordered) || place.always || is_first)
+    let asks = quick::is_step(engine, fiber, ordinal, place.always).unwrap_or((shared && !is_ordered) || place.always || is_first)
         || interrupts::is_due(engine, me)
         || coarse::is_to_stop(engine)
         || engine.is_last_access();

@@ -160,3 +160,19 @@ pub(crate) fn make_like(path: &CStr, like: &libc::stat) -> Result<(), Errno> {
 pub(crate) fn remove(path: &CStr) -> Result<(), Errno> {
     make(libc::SYS_unlink, &[Path(path)]).or_else(|_| make(libc::SYS_rmdir, &[Path(path)])).map(drop)
 }
+
+/// Makes the file that binding a Unix socket would make.
+pub(crate) fn make_socket(path: &CStr) -> Result<(), Errno> {
+    make(libc::SYS_mknod, &[Path(path), Number((libc::S_IFSOCK | 0o777) as usize)]).map(drop)
+}
+
+/// Makes or replaces a file, a folder or a symbolic link, as its mode says.
+pub(crate) fn put(path: &CStr, mode: u32, [user, group]: [u32; 2], content: &[u8]) -> Result<(), Errno> {
+    match mode & libc::S_IFMT {
+        libc::S_IFDIR => make_folder(path)?,
+        libc::S_IFLNK => return make(libc::SYS_symlink, &[Path(&CString::new(content).unwrap_or_default()), Path(path)]).map(drop),
+        _ => call::write(open(path, libc::O_WRONLY | libc::O_CREAT | libc::O_TRUNC, 0o600)?.0, content),
+    }
+    make(libc::SYS_chmod, &[Path(path), Number(mode as usize)])?;
+    make(libc::SYS_chown, &[Path(path), Number(user as usize), Number(group as usize)]).map(drop)
+}

@@ -29,3 +29,9 @@ pub(crate) fn text<'a>(pointer: *const c_char) -> Option<&'a CStr> {
     // SAFETY: the program, the compiler and the dynamic linker pass strings that end with a zero.
     (!pointer.is_null()).then(|| unsafe { CStr::from_ptr(pointer) })
 }
+
+/// So many bytes, or none for null. The caller uses them only during the call that they were passed to.
+pub(crate) fn bytes<'a>(address: usize, length: usize) -> &'a [u8] {
+    // SAFETY: the program passes so many bytes, or null.
+    if address == 0 { &[] } else { unsafe { core::slice::from_raw_parts(place(address as u64), length) } }
+}

@@ -13,6 +13,7 @@ pub(crate) mod path;
 pub(crate) mod poll;
 pub(crate) mod real;
 pub(crate) mod signal;
+pub(crate) mod socket;
 pub(crate) mod stream;
 pub(crate) mod switch;
 pub(crate) mod text;

@@ -102,6 +102,14 @@ fn listed(list: usize, count: usize, is_wanted: impl Fn(&libc::pollfd) -> bool) 
     list.iter().filter(|one| one.fd >= 0 && is_wanted(one)).map(|one| one.fd).collect()
 }
 
+/// The places of those that have something to read, or were hung up.
+pub(crate) fn readable(descriptors: impl Iterator<Item = Option<i32>>) -> Vec<usize> {
+    let open = descriptors.enumerate().filter_map(|(at, own)| Some((at, libc::pollfd { fd: own?, events: libc::POLLIN, revents: 0 })));
+    let (places, mut list): (Vec<_>, Vec<_>) = open.unzip();
+    let any = !list.is_empty() && poll(&mut list);
+    places.into_iter().zip(list).filter(|(_, one)| any && one.revents != 0).map(|(at, _)| at).collect()
+}
+
 fn poll(list: &mut [libc::pollfd]) -> bool {
     ask(list) != Ok(0)
 }

@@ -8,7 +8,7 @@ use explorer::target::setup::Driver;
 use explorer::threads::MAX_THREADS;
 use model::report::FailureKind;
 
-use super::{exec, fork, host, restore, sandbox};
+use super::{answers, exec, fork, host, restore, sandbox};
 use crate::engine::execution::lenders;
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::host::failure::Failed;
@@ -38,6 +38,7 @@ pub(crate) enum InUse {
 pub(crate) fn begin(engine: &Engine, wish: Driver) -> InUse {
     let driver = match start_once(engine) {
         _ if !starts_once(engine) => choose(engine, wish),
+        None if engine.serves() => begin_fork("from the server's first wait for a client"),
         None => begin_fork("from the host's first thread"),
         Some(why) if exec::is_possible(engine) => begin_exec(why),
         Some(why) => control::unable(why, "it has to be started for each execution, which needs `ulimit -f unlimited`"),
@@ -50,7 +51,7 @@ pub(crate) fn begin(engine: &Engine, wish: Driver) -> InUse {
 
 /// Whether executions are forked from the first thread's creation. A test whose calls are overlapped may ask for that, like a host.
 fn starts_once(engine: &Engine) -> bool {
-    text::is_hosted() || matches!(engine.overlap.get(), Some(model::overlap::Request::Pair(pair)) if pair.forks)
+    text::is_hosted() || engine.serves() || matches!(engine.overlap.get(), Some(model::overlap::Request::Pair(pair)) if pair.forks)
 }
 
 /// Returns why a host has to be started for each execution, if so.
@@ -143,7 +144,22 @@ pub(crate) fn execute(engine: &Engine, driver: InUse, strategy: &mut dyn Strateg
         engine.warn_of_leaks();
     }
     engine.syscalls.leftovers.remove();
-    ended
+    refuse_shared_locks(&ended);
+    if engine.serves() { answers::judged(engine, ended) } else { ended }
+}
+
+/// Locks are modeled within one process, so another finds them all free. What fails then shows nothing, unless it is this process's heap.
+fn refuse_shared_locks(ended: &Ended) {
+    use FailureKind::{BadFree, DoubleFree, StepLimit, UseAfterFree};
+    if matches!(ended, Ended::Failed(failed) if !matches!(failed.kind, BadFree | DoubleFree | StepLimit | UseAfterFree))
+        && control::has_noted(Note::SharedObjects)
+        && control::has_noted(Note::Forks)
+    {
+        control::unable(
+            "it fails while it shares a lock with a child process, which atomfix cannot model",
+            "test it with threads in place of that process",
+        );
+    }
 }
 
 /// How an execution has ended for a suite that judges the test's output.

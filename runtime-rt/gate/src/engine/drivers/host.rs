@@ -1,4 +1,4 @@
-//! What is started once, before any driver: a prebuilt host up to its first thread, and OpenMP's runtime.
+//! What is started once, before any driver: a prebuilt host up to its first thread, a server up to its first client, and OpenMP's runtime.
 //!
 //! The host runs under the gate, so its start is the same in every search and replay. That start becomes the common prefix, and executions
 //! are forks from its end. Forks would share its pipes, sockets and child processes, so a host that has any is started anew each time.
@@ -16,6 +16,7 @@ use crate::engine::execution::run;
 use crate::engine::host::control;
 use crate::engine::process::printed::FILE;
 use crate::engine::runtime::instance::Engine;
+use crate::engine::serving::snapshot;
 use crate::engine::time::clock;
 use crate::engine::traps::dispatch;
 use crate::sys::{call, file, path, poll, text};
@@ -28,12 +29,20 @@ pub(super) fn start(engine: &Engine, obstacle: fn(&Engine) -> Option<&'static st
     strategy.begin();
     engine.prebuilt.is_starting.set(true);
     let _ = dispatch::begin(engine);
-    run::execute(engine, &mut *strategy, u64::MAX);
+    let ended = run::execute(engine, &mut *strategy, u64::MAX);
     dispatch::end();
     engine.prebuilt.is_starting.set(false);
     control::set(Word::Notes, notes);
     let opened = Vec::from_iter(descriptors().into_iter().filter(|own| !inherited.contains(own)));
     let why = match () {
+        () if engine.serves() && ended != run::Ended::Learnt => "the server ends before its first client",
+        () if engine.serves() && !poll::child_changed(libc::P_ALL, 0) => "the server has a child process before its first client",
+        () if engine.serves() => obstacle(engine).or_else(|| {
+            // A pipe that atomfix has inherited is not the server's.
+            let is_foreign = |own: &(i32, u32)| own.1 == libc::S_IFIFO && inherited.contains(own);
+            snapshot::take(engine, descriptors().into_iter().filter(|own| !is_foreign(own)).map(|(descriptor, _)| descriptor));
+            None
+        })?,
         () if engine.execution.prefix.borrow().is_none() => "the host starts no thread",
         () if opened.iter().any(|&(_, kind)| !matches!(kind, libc::S_IFREG | libc::S_IFDIR | libc::S_IFCHR)) => {
             "the host has a pipe, socket or event descriptor before its first thread"

@@ -8,7 +8,7 @@ use explorer::threads::MAX_THREADS;
 use model::ids::ThreadId;
 use model::report::FailureKind;
 
-use super::reuse;
+use super::{lenders, reuse};
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::points::endings::{end_process, end_thread};
@@ -36,6 +36,10 @@ pub(crate) fn make_room(engine: &Engine) {
 /// In a fiber that has created a thread, in the same step: gives it a fiber. Its identity; `None` when no parked thread is left to lend
 /// its own.
 pub(crate) fn equip(engine: &Engine, child: ThreadId, routine: Routine) -> Option<libc::pthread_t> {
+    if engine.prebuilt.is_starting.get() {
+        // A server's start cannot be made again.
+        engine.aside(|| lenders::ensure(&mut engine.execution.lenders.borrow_mut(), child.index()));
+    }
     let lender = engine.execution.lenders.borrow().get(child.index().checked_sub(1)?).copied()?;
     let name = engine.with_current(|creator| creator.told.name.get());
     if engine.points.habits.has(Habit::ReusesThreads) {

@@ -3,6 +3,7 @@
 pub(crate) mod fibers;
 pub(crate) mod lenders;
 mod repeat;
+mod reset;
 mod reuse;
 mod reviews;
 pub(crate) mod run;

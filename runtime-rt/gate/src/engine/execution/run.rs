@@ -5,29 +5,28 @@ use alloc::vec::Vec;
 use core::hash::Hash;
 
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
-use explorer::target::habits::Habits;
-use explorer::target::page::{IDLE, Note, Word, woken};
+use explorer::target::page::{Note, Word};
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 use model::report::FailureKind;
 use model::trace::Record;
 
-use super::fibers::add_fiber;
 use super::repeat;
+use super::reset::begin;
 use super::reviews::{at_rest, end_timer, review};
 use crate::engine::host::failure::Failed;
 use crate::engine::host::{control, early, panic};
 use crate::engine::liveness::rounds::{Digest, is_sign};
 use crate::engine::liveness::{deadlock, monitor, several, stuck_tasks};
-use crate::engine::overlap::turns;
+use crate::engine::overlap::{forks, turns};
+use crate::engine::points::coarse;
 use crate::engine::points::endings::by_status;
-use crate::engine::points::{coarse, quick};
-use crate::engine::record::follower::Follower;
 use crate::engine::record::recorder::ends_timer;
 use crate::engine::record::steps::Recorded;
 use crate::engine::runtime::habits::{self, Habit};
 use crate::engine::runtime::instance::{Engine, Stop};
 use crate::engine::runtime::{prebuilt, prefix};
+use crate::engine::serving;
 use crate::engine::syscalls::entropy;
 use crate::engine::syscalls::outside::{self, Patience};
 use crate::engine::time::stall_limit;
@@ -74,6 +73,8 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
         last = step(engine, strategy, limit, current).map(Some);
     };
     engine.come_home();
+    engine.served.answers.set(engine.served.recording.get().and_then(|recording| engine.served.player.borrow_mut().end(recording)));
+    matches!(*ended, Ended::Passed | Ended::Failed(_)).then(forks::end);
     if matches!(*ended, Ended::Passed) {
         engine.look_at_libraries();
         prebuilt::demand_guest();
@@ -87,66 +88,21 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     }
 }
 
-fn begin(engine: &Engine) {
-    if Habits::stored(engine.points.habits.all()).has(Habits::SAMPLED_STEPS) {
-        engine.points.sampling.begin();
-    } else {
-        engine.points.sampling.stop();
-    }
-    engine.points.wants_each.set(quick::is_each_access_wanted(engine));
-    prefix::review(engine);
-    engine.model.borrow_mut().begin();
-    // A host's child processes get real time while it starts.
-    let habits = if engine.prebuilt.is_starting.get() { IDLE } else { engine.points.habits.all() };
-    engine.model.borrow_mut().pace = Pace::of(habits);
-    engine.prebuilt.begin();
-    engine.model.borrow_mut().vacant = engine.points.habits.has(Habit::ReusesThreads).then(Default::default);
-    engine.search.to_wake.set(woken(engine.search.asked.get()));
-    engine.shadow.borrow_mut().begin();
-    engine.recorder.borrow_mut().begin();
-    engine.note_beginning();
-    engine.follow(Follower::begin);
-    engine.points.lifetimes.begin();
-    engine.liveness.begin();
-    if engine.points.habits.has(Habit::Tasks) {
-        engine.liveness.rounds.watch_late();
-    }
-    engine.points.pieces.begin();
-    engine.points.is_fast_forward.set(false);
-    engine.libraries.streams.begin();
-    engine.search.guide.begin();
-    engine.traps.refuges.borrow_mut().begin();
-    engine.traps.caught.set(None);
-    engine.execution.spare.borrow_mut().extend(engine.execution.fibers.borrow_mut().drain(..).rev());
-    engine.syscalls.names.take();
-    engine.timers.take();
-    engine.tasks.borrow_mut().begin();
-    engine.syscalls.supplies.begin();
-    engine.syscalls.sandboxed.views.begin();
-    engine.syscalls.inside.borrow_mut().clear();
-    engine.syscalls.instants.borrow_mut().clear();
-    engine.unseen.begin();
-    engine.syscalls.entropy.set(0);
-    engine.syscalls.has_drawn.set(false);
-    control::set(Word::AwaitsOutside, 0);
-    if !prefix::add_fiber(engine) {
-        add_fiber(engine, ThreadId(0), engine.initial.get(), None);
-    }
-    engine.model.borrow_mut().threads[0].name(engine.initial.get().identity);
-}
-
 /// Takes one step: who took it, or how the execution ended.
 ///
 /// Part of its caller, the loop of an execution: where the engine returned between two fibers, the processor's record of return addresses would
 /// be one off, and both that return and the next fiber's first one mispredicted.
 #[inline(always)]
 fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Option<ThreadId>) -> Taking {
+    let served = engine.served.recording.get().map(|recording| serving::turns::allowed(engine, recording, current));
+    let served = served.transpose().map_err(|stop| ended(engine, engine.current(), *stop))?;
     let mut model = loop {
         let mut model = engine.model.borrow_mut();
         if model.holds.has_news() {
             early::count(model.holds.take_lost());
         }
-        model.find_enabled();
+        engine.syscalls.services.await_answers(&mut model);
+        served.is_none().then(|| model.find_enabled());
         if core::mem::take(&mut model.held_ends) {
             control::note(Note::HeldTimeouts);
         }
@@ -168,7 +124,13 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     let at = recorder.steps.len();
     let overlaps = engine.overlap.get().is_some();
     let due = |model: &mut Model| {
-        if overlaps { Some(turns::allowed(model, &recorder, current)) } else { model.is_timely().then(|| model.timely_enabled()) }
+        if let Some(allowed) = served {
+            Some((allowed, model.now()))
+        } else if overlaps {
+            Some(turns::allowed(model, &recorder, current))
+        } else {
+            model.is_timely().then(|| model.timely_enabled())
+        }
     };
     let mut timely = due(&mut model);
     let real_wait = match timely {
@@ -188,7 +150,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
         timely = stall_limit::allowed(engine, &mut model, &recorder, limit).map(|allowed| (allowed, model.now()));
     }
     let mut earlier = None;
-    if engine.timers.borrow().is_alarm_counting() {
+    if engine.timers.borrow().is_alarm_counting() && served.is_none() {
         earlier =
             Some(engine.timers.borrow_mut().before_alarm(&model, &timely.map_or(*model.found_enabled(), |(enabled, _)| enabled), current));
         if earlier.take_if(|earlier| earlier.is_empty()).is_some() {
@@ -220,7 +182,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     }
     model.note_progress(thread, recorder.length());
     let result = model.perform(thread, &step.event, &mut |pick| {
-        if overlaps {
+        if overlaps || (served.is_some() && (at == 0 || !serving::turns::is_overlapped(engine))) {
             return 0;
         }
         let option = strategy.pick(pick);

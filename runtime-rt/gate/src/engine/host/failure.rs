@@ -37,6 +37,11 @@ impl Failed {
         Self { kind, thread, site, location: None, message: message.to_string(), details: Vec::new() }
     }
 
+    /// What a server's client notices.
+    pub(crate) fn of_client(kind: FailureKind, message: &str) -> Self {
+        Self { location: Some("a client".into()), ..Self::new(kind, None, None, message) }
+    }
+
     /// The program has ended with a status other than 0.
     pub(crate) fn exited(thread: Option<ThreadId>, site: Option<SiteKey>, exited: Exited) -> Self {
         let [sentence, record] = Message::Exited(exited).lines();

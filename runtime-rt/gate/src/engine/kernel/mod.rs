@@ -5,6 +5,7 @@ pub(crate) mod alarm;
 pub(crate) mod call;
 pub(crate) mod named;
 pub(crate) mod row;
+pub(crate) mod services;
 pub(crate) mod supplies;
 mod table;
 pub(crate) mod timers;

@@ -80,7 +80,7 @@ pub(crate) fn beside_others(model: &Model, recorder: &Recorder, limit: u64) -> O
 
 /// The threads that no step of another can free, unless it unlocks a mutex that it does not hold: those in a cycle of
 /// locks and joins, or that wait for a lock whose holder has ended.
-fn stuck(model: &Model) -> Vec<ThreadId> {
+pub(crate) fn stuck(model: &Model) -> Vec<ThreadId> {
     let waits = |&thread: &ThreadId| {
         let entry = &model.threads[thread.index()];
         // A timeout, a cancellation or a revoked injected lock ends the wait.

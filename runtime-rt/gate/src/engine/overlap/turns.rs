@@ -19,14 +19,24 @@ pub(crate) fn allowed(model: &mut Model, recorder: &Recorder, current: Option<Th
     let mut ready = *model.found_enabled();
     model.found_enabled().iter().filter(|&thread| kind(model, thread).is_some_and(ends_timer)).for_each(|thread| ready.remove(thread));
     let (ready, time) = if ready.is_empty() { model.timely_enabled() } else { (ready, model.now()) };
-    // A replay stops a thread at the access after its last step, where the recorded run went on without a step.
-    let mut unfinished = ready;
-    ready.iter().filter(|&thread| recorder.is_done_with(thread)).for_each(|thread| unfinished.remove(thread));
-    let ready = if unfinished.is_empty() { ready } else { unfinished };
-    let goes_on = |thread: &ThreadId| ready.contains(*thread) && kind(model, *thread) != Some(EventKind::Yield);
-    if let Some([one, other]) = pair::overlapping().filter(|both| both.iter().any(goes_on)) {
+    let ready = Some(unfinished(recorder, ready)).filter(|left| !left.is_empty()).unwrap_or(ready);
+    if let Some([one, other]) = pair::overlapping().filter(|both| both.iter().any(|&own| goes_on(model, ready, own))) {
         return (ready.intersection(&ThreadSet::one(one).union(&ThreadSet::one(other))), time);
     }
-    let next = current.filter(goes_on).or_else(|| ready.iter().find(|&thread| Some(thread) > current)).or_else(|| ready.first());
-    (next.map_or(ready, ThreadSet::one), time)
+    (in_turn(model, ready, current), time)
+}
+
+/// A replay stops a thread at the access after its last step, where the recorded run went on without a step.
+pub(crate) fn unfinished(recorder: &Recorder, ready: ThreadSet) -> ThreadSet {
+    ready.iter().filter(|&thread| !recorder.is_done_with(thread)).collect()
+}
+
+/// The one thread that runs where there is no choice.
+pub(crate) fn in_turn(model: &Model, ready: ThreadSet, current: Option<ThreadId>) -> ThreadSet {
+    let next = current.filter(|&own| goes_on(model, ready, own)).or_else(|| ready.iter().find(|&thread| Some(thread) > current));
+    next.or_else(|| ready.first()).map_or(ready, ThreadSet::one)
+}
+
+fn goes_on(model: &Model, ready: ThreadSet, thread: ThreadId) -> bool {
+    ready.contains(thread) && model.pending[thread.index()].is_none_or(|event| event.kind != EventKind::Yield)
 }

@@ -4,7 +4,7 @@
 //! thread that waits is woken by an interruption. A signal's handler then runs on the thread's own stack; a thread that was cancelled
 //! ends at the points that POSIX names, by unwinding.
 //!
-//! Not handled: cancellation between any two instructions (the asynchronous type), which is noted; signals from outside.
+//! Not handled: cancellation between any two instructions (the asynchronous type), which is noted; signals from outside, but for those of a server's test.
 
 use core::ffi::{c_int, c_void};
 
@@ -47,7 +47,7 @@ enum Handled {
 pub(crate) fn request(engine: &Engine, me: ThreadId) -> i32 {
     let request = engine.model.borrow().threads[me.index()].request;
     if !engine.points.has_unmasked.take() && !request.ask.continues() {
-        engine.request_once(me, Request { ask: Ask::Look, site: None });
+        look(engine);
         take_signals(engine);
         if request.ask.is_cancellation_point() && !matches!(request.ask, Ask::Call { .. }) {
             end_if_cancelled(engine);
@@ -78,6 +78,22 @@ pub(crate) fn request(engine: &Engine, me: ThreadId) -> i32 {
     }
 }
 
+/// The step at which a systematic search sees that the thread could be interrupted.
+fn look(engine: &Engine) {
+    if !engine.serves() {
+        engine.request_once(engine.current(), Request { ask: Ask::Look, site: None });
+    }
+}
+
+/// In the engine: another process sends a signal. Whether that ends the program at once.
+pub(crate) fn send_from_outside(engine: &Engine, signal: c_int) -> bool {
+    let mut model = engine.model.borrow_mut();
+    let is_open = |thread: &Thread| thread.life == Life::Alive && thread.blocked & bit(signal) == 0;
+    let is_deadly = on_delivery(engine, signal).handler == DEFAULT && !HARMLESS.contains(&signal);
+    model.send_to_all(signal, true);
+    signal == libc::SIGKILL || (is_deadly && model.threads.iter().any(is_open))
+}
+
 /// In a fiber: whether a handler runs for any of the signals that wait for it.
 fn has_handler(engine: &Engine) -> bool {
     let signals = engine.model.borrow().threads[engine.current().index()].deliverable();
@@ -95,7 +111,7 @@ pub(crate) fn is_due(engine: &Engine, me: ThreadId) -> bool {
 
 /// In a fiber: a place where a thread that was cancelled ends.
 pub(crate) fn look_for_cancellation(engine: &Engine) {
-    if engine.points.habits.has(Habit::Interrupts) {
+    if engine.may_interrupt() {
         look_for_signals(engine);
         end_if_cancelled(engine);
     }
@@ -103,8 +119,8 @@ pub(crate) fn look_for_cancellation(engine: &Engine) {
 
 /// In a fiber: a place where it takes signals that it has just stopped to block.
 pub(crate) fn look_for_signals(engine: &Engine) {
-    if engine.points.habits.has(Habit::Interrupts) {
-        engine.request_once(engine.current(), Request { ask: Ask::Look, site: None });
+    if engine.may_interrupt() {
+        look(engine);
         take_signals(engine);
     }
 }
@@ -115,7 +131,7 @@ pub(crate) fn with_mask(engine: &Engine, mask: Option<u64>, wait: impl FnOnce() 
     let me = engine.current();
     let before = engine.model.borrow().threads[me.index()].blocked;
     engine.model.borrow_mut().block_signals(me, mask);
-    engine.points.has_unmasked.set(before & !mask != 0 && engine.points.habits.has(Habit::Interrupts));
+    engine.points.has_unmasked.set(before & !mask != 0 && engine.may_interrupt());
     let result = wait();
     engine.model.borrow_mut().block_signals(me, before);
     result
@@ -161,7 +177,7 @@ fn take_signals(engine: &Engine) -> Handled {
         handled = handled.max(outcome);
         if outcome != Handled::No {
             // Whether more have come meanwhile: in a step, so that strategies see that it matters.
-            engine.request_once(me, Request { ask: Ask::Look, site: None });
+            look(engine);
         }
     }
 }

@@ -140,7 +140,7 @@ pub(crate) fn meet_out_of_sight(engine: &Engine, range: Range, rw: Rw) {
 /// In a fiber: asks for an access that no hook announces, the access with this number, where others may see it.
 pub(crate) fn access_out_of_sight(engine: &Engine, ordinal: u64, (range, rw): (Range, Rw), site: Option<SiteKey>, shared: bool) {
     let me = engine.current();
-    if engine.recorder.borrow().wants(me, ordinal).unwrap_or(shared) || engine.is_last_access() {
+    if engine.with_current(|fiber| super::quick::is_step(engine, fiber, ordinal, false)).unwrap_or(shared) || engine.is_last_access() {
         let request = Request { ask: Ask::Access { range, rw, atomic: false }, site };
         engine.with_current(|fiber| {
             fiber.ask_for(ordinal, || {

@@ -41,6 +41,16 @@ pub(crate) fn is_in_later_spell(fiber: &Fiber) -> bool {
     is_in_spell(fiber) && fiber.accesses.get() >= PERIOD
 }
 
+/// Whether an access is a step, if that does not depend on what is shared: in a replay, and where a server has one request at a time.
+#[inline(always)]
+pub(crate) fn is_step(engine: &Engine, fiber: &Fiber, ordinal: u64, always: bool) -> Option<bool> {
+    if engine.served.is_serial.get() {
+        Some(always || is_in_later_spell(fiber))
+    } else {
+        engine.recorder.borrow().wants(engine.current(), ordinal)
+    }
+}
+
 /// At an access outside a spell: opens the quick way up to the next spell, if nothing is against it.
 #[inline]
 pub(crate) fn open(engine: &Engine, fiber: &Fiber) {
@@ -82,7 +92,7 @@ pub(crate) fn at_once(engine: &Engine, (range, rw, site): (Range, Rw, SiteKey), 
 #[inline(always)]
 fn is_last(engine: &Engine) -> bool {
     // SAFETY: nothing is borrowed while this is used, since the model knows no engine.
-    unsafe { engine.model.try_borrow_unguarded() }.is_ok_and(Model::is_last)
+    unsafe { engine.model.try_borrow_unguarded() }.is_ok_and(Model::is_last) || engine.served.is_serial.get()
 }
 
 /// Takes any access the quick way if it can, and leaves the race detector to the caller. If it returns `false` the access may be in the

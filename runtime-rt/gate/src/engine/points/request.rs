@@ -41,7 +41,7 @@ impl Engine {
     #[inline(always)]
     pub(crate) fn request(&self, me: ThreadId, request: Request) -> i32 {
         self.put(me, request);
-        if self.points.habits.has(Habit::Interrupts) {
+        if self.points.habits.has(Habit::Interrupts) || (self.serves() && (request.ask.waits() || request.ask.is_cancellation_point())) {
             return interrupts::request(self, me);
         }
         self.ask_once(me)
@@ -158,7 +158,14 @@ impl Engine {
             if let Some((hope, way)) = circle {
                 self.goes_in_circle(&mut model, me, hope, way);
             }
-            let alone = model.is_last() && circle.is_none() && !self.points.tells_all.get();
+            // A server's clients and timers act between its steps.
+            let is_inner = |ask: &Ask| !matches!(ask, Ask::Call { .. } | Ask::Fail | Ask::Access { .. }) && !ask.has_time_limit();
+            let has_no_choice = if self.serves() {
+                self.served.is_serial.get() && is_inner(&model.threads[me.index()].request.ask)
+            } else {
+                model.is_last()
+            };
+            let alone = has_no_choice && circle.is_none() && !self.points.tells_all.get();
             if (alone || sampled::skips_request(self, &mut model, me))
                 && may_be_silent(&model.threads[me.index()].request.ask)
                 && model.enabled().contains(me)
@@ -207,8 +214,11 @@ impl Engine {
     }
 }
 
-/// Whether the thread's timeout may have to give a child process real time, which only a step does.
+/// Whether the thread's timeout may have to give a child process or a server real time, which only a step does.
 fn waits_for_child(engine: &Engine, model: &Model, me: ThreadId) -> bool {
+    if model.due(me).is_some() && engine.syscalls.services.has_asked.get() {
+        return true;
+    }
     if model.due(me).is_none() || !control::has_noted(Note::Forks) {
         return false;
     }

@@ -57,7 +57,7 @@ pub(crate) struct Follower {
     /// The last step that the trace names.
     step: usize,
     /// Whether the operation that is about to be passed has its record.
-    has_record: bool,
+    pub(crate) has_record: bool,
 }
 
 impl Follower {

@@ -109,6 +109,11 @@ impl Recorder {
         self.picks.push((step, option));
     }
 
+    /// After an execution of a server: makes its plan the options of the first step.
+    pub(crate) fn set_plan(&mut self, words: &[u32]) {
+        self.picks.splice(..self.picks.partition_point(|&(step, _)| step == 0), words.iter().map(|&word| (0, word)));
+    }
+
     pub(crate) fn push(&mut self, recorded: Recorded) {
         if let Some(points) = self.points.as_mut().and_then(|points| points.get_mut(recorded.step.thread.index())) {
             points.taken += 1;

@@ -16,6 +16,7 @@ use super::lifetimes::Lifetimes;
 use super::prefix::Prefix;
 use super::sampling::Sampling;
 use crate::engine::kernel::named::Names;
+use crate::engine::kernel::services::Services;
 use crate::engine::kernel::supplies::Supplies;
 use crate::engine::process::expected::Expected;
 use crate::engine::process::outsiders::Outsiders;
@@ -74,6 +75,8 @@ pub(crate) struct Points {
 pub(crate) struct Syscalls {
     /// The descriptors that calls have left full or empty.
     pub(crate) supplies: Supplies,
+    /// The requests to real servers.
+    pub(crate) services: Services,
     /// The path of the user's program.
     pub(crate) own_path: RefCell<Option<Vec<u8>>>,
     /// Real times, each with the virtual time from then on (`syscalls::file_times`).

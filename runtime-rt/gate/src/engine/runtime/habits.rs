@@ -141,7 +141,7 @@ pub(crate) fn show(engine: &Engine, habit: Habit) {
 
 /// The program does this. Whether that was known; if not, the execution has to end.
 pub(crate) fn learn(engine: &Engine, habit: Habit) -> bool {
-    let is_known = engine.points.habits.has(habit);
+    let is_known = engine.points.habits.has(habit) || (engine.serves() && matches!(habit, Habit::Interrupts | Habit::SignalsForAll));
     if !is_known && !engine.points.habits.are_final.get() {
         engine.points.habits.add(habit);
         engine.shadow.borrow_mut().share(&[habit.range()]);

@@ -14,6 +14,7 @@ use super::fiber::{Fiber, Lender};
 use super::groups::{Execution, Libraries, Points, RaceDetection, Search, Syscalls, Traps};
 use super::memory::MemoryOrders;
 use super::prebuilt::Prebuilt;
+use super::served::Served;
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::kernel::timers::Timers;
@@ -111,6 +112,7 @@ pub(crate) struct Engine {
     pub(crate) memory: MemoryOrders,
     pub(crate) search: Search,
     pub(crate) prebuilt: Prebuilt,
+    pub(crate) served: Served,
 }
 
 static ENGINE: AtomicPtr<Engine> = AtomicPtr::new(core::ptr::null_mut());
@@ -166,6 +168,7 @@ impl Engine {
             memory: MemoryOrders::default(),
             search: Search::default(),
             prebuilt: Prebuilt::default(),
+            served: Served::default(),
         }));
         ENGINE.store(engine, Relaxed);
         engine

@@ -17,5 +17,6 @@ pub(crate) mod prebuilt;
 pub(crate) mod prefix;
 mod rest;
 pub(crate) mod sampling;
+pub(crate) mod served;
 mod tracing;
 mod warnings;

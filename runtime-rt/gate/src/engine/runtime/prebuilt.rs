@@ -52,6 +52,7 @@ impl Engine {
     #[inline]
     pub(crate) fn is_last_access(&self) -> bool {
         self.prebuilt.last_accesses.borrow().contains(&(self.current(), self.with_current(|fiber| fiber.accesses.get())))
+            && !self.served.is_serial.get()
     }
 
     /// Whether prebuilt code may have ordered any threads, which takes two that have run it. Older schedules keep their races.

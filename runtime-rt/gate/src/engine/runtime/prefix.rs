@@ -39,7 +39,8 @@ pub(crate) struct Prefix {
 /// Returns in each execution that goes on from it.
 #[inline]
 pub(crate) fn end(engine: &Engine, least: u64) {
-    if engine.prebuilt.is_starting.get() || (engine.liveness.rounds.next_step() == 1 && is_to_be_kept(engine, least)) {
+    if (engine.prebuilt.is_starting.get() && !engine.serves()) || (engine.liveness.rounds.next_step() == 1 && is_to_be_kept(engine, least))
+    {
         engine.leave(Stop::Prefix);
         load(engine);
     }

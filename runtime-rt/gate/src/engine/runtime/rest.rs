@@ -13,6 +13,8 @@ impl Engine {
         let tables = is_free(&self.execution.fibers)
             && is_free(&self.timers)
             && is_free(&self.tasks)
+            && is_free(&self.served.player)
+            && is_free(&self.served.search)
             && is_free(&self.syscalls.names)
             && is_free(&self.syscalls.inside)
             && is_free(&self.execution.lenders)

@@ -25,6 +25,8 @@ impl Engine {
     fn add_to_trace(&self, thread: ThreadId, kind: Kind, site: Option<SiteKey>, range: Option<Range>) {
         self.follow(|follower| match (kind, site) {
             (Kind::Call, Some(site)) => follower.call(thread, site),
+            // Outside of its window, a server's accesses explain no failure.
+            (Kind::Done(_), _) if self.served.is_serial.get() && !follower.has_record => follower.skip(thread, 1),
             (Kind::Done(kind), _) => follower.pass(thread, kind, site, range, self.recorder.borrow().steps.len()),
             (Kind::Call, None) | (Kind::Pending(_), _) => {}
         });

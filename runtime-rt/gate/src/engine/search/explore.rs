@@ -27,6 +27,7 @@ use super::refine::{complete, refine};
 use super::scouts::Scouts;
 use super::simplify::simplify;
 use super::strategies::{build, replays};
+use super::windows::{self, Judge};
 use crate::engine::drivers::driver::{self, InUse};
 use crate::engine::execution::lenders;
 use crate::engine::execution::run::Ended;
@@ -46,11 +47,16 @@ pub(crate) fn explore(engine: &Engine, line: Option<Line>, mut setup: Setup) -> 
     engine.libraries.printed.parts_streams.set(engine.libraries.expected.borrow().is_tap);
     let patience = variable(ENV_TIME_LIMIT).and_then(|limit| limit.parse().ok()).unwrap_or(PATIENCE_MS);
     engine.liveness.patience.set(patience.saturating_mul(1_000_000));
+    if engine.serves() {
+        // Its schedules have few switches anyway, and only their windows could be changed.
+        setup = setup.unsimplified().cut_at(limit::LONGEST * 2);
+    }
+    let mut judge = Judge::open(engine, &setup);
     let driver = begin_driver(engine, &setup);
     // What was said of the driver holds for all parts.
     control::set(Word::Remarks, 0);
     let begun = Begun::now();
-    while explore_part(engine, &setup, driver) {
+    while explore_part(engine, &setup, driver, &mut judge) {
         match line.as_ref().and_then(|line| line.next(engine, &begun)) {
             Some(next) => setup = next,
             None => break,
@@ -62,7 +68,7 @@ pub(crate) fn explore(engine: &Engine, line: Option<Line>, mut setup: Setup) -> 
 
 /// All executions of a setup. Whether the process may do another part: it has learnt nothing but what `atomfix` sees in what was found, which is
 /// memory that is shared and how many threads there are.
-fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
+fn explore_part(engine: &Engine, setup: &Setup, begun: InUse, judge: &mut Judge) -> bool {
     let mut driver = begun;
     let begin = now();
     let mut classes = Classes::default();
@@ -81,9 +87,9 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     control::set(Word::Habits, engine.points.habits.all());
     let (mut scouts, mut limit) = (Scouts::new(setup), Limit::new(setup.steps));
     let strategy = loop {
-        let mut strategy = build(engine, setup);
+        let mut strategy = if engine.serves() && !replays(setup) { windows::strategy(engine, setup) } else { build(engine, setup) };
         let found = (&mut classes, &mut endings, &mut interleaved);
-        if explore_once(engine, setup, &mut driver, (&mut scouts, &mut limit), &mut *strategy, found)
+        if explore_once(engine, setup, &mut driver, (&mut scouts, &mut limit, judge), &mut *strategy, found)
             && !goes_on_with_reuse(engine, setup, &*strategy, &classes)
         {
             break strategy;
@@ -97,6 +103,7 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse) -> bool {
     races::report_unconfirmed(engine);
     engine.write_trace();
     endings.report();
+    judge.report();
     report_interleaved(&interleaved);
     if setup.part.is_some() || setup.sequel == Sequel::Nothing {
         report_rest(engine, &*strategy, limit);
@@ -147,14 +154,14 @@ fn explore_once(
     engine: &Engine,
     setup: &Setup,
     driver: &mut InUse,
-    (scouts, limit): (&mut Scouts, &mut Limit),
+    (scouts, limit, judge): (&mut Scouts, &mut Limit, &mut Judge),
     strategy: &mut dyn Strategy,
     (classes, endings, interleaved): (&mut Classes, &mut Endings, &mut BTreeSet<Interleaved>),
 ) -> bool {
     while control::get(Word::Stop) == 0 && strategy.begin() {
         engine.libraries.printed.clear();
         control::add(Word::Executions, 1);
-        let mut ended = driver::execute(engine, *driver, strategy, limit.steps());
+        let mut ended = judge.conclude(engine, setup, driver::execute(engine, *driver, strategy, limit.steps()));
         if let Ended::Failed(failed) = &mut ended {
             failed.details.extend(engine.missed_stores());
             if let Some(habit) = stall_limit::lacking(engine, failed.kind).filter(|_| !replays(setup)) {
@@ -201,8 +208,8 @@ fn explore_once(
         if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) {
             let (is_last, may_repeat) = (setup.end == End::FirstFailure, !replays(setup) && engine.search.trace_file.get().is_none());
             let may_lack_points = engine.shadow.borrow().has_grown() || engine.points.habits.has(Habit::Coarse);
-            if is_last && may_repeat && may_lack_points {
-                engine.points.habits.are_final.set(true);
+            if (is_last || (engine.serves() && classes.schedules != schedules)) && may_repeat && may_lack_points {
+                engine.points.habits.are_final.set(is_last);
                 refine(engine, *driver, classes);
             }
             if may_repeat && classes.schedules != schedules {
@@ -221,7 +228,7 @@ fn explore_once(
         if engine.has_all_stacks() || (outcome == Outcome::Passed && leave_to_prediction(engine)) {
             return true;
         }
-        if !replays(setup) && engine.shadow.borrow().has_grown() {
+        if !replays(setup) && !engine.serves() && engine.shadow.borrow().has_grown() {
             limit.more_points();
             if !may_go_on(setup) || !strategy.learnt() {
                 return false;

@@ -8,3 +8,4 @@ mod refine;
 mod scouts;
 mod simplify;
 mod strategies;
+mod windows;

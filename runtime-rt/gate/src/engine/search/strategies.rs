@@ -27,6 +27,7 @@ pub(super) fn replays(setup: &Setup) -> bool {
 }
 
 pub(super) fn build(engine: &Engine, setup: &Setup) -> Box<dyn Strategy> {
+    engine.served.replayed.set(setup.replay.as_ref().map_or(0, |steps| steps.len() as u64));
     let strategy = engine.directed().unwrap_or_else(|| plain(engine, setup));
     let samples_races = setup.races && setup.strategy.name == Name::Pos && setup.replay.is_none() && setup.part.is_none();
     let strategy = if samples_races { engine.races.unconfirmed.aim.clone().aiming(strategy) } else { strategy };

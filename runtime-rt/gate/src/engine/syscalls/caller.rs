@@ -59,7 +59,10 @@ impl<'a> Caller<'a> {
     pub(super) fn kernel(&self, call: &Call) -> Outcome {
         let outcome = self.unordered(call);
         self.engine.aside(|| {
-            hasten_tcp(call, outcome);
+            if !self.engine.serves() {
+                hasten_tcp(call, outcome);
+                self.engine.syscalls.services.note(call, outcome);
+            }
             if call.row().effect == Effect::Registers {
                 self.engine.timers.borrow_mut().tell_waiters(&mut self.engine.model.borrow_mut(), self.engine.current(), call.int(2));
             }

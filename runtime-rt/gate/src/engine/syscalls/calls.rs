@@ -8,7 +8,7 @@ use model::event::Range;
 use model::ids::ThreadId;
 
 use super::caller::Caller;
-use super::{entropy, futexes, libc_threads, process_id, thread_names, waits};
+use super::{entropy, futexes, libc_threads, process_id, sockets, thread_names, waits};
 use crate::engine::host::control;
 use crate::engine::kernel::call::{Call, Outcome, in_register};
 use crate::engine::kernel::row::{Caveat, Effect, Order};
@@ -57,7 +57,7 @@ pub(crate) fn perform(engine: &Engine, call: &Call) -> Outcome {
         lifetime::announce(engine, Range { address: first as u64, length: u32::try_from(second).unwrap_or(u32::MAX) }, caller.site);
         return caller.kernel(call);
     }
-    waits::make(&caller, call)
+    engine.serves().then(|| sockets::make(&caller, call)).flatten().unwrap_or_else(|| waits::make(&caller, call))
 }
 
 /// Whether the call prints: into our own file, in the order in which it happens; no thread of the program reads it.

@@ -25,7 +25,7 @@ pub(crate) fn choose_seed(engine: &Engine, strategy: &mut dyn Strategy) -> Optio
 
 /// Fills the program's memory with random bytes.
 pub(crate) fn fill(engine: &Engine, address: usize, length: usize) {
-    if length > 0 && !engine.prebuilt.is_starting.get() && engine.overlap.get().is_none() {
+    if length > 0 && !engine.prebuilt.is_starting.get() && engine.overlap.get().is_none() && !engine.serves() {
         if !engine.search.is_replay.get() {
             habits::show(engine, Habit::Random);
         }

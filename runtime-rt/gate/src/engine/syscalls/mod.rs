@@ -13,6 +13,7 @@ pub(crate) mod libc_threads;
 pub(crate) mod outside;
 pub(crate) mod own_path;
 pub(crate) mod process_id;
+mod sockets;
 pub(crate) mod thread_names;
 mod transfers;
 mod waits;

@@ -160,6 +160,9 @@ pub(crate) fn comes_within(model: &Model, span: Nanoseconds) -> Option<bool> {
 /// Whether only the world outside can end this wait. To find out reads `/proc`, and an event loop waits again after each timeout,
 /// so the answer is kept until the next system call.
 pub(super) fn is_outside(engine: &Engine, ready: Readiness) -> bool {
+    if engine.serves() && !has_children() {
+        return false;
+    }
     let Readiness::Descriptor { descriptor, .. } = ready else { return source(ready) == Origin::Outside };
     let calls = engine.model.borrow().calls();
     // Starting a child is no such call.

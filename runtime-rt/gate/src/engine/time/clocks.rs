@@ -137,7 +137,7 @@ pub(crate) fn sleep(engine: &Engine, span: Nanoseconds) -> Result<(), Rest> {
         let model = engine.model.borrow();
         (model.now(), model.threads[me].word)
     };
-    let word = engine.points.habits.has(Habit::Interrupts).then_some(word);
+    let word = engine.may_interrupt().then_some(word);
     if engine.point(Ask::Sleep { span, word }) != libc::EINTR {
         return Ok(());
     }

@@ -1,0 +1,5 @@
+//! A server under its recorded clients (`docs/internals/servers.md`).
+
+pub(crate) mod snapshot;
+pub(crate) mod start;
+pub(crate) mod turns;

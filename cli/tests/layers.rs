@@ -24,6 +24,7 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("explorer", &[]),
     ("predictor", &[]),
     ("predictor", &["causal"]),
+    ("traffic", &[]),
     ("monitors", &[]),
     ("properties", &[]),
     ("runtime-rt/monitor", &[]),

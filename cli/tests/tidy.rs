@@ -127,7 +127,8 @@ fn the_crates_form_a_star() {
         "passes" => &["outline"],
         "passes/clang" => &["proposer", "scenarios"],
         "properties" | "runtime-rt/monitor" => &["monitors"],
-        "runtime-rt/gate" => &["explorer", "sandbox"],
+        "runtime-rt/gate" => &["explorer", "sandbox", "traffic"],
+        "traffic" => &["explorer"],
         "explorer" => &["sandbox"],
         "passes/plugin" => &["passes"],
         "driver" => &[
@@ -145,6 +146,7 @@ fn the_crates_form_a_star() {
             "scenarios",
             "report",
             "archives",
+            "traffic",
         ],
         _ => &[],
     };

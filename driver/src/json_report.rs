@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use explorer::compare;
+use model::memory::MemoryModel;
 use model::report::{CheckResult, Report};
 
 use crate::base::error::Failure;
@@ -21,10 +21,14 @@ struct InModel<'a> {
     memory_model: &'static str,
 }
 
-/// Writes the report, if a file is named.
-pub(crate) fn write(path: Option<&Path>, report: &Report) -> Result<(), Failure> {
+/// Writes the report, if a file is named. Each result has its model.
+pub(crate) fn write(path: Option<&Path>, report: &Report, models: &[MemoryModel]) -> Result<(), Failure> {
     let Some(path) = path else { return Ok(()) };
-    let results = report.results.iter().map(|result| InModel { result, memory_model: if compare::is_c11(result) { "c11" } else { "sc" } });
+    let results = report
+        .results
+        .iter()
+        .zip(models)
+        .map(|(result, &model)| InModel { result, memory_model: if model == MemoryModel::C11 { "c11" } else { "sc" } });
     let text = serde_json::to_vec_pretty(&Written { schema: report.schema, results: results.collect() })
         .map_err(|error| Failure::internal(error.to_string()))?;
     input::write(path, &text)

@@ -20,6 +20,8 @@ mod project;
 
 mod build;
 
+mod proxy;
+
 mod json_report;
 
 pub mod profile;
@@ -33,6 +35,8 @@ pub mod harden;
 pub mod enforce;
 
 pub mod check;
+
+pub mod servers;
 
 pub mod replay;
 

@@ -18,10 +18,10 @@ use model::schedule::{self, Schedule};
 
 use crate::base::error::Failure;
 use crate::base::event::Observer;
-use crate::base::input;
 use crate::base::seeded::Seeded;
 use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
+use crate::base::{input, starts};
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
@@ -32,6 +32,7 @@ use crate::check::exploration;
 use crate::check::missed::missed_stores;
 use crate::check::runner::Runner;
 use crate::check::traced::Traced;
+use crate::proxy::desk;
 
 /// The options of [`replay`].
 #[derive(Clone, Debug)]
@@ -135,7 +136,7 @@ pub fn leaving_files(options: &Options, replay: impl FnOnce() -> Result<Replayed
     let Replayed { process, debug, verdict, .. } = &replayed;
     // A search that is repeated in place of a schedule has more than one execution.
     let is_followed = debug.replay.is_some() && !matches!(verdict, Verdict::Diverged(_));
-    if found.leaves_files && is_followed && !capture::find::is_generated(&process.path) {
+    if found.leaves_files && is_followed && starts::recording(&process.arguments).is_none() && !capture::find::is_generated(&process.path) {
         // The setup for a debugger never starts over.
         let ran = Surroundings::current().real().enter(|| watch::run(process, debug, options.limits(), &mut |_| ()));
         ran.map_err(|error| exploration::cannot_run(&process.name.to_string_lossy(), &error))?;
@@ -178,14 +179,15 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
         let where_to = format!(", which does not follow it: {}", sources.resolve(divergence));
         return Err(stale(options, &program, &where_to));
     }
+    let played = desk::shown(&program_arguments).unwrap_or_default();
     let critical = schedule.failure.as_ref().and_then(|failure| failure.critical);
-    let stop = critical.unwrap_or(schedule.len()).max(1);
     let traced = Traced::new(&runner, setup.clone());
+    let stop = critical.or_else(|| traced.preempted()).unwrap_or(schedule.len()).max(1);
     let callers = Callers::of(&traced, explored.found.failures.first().and_then(|found| found.site), &sources);
     let mut shown = Schedule { failure: None, runs: Vec::new(), ..schedule.clone() };
     for mut step in callers.steps(setup.replay.as_deref().unwrap_or_default()) {
-        // A choice of store is told in words.
-        step.picks.retain(|_| !is_c11 || step.kind.access().is_none());
+        // A choice of store is told in words, and so is what a server's clients do.
+        step.picks.retain(|_| (!is_c11 || step.kind.access().is_none()) && !(runner.has_clients() && shown.runs.is_empty()));
         shown.push(exploration::to_schedule(&step));
     }
     let missed = explored.found.failures.iter().flat_map(missed_stores).map(|(number, text)| (number, sources.resolve(text)));
@@ -193,12 +195,25 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
     Ok(Replayed {
         verdict: judge(&schedule, &explored, &sources, &callers, age),
         age,
-        timeline: annotated(&shown, &sources, &notes),
+        timeline: with_requests(&annotated(&shown, &sources, &notes), &played),
         critical,
         files: runner.files(),
         process: runner.process(),
         debug: Setup { debug: Some(Debug { stop, habits: explored.habits, threads: explored.threads }), ..setup },
     })
+}
+
+/// Adds a row without a number for each thing that a client does, before the next step.
+fn with_requests(timeline: &str, played: &traffic::dialog::Transcript) -> String {
+    let (mut events, mut text) = (played.events.iter().peekable(), String::new());
+    for row in timeline.split_inclusive('\n').map(Some).chain([None]) {
+        let number = row.map_or(Some(u64::MAX), |row| row.split_whitespace().next()?.parse().ok());
+        text.extend(
+            std::iter::from_fn(|| events.next_if(|(step, _)| Some(*step) < number)).map(|(_, event)| format!("    >  {}\n", event.what)),
+        );
+        text.extend(row);
+    }
+    text
 }
 
 fn stale(options: &Options, program: &Path, how: &str) -> Refusal {

@@ -126,7 +126,7 @@ pub(crate) struct Arguments {
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     let swap = arguments.prediction.swap;
-    let options = Options {
+    let mut options = Options {
         program: arguments.program,
         arguments: arguments.arguments,
         against: arguments.against,
@@ -160,7 +160,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         json: arguments.json,
         stop: interruption::requested,
     };
-    if swap {
+    if swap && !check_swap::record(&mut options)? {
         return check_swap::run(options, arguments.junit.as_deref(), detail);
     }
     let options = Job::adapt(options);

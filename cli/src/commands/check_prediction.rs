@@ -23,8 +23,8 @@ pub(super) struct Choices {
     /// With mcr, give up a query to z3 after this time [default: 10]
     #[arg(long, value_name = "SECONDS", value_parser = options::seconds)]
     solver_timeout: Option<Duration>,
-    /// With assetfuzzer, run the command after `--` and pause the program's real threads; the command's exit status judges each run
-    #[arg(long, requires = "arguments", conflicts_with_all = [
+    /// Explore a server under its own clients: the command after `--` starts both, and judges the answers. With assetfuzzer, pause real threads instead
+    #[arg(help_heading = "Search", long, requires = "arguments", conflicts_with_all = [
         "units", "save_trace", "trace", "preemptions", "driver", "max_steps", "step_timeout", "races", "spurious", "kept", "against",
         "outcomes", "reads_from", "require_complete", "jobs", "checkpoint", "slurm", "changed_since", "trust", "memory_model", "max_stall",
     ])]

@@ -1,12 +1,13 @@
-//! `atomfix check --swap`: AssetFuzzer on real threads, while a command uses the program.
+//! `atomfix check --swap`: records a server's clients, or else runs AssetFuzzer on real threads while a command uses the program.
 
 use std::path::Path;
 use std::process::ExitCode;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use driver::Failure;
 use driver::check::Method;
 use driver::profile::{Fuzzing, Options};
+use driver::{Event, Failure, servers};
+use explorer::strategy::config::Name;
 
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
@@ -15,10 +16,28 @@ use crate::terminal::{interruption, progress};
 /// The runs that candidates are predicted from.
 const OBSERVED: u32 = 2;
 
-pub(super) fn run(check: driver::check::Options, junit: Option<&Path>, detail: Detail) -> anyhow::Result<ExitCode> {
-    if check.prediction.is_none_or(|prediction| prediction.method != Method::AssetFuzzer) {
-        return Err(Failure::usage("--swap: only assetfuzzer runs on real threads", "add `--strategy assetfuzzer`").into());
+/// The time for a server, whose schedules are too many to end.
+const TIME: Duration = Duration::from_secs(60);
+
+/// Puts the recorded clients in the place of their command. False if real threads have to be paused instead.
+pub(super) fn record(check: &mut driver::check::Options) -> anyhow::Result<bool> {
+    match check.prediction.as_ref().map(|prediction| prediction.method) {
+        Some(Method::AssetFuzzer) => return Ok(false),
+        None if check.strategy == Name::Portfolio => {}
+        _ => return Err(Failure::usage("--swap: a server has a search of its own", "leave out --strategy, or choose assetfuzzer").into()),
     }
+    interruption::catch()?;
+    let recorded = progress::shown(|observer| {
+        let servers = servers::record(&check.program, &check.arguments, check.timeout.unwrap_or(TIME).max(TIME), check.stop, observer)
+            .map_err(|failure| Failure { next: failure.next + "; for any other program, add `--strategy assetfuzzer`", ..failure })?;
+        Ok(servers::busiest(servers, observer)
+            .inspect_err(|why| observer(Event::Warning(&format!("{}; its real threads are paused instead", why.what)))))
+    });
+    check.timeout = check.timeout.or(check.max_schedules.is_none().then_some(TIME));
+    Ok(recorded.map_err(interruption::explain)?.map(|arguments| check.arguments = arguments).is_ok())
+}
+
+pub(super) fn run(check: driver::check::Options, junit: Option<&Path>, detail: Detail) -> anyhow::Result<ExitCode> {
     check.json.as_deref().into_iter().chain(junit).try_for_each(driver::refuse_unwritable)?;
     let started = Instant::now();
     let options = Options {

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use driver::check::Verdict;
 use driver::fix::Options;
-use driver::{Event, SearchSettings};
+use driver::{Event, SearchSettings, servers};
 use report::bugs::Diagnosed;
 
 use crate::options::{self, Choices, Json};
@@ -49,6 +49,9 @@ pub(crate) struct Arguments {
     /// Seed the searches, and the profile if one is made
     #[arg(long, value_name = "S", default_value_t = 0)]
     seed: u64,
+    /// Repair a server under its own clients: the command after `--` starts both, and judges the answers
+    #[arg(long, requires = "arguments", conflicts_with_all = ["schedule", "memory_model", "max_stall"])]
+    swap: bool,
     /// Start from this failing schedule
     #[arg(long, value_name = "FILE")]
     schedule: Option<PathBuf>,
@@ -65,7 +68,7 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let Arguments { program, output, patch, tried, races, timeout, max_schedules, seed, schedule, machine, arguments, json, choices } =
+    let Arguments { program, output, patch, tried, races, timeout, max_schedules, seed, swap, schedule, machine, arguments, json, choices } =
         arguments;
     json.prepare()?;
     let mut settings = machine.settings();
@@ -74,6 +77,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
+    let recorded =
+        || progress::shown(|observer| servers::busiest(servers::record(&program, &arguments, timeout, stop, observer)?, observer));
+    let arguments = if swap { recorded().map_err(interruption::explain)? } else { arguments };
     let named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
     let options = progress::shown(|observer| named.host(observer))?;
     let wishes = Wishes { tried, patch, wants_program, settings, json };

@@ -98,15 +98,18 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         if arguments.no_experiments {
             return driver::profile(&options, observer).map(|profiled| (profiled, Done::default()));
         }
-        let (profiled, forced) = driver::profile::profile_and_force(&options, observer)?;
         let observer = &|event: Event<'_>| Some(event).filter(is_shown).map_or((), observer);
+        let (profiled, forced, served) = driver::fix::profile_with_clients(&options, arguments.explore, interruption::requested, observer)?;
         let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
         let begin = Instant::now();
         let recorded = driver::fix::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
         // Tests with one thread leave all that time.
         let time = arguments.explore.saturating_add(arguments.explore.saturating_sub(begin.elapsed()));
         let overlapped = or_warn(driver::fix::overlap_calls(&options, &profiled, time, interruption::requested, observer), observer);
-        Ok((profiled, Done { overlapped, experiments: or_warn(experiments, observer), forced, recorded: or_warn(recorded, observer) }))
+        Ok((
+            profiled,
+            Done { overlapped, experiments: or_warn(experiments, observer), forced, recorded: served.or(or_warn(recorded, observer)) },
+        ))
     })
     .map_err(interruption::explain)?;
     arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;

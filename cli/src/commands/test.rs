@@ -18,7 +18,8 @@ use crate::terminal::{interruption, progress};
 
 const EXAMPLES: &str = "Examples:
   atomfix test build -j 4 --timeout 300     Explore the tests of a CMake, Meson or Automake build
-  atomfix test ./unit_tests --filter Queue  Explore some cases of one test program";
+  atomfix test ./unit_tests --filter Queue  Explore some cases of one test program
+  atomfix test ./server --swap -- ./t.sh    Explore a server under the clients of its script";
 
 /// The command line of `test`.
 #[derive(clap::Args)]
@@ -39,6 +40,9 @@ pub(crate) struct Arguments {
     /// Also make two of each test's own calls at the same time; this finds bugs with tests that use one thread
     #[arg(long)]
     overlap: bool,
+    /// Explore a server under its own clients: the command after `--` starts both, and judges the answers
+    #[arg(long, requires = "arguments", conflicts_with_all = ["overlap", "slurm", "memory_model", "max_stall"])]
+    swap: bool,
     #[command(flatten)]
     search: Search,
 }
@@ -124,18 +128,18 @@ impl Reports {
 
 /// Runs the command.
 pub(crate) fn run(
-    Arguments { target, arguments, filter, exclude, overlap, search }: Arguments,
+    Arguments { target, arguments, filter, exclude, overlap, swap, search }: Arguments,
     detail: Detail,
 ) -> anyhow::Result<ExitCode> {
     let mut options = search.options(target)?;
     (options.arguments, options.filters, options.excluded) = (arguments, filter, exclude);
-    options.overlap = overlap;
+    (options.overlap, options.swap) = (overlap, swap);
     let mut is_all_skipped = false;
     let exit = search.run(&options, detail, |observer, ended| {
         driver::test(&options, observer, ended)
             .inspect(|tested| is_all_skipped = tested.outcomes.iter().all(|one| one.status == Status::Skipped))
     })?;
-    if is_all_skipped && !overlap {
+    if is_all_skipped && !overlap && !swap {
         eprintln!("  help: for tests that use one thread, --overlap makes two of their calls at the same time");
     }
     Ok(exit)

@@ -3,6 +3,7 @@
 use driver::check::{CheckedBuild, Critical, Interleaving, Step, Unprotected};
 use driver::wording::pasted;
 use explorer::target::found::ENDS;
+use explorer::target::habits::Feature;
 use explorer::target::watch::Ending;
 use model::report::{Build, Failure, FailureKind};
 
@@ -39,7 +40,7 @@ pub(super) fn explained(build: &CheckedBuild, index: usize, detail: Detail) -> S
         lines.push(interleaved(pair));
         lines.extend(pair.unprotected.as_ref().map(|why| format!("  not protected: {}", unprotected(why))));
     }
-    if is_hardened && pairs.is_empty() && !explorer::compare::is_c11(&build.result) {
+    if is_hardened && pairs.is_empty() && !build.explored.has(Feature::C11) {
         lines.push(match diagnosis.interleavings {
             Some(_) => "no interleaved pair on one variable: this may be an order violation, or involve several variables".to_owned(),
             None => "hardening does not repair this kind of failure".to_owned(),

@@ -11,6 +11,9 @@ pub(super) fn show(recorded: &Recorded, detail: Detail) {
     let Recorded { explored, compared, schedules, unexplored, failed, repaired: Repaired { added, unverified, left, .. }, .. } = recorded;
     let all = counted(explored + unexplored.values().map(Vec::len).sum::<usize>(), "invocation");
     let mut lines = vec![match explored {
+        _ if recorded.has_clients => {
+            format!("explored: {} under recorded clients, in {}", counted(*explored, "server"), counted(*schedules, "schedule"))
+        }
         0 => format!("explored: 0 of {all} whose threads shared data"),
         _ => format!(
             "explored: {explored} of {all} whose threads shared data, in {}; {compared} with the result of plain runs as a check",
@@ -22,7 +25,9 @@ pub(super) fn show(recorded: &Recorded, detail: Detail) {
         let more = Some(commands.len() - shown).filter(|&more| more > 0).map(|more| format!(", and {more} more"));
         lines.push(format!("  not explored: {}{}: {why}", commands[..shown].join("; "), more.unwrap_or_default()));
     }
-    lines.extend(failed.iter().map(|(command, how)| format!("  fails: {command}: {how}")));
+    lines.extend(failed.iter().map(|(command, how)| {
+        if recorded.has_clients { format!("  fails: {how}; to reproduce: {command}") } else { format!("  fails: {command}: {how}") }
+    }));
     for (caveat, repairs) in [("", added), (", not verified by a search", unverified)] {
         lines.extend(repairs.iter().map(|repair| format!("  repair{caveat}: {}, against {}", repair.summary, repair.failure)));
     }

@@ -67,6 +67,7 @@ mod rust;
 pub(crate) mod sandbox;
 mod scripts;
 mod seeds;
+mod servers;
 mod settings;
 mod shipped;
 mod stored;

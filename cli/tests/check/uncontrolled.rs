@@ -4,12 +4,12 @@ use crate::check::cargo;
 use crate::check::sandbox::{Sandbox, compiled};
 use crate::check::suites::statuses;
 
-/// Two threads of a child process call `work`.
+/// Two threads of a grandchild, which the gate does not follow, call `work`.
 fn forking(work: &str) -> String {
     format!(
         "{work}\n#include <pthread.h>\n#include <sys/wait.h>\n#include <unistd.h>
 static int turn; static void *start(void *no) {{ work(1), __atomic_store_n(&turn, 1, __ATOMIC_RELAXED); return no; }}
-int main(void) {{ pthread_t t; int status; if (fork()) return wait(&status), status != 0;
+int main(void) {{ pthread_t t; int status; if (fork() || fork()) return wait(&status), status != 0;
   pthread_create(&t, 0, start, 0); while (!__atomic_load_n(&turn, __ATOMIC_RELAXED)) usleep(100);
   work(0), pthread_join(t, 0); }}\n"
     )

@@ -38,14 +38,18 @@ pub(crate) fn run(command: &mut Command, limit: Duration, stop: fn() -> bool) ->
 
 /// The same with the command's own streams. `None` if it was killed at the limit, or on request.
 pub(crate) fn wait(command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Option<ExitStatus>> {
+    let begin = Instant::now();
+    attend(command, || (begin.elapsed() < limit && !stop()).then(|| std::thread::sleep(POLL)).is_some())
+}
+
+/// The same, for as long as `work` returns true. Each call of that has to take a moment.
+pub(crate) fn attend(command: &mut Command, mut work: impl FnMut() -> bool) -> io::Result<Option<ExitStatus>> {
     let mut child = command.process_group(0).spawn()?;
-    let (group, begin) = (Pid::from_child(&child), Instant::now());
+    let group = Pid::from_child(&child);
     // It is reaped only after its group is killed, so that the group's number is still its own.
     let is_running =
         || matches!(waitid(WaitId::Pid(group), WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT), Ok(None));
-    while is_running() && begin.elapsed() < limit && !stop() {
-        std::thread::sleep(POLL);
-    }
+    while is_running() && work() {}
     let has_ended = !is_running();
     // The group may be empty by now.
     let _ = kill_process_group(group, Signal::KILL);

@@ -9,6 +9,7 @@ pub(crate) mod plain_run;
 pub(crate) mod prices;
 pub(crate) mod seeded;
 pub(crate) mod settings;
+pub(crate) mod starts;
 pub(crate) mod stdin;
 pub(crate) mod tables;
 pub mod wording;

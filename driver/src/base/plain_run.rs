@@ -10,7 +10,7 @@ use std::time::Duration;
 use explorer::target::surroundings::{Surroundings, observe};
 use sandbox::digest::Lines;
 
-use super::{child, stdin};
+use super::{child, starts, stdin};
 
 /// The limit of the real run, which has just ended in the sandbox within a shorter one.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -67,6 +67,9 @@ impl PlainRun {
     }
 
     fn command(&self) -> Option<Command> {
+        if starts::recording(&self.arguments).is_some() {
+            return None;
+        }
         let (mut command, name, arguments) = match self.arguments.split_first().filter(|_| capture::find::is_library(&self.program)) {
             Some((host, arguments)) => (Command::new(host), host.as_os_str(), arguments),
             None => (Command::new(std::path::absolute(&self.file).ok()?), self.program.as_os_str(), &self.arguments[..]),
@@ -83,7 +86,7 @@ impl PlainRun {
     /// Runs it outside the sandbox, if it ends within `limit` inside. Generated calls never run there, and without a sandbox the
     /// explored executions have written the files.
     pub(crate) fn leave_files(&self, limit: Duration, stop: fn() -> bool) -> Left {
-        if !sandbox::is_on() || stop() || capture::find::is_generated(&self.program) {
+        if !sandbox::is_on() || stop() || starts::recording(&self.arguments).is_some() || capture::find::is_generated(&self.program) {
             return Left::Files;
         }
         let Some(inside) = self.status(limit, stop) else { return if stop() { Left::Files } else { Left::Nothing } };

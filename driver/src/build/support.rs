@@ -78,6 +78,12 @@ pub(crate) fn noting_starts(notes: &Path, library: &Path) -> Result<(), Failure>
     Ok(capture::compile_c(&text, &["-shared".as_ref()], library)?)
 }
 
+/// Makes one with which a server hands its connections to the socket with this folder and name.
+pub(crate) fn tapping(control: [&OsStr; 2], library: &Path) -> Result<(), Failure> {
+    let text = strings("control", control.into_iter()) + include_str!("support/tap.c");
+    Ok(capture::compile_c(&text, &["-shared".as_ref()], library)?)
+}
+
 /// Makes one with which the second program runs in place of the first.
 pub(crate) fn exchanging(programs: [&Path; 2], library: &Path) -> Result<(), Failure> {
     let text = strings("files", programs.into_iter().map(Path::as_os_str)) + include_str!("support/exchange.c");

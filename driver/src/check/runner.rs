@@ -24,6 +24,7 @@ use crate::base::seeded::Seeded;
 use crate::build::gated::{Gated, Subject};
 use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
+use crate::proxy::desk;
 
 /// A build with its arguments and limits. Copies share the build.
 #[derive(Clone)]
@@ -100,6 +101,11 @@ impl<'a> Runner<'a> {
         SourceFiles::of(&self.subject.project.program, &self.subject.linked)
     }
 
+    /// Whether it is a server under recorded clients. The gate has one search for those, whatever a setup names.
+    pub(crate) fn has_clients(&self) -> bool {
+        crate::base::starts::recording(self.arguments).is_some()
+    }
+
     /// Whether the user wants all runs to end.
     pub(crate) fn is_stopped(&self) -> bool {
         (self.limits.stop)()
@@ -153,8 +159,10 @@ impl<'a> Runner<'a> {
     ) -> Result<Explored, Failure> {
         let (name, limits) = (self.name(), if self.end.is_some() { within(self.limits, self.left()) } else { Some(self.limits) });
         let Some(limits) = limits else { return Ok(Explored::too_late(setup)) };
-        run(&self.process(), limits, &mut |progress| (self.observer)(Event::Exploring { program: &name, progress }))
-            .map_err(|error| cannot_run(&name, &error))
+        desk::attending(self.arguments, || {
+            run(&self.process(), limits, &mut |progress| (self.observer)(Event::Exploring { program: &name, progress }))
+                .map_err(|error| cannot_run(&name, &error))
+        })
     }
 }
 

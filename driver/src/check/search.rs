@@ -32,6 +32,9 @@ pub(crate) fn in_model(runner: &Runner<'_>, model: MemoryModel, done: Joined) ->
 
 /// Goes on from these observations, and adds to them.
 pub(crate) fn resume(runner: &Runner<'_>, seen: &mut Observations) -> Result<Joined, Failure> {
+    if runner.has_clients() {
+        return seen.result.take().map_or_else(|| runner.run(), Ok).map(Joined::from);
+    }
     let (model, mut saved) = (seen.model, Ok(()));
     let explored = drive(seen, runner.budget(), runner.limits.stop, |stage| {
         let runner = &runner.asking(stage.setup.clone()).lasting(stage.time);

@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use explorer::parts::campaign::{Shard, WHOLE};
 use explorer::strategy::config::Config;
+use explorer::target::habits::Feature;
 use explorer::target::machine::MaxStall;
 use explorer::target::message::Message;
 use explorer::target::pool::Workers;
@@ -14,6 +15,7 @@ use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::observe;
 use explorer::target::watch::Explored;
 use explorer::violation::Pairs;
+use model::memory::MemoryModel;
 use model::report::{Build, CheckResult, Report};
 
 use super::budget::with_overtime;
@@ -104,7 +106,10 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
         }
         checked.builds.push(build);
         let report = Report::new(checked.builds.iter().map(|build| build.result.clone()).collect());
-        checked.finished = checked.finished.and(stored).and(json_report::write(options.json.as_deref(), &report));
+        let models = Vec::from_iter(
+            checked.builds.iter().map(|own| if own.explored.has(Feature::C11) { MemoryModel::C11 } else { MemoryModel::Sequential }),
+        );
+        checked.finished = checked.finished.and(stored).and(json_report::write(options.json.as_deref(), &report, &models));
     }
     Ok(checked)
 }
@@ -176,10 +181,11 @@ fn explore(
         (None, Some(parts)) => parts::run(runner, &parts),
         (None, None) => search::run(runner, Goal::Portfolio, model),
     };
-    let Joined { explored, saved } = isolation::for_workers(&runner, options).enter(|| guided.run(&runner, search))?;
+    let Joined { mut explored, saved } = isolation::for_workers(&runner, options).enter(|| guided.run(&runner, search))?;
     if options.cluster.is_none() && options.prediction.is_none() && in_parts(options, subject, build).is_none() {
         isolation::refuse_leftovers(&runner, &explored, |runner| Ok(guided.run(runner, search)?.explored))?;
     }
+    isolation::drop_unrepeatable(&runner, &mut explored)?;
     let ordinary =
         options.prediction.as_ref().map_or_else(|| options.strategy.to_string(), |prediction| prediction.method.name().to_owned());
     let mut concluded = conclusion::conclude_as(&runner, guided.name(&ordinary), &explored, sources)?;

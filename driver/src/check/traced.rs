@@ -1,6 +1,7 @@
 //! One replay of a schedule with its trace, its timers and its tasks. It runs when it is first needed.
 
 use std::cell::OnceCell;
+use std::ops::Range;
 
 use explorer::target::detail::{Disposal, Remark};
 use explorer::target::found::{FoundFailure, TakenStep};
@@ -9,17 +10,20 @@ use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::event::EventKind;
 use model::ids::ThreadId;
+use model::locking::Locking;
 use model::pair::Rw;
 use model::trace::{Operation, Record};
 
 use super::exploration;
 use super::runner::Runner;
 use crate::base::error::Failure;
+use crate::proxy::desk;
 
 pub(crate) struct Traced<'t> {
     /// Its setup is that of the replay.
     pub(crate) runner: Runner<'t>,
     run: OnceCell<Result<(Explored, Vec<Record>), Failure>>,
+    window: OnceCell<Option<Range<usize>>>,
 }
 
 impl<'t> Traced<'t> {
@@ -29,7 +33,7 @@ impl<'t> Traced<'t> {
     }
 
     pub(crate) fn new(runner: &Runner<'t>, setup: Setup) -> Self {
-        Self { runner: runner.asking(setup), run: OnceCell::new() }
+        Self { runner: runner.asking(setup), run: OnceCell::new(), window: OnceCell::new() }
     }
 
     /// The schedule's steps, at their own sites.
@@ -46,14 +50,40 @@ impl<'t> Traced<'t> {
         self.run().map_or(&[], |(_, records)| records)
     }
 
+    /// The steps in which a server's requests overlap, by index. The cause of a failure lies there, since all others are served in turn.
+    pub(crate) fn window(&self) -> Option<Range<usize>> {
+        self.runner.has_clients().then(|| self.run().ok().and_then(|_| self.window.get()?.clone()))?
+    }
+
+    /// The number of the step before that window's first preemption, or else of its last.
+    pub(crate) fn preempted(&self) -> Option<u64> {
+        let window = self.window()?;
+        let steps = &self.steps()[..window.end.min(self.steps().len())];
+        let is_preempted = |&at: &usize| {
+            let next = steps[at..].iter().enumerate().find(|(_, step)| step.thread == steps[at - 1].thread);
+            next.is_some_and(|(gap, step)| gap > 0 && (step.kind.access().is_some() || step.kind.locking().is_some()))
+                && steps[at - 1].kind.locking() != Some(Locking::Wait)
+        };
+        Some((window.start.saturating_add(1)..steps.len()).find(is_preempted).unwrap_or(steps.len()) as u64)
+    }
+
     /// A replay that starts over makes them again.
     pub(crate) fn remarks(&self) -> impl Iterator<Item = Remark<'_>> {
         self.run().into_iter().flat_map(|(explored, _)| &explored.found.remarks).filter_map(|line| Remark::from_record(line))
     }
 
     fn run(&self) -> Result<&(Explored, Vec<Record>), &Failure> {
-        self.run.get_or_init(|| self.runner.trace(&self.runner.setup().with(Request::ListsTimers).with(Request::ListsTasks))).as_ref()
+        let run = self.run.get_or_init(|| self.runner.trace(&self.runner.setup().with(Request::ListsTimers).with(Request::ListsTasks)));
+        self.window.get_or_init(|| desk::window(self.runner.arguments));
+        run.as_ref()
     }
+}
+
+/// The records up to the end of a window, if there is one.
+pub(crate) fn through(window: Option<Range<usize>>, records: &[Record]) -> &[Record] {
+    let after =
+        window.and_then(|window| records.iter().position(|record| matches!(*record, Record::Step(step) if step as usize > window.end)));
+    &records[..after.map_or(records.len(), |after| after.saturating_sub(1))]
 }
 
 /// The record that ends the life of what this thread has used last.

@@ -1,13 +1,18 @@
-//! Schedules that fail only in that their output or files differ from those of plain runs. No test has rejected such a result.
+//! Schedules that fail only in that their output or files differ from those of plain runs, or a server's answers from those of serial orders.
+//! No test has rejected such a result.
 
 use explorer::expectations::{ENV_SAME_FILES, ENV_SAME_OUTPUT};
 use explorer::target::surroundings::Surroundings;
 use model::report::FailureKind;
+use traffic::dialog::ENV_SAME_ANSWERS;
 
 /// The calling thread's surroundings without the comparison, if they have one.
 pub(super) fn without_comparison() -> Option<Surroundings> {
     let mut surroundings = Surroundings::current();
-    let removed = surroundings.variables.extract_if(.., |(name, _)| name == ENV_SAME_OUTPUT || name == ENV_SAME_FILES).count();
+    let removed = surroundings
+        .variables
+        .extract_if(.., |(name, _)| [ENV_SAME_OUTPUT, ENV_SAME_FILES, ENV_SAME_ANSWERS].iter().any(|own| name == own))
+        .count();
     (removed > 0).then_some(surroundings)
 }
 

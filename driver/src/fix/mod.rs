@@ -36,6 +36,8 @@ mod witnesses;
 mod overlapped;
 
 mod recorded;
+
+mod served;
 pub(crate) mod session;
 mod stage;
 
@@ -48,6 +50,7 @@ pub use experiments::{Experiments, experiment};
 pub use options::{Options, Unrepaired};
 pub use overlapped::{Overlapped, overlap_calls};
 pub use recorded::{Recorded, explore_recorded};
+pub use served::profile_with_clients;
 pub use session::as_its_test;
 pub use stage::{Fixed, fix, fix_with};
 pub use stored::{Repaired, repair_stored};

@@ -7,7 +7,7 @@ use model::constraint::{Constraint, Region};
 use model::event::EventKind;
 use model::ids::SiteKey;
 use model::observation::{Observations, Outcome};
-use model::trace::Record;
+use model::trace::{Operation, Record};
 
 use super::rounds::Rounds;
 use crate::base::error::Failure;
@@ -15,6 +15,8 @@ use crate::base::wording::{readable, span};
 use crate::check::explanation::Explanation;
 use crate::check::exploration::replaying;
 use crate::check::runner::Runner;
+use crate::check::traced::through;
+use crate::proxy::desk;
 
 /// Passing executions that an order must hold in, and the random schedules tried to get them.
 const PASSING: usize = 16;
@@ -49,13 +51,18 @@ impl Passing<'_> {
 pub(super) struct Remedies {
     failing: Execution,
     continued: Execution,
+    /// For a server, the same without system calls. They all conflict in the model, but mostly serve different clients.
+    in_memory: Option<Execution>,
     critical: u32,
 }
 
 impl Remedies {
     pub(super) fn of(code: &UserCode<'_>, explanation: &Explanation<'_>) -> Result<Self, Failure> {
-        let [failing, continued] = [explanation.trace()?, &continued(explanation)?].map(|trace| Execution::of_records(code, trace));
-        Ok(Self { failing, continued, critical: explanation.critical() })
+        let longer = continued(explanation)?;
+        let in_memory =
+            explanation.traced.window().map(|_| Execution::of_records(code, &Vec::from_iter(longer.iter().map(without_system_call))));
+        let [failing, continued] = [explanation.trace()?, &longer].map(|trace| Execution::of_records(code, trace));
+        Ok(Self { failing, continued, in_memory, critical: explanation.critical() })
     }
 
     /// Whether [`Self::locks`] depends on passing executions.
@@ -89,7 +96,8 @@ impl Remedies {
     }
 
     fn exclusions(&self, passing: &[Execution]) -> Vec<Constraint> {
-        [remedy::gates(&self.failing, passing), remedy::exclusions(&self.continued, self.critical)].concat()
+        let locks = self.in_memory.iter().chain([&self.continued]).flat_map(|execution| remedy::exclusions(execution, self.critical));
+        remedy::gates(&self.failing, passing).into_iter().chain(locks).collect()
     }
 }
 
@@ -101,15 +109,27 @@ pub(crate) fn locks(code: &UserCode<'_>, explanation: &Explanation<'_>) -> Resul
 /// A failing trace, followed by what each preempted thread would have done next. A reader may fail before the writer's second access.
 fn continued(explanation: &Explanation<'_>) -> Result<Vec<Record>, Failure> {
     let (traced, steps) = (&explanation.traced, explanation.traced.steps());
-    let (mut trace, mut seen) = (performed(explanation.trace()?.to_vec()), BTreeSet::new());
+    let (mut trace, mut seen) = (performed(through(traced.window(), explanation.trace()?).to_vec()), BTreeSet::new());
     let last_steps = steps.iter().enumerate().rev().filter(|(_, step)| seen.insert(step.thread)).skip(1);
+    let last_steps = last_steps.filter(|(last, _)| traced.window().is_none_or(|window| window.start <= *last && steps.len() <= window.end));
     for (last, step) in last_steps.filter(|(_, step)| step.kind != EventKind::Exit.code()).take(THREADS_FOLLOWED) {
         let (_, other) = traced.runner.trace(&replaying(steps[..=last].to_vec(), None, traced.runner.setup.habits()))?;
         let is_own = |record: &Record| record.origin().is_some_and(|(thread, _)| thread == step.thread);
         let done = trace.iter().copied().filter(is_own).count();
-        trace.extend(other.into_iter().filter(is_own).skip(done).take(ENTRIES_FOLLOWED));
+        trace.extend(
+            through(desk::window(traced.runner.arguments), &other).iter().copied().filter(is_own).skip(done).take(ENTRIES_FOLLOWED),
+        );
     }
     Ok(trace)
+}
+
+fn without_system_call(record: &Record) -> Record {
+    match *record {
+        Record::Done(own) if own.kind == EventKind::External.code() => {
+            Record::Done(Operation { kind: EventKind::Yield.code(), range: None, ..own })
+        }
+        other => other,
+    }
 }
 
 /// Without what threads were about to do when the execution ended.

@@ -40,6 +40,8 @@ pub struct Recorded {
     pub explored: usize,
     /// Those of them whose output or files were compared with plain runs'.
     pub compared: usize,
+    /// Whether they are servers under their recorded clients. `failed` then has the commands that replay them.
+    pub has_clients: bool,
     /// Their schedules.
     pub schedules: u64,
     /// The command lines of the others, by the reason.

@@ -79,7 +79,10 @@ impl Rounds<'_> {
     pub(crate) fn search(&self, runner: &Runner<'_>, end: End, budget: Budget) -> Result<Explored, Failure> {
         let goal = if self.samples_steps.get() { plan::Goal::SampledTest } else { plan::Goal::Portfolio };
         self.spend(&runner.asking(runner.setup().until(end)), budget, |runner| {
-            search::run(runner, goal, MemoryModel::Sequential)?.into_result()
+            let mut explored = search::run(runner, goal, MemoryModel::Sequential)?.into_result()?;
+            // Later searches of a server begin with the requests that have failed, so they need not be as long.
+            explored.found.failures.iter_mut().filter(|_| runner.has_clients()).for_each(|found| found.first = 1);
+            Ok(explored)
         })
     }
 
@@ -101,7 +104,7 @@ impl Rounds<'_> {
     /// The traces of those of so many random schedules that pass.
     pub(crate) fn passing(&self, runner: &Runner<'_>, samples: u64) -> Result<impl Iterator<Item = Result<Vec<Record>, Failure>>, Failure> {
         // Without knowing which memory is shared, one schedule alone has too few scheduling points.
-        let scouts = self.executions(self.length().div_ceil(4).min(SCOUTS));
+        let scouts = self.executions(if runner.has_clients() { 1 } else { self.length().div_ceil(4).min(SCOUTS) });
         let scouted = self.spend(&runner.asking(runner.setup().unsimplified()), scouts, |runner| runner.run())?;
         let (round, started) = (self.round(), Instant::now());
         let is_in_time = move |_: &u64| {
@@ -111,7 +114,7 @@ impl Rounds<'_> {
             }
             !is_late
         };
-        let numbers = (0..samples.min(self.length())).take_while(is_in_time);
+        let numbers = (0..if runner.has_clients() { 1 } else { samples.min(self.length()) }).take_while(is_in_time);
         Ok(numbers.filter_map(move |number| sample(runner, &scouted, self.seed.wrapping_add(number)).transpose()))
     }
 

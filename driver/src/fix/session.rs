@@ -49,6 +49,10 @@ impl Options {
         if repaired.is_profiled() || !self.infer.profiles.is_empty() {
             return Ok(());
         }
+        if crate::base::starts::recording(arguments).is_some() {
+            // Only the gate can run it, and repairs need no passing run.
+            return repaired.add_to_profile(&model::observation::Observations::default()).map(drop);
+        }
         let (arguments, interrupt) = (arguments.to_vec(), self.interrupt.clone());
         let runs = profile::Options { arguments, interrupt, seed: Some(seed), ..profile::Options::new(&test.program) };
         profile::profile_for_repair(&runs, observer).map(drop)

@@ -133,7 +133,9 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
         return Ok(());
     }
     subject.gated(Build::Original, quiet)?;
-    let rounds = &Rounds::of(WORK, SHARE, Instant::now() + TIME, quiet);
+    // A search of a server first tries all requests that have failed, which its round does not count.
+    let work = if crate::base::starts::recording(&arguments).is_some() { Duration::ZERO } else { WORK };
+    let rounds = &Rounds::of(work, SHARE, Instant::now() + TIME, quiet);
     let conditions = Conditions { arguments: &arguments, limits: limits(SHARE, stop), rounds, observer: quiet };
     let (original, mut seen, mut replayed) = (conditions.runner(subject, Build::Original)?, Vec::new(), Vec::new());
     for (stored, schedule) in &test.failures {
@@ -189,7 +191,7 @@ fn exclude(
 ) -> Result<(), Failure> {
     let (rounds, output) = (conditions.rounds, &*original.subject.program);
     rounds.measure(original)?;
-    rounds.samples_steps.set(replayed.iter().any(|one| one.has(Habits::SAMPLED_STEPS)));
+    rounds.samples_steps.set(!replayed.is_empty() && replayed.iter().all(|one| one.has(Habits::SAMPLED_STEPS)));
     let before = rounds.search(original, End::Strategy, rounds.round())?;
     let mut search = Search::new(Problem { goal: Goal::Atomicity, parts, original, conditions, before: (&before, &[]), output });
     let mut searched: Vec<String> =

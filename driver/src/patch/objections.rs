@@ -94,7 +94,9 @@ impl<'a> Verifier<'a> {
         if let Some(refusal) = generated::check(judge, basis, ((runner, overlay), &first), conditions, (shown, lines))? {
             return Ok(Some(refusal));
         }
-        if let Some(refusal) = overlaps.check([&basis.subject, &runner.subject], conditions.arguments, &Surroundings::current(), false) {
+        if !runner.has_clients()
+            && let Some(refusal) = overlaps.check([&basis.subject, &runner.subject], conditions.arguments, &Surroundings::current(), false)
+        {
             return Ok(Some(refusal));
         }
         overlaps.conclude(shown);

@@ -27,6 +27,7 @@ pub(crate) use options::{LEAST_RUNS, LONGEST_ROUND, ROUNDS};
 pub use positions::Positions;
 pub use results::{pause, write_results};
 pub(crate) use runs::{run_plain, statuses};
+pub(crate) use stage::profile_and_force_if;
 pub(crate) use stage::profile_for_repair;
 pub use stage::{Profiled, profile, profile_and_force};
 pub use tally::Tally;

@@ -62,7 +62,7 @@ pub fn write_results(
     };
     let (coverage, notes) = (result.coverage.to_string(), result.notes.clone());
     let search = Search { program, schedules, coverage, complete: false, seconds, notes, outcomes: Vec::new(), failures };
-    let written = json_report::write(json, &Report::new(vec![result]));
+    let written = json_report::write(json, &Report::new(vec![result]), &[model::memory::MemoryModel::Sequential]);
     written.and(junit.map_or(Ok(()), |path| input::write(path, report::junit(&search, None).as_bytes())))
 }
 

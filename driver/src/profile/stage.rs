@@ -66,7 +66,22 @@ pub(crate) fn profile_for_repair(options: &Options, observer: Observer<'_>) -> R
 ///
 /// The profile is stored first, so a failure of these experiments is a warning.
 pub fn profile_and_force(options: &Options, observer: Observer<'_>) -> Result<(Profiled, Option<Forced>), Failure> {
-    let (mut profiled, forced) = profile_then(options, Purpose::Asked, observer, force)?;
+    profile_and_force_if(options, observer, || true)
+}
+
+/// The same, if they are needed. That is asked once the profile is stored.
+pub(crate) fn profile_and_force_if(
+    options: &Options,
+    observer: Observer<'_>,
+    are_needed: impl FnOnce() -> bool,
+) -> Result<(Profiled, Option<Forced>), Failure> {
+    let (mut profiled, forced) =
+        profile_then(
+            options,
+            Purpose::Asked,
+            observer,
+            |task, tally, time| if are_needed() { force(task, tally, time) } else { Ok(None) },
+        )?;
     let forced = forced.unwrap_or(Ok(None)).unwrap_or_else(|failure| {
         observer(Event::Warning(&format!("the experiments ended early: {}", failure.what)));
         None

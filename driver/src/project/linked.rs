@@ -83,7 +83,8 @@ pub(crate) fn with_libraries(program: Linked, arguments: &[OsString], observer: 
     for (_, path) in program.needed() {
         add(&path, &mut found, &mut visited, observer);
     }
-    let mut plugins = Vec::from_iter(arguments.iter().map(PathBuf::from).filter(|path| capture::find::is_library(path)));
+    let values = arguments.iter().filter_map(|word| Some(word.to_str()?.split_once('=')?.1.into()));
+    let mut plugins = Vec::from_iter(arguments.iter().map(PathBuf::from).chain(values).filter(|path| capture::find::is_library(path)));
     if found.iter().chain([&program]).any(Linked::opens_plugins) {
         plugins.extend(plugins_near(&program.path));
     } else if program.is_library() {

@@ -30,7 +30,9 @@ mod cluster;
 
 pub(crate) mod reports;
 
+mod children;
 mod overlapped;
+
 mod uncontrolled;
 
 mod stage;

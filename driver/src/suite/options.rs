@@ -16,6 +16,8 @@ pub struct Options {
     pub target: PathBuf,
     /// Further arguments of every test.
     pub arguments: Vec<OsString>,
+    /// Whether `target` is a server, and `arguments` are the command that starts it and its clients.
+    pub swap: bool,
     /// If not empty, only tests whose name contains one of these are run.
     pub filters: Vec<String>,
     /// Tests whose name contains one of these are skipped.
@@ -72,6 +74,7 @@ impl Options {
         Self {
             target: target.into(),
             arguments: Vec::new(),
+            swap: false,
             filters: Vec::new(),
             excluded: Vec::new(),
             known_failures: None,

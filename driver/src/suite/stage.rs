@@ -20,7 +20,7 @@ use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
 use super::program::Program;
 use super::trial::{Trial, Trials, Try};
-use super::{cluster, overlapped, reports, uncontrolled};
+use super::{children, cluster, overlapped, reports, uncontrolled};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
 use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE};
@@ -43,7 +43,7 @@ type Opened = (Subject, Option<Framework>);
 pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
     reports::refuse_unfit(options)?;
     let known = Known::of(options)?;
-    let mut commands = discovery::commands(options, observer)?;
+    let mut commands = if options.swap { discovery::served::named(options, observer) } else { discovery::commands(options, observer) }?;
     let mut helpers = fixtures::take_helpers(&mut commands);
     helpers.retain(|helper| !options.excluded.iter().any(|text| helper.name.contains(text)));
     let commands = discovery::scripts::expanded(options, commands, observer)?;
@@ -174,7 +174,11 @@ fn run(
             let mut left = options.timeout;
             while let Some((index, (program, outcome))) = lacking.pop_first() {
                 let (time, before) = (if lacking.is_empty() { left } else { left / 2 }, outcome.time);
-                let outcome = uncontrolled::complete(options, known, &program.subject, outcome, time);
+                let outcome =
+                    children::follow((options, known), program, outcome, time, |options, trials, record| explore(options, trials, record));
+                let time = time.saturating_sub(outcome.time.saturating_sub(before));
+                let is_due = uncontrolled::is_due(options, &program.subject, &outcome);
+                let outcome = if is_due { uncontrolled::complete(options, known, &program.subject, outcome, time) } else { outcome };
                 left = left.saturating_sub(outcome.time.saturating_sub(before));
                 record(index, outcome);
             }
@@ -191,7 +195,9 @@ fn run(
     }
     let mut outcomes: Vec<Outcome> = outcomes.into_values().collect();
     if options.overlap && job.is_none() {
-        let runnable = cases.iter().filter(|case| case.excluded.is_none() && case.script.is_none() && prepared.lacks(case).is_none());
+        let runnable = cases
+            .iter()
+            .filter(|case| case.excluded.is_none() && case.script.is_none() && !case.has_clients() && prepared.lacks(case).is_none());
         let tests: Vec<_> = runnable.filter_map(|case| Some((case, programs.get(&case.program)?.as_ref().ok()?))).collect();
         overlapped::explore(
             options,
@@ -226,7 +232,9 @@ fn find(options: &Options, known: &Known, commands: Vec<Case>, observer: Observe
         let subject =
             (command.excluded.is_none() && !(options.stop)()).then(|| &*subjects.entry(command.program.clone()).or_insert_with(open));
         match subject {
-            Some(Ok((_, Some(framework)))) if command.script.is_none() => cases.extend(framework.split(command, options.stop)),
+            Some(Ok((_, Some(framework)))) if command.script.is_none() && !command.has_clients() => {
+                cases.extend(framework.split(command, options.stop))
+            }
             // An entry for the whole command would cover none of its tests.
             Some(Ok((subject, _))) if subject.own().is_library() && !known.names(&command.name) => {
                 cases.extend(discovery::pytest::split(command, options.stop))

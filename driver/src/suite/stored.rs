@@ -27,6 +27,8 @@ pub(super) fn folder(case: &Case, state: &Path) -> PathBuf {
     let Case { name, arguments, .. } = case;
     let plain: String = name.chars().take(LONGEST).map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '_' }).collect();
     let words = arguments.iter().map(|argument| argument.as_encoded_bytes()).chain([name.as_bytes()]);
+    let child = case.variable(explorer::expectations::ENV_CHILD);
+    let words = words.chain(child.iter().map(|number| number.as_encoded_bytes()));
     let hash = fnv1a(&words.collect::<Vec<_>>().join(&0)) >> 32;
     case.cargo_folder.as_deref().unwrap_or(state).join(format!("tests/{plain}-{hash:08x}"))
 }

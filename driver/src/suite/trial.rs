@@ -94,6 +94,8 @@ pub(super) struct Trial<'a> {
     learned: Learned,
     /// Whether a run has slept, timed out or polled a clock beside another thread.
     is_timed: bool,
+    /// Whether a real server answers it. Its time limits are then for that server, and none is made to end early.
+    has_real_peer: bool,
     /// Whether more time would add no schedules.
     is_over: bool,
     /// Whether time has ended a search that had a bound on schedules.
@@ -152,6 +154,7 @@ impl<'a> Trial<'a> {
             habits: Machine::from(options.max_stall).into(),
             learned: Learned::default(),
             is_timed: false,
+            has_real_peer: false,
             is_over: false,
             misses_bound: false,
             is_small: false,
@@ -224,7 +227,8 @@ impl<'a> Trial<'a> {
 
     /// Takes over what a run shows about later ones. Whether it has to be repeated for that.
     fn learn(&mut self, run: &Explored) -> bool {
-        self.is_timed |= exploration::has_timers(run);
+        self.is_timed |= exploration::has_timers(run) && !self.case.has_clients();
+        self.has_real_peer |= run.shows(Sign::RealPeer);
         self.threads = self.threads.max(run.threads);
         self.learned.add(run.habits());
         let needs_reuse = run.shows(Note::TooManyThreads) && !self.habits.has(Feature::ReusesThreads) && !fails(run);
@@ -294,7 +298,7 @@ impl<'a> Trial<'a> {
             return Ok(Some(outcome));
         }
         // Where timers end at any step, a polling loop is not left early, and an endless execution may only be an unfair one.
-        let mut needs_busy = self.timing.is_some();
+        let mut needs_busy = self.timing.is_some() || (self.has_real_peer && self.is_timed);
         if !needs_busy {
             let explored = self.explore(Goal::Test, self.setup(round), if self.is_timed { Part::FreeTimers.of(left()) } else { left() })?;
             if self.learn(&explored) {
@@ -418,7 +422,7 @@ impl<'a> Trial<'a> {
 
     /// The verdict on a failure; `None` if it needs a long stall, or may depend on real time, so that the search goes on.
     fn judge(&mut self, mut explored: Explored, origin: Origin, time: Duration) -> Judged {
-        let policy = if self.options.timing_fails { Policy::CountsTiming } else { Policy::ExcusesTiming };
+        let policy = if self.options.timing_fails || self.case.has_clients() { Policy::CountsTiming } else { Policy::ExcusesTiming };
         let sampled = explored.has(Habits::SAMPLED_STEPS).then_some(Habits::SAMPLED_STEPS);
         let runner = self.confirming(self.setup(0).with(sampled), time);
         if gaps::needs_real_file_times(&runner, &explored)? {

@@ -17,11 +17,11 @@ use super::outcome::{Outcome, Status};
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::base::plain_run::PlainRun;
+use crate::base::starts::with_own_network;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 use crate::build::support;
 use crate::build::thread_sanitizer::{Sanitized, sanitized};
-use crate::check::isolation::with_own_network;
 
 /// The run may take so many times as long as a plain one, and `--step-timeout` more for its reports.
 const SLOWDOWN: u32 = 20;
@@ -34,7 +34,7 @@ const FOR_FENCES: &str = " force_seq_cst_atomics=1";
 
 /// It takes a program that is not hardened.
 pub(super) fn is_due(options: &Options, subject: &Subject, outcome: &Outcome) -> bool {
-    let is_program = !subject.own().is_library() && !subject.has_own_host;
+    let is_program = !subject.own().is_library() && !subject.has_own_host && !outcome.case.has_clients();
     outcome.lacks_whole_run && !options.needs_schedules && is_program && subject.plan.is_none()
 }
 
@@ -115,7 +115,8 @@ fn run(
         None => (outcome.case.clone(), &subject.program, file),
     };
     let mut surroundings = case.surroundings.clone().keeping(folder.path());
-    let orders = if case.cargo_folder.is_some() { FOR_FENCES } else { "" };
+    let is_rust = subject.extracted(&|_| ())?.functions.iter().any(|function| function.name.contains(model::rust::LIBRARY_MARK));
+    let orders = if is_rust { FOR_FENCES } else { "" };
     let flags = OsString::from_iter([case.variable(VARIABLE).unwrap_or_default(), OPTIONS.into(), orders.into()]);
     surroundings.variables.extend([(VARIABLE.into(), flags), ("ATOMFIX_RACES".into(), path.clone().into())]);
     let run = surroundings.enter(|| PlainRun::new(name, &case.arguments)).by(file);

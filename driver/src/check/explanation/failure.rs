@@ -13,7 +13,7 @@ use crate::check::exploration;
 use crate::check::runner::Runner;
 use crate::check::traced::Traced;
 use crate::check::verdict::stacks::{Frame, Stacks};
-use crate::check::verdict::{Needs, timing};
+use crate::check::verdict::{Evidence, Needs, timing};
 
 /// What replays show of a failure. Each runs once, when it is first needed.
 pub(crate) struct Explanation<'t> {
@@ -30,6 +30,10 @@ impl<'t> Explanation<'t> {
 
     /// What it needs of the machine's timing. `explored` is the search that has found it.
     pub(crate) fn needs(&self, explored: &Explored, sources: &Sources<'_>) -> Result<Needs, Failure> {
+        // A server's timers end on time on every machine.
+        if self.traced.runner.has_clients() {
+            return Ok(Evidence::of(self.found.kind).needs);
+        }
         self.needs.get_or_init(|| timing::needs(&self.traced, explored, &self.found, sources)).clone()
     }
 
@@ -40,7 +44,8 @@ impl<'t> Explanation<'t> {
 
     /// The number of the step after which it is certain.
     pub(crate) fn critical(&self) -> u32 {
-        u32::try_from(self.found.critical.unwrap_or(self.traced.steps().len() as u64)).unwrap_or(u32::MAX)
+        u32::try_from(self.found.critical.or_else(|| self.traced.preempted()).unwrap_or(self.traced.steps().len() as u64))
+            .unwrap_or(u32::MAX)
     }
 
     /// Where it is; inside the C++ library, at the user's call.

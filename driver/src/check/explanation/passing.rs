@@ -44,7 +44,8 @@ impl<'p> Passing<'p> {
 
     fn run(&self) -> Vec<Vec<Operation>> {
         let (Explored { found, threads, .. }, mut runs, mut length) = (self.explored, Vec::new(), 0);
-        for seed in (0..SAMPLES).take_while(|_| !self.runner.is_stopped()) {
+        // A server's first execution overlaps nothing.
+        for seed in (0..SAMPLES).take_while(|_| !self.runner.is_stopped() && !self.runner.has_clients()) {
             let sampler = Setup::new(Name::Pos, seed, self.explored.habits()).times(1).cut_at(MOST_STEPS - length).unsimplified();
             let setup = Setup { shared: found.shared.clone(), threads: *threads, ..sampler };
             let Ok((sample, records)) = self.runner.trace(&setup) else { break };

@@ -1,18 +1,12 @@
 //! Which processes get a network of their own.
 
 use explorer::target::surroundings::{Surroundings, observe};
-use sandbox::Network;
 
 use super::first_run::first_run;
+use crate::base::starts::with_own_network;
 use crate::check::exploration;
 use crate::check::options::Options;
 use crate::check::runner::Runner;
-
-/// The same with a network of its own.
-pub(crate) fn with_own_network(mut surroundings: Surroundings) -> Surroundings {
-    surroundings.sandbox.iter_mut().for_each(|sandbox| sandbox.network = Network::Own);
-    surroundings
-}
 
 /// Processes that explore side by side each get their own ports, if a first run shows that the program needs nothing of the host's network.
 pub(in crate::check) fn for_workers(runner: &Runner<'_>, options: &Options) -> Surroundings {

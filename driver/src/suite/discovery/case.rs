@@ -1,6 +1,6 @@
 //! One test, as its suite would start it.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -11,9 +11,9 @@ use explorer::target::found::FoundFailure;
 use explorer::target::message::{Message, messages};
 use explorer::target::surroundings::Surroundings;
 
-use crate::base::child;
 use crate::base::error::Failure;
 use crate::base::wording::pasted;
+use crate::base::{child, starts};
 
 /// The exit status by which a test skips itself in Automake and Meson.
 const SKIP_STATUS: i32 = 77;
@@ -81,19 +81,14 @@ impl Case {
         self.surroundings.variables.push((name.into(), value.into()));
     }
 
-    /// The same with a further library in all its processes. The loader would split a path that has a space.
+    /// The same with a further library in all its processes.
     pub(crate) fn preloading(&self, library: &Path) -> Self {
-        let (mut case, mut entry) = (self.clone(), library.as_os_str());
-        let mut prepend = |name: &str, entry: &OsStr| {
-            let old = self.variable(name).filter(|old| !old.is_empty());
-            case.set(name, old.map_or_else(|| entry.to_owned(), |old| OsString::from_iter([entry, ":".as_ref(), &old])));
-        };
-        if let Some((folder, name)) = library.parent().zip(library.file_name()).filter(|_| entry.as_encoded_bytes().contains(&b' ')) {
-            prepend("LD_LIBRARY_PATH", folder.as_os_str());
-            entry = name;
-        }
-        prepend("LD_PRELOAD", entry);
-        case
+        Self { surroundings: starts::preloading(&self.surroundings, library), ..self.clone() }
+    }
+
+    /// Whether it is a server under recorded clients.
+    pub(crate) fn has_clients(&self) -> bool {
+        starts::recording(&self.arguments).is_some()
     }
 
     /// A variable of its environment.

@@ -8,6 +8,7 @@ mod meson;
 mod neighbors;
 pub(super) mod pytest;
 pub(super) mod scripts;
+pub(super) mod served;
 mod systems;
 
 pub(crate) use case::{Case, LISTING};

@@ -1,6 +1,6 @@
 //! Tests whose command is a script or a tool. It runs once in the sandbox, and each threaded process of the project becomes a test.
 //!
-//! Not kept for such a process: its input, the files that the script has made for it, and the script's checks of its output.
+//! A server keeps its clients. Not kept for any other process: its input, the files that the script has made for it, and the script's checks of its output.
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
@@ -11,19 +11,16 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use capture::find::{real_file, record_of};
-use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SKIPS_BY, ENV_TAP};
 
 use super::case::Case;
+use super::served;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
 use crate::base::plain_run::PlainRun;
+use crate::base::starts::{new_variable, with_own_network};
 use crate::build::support;
-use crate::check::isolation::with_own_network;
 use crate::suite::options::Options;
-
-/// Our library, the shell's own variables, and what the suite expects of the script's output.
-const NOT_INHERITED: [&str; 9] = ["LD_PRELOAD", "_", "SHLVL", "PWD", "OLDPWD", ENV_MUST_PRINT, ENV_MUST_NOT_PRINT, ENV_SKIPS_BY, ENV_TAP];
 
 /// Replaces the selected scripts among the commands of a build directory. Together they get `--timeout`, and each half of what is left.
 pub(crate) fn expanded(options: &Options, commands: Vec<Case>, observer: Observer<'_>) -> Result<Vec<Case>, Failure> {
@@ -63,6 +60,11 @@ pub(crate) fn expanded(options: &Options, commands: Vec<Case>, observer: Observe
             case.script = (!passes(case, limit.min(share()), options.stop).unwrap_or(is_slow)).then(|| script.clone().into());
             case.script.is_none() || dependent.insert(case.program.clone())
         });
+        if !dependent.is_empty() {
+            let servers = served::among(options, &script, &Vec::from_iter(dependent), limit.max(share()), observer)?;
+            own.retain(|case| case.script.is_none() || servers.iter().all(|server| server.program != case.program));
+            own.extend(servers);
+        }
         // One that depends on other tests may have to undo what their real runs do.
         let stays = own.is_empty() || !script.fixtures.after.is_empty();
         if stays || own.len() > 1 {
@@ -107,13 +109,7 @@ fn process(script: &Case, note: &[u8]) -> Option<Case> {
     record_of(&program)?;
     let mut case =
         Case { program, arguments: words.by_ref().take(count).skip(1).map(OsString::from).collect(), has_run: true, ..script.clone() };
-    let variable = |entry: &OsStr| {
-        let mut parts = entry.as_bytes().splitn(2, |&byte| byte == b'=').map(OsStr::from_bytes);
-        let (name, value) = (parts.next()?, parts.next()?);
-        let is_new = std::env::var_os(name).as_deref() != Some(value) && NOT_INHERITED.iter().all(|other| name != *other);
-        is_new.then(|| (name.to_owned(), value.to_owned()))
-    };
-    case.surroundings.variables = words.filter_map(variable).collect();
+    case.surroundings.variables = words.filter_map(|entry| new_variable(entry.as_bytes())).collect();
     case.surroundings.folder = Some(folder).filter(|folder| folder.is_dir()).or(case.surroundings.folder);
     Some(case)
 }

@@ -6,7 +6,7 @@ use explorer::target::surroundings::observe;
 
 use super::{Judged, LEAST_RUN, Trial};
 use crate::base::plain_run::{Left, ONLY_OUTSIDE};
-use crate::check::isolation::with_own_network;
+use crate::base::starts::with_own_network;
 use crate::suite::neighborhood::Ports;
 use crate::suite::outcome::{Outcome, Status};
 

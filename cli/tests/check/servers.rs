@@ -1,0 +1,179 @@
+//! Servers under their own clients, and other processes beside a test.
+
+use std::io::{Read, Write};
+use std::net::TcpListener;
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+
+use crate::check::sandbox::{BOUNDED, Said, Sandbox, compiled};
+
+const REJECTED: &str = "the test rejects the server's answers";
+
+fn server() -> Sandbox {
+    let sandbox = compiled(include_str!("../servers/counter.c"));
+    sandbox.write("clients.py", include_str!("../servers/clients.py"));
+    sandbox
+}
+
+fn under(sandbox: &Sandbox, command: &str, bug: &str, scenario: &str) -> Said {
+    sandbox.shell(&format!("atomfix {command} --swap -- env BUG={bug} /usr/bin/python3 clients.py {scenario}"))
+}
+
+fn check(sandbox: &Sandbox, bug: &str, scenario: &str) -> Said {
+    under(sandbox, &format!("check ./app --until-failure {BOUNDED}"), bug, scenario)
+}
+
+/// The bug is found and replays without the clients, and the correct server passes with the test as its judge.
+#[track_caller]
+fn finds(sandbox: &Sandbox, bug: &str, scenario: &str, texts: &[&str]) {
+    let said = check(sandbox, bug, scenario).has(1, texts);
+    let replay = said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command");
+    sandbox
+        .shell(&format!("mv clients.py away; trap 'mv away clients.py' EXIT; {replay} -v"))
+        .has(1, &["the same failure", ">  client 1 sends"]);
+    let correct = check(sandbox, "none", scenario).has(0, &["no failure"]);
+    assert!(!correct.err.contains("only crashes"), "{}", correct.err);
+}
+
+/// A real peer that answers each byte with 3 after a delay. Returns its port, and the count of its connections.
+fn peer(delay: Duration) -> (u16, Arc<AtomicUsize>) {
+    let (listener, calls) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::<AtomicUsize>::default());
+    let known = (listener.local_addr().unwrap().port(), calls.clone());
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            calls.fetch_add(1, SeqCst);
+            let _ = stream.read_exact(&mut [0]).inspect(|()| std::thread::sleep(delay)).and_then(|()| stream.write_all(&[3]));
+        }
+    });
+    known
+}
+
+#[test]
+fn a_wrong_answer_is_found_on_each_transport_and_among_processes() {
+    let sandbox = server();
+    for scenario in ["together tcp", "together udp", "together unix", "processes"] {
+        finds(&sandbox, "lost", scenario, &[REJECTED, "receives \"1\"", "interleaved pair"]);
+    }
+}
+
+#[test]
+fn a_server_may_drop_its_rights_call_a_prebuilt_library_and_name_its_temporary_folder() {
+    let sandbox = server();
+    sandbox
+        .shell("echo 'void prebuilt(void) {}' | clang-22 -xc - -shared -o libp.so; atomfix cc -g -pthread app.c $PWD/libp.so -o app")
+        .has(0, &[]);
+    finds(&sandbox, "lost", "installed", &[REJECTED, "the test says: AssertionError"]);
+}
+
+#[test]
+fn answers_that_the_test_accepts_or_could_never_get_are_no_failure() {
+    let sandbox = server();
+    for scenario in ["unchecked", "in_turn"] {
+        check(&sandbox, "lost", scenario).has(0, &["no failure"]);
+    }
+}
+
+#[test]
+fn a_request_meets_a_signal_a_timer_and_its_waker() {
+    let sandbox = server();
+    finds(&sandbox, "stale", "reload", &["use-after-free", "the test sends signal 1"]);
+    finds(&sandbox, "expired", "cache", &["use-after-free"]);
+    finds(&sandbox, "stuck", "gate", &["a client never gets its answer"]);
+}
+
+#[test]
+fn a_peer_of_the_server_is_reached_only_while_it_is_recorded() {
+    let (sandbox, (port, calls)) = (server(), peer(Duration::from_millis(20)));
+    finds(&sandbox, "lost", &format!("with_backend tcp {port}"), &[REJECTED]);
+    assert_eq!(calls.load(SeqCst), 4);
+}
+
+#[test]
+fn bytes_that_cannot_be_replayed_leave_it_to_pauses() {
+    let sandbox = server();
+    under(&sandbox, "check ./app --max-schedules 1", "none", "token").has(0, &["cannot be replayed", "its real threads are paused"]);
+    under(&sandbox, "test ./app", "none", "token").has(4, &["cannot be replayed", "INCONCLUSIVE"]);
+}
+
+#[test]
+fn a_command_without_the_server_and_a_damaged_recording_are_refused() {
+    let sandbox = server();
+    sandbox.shell("atomfix test ./app --swap -- sh -c 'echo no port; exit 3'").has(2, &["did not start it", "no port"]);
+    sandbox.shell("atomfix test ./app --swap -- ./missing").has(2, &["./missing: cannot be run"]);
+    check(&sandbox, "lost", "together").has(1, &[]);
+    sandbox.shell("sed -i '$d' app.atomfix/clients/*; atomfix replay app.atomfix/schedules/*").has(2, &[".clients:", "damaged"]);
+}
+
+#[test]
+fn a_stored_recording_of_the_first_format_is_explored() {
+    let sandbox = server();
+    sandbox.write("old", include_str!("../servers/first.clients"));
+    sandbox.shell(&format!("atomfix check ./app --until-failure {BOUNDED} -- config --atomfix-clients=old")).has(1, &["use-after-free"]);
+    assert!(!sandbox.path("config").exists());
+}
+
+#[test]
+fn a_suites_script_is_explored_and_its_failure_opens_in_gdb() {
+    let sandbox = server();
+    sandbox.write("CTestTestfile.cmake", "add_test(serves /usr/bin/env BUG=stale /usr/bin/python3 clients.py reload)");
+    sandbox.test(".").has(1, &["FAIL", "serves: use-after-free"]);
+    sandbox.shell("atomfix replay app.atomfix/tests/*/*.schedule --gdb").has(1, &["stopped after step", "serve ("]);
+}
+
+#[test]
+fn fix_repairs_a_server_and_judges_its_patch() {
+    let sandbox = server();
+    under(&sandbox, "fix ./app -o fixed --max-schedules 200", "lost", "together").has(0, &[]);
+    sandbox.shell("grep -v 'GAP(.lost' app.c | diff -u --label a/app.c --label b/app.c app.c - >mine.patch").has(1, &[]);
+    under(&sandbox, "fix ./app --try mine.patch --max-schedules 200", "lost", "together").has(0, &["verified"]);
+    sandbox.shell("cp fixed app").has(0, &[]);
+    under(&sandbox, &format!("test ./app {BOUNDED}"), "lost", "together").has(0, &["PASS"]);
+}
+
+#[test]
+fn a_sequential_script_yields_a_repair() {
+    let sandbox = server();
+    under(&sandbox, "profile ./app --explore 8", "lost", "in_turn").has(0, &["as if each came first", "  repair: "]);
+    sandbox.shell("atomfix harden ./app -o hard; cp hard app").has(0, &[]);
+    under(&sandbox, &format!("test ./app {BOUNDED}"), "lost", "together").has(0, &["PASS"]);
+}
+
+const HEADERS: &str = "#include <arpa/inet.h>\n#include <assert.h>\n#include <pthread.h>\n#include <stdlib.h>\n#include <sys/mman.h>
+#include <sys/wait.h>\n#include <unistd.h>\n";
+
+#[test]
+fn a_forking_runner_is_followed_into_the_child_that_fails() {
+    // As Check's does, it needs a report of each child.
+    let sandbox = compiled(&format!(
+        "{HEADERS}static volatile int hits; static void *hit(void *no) {{ return hits++, no; }}
+int main(void) {{ for (int n = 1, status, line[2]; n <= 3 && !pipe(line); n++) {{ pthread_t t;
+  if (!fork()) {{ if (n > 1) pthread_create(&t, 0, hit, 0), hit(0), pthread_join(t, 0); assert(n < 3 || hits == 2); _exit(write(line[1], &n, 1) != 1); }}
+  close(line[1]), wait(&status); if (status || read(line[0], &status, 1) != 1) return 1; }} }}"
+    ));
+    let said = sandbox.test("./app").has(1, &["FAIL", "in fork 3; threads ran in 2 forks"]);
+    sandbox.shell(said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).unwrap()).has(1, &["the same failure"]);
+}
+
+#[test]
+fn the_clock_does_not_outrun_a_real_server() {
+    let sandbox = compiled(&format!(
+        "{HEADERS}static _Atomic char answer; static int peer; static void *hear(void *no) {{ char own = 0; return read(peer, &own, 1), answer = own, no; }}
+int main(int count, char **words) {{ struct sockaddr_in to = {{AF_INET, htons(atoi(words[1])), {{htonl(INADDR_LOOPBACK)}}}}; pthread_t t;
+  if (connect(peer = socket(AF_INET, SOCK_STREAM, 0), (void *)&to, sizeof to) || write(peer, \"?\", 1) != 1) return 2;
+  pthread_create(&t, 0, hear, 0); for (int n = 0; !answer && n < 500; n++) usleep(10000); assert(answer == 3); pthread_join(t, 0); }}"
+    ));
+    sandbox.shell(&format!("atomfix test ./app --max-schedules 10 -- {}", peer(Duration::from_millis(20)).0)).has(0, &["PASS"]);
+}
+
+#[test]
+fn a_mutex_that_a_child_shares_causes_no_failure() {
+    let sandbox = compiled(&format!(
+        "{HEADERS}static void *rest(void *no) {{ return no; }}
+int main(void) {{ pthread_mutex_t *m = mmap(0, 64, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0); pthread_mutexattr_t a = {{}}; pthread_t t; int status;
+  pthread_mutexattr_setpshared(&a, 1), pthread_mutex_init(m, &a), pthread_create(&t, 0, rest, 0), pthread_mutex_lock(m);
+  if (!fork()) _exit(!pthread_mutex_trylock(m)); wait(&status), pthread_join(t, 0); assert(!status); }}"
+    ));
+    sandbox.test("./app").has(4, &["shares a lock with a child process"]);
+}

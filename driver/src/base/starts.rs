@@ -1,0 +1,46 @@
+//! Changes to how a user's program starts.
+
+use std::ffi::{OsStr, OsString};
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+
+use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SKIPS_BY, ENV_TAP};
+use explorer::target::surroundings::Surroundings;
+
+/// The same surroundings with a further library in all processes. The loader would split a path that has a space.
+pub(crate) fn preloading(old: &Surroundings, library: &Path) -> Surroundings {
+    let (mut new, mut entry) = (old.clone(), library.as_os_str());
+    let mut prepend = |name: &str, entry: &OsStr| {
+        let old = old.variable(name).filter(|old| !old.is_empty());
+        new.variables.push((name.into(), old.map_or_else(|| entry.to_owned(), |old| OsString::from_iter([entry, ":".as_ref(), &old]))));
+    };
+    if let Some((folder, name)) = library.parent().zip(library.file_name()).filter(|_| entry.as_encoded_bytes().contains(&b' ')) {
+        prepend("LD_LIBRARY_PATH", folder.as_os_str());
+        entry = name;
+    }
+    prepend("LD_PRELOAD", entry);
+    new
+}
+
+/// The same with a network of its own.
+pub(crate) fn with_own_network(mut surroundings: Surroundings) -> Surroundings {
+    surroundings.sandbox.iter_mut().for_each(|sandbox| sandbox.network = sandbox::Network::Own);
+    surroundings
+}
+
+/// What the processes of a script do not pass on: our library, the shell's own variables, and what a suite expects of the script's output.
+const NOT_INHERITED: [&str; 10] =
+    ["LD_PRELOAD", sandbox::protocol::ENV_INSIDE, "_", "SHLVL", "PWD", "OLDPWD", ENV_MUST_PRINT, ENV_MUST_NOT_PRINT, ENV_SKIPS_BY, ENV_TAP];
+
+/// The name and the value of an entry of such a process's environment, unless this process has the same.
+pub(crate) fn new_variable(entry: &[u8]) -> Option<(OsString, OsString)> {
+    let mut parts = entry.splitn(2, |&byte| byte == b'=').map(OsStr::from_bytes);
+    let (name, value) = (parts.next()?, parts.next()?);
+    let is_new = std::env::var_os(name).as_deref() != Some(value) && NOT_INHERITED.iter().all(|other| name != *other);
+    is_new.then(|| (name.to_owned(), value.to_owned()))
+}
+
+/// The recording of a server's clients, if its arguments name one. Only the gate can run it with those.
+pub(crate) fn recording(arguments: &[OsString]) -> Option<&Path> {
+    Some(OsStr::from_bytes(arguments.last()?.as_bytes().strip_prefix(traffic::recording::ARGUMENT.as_bytes())?).as_ref())
+}

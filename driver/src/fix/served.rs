@@ -1,0 +1,90 @@
+//! The experiments on a server: its recorded clients are overlapped in the gate, and each failure is repaired as a stored one is.
+//!
+//! Real threads are paused only if that finds nothing, since a test may also check what no answer shows, such as a log.
+
+use std::ffi::OsString;
+use std::time::{Duration, Instant};
+
+use explorer::target::surroundings::Surroundings;
+use explorer::target::watch::Limits;
+use model::report::{Build, CheckResult};
+use traffic::dialog::ENV_SAME_ANSWERS;
+
+use super::recorded::Recorded;
+use super::stored::repair_stored;
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer, without_warnings};
+use crate::build::gated::Subject;
+use crate::check::runner::Runner;
+use crate::check::{STEP_TIMEOUT, conclusion};
+use crate::profile::{Forced, LEAST_RUNS, Options, Profiled, profile_and_force_if};
+use crate::project::Project;
+use crate::{infer, servers};
+
+/// As [`profile_and_force`](crate::profile::profile_and_force). If `swap` shows the program to be a server, its clients are also
+/// explored for `time`, and failures are repaired. It then gets a profile even if no recorded run has passed.
+pub fn profile_with_clients(
+    options: &Options,
+    time: Duration,
+    stop: fn() -> bool,
+    observer: Observer<'_>,
+) -> Result<(Profiled, Option<Forced>, Option<Recorded>), Failure> {
+    let is_due =
+        options.swap && !options.tree && !options.paper && options.duration.is_none() && options.runs.is_none_or(|runs| runs >= LEAST_RUNS);
+    let search = || {
+        let done = (is_due && sandbox::is_on() && !stop()).then(|| explore(options, time, stop, observer))?;
+        done.inspect_err(|failure| observer(Event::Warning(&format!("its clients were not explored: {}", failure.what)))).ok()
+    };
+    let mut done = None;
+    let (mut profiled, forced) = profile_and_force_if(options, observer, || done.insert(search()).iter().all(|own| own.failed.is_empty()))?;
+    let Some(mut done) = done.unwrap_or_else(search).filter(|done| done.explored > 0) else { return Ok((profiled, forced, None)) };
+    let project = Project::open(&options.program, &|_| ())?;
+    project.take_invocations();
+    project.take_tests();
+    if !done.failed.is_empty() {
+        profiled.stored = profiled.stored.or_else(|_| project.add_to_profile(&profiled.tally.observations));
+        done.repaired = repair_stored(&infer::Options::new(&options.program), stop, observer)?;
+    }
+    Ok((profiled, forced, Some(done)))
+}
+
+fn explore(options: &Options, time: Duration, stop: fn() -> bool, observer: Observer<'_>) -> Result<Recorded, Failure> {
+    let (servers, _) = servers::of(&[capture::find::real_file(&options.program)], &options.arguments, time, stop, observer)?;
+    let replayable = servers.into_iter().filter_map(|own| own.arguments.inspect_err(|why| observer(Event::Warning(&why.to_string()))).ok());
+    let (all, begin, mut done) = (Vec::from_iter(replayable), Instant::now(), Recorded { has_clients: true, ..Recorded::default() });
+    for (number, arguments) in all.iter().enumerate().take_while(|_| !stop()) {
+        let whole = Some(time.saturating_sub(begin.elapsed()).div_f64((all.len() - number) as f64));
+        let result = search(options, (number, arguments), Limits { whole, step: STEP_TIMEOUT, stop }, &without_warnings(observer))?;
+        (done.explored, done.schedules) = (done.explored + usize::from(result.schedules > 0), done.schedules + result.schedules);
+        for failure in result.failures {
+            let how = format!("{} at {}: {}", failure.kind, failure.location, failure.message);
+            match done.failed.iter().any(|(_, known)| *known == how) {
+                true => drop(std::fs::remove_file(failure.schedule)),
+                false => done.failed.push((format!("atomfix replay {}", crate::base::wording::pasted(failure.schedule.as_ref())), how)),
+            }
+        }
+    }
+    Ok(done)
+}
+
+fn search(
+    options: &Options,
+    (number, arguments): (usize, &[OsString]),
+    limits: Limits,
+    observer: Observer<'_>,
+) -> Result<CheckResult, Failure> {
+    let mut runner = Runner::build(Subject::open(&options.program, arguments, observer)?, Build::Original, arguments, limits, observer)?;
+    runner.setup.strategy.seed = options.seed.unwrap_or(0);
+    let mut surroundings = Surroundings::default();
+    surroundings.variables.push((ENV_SAME_ANSWERS.into(), "1".into()));
+    let folder = runner.subject.project.subfolder(&format!("tests/server-{}", number + 1))?;
+    runner.subject.project.store_surroundings(&folder, &surroundings)?;
+    let concluded = conclusion::conclude_in(
+        &folder,
+        &runner,
+        runner.setup.strategy.name.to_string(),
+        &surroundings.enter(|| runner.run())?,
+        &runner.sources(),
+    );
+    concluded.stored.map(|()| concluded.result)
+}

@@ -1,0 +1,128 @@
+//! Answers the gate while it explores a server (`traffic::dialog`).
+//!
+//! One command runs many searches of a recording, so it remembers the test's verdicts and the windows that have failed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::io::{self, BufRead, BufReader, Write};
+use std::ops::Range;
+use std::os::unix::net::UnixListener;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use explorer::target::surroundings::Surroundings;
+use explorer::target::watch::Explored;
+use model::ids::fnv1a_from;
+use model::report::FailureKind;
+use rustix::net::{Shutdown, SocketType};
+use traffic::dialog::{ENV_FOLDER, Purpose, Transcript, Verdict};
+use traffic::plan::{Partner, Plan, Window};
+use traffic::recording::{Event, Recording};
+
+use super::tap::{Tap, listen};
+use super::{referee, stored};
+use crate::base::error::Failure;
+use crate::base::input;
+use crate::base::starts::{self, with_own_network};
+
+#[derive(Default)]
+struct Memory {
+    recording: Arc<Recording>,
+    failed: BTreeSet<Window>,
+    verdicts: BTreeMap<u64, Verdict>,
+    shown: Option<Transcript>,
+    /// What the test said last when it first rejected answers in the current run.
+    complaint: Option<String>,
+}
+
+fn memories() -> MutexGuard<'static, BTreeMap<PathBuf, Memory>> {
+    static ALL: Mutex<BTreeMap<PathBuf, Memory>> = Mutex::new(BTreeMap::new());
+    ALL.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn with<T>(path: &Path, work: impl FnOnce(&mut Memory) -> T) -> T {
+    work(memories().entry(path.to_owned()).or_default())
+}
+
+/// What the clients did in the last run with these arguments that had one execution.
+pub(crate) fn shown(arguments: &[OsString]) -> Option<Transcript> {
+    with(starts::recording(arguments)?, |memory| memory.shown.take())
+}
+
+/// The steps that the overlapped requests took in that run, by index.
+pub(crate) fn window(arguments: &[OsString]) -> Option<Range<usize>> {
+    let shown = shown(arguments).filter(|shown| !shown.window.is_empty())?;
+    let step = |event: usize| shown.events.get(event).and_then(|(step, _)| usize::try_from(*step).ok()).unwrap_or(usize::MAX);
+    Some(step(shown.window.start)..step(shown.window.end))
+}
+
+/// Calls `run`, which starts the gate once with these arguments.
+pub(crate) fn attending(arguments: &[OsString], run: impl FnOnce() -> Result<Explored, Failure>) -> Result<Explored, Failure> {
+    let Some(path) = starts::recording(arguments) else { return run() };
+    let recording = Some(with(path, |memory| Arc::clone(&memory.recording))).filter(|known| !known.events.is_empty());
+    let (recording, folder) = (recording.map_or_else(|| stored::read(path).map(Arc::new), Ok)?, input::scratch()?);
+    let listener = listen(folder.path(), SocketType::STREAM).map(UnixListener::from);
+    let listener = listener.map_err(|error| Failure::usage(format!("no temporary socket: {error}"), "set TMPDIR to a local folder"))?;
+    let (mut surroundings, is_over) = (with_own_network(Surroundings::current()).keeping(folder.path()), AtomicBool::new(false));
+    surroundings.variables.push((ENV_FOLDER.into(), folder.path().into()));
+    let mut explored = std::thread::scope(|scope| {
+        // It ends with an error when the gate does.
+        scope.spawn(|| answer(&listener, path, &recording, &|| is_over.load(Relaxed)));
+        let explored = surroundings.enter(run);
+        is_over.store(true, Relaxed);
+        let _ = rustix::net::shutdown(&listener, Shutdown::Both);
+        explored
+    })?;
+    let complaint = with(path, |memory| memory.complaint.take());
+    if let Some(rejected) = explored.found.failures.iter_mut().find(|found| found.kind == FailureKind::Assert && found.site.is_none()) {
+        rejected.details.extend(complaint.map(|words| format!("the test says: {words}")));
+    }
+    let failures = explored.found.failures.iter().filter(|found| !matches!(found.kind, FailureKind::DataRace | FailureKind::StepLimit));
+    let windows = failures.filter_map(|found| Some(Plan::from_words(&found.steps.first()?.picks, recording.events.len())?.window));
+    with(path, |memory| memory.failed.extend(windows.filter(|window| window.partner != Partner::None)));
+    with(path, |memory| memory.recording = recording);
+    Ok(explored)
+}
+
+fn answer(listener: &UnixListener, path: &Path, recording: &Recording, is_over: &dyn Fn() -> bool) -> io::Result<()> {
+    let ((line, _), tap) = (listener.accept()?, std::cell::LazyCell::new(Tap::new));
+    let words = |&window: &Window| Plan { window, ..Plan::default() }.to_words().map(|word| word.to_string()).join(" ") + "\n";
+    write!(&line, "{}\0", with(path, |memory| String::from_iter(memory.failed.iter().map(words))))?;
+    for message in BufReader::new(&line).split(0) {
+        let message = message?;
+        let transcript =
+            message.get(1..).and_then(|text| Transcript::read(str::from_utf8(text).ok()?)).ok_or(io::ErrorKind::InvalidData)?;
+        let key =
+            transcript.events.iter().fold(0, |hash, (_, event)| fnv1a_from(hash, Event { gap: 0, ..event.clone() }.to_string().as_bytes()));
+        let verdict = match with(path, |memory| memory.verdicts.get(&key).copied()) {
+            _ if message[0] == Purpose::Show as u8 => with(path, |memory| (memory.shown = Some(transcript), Verdict::Unknown).1),
+            Some(known) => known,
+            None => tap.as_ref().map_or(Verdict::Unknown, |tap| {
+                let verdict = confirmed(tap, recording, &transcript, is_over);
+                with(path, |memory| {
+                    memory.complaint = memory.complaint.take().or(tap.last_words().filter(|_| verdict == Verdict::Rejected))
+                });
+                verdict
+            }),
+        };
+        with(path, |memory| memory.verdicts.extend((verdict != Verdict::Unknown).then_some((key, verdict))));
+        (&line).write_all(&[verdict as u8, 0])?;
+    }
+    Ok(())
+}
+
+/// A test may fail by itself. So it has to reject the answers twice, and accept the recorded ones in between.
+fn confirmed(tap: &Tap, recording: &Recording, transcript: &Transcript, is_over: &dyn Fn() -> bool) -> Verdict {
+    let judge = |transcript: &Transcript| referee::judge(tap, recording, transcript, is_over);
+    let recorded = || Transcript {
+        events: recording.events[..recording.before_stop()].iter().map(|event| (0, event.clone())).collect(),
+        window: 0..0,
+    };
+    match judge(transcript) {
+        Verdict::Rejected if judge(&recorded()) == Verdict::Accepted => judge(transcript),
+        Verdict::Rejected => Verdict::Unknown,
+        verdict => verdict,
+    }
+}

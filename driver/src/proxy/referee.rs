@@ -1,0 +1,224 @@
+//! Has the real test judge an execution: its clients get that execution's answers, in its order.
+//!
+//! An answer waits for all requests that came before it. So a test cannot reject an overlap that it would never make.
+//! The real server gets the requests too, for its logs and files, but its answers are dropped and its peers are the recorded ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use explorer::target::surroundings::Surroundings;
+use traffic::dialog::{Transcript, Verdict};
+use traffic::recording::{Client, Event, Recording, What};
+
+use super::process::Process;
+use super::tap::{Link, Mode, News, Relay, Tap};
+use crate::base::starts::with_own_network;
+
+/// How long an answer waits for the real server's.
+const LAG: Duration = Duration::from_millis(20);
+
+/// A request will not come after this time, and twice the longest that the recording has between two events.
+const PATIENCE: Duration = Duration::from_millis(300);
+
+/// The test has hung after this time, and four times that of the recording.
+const SLACK: Duration = Duration::from_secs(10);
+
+#[derive(Clone, Default)]
+struct Side {
+    /// What a client has sent and the transcript has not come to; for a peer, the server's request so far.
+    unread: Vec<u8>,
+    has_ended: bool,
+    has_real_answer: bool,
+    client: Option<Client>,
+}
+
+struct Referee<'a> {
+    recording: &'a Recording,
+    /// The events that are left, of which this many end with the window's last request.
+    events: &'a [(u64, Event)],
+    needed: usize,
+    /// The processes of the server's program so far.
+    started: usize,
+    /// By link.
+    sides: Vec<Side>,
+    /// The clients that the test has given up.
+    absent: BTreeSet<Option<Client>>,
+    /// The server's recorded ports, each with its number in this run.
+    ports: BTreeMap<u16, u16>,
+    /// The same for the paths in its arguments, each up to a name that differs, as that of a temporary folder does.
+    paths: BTreeMap<Vec<u8>, Vec<u8>>,
+    exchanges: Vec<usize>,
+    signals: usize,
+    last: Instant,
+    patience: Duration,
+    verdict: Option<Verdict>,
+    is_over: &'a dyn Fn() -> bool,
+}
+
+/// One run of the test.
+pub(crate) fn judge(tap: &Tap, recording: &Recording, transcript: &Transcript, is_over: &dyn Fn() -> bool) -> Verdict {
+    let Some(judge) = recording.judge.as_ref().filter(|_| sandbox::is_on()) else { return Verdict::Unknown };
+    let (last, events) = (Instant::now(), &transcript.events[..]);
+    let is_over = &|| is_over() || last.elapsed() > SLACK + 4 * Duration::from_nanos(judge.nanoseconds);
+    let needed = events.iter().take(transcript.window.end).rposition(|(_, event)| event.what.is_request()).map_or(0, |last| last + 1);
+    let patience = PATIENCE + 2 * Duration::from_nanos(recording.events[1..].iter().map(|event| event.gap).max().unwrap_or(0));
+    let (started, sides, absent, ports, paths, exchanges, signals, verdict) = Default::default();
+    let mut referee =
+        Referee { recording, events, needed, started, sides, absent, ports, paths, exchanges, signals, last, patience, verdict, is_over };
+    match tap.run(&judge.command, with_own_network(Surroundings::default()), &mut referee) {
+        Ok(Some(status)) if status.success() => Verdict::Accepted,
+        Ok(Some(_)) if referee.needed == 0 => Verdict::Rejected,
+        _ => referee.verdict.unwrap_or(Verdict::Unknown),
+    }
+}
+
+/// The paths in two arguments of one length, up to the first name that differs.
+fn moved(old: &[u8], new: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
+    let differs = old.iter().zip(new).position(|(one, other)| one != other).filter(|_| old.len() == new.len())?;
+    let start = old[..differs].iter().position(|&byte| byte == b'/')?;
+    let end = (differs..old.len()).find(|&at| old[at] == b'/').unwrap_or(old.len());
+    Some((old[start..end].to_vec(), new[start..end].to_vec()))
+}
+
+impl Referee<'_> {
+    /// Recorded bytes as they would be in this run, where the server may have another port or folder.
+    fn adapted(&self, bytes: &[u8]) -> Vec<u8> {
+        let mut bytes = bytes.to_vec();
+        for (at, (old, new)) in (0..bytes.len()).flat_map(|at| self.paths.iter().map(move |paths| (at, paths))) {
+            if bytes[at..].starts_with(old) {
+                bytes[at..at + old.len()].copy_from_slice(new);
+            }
+        }
+        let word = |word: &'_ [u8]| {
+            let port = str::from_utf8(word).ok().and_then(|word| self.ports.get(&word.parse().ok().filter(|_| !word.starts_with('0'))?));
+            port.map_or_else(|| word.to_vec(), |port| port.to_string().into())
+        };
+        bytes.chunk_by(|one, other| one.is_ascii_digit() == other.is_ascii_digit()).flat_map(word).collect()
+    }
+
+    /// The link of a client. At first that is the oldest free one that `fits`.
+    fn link(&mut self, links: &[Link], client: Client, fits: impl Fn(&Side) -> bool) -> Option<usize> {
+        let free = || self.sides.iter().zip(links).position(|(side, link)| link.is_client && side.client.is_none() && fits(side));
+        let at = self.sides.iter().position(|side| side.client == Some(client)).or_else(free)?;
+        self.sides[at].client = Some(client);
+        Some(at)
+    }
+
+    /// `None` while the event has to wait.
+    fn play(&mut self, links: &mut [Link], event: &Event) -> Option<()> {
+        match event.what {
+            _ if self.absent.contains(&event.what.client()) => {}
+            What::Connects(_) | What::File(_) => {}
+            What::Signal(_) => self.signals = self.signals.checked_sub(1)?,
+            What::Sends(client, ref bytes) => {
+                let bytes = self.adapted(bytes);
+                let at = self.link(links, client, |side| side.unread.starts_with(&bytes))?;
+                self.sides[at].unread = self.sides[at].unread.strip_prefix(&bytes[..])?.to_vec();
+                self.sides[at].has_real_answer = false;
+                links[at].inner.write(&bytes);
+            }
+            What::Closes(client) => {
+                self.sides.iter().all(|side| side.client != Some(client) || side.has_ended || self.needed == 0).then_some(())?
+            }
+            What::IsClosed(client) => self.link(links, client, |_| false).into_iter().for_each(|at| links[at].answer(&[])),
+            What::Receives(client, ref bytes) => {
+                let at = self.link(links, client, |_| true)?;
+                (self.sides[at].has_real_answer || self.last.elapsed() > LAG + Duration::from_nanos(event.gap)).then_some(())?;
+                links[at].answer(&self.adapted(bytes));
+            }
+        }
+        Some(())
+    }
+
+    /// Whether a client has sent what the transcript has no answer to.
+    fn has_strayed(&self, side: &Side) -> bool {
+        let mut seen = self.absent.clone();
+        seen.extend(self.sides.iter().map(|other| other.client).filter(|other| *other != side.client));
+        let mut next = self.events.iter().filter_map(|(_, event)| match &event.what {
+            What::Sends(client, bytes) if side.client.is_none_or(|own| own == *client) && seen.insert(Some(*client)) => {
+                Some(self.adapted(bytes))
+            }
+            _ => None,
+        });
+        !side.unread.is_empty() && !next.any(|bytes| bytes.starts_with(&side.unread) || side.unread.starts_with(&bytes))
+    }
+
+    fn answer_as_peer(&mut self, link: &mut Link, at: usize) {
+        if let Some(exchange) = self.recording.answer(&link.endpoint, &self.sides[at].unread, &mut self.exchanges) {
+            self.sides[at].unread.clear();
+            (!exchange.answer.is_empty()).then(|| link.inner.write(&exchange.answer));
+            exchange.closes.then(|| link.inner.write(&[]));
+        }
+    }
+}
+
+impl Relay for Referee<'_> {
+    fn starts(&mut self, process: Process) -> Mode {
+        let is_same = process.program.as_os_str().as_encoded_bytes() == self.recording.server.words[0];
+        self.started += usize::from(is_same);
+        if !is_same || self.recording.judge.iter().any(|judge| judge.earlier + 1 != self.started) {
+            return Mode::Off;
+        }
+        self.paths = self.recording.server.words.iter().zip(process.start().words).filter_map(|(old, new)| moved(old, &new)).collect();
+        Mode::Judging
+    }
+
+    fn hears(&mut self, links: &mut [Link], news: News) {
+        self.sides.resize(links.len(), Side::default());
+        match news {
+            News::Signal { .. } => self.signals += 1,
+            News::Opened(at) if links[at].is_client => {
+                let like = self.recording.clients.get(links[..at].iter().filter(|link| link.is_client).count());
+                let ports = like.and_then(|like| like.address.port()).zip(links[at].endpoint.address.port());
+                ports.into_iter().for_each(|(old, new)| _ = self.ports.entry(old).or_insert(new));
+                self.last = Instant::now();
+            }
+            News::Opened(at) => {
+                // A peer that the test starts may have another address in each run.
+                if let Some(first) =
+                    self.recording.exchanges.first().filter(|_| self.recording.exchanges.iter().all(|own| own.peer != links[at].endpoint))
+                {
+                    links[at].endpoint = first.peer.clone();
+                }
+                self.answer_as_peer(&mut links[at], at);
+            }
+            News::FromServer(at, bytes) if !links[at].is_client && !bytes.is_empty() => {
+                self.sides[at].unread.extend(bytes);
+                self.answer_as_peer(&mut links[at], at);
+            }
+            News::FromServer(at, bytes) => {
+                self.sides[at].has_real_answer = true;
+                let (client, is_stopping) = (self.sides[at].client, self.events.is_empty() && self.signals > 0);
+                let is_done = || self.events.iter().all(|(_, event)| !event.what.is_answer() || event.what.client() != client);
+                (is_stopping || (bytes.is_empty() && is_done())).then(|| links[at].answer(&bytes));
+            }
+            News::FromOutside(at, bytes) => {
+                self.sides[at].has_ended = bytes.is_empty();
+                self.sides[at].unread.extend(bytes);
+                self.verdict = self.verdict.or(self.has_strayed(&self.sides[at]).then_some(Verdict::Unknown));
+            }
+            News::Reset(_) => {}
+        }
+    }
+
+    fn goes_on(&mut self, links: &mut [Link]) -> bool {
+        while let [(_, event), later @ ..] = self.events {
+            if self.play(links, event).is_none() {
+                let is_late =
+                    self.last.elapsed() > self.patience + Duration::from_nanos(event.gap) && links.iter().any(|link| link.is_client);
+                self.verdict = self.verdict.or((is_late && self.needed > 0).then_some(Verdict::Impossible));
+                if !is_late || self.needed > 0 {
+                    break;
+                }
+                self.absent.insert(event.what.client());
+            }
+            (self.events, self.needed, self.last) = (later, self.needed.saturating_sub(1), Instant::now());
+        }
+        links
+            .iter_mut()
+            .zip(&self.sides)
+            .filter(|(_, side)| side.has_ended && side.unread.is_empty())
+            .for_each(|(link, _)| link.inner.write(&[]));
+        self.verdict.is_none() && !(self.is_over)()
+    }
+}

@@ -23,8 +23,14 @@ const ROUNDS: usize = 32;
 const OLD_HOLDS: usize = 3;
 const MOST_HOLDS: usize = 48;
 
+/// A long window gets fewer, so that they take about this many steps. The others stay new for the next visit.
+const STEPS_OF_VISIT: usize = 50_000;
+
 /// A visit has one sample, and one more for so many holds.
 const HOLDS_FOR_SAMPLE: usize = 4;
+
+/// That of the busy machine, in nanoseconds. A test that pauses for longer may rely on the server to be done by then.
+const LONGEST_STALL: u64 = 9_000_000;
 
 /// What the clients got in an execution, as hashes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -50,7 +56,7 @@ pub enum Novelty {
 #[derive(Clone, Copy)]
 enum Run {
     Control(Order),
-    /// Without a hold, to see the steps of both requests now that their shared memory is known.
+    /// A random walk, which shows the steps of both requests in different threads, even where one thread could serve both.
     Scout,
     Held(Hold),
     Sample,
@@ -142,6 +148,7 @@ impl<'r> Search<'r> {
     pub fn choose(&mut self, point: &Point<'_>) -> Choice {
         match self.runs.front() {
             Some(Run::Sample) => self.sampler.choose(point),
+            Some(Run::Scout) => point.enabled.nth(self.random.below(point.enabled.len())).map_or(Choice::Abandon, Choice::Run),
             _ => self.scheduler.choose(point, &mut self.random).map_or(Choice::Abandon, Choice::Run),
         }
     }
@@ -175,12 +182,19 @@ impl<'r> Search<'r> {
         }
         let Some(answers) = answers.filter(|own| self.controls.iter().all(|control| control.all != own.all)) else { return Novelty::None };
         match (self.windows.front().map(|window| window.partner), &self.controls[..]) {
+            (Some(Partner::Successor), _) if self.pause_after(self.windows[0].at) > LONGEST_STALL => Novelty::None,
             (Some(partner), _) if partner.is_recorded() && self.recording.judge.is_some() => Novelty::ForTest,
             (Some(Partner::Copy(..)), [serial, reversed, ..]) if answers.parties == [serial.parties[0], reversed.parties[1]] => {
                 Novelty::BothFirst
             }
             _ => Novelty::None,
         }
+    }
+
+    /// The nanoseconds from a request to the next.
+    fn pause_after(&self, request: usize) -> u64 {
+        let between = self.recording.events[request + 1..].split_inclusive(|event| event.what.is_request()).next();
+        between.into_iter().flatten().fold(0, |sum, event| sum.saturating_add(event.gap))
     }
 
     /// Ends the visit. Without its window the recording has to pass, or nothing else is tried.
@@ -197,9 +211,9 @@ impl<'r> Search<'r> {
         let mut holds = Vec::from_iter(self.holds.iter().map(|hold| (tries(hold), below(&mut self.random, usize::MAX), *hold)));
         holds.sort_unstable();
         if !self.is_suspect() {
-            let mut places = BTreeSet::new();
+            let (mut places, most) = (BTreeSet::new(), (STEPS_OF_VISIT / self.scheduler.length.max(1)).clamp(OLD_HOLDS, MOST_HOLDS));
             holds.retain(|(.., hold)| places.insert(hold.place));
-            holds.truncate((holds.partition_point(|&(tries, ..)| tries == 0) + OLD_HOLDS * self.round).min(MOST_HOLDS));
+            holds.truncate((holds.partition_point(|&(tries, ..)| tries == 0) + OLD_HOLDS * self.round).min(most));
         }
         for &(.., hold) in &holds {
             self.holds

@@ -11,7 +11,7 @@ use model::event::Event;
 use model::ids::ThreadId;
 use model::trace::mix;
 
-/// The distinct steps of a window that are compared with each other.
+/// The distinct steps of each thread that are compared with those of the others.
 const MOST_STEPS: usize = 1024;
 
 /// A held thread goes on once the others have taken so many steps, in case they poll. One that gives way counts for many.
@@ -37,7 +37,9 @@ pub(crate) struct Scheduler {
     held: Option<(ThreadId, u32)>,
     /// The last two sites of each thread.
     history: BTreeMap<ThreadId, [u64; 2]>,
-    seen: BTreeSet<(ThreadId, Place, Option<u64>)>,
+    seen: BTreeMap<ThreadId, BTreeSet<(Place, Option<u64>)>>,
+    /// All steps so far.
+    pub(crate) length: usize,
     steps: Vec<(Place, Step)>,
 }
 
@@ -74,7 +76,9 @@ impl Scheduler {
         let place = self.place(step.thread, &step.event);
         let last = self.history.entry(step.thread).or_default();
         *last = [site(&step.event), last[0]];
-        if self.steps.len() < MOST_STEPS && self.seen.insert((step.thread, place, step.event.range.map(|range| range.address))) {
+        self.length += 1;
+        let seen = self.seen.entry(step.thread).or_default();
+        if seen.len() < MOST_STEPS && seen.insert((place, step.event.range.map(|range| range.address))) {
             self.steps.push((place, *step));
         }
     }

@@ -36,7 +36,7 @@ pub(crate) enum InUse {
 
 /// Begins to use the driver that is wished for, or the best one.
 pub(crate) fn begin(engine: &Engine, wish: Driver) -> InUse {
-    let driver = match start_once(engine) {
+    let driver = match start_once(engine, needs_fresh_process) {
         _ if !starts_once(engine) => choose(engine, wish),
         None if engine.serves() => begin_fork("from the server's first wait for a client"),
         None => begin_fork("from the host's first thread"),
@@ -55,15 +55,17 @@ fn starts_once(engine: &Engine) -> bool {
 }
 
 /// Returns why a host has to be started for each execution, if so.
-fn start_once(engine: &Engine) -> Option<&'static str> {
+fn start_once(engine: &Engine, obstacle: fn(&Engine) -> Option<&'static str>) -> Option<&'static str> {
     host::start_libraries(engine);
-    starts_once(engine).then(|| needs_fresh_process(engine).or_else(|| host::start(engine, needs_fresh_process)))?
+    starts_once(engine).then(|| obstacle(engine).or_else(|| host::start(engine, obstacle)))?
 }
 
 /// Begins the one execution of a debugger's.
 pub(crate) fn begin_debugged(engine: &Engine) -> InUse {
     control::set(Word::Driver, 4);
-    if let Some(why) = start_once(engine).filter(|_| !control::has_noted(Note::EarlyThread)) {
+    // Nothing is forked, so a server may have shared mappings.
+    let obstacle = |engine: &Engine| needs_fresh_process(engine).filter(|_| !engine.serves() || control::has_noted(Note::EarlyThread));
+    if let Some(why) = start_once(engine, obstacle).filter(|_| !control::has_noted(Note::EarlyThread)) {
         control::unable(why, "replay it without a debugger");
     }
     descriptors::close_descriptors();

@@ -4,7 +4,7 @@
 
 use alloc::vec::Vec;
 
-use traffic::plan::Plan;
+use traffic::plan::{Order, Plan};
 use traffic::recording::{Client, Recording, What};
 use traffic::script::{Action, Cue, script};
 use traffic::search::Answers;
@@ -67,6 +67,8 @@ pub(crate) struct Player {
     pub(crate) opened: Option<Nanoseconds>,
     parties: [Option<Client>; 2],
     missing: u32,
+    /// The answer that a serial order has missed first within its window. The other request may still cause it.
+    owed: Option<Cue>,
 }
 
 impl Player {
@@ -125,7 +127,11 @@ impl Player {
                 self.clients.transcript.window = self.clients.transcript.events.len()..usize::MAX;
                 return Ok(Some(Progress::Acted));
             }
-            Action::Close => (self.opened, self.clients.transcript.window.end) = (None, self.clients.transcript.events.len()),
+            Action::Close => {
+                let owed = self.owed.filter(|answer| answer.event > self.request).and_then(|answer| answer.client);
+                self.missing -= u32::from(owed.is_some_and(|client| self.clients.get(client).got > 0));
+                (self.opened, self.clients.transcript.window.end) = (None, self.clients.transcript.events.len());
+            }
             Action::Outlast => self.miss(recording, None, server, 0)?,
         }
         Ok(None)
@@ -172,7 +178,10 @@ impl Player {
                 own.wanted += if self.since.is_none() { bytes.len() } else { 0 };
                 match (own.got, own.wanted) {
                     (got, wanted) if got == wanted => {}
-                    (0, _) => self.miss(recording, cue.client, server, event.gap)?,
+                    (0, _) => {
+                        self.miss(recording, cue.client, server, event.gap)?;
+                        self.owed = self.owed.or((self.opened.is_some() && self.plan.order != Order::Overlapped).then_some(cue));
+                    }
                     (got, wanted) => self.wait(server, if got < wanted { event.gap } else { 0 })?,
                 }
                 return Ok(None);

@@ -65,10 +65,11 @@ pub(crate) fn allowed(engine: &Engine, recording: &'static Recording, current: O
     }
 }
 
-/// The enabled threads whose timers are due. One that was set within the window may end early, as on a busy machine.
+/// The enabled threads whose timers are due. One that was set within the window may end early, as on a busy machine;
+/// but not where a timer is the partner, whose thread would only repeat its round.
 fn ready(engine: &Engine) -> ThreadSet {
     let (mut model, opened) = (engine.model.borrow_mut(), engine.served.player.borrow().opened);
-    let enabled = model.enabled();
+    let (enabled, opened) = (model.enabled(), opened.filter(|_| !matches!(engine.served.plan.get().window.partner, Partner::Timer(_))));
     let is_due = |thread: ThreadId, due: Nanoseconds| {
         let set = due.0 - model.span_of_timer(thread).unwrap_or_default().0;
         due <= model.now() || opened.is_some_and(|opened| opened.0 <= set && due.0 <= opened.0 + SLACK.0)

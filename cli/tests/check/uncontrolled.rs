@@ -57,5 +57,5 @@ fn a_rust_test_has_only_its_own_races() {
     let sandbox = cargo::unpacked(include_str!("cargo/child.txt"));
     let said = cargo::shell(&sandbox, "cargo atomfix test --races --timeout 250 --json out.json");
     said.has(1, &["ran once under ThreadSanitizer", "src/lib.rs:12:", "; 1 data race"]);
-    assert_eq!(statuses(&sandbox).join(", "), "child ordered inconclusive, child racy failed");
+    assert_eq!(statuses(&sandbox).join(", "), "child ordered passed, child racy failed");
 }

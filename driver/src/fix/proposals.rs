@@ -51,8 +51,8 @@ impl Passing<'_> {
 pub(super) struct Remedies {
     failing: Execution,
     continued: Execution,
-    /// For a server, the same without system calls. They all conflict in the model, but mostly serve different clients.
-    in_memory: Option<Execution>,
+    /// For a server, the locks that rest on no system call. Those calls all conflict in the model, but mostly serve different clients.
+    in_memory: Vec<Constraint>,
     critical: u32,
 }
 
@@ -61,8 +61,14 @@ impl Remedies {
         let longer = continued(explanation)?;
         let in_memory =
             explanation.traced.window().map(|_| Execution::of_records(code, &Vec::from_iter(longer.iter().map(without_system_call))));
+        let in_memory = in_memory.map(|execution| remedy::exclusions(&execution, explanation.critical())).unwrap_or_default();
         let [failing, continued] = [explanation.trace()?, &longer].map(|trace| Execution::of_records(code, trace));
         Ok(Self { failing, continued, in_memory, critical: explanation.critical() })
+    }
+
+    /// Adds a server's locks against the same failure of its original, where no injected lock keeps a thread from its next access.
+    pub(super) fn add(&mut self, original: Self) {
+        self.in_memory.extend(original.in_memory);
     }
 
     /// Whether [`Self::locks`] depends on passing executions.
@@ -96,8 +102,7 @@ impl Remedies {
     }
 
     fn exclusions(&self, passing: &[Execution]) -> Vec<Constraint> {
-        let locks = self.in_memory.iter().chain([&self.continued]).flat_map(|execution| remedy::exclusions(execution, self.critical));
-        remedy::gates(&self.failing, passing).into_iter().chain(locks).collect()
+        [remedy::gates(&self.failing, passing), self.in_memory.clone(), remedy::exclusions(&self.continued, self.critical)].concat()
     }
 }
 

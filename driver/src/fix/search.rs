@@ -282,6 +282,7 @@ impl<'a> Search<'a> {
             return Ok(Err(why));
         }
         let (explanation, [mut locks, mut orders]) = (Explanation::of(runner, explored, found), [Vec::new(), Vec::new()]);
+        let unhardened = before.found.failures.iter().find(|same| tried > 0 && original.has_clients() && self.class(same) == *class);
         for (n, (code, passing)) in self.code.iter_mut().enumerate() {
             if matches!(found.kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition) {
                 locks.push((n, remedy::wake_ups(&Execution::of_records(code, explanation.trace()?))));
@@ -289,7 +290,10 @@ impl<'a> Search<'a> {
                     continue;
                 }
             }
-            let remedies = Remedies::of(code, &explanation)?;
+            let mut remedies = Remedies::of(code, &explanation)?;
+            if let Some(same) = unhardened {
+                remedies.add(Remedies::of(code, &Explanation::of(original, before, same))?);
+            }
             let passing: &[Execution] = match passing {
                 Some(passing) => passing,
                 None if goal == Goal::Atomicity && !remedies.may_start_early() => &[],

@@ -159,7 +159,9 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
         // Real failures come first, or a precaution against a difference could hide one that needs a repair.
         let (differences, failures): (Vec<_>, Vec<_>) = replayed.into_iter().partition(|one| is_difference(one.found.failures[0].kind));
         without_comparison().unwrap_or_else(Surroundings::current).enter(|| exclude(conditions, &original, &parts, &failures, done))?;
-        if without_comparison().is_some() {
+        let is_repaired = |one: &Explored| is_excluded(&original, &parts, one).unwrap_or(false);
+        // A server's search tries only the requests that have failed.
+        if without_comparison().is_some() && !(original.has_clients() && differences.iter().all(is_repaired)) {
             let mut parts = parts_without_statistics(&original.subject, options, quiet)?;
             parts.iter_mut().for_each(|part| part.inputs.keep_precautions_on());
             exclude(conditions, &original, &parts, &differences, done)?;

@@ -304,6 +304,10 @@ impl<'a> Trial<'a> {
             if self.learn(&explored) {
                 return Ok(None);
             }
+            if self.has_real_peer && self.is_timed {
+                // This search is the first to meet its timers, which must not give the peer up.
+                return self.search_busy(left(), time, round);
+            }
             needs_busy = self.is_timed && (explored.timed_out || explored.counts.cut > 0 || explored.shows(Note::LateTime));
             let outcome = self.take(explored, time)?;
             if outcome.is_some() || self.habits != habits {

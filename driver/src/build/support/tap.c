@@ -110,7 +110,11 @@ int accept4(int listener, __SOCKADDR_ARG from, socklen_t *length, int flags) {
   if (real < 0 || !is_tapped(real, SOCK_STREAM)) return real;
   Address local = address(getsockname, real), peer = address(getpeername, real);
   if (local.any.sa_family == AF_UNIX ? option(real, SO_PEERCRED) == getpid() : is_own(peer, SOCK_STREAM)) return real;
-  int near = socket(local.any.sa_family, SOCK_STREAM | flags, 0), far = far_end(near, local);
+  int ends[] = {-1, -1};
+  // The client of a Unix socket has no name.
+  if (local.any.sa_family == AF_UNIX) socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | flags, 0, ends);
+  else ends[0] = socket(local.any.sa_family, SOCK_STREAM | flags, 0), ends[1] = far_end(ends[0], local);
+  int near = ends[0], far = ends[1];
   if (far >= 0) tell('A', local, peer, NULL, 0, far, real), dup3(near, real, flags & O_CLOEXEC);
   return close(near), close(far), real;
 }

@@ -7,7 +7,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
 
-.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-stress bench-shipped bench-shipped-real bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-stress bench-shipped bench-shipped-real bench-servers bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -24,8 +24,8 @@ test: setup
 	@scripts/setup.sh --tests
 	cargo fmt --all --check
 	cargo fmt --manifest-path fuzz/Cargo.toml --check
-	shellcheck .ci/run scripts/*.sh packaging/*.sh fuzz/*.sh
-	flake8 --max-line-length 140 driver/src benchmarks/libraries cli/tests/prebuilt
+	shellcheck .ci/run scripts/*.sh packaging/*.sh fuzz/*.sh benchmarks/clients/servers/*.sh
+	flake8 --max-line-length 140 driver/src benchmarks/libraries cli/tests/prebuilt cli/tests/servers
 	mypy --strict --cache-dir target/tmp/mypy driver/src/build/support/*.py
 	cargo clippy --profile verify --workspace --all-targets -- -D warnings
 	cargo clippy --manifest-path fuzz/Cargo.toml --no-default-features -- -D warnings
@@ -100,6 +100,10 @@ bench-shipped: build
 # The same for real bugs that Debian's packages still have.
 bench-shipped-real: build
 	"$(RELEASE)/atomfix-bench" shipped-real $(PROGRAMS)
+
+# Three servers under their real clients, with planted bugs. PROGRAMS="unbound" selects among them.
+bench-servers: build
+	"$(RELEASE)/atomfix-bench" servers $(PROGRAMS)
 
 # Bugs in programs on prebuilt libraries. Without PYTHON, a free-threaded one with pytest, it needs micromamba to install one.
 PYTHON ?= target/tmp/python/bin/python

@@ -121,6 +121,8 @@ enum Command {
         /// Packages to take; all if none is named
         names: Vec<String>,
     },
+    /// Explore three servers under their real clients, and repair bugs that are planted in them
+    Servers(benchmarks::shipped::servers::Options),
     /// Damage right patches, and count the wrong ones that `fix --try` refuses
     DamagedPatches(benchmarks::damaged::Options),
     /// Find bugs in programs on prebuilt libraries, beside ThreadSanitizer
@@ -253,6 +255,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
     if !matches!(line.command, Command::PreparePbzip2 | Command::Drive { .. }) {
         println!("machine: {}\n", machine::describe());
     }
+    let full = || Environment { atomfix: atomfix.clone(), work: work.clone(), length: Length::Full, rounds: 1 };
     match &line.command {
         Command::Kernels { short, seeds, runs, jobs, patterns, names } => {
             let plain_runs = if *short { 10 } else { 100 };
@@ -311,30 +314,11 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
             let length = if *short { Length::Short } else { Length::Full };
             real_programs(&Environment { atomfix, work, length, rounds: *rounds }, names)
         }
-        Command::Mutants(options) => {
-            let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
-            let (table, problems) = mutation::score::run(&environment, options, &|line| println!("{line}"))?;
-            print!("\n{table}");
-            Ok(problems)
-        }
-        Command::Planted(options) => {
-            let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
-            let (table, problems) = mutation::planted::run(&environment, options, &|line| println!("{line}"))?;
-            print!("\n{table}");
-            Ok(problems)
-        }
-        Command::Shipped(options) => {
-            let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
-            let (report, problems) = benchmarks::shipped::run(&environment, options, &|line| println!("{line}"))?;
-            print!("\n{report}");
-            Ok(problems)
-        }
-        Command::ShippedReal { names } => {
-            let environment = Environment { atomfix, work, length: Length::Full, rounds: 1 };
-            let (report, problems) = benchmarks::shipped::real_bugs(&environment, names, &|line| println!("{line}"))?;
-            print!("\n{report}");
-            Ok(problems)
-        }
+        Command::Mutants(options) => mutation::score::run(&full(), options, &|line| println!("{line}")).map(shown),
+        Command::Planted(options) => mutation::planted::run(&full(), options, &|line| println!("{line}")).map(shown),
+        Command::Shipped(options) => benchmarks::shipped::run(&full(), options, &|line| println!("{line}")).map(shown),
+        Command::ShippedReal { names } => benchmarks::shipped::real_bugs(&full(), names, &|line| println!("{line}")).map(shown),
+        Command::Servers(options) => benchmarks::shipped::servers::run(&full(), options, &|line| println!("{line}")).map(shown),
         Command::DamagedPatches(options) => benchmarks::damaged::run(&atomfix, &work, options, &|line| println!("{line}")),
         Command::Libraries(options) => benchmarks::libraries::run(&atomfix, &work, options, &|line| println!("{line}")),
         Command::Stress(options) => real::stress::run(&atomfix, &work, options, &|line| println!("{line}")),
@@ -497,4 +481,9 @@ fn scaling(sizes: &[usize]) -> Result<Vec<String>> {
     }
     print!("{table}");
     Ok(problems)
+}
+
+fn shown((report, problems): (impl std::fmt::Display, Vec<String>)) -> Vec<String> {
+    print!("\n{report}");
+    problems
 }

@@ -38,6 +38,15 @@ paper() {
     harden_into paper --paper
 }
 
+# For a server: a search under its clients; and, after `hardened`, whether a schedule that `profile` has stored fails again.
+checked() { "$ATOMFIX" check $recorded --timeout 20 --json "$here/checked.json" -- bash -e ../tests.sh; }
+replayed() {
+    for schedule in "$shipped".atomfix/tests/server-*/*.schedule; do
+        [[ $schedule = *step-limit* ]] || "$ATOMFIX" replay "$schedule" || [ $? != 1 ] || return 0
+    done
+    return 1
+}
+
 # One run of the own tests, with the build in the folder $BUILD (default: hardened) in the shipped file's place.
 swapped() {
     local status=0

@@ -179,14 +179,16 @@ enum Guard<'t> {
     Zeromq(&'t str),
     /// `thread::MutexGuard name (mutex);`
     Log4cplus(&'t str),
-    /// `std::lock_guard<std::mutex> name(mutex);`, or with braces.
+    /// `std::lock_guard<std::mutex> name(mutex);`, or with braces, or by pistache's alias `Guard`.
     Standard(&'t str),
 }
 
 impl<'t> Guard<'t> {
     fn of(text: &'t str) -> Option<Self> {
         let mutex = |kind: &str, open: &str| text.strip_prefix(kind)?.split_once(open)?.1.strip_suffix(");");
-        let standard = || text.strip_prefix("std::lock_guard<std::mutex> ")?.split_once(['(', '{'])?.1.strip_suffix(';');
+        let standard = || {
+            text.strip_prefix("std::lock_guard<std::mutex> ").or(text.strip_prefix("Guard "))?.split_once(['(', '{'])?.1.strip_suffix(';')
+        };
         mutex("MutexLock ", "(&")
             .map(Self::Leveldb)
             .or_else(|| mutex("scoped_lock_t ", "(").map(Self::Zeromq))
@@ -226,10 +228,10 @@ fn lock_of(text: &str) -> String {
     Guard::of(text).map_or_else(|| text.to_owned(), |guard| guard.statements()[0].clone())
 }
 
-/// The normalized unlock statement for `x_lock(...);`, `X_LOCK(...);`, `LOCK();`, `X_ACQUIRE_LOCK(...);` or `x.Lock();`.
+/// The normalized unlock statement for `x_lock(...);`, `X_LOCK(...);`, `LOCK();`, `X_ACQUIRE_LOCK(...);`, `x.Lock();` or unbound's `lock_rw_rdlock(...);`.
 fn unlock_of(lock: &str) -> Option<String> {
     let (callee, arguments) = lock.split_once('(').filter(|(callee, rest)| !callee.trim_end().contains(' ') && rest.ends_with(");"))?;
-    let callee = normalized(callee);
+    let callee = normalized(callee).replace("lock_rw_rd", "lock_rw_").replace("lock_rw_wr", "lock_rw_");
     let stem = callee.strip_suffix("lock").filter(|stem| stem.ends_with(['_', '.', '>']) || lock == "LOCK();")?;
     let unlock = stem.strip_suffix("acquire_").map_or_else(|| format!("{stem}unlock"), |stem| format!("{stem}release_lock"));
     Some(format!("{unlock}({}", normalized(arguments)))

@@ -1,5 +1,7 @@
 //! What hardening costs a package without a planted bug, under its load and under its own tests. Timings are never stored, so each ratio comes from one run.
 
+use std::path::Path;
+
 use anyhow::Result;
 
 use super::load::Load;
@@ -24,11 +26,14 @@ pub(super) struct Overhead {
 pub(super) fn overhead(tree: &Tree<'_>, baseline: Baseline, flags: Flags, rounds: usize) -> Result<Result<Overhead, String>> {
     let unmutated = tree.unmutated()?;
     let Some(build) = trial::hardened(&unmutated, flags)? else { return Ok(Err("profile or harden failed".to_owned())) };
-    let [original, hardened] = [unmutated.original(), build].map(|build| Load::new(tree, &build, trial::hang_limit(baseline)));
-    Ok(match alternate(rounds, &mut [&mut || original.cost(), &mut || hardened.cost()]) {
-        Ok(costs) => Ok(Overhead { time: ratio(costs[1].wall, costs[0].wall), memory: [costs[0].memory, costs[1].memory] }),
-        Err(error) => Err(format!("{error:#}")),
-    })
+    Ok(beside_original(tree, baseline, &build, rounds).map_err(|error| format!("{error:#}")))
+}
+
+/// The overhead of the build in this folder, against the original without a bug.
+pub(super) fn beside_original(tree: &Tree<'_>, baseline: Baseline, build: &Path, rounds: usize) -> Result<Overhead> {
+    let [original, hardened] = [&tree.unmutated()?.original(), build].map(|build| Load::new(tree, build, trial::hang_limit(baseline)));
+    let costs = alternate(rounds, &mut [&mut || original.cost(), &mut || hardened.cost()])?;
+    Ok(Overhead { time: ratio(costs[1].wall, costs[0].wall), memory: [costs[0].memory, costs[1].memory] })
 }
 
 /// The ratio of the times of the own tests with the default flags, or why there is none.

@@ -2,7 +2,7 @@
 //!
 //! `catalog` and `held_out` list the packages, `tree` builds their variants, `load` runs one, `screen` selects the bugs, `trial` hardens
 //! one and judges it, `cost` times the program without a bug, `summary` counts, and `run` takes the packages through these stages.
-//! `real_bugs` plants nothing, and judges the bugs of `real_catalog`.
+//! `real_bugs` plants nothing, and judges the bugs of `real_catalog`. `servers` has three servers under their real clients.
 //! atomfix never sees a load, and the selection of bugs never sees a result of atomfix.
 
 mod catalog;
@@ -13,6 +13,8 @@ mod real_bugs;
 mod real_catalog;
 mod run;
 mod screen;
+#[doc(hidden)]
+pub mod servers;
 mod summary;
 mod tree;
 mod trial;

@@ -28,6 +28,9 @@ mod campaign;
 
 mod compat;
 
+#[cfg(test)]
+mod tests;
+
 pub use aim::Aim;
 pub use calibration::{Calibrated, calibrate};
 pub use campaign::{Campaign, Counts};

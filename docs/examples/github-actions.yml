@@ -1,5 +1,5 @@
-# Hardens a CMake project from its own tests, and shows what exploration finds as code scanning alerts.
-# The project calls atomfix_harden() for its targets. Set the repository variable ATOMFIX_DEB to the URL of a package from `make deb`.
+# Explores the tests of a CMake project, and shows the bugs as code scanning alerts.
+# Set the repository variable ATOMFIX_DEB to the URL of a package from `make deb`.
 name: atomfix
 on: [push, pull_request]
 permissions:
@@ -7,47 +7,32 @@ permissions:
   contents: read
   security-events: write
 jobs:
-  harden:
+  test:
     runs-on: ubuntu-latest
     container:
       image: debian:12
-      # Exploration switches address randomization off, which Docker's default filter forbids.
-      options: --security-opt seccomp=unconfined
+      # Docker's defaults forbid the namespaces and mounts of atomfix's sandbox, and turning address randomization off.
+      options: --privileged
     env:
       CC: atomfix-cc
       CXX: atomfix-c++
       ATOMFIX_DEB: ${{ vars.ATOMFIX_DEB }}
-      # A short multithreaded test of yours.
-      TEST: build/queue_test
     steps:
       - name: Install atomfix
         run: |
           apt-get update
-          apt-get install -y cmake curl git
+          apt-get install -y cmake curl git make
           curl -fsSL "$ATOMFIX_DEB" -o /tmp/atomfix.deb
           apt-get install -y /tmp/atomfix.deb
       - uses: actions/checkout@v4
-      - name: Build, profile, and install hardened
+      - name: Build
         run: |
-          cmake -B build -DCMAKE_BUILD_TYPE=RelWithDebInfo
-          cmake --build build --parallel
-          atomfix profile --project build -- ctest --test-dir build
-          cmake --install build --prefix dist --strip
+          cmake -B build -DCMAKE_BUILD_TYPE=Debug
+          cmake --build build --parallel "$(nproc)"
       - name: Explore
-        # The test must load the hardened libraries, and `check` needs them unstripped.
-        run: |
-          cmake --install build --prefix unstripped
-          atomfix harden "$TEST" -o "$TEST.hard"
-          export LD_LIBRARY_PATH="$PWD/unstripped/lib"
-          atomfix check "$TEST.hard" --timeout 120 --junit atomfix.xml
-      - name: Report
-        if: ${{ !cancelled() }}
-        run: |
-          export LD_LIBRARY_PATH="$PWD/unstripped/lib"
-          atomfix report "$TEST.hard" -o atomfix.sarif
-          atomfix report "$TEST.hard" -o atomfix.html
+        run: atomfix test build -j "$(nproc)" --timeout 300 --junit atomfix.xml --sarif atomfix.sarif --html atomfix.html
       - uses: github/codeql-action/upload-sarif@v3
-        if: ${{ !cancelled() }}
+        if: ${{ !cancelled() && hashFiles('atomfix.sarif') != '' }}
         with:
           sarif_file: atomfix.sarif
       - uses: actions/upload-artifact@v4
@@ -55,5 +40,5 @@ jobs:
         with:
           name: atomfix
           path: |
-            dist
             atomfix.*
+            build/**/*.schedule

@@ -39,6 +39,21 @@ fn a_function_tests_its_locks_once_and_an_unlock_goes_straight_to_libc() {
     sandbox.shell("./hard until-paused-twice").has(0, &[]);
 }
 
+#[test]
+fn hooks_do_not_make_a_large_function_cheap_to_inline() {
+    let (sandbox, updates) = (Sandbox::new(), "totals.count += by;\n".repeat(60));
+    let program = format!(
+        "#include <pthread.h>
+volatile struct __attribute__((packed)) {{ char tag; long count; }} totals;
+void large(long by) {{ {updates} }}
+void *work(void *p) {{ large(1), large(2); return p; }}
+int main(void) {{ pthread_t other; pthread_create(&other, 0, work, 0), work(0), pthread_join(other, 0); }}"
+    );
+    sandbox.compile("app.c", &program, &["-O2"]);
+    sandbox.shell("atomfix profile ./app --seed 1 --runs 5 --no-experiments; atomfix harden ./app -o hard").has(0, &["precaution"]);
+    sandbox.shell("objdump --disassemble=work hard").has(0, &["<large>"]);
+}
+
 /// The first calls of `sweep` race. With an argument, one more begins while its precautions are on.
 const LONG_CALL: &str = "#include <pthread.h>
 #include <stdio.h>

@@ -28,6 +28,10 @@ use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Value};
 const INLINE: &str = "inferattrs,function(lower-expect),\
                       cgscc(inline,function(sroa,early-cse,simplifycfg,instcombine<no-verify-fixpoint>,jump-threading,simplifycfg),function-attrs)";
 
+/// What all hooks of a function may take off its cost for the inliner: twice the threshold of `-O3`.
+/// Without a limit, a function with enough hooks is inlined whatever its size.
+const MOST_DISCOUNT: i32 = 500;
+
 /// An instruction that does nothing while its lock is off.
 #[derive(Clone, Copy)]
 enum Idle {
@@ -55,10 +59,10 @@ pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTr
     if !module.functions().any(|function| is_optimized(function) && (seeks_mutexes || has_tests(function))) {
         return Ok(0);
     }
-    // A callee that is only inlined later has a test of its own. So a hook also makes up for the label that its frame keeps.
-    let calls = module.functions().flat_map(Function::instructions).filter(|one| one.is_call());
-    calls.filter(|call| is_hook(call.called())).for_each(|hook| hook.set_inline_cost(module, 2 * INLINE_COST));
+    discount_hooks(module);
     module.run_passes(INLINE)?;
+    // clang inlines once more, and functions have their callees' hooks by now.
+    discount_hooks(module);
     let out_of_reach = if seeks_mutexes { calls_out_of_reach(module) } else { Vec::new() };
     out_of_reach.iter().for_each(|&call| call_directly(module, call));
     let copyable = || module.functions().filter(|&function| is_optimized(function) && can_be_copied(function)).collect::<Vec<_>>();
@@ -80,6 +84,15 @@ pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTr
     }
     copyable().into_iter().for_each(|function| unit.add_idle_loops(function));
     module.verify().map(|()| out_of_reach.len())
+}
+
+/// A callee that is only inlined later has a test of its own. So a hook also makes up for the label that its frame keeps.
+fn discount_hooks(module: Module<'_>) {
+    for function in module.functions() {
+        let hooks = Vec::from_iter(function.instructions().filter(|one| one.is_call() && is_hook(one.called())));
+        let share = MOST_DISCOUNT / i32::try_from(hooks.len().max(1)).unwrap_or(i32::MAX);
+        hooks.into_iter().for_each(|hook| hook.set_inline_cost(module, (2 * INLINE_COST).max(-share)));
+    }
 }
 
 fn is_hook(callee: Value<'_>) -> bool {

@@ -19,6 +19,15 @@ int main(void) { pthread_t t; void *b = make(); pthread_create(&t, 0, other, b),
 }
 
 #[test]
+fn a_mutex_that_the_test_has_not_turned_on_says_nothing() {
+    let library = "struct box { pthread_mutex_t m; int is_shared, uses; }; void *make(void) { return calloc(1, sizeof(struct box)); }
+void up(struct box *b) { if (b->is_shared) pthread_mutex_lock(&b->m); b->uses++; if (b->is_shared) pthread_mutex_unlock(&b->m); }
+int down(struct box *b) { return --b->uses; }";
+    let test = "void *make(void), up(void *); int down(void *); int main(void) { void *b = make(); up(b), down(b); }";
+    written(library, test).shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
+}
+
+#[test]
 fn a_function_that_an_untested_one_wraps_in_a_critical_section_leaves_the_lock_to_its_caller() {
     with_boxes("count(b);").shell(OVERLAP).has(4, &["nothing shows that they may overlap", "0 distinct bugs"]);
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use inference::decide::Suspect;
+
 use super::code::Code;
 use super::footprint::{Access, Call};
 use super::meeting::{Meeting, Side};
@@ -91,8 +93,9 @@ pub(crate) fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2],
     {
         return Contract::HiddenState;
     }
-    // The test need not call the functions that take the mutex.
-    let lacking = Vec::from_iter(racing.iter().filter(|access| !uses_mutex && code.lacked_mutex(&access.place).is_some()));
+    // The test need not call the functions that take the mutex. If it does and they take none, its locking is turned off.
+    let is_on = |suspect: &Suspect| !suspect.rivals.iter().any(|site| survey.ran_unlocked.contains(site));
+    let lacking = Vec::from_iter(racing.iter().filter(|access| !uses_mutex && code.lacked_mutex(&access.place).is_some_and(is_on)));
     let objects = BTreeSet::from_iter(lacking.iter().filter_map(|access| Some(object(access)?.range.address)));
     let is_of_these = |access: &&Access| {
         let is_part = || object(access).is_none_or(|own| !own.is_exposed || objects.contains(&own.range.address));

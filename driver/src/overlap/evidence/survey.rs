@@ -25,6 +25,8 @@ pub(crate) struct Survey {
     pub(super) unlocked_variants: BTreeSet<FunctionId>,
     /// All functions that it has called within one.
     pub(super) called_locked: BTreeSet<FunctionId>,
+    /// The accesses and calls that have run with no mutex held.
+    pub(super) ran_unlocked: BTreeSet<SiteKey>,
     /// What any of them has accessed under a mutex.
     pub(super) locked: Spans,
     /// The part of that which was written so, by the birth of its heap block. A later block at the same address is other data.
@@ -79,6 +81,7 @@ impl Survey {
             moved: moved(code, &calls, &memory),
             unlocked_variants: BTreeSet::new(),
             called_locked: called_locked(code, accesses.clone()),
+            ran_unlocked: ran_unlocked(accesses.clone()),
             guarded,
             statically_guarded: accesses.clone().filter(is_under_static).map(|access| access.range).collect(),
             locked: accesses.filter(|access| !access.held.is_empty()).map(|access| access.range).collect(),
@@ -117,6 +120,19 @@ impl Survey {
     pub(super) fn is_librarys(&self, object: &Object) -> bool {
         object.mutex.is_some() || object.maker.is_some_and(|site| self.entering.contains(&site))
     }
+}
+
+fn ran_unlocked<'c>(accesses: impl Iterator<Item = &'c Access>) -> BTreeSet<SiteKey> {
+    let (mut found, mut seen) = (BTreeSet::new(), BTreeSet::new());
+    for access in accesses.filter(|access| access.held.is_empty()) {
+        for place in access.place.outward() {
+            found.insert(place.site);
+            if !seen.insert(place.activation) {
+                break;
+            }
+        }
+    }
+    found
 }
 
 fn called_locked<'c>(code: &Code, accesses: impl Iterator<Item = &'c Access>) -> BTreeSet<FunctionId> {

@@ -28,6 +28,8 @@ pub mod script;
 
 mod partners;
 
+mod locksets;
+
 mod window;
 
 #[doc(hidden)]

@@ -12,6 +12,7 @@ use explorer::strategy::pos::Pos;
 use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
 use model::trace::mix;
 
+use crate::locksets::Writes;
 use crate::partners::{Partners, below};
 use crate::plan::{Order, Partner, Plan, Window};
 use crate::recording::Recording;
@@ -70,6 +71,9 @@ pub struct Search<'r> {
     code: Vec<BTreeSet<u64>>,
     partners: Option<Partners>,
     round: usize,
+    /// The windows of all rounds so far.
+    visits: usize,
+    writes: Writes,
     /// The current one comes first.
     windows: VecDeque<Window>,
     /// Those that have failed before.
@@ -88,9 +92,25 @@ impl<'r> Search<'r> {
         let windows = [Window::default()].into_iter().chain(suspects.iter().copied()).collect();
         // The first run only finds the memory that is shared.
         let runs = [Run::Control(Order::Serial); 2].into();
-        let (code, partners, round, controls, holds, tried, scheduler) = Default::default();
+        let (code, partners, round, visits, writes, controls, holds, tried, scheduler) = Default::default();
         let (random, sampler) = (Random::new(seed), Pos::new(seed));
-        Self { recording, random, sampler, code, partners, round, windows, suspects, runs, controls, holds, tried, scheduler }
+        Self {
+            recording,
+            random,
+            sampler,
+            code,
+            partners,
+            round,
+            visits,
+            writes,
+            windows,
+            suspects,
+            runs,
+            controls,
+            holds,
+            tried,
+            scheduler,
+        }
     }
 
     /// The plan of the next execution, if there is one.
@@ -114,7 +134,17 @@ impl<'r> Search<'r> {
     }
 
     fn next_window(&mut self) -> Option<()> {
-        self.windows.pop_front();
+        let is_whole_run = self.windows.pop_front()?.partner == Partner::None;
+        if is_whole_run && self.round > 0 {
+            self.writes.windows().into_iter().rev().for_each(|window| self.windows.push_front(window));
+        }
+        self.visits += usize::from(self.round > 0 && !is_whole_run);
+        // Only accesses to shared memory are steps, and windows show ever less of that. So the whole run is repeated at growing distances.
+        if !is_whole_run && self.visits.is_power_of_two() {
+            self.windows.push_front(Window::default());
+            self.runs.push_back(Run::Control(Order::Serial));
+            return Some(());
+        }
         if self.windows.is_empty() && self.round < ROUNDS {
             let code = || Vec::from_iter(self.code.iter().map(|sites| sites.iter().copied().fold(0, mix)));
             self.windows =
@@ -164,8 +194,10 @@ impl<'r> Search<'r> {
 
     /// A step outside of the window, after the request with this event.
     pub fn executed_for(&mut self, request: usize, step: &Step) {
-        if self.windows.front().is_some_and(|window| window.partner == Partner::None) {
-            self.code[request].extend(step.event.site.map(|site| site.0));
+        match self.windows.front().map(|window| window.partner) {
+            Some(Partner::None) if self.round == 0 => self.code[request].extend(step.event.site.map(|site| site.0)),
+            Some(Partner::None) => self.writes.executed(request, step),
+            _ => {}
         }
     }
 
@@ -184,8 +216,10 @@ impl<'r> Search<'r> {
         match (self.windows.front().map(|window| window.partner), &self.controls[..]) {
             (Some(Partner::Successor), _) if self.pause_after(self.windows[0].at) > LONGEST_STALL => Novelty::None,
             (Some(partner), _) if partner.is_recorded() && self.recording.judge.is_some() => Novelty::ForTest,
-            (Some(Partner::Copy(..)), [serial, reversed, ..]) if answers.parties == [serial.parties[0], reversed.parties[1]] => {
-                Novelty::BothFirst
+            (Some(Partner::Copy(event, _)), [serial, reversed, ..]) if answers.parties == [serial.parties[0], reversed.parties[1]] => {
+                // Of two different requests, only an answer that depends on the order shows that its request came first.
+                let shows_order = (0..2).all(|party| serial.parties[party] != reversed.parties[party]);
+                if shows_order || event == self.windows[0].at { Novelty::BothFirst } else { Novelty::None }
             }
             _ => Novelty::None,
         }
@@ -200,7 +234,7 @@ impl<'r> Search<'r> {
     /// Ends the visit. Without its window the recording has to pass, or nothing else is tried.
     fn leave_window(&mut self) {
         self.runs.clear();
-        if self.windows.front().is_some_and(|window| window.partner == Partner::None) {
+        if self.round == 0 && self.windows.front().is_some_and(|window| window.partner == Partner::None) {
             (self.round, self.windows) = (ROUNDS, VecDeque::new());
         }
     }

@@ -11,6 +11,8 @@ use model::event::Event;
 use model::ids::ThreadId;
 use model::trace::mix;
 
+use crate::locksets::Lockset;
+
 /// The distinct steps of each thread that are compared with those of the others.
 const MOST_STEPS: usize = 1024;
 
@@ -30,6 +32,13 @@ pub(crate) struct Hold {
     thread: ThreadId,
 }
 
+/// A step, where it was taken and under which mutexes.
+struct Taken {
+    place: Place,
+    step: Step,
+    locks: Lockset,
+}
+
 #[derive(Default)]
 pub(crate) struct Scheduler {
     pub(crate) aim: Option<Hold>,
@@ -37,14 +46,25 @@ pub(crate) struct Scheduler {
     held: Option<(ThreadId, u32)>,
     /// The last two sites of each thread.
     history: BTreeMap<ThreadId, [u64; 2]>,
-    seen: BTreeMap<ThreadId, BTreeSet<(Place, Option<u64>)>>,
+    seen: BTreeMap<ThreadId, BTreeSet<(Place, Option<u64>, Lockset)>>,
     /// All steps so far.
     pub(crate) length: usize,
-    steps: Vec<(Place, Step)>,
+    steps: Vec<Taken>,
+    locks: BTreeMap<ThreadId, Lockset>,
 }
 
 fn site(event: &Event) -> u64 {
     event.site.map_or(0, |site| site.0) ^ u64::from(event.kind.code().number())
+}
+
+impl Taken {
+    /// Whether a conflicting step of another thread can run while this one is held. One that needs its mutex only waits.
+    fn can_be_overtaken_by(&self, other: &Self) -> bool {
+        self.step.thread != other.step.thread
+            && dependent(&self.step.event, &other.step.event)
+            && !self.locks.excludes(&other.locks)
+            && !self.locks.blocks(&other.step.event)
+    }
 }
 
 impl Scheduler {
@@ -77,17 +97,49 @@ impl Scheduler {
         let last = self.history.entry(step.thread).or_default();
         *last = [site(&step.event), last[0]];
         self.length += 1;
-        let seen = self.seen.entry(step.thread).or_default();
-        if seen.len() < MOST_STEPS && seen.insert((place, step.event.range.map(|range| range.address))) {
-            self.steps.push((place, *step));
+        let (seen, locks) = (self.seen.entry(step.thread).or_default(), self.locks.entry(step.thread).or_default());
+        let address = step.event.range.map(|range| range.address);
+        if seen.len() < MOST_STEPS && seen.insert((place, address, locks.clone())) {
+            self.steps.push(Taken { place, step: *step, locks: locks.clone() });
         }
+        locks.follow(&step.event);
     }
 
     /// The holds that would change the order of two conflicting steps of this window.
     pub(crate) fn holds(&self) -> impl Iterator<Item = Hold> {
-        self.steps.iter().filter_map(|&(place, Step { thread, ref event })| {
-            let conflicts = |(_, other): &&(Place, Step)| other.thread != thread && dependent(event, &other.event);
-            Some(Hold { place, rival: self.steps.iter().rfind(conflicts)?.0, thread })
+        self.steps.iter().filter_map(|own| {
+            let rival = self.steps.iter().rfind(|other| own.can_be_overtaken_by(other))?;
+            Some(Hold { place: own.place, rival: rival.place, thread: own.step.thread })
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::event::{EventKind, Range};
+    use model::ids::SiteKey;
+    use model::pair::Rw;
+
+    use super::*;
+
+    /// The steps of the first thread before which it is held, if two threads each take a mutex, write one variable and unlock.
+    fn held(locks: [(EventKind, u64); 2]) -> Vec<usize> {
+        let mut scheduler = Scheduler::default();
+        for ((lock, mutex), thread) in locks.into_iter().zip(0..) {
+            for (kind, address) in [(lock, mutex), (EventKind::Access { rw: Rw::Write, atomic: false }, 8), (EventKind::Unlock, mutex)] {
+                let event = Event { kind, range: Some(Range { address, length: 4 }), object: None, site: Some(SiteKey(address << 8)) };
+                scheduler.executed(&Step { thread: ThreadId(thread), event });
+            }
+        }
+        (0..3).filter(|&at| scheduler.holds().any(|hold| hold.thread == ThreadId(0) && hold.place == scheduler.steps[at].place)).collect()
+    }
+
+    #[test]
+    fn a_thread_is_held_only_where_another_can_overtake_it() {
+        use EventKind::{Lock, ReadLock, TryLock};
+        assert_eq!(held([(Lock, 64), (Lock, 64)]), [0]);
+        assert_eq!(held([(Lock, 64), (Lock, 128)]), [1]);
+        assert_eq!(held([(Lock, 64), (TryLock, 64)]), [0, 1, 2]);
+        assert!(held([(ReadLock, 64), (ReadLock, 64)]).contains(&1));
     }
 }

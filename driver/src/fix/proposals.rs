@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use explorer::target::watch::Explored;
 use inference::remedy::{self, Execution, UserCode};
 use model::constraint::{Constraint, Region};
 use model::event::EventKind;
@@ -13,7 +14,7 @@ use super::rounds::Rounds;
 use crate::base::error::Failure;
 use crate::base::wording::{readable, span};
 use crate::check::explanation::Explanation;
-use crate::check::exploration::replaying;
+use crate::check::exploration::{is_failure, replaying};
 use crate::check::runner::Runner;
 use crate::check::traced::through;
 use crate::proxy::desk;
@@ -48,6 +49,7 @@ impl Passing<'_> {
 }
 
 /// A failing schedule, analyzed.
+#[derive(Default)]
 pub(super) struct Remedies {
     failing: Execution,
     continued: Execution,
@@ -66,9 +68,21 @@ impl Remedies {
         Ok(Self { failing, continued, in_memory, critical: explanation.critical() })
     }
 
-    /// Adds a server's locks against the same failure of its original, where no injected lock keeps a thread from its next access.
-    pub(super) fn add(&mut self, original: Self) {
-        self.in_memory.extend(original.in_memory);
+    /// Those of each failure of a search.
+    pub(super) fn of_all(code: &UserCode<'_>, runner: &Runner<'_>, explored: &Explored) -> Result<Vec<Self>, Failure> {
+        let of = |found| if is_failure(found) { Self::of(code, &Explanation::of(runner, explored, found)) } else { Ok(Self::default()) };
+        explored.found.failures.iter().map(of).collect()
+    }
+
+    /// Adds a server's locks against the `same` failure of its original, where no injected lock keeps a thread from its next access.
+    /// One bug often fails in many places. So a lock comes first if it also excludes more of `all` failures of the original.
+    pub(super) fn add(&mut self, code: &UserCode<'_>, same: &Self, all: &[Self]) {
+        let excludes =
+            |lock: &Constraint, one: &Self| one.in_memory.first().is_some_and(|best| remedy::encloses(code, &one.continued, lock, best));
+        let shared = all.iter().chain([same]).filter_map(|other| other.in_memory.first()).filter(|lock| excludes(lock, same));
+        let widest = shared.max_by_key(|lock| all.iter().filter(|other| excludes(lock, other)).count());
+        self.in_memory.splice(..0, widest.filter(|&lock| Some(lock) != same.in_memory.first()).cloned());
+        self.in_memory.extend(same.in_memory.iter().cloned());
     }
 
     /// Whether [`Self::locks`] depends on passing executions.

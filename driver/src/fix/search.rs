@@ -3,6 +3,7 @@
 //! It explores without precautions, which may pause: what keeps a failure out must be a repair.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::path::Path;
 
 use explorer::target::found::FoundFailure;
@@ -31,7 +32,7 @@ use crate::check::causes::{Class, Classes};
 use crate::check::explanation::Explanation;
 use crate::check::exploration::{is_failure, location};
 use crate::check::runner::Runner;
-use crate::check::{Diagnosis, conclusion};
+use crate::check::{Diagnosis, conclusion, sequence};
 use crate::infer::Decision;
 use crate::project::constraints::Stored;
 
@@ -94,6 +95,8 @@ pub(super) struct Search<'a> {
     problem: Problem<'a>,
     /// For each part: its code, and passing executions once they are needed.
     code: Vec<(UserCode<'a>, Option<Vec<Execution>>)>,
+    /// For each part of a server: the original's failures, once they are needed.
+    of_original: BTreeMap<usize, Vec<Remedies>>,
     sources: Sources<'a>,
     tried: BTreeMap<Proposal, Class>,
     locks_in_a_row: usize,
@@ -127,8 +130,8 @@ impl<'a> Search<'a> {
     pub(super) fn new(problem: Problem<'a>) -> Self {
         let code = problem.parts.iter().map(|part| (UserCode::of(&part.inputs.program), None)).collect();
         let sources = problem.original.sources();
-        let (tried, beyond_atomicity, given_up, memory_orders, forcing) = Default::default();
-        Self { problem, code, sources, tried, locks_in_a_row: 0, beyond_atomicity, given_up, memory_orders, forcing }
+        let (of_original, tried, beyond_atomicity, given_up, memory_orders, forcing) = Default::default();
+        Self { problem, code, of_original, sources, tried, locks_in_a_row: 0, beyond_atomicity, given_up, memory_orders, forcing }
     }
 
     /// Why a failure of the last state is left.
@@ -238,6 +241,14 @@ impl<'a> Search<'a> {
     pub(super) fn repair_and_store(&mut self) -> Result<State<Self>, Failure> {
         let mut best = self.start()?;
         self.repair(&mut best)?;
+        if !best.added.is_empty() && self.given_up.is_empty() && best.build.failures().next().is_some() {
+            // The time is over, and the last search ended at its first failure. So it has not shown that the others are gone.
+            let conditions = self.problem.conditions;
+            let latest = best.added.iter().filter_map(|added| added.found_after).max().unwrap_or(0);
+            let whole = conditions.rounds.search(&best.build.runner, End::Strategy, conditions.outlasting(latest))?;
+            best.added.retain(|_| !whole.timed_out && !conditions.is_stopped());
+            best.build.explored = sequence::joined(best.build.explored, whole);
+        }
         let left = self.classes(&best.build)?;
         best.added.retain(|added| !left.contains(&added.against));
         for (n, part) in self.problem.parts.iter().enumerate() {
@@ -282,7 +293,7 @@ impl<'a> Search<'a> {
             return Ok(Err(why));
         }
         let (explanation, [mut locks, mut orders]) = (Explanation::of(runner, explored, found), [Vec::new(), Vec::new()]);
-        let unhardened = before.found.failures.iter().find(|same| tried > 0 && original.has_clients() && self.class(same) == *class);
+        let unhardened = before.found.failures.iter().position(|same| self.class(same) == *class).filter(|_| original.has_clients());
         for (n, (code, passing)) in self.code.iter_mut().enumerate() {
             if matches!(found.kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition) {
                 locks.push((n, remedy::wake_ups(&Execution::of_records(code, explanation.trace()?))));
@@ -292,7 +303,11 @@ impl<'a> Search<'a> {
             }
             let mut remedies = Remedies::of(code, &explanation)?;
             if let Some(same) = unhardened {
-                remedies.add(Remedies::of(code, &Explanation::of(original, before, same))?);
+                let all = match self.of_original.entry(n) {
+                    Entry::Occupied(known) => known.into_mut(),
+                    Entry::Vacant(new) => new.insert(Remedies::of_all(code, original, before)?),
+                };
+                remedies.add(code, &all[same], all);
             }
             let passing: &[Execution] = match passing {
                 Some(passing) => passing,

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::constraint::{Constraint, Region};
 use predictor::ordered::{Arrange, Gather, set_of};
 
-use super::execution::{Event, Execution, Position};
+use super::execution::{Event, Execution, Position, UserCode};
 
 /// So many conflicts nearest to the critical step are paired.
 const MOST_CONFLICTS: usize = 800;
@@ -71,6 +71,19 @@ pub fn gates(failing: &Execution, passing: &[Execution]) -> Vec<Constraint> {
     }
     let gates = [&short, &long].into_iter().filter(|regions| short.len() > 1 && !regions.is_empty());
     gates.map(|regions| exclusive(regions.iter().map(|&(region, _)| region))).collect()
+}
+
+/// Whether an execution has run each region of the `inner` lock within one of the `outer`. It goes by the order of nodes, so it only ranks.
+#[doc(hidden)]
+#[must_use]
+pub fn encloses(code: &UserCode<'_>, execution: &Execution, outer: &Constraint, inner: &Constraint) -> bool {
+    let (Constraint::Exclusive(outer), Constraint::Exclusive(inner)) = (outer, inner) else { return false };
+    let is_within = |site| outer.iter().any(|own| (code.sites.get(&own.from)..=code.sites.get(&own.to)).contains(&code.sites.get(&site)));
+    inner.iter().all(|region| {
+        let frames = execution.frames.iter().filter(|frame| frame.path.iter().any(|&(_, site)| site == region.from));
+        (is_within(region.from) && is_within(region.to))
+            || frames.filter_map(|frame| frame.caller).any(|at| execution.sites(at).any(is_within))
+    })
 }
 
 pub(super) fn exclusive(regions: impl IntoIterator<Item = Region>) -> Constraint {

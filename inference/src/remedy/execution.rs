@@ -15,7 +15,7 @@ use predictor::ordered::Arrange;
 /// The sites that a constraint may name. What happens elsewhere belongs to the call that led there.
 pub struct UserCode<'a> {
     program: &'a Program,
-    sites: BTreeMap<SiteKey, (FunctionId, NodeId)>,
+    pub(super) sites: BTreeMap<SiteKey, (FunctionId, NodeId)>,
 }
 
 impl<'a> UserCode<'a> {

@@ -10,7 +10,7 @@ mod order;
 
 mod work;
 
-pub use exclusion::{exclusions, gates};
+pub use exclusion::{encloses, exclusions, gates};
 pub use execution::{Execution, UserCode};
 pub use gap::{early_starts, early_starts_unlike, wake_ups};
 pub use order::orders;

@@ -57,6 +57,7 @@ fn starts_once(engine: &Engine) -> bool {
 /// Returns why a host has to be started for each execution, if so.
 fn start_once(engine: &Engine, obstacle: fn(&Engine) -> Option<&'static str>) -> Option<&'static str> {
     host::start_libraries(engine);
+    starts_once(engine).then(descriptors::move_aside);
     starts_once(engine).then(|| obstacle(engine).or_else(|| host::start(engine, obstacle)))?
 }
 

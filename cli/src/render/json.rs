@@ -34,6 +34,7 @@ pub(crate) fn profiled(
             "schedules": done.schedules,
             "unexplored": unexplored.collect::<Value>(),
             "failed": failed.collect::<Value>(),
+            "racing_writes": done.racing_writes,
             "added": done.repaired.added,
             "unverified": done.repaired.unverified,
             "precautions": done.repaired.precautions,

@@ -5,7 +5,7 @@ use driver::wording::counted;
 
 use super::Detail;
 use super::infer::precaution_line;
-use super::test::plain;
+use super::test::{plain, some_of};
 
 pub(super) fn show(recorded: &Recorded, detail: Detail) {
     let Recorded { explored, compared, schedules, unexplored, failed, repaired: Repaired { added, unverified, left, .. }, .. } = recorded;
@@ -28,6 +28,10 @@ pub(super) fn show(recorded: &Recorded, detail: Detail) {
     lines.extend(failed.iter().map(|(command, how)| {
         if recorded.has_clients { format!("  fails: {how}; to reproduce: {command}") } else { format!("  fails: {command}: {how}") }
     }));
+    if !recorded.racing_writes.is_empty() {
+        let places = some_of(recorded.racing_writes.iter().map(String::as_str), detail);
+        lines.push(format!("  data races between writes, added to the profile: {places}"));
+    }
     for (caveat, repairs) in [("", added), (", not verified by a search", unverified)] {
         lines.extend(repairs.iter().map(|repair| format!("  repair{caveat}: {}, against {}", repair.summary, repair.failure)));
     }

@@ -102,9 +102,13 @@ pub(crate) fn explored(outcomes: &[Outcome]) -> [usize; 2] {
 }
 
 fn names(tested: &Tested, tests: &[usize], detail: Detail) -> String {
-    let names: Vec<&str> = tests.iter().take(detail.room(TESTS_SHOWN)).map(|&test| &*tested.outcomes[test].name).collect();
-    let more = if names.len() < tests.len() { format!(" and {} more", tests.len() - names.len()) } else { String::new() };
-    names.join(", ") + &more
+    some_of(tests.iter().map(|&test| &*tested.outcomes[test].name), detail)
+}
+
+/// The first few, and the number of the others.
+pub(super) fn some_of<'n>(mut all: impl ExactSizeIterator<Item = &'n str>, detail: Detail) -> String {
+    let shown = Vec::from_iter(all.by_ref().take(detail.room(TESTS_SHOWN))).join(", ");
+    if all.len() > 0 { format!("{shown} and {} more", all.len()) } else { shown }
 }
 
 /// Prints each distinct item of the tests once, and returns their number. `what` is the name of one.

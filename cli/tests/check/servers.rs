@@ -140,6 +140,33 @@ fn a_sequential_script_yields_a_repair() {
     under(&sandbox, &format!("test ./app {BOUNDED}"), "lost", "together").has(0, &["PASS"]);
 }
 
+#[test]
+fn writes_that_race_are_listed_and_repaired_though_no_answer_shows_them() {
+    let sandbox = server();
+    let edit = |statement: &str| {
+        let source = include_str!("../servers/counter.c");
+        sandbox.write("app.c", source.replace("if (prebuilt) prebuilt();", &format!("static volatile int served; {statement}")));
+        sandbox.shell("atomfix cc -g -pthread app.c -o app").has(0, &[]);
+    };
+    let test = || under(&sandbox, &format!("test ./app {BOUNDED}"), "none", "cache");
+    edit("pthread_mutex_lock(&mutex), served++, pthread_mutex_unlock(&mutex);");
+    assert!(!test().has(0, &["PASS"]).out.contains("data race"));
+    edit("served++;");
+    test().has(0, &["PASS", "data race", "app.c:49"]);
+    under(&sandbox, "profile ./app --explore 8", "none", "cache").has(0, &["data races between writes, added to the profile: app.c:49"]);
+    sandbox.shell("atomfix harden ./app -o hard; cp hard app").has(0, &["1 repair, always on", "served, by an atomic instruction"]);
+    under(&sandbox, &format!("test ./app --races {BOUNDED}"), "none", "cache").has(0, &["PASS"]);
+}
+
+#[test]
+fn the_numbers_of_a_servers_descriptors_do_not_depend_on_those_of_atomfix() {
+    // Many servers choose a worker by such a number.
+    let source = include_str!("../servers/counter.c").replace("if (prebuilt) prebuilt();", "if (sets[1] != 5) abort();");
+    let sandbox = compiled(&source);
+    sandbox.write("old", include_str!("../servers/first.clients"));
+    sandbox.shell("atomfix check ./app --max-schedules 2 -- config --atomfix-clients=old").has(0, &["no failure"]);
+}
+
 const HEADERS: &str = "#include <arpa/inet.h>\n#include <assert.h>\n#include <pthread.h>\n#include <stdlib.h>\n#include <sys/mman.h>
 #include <sys/wait.h>\n#include <unistd.h>\n";
 

@@ -13,6 +13,7 @@ use explorer::strategy::config::Name;
 use explorer::target::habits::Habits;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Limits;
+use model::ids::SiteKey;
 use model::report::{Build, FailureKind};
 
 use super::stored::{Repaired, repair_stored};
@@ -50,6 +51,9 @@ pub struct Recorded {
     pub failed: Vec<(String, String)>,
     /// What became of those failures.
     pub repaired: Repaired,
+    /// The positions of a server's writes that have raced with another write. The profile has those races now.
+    pub racing_writes: BTreeSet<String>,
+    pub(super) races: BTreeSet<[SiteKey; 2]>,
 }
 
 /// Explores the processes that the command of the last [`profile`](crate::profile()) has started, for `time`, and stores a repair for each failure.

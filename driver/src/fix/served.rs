@@ -1,12 +1,18 @@
 //! The experiments on a server: its recorded clients are overlapped in the gate, and each failure is repaired as a stored one is.
 //!
-//! Real threads are paused only if that finds nothing, since a test may also check what no answer shows, such as a log.
+//! Writes that race in it join the profile, where they count like the races of a recorded run. A read beside a write needs a failure.
+//! Real threads are paused only if the search finds nothing, since a test may also check what no answer shows, such as a log.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
+use model::ids::SiteKey;
+use model::observation::Observations;
+use model::operation::Effect;
+use model::pair::Meeting;
 use model::report::{Build, CheckResult};
 use traffic::dialog::ENV_SAME_ANSWERS;
 
@@ -19,6 +25,7 @@ use crate::check::runner::Runner;
 use crate::check::{STEP_TIMEOUT, conclusion};
 use crate::profile::{Forced, LEAST_RUNS, Options, Profiled, profile_and_force_if};
 use crate::project::Project;
+use crate::suite::races;
 use crate::{infer, servers};
 
 /// As [`profile_and_force`](crate::profile::profile_and_force). If `swap` shows the program to be a server, its clients are also
@@ -43,9 +50,30 @@ pub fn profile_with_clients(
     project.take_tests();
     if !done.failed.is_empty() {
         profiled.stored = profiled.stored.or_else(|_| project.add_to_profile(&profiled.tally.observations));
+    }
+    if profiled.stored.is_ok() && !done.races.is_empty() {
+        project.change_profile(|profile| add_races(profile, &done.races))?;
+    }
+    if !done.failed.is_empty() {
         done.repaired = repair_stored(&infer::Options::new(&options.program), stop, observer)?;
     }
     Ok((profiled, forced, Some(done)))
+}
+
+/// Adds races to the runs that have made one of their accesses.
+fn add_races(profile: &mut Observations, races: &BTreeSet<[SiteKey; 2]>) {
+    for run in profile.runs.values_mut().map(|observed| &mut observed.run) {
+        for race in races {
+            // A store has its own key, and a call one for each effect.
+            let [one, other] = race.map(|site| if run.sites.contains_key(&site) { site } else { Effect::Write.of(site) });
+            for site in [one, other] {
+                let Some(seen) = run.sites.get_mut(&site) else { continue };
+                seen.shared = seen.shared.max(1);
+                run.pairs.iter_mut().filter(|(pair, _)| pair.second == site).for_each(|(_, seen)| seen.shared = seen.shared.max(1));
+                run.met.insert((one.min(other), one.max(other)), Meeting::Unordered);
+            }
+        }
+    }
 }
 
 fn explore(options: &Options, time: Duration, stop: fn() -> bool, observer: Observer<'_>) -> Result<Recorded, Failure> {
@@ -54,7 +82,8 @@ fn explore(options: &Options, time: Duration, stop: fn() -> bool, observer: Obse
     let (all, begin, mut done) = (Vec::from_iter(replayable), Instant::now(), Recorded { has_clients: true, ..Recorded::default() });
     for (number, arguments) in all.iter().enumerate().take_while(|_| !stop()) {
         let whole = Some(time.saturating_sub(begin.elapsed()).div_f64((all.len() - number) as f64));
-        let result = search(options, (number, arguments), Limits { whole, step: STEP_TIMEOUT, stop }, &without_warnings(observer))?;
+        let result =
+            search(options, (number, arguments), Limits { whole, step: STEP_TIMEOUT, stop }, &without_warnings(observer), &mut done)?;
         (done.explored, done.schedules) = (done.explored + usize::from(result.schedules > 0), done.schedules + result.schedules);
         for failure in result.failures {
             let how = format!("{} at {}: {}", failure.kind, failure.location, failure.message);
@@ -72,6 +101,7 @@ fn search(
     (number, arguments): (usize, &[OsString]),
     limits: Limits,
     observer: Observer<'_>,
+    done: &mut Recorded,
 ) -> Result<CheckResult, Failure> {
     let mut runner = Runner::build(Subject::open(&options.program, arguments, observer)?, Build::Original, arguments, limits, observer)?;
     runner.setup.strategy.seed = options.seed.unwrap_or(0);
@@ -79,12 +109,10 @@ fn search(
     surroundings.variables.push((ENV_SAME_ANSWERS.into(), "1".into()));
     let folder = runner.subject.project.subfolder(&format!("tests/server-{}", number + 1))?;
     runner.subject.project.store_surroundings(&folder, &surroundings)?;
-    let concluded = conclusion::conclude_in(
-        &folder,
-        &runner,
-        runner.setup.strategy.name.to_string(),
-        &surroundings.enter(|| runner.run())?,
-        &runner.sources(),
-    );
+    let ([searched, found], sources) = (surroundings.enter(|| races::beside_search(&runner))?, runner.sources());
+    let writes = races::of_writes(&runner, found, &sources)?;
+    done.racing_writes.extend(writes.iter().flatten().filter_map(|&site| sources.position(Effect::Write.of(site))).map(str::to_owned));
+    done.races.extend(writes);
+    let concluded = conclusion::conclude_in(&folder, &runner, runner.setup.strategy.name.to_string(), &searched, &sources);
     concluded.stored.map(|()| concluded.result)
 }

@@ -335,6 +335,9 @@ impl<'a> Trial<'a> {
 
     /// Searches for a goal for so long. Only the length on the machine of [`Goal::Test`] holds for later searches.
     fn explore(&mut self, goal: Goal, setup: Setup, time: Duration) -> Result<Explored, Failure> {
+        if self.case.has_clients() && !self.options.races {
+            return self.search_and_list(setup, time);
+        }
         let mut seen = Observations::new(goal, setup.clone(), self.options.memory_model);
         seen.length = self.length;
         let explored = search::resume(&self.runner(setup, time), &mut seen)?.into_result()?;

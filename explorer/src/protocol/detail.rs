@@ -43,6 +43,11 @@ pub struct Racing<'a> {
     pub site: SiteKey,
 }
 
+impl Racing<'_> {
+    /// The operation of a plain write.
+    pub const WRITES: &'static str = "writes";
+}
+
 impl fmt::Display for Racing<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {} at {}", self.thread, self.operation, self.site)

@@ -3,7 +3,7 @@
 pub(super) mod suppressions;
 
 pub(super) mod inversions;
-pub(super) mod races;
+pub(crate) mod races;
 pub(super) mod sanitized;
 pub(super) mod warnings;
 

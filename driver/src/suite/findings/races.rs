@@ -12,8 +12,10 @@ use explorer::target::page::MOST_RECORDED;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Requested};
 use model::ids::{FunctionId, SiteKey};
+use model::operation::Effect;
 use model::program::Program;
 use model::race_stacks::StackRequest;
+use model::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use super::suppressions::Suppressions;
@@ -72,7 +74,34 @@ pub(crate) fn detecting(search: Setup, executions: u64) -> Setup {
     Setup { races: true, ..sampler.with(Request::StopsAtOnce).with(Request::Warns).with(lists) }
 }
 
-/// The same for the schedule without preemption and those that differ from it last. They may end where no fair one does, as when producers outrun a consumer for ever.
+/// Searches a server, and returns the data races of that search apart from it. They do not end it.
+pub(crate) fn beside_search(runner: &Runner<'_>) -> Result<[Explored; 2], Failure> {
+    let mut searched = runner.search(&Setup { races: true, ..runner.setup().with(Request::ListsRaces) })?;
+    let races = searched.found.failures.extract_if(.., |found| found.kind == FailureKind::DataRace).collect();
+    let mut apart = searched.clone();
+    apart.found.failures = races;
+    Ok([searched, apart])
+}
+
+/// The races of two plain writes, as a profile names them: a write within a library counts for the user's call.
+pub(crate) fn of_writes(runner: &Runner<'_>, mut races: Explored, sources: &Sources<'_>) -> Result<BTreeSet<[SiteKey; 2]>, Failure> {
+    let are_writes = |found: &FoundFailure| parties(found).is_some_and(|both| both.iter().all(|own| own.operation == Racing::WRITES));
+    races.found.failures.retain(are_writes);
+    let is_users = |found: &mut FoundFailure| !sites(found).iter().flatten().any(|&site| sources.is_in_library(site));
+    let mut all = Vec::from_iter(races.found.failures.extract_if(.., is_users));
+    all.extend(with_stacks(runner, &races, &[], sources)?.into_iter().filter(are_writes));
+    let named = |found: &FoundFailure| {
+        let mut stacks = found.details.iter().filter_map(|line| Stack::read(line));
+        let [one, other] = sites(found)?.map(|site| {
+            let Stack(calls) = stacks.next().unwrap_or_default();
+            [site].into_iter().chain(calls).find(|&site| !sources.is_in_library(site)).map(|site| Effect::Write.of(site))
+        });
+        Some([one?.min(other?), one?.max(other?)])
+    };
+    Ok(all.iter().filter_map(named).collect())
+}
+
+/// The same as `detecting` for the schedule without preemption and those that differ from it last. They may end where no fair one does, as when producers outrun a consumer for ever.
 pub(crate) fn detecting_unfairly(search: Setup) -> Setup {
     detecting(search, RACE_RUNS).by(Name::DepthFirst).cut_at(MOST_STEPS).at(Pace::Free).without(Feature::Coarse)
 }

@@ -110,6 +110,13 @@ impl Trial<'_> {
         races::add(&mut self.detection.races, &runner, &mut explored, &self.detection.suppressions, &sources)
     }
 
+    /// The search of a server, whose races show only in the windows that have them.
+    pub(super) fn search_and_list(&mut self, setup: Setup, time: Duration) -> Result<Explored, Failure> {
+        let [searched, mut found] = races::beside_search(&self.runner(setup.clone(), time))?;
+        let (runner, sources) = (self.confirming(setup, time), self.sources());
+        races::add(&mut self.detection.races, &runner, &mut found, &self.detection.suppressions, &sources).map(|()| searched)
+    }
+
     /// Runs a setup for so long, even if an execution takes no step.
     fn run_briefly(&self, setup: &Setup, time: Duration) -> Result<Explored, Failure> {
         self.runner(setup.clone(), time).impatient(time.max(LEAST_RUN)).run()

@@ -114,6 +114,8 @@ impl Engine {
                 && memory.overlaps(range)
                 && (party.rw.writes() || other.rw.writes())
                 && !(party.atomic && other.atomic)
+                // A server's other request runs to its end, and may read what it has written. The write is the worse race.
+                && (party.rw.writes() || !self.serves() || fiber.overtaken_by.get().is_none())
             {
                 fiber.overtaken_by.set(Some(party));
             }
@@ -163,7 +165,8 @@ impl Engine {
     #[inline(never)]
     fn keep_outcome(&self, party: Party, range: Range, mut race: Option<Race>) {
         self.races.sites.borrow_mut().extend(race.iter().flat_map(|race| [race.first.site, race.second.site]));
-        if let Some(race) = race.take_if(|_| self.may_be_ordered_unseen()) {
+        // A server's search holds a thread before each access that may race, so it needs no aim.
+        if let Some(race) = race.take_if(|_| self.may_be_ordered_unseen()).filter(|_| !self.serves()) {
             self.races.unconfirmed.add(&race, range);
         }
         if !self.keep_race(party, range, race) {

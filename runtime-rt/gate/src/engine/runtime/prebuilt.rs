@@ -56,8 +56,11 @@ impl Engine {
     }
 
     /// Whether prebuilt code may have ordered any threads, which takes two that have run it. Older schedules keep their races.
+    /// A server's clients order its threads too.
     pub(crate) fn may_be_ordered_unseen(&self) -> bool {
-        self.points.habits.is_current() && self.execution.fibers.borrow().iter().filter(|fiber| fiber.has_run_prebuilt.get()).count() > 1
+        self.serves()
+            || (self.points.habits.is_current()
+                && self.execution.fibers.borrow().iter().filter(|fiber| fiber.has_run_prebuilt.get()).count() > 1)
     }
 
     /// When nobody is enabled: lets spinning threads look once more, if prebuilt code may have written what they wait for.

@@ -62,7 +62,7 @@ fn subject(engine: &Engine, race: &Race) -> Vec<String> {
     let access = |party: &Party| {
         let operation = match (party.atomic, party.rw) {
             (false, Rw::Read) => "reads",
-            (false, _) => "writes",
+            (false, _) => Racing::WRITES,
             (true, Rw::Read) => "atomically reads",
             (true, _) => "atomically writes",
         };

@@ -46,6 +46,7 @@ pub(crate) fn allowed(engine: &Engine, recording: &'static Recording, current: O
         // The steps of a run without a window tell its requests apart.
         let is_outside = engine.served.plan.get().window.partner != Partner::None && engine.served.player.borrow().opened.is_none();
         engine.served.is_serial.set(is_outside || engine.prebuilt.is_starting.get());
+        engine.races.is_on.set(!engine.served.is_serial.get() && engine.races.clocks.borrow().is_some());
         match progress {
             Progress::Waits if is_overlapped(engine) => return Ok(ready),
             Progress::Waits => return Ok(in_turn(&engine.model.borrow(), ready, current)),

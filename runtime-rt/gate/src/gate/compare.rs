@@ -1,4 +1,4 @@
-//! What is in memory that is about to be compared or overwritten.
+//! Reads the current value of memory that is about to be compared or overwritten, without faulting.
 //!
 //! The outcome of a pending compare-and-swap is looked up anew at every scheduling point, so that strategies know which of them would only
 //! read. Memory that another thread has unmapped in the meantime counts as different from everything: the instruction itself fails then.

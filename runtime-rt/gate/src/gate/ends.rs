@@ -1,10 +1,10 @@
-//! Waits that end by themselves: how often, so that loops of them come to an end.
+//! Bounds timeouts and spurious wake-ups, so that loops around a wait terminate.
 //!
-//! A time-out, or a wake-up without a cause, may come again in one place though nothing has changed, for ever. Where a thread is in the same state
-//! then, nothing is lost by keeping it waiting until others change something; where it is not, as who counts its tries, something may be, and
-//! results say so. So a few are free.
+//! Either could recur forever at one place while nothing changes. If the thread's state repeats too, keeping it blocked until another
+//! thread changes something loses no behavior. If it differs, as with a retry counter, behavior may be lost, and the result says so. Such a
+//! thread is therefore allowed a few repetitions first.
 //!
-//! Places are hashes of where a thread stands, callers included.
+//! A place is a hash of the thread's call stack.
 
 use alloc::vec::Vec;
 

@@ -1,4 +1,5 @@
-//! Whose the bytes of a block of the shadow are, while another thread has its turn there.
+//! The owning thread of each shadow byte. A shadow block's masks describe only its latest thread, so the bytes that each other thread alone
+//! has touched are listed here.
 
 use alloc::vec::Vec;
 

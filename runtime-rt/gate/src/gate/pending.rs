@@ -1,4 +1,4 @@
-//! What requests are as events, as things are now, and which of them are enabled.
+//! Turns each thread's request into its pending event in the current state, and computes which threads are enabled.
 //!
 //! Not here: what happens when one is performed (`perform`).
 

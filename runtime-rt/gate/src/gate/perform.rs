@@ -1,4 +1,4 @@
-//! What happens in the model when an enabled thread does what it is about to do.
+//! Applies an enabled thread's pending event to the model.
 
 use explorer::memory::Link;
 use explorer::strategy::Pick;

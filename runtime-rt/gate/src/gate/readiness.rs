@@ -1,7 +1,7 @@
-//! When a system call need not wait. The kernel keeps the state of pipes, sockets and the like: it is asked, not modelled.
+//! Whether a system call would block. The state of pipes, sockets and the like is polled from the kernel, not modeled.
 //!
-//! What other threads of the program feed is ready by their doing, so it depends on the schedule alone. What comes from
-//! outside comes at any time: it counts only when no thread of the program can go on, so that executions repeat themselves.
+//! Readiness that the program's own threads cause depends only on the schedule. External input can arrive at any time, so it counts only
+//! when no thread is enabled. That keeps executions reproducible.
 
 use alloc::vec::Vec;
 use core::cell::RefCell;

@@ -1,4 +1,4 @@
-//! What threads wait for without an object of the program's: futex words, and signals.
+//! The model of futex waits and pending signals.
 //!
 //! Not here: the steps themselves (`perform`), and what a signal does (`engine::points::interrupts`).
 

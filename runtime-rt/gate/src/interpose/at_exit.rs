@@ -1,7 +1,6 @@
 //! Registers what `exit` would run.
 //!
-//! Handlers of `on_exit`, which want to know the status, are registered as ones of `atexit` that do: so the C library keeps the order of
-//! both.
+//! An `on_exit` handler is wrapped in an `atexit` handler that passes it the exit status, so the C library keeps both kinds in one order.
 
 use core::ffi::{c_int, c_void};
 use core::sync::atomic::Ordering::Relaxed;

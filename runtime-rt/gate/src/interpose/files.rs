@@ -1,6 +1,7 @@
-//! `fstat` and `fstatat`, told from the same system calls that streams make for the size of their buffers; and `fflush` of all streams.
+//! Interposes `fstat` and `fstatat`, to tell the program's calls from those that stdio makes to size its buffers. Notes `fflush(NULL)`.
 //!
-//! Programs ask for what other threads change; streams would only add points. What asks by an instruction of its own is not told from a stream.
+//! The program's calls may observe other threads, so they are steps; those of stdio would only add scheduling points. A raw `syscall`
+//! instruction is treated like a call by stdio.
 
 use core::ffi::{c_char, c_int, c_void};
 

@@ -1,8 +1,8 @@
-//! Futexes, as C++20's `wait`, `latch`, `barrier` and semaphores use them, by way of `syscall`, or by instructions of their own
-//! (`engine::syscalls::calls`).
+//! Interposes `syscall` for futexes, as used by C++20's `wait`, `latch`, `barrier` and semaphores. Raw `syscall` instructions are handled
+//! in `engine::syscalls::calls`.
 //!
-//! Other system calls made this way pass through, but those that streams make too (`files`). Not handled: operations on futexes other than waiting and waking, and the
-//! atomic accesses of libraries without hooks, which are noted.
+//! Other system calls pass through, except `fstat` and `fstatat` (`files`). Not handled, but noted in the result: futex operations other
+//! than wait and wake, and the atomic accesses of uninstrumented libraries.
 
 use core::ffi::c_long;
 

@@ -1,7 +1,7 @@
 //! `pthread_once`, which `std::call_once` uses too.
 //!
-//! A routine that throws leaves the frames here behind: this is noticed at the thread's next scheduling point at which other frames are
-//! in their place, and another thread may run the routine then.
+//! If the routine throws, it unwinds past this code unnoticed. That is detected at the thread's first scheduling point after these frames
+//! were overwritten, and another thread may then run the routine.
 
 use core::cell::Cell;
 use core::ffi::c_int;

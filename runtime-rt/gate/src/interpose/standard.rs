@@ -1,4 +1,4 @@
-//! C11 threads: the C library calls its own pthread functions for these past any symbol, so each has a door here.
+//! C11 threads. The C library calls its pthread functions directly for these, bypassing interposition, so each needs its own wrapper.
 //!
 //! Their objects are laid out as those of pthreads are.
 

@@ -1,4 +1,5 @@
-//! `epoll_wait` and `poll`, which event loops call at each turn. They go straight to where their system calls would land, and save the signal.
+//! `epoll_wait` and `poll`, which event loops call constantly. They enter the engine directly, to avoid the cost of trapping the system
+//! call.
 
 use core::ffi::c_int;
 

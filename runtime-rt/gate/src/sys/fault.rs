@@ -1,6 +1,6 @@
-//! From a fault back to the fiber that it came from: there, and not in a signal handler, its end can be a step.
+//! Resumes a faulting fiber outside the signal handler, so that its crash can be a step.
 //!
-//! On the fiber's own stack; where that has no room left, on another one.
+//! It continues on its own stack, or on a spare one after a stack overflow.
 
 use core::ffi::c_void;
 

@@ -1,6 +1,6 @@
-//! What the program passes by address, to a function or a system call.
+//! Reads and writes through pointers that the program passes to a function or a system call.
 //!
-//! The address is the program's to vouch for, as it would be to the C library: a wrong one faults. Where that must not happen, see `guarded`.
+//! As in the C library, the pointers are trusted, and a bad one faults. Where that must not happen, see `guarded`.
 
 use core::ffi::{CStr, c_char};
 

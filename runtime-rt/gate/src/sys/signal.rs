@@ -1,5 +1,5 @@
-//! Signal handlers of the engine's own, installed past the C library so that their way back is ours as well; and the few
-//! instructions from which system calls are never dispatched to us.
+//! Installs the engine's signal handlers by raw system calls, so that they return through our own `sigreturn` trampoline. Also has the
+//! short range of code that is exempt from Syscall User Dispatch.
 
 use core::arch::naked_asm;
 use core::ffi::c_void;

@@ -1,9 +1,8 @@
 //! Running a thread's routine so that it may end by unwinding: `pthread_exit` and cancellation, as the C library does them.
 //!
-//! The C library unwinds a thread's stack, running cleanup handlers and destructors of automatic objects, up to the innermost place
-//! that was registered with it, and jumps there. The outermost one is that of the real thread, which only lends its stack. So each such thread
-//! registers one of ours, once and for all, before it lends: the fibers on its stack, one an execution, need not, and write to no page
-//! of its own for that.
+//! The C library unwinds a thread's stack, running cleanup handlers and destructors, up to the innermost registered jump buffer, and jumps
+//! there. The outermost buffer would end the backing thread, which only supplies the fiber's stack. So each backing thread registers one of
+//! ours before it parks. Its fibers then need none of their own, which would dirty a page in every execution.
 
 use core::arch::naked_asm;
 use core::ffi::{c_int, c_void};

@@ -1,10 +1,10 @@
 //! The restore driver: one process runs all executions; before each, the memory that the last ones wrote to is put back.
 //!
-//! Every private writable mapping is write-protected once. The first write to a page faults: its content is kept, and it
-//! stays writable from then on, to be copied back before every further execution. Every so often those are protected again that the last
-//! execution left as they were: what hardly any writes to is not worth copying each time. What the kernel keeps is not put back,
-//! so system calls are looked at (`dispatch`). Descriptors that an execution has made are closed (`leftovers`); one that leaves other traces ends, and the exploration
-//! begins anew with the fork driver.
+//! Every private writable mapping is write-protected once. The first write to a page faults: its content is saved, and it stays writable,
+//! to be copied back before every further execution. Pages that the last execution left unchanged are periodically protected again, since
+//! rarely written ones are not worth copying each time. Kernel state is not restored, so system calls are intercepted (`dispatch`).
+//! Descriptors that an execution has opened are closed (`leftovers`). Any other change to kernel state ends the execution, and the
+//! exploration restarts with the fork driver.
 //!
 //! Not restored: the engine's own stack and its shared mappings.
 

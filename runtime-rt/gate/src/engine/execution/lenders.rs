@@ -1,7 +1,7 @@
-//! Parked threads: real ones, created once and asleep for ever, which lend fibers their TLS blocks and stacks.
+//! Parked backing threads: OS threads that sleep forever, and only supply fibers with TLS blocks and stacks.
 //!
-//! A fiber then *is* that thread as far as the C library knows: `errno`, `__thread`, exceptions, `pthread_self` and the
-//! bounds of the stack are right. A TLS block is lent once an execution, so that a thread never finds another's leavings.
+//! To the C library a fiber then *is* that thread: `errno`, `__thread`, exceptions, `pthread_self` and the stack bounds are right. So that
+//! no thread finds another's stale values, a TLS block is used once per execution, or reset first (`reuse`).
 
 use alloc::vec::Vec;
 use core::ffi::c_void;

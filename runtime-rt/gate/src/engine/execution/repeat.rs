@@ -1,11 +1,11 @@
-//! The beginning of an execution that is that of the one before: taken again step by step, as fast as can be.
+//! Fast replay of the schedule prefix that an execution shares with the previous one.
 //!
-//! A search goes back to some point of the execution before, mostly far from the start. What was chosen up to there is known, who else
-//! could have gone on is of no interest, and what there was to keep of these steps is kept. So nobody is asked and nothing is told
-//! or written down: each thread is looked at alone, whether it can go on and is about to do what it did.
+//! A search usually backtracks to a point far from the start, and the steps up to there are already chosen and recorded. So this skips the
+//! strategy's choice, the enabled set and the recording. It only checks that each step's thread is enabled and has the same pending event
+//! as before.
 //!
-//! Where it is not, or where more is to be found out (threads that go round, locks that were lost, choices within steps, timers), the execution goes
-//! on as others do, and the strategy sees what is different. Only with memory put back (`restore`): another process may die on the way.
+//! If that check fails, or a step needs more (livelock detection, revoked locks, choices within steps, timers), the normal loop takes over
+//! and the strategy sees any divergence. Only the restore driver uses this, since a separate process may die midway.
 
 use alloc::boxed::Box;
 

@@ -1,4 +1,4 @@
-//! The rare moments between two steps at which an execution is looked at, and may be ended.
+//! Checks that may end an execution between two steps. They run periodically, at the step limit, and when a timer expires.
 
 use alloc::boxed::Box;
 

@@ -1,4 +1,4 @@
-//! Counts holds of injected locks that ended before their regions, where the `atomfix` process finds them.
+//! Counts injected locks that were released before the end of their regions. The counts go to the control page, for `atomfix` to read.
 
 use alloc::vec::Vec;
 

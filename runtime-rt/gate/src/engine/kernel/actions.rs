@@ -1,7 +1,7 @@
-//! What the program does about signals that its threads send each other.
+//! The program's signal actions (`sigaction`), for the signals that its threads send each other.
 //!
-//! Kept here and not by the kernel, as signals are delivered by the engine. Private memory: an execution's own. Signals that mean an
-//! error of the program, those that the kernel sends, and those that the engine needs stay the kernel's.
+//! The engine delivers those itself, so it keeps the actions in place of the kernel, in memory that is reset with each execution. Fault
+//! signals, those that the kernel sends, and those that the engine needs are left to the kernel.
 
 use core::ffi::c_int;
 use core::sync::atomic::AtomicUsize;

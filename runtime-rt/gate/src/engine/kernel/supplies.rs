@@ -1,11 +1,11 @@
-//! Which descriptors system calls leave not ready that were, and who has to wait for these: a call that waits may have come too late.
+//! Tracks which call filled or drained a descriptor, and which threads then block on it.
 //!
-//! A queue that is full, or empty, has threads wait one after the other; that the second could have come before the first shows in no order
-//! of steps once somebody has let it go on. So strategies are told. What a call has taken is not guessed from what it is: the kernel is asked
-//! of all descriptors before and after it. One that is not open counts as ready, since calls on it fail at once.
+//! A call that blocks on a full or empty pipe races with the call that filled or drained it. Once a third call unblocks it, the order of
+//! steps no longer shows that race, so strategies are told of it. A call's effect is found by polling all descriptors before and after it.
+//! A closed descriptor counts as ready, since calls on it fail at once.
 //!
-//! Not needed: for what the kernel cannot be asked (`Readiness::Calls`, `Readiness::Queue`), as such calls are tried first, which is a step of its own.
-//! Not handled: descriptors that the program did not open and that lie above the others.
+//! Not needed for waits that cannot be polled (`Readiness::Calls`, `Readiness::Queue`): those calls are first tried in a step of their own.
+//! Not handled: descriptors that the program did not open and whose numbers are above all others.
 
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};

@@ -1,10 +1,11 @@
 //! The timers of an execution, in virtual time: the alarm (`alarm`) and descriptors (`timerfd`). A call that waits for one of those gets
 //! its time as a limit, so the model ends all waits alike (`Model::due`).
 //!
-//! To the kernel each descriptor is an event counter, to which the engine adds when its time has come. So reading and polling are as with
-//! any descriptor. A thread that waits for one may be let on at any moment, as one that sleeps: its time has passed then.
+//! Each timer descriptor is really an `eventfd` that the engine increments on expiry, so reading and polling need no special case. A thread
+//! that waits for one can be scheduled at any step, like a sleeping thread; virtual time then advances to the expiry.
 //!
-//! Not handled: POSIX timers, which never go off (noted), copies of such descriptors, which do not know of the timer; `TFD_TIMER_CANCEL_ON_SET`.
+//! Not handled: POSIX timers, which never fire (the result notes them); duplicates of a timer descriptor, which are not tied to the timer;
+//! `TFD_TIMER_CANCEL_ON_SET`.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

@@ -1,6 +1,6 @@
-//! Memory of the program's that a stream of C was given.
+//! Finds the program's memory that a `FILE` uses: a buffer that it was given, or the variable in which it publishes its text's address.
 //!
-//! Such memory, a buffer or where a stream says where its text is, is found again by its address: the stream has it, or what the stream has the address of.
+//! Such memory belongs to a stream if its address is stored in the `FILE`, or in a heap object that the `FILE` points to.
 
 use alloc::vec::Vec;
 

@@ -1,6 +1,6 @@
-//! What a call reads or writes by a format that is known only when the call is made, or by a `va_list`.
+//! The memory that a `printf`- or `scanf`-style call accesses, if its format is known only at run time or its arguments are a `va_list`.
 //!
-//! A text that is scanned counts as all that there is room for, or as long as the whole text is from which it comes.
+//! A scanned string is assumed to fill its whole destination, limited by the length of the input string where there is one.
 
 use alloc::vec::Vec;
 

@@ -1,10 +1,10 @@
-//! What functions outside the program are handed: which memory a call stands for an access to.
+//! Models a call of an uninstrumented function as one access to the object behind each pointer argument.
 //!
-//! Such a call is one access to the object behind each pointer that it is handed; where nothing is known of the function and threads share that
-//! object, it is named, since what it reaches from there is not seen. Who is called is in `outsiders`, what formats tell of in `formats`,
-//! and streams are in `streams`: they count as their state.
-//! Not handled: iterators and other objects that only hold the address of what is worked on, and objects of unknown size that are neither blocks of
-//! the heap nor variables of the program, of which a few words count.
+//! If the function is unknown and the object is shared, the result names the function, since accesses through nested pointers are not
+//! tracked. `outsiders` identifies the callee, and `formats` interprets format strings. Using a stream accesses its state (`streams`).
+//!
+//! Not handled: iterators and other objects that only point to the data. Of an object of unknown size that is neither a heap block nor a
+//! variable of the program, only the first few words count.
 
 use alloc::format;
 use alloc::vec::Vec;

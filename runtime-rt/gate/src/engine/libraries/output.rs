@@ -1,7 +1,7 @@
-//! What the program prints: kept for the execution that printed it, in a file that every execution begins empty.
+//! Captures the program's output in a file that is emptied for each execution.
 //!
-//! Under the restore driver, where nobody else writes to the file and descriptors stay as they are, small writes are kept in the engine's
-//! memory instead (`take`), which costs no system call; the file gets them when somebody asks about the file (`spill`).
+//! Under the restore driver the file has no other writer and descriptors do not change, so small writes are buffered in the engine's memory
+//! (`take`), which saves a system call. They are flushed when the file is examined (`spill`).
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;

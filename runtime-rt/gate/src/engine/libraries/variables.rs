@@ -1,6 +1,6 @@
-//! Variables of the C library that show what its functions keep (`environ`, `optind`, `timezone`): such functions access them too.
+//! Globals that expose libc's static state (`environ`, `optind`, `timezone`). A call that uses that state counts as accessing them too.
 //!
-//! Not told: what they point to.
+//! Not tracked: the memory that they point to.
 
 use core::sync::atomic::AtomicU64;
 use core::sync::atomic::Ordering::Relaxed;

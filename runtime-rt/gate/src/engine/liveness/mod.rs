@@ -1,7 +1,7 @@
-//! The progress monitor: whether an execution gets on, and what the failure is if it does not. Nothing here knows `Engine`.
+//! The progress monitor: detects and classifies executions that make no progress. Nothing here knows `Engine`.
 //!
-//! `monitor` has its state, and is what the loop of an execution asks. It finds one thread that spins (`spinning`), several that go round
-//! together (`rounds`, `several`), threads and tasks that wait forever (`deadlock`, `stuck_tasks`), and lost wake-ups (`wake_ups`).
+//! `monitor` holds its state, and is the interface for the execution loop. It finds spin loops of one thread (`spinning`), livelocks of
+//! several (`rounds`, `several`), threads and tasks that wait forever (`deadlock`, `stuck_tasks`), and lost wake-ups (`wake_ups`).
 
 pub(crate) mod deadlock;
 pub(crate) mod lap;

@@ -1,18 +1,18 @@
-//! Livelocks of several threads: an execution that comes back to a state has gone round, and may do so for ever.
+//! Detects livelocks of several threads: an execution that returns to an earlier state can repeat that cycle (a *round*) forever.
 //!
-//! The state is that of the model (locks, conditions, semaphores, who is about to do what), the threads' own (stack and the registers
-//! that calls preserve, at the last scheduling point or call that each came to) and that of memory, as far as hooks see it written: of writes that are
-//! scheduling points what they change is kept, any other one makes all earlier states count as different. So does a look at the
-//! clock, a random number, a system call that others may see, and a call of a function that keeps state where no hook sees it.
+//! The state consists of the model (locks, conditions, semaphores, pending events), each thread's stack and callee-saved registers at its
+//! last scheduling point or call, and a hash of the changes to memory that are tracked, such as writes at scheduling points. After an
+//! untracked write, all earlier states count as different. The same holds after a clock read, a random number, a system call that other
+//! threads can observe, and a call of a function with hidden state.
 //!
-//! Going round is a failure when it is *fair*: every thread that could go on at some point of the round did go on in it. Otherwise it is the
-//! schedule that keeps threads from going on, and no fault of theirs.
+//! A cycle is a failure only if it is *fair*: every thread that was enabled during it also ran in it. Otherwise the schedule is starving a
+//! thread, which is no bug of the program.
 //!
-//! To keep executions fast that do not go round, states are looked at only after some signs of it: steps in which a thread tried in vain or
-//! gave way. After many steps without such signs, and in any long execution, it is noted which thread did what with memory as it was, and states are looked at when some
-//! of that comes again, until memory changes in a way that is not followed. Such a round is seen in its third turn at the latest, others in their second.
+//! For speed, states are compared only after signs of a livelock: failed attempts and yields. After many steps without signs, and in any
+//! long execution, steps are hashed along with the state of memory. States are then compared once such hashes recur, until the next
+//! untracked change. That finds a cycle by its third iteration; with signs, it is found in its second.
 //!
-//! Not handled: rounds in which memory is written to that only one thread uses, such as a count of tries (they end at the step limit).
+//! Not handled: cycles that write thread-private memory, such as a retry counter. They end at the step limit.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

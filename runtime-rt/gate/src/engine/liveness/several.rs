@@ -1,11 +1,11 @@
-//! Threads that take several locks at once by a function of the library, which tries and backs off (`std::lock`): since when each does.
+//! Recognizes livelocks within the try-and-back-off loop of `std::lock`, by tracking the step at which each thread entered the call.
 //!
-//! Two of them may make each other back off for ever. The standard promises of such functions that they do not deadlock, so whoever calls them is
-//! not to blame. Rounds (`rounds`) that lie within them are therefore no failures: what threads may do after a round, they may do before it, so the execution ends
-//! there and is left out. A round is within them when each thread that changes something on the way round has been in one and the same call all
-//! the time. Others may look on, as who waits for those threads does: they would see what they wait for if the round were left.
+//! Two callers can make each other back off forever. The standard promises that the function does not deadlock, so such a cycle (`rounds`)
+//! is no bug of the program. The execution is abandoned, which loses nothing: whatever can follow the cycle can also happen before it. A
+//! cycle qualifies if every thread that changes state in it stays within one such call throughout. Other threads may poll meanwhile, since
+//! their waits would end if the cycle did.
 //!
-//! Not handled: locks of the program's own that go round in themselves, within such a call, are taken for a part of it.
+//! Not handled: a livelock inside the program's own lock type, during such a call, is attributed to the library.
 
 use core::cell::Cell;
 

@@ -1,15 +1,16 @@
-//! Spin loops: a thread that comes back to a place with nothing changed goes round in a circle.
+//! Detects spin loops (*circles*): a thread returns to a site with nothing changed.
 //!
-//! *Nothing changed* is meant exactly: no other thread has changed anything, the thread itself has written nothing off its stack that a
-//! hook sees (to memory that others see, nothing else than what was there, as who tries to set a flag that is set), and its stack and the registers that calls preserve are the same, byte for byte. Then its future is the same
-//! too, until another thread changes something; so until then it is not enabled, and no schedule is lost. A loop that
-//! counts its turns is no circle.
+//! The test is exact. No other thread has changed anything; hooks have seen no write by this thread outside its stack, except stores to
+//! shared memory of the value already there; and its stack and callee-saved registers are the same, byte for byte. It would then repeat
+//! itself until another thread changes something, so disabling it until then loses no schedule. A loop that counts its iterations does not
+//! qualify.
 //!
-//! To keep straight code fast, a place is only counted at the first pass; the state is taken at the second and compared
-//! from the third on, the newest frame first; of many passes only some are looked at. A thread that is alone is not looked
-//! at until it has gone on for long, or for a while where each of its steps counts, as others have ended and were not joined. Who
-//! changed nothing at all on the way round holds the locks that it holds all the time; others are let go on to where they hold none. Not
-//! handled here: threads that go round together (`rounds`), and circles on stacks that the program made (`makecontext`).
+//! To keep straight-line code fast, the first pass of a site is only counted. The state is captured at the second and compared from the
+//! third on, innermost frame first; later passes are sampled. A thread that runs alone is checked only after a long time, or sooner if its
+//! steps still count because ended threads are unjoined. A loop that changes nothing at all holds the same locks throughout; any other runs
+//! on to a point where it holds none.
+//!
+//! Not handled here: livelocks of several threads (`rounds`), and loops on stacks that the program made (`makecontext`).
 
 use alloc::vec::Vec;
 

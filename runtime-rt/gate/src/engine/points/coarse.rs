@@ -1,8 +1,8 @@
 //! Coarse schedules, which switch threads only at synchronization and at the sites that have raced.
 //!
-//! No other thread can observe when an access happens that races with none, so it needs no step. The race detector is asked before the
-//! access, and so the second access of a race is always a step. A thread's later spells have all their steps, so that a loop which waits
-//! for a plain variable lets its writer run.
+//! No other thread can observe when a race-free access happens, so it needs no step. The race detector is asked before the access, so the
+//! second access of a race is always a step. In periodic windows (the spells of `quick`, except the first) every shared access is a step,
+//! so that a loop which waits for a plain variable lets its writer run.
 
 use explorer::races::Party;
 use explorer::target::page::Word;

@@ -1,15 +1,14 @@
-//! How long locks, conditions, semaphores and barriers live: using one that was destroyed is a failure, and so is destroying one that was
-//! destroyed already, or that threads have or wait for. POSIX leaves all of this undefined; the C library mostly goes on.
+//! Detects misuse around the destruction of locks, conditions, semaphores and barriers: use after destruction, double destruction, and
+//! destruction while held or awaited. POSIX leaves these undefined, and the C library mostly lets them pass.
 //!
-//! Which addresses were destroyed is kept here, and their storage is filled with a mark. An object lives again when it is initialized by a call, or
-//! when its storage is like that of one to which an initializer was assigned: nothing but zeros and small numbers. Code without hooks may do
-//! that, such as the constructors of the C++ library. What else comes to stand there brings nothing back to life: often the object was
-//! on a stack whose frame is gone, and any code may run over it.
+//! A destroyed object's address is recorded and its storage is poisoned. It becomes valid again through an initializing call, or when its
+//! storage looks like a static initializer: only zeros and small numbers. Uninstrumented code may write those, as the C++ library's
+//! constructors do. Other contents do not revive it, since it often lay in a dead stack frame that any code may overwrite.
 //!
-//! invariant: while an execution is explored nobody locks or waits in earnest, so the storage of an object that lives stays as it was initialized,
-//! but for its stamp.
-//! Not handled: objects that were destroyed before `main`, and those of a dead frame over which just zeros and small numbers were written. A mutex
-//! that somebody holds is not destroyed, and the caller is told so.
+//! invariant: the real lock and wait functions never run during exploration, so a live object's storage stays as initialized, except for
+//! its stamp (`gate::stamp`).
+//! Not handled: objects destroyed before `main`, and those in a dead frame that is overwritten with only zeros and small numbers.
+//! Destroying a held mutex leaves it intact and returns an error.
 
 use explorer::target::detail::Disposal;
 use explorer::target::message::Message;

@@ -1,8 +1,7 @@
 //! Runs what `exit` would run, if any of it is the program's own.
 //!
-//! The C library and those that come with the compiler have handlers and destructors in every process. They give back memory that no
-//! execution looks at again, and write to nearly as many pages as a small program does itself; they are left out where there are no
-//! others, and no library was loaded while the program ran.
+//! libc and the compiler's libraries register handlers and destructors in every process. These only free memory that is never used again,
+//! yet dirty nearly as many pages as a small program. So they are skipped if there are no others and no library was loaded at run time.
 
 use core::ffi::{c_int, c_void};
 use core::sync::atomic::Ordering::Relaxed;

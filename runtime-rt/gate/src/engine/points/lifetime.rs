@@ -1,9 +1,9 @@
-//! How long the program's blocks live: giving one back is a write to all of it, and a scheduling point where others may see that; using it
-//! afterwards, giving it back twice, and giving back what is no block are failures, even if nothing else comes of them.
+//! Detects use after free, double free and invalid free, which are failures even if nothing else goes wrong. Freeing a heap block counts as
+//! a write to all of it, and is a scheduling point if the block is shared.
 //!
-//! An access counts by its first byte. Once a block was handed out again, who still uses it by its old name is not told from its new
-//! owner: a schedule in which that comes before shows it. Allocating is no step, so a block that another thread is about to use is not reused.
-//! Not handled: memory that was mapped, stacks of threads that have ended, and use by code without hooks.
+//! Only the first byte of an access is checked. Once a block is reallocated, a dangling access looks valid; a schedule in which it precedes
+//! the reallocation exposes it. Allocating is no step, so a block that another thread is about to use is not reused.
+//! Not handled: mapped memory, stacks of threads that have ended, and accesses by uninstrumented code.
 
 use alloc::format;
 

@@ -1,10 +1,10 @@
-//! The quick way through a hook, for an access that is no step and shows nothing new.
+//! The fast path of the access hooks, for an access that is no step and reveals no new sharing.
 //!
-//! Spin loops are looked for at all steps and calls, but at other accesses only in *spells*: a thread's first accesses, and as many again
-//! now and then. Outside a spell such an access is only counted and noted in the shadow. Spells follow from the thread's count of accesses
-//! alone, so a replay, which never takes the quick way, finds the same loops.
+//! Spin detection runs at all steps and calls, but at other accesses only in periodic windows called *spells*, the first at the thread's
+//! start. Outside a spell such an access is only counted and noted in shadow memory. Spells depend only on the thread's access count, so a
+//! replay, which never takes the fast path, finds the same loops.
 //!
-//! The same look at the shadow says whether the race detector needs the access (`Engine::note_quick`).
+//! The same shadow lookup says whether the race detector needs the access (`Engine::note_quick`).
 
 use explorer::races::Party;
 use model::event::Range;

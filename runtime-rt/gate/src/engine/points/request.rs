@@ -1,6 +1,6 @@
-//! What a fiber does at a scheduling point: it says what it wants, leaves, and comes back when that was granted.
+//! A fiber's side of a scheduling point: it posts a request, switches to the scheduler, and resumes once the request is granted.
 //!
-//! The parts of this are inlined where requests are made, all but the last: a request is written once, in the model, where it is read.
+//! All but the last stage is inlined into callers, so that a request is written directly into the model and never copied.
 
 use explorer::races::Party;
 use explorer::target::page::{Note, TIMEOUT_BESIDE_CHILD};

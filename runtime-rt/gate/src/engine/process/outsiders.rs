@@ -1,6 +1,6 @@
-//! Functions outside the program: who is called, by name or through a pointer, and what such a function may do with what it is handed.
+//! Identifies an external function by name or address, and caches what it may do with its pointer arguments.
 //!
-//! Not known: which of the functions of one library call which, so each is taken for itself.
+//! Calls between the functions of a library are unknown, so each function is judged in isolation.
 
 use alloc::collections::BTreeMap;
 use alloc::ffi::CString;

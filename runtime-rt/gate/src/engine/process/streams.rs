@@ -1,8 +1,8 @@
-//! Streams of C and C++: which of them all threads may use at the same time, and where their state is.
+//! Locates the state of C and C++ streams, and recognizes the standard streams, which threads may use concurrently.
 //!
-//! What goes to standard output is read by no thread, so of its streams only how they are formatted counts, unless the program has them
-//! lead elsewhere: a descriptor of its own, or another buffer.
-//! Not handled: a program that gives a stream of C++ another buffer before `main`, and takes the library's later.
+//! No thread reads standard output, so only the formatting state of its streams can conflict, unless the program redirects them to another
+//! descriptor or buffer.
+//! Not handled: a program that replaces a C++ stream's buffer before `main`, and later restores the library's.
 
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};

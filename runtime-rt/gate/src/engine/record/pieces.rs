@@ -1,10 +1,11 @@
-//! Accesses that a program makes in pieces, and that are one step here: what a call copies, compares or prints, a structure that is assigned.
+//! Non-atomic bulk accesses that the gate treats as one step: a call that copies, compares or prints memory, or a struct assignment.
 //!
-//! Where another thread is about to access such memory as well, and one of both writes, it could come between two pieces. That is not explored, so
-//! the result says so. Who has a lock meanwhile, or comes back to it later, is never about to: nothing is said then.
-//! Not handled: pieces of eight bytes or less, such as short strings that are copied byte by byte, count as one access, and so do sixteen that a library is
-//! handed in ways of which not all is known. And it is said of a single
-//! write to one piece too, which can change nothing but what that piece holds.
+//! If another thread has a conflicting access pending, it could really run in the middle of the bulk access. That is not explored, so the
+//! result gets a note. Accesses that a lock or other synchronization orders are never pending together, and cause no note.
+//!
+//! Not handled: up to eight bytes count as indivisible, even a short string that is copied byte by byte. So do up to sixteen that are
+//! passed to a library function with partly unknown effects. The note also appears for a single write to one element, which can affect only
+//! that element.
 
 use core::cell::Cell;
 

@@ -1,4 +1,5 @@
-//! Data races that prebuilt code may order. One counts once both accesses are pending at the same time, and samples are aimed at that.
+//! Unconfirmed data races: an uninstrumented library may synchronize them. A race is confirmed once both of its accesses are pending at the
+//! same time, and random executions are steered toward that.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::rc::Rc;

@@ -1,4 +1,4 @@
-//! Where a debugger stops: a function of ours that is called on the stack of the thread that has just been let on.
+//! The function that a debugger sets its breakpoint on. It is called at the requested step, on the stack of the thread that takes it.
 
 use model::ids::ThreadId;
 

@@ -1,7 +1,7 @@
-//! What the program has been seen to do that needs scheduling points which other programs do without.
+//! On-demand scheduling points (*habits*), enabled when a program first uses a feature that needs them, such as cancellation.
 //!
-//! A habit is learnt once and stays. The execution in which it is learnt lacks points that it should have had, so it ends there, and
-//! the exploration (or replay) begins anew with them.
+//! A habit stays on once it is learned. The execution that reveals it lacks the earlier points, so it ends there, and the exploration (or
+//! replay) restarts with them.
 
 use core::cell::Cell;
 

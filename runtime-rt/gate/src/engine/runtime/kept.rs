@@ -1,10 +1,10 @@
-//! What calls read before they touch something else: `memcpy` its source, `printf` its strings.
+//! Snapshots of the memory that a library call reads before its other accesses: the source of `memcpy`, the strings of `printf`.
 //!
-//! Such a call has a point for each range of memory, and others may go on between two of them. What was read at the first one is kept, and the
-//! call is given that instead: it does all its work behind the last point, and would see what others have written since.
+//! Such a call has a scheduling point for each range of memory, but really runs after the last one, when other threads may have overwritten
+//! its input. So the input is copied at its own point, and the call gets the copy.
 //!
-//! Each call of a thread has places of its own, told apart by their numbers and by how many handlers of signals are under way, as those may come
-//! between two points. They stay where they are: an address that changed would hide that a thread goes round in a circle.
+//! Each thread's buffers are keyed by a number and by the nesting depth of signal handlers, since a handler may run between two points.
+//! Buffers are reused in place, because a changing address would defeat spin detection.
 
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};

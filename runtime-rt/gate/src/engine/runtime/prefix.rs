@@ -5,7 +5,8 @@
 //!
 //! That of a prebuilt host is kept for good, and forked (`drivers::host`).
 //!
-//! Not kept: a short prefix, one with a step in it (a sleep), a descriptor or a random number, and one of which each access is wanted.
+//! Not kept: a prefix that is short, has a step (a sleep), or uses a descriptor or a random number; nor any prefix while a tool such as the
+//! race detector must see every access.
 
 use alloc::vec::Vec;
 

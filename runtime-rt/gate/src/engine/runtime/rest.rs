@@ -1,4 +1,4 @@
-//! Whether the engine is in the middle of something, as its tables tell: a fiber may be left for good where it is not.
+//! Tests that none of the engine's tables is borrowed. Only then is it safe to abandon an interrupted fiber.
 
 use core::cell::RefCell;
 

@@ -1,5 +1,5 @@
-//! All executions of an exploration, of parts of one, or the one of a replay. When more memory is found shared, strategies that can go on with more points do, and
-//! others begin anew, until a whole exploration finds no more.
+//! Runs all executions of an exploration, of its work units, or of a replay. Newly found shared memory adds scheduling points: strategies
+//! that tolerate that continue, and the others restart until a whole pass finds no more.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;

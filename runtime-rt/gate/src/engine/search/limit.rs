@@ -1,11 +1,11 @@
-//! After how many steps executions are cut.
+//! The step limit of an execution.
 //!
-//! Who names no number has 20,000. An execution that is cut there may never end, or be of a program that has more to do; so it is measured how long
-//! executions are. One whose steps are anybody's, at random, goes on to its end: nobody tries for ever in it while others could help. Where it takes
-//! more than a quarter of 20,000 steps, executions are cut after four times as many. Exploration begins anew then, and nothing else comes of measuring:
-//! it follows from the program and from what memory is found shared, so all parts of an exploration come to the same.
+//! The default is 20,000. An execution that hits it may be endless or merely long, so the program's length is measured with a random
+//! schedule, which starves no thread. If that takes more than a quarter of the limit, the limit becomes four times its length and the
+//! exploration restarts. Measuring has no other effect. It depends only on the program and the known shared memory, so all work units
+//! arrive at the same limit.
 //!
-//! Not handled: programs of which a random execution has more than 400,000 steps. They need a number from their user.
+//! Not handled: programs whose random executions exceed 400,000 steps. The user must set their limit.
 
 use explorer::target::setup::MostSteps;
 

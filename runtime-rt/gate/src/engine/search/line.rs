@@ -1,11 +1,10 @@
-//! One part after the other in one process: `atomfix` tells of each by a socket and the page, of the first one too where it started the process before it
-//! knew what there is to do.
+//! The worker channel, by which one process runs several work units (*parts*) in turn. `atomfix` puts each into the control page and
+//! announces it on a socket. That includes the first, if the worker was started ahead of time.
 //!
-//! What comes of a part must not depend on which parts the same process did before it. So `atomfix` gives a part only to a process that has learnt
-//! nothing which a fresh one would not be told, and the process begins it as one that has just started: with the memory that it
-//! started with, no page of it known to be written to, and with what the page said before the first execution.
+//! A unit's result must not depend on the worker's earlier units. So `atomfix` reuses only a worker that has learned nothing beyond what a
+//! fresh one would be told. The worker resets its memory, its set of dirty pages and the control page to their initial state.
 //!
-//! Not here: what `atomfix` puts back, the words that count (`page::OF_A_PART`).
+//! Not here: the page's counters, which `atomfix` resets (`page::OF_A_PART`).
 
 use explorer::target::page::{Phase, Word};
 use explorer::target::setup::Setup;

@@ -1,11 +1,11 @@
-//! Scouts: executions that count for nothing, and only look for shared memory.
+//! Shared-memory discovery runs (*scouts*): uncounted samples beside a systematic search.
 //!
-//! A systematic search that finds more shared memory late has to begin anew. It goes from one schedule to the next with few differences; samples
-//! are all over the place, and mostly find at once what the search would come upon after long. So now and then some are taken beside it: after 256
-//! executions, after twice as many, and so on, one for 32 executions. Who is over before has none.
+//! A systematic search must restart when it finds more shared memory, and may find it late, since its consecutive schedules differ little.
+//! Samples vary widely, and mostly find it at once. So a batch runs after 256 executions and at each doubling, with one sample per 32
+//! executions so far. Shorter searches have none.
 //!
-//! What a scout sees counts for nothing, failures included: the search is to say what its own schedules show, and no more. Memory that
-//! scouts find shared is: it was touched so in a real execution. A complete search comes to the same set, and so to the same schedules, without them.
+//! Only the shared memory that they find is kept, which is sound since a real execution shared it. Even their failures are dropped, so that
+//! a search reports only on its own schedules. A complete search reaches the same set, and so the same schedules, without them.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;

@@ -1,7 +1,7 @@
-//! System calls that are answered here, without the kernel: clocks, random numbers, and what is a thread's own but would be that
-//! of the one OS thread.
+//! System calls that the engine emulates: clocks, random numbers, and per-thread state such as the signal mask, which fibers would
+//! otherwise share through their one OS thread.
 //!
-//! Not handled: the processor's own time stamps and random numbers.
+//! Not handled here: instructions that read the time-stamp counter or draw random numbers.
 
 use explorer::target::page::Note;
 

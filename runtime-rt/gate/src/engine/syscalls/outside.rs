@@ -1,8 +1,8 @@
-//! What feeds a descriptor: threads of the program, or the world outside; and waiting for the latter.
+//! Decides whether a descriptor's input comes from the program's threads or from the environment, and waits for the latter in real time.
 //!
-//! A pipe, event counter or socket pair that the program made itself is fed from inside, until it starts another process. A
-//! listening socket, or one whose other end is on this machine, may be fed by either: the program's own connections count
-//! when they come, and it is also waited for when nobody can go on. All else comes from outside.
+//! A pipe, `eventfd` or socket pair is internal until the program starts another process. A Unix socket connected to another process is
+//! external. Other descriptors, such as listening and network sockets, may be either: the program's own input counts as it arrives, and the
+//! engine also waits for external input when no thread is enabled.
 
 use alloc::vec::Vec;
 

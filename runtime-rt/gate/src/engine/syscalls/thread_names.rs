@@ -1,7 +1,8 @@
 //! The names of threads, which the kernel would keep for the one OS thread that runs them all.
 //!
-//! A thread begins with its creator's name, the initial one with that of the process. Most threads name themselves and nobody asks: names are
-//! scheduling points only where one is given by one thread and asked for by another. What is seen of names in `/proc` is named (`own_files`).
+//! A thread inherits its creator's name, and the initial one that of the process. Most names are set and never read, so these calls become
+//! scheduling points only once one thread sets a name and another reads it. Reading names from `/proc` is noted in the result
+//! (`own_files`).
 
 use core::ffi::c_int;
 

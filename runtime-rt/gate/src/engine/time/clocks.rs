@@ -1,8 +1,8 @@
-//! What the clocks of the system say, and sleeping by them. All of those that run with the world run together, in virtual time.
+//! Clock reads and sleeps in virtual time. All real-time and monotonic clocks show the same value.
 //!
-//! The clocks of the time that a thread, or all of them, has worked pass where virtual time passes without anybody sleeping or waiting: while
-//! threads go round until it has, and by reading the processor's clock. Work itself takes none.
-//! Not handled: clocks of other processes, which say what this one's does; sleeping by a clock of work, which is by the world's.
+//! The CPU-time clocks of threads and of the process advance only when virtual time passes without a sleep or a wait: while a thread spins
+//! on a clock, or reads the time-stamp counter. Computation itself takes no time.
+//! Not handled: the CPU clocks of other processes, which show this one's; and sleeping on a CPU clock, which uses wall time.
 
 use explorer::target::page::{CLOCK_READS, Note, STILL_CLOCK};
 use model::ids::ThreadId;

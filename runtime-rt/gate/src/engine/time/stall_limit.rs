@@ -1,7 +1,8 @@
-//! No machine stalls a thread for an hour, so a failure that needs that is none (`--max-stall`).
+//! Discards failures that need an unrealistically long stall of a thread (`--max-stall`).
 //!
-//! At first timers end at any step, since a library must be right whenever its own timer ends. Once an execution has failed after too long a stall,
-//! the search begins anew and holds such timers back: those of the initial thread, which are the test's, and only if need be all others.
+//! At first timers may expire at any step, since a library must be correct whenever its own timer does. Once an execution has failed after
+//! too long a stall, the search restarts and holds such timers back: those of the initial thread, which are the test's, and the others only
+//! if necessary.
 
 use alloc::string::ToString;
 

@@ -1,7 +1,7 @@
-//! Children that the program forks: they run on without control, and end as they would without us.
+//! Detaches the engine in a child that the program forks, so that the child runs and exits natively.
 //!
-//! Not here: children that share our memory (`vfork`, `posix_spawn`), which only start another program; and the executions that the engine
-//! forks itself (`fork`). Of a child that is made by an instruction of the program's own the blocked signals are not given back.
+//! Not here: children that share our memory (`vfork`, `posix_spawn`), which only start another program; and the fork driver's own children
+//! (`fork`). A child made by a raw `syscall` instruction does not get its signal mask restored.
 
 use core::ffi::c_int;
 use core::sync::atomic::AtomicU64;

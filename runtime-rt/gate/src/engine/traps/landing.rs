@@ -1,8 +1,7 @@
-//! From a system call that the kernel handed to us back to the fiber that made it: there, on the fiber's own stack and not in
-//! a signal handler, the call may wait for other threads.
+//! Moves a trapped system call out of the signal handler and onto the calling fiber's stack, where it may wait for other threads.
 //!
-//! A handler lets the fiber go on at `landing`, which keeps every register, vectors included, as the kernel would, calls
-//! `calls::on_fiber` and returns behind the call. Needs XSAVE (`trap::is_possible`).
+//! The handler resumes the fiber at the trampoline `landing`. That saves every register, vectors included, as the kernel would, calls
+//! `calls::on_fiber`, and returns to the instruction after the system call. Needs XSAVE (`trap::is_possible`).
 
 use core::arch::naked_asm;
 

@@ -1,10 +1,11 @@
-//! Memory that the program has at two addresses, one of them to write; files that are memory and are read and written by calls too; and memory
-//! that calls reach for by themselves, or that is left to the kernel.
+//! Detects aliased memory: a writable region that is mapped at two addresses, a mapped file that is also read or written by system calls,
+//! and memory that the kernel accesses on its own.
 //!
-//! Accesses are told apart by addresses, so what one thread writes at one address another one never seems to read at the other. That is
-//! found in the process's memory map when it may have come to be so, and named. A file that is mapped once, or only to be read, is as any other memory.
-//! Which files were mapped is kept, so that the map is looked at only for those.
-//! Not handled: files that were mapped privately or read-only before `main`, or are cut by their path before they are mapped; memory of which another process has the other part.
+//! Conflicts are found by address, so those through an alias are missed. After a call that may create one, the process's memory map is
+//! checked, and the result notes any alias. A file that is mapped once, or only for reading, is ordinary memory. Mapped files are
+//! remembered, so that the map is read only for those.
+//! Not handled: files that were mapped privately or read-only before `main`, or are truncated by path before they are mapped; and aliases
+//! in another process.
 
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};

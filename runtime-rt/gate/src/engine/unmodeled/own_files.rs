@@ -1,7 +1,8 @@
-//! The files in `/proc` by which the program looks at itself: its memory, its threads and their names, its mappings.
+//! Detects use of the `/proc` files that show the program's own memory, threads, thread names and mappings.
 //!
-//! They show what threads change by accesses, and what the engine answers itself, so that no call that they make would be in conflict. The kernel
-//! knows the engine's threads, too. Use of them beside other threads is named; what only calls change (descriptors, limits) is not meant.
+//! Their contents depend on plain accesses and on emulated state, so no system call conflicts with reading them. They also show the
+//! engine's threads. The result notes any use while other threads live. Files that only system calls change (descriptors, limits) are
+//! exempt.
 
 use core::cell::{Cell, RefCell};
 

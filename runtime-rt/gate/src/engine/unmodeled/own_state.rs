@@ -1,7 +1,8 @@
-//! What the kernel keeps for each thread: where and how urgently it is to run, its rights. One OS thread runs them all, so they have it in common.
+//! Detects reliance on per-thread kernel state (affinity, priority, credentials), which fibers share through their one OS thread.
 //!
-//! That shows where a thread is told what was set for another one, or where one sets it for another, which may come before or after. That a
-//! thread sets its own, or all have what the first one has set before it made the others, is as it should be.
+//! The result gets a note if a thread reads a value that was set for another, or if a value is both read and set by another thread, in
+//! either order. So does a change of credentials while other threads live. Otherwise a thread may set its own state, or inherit what was
+//! set before its creation.
 
 use core::cell::{Cell, RefCell};
 

@@ -1,7 +1,7 @@
-//! System calls that have the program see or change what no step tells of: looked for in each call, to be named in the result.
+//! Checks each system call for unmodeled effects, so that the result can note them.
 //!
-//! One file for each kind: memory that is there twice (`memory_twice`), files that show the program to itself (`own_files`), and what the kernel
-//! keeps for each thread (`own_state`).
+//! Each kind has a file: aliased memory (`memory_twice`), the program's own `/proc` files (`own_files`), and per-thread kernel state
+//! (`own_state`).
 
 use core::cell::{Cell, RefCell};
 

@@ -1,8 +1,9 @@
-//! Hands a hold that resumes over to the next thread only once its holder is among the waiters of the condition variable.
+//! Prevents a lost wake-up when a condition wait suspends an injected lock (`resume`): the next holder proceeds only once the waiter is
+//! queued on the condition variable.
 //!
-//! So a test of the condition and the wait that it decides are atomic, also for a thread that signals without the mutex. The waiter must release its
-//! holds before it calls libc, which joins the waiters and then unlocks the mutex. It therefore leaves a note, and whoever acquires such a lock
-//! next waits for that unlock. One note serves the process: a thread that wants to leave another settles it first.
+//! Testing the condition and waiting are then atomic, even against a thread that signals without the mutex. The waiter must release its
+//! injected locks before it calls libc, which queues it and then unlocks the mutex. It therefore publishes a note, and the next thread to
+//! acquire such a lock waits for that unlock. The process has one note, so a second waiter first waits for the current one's unlock.
 
 use core::sync::atomic::{AtomicU64, Ordering};
 

@@ -1,8 +1,8 @@
-//! The doors: the hooks of `model::abi` that hardened code calls. They keep `errno`, since nothing below them sets it.
+//! The entry points: the hooks of `model::abi` that hardened code calls. They preserve `errno`, since nothing below them sets it.
 //!
-//! `busy` names the lock while a hook is at work. A signal handler that finds it set has interrupted a hook, whose records may
-//! be half-written: its own acquisitions are left out (counted as `Nested`), so that it can neither spoil them nor wait for the
-//! very thread that it interrupted.
+//! `busy` names the lock while a hook is running. A signal handler that finds it set has interrupted a hook, whose records may be
+//! half-written. The handler's acquisitions are then skipped (counted as `Nested`), so that it neither corrupts them nor deadlocks on its
+//! own thread.
 
 use core::ops::Range;
 use core::sync::atomic::{Ordering, compiler_fence};

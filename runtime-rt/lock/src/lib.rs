@@ -1,8 +1,8 @@
-//! Linked into the program under test: the lock archive. Fast locks that can be taken away from a holder that cannot go on.
+//! The runtime of the hardened build: fast locks that can be revoked from a holder that makes no progress.
 //!
-//! `hooks` are the doors for hardened code, `interpose` those for calls that block or leave; both act on `protocol`, which is
-//! the locks as data, with `block` (spin, park, inspect) and `revoke` beside it. `budget` pauses precautions, whose hooks are `metered`.
-//! `docs/internals/locks.md` states the semantics.
+//! `hooks` has the entry points for hardened code, and `interpose` wraps calls that block or exit nonlocally. Both act on `protocol`, the
+//! locks' state machine, with `block` (spin, park, inspect) and `revoke` beside it. `budget` pauses precautions, whose hooks are `metered`.
+//! A *hold* is one acquisition, and a *tenure* all of one thread's holds on one lock. `docs/internals/locks.md` states the semantics.
 //!
 //! No std, no allocator, no formatting, nothing read or written unless `ATOMFIX_OPTIONS` asks for it.
 #![no_std]

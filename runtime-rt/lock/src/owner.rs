@@ -1,5 +1,5 @@
-//! Who must act before a blocked thread goes on: owners of glibc's locks are read from the locks themselves, their readers from
-//! the threads' records.
+//! Finds the threads that a blocked thread waits for. The owner of a glibc lock is read from the lock itself, and its readers from the
+//! threads' records.
 
 use core::sync::atomic::{AtomicU32, Ordering};
 

@@ -1,6 +1,6 @@
-//! Before `main`, and before the constructors of all libraries: options, and what is cheapest while there is one thread.
+//! Initialization before `main` and all library constructors: reads the options, and does the setup that is cheapest with only one thread.
 //!
-//! An executable does not depend on it having run: everything is set up when first needed. A library takes no locks until then.
+//! An executable does not depend on it, since everything is also set up on first use. A library takes no locks until it has run.
 
 use core::ffi::{c_char, c_int};
 

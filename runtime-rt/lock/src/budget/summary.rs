@@ -1,5 +1,5 @@
-//! What all switches amount to, in a form that hot code tests with one instruction: the live bits of `model::budget`, and what the
-//! stand-ins of mutexes have to do.
+//! Summarizes which locks are on, in a form that hot code tests with one instruction: the live bits of `model::budget`, and how much work
+//! the mutex wrappers must do.
 //!
 //! Both lag behind a switch for a moment. That only affects precautions, since a repair's switch does not change after the start.
 

@@ -1,4 +1,4 @@
-//! Ways out that no release sees: longjmp and the end of a thread.
+//! Releases injected locks on exits that bypass the release hooks: `longjmp` and `pthread_exit`.
 //!
 //! A jump ends the holds of all frames below its target. glibc keeps the target's stack pointer mangled in the buffer; where we
 //! cannot read it, and when the jump leaves another stack (a signal handler's), every hold ends.

@@ -1,8 +1,8 @@
-//! The C library's streams. What they do to descriptors happens inside libc, so the streams' own functions are stood in front of.
+//! Wrappers for stdio. Its reads and writes of descriptors happen inside libc, so the stream functions themselves are wrapped.
 //!
-//! A call that finds what it wants in the stream's buffer waits for nobody. Otherwise holds are given up if the descriptor is a pipe,
-//! socket or terminal that is not ready. If it is ready the call may still wait, for the rest of a line or block: holds are kept, and
-//! a waiter that inspects sees a thread that may be blocked.
+//! A call that the stream's buffer can serve never blocks. Otherwise injected locks are released if the descriptor is a pipe, socket or
+//! terminal that is not ready. If it is ready the call may still wait for the rest of a line or block: the locks are kept, and the thread
+//! is marked as possibly blocked for waiters to see (`inspect`).
 //!
 //! Not here: wide characters.
 

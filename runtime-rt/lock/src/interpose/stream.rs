@@ -1,8 +1,8 @@
-//! Input and output on descriptors. On files it never gives anything up: regions may span it. On what may keep its user waiting it
-//! does when the call would wait for a peer: the descriptor blocks, and is not ready. A call on a ready descriptor can still
-//! wait halfway; it keeps its holds but shows the wait, so that an inspection revokes them.
+//! Wrappers for I/O on descriptors. Injected locks are kept across I/O on regular files. On pipes, sockets and devices they are released if
+//! the descriptor is blocking and not ready, or for a write of more than `PIPE_BUF` bytes. Any other call on a ready descriptor can still
+//! block midway; it keeps its locks but publishes the wait, so that a waiter can revoke them (`inspect`).
 //!
-//! A thread without holds pays for none of these questions; it only shows that it may be waiting.
+//! A thread without injected locks skips these tests, and only publishes that it may be waiting.
 
 use core::ffi::{c_int, c_short, c_uint};
 

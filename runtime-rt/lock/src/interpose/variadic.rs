@@ -1,6 +1,7 @@
-//! Formatted input and output, whose functions take any number of arguments: a stub keeps all registers that may carry one, asks
-//! `before`, and jumps to the original as if it had never been there. So nothing can be done after the call: while it waits its thread
-//! does not show that it does, and a waiter's patience decides.
+//! Wrappers for variadic formatted I/O. A stub saves all argument registers, calls `before`, and tail-calls the original.
+//!
+//! No code runs after the call, so the thread cannot be marked as blocked during it. If it blocks with injected locks, waiters fall back on
+//! their timeout.
 
 use core::sync::atomic::{Ordering, compiler_fence};
 

@@ -1,7 +1,8 @@
-//! Reading one thing without entering: as a seqlock's readers do (Lameter, 2005; `tryOptimisticRead` of Java's `StampedLock`).
+//! Optimistic reads (*glances*): one load without taking the lock, as in a seqlock (Lameter, 2005; `tryOptimisticRead` of Java's
+//! `StampedLock`).
 //!
-//! A region in R that is one load has nothing to keep after it, so it need not be shown to writers: it is enough that no exclusive
-//! tenure was at work between a moment before the load and one after it. Nothing is written, and no fence is needed.
+//! A read region of a single load protects nothing after it, so writers need not see it. It is enough that no exclusive *tenure* (one
+//! thread's ownership of the lock) overlapped the load. Nothing is written, and no full fence is needed.
 //!
 //! 1. Glance: read `last`, then the word. Nobody has the exclusive part.
 //! 2. Load.
@@ -17,7 +18,7 @@
 //! Tenures under a bias write no `last`. But a bias begins when a tenure ends, which is seen in the same way; or it was there before,
 //! and then the word keeps everybody from glancing but the thread that has the bias.
 //!
-//! A thread that has an entry of the lock does not glance: what an acquire and a release would do to the entry would not be done.
+//! A thread that already has an entry for the lock takes the normal path, since acquiring and releasing must update that entry.
 
 use super::atomic::{Ordering, fence};
 use super::lock::{Lock, Me};

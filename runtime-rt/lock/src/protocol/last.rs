@@ -1,5 +1,5 @@
-//! Whose tenure had the exclusive part of a lock last, and how often in a row: what a bias is given for (`bias`), and what tells a
-//! reader that glanced whether a writer has come since (`glance`).
+//! The last exclusive owner of a lock, and its number of consecutive acquisitions. `bias` uses the count, and an optimistic read (`glance`)
+//! compares the whole value to detect a writer. A *tenure* is one thread's uninterrupted ownership of the lock.
 //!
 //! | bits | content |
 //! |---|---|

@@ -1,4 +1,5 @@
-//! Which mutexes a thread held at a pin: all but those that it locked later.
+//! Decides which mutexes a thread held at a *pin* (`model::abi::SCOPE_PIN`): all but those that it locked later. They stay reserved for the
+//! thread if it unlocks them within its scope.
 //!
 //! Only the later ones are recorded, so a thread without a pin pays nothing. A mutex for which there is no room counts as held at the
 //! pin, which reserves more than needed. Only the record's own thread uses this.

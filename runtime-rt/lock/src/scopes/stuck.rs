@@ -1,8 +1,9 @@
-//! Owners of mutexes that a taker has stopped waiting for. Their holds cannot be revoked, but count as if they had been: no taker waits for
-//! a mutex that such a thread locked before. That includes copies of a locked mutex, which name it as their owner for ever.
+//! Mutex owners that a *taker*, a thread that reserves a mutex without locking it (`interpose::take`), has stopped waiting for. A real
+//! mutex cannot be revoked, so takers instead ignore all mutexes that such an owner had locked before this *verdict*. That includes copies
+//! of a locked mutex, which name their owner forever.
 //!
-//! A listed thread stamps each mutex that it locks later with the number of verdicts so far, and then looks for takers. A taker shows its
-//! reservation and then reads the stamp. So a hold that is not yet stamped stands back. Threads or mutexes that share a place in the tables
+//! A listed thread stamps each mutex that it locks later with its verdict's number, and then looks for takers. A taker publishes its
+//! reservation and then reads the stamp. So if the taker misses the stamp, the owner sees the taker and backs off. Collisions in the tables
 //! only make a taker wait once more.
 //!
 //! | bits of a verdict | content |

@@ -1,4 +1,4 @@
-//! Who this thread is, and whether another one still is.
+//! Thread and process IDs, and whether another thread is alive or asleep.
 
 use super::call::call;
 use super::sandbox::optional;

@@ -1,8 +1,8 @@
-//! The hooks of `model::abi` that instrumented code calls, and the slow ways that it takes where the short ways through them
-//! (`passes`, `inline.ll`) stand in the code itself. Those that need their caller's stack pointer pass it on in the next free argument
-//! register.
+//! The recorder's entry points: the hooks of `model::abi`, and the slow paths of those whose fast paths are inlined into the program
+//! (`passes`, `inline.ll`). Those that need their caller's stack pointer pass it on in the next free argument register.
 //!
-//! A slow way keeps all general registers but `r11` (LLVM's `preserve_mostcc`), and is told where the place's own word is.
+//! A slow path preserves all general registers but `r11` (LLVM's `preserve_mostcc`), and gets the address of the site's sampling word
+//! (`control::pace`).
 
 use core::arch::global_asm;
 use core::ffi::c_void;

@@ -1,15 +1,15 @@
-//! Pauses: where hot code shows nothing new, recording stops for a while, so that a profiling run ends in bearable time.
+//! Sampling back-off: recording pauses while hot code shows nothing new, to keep profiling runs short.
 //!
-//! Windows of recording and pauses alternate for the whole process. A window ends when one thread has used up its allowance of accesses.
-//! News renew the allowance (`Allowance`): a new conflict generously, new code briefly. A pause lasts for `PAUSE` of the process's CPU
-//! time, so programs that mostly wait hardly pause; it ends at once when code runs that was seldom or never seen before, so a new path is
-//! recorded from its first step. Each further window without news doubles the pause, up to `LONGEST` times.
-//! At a window's beginning every thread forgets its activations and does not pair with earlier accesses (`Thread::resume`),
-//! so what a window tells is exact. Locks, atomics and allocations are followed through pauses.
+//! The whole process alternates between recording windows and pauses. A window ends when one thread has used up its `Allowance` of
+//! accesses, which a new conflict renews generously and new code briefly. A pause lasts for `PAUSE` of the process's CPU time, so programs
+//! that mostly wait hardly pause. New or rarely seen code ends it at once, so a new path is recorded from its first step. Each further
+//! window with nothing new doubles the pause, up to `LONGEST` times. When a window opens, every thread forgets its activations and forms no
+//! pairs with earlier accesses (`Thread::resume`), so observations stay exact. Locks, atomics and allocations are tracked during pauses
+//! too.
 //!
-//! `window` is odd while recording, even in a pause. Instrumented code compares it with a word of the place's own, in which the slow way
-//! through a hook (`doors`) leaves the number of the pause when the place's key was met before: so in a pause each place comes here once.
-//! Not exact: an access that is under way when a window opens.
+//! `window` is odd while recording and even in a pause. Instrumented code skips a hook if `window` equals a word that belongs to the site.
+//! The slow path (`doors`) stores the pause's number there if the site is already known, so each site takes it once per pause.
+//! Not exact: an access that is in progress when a window opens.
 
 use core::mem::{replace, take};
 use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering};

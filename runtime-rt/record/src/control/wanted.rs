@@ -1,9 +1,9 @@
-//! Orders to bring about because no passing run has shown them (`profiler::wanted`): one thread's access at one site, just before another
-//! thread's at a second one.
+//! Forces target interleavings that no passing run has shown (`profiler::wanted`): one thread's access at one site, just before another
+//! thread's at a second site.
 //!
-//! A thread that comes to the second site is held there until another one passes the first at the same memory, and one that comes to the
-//! first is held until another one is held at the second, as in race-directed testing (Sen, PLDI 2008). Nobody is held for long: what an
-//! order may cost is bounded for the whole process, and each time in vain halves what is left to the next.
+//! A thread at the second site is delayed until another passes the first on the same memory, and a thread at the first is delayed until
+//! another waits at the second, as in race-directed testing (Sen, PLDI 2008). Each failed attempt halves the target's timeout, which bounds
+//! its total delay in the process.
 //! Not handled: orders of more than two accesses.
 
 use core::sync::atomic::{AtomicU32, Ordering};

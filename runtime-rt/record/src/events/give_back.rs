@@ -1,13 +1,13 @@
-//! A heap block that is about to be given back: a write to all of it, which whoever used it before meets as any other write.
+//! Records freeing a heap block as a write to all of it, which conflicts with the earlier accesses of other threads.
 //!
-//! It is no end of a pair: what its own thread did to the block last, it does on its own account, and afterwards there is no block.
-//! So only words count that another thread has accessed, and giving back what nobody else has used costs a look at its pages.
+//! A free is never part of an atomic pair on the block: its thread's last access stands alone, and none can follow. So only words that
+//! another thread has accessed matter, and freeing a private block costs one check per page.
 //!
-//! Order by atomics is no order, with one exception: whoever counts an object's users gives it back when the count says that the others have
-//! gone. So what another thread did to the block up to its last update of a count, in the block or elsewhere, does not meet the end if
-//! this thread has updated the same count since, as one of its last [`UPDATES`] updates, and nobody touched it afterwards.
+//! Atomics do not order accesses here, except for reference counts. Another thread's accesses up to its last update of a counter, in the
+//! block or elsewhere, do not conflict with the free if the freeing thread has updated that counter since, within its last [`UPDATES`]
+//! updates, and no thread touched it afterwards.
 //!
-//! Not handled: blocks of allocators other than the C library's, of which no start is known.
+//! Not handled: blocks of allocators other than the C library's, whose starts are unknown.
 
 use core::sync::atomic::Ordering;
 

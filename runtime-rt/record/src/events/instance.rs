@@ -1,17 +1,17 @@
-//! The instances of correlated sets: who accessed which of its variables last, and whether two threads got into each other's way.
+//! The access history of each instance of a correlated set, which shows whether two threads interleaved unserializably.
 //!
-//! A set has an instance for each object, or only one. An instance remembers the last read and the last write of each variable by
-//! each thread, with their order. Two accesses of one thread to different variables, one after the other, are a pair. So are two to the same
-//! variable where the activation that contains both accessed another one before: what `x = 1; y = y + 1` does is not done when y was read.
+//! A set has one instance per object, or a single one. An instance keeps each thread's last read and last write of each variable, in order.
+//! Two consecutive accesses of a thread to different variables form a pair. So do two to the same variable, if their common activation
+//! accessed another one before: the update `x = 1; y = y + 1` is not complete at the read of `y`.
 //!
-//! Fig. 5 of Weeratunge et al. would take any remote write between them as proof that they need not be atomic. For two variables that is too much:
-//! when another thread writes both right behind a reader of both, every step comes "between", and still nobody can tell. So a pair is weakened
-//! only by accesses of another thread, near each other, that come *after* its first end on that variable and *before* its
-//! second end on the other one, where both conflict: then no order of the two threads explains what happened. Of a pair of one variable, to come
-//! after anything before its first end is as good, if one of the two accesses lies between: a reader of the new x, and then of y before its write.
+//! Fig. 5 of Weeratunge et al. would take any remote write between them as proof that they need not be atomic. That is too eager for two
+//! variables: a writer of both that closely follows a reader of both interleaves with it, yet the result is serializable. So a pair is
+//! weakened only by two nearby accesses of another thread, one that conflicts with and *follows* its first access, and one that conflicts
+//! with and *precedes* its second. No serial order explains that. For a pair on one variable, following an earlier access of the activation
+//! also counts, if one of the remote accesses lies within the pair: a reader sees the new `x`, and then the old `y`.
 //!
-//! Memory is bounded: buckets by page, in which a new instance takes the place of the oldest. With it goes its whole history, so no
-//! pair spans the gap. A bucket is held from the bookkeeping until the access has happened.
+//! Memory is bounded: instances are bucketed by page, and a new one evicts the oldest with its whole history, so no pair spans the gap. A
+//! bucket stays locked from the bookkeeping until the access has happened.
 
 use core::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 

@@ -1,11 +1,11 @@
-//! Which sites run near each other: what correlated sets are mined from (`model::correlation`).
+//! Counts co-accessed sites, from which correlated sets are mined (`model::correlation`).
 //!
-//! Each thread remembers its latest `REACH` accesses. An access is near an earlier one if both lie in a common activation and fewer than
-//! `STRETCH` serials were drawn in between: some twenty calls. Whether others use the memory does not matter here, since the first
-//! of two threads cannot know that another will come; who reads the recording leaves out what nobody shares.
+//! Each thread remembers its latest `REACH` accesses. Two are co-accessed if they lie in a common activation and fewer than `STRETCH`
+//! serial numbers apart, about twenty calls. Sharing is ignored here, since a second thread may come only later; the reader of the
+//! recording drops unshared sites.
 //!
-//! Every thread *looks* at the first executions of each site, and then at few of them, so this costs next to nothing in hot code. A site
-//! with itself counts the looks; all counts are to be scaled by how often the later site ran for each of its looks.
+//! Each thread samples a site's first executions and few later ones, so hot code costs almost nothing. The entry that pairs a site with
+//! itself counts its samples. All counts must be scaled by the later site's executions per sample.
 
 use core::sync::atomic::Ordering;
 

@@ -1,4 +1,4 @@
-//! Synchronization events: locks made, taken and given up, waits, and what order they make; and what a lock is called.
+//! Records synchronization (initializing, acquiring and releasing locks, and waits) with its happens-before edges, and names locks.
 //!
 //! Not here: which instances a thread holds (`hold`), vector clocks (`order`), classes of locks (`made`).
 

@@ -1,10 +1,10 @@
-//! Correlated sets under watch: each instance of one counts as one more address (`model::correlation`).
+//! Tracks correlated sets: each instance of a set is recorded as if it were one more address (`model::correlation`).
 //!
-//! What is known of an instance is in `instance`. An access holds the bucket of its instance until it has happened, taken after what it
-//! holds of its own address; nobody takes them in the other order, so they cannot wait for each other.
+//! `instance` has the state. An access locks its instance's bucket until it has happened. It always locks the shadow of its own address
+//! first, so the two locks cannot deadlock.
 //!
-//! Only pairs of accesses to different variables of a set are observed, and what an activation goes on to do to the last of them: what
-//! goes before is pairs of one address.
+//! Only pairs across different variables of a set are observed here, and an activation's further accesses to the last of them. Earlier ones
+//! are ordinary pairs on one address.
 //! Not handled: a site that accesses several sets counts for the first one only.
 
 use model::correlation::{Instance, Kinds, Watched, watched_at, watched_count};

@@ -1,11 +1,10 @@
-//! Which lock instances were held at an access, as a number that fits a cell, and what each thread held when: enough to say whether two
-//! accesses had one instance in common.
+//! Locksets, as numbers that fit a shadow cell, to test whether two accesses held a common lock.
 //!
-//! Sets of instances are interned by address. Cells of pages that one thread owns have no room even for the number, but they have the
-//! serial of the access: the thread's `History` says what it held then.
+//! Locksets are interned by the locks' addresses. Cells of pages that one thread owns have no room even for the number, but they have the
+//! access's serial, by which the thread's `History` finds its lockset.
 //!
-//! Whatever is not known exactly (more locks than a set has room for, more sets than the table, a serial older than the history) is `ANY`: a
-//! lock in common with every access under a lock. A lock that is made anew at the address of a dead one counts as the same.
+//! A lockset that is not known exactly (too many locks, a full table, a serial older than the history) is `ANY`, which intersects every
+//! nonempty one. A new lock at the address of a destroyed one counts as the same.
 
 use core::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 

@@ -1,8 +1,8 @@
-//! Heap blocks that were freed a short while ago: they are kept from being used anew, so that an access to one is known for what it
-//! is. A run in which a thread touches what another one has freed is no correct run, whatever comes of it.
+//! Delays the reuse of freed heap blocks, to detect use after free. A run in which a thread accesses what another has freed is incorrect,
+//! whatever its outcome.
 //!
-//! What the freeing thread itself touches does not count: no schedule is to blame for that.
-//! Not seen: accesses to blocks freed long before, to large ones, to those that `realloc` has moved, and to those of other allocators.
+//! Accesses by the freeing thread itself are ignored, since they do not depend on the schedule.
+//! Not detected: accesses to blocks freed long before, to large ones, to those that `realloc` has moved, and to those of other allocators.
 
 use core::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 

@@ -1,4 +1,4 @@
-//! Where heap blocks begin, and who allocated them: it names the locks in them. And where those lie that `quarantine` keeps.
+//! The start and allocation site of each heap block, which name the locks inside it. Also marks the memory that is in `quarantine`.
 //!
 //! Kept by page beside the cells. Not known: blocks that do not come from `malloc` and its kin.
 

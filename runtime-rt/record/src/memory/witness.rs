@@ -1,12 +1,12 @@
-//! Accesses that are remembered although the same thread came to the word again: witnesses of what else another thread could have met.
+//! Keeps one earlier access (a *witness*) per thread and word, to find conflicts that the thread's later accesses would hide.
 //!
-//! A word remembers each thread's *last* access only. Where a thread checks, changes and then reads a field again, another thread that comes
-//! late meets the reading alone, in every run, and the two accesses before look as if nobody could have come between. So of a thread's
-//! accesses to a word one more is kept, chosen by chance. Whoever meets the last access meets the witness, too.
+//! Shadow memory holds only each thread's *last* access. If a thread checks, changes and rereads a field, a later thread always sees only
+//! the reread, and the first two accesses seem free of conflicts. So one more access is kept, chosen at random. A remote access that is
+//! checked against the last access is checked against the witness too.
 //!
-//! The table is small and lossy: buckets by word, in which new witnesses replace others by chance. Entries are written and read without a
-//! lock; a torn one shows in its key. Freed memory is not cleared: a witness counts only beside an access that the word still
-//! remembers of its thread, and it is older, so where that one was handed over in order, so was the witness.
+//! The table is small and lossy: buckets by word, with random replacement. It has no locks; a torn entry shows in its key. Freed memory is
+//! not cleared. That is safe because a witness counts only along with a newer access of its thread that is still in the shadow, and if that
+//! access happens before the remote one, so does the witness.
 
 use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 

@@ -3,9 +3,9 @@
 //! Stable cargo passes no archive from one crate to another, so this runs cargo itself, with a target folder of its own (the outer one
 //! is locked). All profiles and clippy share that folder, since they build the same archives.
 //!
-//! What cargo makes holds all of `core`, `alloc` and whatever else the runtime depends on. Each archive is reduced to one object: what
-//! its doors reach, linked together, with every other symbol hidden, so that it neither fills nor meets the program that it goes into.
-//! The doors are weak: a program that defines one of these functions itself, as tinycthread does with C11's, keeps its own.
+//! Cargo's output holds all of `core`, `alloc` and the runtime's other dependencies. Each archive is reduced to one object with only the
+//! code that its entry points reach. All other symbols are hidden, so it neither bloats the program nor clashes with its symbols. The entry
+//! points are weak: a program that defines one of these functions itself, as tinycthread does with C11's, keeps its own.
 //!
 //! The lock archives have a second object, `interposers.c`, so that they also work in a link that `capture` has no part in.
 

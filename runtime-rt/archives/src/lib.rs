@@ -1,4 +1,4 @@
-//! The runtime archives, as bytes: for the command, which carries them with it, and for everybody who tests or measures what it links in.
+//! The runtime archives as embedded bytes, for the `atomfix` command and for the tests and benchmarks that link them.
 //!
 //! `build.rs` makes them. Not here: what they do.
 

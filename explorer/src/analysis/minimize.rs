@@ -1,9 +1,9 @@
-//! Makes a failing schedule simple: fewest preemptions first, then fewest steps.
+//! Minimizes a failing schedule: fewest preemptions first, then fewest steps.
 //!
-//! Candidates are made from the best schedule so far by cutting its end off (the default thread then goes on), by letting
-//! a preempted thread go on to the end of its next block, by letting the preempting block come first, and by leaving a
-//! block out. Each is replayed tolerantly; what counts is the execution that came of it, and that it fails in the same
-//! way. The search is greedy, so the result is a local minimum, within a number of replays.
+//! A *block* is a run of consecutive steps of one thread. Candidates derive from the best schedule so far: truncate it (the default thread
+//! then continues), let a preempted thread run its next block at once, move the preempting block first, or drop a block. Each is replayed
+//! tolerantly, and the resulting execution is kept if it is smaller and fails in the same way. The search is greedy and has a budget of
+//! replays, so the result is at best a local minimum.
 
 use alloc::vec::Vec;
 

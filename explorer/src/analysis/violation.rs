@@ -1,11 +1,11 @@
-//! Atomicity violations by name: pairs of accesses that correct runs never interleaved so, with the remote access that came
-//! between them in a failing schedule.
+//! Finds the atomicity violations in a failing schedule: a pair of accesses that passing runs kept atomic, and the remote access that came
+//! between them.
 //!
 //! A pair of atomicity `Exclusive` is violated by any conflicting access of another thread between its ends, one of
 //! atomicity `Read` by a write (the lattice in `model::pair`). Of several violations of one
 //! pair the last is named: the one nearest to the failure.
 //!
-//! Not here: whether the violation is the cause; with several, all are named, the last first.
+//! Not here: whether a violation caused the failure. Up to three are named, the latest first.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

@@ -1,4 +1,4 @@
-//! A fair end for strategies that may starve a thread.
+//! A fallback to fair scheduling, for strategies that may starve a thread.
 //!
 //! A retry loop that counts its tries is no spin loop to the engine, and a strategy that prefers its thread would run it to the step limit.
 //! So an execution that has become much longer than the shortest that passed goes on as a random walk.

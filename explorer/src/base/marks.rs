@@ -1,4 +1,4 @@
-//! What a search may know about the code that a thread is in.
+//! Tells a guided search whether a thread is in code that a change impacts, in trusted code, or at a targeted site.
 
 use core::fmt::Debug;
 

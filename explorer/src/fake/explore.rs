@@ -1,4 +1,4 @@
-//! The engine's part of the protocol around a strategy, for programs as data.
+//! Runs a simulated program under a strategy, calling the strategy as the engine would.
 
 use std::collections::BTreeMap;
 use std::vec::Vec;

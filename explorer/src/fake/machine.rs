@@ -1,9 +1,7 @@
-//! The state of a program as data: which events are pending, which are enabled, and how a run ended.
+//! The state of a simulated program: which events are pending, which are enabled, and how a run ended. `perform` applies an event.
 //!
-//! What performing one does: `perform`.
-//!
-//! The rules are those that an engine for real programs must follow; `Event`'s docs state them. Not modelled: unlocking
-//! what one does not hold (a program's mistake: it frees the mutex).
+//! The rules are those that an engine for real programs must follow; `Event`'s docs state them. Not modeled: the error of unlocking a mutex
+//! that the thread does not hold, which simply frees it.
 
 use std::vec::Vec;
 

@@ -1,8 +1,8 @@
-//! Threads as data: small programs, interpreted, so that strategies are tested without a compiler.
+//! An interpreter of small simulated programs, so that strategies are tested without a compiler.
 //!
-//! In reading order: `program` (operations and their text form), `pipes` (queues with room for so many things), `waiting` (who waits to be woken), `thread` (what one is in the middle of), `machine` (the state, which events are pending and
-//! enabled), `perform` (what performing one does), `explore` (the engine's part of the protocol around a strategy), `oracle` (brute force: all
-//! outcomes, and how many schedules and traces there are, without any strategy), `generate` (random programs). `litmus` is the same for memory orders.
+//! In reading order: `program` (operations and their text form), `pipes` (bounded queues), `waiting` (wait queues), `thread` (per-thread
+//! state), `machine` (pending and enabled events), `perform` (their effects), `explore` (drives a strategy), `oracle` (all outcomes and the
+//! numbers of schedules and traces, by brute force), `generate` (random programs). `litmus` is the same for memory orders.
 
 pub mod explore;
 pub mod generate;

@@ -1,6 +1,6 @@
-//! Queues with room for so many things, as the kernel keeps for pipes: what is in them, and which of their ends are ready.
+//! The pipes of a simulated program: bounded queues, and the readiness of their ends.
 //!
-//! A call that waits for one is enabled when that end is ready. Not modelled: ends that are closed, and calls that take a part of what is there.
+//! A blocking call is enabled when its end is ready. Not modeled: closed ends and partial reads.
 
 use std::collections::VecDeque;
 use std::vec::Vec;

@@ -1,4 +1,4 @@
-//! What a thread of a program as data is in the middle of, and what it makes of those who interrupt it.
+//! The state of a simulated thread: its position, registers, pending signal and cancellation.
 //!
 //! Not here: what it waits for (`machine`), and what its next step does (`perform`).
 

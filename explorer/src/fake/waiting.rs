@@ -1,6 +1,6 @@
-//! Who waits for others, without any object that counts: at conditions, at barriers, and at variables, as the kernel keeps for futexes.
+//! The wait queues of a simulated program's condition variables, barriers and futexes.
 //!
-//! All lists are in order of arrival. Not here: that threads wait for a mutex again once they are woken (`machine`).
+//! All are in order of arrival. Not here: reacquiring the mutex after a wake-up (`machine`).
 
 use std::vec;
 use std::vec::Vec;

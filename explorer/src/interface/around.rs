@@ -1,4 +1,4 @@
-//! A strategy around another one: it changes a few answers, and all else is the inner one's.
+//! A decorator for strategies: it overrides a few methods, and forwards the rest to the inner strategy.
 
 use alloc::vec::Vec;
 use core::ops::DerefMut;

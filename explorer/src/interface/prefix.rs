@@ -1,7 +1,6 @@
-//! Follows the beginning of a schedule and goes on at random: what may still happen from there.
+//! Replays a schedule prefix with random continuations. A binary search over such prefixes finds the critical step.
 //!
-//! The beginning is followed as far as it can be: where its thread is not enabled, the execution is abandoned, since it says
-//! nothing of that beginning.
+//! If a step's thread is not enabled, the execution is abandoned, since it says nothing about that prefix.
 
 use alloc::vec::Vec;
 

@@ -1,12 +1,12 @@
-//! Any strategy, with a count of the classes of executions by *reads-from*: two are of one class if each thread takes the same steps, and
-//! each read finds what the same write left (Chalupa et al., POPL 2018; Abdulla et al., OOPSLA 2019). Unlike in the classes that partial
-//! order reduction explores, the order of writes that nobody reads makes no difference.
+//! Wraps a strategy to count its *reads-from* classes. Two executions are equivalent if each thread takes the same steps and each read
+//! reads from the same write (Chalupa et al., POPL 2018; Abdulla et al., OOPSLA 2019). Unlike in partial order reduction, the order of
+//! unread writes does not matter.
 //!
-//! What takes, releases or signals an object reads from whatever was done to it before, and so keeps its order; readers of a lock do not
-//! among each other. Calls with effects outside keep their order too. Yielding and sleeping say nothing.
+//! Acquiring, releasing or signaling an object reads from the previous operation on it, so that order matters, except among the readers of
+//! a lock. So does the order of system calls. Yields and sleeps are ignored.
 //!
-//! A class is known by a hash, so two with equal ones count as one; memory grows with the number of classes. Abandoned executions, which
-//! others cover, are not counted.
+//! Classes are identified by hash, so collisions count as one; memory grows with their number. Abandoned executions, which others cover,
+//! are not counted.
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};

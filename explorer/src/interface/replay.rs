@@ -1,9 +1,8 @@
 //! Follows a given schedule.
 //!
-//! *Strict* replay compares each step with what the schedule says and stops at the first that differs, with both told
-//! apart ([`Divergence`]). *Tolerant* replay takes the schedule as advice: where its thread cannot run, the default one
-//! goes on; the minimizer tries candidates so. After its last step, both go on with the default thread: the last step of a
-//! failing schedule is often the one that never ended.
+//! *Strict* replay stops at the first step that differs from the schedule, and reports the expected and the actual one ([`Divergence`]).
+//! *Tolerant* replay, which the minimizer uses, runs the default thread wherever the scheduled one is not enabled. After the last step both
+//! continue with the default thread, since the last step of a failing schedule often never completed.
 
 use alloc::vec::Vec;
 

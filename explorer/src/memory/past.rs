@@ -1,8 +1,8 @@
-//! What comes before each thread in every interleaving that is equivalent to this one.
+//! Each thread's causal past: the events that precede it in every equivalent interleaving. It prunes redundant weak-memory choices.
 //!
-//! An access need not miss a store that it could as well have run before: a search that tries both orders covers that. So choices are offered
-//! only where the last store is in the thread's past. Of all interleavings of an execution, one with the fewest accesses behind a store that
-//! they miss has no other choices, so none is lost. A past that is too large costs only executions.
+//! If an access could have run before a location's last store, a search that tries both orders already covers its missing that store. So
+//! older stores are offered only if the last one is in the thread's past. No execution is lost: among its interleavings, one with the
+//! fewest accesses after a store that they miss needs no other choices. Overestimating the past only costs executions.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

@@ -1,17 +1,16 @@
-//! Which parts there are, and what follows from one that is done.
+//! The queue of work units (*parts*) of a divided exploration.
 //!
-//! Whoever runs parts asks for one (`take`), hands back what came of it (`finish`), and gives up those that are no longer wanted
-//! (`is_wanted`). What a part leaves becomes parts of the next generation. Three things can end it early, and each is decided by the
-//! order of parts, not by time: as soon as all parts before it are done,
+//! The runner takes a part (`take`), returns its result (`finish`), and cancels those that are no longer needed (`is_wanted`). A part's
+//! unfinished work becomes parts of the next generation. For determinism, three results take effect only once all earlier parts are done:
 //!
-//! - a part that found more shared memory makes all parts begin anew with it (if it is the first part, only the others);
-//! - a part that failed is the last one, when the first failure was asked for;
-//! - a part with which there are more executions than were asked for is done again with what was left, and is the last one.
+//! - a part that found more shared memory restarts all parts with it (if it is the first part, only the others);
+//! - a part that failed ends the exploration, if it is to stop at the first failure;
+//! - a part that exceeds the budget of executions is rerun with the remaining budget, and ends the exploration.
 //!
-//! In the same order parts are heard that ask others for more (`strategy::dpor::Trunk`), so that what follows from that does not depend on time either.
+//! Backtracking requests between parts (`strategy::dpor::Trunk`) are handled in the same order, so they do not depend on timing either.
 //!
-//! With shards, parts are dealt out in a generation of which there are many; those before it are done by every shard. What parts ask for at steps before those
-//! that were dealt out is done when the shards are joined.
+//! With shards, every shard runs the first generations, and the parts of a later, larger one are distributed. Requests to backtrack above
+//! those parts are handled when the shards are merged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;

@@ -1,4 +1,4 @@
-//! What an exploration in parts covers: that is for all parts together to say, not for any one of them.
+//! The coverage of a divided exploration, which follows only from all of its work units together.
 
 use model::report::Coverage;
 

@@ -1,7 +1,7 @@
-//! How much an exploration in parts has left, as far as parts tell.
+//! Estimates how much of a divided exploration remains.
 //!
-//! Of a search: each part that is left counts as many schedules as those of its generation that are done had; too few while parts leave
-//! others. Of samples: the sketches of all blocks, joined.
+//! In a systematic search, each remaining work unit counts as the mean of the finished ones of its generation. That is too low while units
+//! still spawn others. For sampling, the sketches of all blocks are merged.
 
 use std::collections::BTreeMap;
 

@@ -1,11 +1,10 @@
-//! An exploration in parts: several processes, several machines, or one that goes on where another was interrupted.
+//! An exploration divided into work units (*parts*), to run on several processes or machines, or to resume after an interruption.
 //!
-//! In reading order: names of parts, in an order of their own (`id`); what is done in a part (`task`); which parts there are, and
-//! what follows from one that is done (`campaign`); all parts as one result (`total`), what they cover (`covered`), and what is left (`estimate`); parts in a file, and files joined (`file`).
+//! In reading order: ordered identifiers (`id`); the work of one part (`task`); the queue (`campaign`); the merged result (`total`), its
+//! coverage (`covered`) and the remaining work (`estimate`); checkpoints and their merging (`file`).
 //!
-//! The invariant of all this: which parts there are, and what comes of each, follows from the program and the options alone, never
-//! from how many processes there are or which was faster. The first part is done alone, since it learns which memory is shared.
-//! What is not a part of any other (`--timeout`) is not said to be the same.
+//! Invariant: the parts and their results depend only on the program and the options, never on the number or speed of workers. A run that
+//! `--timeout` cuts short is exempt. The first part runs alone, since it learns which memory is shared.
 //!
 //! `pool` runs the parts in worker processes.
 

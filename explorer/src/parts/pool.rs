@@ -1,5 +1,6 @@
-//! An exploration in parts, by several processes at a time, each of which does one part after the other as long as it learns nothing that a fresh
-//! one would not be told; then the schedules of what failed are made simple.
+//! Runs work units in parallel worker processes, and then minimizes the failing schedules.
+//!
+//! A worker is reused as long as it has learned nothing beyond what a fresh one would be told.
 
 use std::io;
 use std::time::{Duration, Instant};

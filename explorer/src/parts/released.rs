@@ -1,4 +1,5 @@
-//! What the checkpoints of earlier releases say only in words. These texts are part of their format, and never change.
+//! Recognizes hangs in the checkpoints of earlier releases, which record them only as messages. These texts are part of their format, and
+//! never change.
 
 use model::report::FailureKind;
 

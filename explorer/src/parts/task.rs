@@ -1,8 +1,8 @@
-//! What is done in a part: a part of a search, a block of samples, or everything where a strategy cannot be divided.
+//! The task of a work unit: a subtree of a search, a block of samples, or the whole run of a strategy that cannot be divided.
 //!
-//! Systematic searches have *scouts*: first parts that are done up to an allowance and not divided, such as passes with few
-//! preemptions, which show most failures; what they leave is left to the search that follows. A portfolio is a search by partial order
-//! reduction whose scouts are all its other members, and which has samples among its parts.
+//! Systematic searches start with bounded pre-passes (*scouts*), such as passes with few preemptions, which find most failures. These have
+//! a budget and are not divided; the main search covers what they leave. A portfolio is a DPOR search with its other members as pre-passes,
+//! and with blocks of samples among its subtrees.
 
 use std::vec::Vec;
 

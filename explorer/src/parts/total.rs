@@ -1,4 +1,4 @@
-//! All parts as one result: what each says, in the order of parts.
+//! Merges the results of all work units, in their fixed order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::string::String;

@@ -1,6 +1,7 @@
-//! The word of habits as a set of typed parts: the [`Machine`] and its [`Feature`]s, what runs have [`Learned`], and [`Request`]s.
+//! Typed access to *habits*, the 64 bits of flags that configure a run: the [`Machine`] and its [`Feature`]s, what earlier runs have
+//! [`Learned`] about the program, and [`Request`]s.
 //!
-//! Setups, results and schedules store the word as an integer. `page` has the meaning of each bit.
+//! Setups, results and schedules store them as an integer. `page` has the meaning of each bit.
 
 use super::machine::{Machine, MaxStall, Pace, STALL_BITS};
 use super::page;

@@ -1,6 +1,6 @@
-//! The word of notes as a set of typed members: the [`Note`]s that limit a result, and the [`Sign`]s that decide what is searched next.
+//! Typed access to the flags that a run reports: the [`Note`]s that limit a result, and the [`Sign`]s that decide what is searched next.
 //!
-//! Results and checkpoints store the word as an integer. `page` has the meaning of each bit.
+//! Results and checkpoints store them as an integer. `page` has the meaning of each bit.
 
 use super::page::{self, HIDDEN, NOTES, Note, OUT_OF_SIGHT};
 

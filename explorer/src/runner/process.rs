@@ -1,7 +1,7 @@
-//! The target's process: started with the page inherited, without address randomization where that is permitted, with its
-//! output in a file of its own, in its sandbox, and in a way that it does not outlive `atomfix`.
+//! Starts the program under test in its sandbox, with the control page inherited, its output in a file of its own, and address
+//! randomization off where that is permitted. It cannot outlive `atomfix`.
 //!
-//! The only unsafe code outside `passes`, `sandbox` and `runtime-rt`: what the standard library has no door for.
+//! This is the only unsafe code outside `passes`, `sandbox` and `runtime-rt`, for calls that the standard library has no safe API for.
 
 use std::ffi::OsString;
 use std::fs::File;

@@ -1,11 +1,10 @@
-//! How much a sampler has not seen: schedules that differ only in the order of independent steps are one class, and the chance that the
-//! next schedule is of a class not yet seen is about the share of classes seen once (Good, Biometrika 1953, after Turing).
+//! Estimates how much a sampler has missed. Schedules that differ only in the order of independent steps form a class. The chance that the
+//! next schedule is of a new class is about the share of schedules whose class was seen once (Good, Biometrika 1953, after Turing).
 //!
-//! A class is known by a hash that does not depend on the order of independent steps: the sum of a hash of each step, which is made of
-//! those before it that it depends on: the last one of its thread, and the last ones in conflict on its memory. Classes with equal hashes
-//! are taken for one. Memory is bounded: when the table is half full, counting ends, and the estimate stays.
+//! A class is identified by the sum of its steps' hashes. Each covers only the step's dependences: its thread's previous step, and the last
+//! conflicting ones on its memory. Colliding classes count as one. To bound memory, the estimate freezes when the table is half full.
 //!
-//! Not looked at more closely: memory that two accesses share only in part.
+//! Not handled precisely: accesses that overlap only in part.
 
 use alloc::vec;
 use alloc::vec::Vec;

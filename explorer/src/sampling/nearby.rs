@@ -1,6 +1,7 @@
-//! Samples schedules near one that no longer fits its program. The threads take their turns in the same order, for about as many steps.
+//! Samples schedules similar to one that no longer replays. The threads run in the same order, each turn for about as many steps.
 //!
-//! A turn tends to end where its thread is about to do what began its next one, since sites keep their keys over unrelated edits.
+//! A switch is likeliest when a thread reaches the event at which the old schedule switched away from it. That event is recognizable
+//! because site keys survive unrelated edits.
 
 use alloc::vec::Vec;
 

@@ -1,7 +1,7 @@
-//! A part of a search, as it is handed to one process: what to do with which subtree, and how much of it.
+//! A work unit (*part*) of a search, as a worker receives it: an algorithm, a subtree and a budget.
 //!
-//! How much is a number of steps, which is the same on every machine; time is not. What is not done then is left to others: the rest of
-//! a subtree. Only partial order reduction within a bound, whose plans would be lost, leaves all of it, to be divided first.
+//! The budget counts steps and not time, so that it is the same on every machine. When it runs out, the rest of the subtree goes to other
+//! units. Bounded DPOR would lose its backtracking points that way, so it returns the whole subtree, to be divided first.
 
 use alloc::boxed::Box;
 use alloc::string::String;

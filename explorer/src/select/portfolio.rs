@@ -1,15 +1,14 @@
-//! Several strategies by turns: what one is bad at, another is good at, and nobody knows beforehand.
+//! Alternates between several strategies, since the best one for a program is not known in advance.
 //!
-//! First each conflicting pair of places in a schedule of its own, which shows failures that need one thread to be stopped at
-//! one place; and, in every other execution, partial order sampling, which shows those that need many switches anywhere. Then,
-//! by turns in fixed shares: the rest of the pairs, schedules with up to three preemptions, partial order sampling, PCT, the
-//! weighted and the selective walk, and the complete search (up to the bound on preemptions, if one was asked for), which on a small
-//! program comes to its end and so ends everything. When all that has gone on for long without covering everything, what is left to be
-//! found needs many switches: then half of the turns are partial order sampling and the random walk.
+//! It opens by alternating `pairs`, which finds failures that need one preemption, with partial order sampling, which finds those that need
+//! many switches. Then these get fixed shares: the remaining pairs, schedules with up to three preemptions, partial order sampling, PCT,
+//! the weighted and the selective walk, and the complete search (within the preemption bound, if any). On a small program that search
+//! finishes, which ends the portfolio. After a long run the remaining bugs probably need many switches, so nearly half of the turns go to
+//! partial order sampling and the random walk.
 //!
-//! A complete search that had executions cut says little of what comes after the cut, so that samples go on behind it, but not for ever.
+//! If executions of the complete search hit the step limit, it says little about later steps, so sampling continues for a bounded time.
 //!
-//! Turns follow from counts alone, so a portfolio repeats itself as its members do.
+//! Turns depend only on counts, so a portfolio is as deterministic as its members.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;

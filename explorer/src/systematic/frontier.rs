@@ -1,8 +1,8 @@
-//! Divides the tree of schedules near its root: depth-first search up to a number of points with anything to choose, where it
-//! gives up each execution and notes the subtree that begins there.
+//! Splits the schedule tree near its root: a depth-first search that stops after a given number of branching points, and records the
+//! subtree that starts there.
 //!
-//! Every thread is tried at each point on the way (but those asleep, or beyond the bound), so what is found in one subtree never asks
-//! for another thread at a point above it: any search may explore the subtrees, each by itself.
+//! Above that depth every thread is tried, unless it is in the sleep set or beyond the bound. So no subtree ever needs a backtracking point
+//! above its root, and any search can explore each independently.
 
 use alloc::vec::Vec;
 

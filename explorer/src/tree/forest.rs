@@ -1,10 +1,10 @@
-//! Planned steps by themselves, to be handed from one part of a search to another.
+//! Wakeup trees as standalone data, to be passed between the work units of a search.
 //!
-//! A forest is a list in preorder, each step with its depth: sequences are as long as executions, so nothing here recurs. One step of an
-//! execution may be planned in thousands of sequences, so what is known of it is kept once, and is read and written once for a text.
+//! A forest is a preorder list of steps with their depths: sequences are as long as executions, so nothing here is recursive. One step may
+//! occur in thousands of sequences, so its data is shared, and is formatted or parsed only once per text.
 //!
-//! As text, one step a line: depth, thread, what it is about to do, to which memory, options taken in it, injected locks that it gives up on
-//! its way. `-` stands for nothing; a step without an event is planned alone, whatever it is.
+//! As text, one step a line: depth, thread, event, memory, choices within the step, and injected locks that it releases. `-` stands for
+//! nothing; a step without an event means that the thread runs, whatever its event is.
 //!
 //! ```text
 //! plan 0 t2 write 7ffff7d0+4 - -

@@ -1,8 +1,7 @@
-//! What samplers of several blocks have not seen, all together: a sample of the classes of schedules that each saw, chosen by the classes'
-//! own hashes, so that samples of different blocks are of the same classes and can be joined.
+//! A mergeable sample of the schedule classes that a block of random executions has seen, for estimating how much all blocks have missed.
 //!
-//! The classes with the least keys are kept, and what is true of them is taken for true of all (bottom-k sketches: Cohen and Kaplan,
-//! PODC 2007). The invariant: when fewer are kept than there is room for, they are all there are.
+//! Each block keeps the classes with the smallest hashes, so all blocks sample the same classes. Estimates extrapolate from those (bottom-k
+//! sketches: Cohen and Kaplan, PODC 2007). Invariant: a sketch that is not full holds every class that was seen.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

@@ -1,12 +1,13 @@
-//! A part of the tree of schedules: those that begin with the same steps, or turn off at one of them to what is left to try there.
+//! A subtree of schedules: a path of steps, and the alternatives that remain to be tried at each.
 //!
-//! A search that is broken off leaves one; split, it is given to several searches, which together explore what the one would
-//! have explored, each schedule once: what is split off knows the threads that sleep there, its elder siblings among them.
+//! An interrupted search leaves one. It can be split among several searches, which together explore each remaining schedule once: each
+//! piece carries its sleep set, which includes its earlier siblings.
 //!
-//! As text, one step a line: thread, kind, site, threads left to try, threads asleep, and choices within the step as
-//! `first/taken/options`. `-` stands for nothing. A search by partial order reduction keeps more: at a step, which sleeping threads cover only
-//! what they take part in, which were planned alone, and what is planned in its place; then at how many steps others try other threads, from
-//! which step on choices within steps are gone through, which options to take in the last step, and what is planned after it.
+//! As text, one step a line: thread, kind, site, threads left to try, sleep set, and choices within the step as `first/taken/options`. `-`
+//! stands for nothing. DPOR adds lines to a step: sleeping threads that cover only sequences in which they run (`narrow`), threads planned
+//! without a continuation (`alone`), and the wakeup tree (`plan`). At the end, `closed` gives the number of leading steps whose
+//! alternatives belong to other searches, and the first step whose inner choices are enumerated. `options` are the choices for the last
+//! step, and `guide` is the wakeup tree after it.
 //!
 //! ```text
 //! t1 read s00112233445566aa 2,3 - -

@@ -1,8 +1,7 @@
 //! The steps of the current execution: vector clocks, what each object went through, and the races between steps.
 //!
-//! Steps are appended as they are chosen and cut off when the search goes back, so that a common beginning of executions
-//! is worked on once. Only the races of appended steps are reported: those of the common beginning were before. Which of them are to be looked at
-//! again, the search knows.
+//! Steps are appended as they are chosen and truncated on backtracking, so a prefix that executions share is processed once. Only the races
+//! of appended steps are reported; the search decides which earlier ones to revisit.
 //!
 //! Steps that may conflict have a key in common (`keys`); they do when `dependence` says so.
 

@@ -1,4 +1,4 @@
-//! Who holds a lock: what happened to it, step by step, so that its state before any step can be had again.
+//! The holders of a lock, with reversible changes, so that its state before any step can be restored.
 //!
 //! Mutexes are held in mode X, reader-writer locks in R or X, injected locks in R, U or X; one rule of compatibility.
 

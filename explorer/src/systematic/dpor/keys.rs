@@ -1,7 +1,7 @@
-//! What steps meet at: those that may conflict have a key in common.
+//! The keys that index steps for finding conflicts: any two steps that may conflict share a key.
 //!
-//! Objects are keyed by the eight-byte granule in which their storage begins, memory by each granule of an access; ranges of more than
-//! [`WIDE`] granules have one key for all of them, and are looked at one by one. Not here: whether two that meet conflict (`dependence`).
+//! An object's key is the eight-byte granule where it starts, and an access has one for each granule that it touches. Ranges of more than
+//! [`WIDE`] granules share one key, and are compared one by one. Not here: whether two such steps do conflict (`dependence`).
 
 use model::event::{Event, EventKind, Range};
 

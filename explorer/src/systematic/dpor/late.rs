@@ -1,14 +1,13 @@
-//! System calls that have to wait because another thread's came before: they could have come first.
+//! Races of blocking system calls: a call that blocks on a full or empty pipe races with the call that filled or drained it.
 //!
-//! Two threads that put something where there is room for one thing: who comes second waits until a third thread takes it. That comes after the first one
-//! and before the second, so no race between two steps tells that the second could have been the first. Locks have that too
-//! (`History::overtaken`), but of those it is known who holds them.
+//! Say two threads write to a pipe with room for one item. The second blocks until a third thread reads. That read orders the two writes,
+//! so ordinary race detection misses that the second could have gone first. Locks have the same problem (`History::overtaken`), but their
+//! holders are known.
 //!
-//! Either the second thread was about to make its call, and was kept from it (`stopped`), or it comes to it later, and the engine says
-//! that a call has left nothing of what it waits for (`came_late`), if only at the end, when nobody can go on. Earlier calls that have done so are
-//! met when that one was reversed.
+//! Either the first call disables the pending second one (`stopped`), or the second arrives later, and the engine reports which call
+//! exhausted its descriptor (`came_late`), at the latest when no thread can run. Earlier such calls are found once that race is reversed.
 //!
-//! The other way round, a call that had to wait for another one cannot come before it, though the two conflict (`had_to_wait`).
+//! Conversely, a call cannot precede the call that unblocked it, although the two conflict (`had_to_wait`).
 
 use alloc::vec::Vec;
 

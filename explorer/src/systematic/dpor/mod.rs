@@ -1,25 +1,25 @@
 //! Optimal dynamic partial order reduction (Abdulla, Aronis, Jonsson, Sagonas, JACM 2017): one execution for each class of
 //! schedules that differ only in the order of independent steps.
 //!
-//! After each execution the races in it are found: pairs of dependent steps that nothing else orders. For each, the steps
-//! that do not come after the first one, then the second one, are a beginning that no explored execution has, unless a
-//! sleeping thread or a planned beginning covers it. It is planned as a *wakeup sequence* at the point of the first step.
+//! After each execution its races are found: pairs of dependent steps that nothing else orders. A race's *wakeup sequence* is the steps
+//! that do not happen after its first step, followed by its second. It is added to the wakeup tree at the first step, unless the sleep set
+//! or the tree already covers it.
 //!
-//! A race is looked at when its second step is new, and again in later executions that begin with both, unless it is *settled*: what covers its
-//! sequence begins with a step that comes no later than the second one, so that it covers whatever comes later. (The paper looks at all races of each
-//! execution.) A plan whose last step turns out not to be enabled is left there, and the search goes on freely: all that begins with the
-//! other steps counts as explored from then on. No class comes twice by that, as those who sleep stay asleep.
+//! A race is examined when its second step is new, and again in later executions that share both steps, unless it is *settled*: its
+//! sequence is covered by a branch whose first step comes no later than the race's second, and so stays covered whatever follows. (The
+//! paper examines all races of each execution.) If a sequence's last step turns out to be disabled, the search continues freely from there,
+//! and the subtree of the other steps then counts as explored. Sleep sets are kept, so this repeats no class.
 //!
-//! In reading order: the steps of the current execution, with who comes before whom and who races (`history`, `race`), where steps meet (`keys`), what was
-//! done there (`objects`), who holds which locks at any point (`holds`), what a step does in the other order (`reversal`), which system calls came too late (`late`), the planned beginnings (`wakeup`), what is kept of each point (`node`), the search (`search`), and
-//! a search within a bound that shares the steps with it alone (`bounded`). What several searches do together: planned beginnings that are handed on
-//! (`forest`), and where a search was divided, which takes in what its parts ask for (`trunk`).
+//! In reading order: happens-before and races (`history`, `race`), the index of conflicts (`keys`, `objects`), lock holders (`holds`),
+//! events after a reversal (`reversal`), blocking system calls (`late`), wakeup trees (`wakeup`), the state of each point (`node`), the
+//! search (`search`), and a preemption-bounded search that shares only the history (`bounded`). Divided searches exchange wakeup trees
+//! (`tree::forest`), and backtrack in their common prefix through `trunk`.
 //!
-//! Exact, with no execution abandoned, for memory accesses, mutexes, reader-writer locks, injected locks, thread creation
-//! and joins, and conditions. Semaphores and `once` are explored by all orders at the racing points instead, as is the last
-//! point of an execution that ends while others could go on (a failed assertion, `exit`): some executions are abandoned
-//! then, none is lost. Of system calls that wait, classes are explored once too, but who comes late to one may turn out to have to wait for the call
-//! that it was to come before: that execution is abandoned. Only without a bound: cutting it off at a bound would lose outcomes within that bound.
+//! It is optimal, with no abandoned execution, for memory accesses, mutexes, reader-writer locks, injected locks, thread creation and
+//! joins, and conditions. For semaphores and `once` all threads are tried at the racing points, as at the last point of an execution that
+//! ends with threads still enabled (a failed assertion, `exit`). That abandons some executions but loses no class. With blocking system
+//! calls each class is also explored once, but an execution is abandoned if a call turns out to wait for the one that it was to precede.
+//! The search is sound only without a bound: cutting it off at one would lose outcomes within that bound.
 
 mod bounded;
 mod history;

@@ -1,4 +1,4 @@
-//! What is kept of a point of the current execution: who sleeps there, and what is planned.
+//! The search's state at one scheduling point of the current execution: the sleep set and the wakeup tree.
 
 use alloc::vec::Vec;
 

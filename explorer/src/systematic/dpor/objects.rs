@@ -1,7 +1,6 @@
-//! What each object went through in the current execution, by the key under which steps meet there.
+//! The steps of the current execution on each object, indexed by conflict key (`keys`).
 //!
-//! One key comes several times in a row: a step asks for what it conflicts with there and is then noted, and many steps are about one object. So
-//! the object that was asked for last is found at once.
+//! The last lookup is cached: a step uses its key to find conflicts and then to record itself, and consecutive steps often share an object.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

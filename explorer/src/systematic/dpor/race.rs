@@ -1,4 +1,4 @@
-//! Races: what is found in an execution, and what the search makes of each.
+//! A race between two steps, and the ways in which the search can backtrack for it.
 
 use model::event::Event;
 use model::ids::ThreadId;

@@ -1,9 +1,8 @@
-//! What the second step of a race does when it comes before the first one.
+//! The event that the second step of a race becomes when the race is reversed.
 //!
-//! A compare-and-swap may find something else then, and so be another event. That must be known exactly: the planned beginnings of a point
-//! are told apart by which of their steps depend on each other, and a guess on the safe side would put independent ones beside
-//! each other, each believed to be covered by the other. Nothing between the two steps writes what the second one reads, as that would
-//! order them: it finds what the first one overwrites.
+//! A compare-and-swap may then read another value, and so change between a read and a write. The answer must be exact, since wakeup trees
+//! distinguish sequences by their dependences: a conservative guess would make independent steps siblings, each taken as covered by the
+//! other. The value is the one that the first step overwrote, because any write between the two would have ordered them.
 
 use model::event::{Comparison, Event, EventKind};
 

@@ -1,18 +1,17 @@
-//! Where a search by partial order reduction was divided: the steps that its parts begin with, and what was given to them.
+//! Divides a DPOR search into work units (*parts*). The *trunk* is their common path, with the branches that were assigned at each step.
 //!
-//! A search that is broken off leaves its path and what is planned at each step of it. What is planned nearest to the root is given
-//! away, each planned step with all that begins with it; the search itself goes on below. So at the first steps of a part, others try
-//! other threads. A race that the part finds may ask for a thread there all the same: it *asks* for a sequence. The trunk takes that in
-//! unless what was given away covers it, as a search on its own would have done: whatever was given away will have been explored in full.
+//! An interrupted search leaves its path and wakeup trees. The branches nearest to the root become new parts, and the search continues
+//! below them. A part may then find a race whose backtracking point lies on the trunk, and *asks* for that wakeup sequence. The trunk makes
+//! it a new part unless an assigned branch covers it, as a sequential search would: every assigned branch is eventually explored in full.
 //!
-//! Why nothing is lost. Who got a step explores all that begins with it, but for what also begins with a step that was given away before it,
-//! and that by what it finds itself: the sequences that others find do not come into its plans. So those asleep where it begins
-//! cover only sequences that they take part in (source sets, Abdulla et al., JACM 2017, section 5). Of a schedule that begins with
-//! none of the steps that were given away at a point, take the step that is independent of its longest beginning: who got that explores
-//! it before that beginning, meets what comes next as a race, and asks for the beginning with that in front, which no step given away covers.
-//! No class of schedules is explored twice; but a search may come to where all sleep, and gives that execution up.
+//! Why this is complete. A part explores all schedules that start with its step, except those that can also start with a step assigned
+//! earlier. It relies only on its own races, and never receives the sequences of other parts. So the threads in its initial sleep set cover
+//! only sequences in which they take a step (source sets, Abdulla et al., JACM 2017, section 5). Suppose a schedule starts with none of the
+//! steps assigned at a point, and take the assigned step that is independent of its longest prefix. That step's part runs it before this
+//! prefix, finds a race with the next event, and asks for the reversal, which no assigned step covers. No class of schedules is explored
+//! twice, but an execution may be abandoned because all its threads are in the sleep set.
 //!
-//! Not here: who does which part when (`parts::campaign`). What is asked for is taken in in an order that does not depend on that.
+//! Not here: scheduling the parts (`parts::campaign`). Requests are handled in an order that does not depend on it.
 
 use alloc::string::String;
 use alloc::sync::Arc;

@@ -1,7 +1,7 @@
-//! Planned beginnings: an ordered tree of sequences of steps at each point of the current execution.
+//! Wakeup trees: at each point of the current execution, an ordered tree of the step sequences that remain to be explored.
 //!
-//! There may be as many as there are executions left, and each race follows them anew: so all trees are in one place, and what leads through
-//! them apart from what steps are.
+//! There may be as many sequences as remaining executions, and each race walks a tree. So for locality all trees share one arena, with
+//! their links stored apart from the steps.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;

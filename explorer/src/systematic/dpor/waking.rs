@@ -1,5 +1,7 @@
-//! Whom a signal, an arrival at a barrier, or a wake-up at a futex wakes, from whom a step takes that it was interrupted, and whose wait ends so: no step says so,
-//! what threads are about to do before and after it does.
+//! Infers a step's effect on waiting threads by comparing their pending events before and after it, since the step itself does not say.
+//!
+//! A condition signal, an arrival at a barrier or a futex wake may wake them. A step may also interrupt a wait, or satisfy one that was
+//! about to be interrupted.
 
 use alloc::vec::Vec;
 

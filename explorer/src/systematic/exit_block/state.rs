@@ -1,6 +1,7 @@
-//! What the search keeps: blocks that are over or go on, branches to take, attempts that failed, executions led into a lock cycle.
+//! The data of the search: finished and running atomic blocks, pending branches, attempts that blocked, and executions that are steered
+//! into a lock cycle.
 //!
-//! Not here: what is done with them (`search`).
+//! Not here: the algorithm (`search`).
 
 use alloc::vec::Vec;
 

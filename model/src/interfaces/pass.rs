@@ -1,4 +1,4 @@
-//! What is asked of the passes, and what they answer: from one process to another, as LLVM is loaded into one that does nothing else.
+//! The requests and replies between `atomfix` and the passes, which run in a separate process so that only it loads LLVM.
 //!
 //! Sizes are those of whole programs; a unit is the bitcode of one compiler call.
 

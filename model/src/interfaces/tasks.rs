@@ -1,6 +1,7 @@
-//! What the passes have an async program tell the gate: where its runtime spawns, polls and queues tasks, and where these wait.
+//! The events that an instrumented async program reports to the gate: where its runtime spawns, polls and queues tasks, and where they
+//! wait.
 //!
-//! One hook takes a [`Notice`] and two words. It is no access and has no site, so a program with it counts its accesses as one without.
+//! One hook takes a [`Notice`] and two words. It is no access and has no site, so it does not change the numbering of accesses.
 
 use super::abi::{Archive, Hook, Type};
 

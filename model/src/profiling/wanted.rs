@@ -1,5 +1,5 @@
-//! Orders that no passing run has shown, as `profiler` asks a recording process to bring them about: in `abi::ENV_RECORD`, each as the
-//! decimal keys of its two sites with a hyphen between.
+//! Target interleavings: orders of two accesses that no passing run has shown, and that `profiler` asks a recording process to force. In
+//! `abi::ENV_RECORD`, each is the decimal keys of its two sites, joined by a hyphen.
 
 use core::fmt;
 

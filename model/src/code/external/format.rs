@@ -1,7 +1,7 @@
-//! What a format of `printf` or `scanf` says of the arguments behind it: which of them there are, and the memory that they point to.
+//! Parses a `printf` or `scanf` format: which arguments it consumes, and what memory it accesses through them.
 //!
-//! A wide format is read as its characters in bytes.
-//! Not handled: conversions that a program defines itself (`register_printf_specifier`). A format that the C library would not understand says nothing.
+//! A wide format is narrowed to bytes first. An invalid format yields no arguments.
+//! Not handled: conversions that a program defines itself (`register_printf_specifier`).
 
 use alloc::vec::Vec;
 

@@ -1,7 +1,8 @@
 //! How functions outside the program conduct themselves: whether they return soon, start threads, throw, end the process, or keep state
 //! that no hook sees. The answers come from the table of library calls, and from the prefixes of the C++ library.
 //!
-//! A function that is not known may do any of these, but for throwing and ending the process.
+//! An unknown function is assumed to do the worst: block, start threads and keep state. It is not assumed to end the process, nor to throw
+//! unless it has a C++ name.
 
 use super::effects::{has, has_any, lookup, standard};
 use crate::code::external::attribute::Attribute::{

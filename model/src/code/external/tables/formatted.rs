@@ -1,6 +1,6 @@
-//! Which functions of the C library are handed a format, and how what it tells of comes behind it. What a format itself says is in `format`.
+//! The libc functions that take a format string: its position, and whether variadic arguments or a `va_list` follow. `format` parses it.
 //!
-//! Not meant: formats of times (`strftime`) and amounts, which tell of no memory.
+//! Formats of times (`strftime`) and of money are left out, since they describe no memory accesses.
 
 use crate::base::pair::Rw;
 use crate::code::external::argument::Object;

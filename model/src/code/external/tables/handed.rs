@@ -1,7 +1,8 @@
-//! What functions outside the program do with pointers that they are handed, where the table of `external` says nothing of it: memory that
-//! is read or written is known by name for the C library and C++'s, and anything may happen to it in any other.
+//! What external functions do with pointer arguments that the table of library calls does not describe. Known functions of the C and C++
+//! libraries access at most the objects pointed to; any other function may do anything.
 //!
-//! Not told: memory that such a function finds through what it is handed (but the text of a `std::string`), and what it keeps for later.
+//! Not tracked: memory behind nested pointers, and pointers that the callee retains. The exceptions are listed by name, such as `iovec`
+//! arrays and stream buffers, or are the characters of a `std::string`.
 
 use super::effects;
 use super::{conduct, formatted};

@@ -1,7 +1,6 @@
-//! What functions of the C library keep from one call to the next, outside of any object that they are handed.
+//! The static state of libc, such as the position of `strtok`, and the functions that read or change it.
 //!
-//! Not told: what a function keeps of each thread (`strerror`), and what the environment and the locale change in functions that are not
-//! named here.
+//! Not tracked: per-thread state (`strerror`), and the effect of the environment and the locale on functions that are not listed here.
 
 use core::ffi::CStr;
 

@@ -1,7 +1,7 @@
-//! Recordings into runs of a profile: indices become keys, locks get names that runs have in common.
+//! Converts recordings to the runs of a profile: indices become keys, and locks get names that are stable across runs.
 //!
-//! Each process that recorded left one file, `IDENTITY.recording`. A process that saw nothing teaches nothing and is left out;
-//! so is one that ended before its recording began. One that used memory after it was freed teaches what must not be learnt.
+//! Each recorded process leaves one file, `IDENTITY.recording`. A process is skipped if it recorded nothing, or ended before its recording
+//! began. One with a use after free is reported instead, since its interleavings must not be learned as correct.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};

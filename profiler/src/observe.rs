@@ -1,6 +1,6 @@
-//! Recordings by operation into observed runs, passing or failing.
+//! Converts recordings in which library calls are single accesses (`model::operation`) to observed runs, passing or failing.
 //!
-//! Links between sites that conflict with nothing are most of a recording, and are left out.
+//! Most of a recording is links (two nearby accesses of one thread) between sites that conflict with nothing. Those are dropped.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

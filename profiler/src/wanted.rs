@@ -1,8 +1,8 @@
-//! Which orders to bring about in the next run: those that locks would forbid if no passing run showed them.
+//! Chooses the target interleavings of the next run: those that injected locks would forbid unless a passing run shows them.
 //!
-//! Active testing (Sen, PLDI 2008; CTrigger, ASPLOS 2009; TSVD, SOSP 2019): accesses that met, but never so that one came between two of
-//! another thread, are brought together on purpose. Each order has its turns, so one that cannot be keeps no other from its own.
-//! Not here: how a process brings an order about (`runtime-rt/record/src/control/wanted.rs`).
+//! This is active testing (Sen, PLDI 2008; CTrigger, ASPLOS 2009; TSVD, SOSP 2019): an access that conflicts with another thread's pair,
+//! but has never interleaved it, is made to do so. Targets take turns, so that an infeasible one does not starve the others.
+//! Not here: how a process forces one (`runtime-rt/record/src/control/wanted.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,9 +1,8 @@
-//! Whether an object's bitcode is all of it, and still what it is.
+//! Checks that an object's embedded bitcode still matches its machine code.
 //!
-//! An object that clang wrote itself needs no look: it is known by its one string table for sections and symbols, which
-//! neither `ld -r` nor `objcopy` leaves. Any other may hold code without bitcode (assembly joined in) or other names
-//! than its bitcode has (localized, renamed symbols); then the global symbols of the two do not agree, and the object is
-//! linked as it is. Not seen: added code that defines no global symbol.
+//! An object that clang wrote needs no check. It is recognized by its single string table for sections and symbols, which neither `ld -r`
+//! nor `objcopy` preserves. Any other may contain code without bitcode (merged assembly), or localized or renamed symbols. Its global
+//! symbols then differ from the bitcode's, and it is linked unchanged. Not detected: added code that defines no global symbol.
 
 use std::collections::BTreeSet;
 use std::fs;

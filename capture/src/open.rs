@@ -1,8 +1,8 @@
 //! From a program to the bitcode of everything that was linked into it.
 //!
-//! Every static input that the user gave must still be what it was; start-up files and libraries that the compiler added
-//! may be updated. Members of archives count only if the link pulled them in, which shows in the program's own
-//! bitcode section: linkers join it from the objects that they take. What a hardened program was linked from its record says.
+//! The user's static inputs must be unchanged since the link; start-up files and libraries that the compiler added may be updated. An
+//! archive member counts only if the link pulled it in. The program's own bitcode section shows that, since linkers concatenate it from the
+//! objects that they use. For a hardened program, the link record says what it was linked from.
 
 mod archive;
 

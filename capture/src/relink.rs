@@ -5,12 +5,12 @@
 //! before the first input of the user's, so that the runtime's functions win over those of every library behind it. The
 //! output appears whole or not at all.
 //!
-//! The objects of a runtime archive are linked whether or not something refers to them, and their global symbols, that is, hooks and
-//! interposed functions, are roots (`-u`). Shared libraries have to meet what is interposed, also those that are opened later:
-//! linkers export what a library defines too, unless they are told not to. So the objects are not handed over as an archive, which
-//! `--exclude-libs` would hide, and `version_script` adds the symbols to what hides them.
+//! The objects of a runtime archive are always linked, and their global symbols (hooks and interposed functions) are roots (`-u`).
+//! Interposed functions must be exported, so that shared libraries bind to them, even those opened later. Linkers export a symbol that a
+//! library also defines, unless told not to. So the objects are not passed as an archive, which `--exclude-libs` would hide, and
+//! `version_script` adds the symbols to the user's version scripts.
 //!
-//! The lock runtime is linked without its definitions of libc's functions: `calls` leads the program to it.
+//! The lock runtime is linked without its definitions of libc's functions: `calls` redirects the program's calls to it.
 
 mod added;
 pub(super) mod ahead;

@@ -1,8 +1,8 @@
-//! Version scripts of the user's that would hide what a runtime archive stands in front of libc with.
+//! Keeps the user's version scripts from hiding the libc functions that a runtime interposes.
 //!
-//! A script (`{ global: main; local: *; };`) gets the symbols added. One with versions (`ONE { global: main; local: *; };`) gives them its
-//! first version, and as a symbol with a version of the program's stands in front of nothing, that is taken from them again when the program
-//! is linked. Functions of the program's own that have such a name are left alone.
+//! The symbols are added to a copy of each script (`{ global: main; local: *; };`). A script with named versions (`ONE { global: main;
+//! local: *; };`) gives them its first version. A symbol with that version would not interpose libc's, so the version is removed after the
+//! link. Symbols that the program itself defines are not touched.
 
 use std::collections::BTreeSet;
 use std::fs;

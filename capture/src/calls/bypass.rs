@@ -1,4 +1,5 @@
-//! The calls on mutexes that do not reach the lock runtime. A reservation keeps no such call out, so a repair that relies on it is void.
+//! Finds mutex calls that bypass the lock runtime. Such a call can lock a mutex that the runtime has reserved for another thread, which
+//! defeats a repair that relies on the reservation.
 //!
 //! Not seen: a function that is looked up with `dlsym`, and libraries that only other libraries need.
 

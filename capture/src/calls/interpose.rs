@@ -1,7 +1,7 @@
 //! The functions that a hardened executable defines under libc's names, because shared libraries call them.
 //!
-//! Only those whose calls the runtime must see, or else it would miss a reservation, a sandbox or a common wait. Other waits in libraries end
-//! when a waiter inspects the holder.
+//! A function is interposed only if the lock runtime would otherwise miss a call on a reserved mutex, a sandbox or a common wait. Any other
+//! wait in a library is detected when a thread that wants the injected lock inspects its holder.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -1,6 +1,7 @@
 //! Turns a server under a script into a test like any other, whose last argument names a recording of its clients.
 //!
-//! One replay without overlaps shows what the recording is good for. If the real test accepts its answers, it judges all others too.
+//! The recording is first replayed without overlapping requests. If the real test accepts those responses, it is also used to judge the
+//! responses of all other executions.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};

@@ -1,4 +1,4 @@
-//! Which functions a test calls beside each other. Nothing else tells which calls of a library are meant to be concurrent.
+//! Finds the functions that a test calls concurrently. That is the only evidence of which library calls are meant to be thread-safe.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

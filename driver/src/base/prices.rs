@@ -1,4 +1,5 @@
-//! About what the gate takes on a 2.6 GHz Xeon. Searches that are bounded at these prices give one result under any load.
+//! Approximate costs of the gate's operations on a 2.6 GHz Xeon. A search that is bounded by these estimates, and not by the clock, gives
+//! the same result under any load.
 
 use std::time::Duration;
 

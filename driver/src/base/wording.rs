@@ -1,5 +1,4 @@
-//! How things are said to people: counts with their nouns, names of C++ and Rust as the source has them, paths without detours, and words that can
-//! be pasted into a shell.
+//! Formats text for messages: plurals, demangled C++ and Rust names, normalized paths, and shell quoting.
 //!
 //! Not here: names of other languages; what does not demangle is left as it is. Symbolic links in paths are not looked up.
 

@@ -1,8 +1,8 @@
 //! Divides a test program into the test and the code under test, by its source files and how it is linked.
 //!
-//! The test begins as the executable's objects that have `main`, or that register themselves and that nobody calls. All its objects do if it
-//! links a shared library with bitcode. Their folders count
-//! too if code lies elsewhere. In a program of one file, the test is what no function calls: `main` and the threads' start routines.
+//! Test code starts from the executable's objects that define `main`, or that register themselves and have no caller. If the executable
+//! links a shared library with bitcode, all its own objects are test code. So is the rest of their source folders, provided that some code
+//! lies elsewhere. In a one-file program, the test is the functions without a caller: `main` and the threads' start routines.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

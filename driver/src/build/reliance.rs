@@ -1,6 +1,7 @@
-//! A lock by mutex, or one that resumes after a wait, works only if the program's calls on its mutexes reach the lock runtime.
+//! Checks that the program's mutex calls reach the lock runtime. Injected locks need that if they are keyed by a mutex of the program, or
+//! are reacquired after a wait.
 //!
-//! The gate sees calls that the runtime does not, so exploration cannot tell. The link is asked instead.
+//! Exploration cannot check it, since the gate sees calls that the lock runtime misses. So the inputs of the link are inspected.
 
 use std::path::Path;
 

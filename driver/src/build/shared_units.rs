@@ -1,7 +1,8 @@
-//! Hooks, unit by unit: one that several programs link, or that an edit or a plan leaves as it was, is transformed once.
+//! Instruments each unit separately and caches it. A unit that several programs link, or that an edit or a plan does not affect, is
+//! transformed only once.
 //!
-//! What becomes of a unit depends on the rest of its program only through which of the functions that it declares are defined there, and
-//! through whether any unit allows asynchronous cancellation.
+//! The result depends on only two facts about the rest of the program: which of the unit's declared functions it defines, and whether any
+//! unit allows asynchronous cancellation.
 
 use std::collections::BTreeSet;
 

@@ -1,6 +1,7 @@
-//! What the passes say of a program's units, and make of them: asked of `atomfix-passes`, the one process that loads LLVM.
+//! Sends units to `atomfix-passes`, the only process that loads LLVM, to be analyzed or transformed.
 //!
-//! That takes longer than most of what `atomfix` does without it; and what LLVM dies of ends this command with a message.
+//! It is a separate process because loading LLVM takes longer than most other work of `atomfix`, and so that a crash in LLVM becomes an
+//! error message.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Seek, Write};

@@ -1,4 +1,4 @@
-//! Finds stored witnesses in the code of the file that is to be hardened.
+//! Maps stored witnesses (calls that failed when they were overlapped) to sites of the file that is being hardened.
 //!
 //! A header's code has other keys in each instance of a template, so its sites are found by their source positions.
 

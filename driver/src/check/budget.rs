@@ -1,4 +1,4 @@
-//! The one schedule by which the stages of a search divide its limits.
+//! Divides a search's limits on time and executions among its stages.
 //!
 //! A search that has a bound on executions divides only those. Its time is then a safety limit: each stage may use all that is left, and
 //! one that runs out sets `timed_out` of the whole result. So the result depends on the machine's speed only if it says so.

@@ -1,4 +1,4 @@
-//! Which failures are one bug: those that share a mark. That is a guess.
+//! Groups failures into bugs by a heuristic: two are the same bug if they share a *mark*, such as a source line or a variable.
 //!
 //! One bug often fails in many ways: a lost update of a reference count is a use after free at every later access. Which marks a failure
 //! has depends on what it is compared with.

@@ -1,8 +1,9 @@
-//! What a plan keeps, as pairs of accesses that can be looked for in schedules (atomicity safety: Weeratunge, Zhang and Jagannathan, "Accentuating the Positive", theorem 2).
+//! Lists the access pairs that a plan keeps atomic, so that schedules can be checked for violations (atomicity safety: Weeratunge, Zhang
+//! and Jagannathan, "Accentuating the Positive", theorem 2).
 //!
-//! A plan's pair is of nodes, the frontier; the profile says which accesses were seen within them. Left out: accesses that were
-//! also seen under another frontier which the plan does not keep, since schedules do not show activations; pairs that are not kept on ways that
-//! wait; and pairs of a correlated set, whose accesses are to different memory.
+//! A plan names a pair by its frontier, the two nodes of one function that contain the accesses; the profile maps those to accesses. Left
+//! out: accesses also seen under a frontier that the plan does not enforce, since schedules do not show call frames; pairs that are not
+//! enforced on blocking paths; and pairs of a correlated set, whose accesses are to different memory.
 
 use std::collections::{BTreeMap, BTreeSet};
 

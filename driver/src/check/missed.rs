@@ -1,4 +1,4 @@
-//! What a result in the C11 memory model says of that model, and of the stores that a failing schedule misses.
+//! Describes a search under the C11 memory model: the model's bounds, and the newer stores that a failing schedule's steps did not see.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What generated scenarios say of a patch.
+//! Checks a patch for regressions by running generated API tests with and without it.
 
 use judge::{Judge, Outcome, Refusal, Rule, Witness};
 use model::program::Program;

@@ -1,4 +1,4 @@
-//! What can still speak against a patch once a search no longer finds its failure. The cheapest question comes first.
+//! The checks that can still reject a patch after exploration no longer finds its failure. The cheapest runs first.
 
 use explorer::target::setup::End;
 use explorer::target::surroundings::Surroundings;

@@ -1,4 +1,4 @@
-//! What the overlapped calls of the tests say of a patch.
+//! Checks that two calls of a test that can run concurrently without a patch still can with it.
 
 use std::ffi::OsString;
 use std::time::Duration;

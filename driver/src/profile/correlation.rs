@@ -1,7 +1,7 @@
-//! The two steps in which `profile` looks for correlated sets.
+//! The two steps in which `profile` finds sets of correlated variables.
 //!
-//! Step one is a third of the runs, which count what is accessed together; those that the profile has already count for it. Then the
-//! sets are chosen, and the other runs watch them. With a single run nothing is watched until the next command.
+//! The first third of the runs count which variables are accessed together; runs already in the profile count toward that third. Then the
+//! sets are chosen, and the remaining runs track each set as one variable. With a single run, tracking starts with the next command.
 
 use std::fs;
 use std::path::Path;

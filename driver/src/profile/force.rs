@@ -1,4 +1,5 @@
-//! The experiments under a command: real threads are paused within their pairs, and a pair whose interleaving fails the command becomes a repair.
+//! Forces interleavings while the user's test command runs, by pausing real threads between the two accesses of a pair. A pair whose
+//! interleaving fails the command becomes a repair.
 //!
 //! One run tries many pairs. Its recording is not stored, since a test may overlook the harm of an interleaving. Where the command also fails
 //! without pauses, no pair can be blamed in this way; the runs without pauses are then stored, and inference compares them.

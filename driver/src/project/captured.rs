@@ -1,4 +1,4 @@
-//! Reads what `atomfix cc` left in a program, for commands that build it anew, and looks at places that they are to write to.
+//! Reads the bitcode and link record that `atomfix cc` left in a program, for commands that rebuild it, and checks their output paths.
 //!
 //! Not here: `doctor`, which looks at programs of every kind.
 

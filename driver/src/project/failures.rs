@@ -1,6 +1,6 @@
 //! The failing schedules that `check` and `test` have stored, and which of them a search for repairs has seen.
 //!
-//! A schedule does not say in which folder and with which variables its test ran. That, and the marks, lie in `build/`.
+//! A schedule does not record its test's working directory and environment. Those are stored in `build/`, as are the "seen" markers.
 
 use std::ffi::OsString;
 use std::fs;

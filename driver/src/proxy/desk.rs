@@ -1,6 +1,6 @@
 //! Answers the gate while it explores a server (`traffic::dialog`).
 //!
-//! One command runs many searches of a recording, so it remembers the test's verdicts and the windows that have failed.
+//! One command searches a recording many times, so this caches the test's verdicts and which windows of overlapped requests have failed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;

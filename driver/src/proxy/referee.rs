@@ -1,7 +1,7 @@
-//! Has the real test judge an execution: its clients get that execution's answers, in its order.
+//! Lets a server's real test judge an explored execution: the test's clients receive that execution's responses, in the same order.
 //!
-//! An answer waits for all requests that came before it. So a test cannot reject an overlap that it would never make.
-//! The real server gets the requests too, for its logs and files, but its answers are dropped and its peers are the recorded ones.
+//! A response is held until all requests that preceded it have arrived, so a test cannot reject an overlap that it would never produce. The
+//! real server also gets the requests, for its logs and files, but its responses are dropped and its peers are the recorded ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};

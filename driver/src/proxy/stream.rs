@@ -1,4 +1,4 @@
-//! One side of a relayed connection, which never blocks. No bytes stand for its end.
+//! One non-blocking side of a relayed connection. An empty buffer means the end of the stream.
 
 use std::collections::VecDeque;
 use std::os::fd::OwnedFd;

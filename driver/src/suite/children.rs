@@ -1,6 +1,6 @@
-//! A runner that forks for each test, as Check does, is followed into one child after the other.
+//! Explores the child processes of a runner that forks for each test, as Check does, one at a time.
 //!
-//! The parent does not go on then, so only the child's own end counts: its exit status, a crash or a hang.
+//! The parent does not continue after that fork, so only the child's own result counts: its exit status, a crash or a hang.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -1,10 +1,10 @@
 //! What the tests of one run share although each has its sandbox: the host's network, and the files that they leave.
 //!
-//! A test that writes files gets one real run after all searches, so that a slow one takes no time from them. If a later test's first run
-//! fails, it may need those files, so the real runs before it are made at once, as far as they are short.
+//! A test that writes files gets one real (unsandboxed) run. That comes after all searches, so that a slow one takes no time from them. If
+//! a later test's first run fails, it may need those files, so the short real runs of earlier tests are made at once.
 //!
-//! A test that wrote nothing may write once it finds those files, as one does that puts back what another has put aside. So each test after
-//! the first real run is tried again in the sandbox, and gets a real run too if it writes then.
+//! A test that wrote nothing may write once those files exist, for example to restore a file that another test moved. So each test after
+//! the first real run is retried in the sandbox, and also gets a real run if it now writes.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -1,7 +1,7 @@
-//! Looks for crashes and hangs that need a long stall, but none across a timer of the test.
+//! Looks for crashes and hangs that need a long stall, but no stall that outlasts a sleep or a timeout of the test.
 //!
-//! The first search stalls threads anywhere, and ends at a failure that a sleep of the test excuses. This one keeps the timers of the
-//! test's main thread on time, and goes on after a failure.
+//! The first search stalls threads anywhere, so it may stop at a failure that only breaks a timing assumption of the test. This search
+//! keeps the timers of the test's main thread on time, and continues after a failure.
 
 use explorer::strategy::config::Name;
 use explorer::target::habits::Request;

@@ -1,6 +1,7 @@
-//! One run under ThreadSanitizer, with real threads, time and child processes, for a test that the race detector has not seen to its end.
+//! Runs a test once under ThreadSanitizer, with real threads, time and child processes, if no run under the gate's race detector finished.
 //!
-//! No schedule replays such a run. So only a race can fail it, with `--races`, and only one that nothing unseen may order.
+//! Such a run cannot be replayed. So only a race can fail it, with `--races`, and only if no synchronization that ThreadSanitizer misses
+//! could order the accesses.
 
 use std::ffi::OsString;
 use std::process::ExitStatus;

@@ -1,4 +1,4 @@
-//! What passing schedules interleave too. Such a pair, like the two reads of a polling loop, is not why another schedule fails.
+//! Finds the pairs that passing schedules also interleave. Such a pair, like two reads of a polling loop, is not the cause of a failure.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,5 @@
-//! Child processes run uncontrolled, so a failure beside one may not come again. Nor may one of a server, whose start is in no schedule.
+//! Turns failures that do not replay into notes, for programs that fork and for servers. A schedule controls neither child processes nor a
+//! server's start-up.
 
 use explorer::target::page::Note;
 use explorer::target::watch::Explored;

@@ -1,4 +1,5 @@
-//! Without a sandbox, an execution that was cut short leaves its files as a kill would, and later ones may fail over them.
+//! Detects failures that are caused by the files of an earlier execution. Without a sandbox, an aborted execution leaves its files behind,
+//! as a killed process does.
 
 use explorer::target::found::FoundFailure;
 use explorer::target::setup::{End, Setup};

@@ -1,4 +1,5 @@
-//! Whether a test has noticed a timeout of the code under test. What it does then, it has perhaps never done before, and may do wrong.
+//! Detects whether a test reacted to a timeout in the code under test. That path of the test may never have run before, so a failure on it
+//! may be the test's own fault.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! Whose a sleep or a timeout is, by the stacks at which it ran and at which its thread was created.
+//! Attributes a sleep or a timeout to the test or to the code under test, by its call stack and its thread's creation stack.
 //!
-//! A timer on a thread of the test is the test's, even inside a library, since the test may have chosen its length (`timers` has one exception). In doubt it is the
-//! test's too, so that a failure is called a matter of timing and not a bug.
+//! A timer on a test thread belongs to the test, even inside a library, since the test may have chosen its length (`timers` has one
+//! exception). Unclear cases also go to the test, so that the failure is reported as a matter of timing and not as a bug.
 
 use model::ids::FunctionId;
 

@@ -1,4 +1,4 @@
-//! The sleeps and timeouts of one schedule: how long threads stall for them, and whose they are.
+//! The sleeps and timeouts of one schedule: how long threads stall across each, and whether the test or the code under test owns it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

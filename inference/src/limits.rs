@@ -1,5 +1,5 @@
-//! Where a repair may not hold in production, although exploration finds no failure: the causes for which the lock runtime ends a hold
-//! early that its code can meet, and memory that other processes share.
+//! Finds why a repair may fail in production although exploration passes: its code may make the lock runtime release it early, or its data
+//! may be shared with other processes.
 //!
 //! Not predicted: how long a hold lasts, and signal handlers. A callee's paths that can only end the program or throw do not count.
 

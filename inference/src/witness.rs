@@ -1,4 +1,4 @@
-//! What two overlapped calls have shown: the code that must not interleave.
+//! A *witness* records two calls that failed when they were run concurrently, as the code that must not interleave.
 
 use model::ids::{FunctionId, SiteKey};
 

@@ -1,4 +1,4 @@
-//! Calls that never come back: what is taken on the way to the end of the process has no part in the order of injected locks held before.
+//! Locks that a noreturn call takes are not ordered after the injected locks held before the call.
 
 use crate::support::{Case, infer_checked, operations, parse, protected_places};
 use model::plan::Plan;

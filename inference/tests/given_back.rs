@@ -1,4 +1,4 @@
-//! Objects that are given back: the end of one is a write to all of it, where somebody could be using it.
+//! Deallocation counts as a write to the whole object, if another thread could be using it.
 
 use crate::support::{self, Case, operations, parse, place};
 use inference::Config;

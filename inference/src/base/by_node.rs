@@ -1,4 +1,4 @@
-//! A table of what some nodes of each function have: one row for all, since it is made once and walked often.
+//! A sparse map from a function's nodes to lists of items. It is stored in flat arrays, since it is built once and traversed often.
 
 use model::ids::{FunctionId, NodeId};
 

@@ -1,4 +1,4 @@
-//! What people call variables and places.
+//! Readable names for variables and memory locations.
 
 use std::collections::BTreeMap;
 

@@ -1,14 +1,13 @@
-//! Code that runs before any thread is started: nobody can come between its accesses, so they need no lock.
+//! Finds single-threaded start-up code. No other thread can interleave its accesses, so they need no lock.
 //!
-//! `main` and constructors begin early. A node of theirs is *early* if no path from the entry to it passes a call that may start a thread; a
-//! node of another function is, if the same holds within the function and every call of the function stands at an early node. What may
-//! start a thread: the functions that do, whatever calls them, calls through a pointer of which nothing is known, inline assembly, external
-//! functions that are not known to start none (`model::external`), and what sets a handler of signals, if a handler could. Functions whose
-//! address is taken, that nothing calls, that have the name of a library's, or that are left alone may run at any time.
+//! A node of `main` or of a global constructor is *early* if no path from the entry to it passes a call that may start a thread. In any
+//! other function, all its call sites must be early too. These may start a thread: thread-creating functions and their callers, unresolved
+//! indirect calls, inline assembly, external functions not known to start none (`model::external`), and installing a signal handler, if a
+//! handler could. A function may run at any time if its address is taken, it has no caller, it is named like a library function, or it is
+//! not instrumented.
 //!
-//! Nothing is early where more may run before `main` than is known: code of the program without bitcode, a constructor that may
-//! start threads, or a `main` that is called or left alone. Not handled: threads that constructors of shared libraries start, and functions
-//! that a library calls by name although it is not one of its own.
+//! Nothing is early if the program has code without bitcode, a constructor may start threads, or `main` has a caller or is not
+//! instrumented. Not handled: threads started by constructors of shared libraries, and program functions that a library calls by name.
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,8 @@
-//! From which nodes of a function control may come back to its caller. Elsewhere all ways lead to the end of the process (an error is
-//! printed, threads are joined, `exit` is called): what waits there waits inside no pair, since the pair's second end is never reached.
+//! Finds the nodes from which a function may return. From all others, every path ends the process (say: print an error, join threads, call
+//! `exit`). A wait there is inside no pair, since the pair's second access is never reached.
 //!
-//! Nor need anything be held there: before a call of a function that never comes back the thread gives up its injected locks, so the lock order
-//! does not count what such a function takes (`endings`).
+//! A thread releases its injected locks before it calls a noreturn function, so the lock order ignores the locks that such a function takes
+//! (`endings`).
 //!
 //! Not handled: C++ exceptions that pass through libraries of C, and conditions that make an error path impossible or certain.
 

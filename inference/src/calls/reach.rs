@@ -1,8 +1,7 @@
-//! Which functions may, in the course of a call, do something: 512 things at a time, in one pass over the call graph.
+//! Propagates facts such as "accesses variable x" from callees to callers, 512 facts in each pass over the call graph.
 //!
-//! A table of what every function may reach grows with the product of functions and variables; a pass for each 512 variables that
-//! are asked about needs one block a component, and only what is asked for is computed. A block is a line of the cache: walking the
-//! graph costs more than uniting eight words.
+//! A full table would grow with functions times variables. A pass needs only one 512-bit block for each strongly connected component, and
+//! computes only the requested facts. A block is a cache line: walking the graph costs more than the union of eight words.
 
 use std::ops::Range;
 

@@ -1,6 +1,7 @@
-//! What calls may do, as the checker sees it: whom they reach, whether they wait for a peer, which locks they take, and how the
-//! program's own locks are held. Functions are taken callees first; those that call each other again and again until nothing changes.
-//! Who may take a lock is found backwards, from those who take it to their callers, for the locks that are asked about.
+//! The checker's call summaries: the possible callees, whether a call waits for a peer, which locks it takes, and which of the program's
+//! locks it leaves held or releases. Callees are analyzed first, and mutually recursive functions are iterated to a fixpoint.
+//!
+//! The functions that may take a given lock are found on demand, by walking from those that take it directly to their callers.
 
 use std::collections::{BTreeMap, BTreeSet};
 

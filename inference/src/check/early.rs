@@ -1,8 +1,8 @@
-//! What runs before any thread is started, as the checker finds it: forward, from what may run while other threads do.
+//! The checker's own analysis of single-threaded start-up. It propagates forward which code is *late*, that is, may run concurrently.
 //!
-//! Late are functions that anything may call (their address is taken, nothing in the program calls them, they have a library function's name, or
-//! they are left alone), what comes behind a call that may start a thread, and whatever late code calls. If the program has code that is not
-//! known, or may start threads before `main`, all of it is late.
+//! Late code is: functions with unknown callers (address taken, never called in the program, named like a library function, or not
+//! instrumented), code after a call that may start a thread, and all that late code calls. If the program contains unknown code, or may
+//! start threads before `main`, all of it is late.
 
 use std::collections::BTreeSet;
 

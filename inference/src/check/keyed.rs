@@ -1,8 +1,9 @@
-//! The lock order with locks by object and by mutex in it, each counted as one class, as the program's own mutexes are.
+//! Finds lock-order cycles through locks that are keyed by object or by mutex. Each counts as one lock class, like the program's mutexes.
 //!
-//! A lock by object is taken at each listed access, under whatever is held there. A lock by mutex prolongs the hold of a mutex
-//! over all that is taken in its scope, and takes the one that it names. Two instances of one class are not told apart; the runtime guards those.
-//! A lock by object on several fields is several classes, which its scopes may take in either order, unless it names the object's start.
+//! A lock keyed by object is taken at each listed access, under the locks held there. A lock keyed by mutex keeps a mutex held over all
+//! acquisitions in its scope, and takes the mutex that it names. Instances of one class are not distinguished; the runtime guards those. A
+//! lock keyed by object that covers several fields is several classes, which may be taken in either order, unless its key is the object's
+//! start.
 
 use std::collections::{BTreeMap, BTreeSet};
 

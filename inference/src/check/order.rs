@@ -1,9 +1,9 @@
-//! Whether threads can wait for each other in a circle, injected and program locks taken together, and the order that they show.
+//! Finds lock-order cycles among injected and program locks together, and derives the lock order.
 //!
-//! First every lock and every function is a vertex and modes are left out: what has no common component there cannot wait in
-//! a circle. Within a component, an edge is (lock held, its mode, lock waited for, its mode). Edges that can wait for no other edge are
-//! struck out until none can be; what is left is the circles. An edge on one is refuted if following both its locks *together* shows that
-//! the second is always held already where it would be waited for; only then is there anything to fear.
+//! A coarse graph comes first, with a vertex for each lock and function and no modes. Only locks in the same strongly connected component
+//! can deadlock. Within one, an edge is (lock held, its mode, lock waited for, its mode). Edges that can wait for no other edge are removed
+//! repeatedly, which leaves the cycles. An edge on a cycle is refuted if tracking both locks *together* shows that the second is always
+//! held already where it is acquired.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! One function with all the locks that it holds and takes: which waits may arise in it.
+//! The lock-order edges of one function: which locks it may wait for while it holds which others.
 
 use std::collections::{BTreeMap, BTreeSet};
 

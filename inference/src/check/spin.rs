@@ -1,8 +1,8 @@
-//! Loops around which a lock is held all the time, as the checker sees them: one in which the places of the lock are read and by nobody written
-//! may wait for a write that the lock keeps away. It may not, if it ends by counting.
+//! The checker's search for spin loops under a lock. A loop that holds the lock throughout, and reads the protected memory without writing
+//! it, may wait for a write that the lock blocks.
 //!
-//! A turn counts if it comes to the counter's header from its steps only, and passes the header between any two tests; without the test,
-//! nothing of it may go round and wait.
+//! A counted loop is exempt if its header is re-entered only through the counter's steps, it passes the header between any two exit tests,
+//! and no inner cycle that avoids the test may spin.
 
 use std::collections::{BTreeMap, BTreeSet};
 

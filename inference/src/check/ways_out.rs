@@ -1,5 +1,5 @@
-//! Which nodes lead back to a function's caller, as the checker sees it. A wait on the way to the end of the process is not one that the
-//! second end of a pair comes after; the runtime gives up what is held there.
+//! The checker's own analysis of the nodes from which a function may return. A wait on a path that ends the process is inside no pair,
+//! since the second access never follows; the runtime releases held locks there.
 //!
 //! Not handled: exceptions through libraries of C.
 

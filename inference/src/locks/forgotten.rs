@@ -1,7 +1,7 @@
-//! The program's mutex as the mechanism of a repair: the accesses that forget it take it, and the others pay nothing.
+//! Repairs with the program's own mutex: the accesses that lack it now take it, and the others pay nothing.
 //!
-//! A mutex is known by its global or field, so the accesses that hold one are taken to hold that of the accessed object,
-//! unless two of them raced: the stripes of a table are not one lock.
+//! A mutex is identified only by its global or field. Accesses that hold it are assumed to hold the instance of the accessed object, unless
+//! two of them raced, as they can under different stripes of a table.
 
 use std::collections::{BTreeMap, BTreeSet};
 

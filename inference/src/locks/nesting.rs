@@ -1,4 +1,4 @@
-//! What may be taken while what is held: the call graph backwards, the program's own locks, and where a lock is held already.
+//! The facts that determine how locks nest: the reverse call graph, the program's critical sections, and where a lock is already held.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};

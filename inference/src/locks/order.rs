@@ -1,4 +1,5 @@
-//! Removes cycles from the lock order of one class, as far as the allowance pays. What is left is guarded at run time.
+//! Removes lock-order cycles within one class of locks (repairs or precautions), as far as the overhead allowance permits. The remaining
+//! cycles are guarded at run time.
 //!
 //! A lock that is held while a mutex of the program is taken is hoisted above every critical section that takes it (Weeratunge, Zhang and
 //! Jagannathan, "Accentuating the Positive", section 8), and locks that are still on a cycle become one lock. All mutexes count as one

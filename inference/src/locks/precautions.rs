@@ -1,7 +1,7 @@
-//! The locks of the pairs that are no repairs. The running program pauses those that cost too much.
+//! Builds the precautions: locks for the pairs that are not repairs. The runtime pauses those that cost too much.
 //!
-//! It can only pause a whole lock, and a paused lock still tests its switch. Hence a data race shares no lock with weaker
-//! evidence, and no lock grows beyond the budget: by a weaker pair, by a merge or by a hoist.
+//! It can only pause a whole lock, and a paused lock still costs a test of its switch. So a pair with a data race shares no lock with pairs
+//! that have weaker evidence, and no lock may exceed the budget by adding a weaker pair, merging or hoisting.
 
 use std::collections::BTreeSet;
 

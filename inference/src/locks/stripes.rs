@@ -1,4 +1,4 @@
-//! The names that stand for a whole array of mutexes. To take one by such a name would always take the first.
+//! Finds the globals and fields that name an array of mutexes (lock striping). Locking by such a name would always take the first element.
 
 use std::collections::BTreeSet;
 

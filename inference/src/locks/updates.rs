@@ -1,6 +1,7 @@
-//! An atomic update excludes only other atomic updates: one that stays a load and a store would overwrite it, even under a mutex.
+//! Extends a repair by atomic instructions to the other updates of the same memory. An update that stayed a plain load and store could
+//! overwrite an atomic one, even under a mutex.
 //!
-//! A test that inserts and then removes shows no conflict between the two, so the updates are found by their global or field.
+//! They are matched by global or field, not by observed conflicts: a test that first inserts and then removes shows none between the two.
 
 use std::collections::BTreeSet;
 

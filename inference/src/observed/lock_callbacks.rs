@@ -1,10 +1,11 @@
 //! Locks that are taken in code without bitcode: by another library, as `pool_lock(queue->mutex)`, or through callbacks which the host has
 //! installed, as `hooks.lock(queue->mutex)`.
 //!
-//! Two such callees lock and unlock if a function calls them with the same object, and the runs saw its thread hold a mutex between
-//! the two calls that it did not hold before. All their calls then count, also where the tests leave locking off.
-//! Any other that is given such a mutex first initializes or destroys it, in a function that does not lock. One that is given it second
-//! waits for a condition.
+//! Two such callees are taken as lock and unlock if a function passes both the same object, and the profile shows a newly held mutex
+//! between the two calls. All their calls then count, even where the tests disable locking.
+//!
+//! Another callee whose first pointer argument is such a mutex is taken to initialize or destroy it, if the caller does not lock. A callee
+//! with the mutex as its second is taken as a condition wait.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Constraints against a result that differs from that of plain runs, and that no test has rejected.
+//! Tentative constraints: they prevent a result that differs from that of plain runs, but that fails no test.
 //!
 //! Threads may finish in any order, so such a result may be right. It is known to be wrong only if no serial order gives it.
 

@@ -1,7 +1,7 @@
-//! What interleavings say about a pair. Failing runs implicate it; passing runs excuse one remote site at a time.
+//! Judges a pair by its observed interleavings. Those of failing runs implicate it; one in passing runs marks only that remote site
+//! harmless.
 //!
-//! A pass may be luck, so it never excuses what is wrong on its face: a data race, or a write between a check and the update that
-//! follows it (a lost update).
+//! A pass may be luck, so it never excuses a data race, or a write between a check and the update that follows it (a lost update).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,8 +1,8 @@
 //! What points-to analysis says about calls and locks, written into the program, so that all phases and the checker read the same:
 //! - an indirect call names the functions that it may reach, among those of its type whose address is taken;
 //! - a call of a library function names those that it calls back, such as the comparison of `qsort`;
-//! - a lock behind a pointer gets the place of the lock that it is. Where the pointer may be several that have names, as in a wrapper that
-//!   all callers share, it stays a class of its own, which the names are not: such locks are told apart rather than made one.
+//! - a lock that is reached through a pointer is resolved to the lock that it points to. If it may be one of several named locks, as in a
+//!   shared wrapper, the pointer stays a separate lock class, so that the named locks are not merged.
 //!
 //! Not here: which variables accesses mean (`variable`).
 

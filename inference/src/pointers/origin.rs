@@ -1,11 +1,12 @@
-//! Where a pointer of a function comes from, through steps and through the fields of objects that only this function, and those it hands them
-//! to, know: local variables, and what parameters point to.
+//! Traces a pointer back to its origin within a function, through offsets and through fields of locals and of objects behind parameters.
+//! Only the function and its callees are assumed to access those objects.
 //!
-//! A guard (`std::lock_guard`) keeps the address of its mutex in such an object between two calls. What a function stores in the objects
-//! behind its parameters is a *filling*; so the content of a field is known where it has one filling in all, and no other store. A guard that is
-//! moved fills another one with what it holds. That it then holds nothing is taken for granted: two guards of one lock would both give it up.
+//! A guard (`std::lock_guard`) keeps its mutex's address in such a field between two calls. A *filling* is a store that a function makes
+//! through a parameter. A field's content is known if it has exactly one filling and no other store. Moving a guard fills the new one. The
+//! old one is assumed to be empty afterwards, since both would otherwise release the lock.
 //!
-//! Not handled: objects that are copied as bytes or swapped; objects whose address went elsewhere, since guards are not used so; flow within a function.
+//! Not handled: objects that are copied bytewise or swapped; objects whose address escapes, since guards are not used that way; control
+//! flow within a function.
 
 use std::collections::BTreeMap;
 

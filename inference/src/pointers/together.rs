@@ -1,11 +1,11 @@
 //! Several locks that are taken at once: `std::lock(a, b)` and `std::scoped_lock` of several mutexes.
 //!
-//! Their bodies try lock after lock in a loop, through arrays of guards and tuples of references, so what these leave held cannot be seen from
-//! what they do; they are known by their names in the Itanium C++ ABI, with the standard library's own mutexes. While they wait for one lock they
-//! hold none of the others, so there is no order between these.
+//! They try each lock in a loop, through arrays of guards and tuples of references, so analyzing their bodies does not show what they leave
+//! held. They are recognized by their Itanium C++ ABI names instead, for the standard mutex types. They hold none of the locks while
+//! waiting for another, so they add no order between them.
 //!
-//! A call of `std::lock` counts where the same function gives each of its locks up again, through guards that adopt them or itself; a
-//! `std::scoped_lock` where it is a local variable. Not handled: all others, which count as given up at once; mutexes of other types.
+//! `std::lock` is modeled if the calling function releases each lock, directly or through adopting guards, and `std::scoped_lock` if it is
+//! a local variable. Not handled: other uses, whose locks count as released at once; other mutex types.
 
 use std::collections::BTreeSet;
 

@@ -1,20 +1,16 @@
-//! Locks that a function takes through its parameter, seen where it is called: one level of calling context, and one more for each wrapper
-//! around a wrapper.
+//! Moves the operation of a lock wrapper to its call sites. That gives one level of calling context for each nested wrapper.
 //!
-//! `safe_mutex_lock(&a)` and `std::mutex::lock` are called for every lock of a program, so without context all of these are one class, and
-//! no order between them is seen. A *wrapper* does one lock operation, on what a parameter of its points to, and nothing else that matters: it
-//! accesses no shared memory before, so no region of its own can be held then, and calls nothing but code outside the program and functions
-//! that do nothing. What it does before it ends the program or throws does not count. Its operation becomes one of each of its calls, on the argument.
+//! `safe_mutex_lock(&a)` or `std::mutex::lock` is called for every lock of a program, so without context all locks are one class with no
+//! visible order. A *wrapper* performs one lock operation, on the target of a parameter. It accesses no shared memory before that, so it is
+//! in no region of its own, and it calls only external code and functions without effects. Paths that exit or throw are ignored.
 //!
-//! The lock may also be the one whose address a field behind the parameter holds: so guards (`std::lock_guard`, `std::unique_lock`,
-//! `std::scoped_lock` of one mutex) unlock, where they end, the mutex that they were made with (`origin`). What they remember of themselves lies in
-//! a local variable of their user, and is not shared memory.
+//! The lock's address may also be in a field of the parameter's target. That is how the destructor of a guard (`std::lock_guard`,
+//! `std::unique_lock`, `std::scoped_lock` of one mutex) finds the mutex given to its constructor (`origin`). A guard's state is a local of
+//! its user, not shared memory. A returned guard of a global mutex is tracked into the caller (`origin`), and a moved guard, such as a
+//! by-value parameter, passes its lock to the new one (`is_moved_on`).
 //!
-//! A function that makes a guard of a global mutex and returns it tells its callers which (`origin`).
-//!
-//! A guard that is moved, as a parameter by value is, gives its lock to the new one (`is_moved_on`).
-//!
-//! Not handled: wrappers whose address is taken; guards that are assigned, or lie on the heap, which are one class for each type; arguments that are elements of arrays or come out of memory, which are what points-to analysis says.
+//! Not handled: wrappers whose address is taken; guards that are assigned or on the heap, which form one class for each type; arguments
+//! that are array elements or loaded from memory, which are left to the points-to analysis.
 
 use std::collections::{BTreeMap, BTreeSet};
 

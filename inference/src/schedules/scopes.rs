@@ -1,4 +1,5 @@
-//! Which functions get a schedule: a framework's tests, or else the innermost calls that hold whole threads.
+//! Chooses the functions that get a test schedule: a framework's tests, or else the innermost calls that span their threads' whole
+//! lifetimes.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,14 +1,13 @@
-//! Blocks of the heap that are given back: `free` ends every field of an object at once, so what it is given stands for the variables of all
-//! of them, and takes their locks as a store to each would.
+//! Treats a deallocation as a store to every field of the object: `free` belongs to all their variables, and takes their locks.
 //!
-//! A call that ran belongs to what it was seen with, where other threads had used the block; one that never ran, to all that points-to
-//! analysis finds in the object, behind the pointer. Neither unites anything.
+//! A call that ran on a shared block gets the variables observed in that block. One that never ran gets all that points-to analysis finds
+//! in the object. Neither merges variables.
 //!
-//! Giving back is weaker evidence than a store. Most objects are taken out of reach before they end, under a lock or by an order that the end
-//! itself need not have; so what no run saw to meet another thread's access (`Evidence::met`) makes no variable contended and no lock of the
-//! program worthless. It only takes locks that there are for other reasons.
+//! A deallocation is weaker evidence than a store. Most objects are made unreachable first, under synchronization that the `free` itself
+//! does not need. So unless a run saw it conflict with another thread's access (`Evidence::met`), it neither makes a variable contended nor
+//! counts against the program's own locks. It only takes locks that exist for other reasons.
 //!
-//! Not handled: blocks behind a pointer whose class has fields that cannot be told apart, and more than `MOST_JOINED` of them.
+//! Not handled: blocks whose points-to class both has indistinguishable fields and spans more than `MOST_JOINED` places.
 
 use std::collections::{BTreeMap, BTreeSet};
 

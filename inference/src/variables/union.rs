@@ -1,6 +1,6 @@
-//! Union-find over places, for variables in the making: the smallest number of a class is its root, so that order does not show.
+//! Union-find that groups places into variables. The root of a class is its smallest id, so the order of unions does not matter.
 //!
-//! Places are long to compare and their tables large, so each gets a number once and is looked up by hash. Nothing ever walks the table.
+//! Places are slow to compare and numerous, so they are interned in a hash table, which is never iterated.
 
 use std::collections::HashMap;
 

@@ -2,22 +2,21 @@
 //!
 //! Each `Place` is a class of its own to begin with, so a site that never ran falls to the class of its place: the write of Weeratunge et al.,
 //! Figure 1. Then, for every two sites that a run saw on one address, some variable is made to contain both:
-//! - places that name their memory (globals, fields) are united, unless the memory was plainly used twice, as allocators of a program's
-//!   own do: fields of one record that lie apart, and fields of different records unless one thread accessed them one after the other;
-//! - a place behind a bare pointer *joins* the variables of the named places that it was seen with, one or several, without
-//!   uniting them: code that copies or clears anything would otherwise make one variable of everything. Its accesses count for each.
+//! - named places (globals, fields) are merged, unless the memory was clearly reused, as by a custom allocator: disjoint fields of one
+//!   record, or fields of different records that no thread accessed consecutively;
+//! - a place known only by a pointer *joins* the variable of each named place that it was seen with, without merging them. Otherwise
+//!   generic code that copies or clears memory would merge all variables. Its accesses count for each.
 //!
-//! What never ran goes where `points_to` says: its place joins the variables of all places of its class that ran on shared memory, or
-//! makes one variable with the others if none of them did. So static results add sites to variables and never unite two that
-//! runs kept apart, which would make locks coarse, but for one thing: all elements of an array are one, however they are indexed.
+//! A place that never ran joins the variables of all places in its `points_to` class that ran on shared memory. If none did, the class
+//! becomes one variable. So static analysis adds sites to variables, but never merges two that the runs kept apart, which would make locks
+//! coarse. The exception is that all elements of an array are one variable, however they are indexed.
 //!
-//! An access of several bytes belongs to the variable of each place in it (`model::range`); that it met another on one address says nothing of which of
-//! them was meant. Where it begins at a bare pointer that never ran, points-to analysis says what lies behind. A block that is given back belongs to
-//! the variables of all that lies in it (`blocks`).
+//! A range access belongs to the variable of each place in it (`model::range`), since sharing an address with another access does not show
+//! which place was involved. If it goes through a pointer and never ran, points-to analysis supplies the places. A freed block belongs to
+//! the variables of all its contents (`blocks`).
 //!
-//! Not handled: a pointer that ran belongs to what it was seen with, though it may point elsewhere in other runs; a place of which
-//! the analysis says too little (its class has fields that cannot be told apart, or more than `MOST_JOINED` variables) stays by itself, and
-//! is counted.
+//! Not handled: a pointer that ran gets only its observed targets, though other runs may differ; a place whose class is too imprecise
+//! (indistinguishable fields, or more than `MOST_JOINED` variables) stays separate, and is counted.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,6 @@
-//! The functions that work on an object before it is shared, or afterwards.
+//! Finds functions that construct or destroy an object, and so need no lock to access it.
 //!
-//! That holds for their own object only. A constructor that enters it in a registry needs the registry's lock like any other function.
+//! The exemption covers only their own object. A constructor that adds it to a registry needs the registry's lock like any other function.
 
 use std::collections::{BTreeMap, BTreeSet};
 

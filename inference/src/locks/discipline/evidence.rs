@@ -1,6 +1,7 @@
-//! What the runs saw of the accesses that lack a guard. The code alone cannot tell a forgotten lock from data that needs none.
+//! Uses the profile to confirm or dismiss accesses that lack their mutex. Code alone cannot tell a forgotten lock from data that needs
+//! none.
 //!
-//! Creating and joining threads clears no access: that is also how a test makes its calls one after another.
+//! Ordering by thread creation or join dismisses no access, since the test may merely have made its calls one after another.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,8 +1,8 @@
-//! The code over which a function holds a lock that it lacks: from its first to its last use of anything that the lock guards.
+//! Chooses the region over which a function gets its missing lock: from its first to its last use of data that the lock guards.
 //!
-//! A function that never takes the lock also holds it over its later uses of the same objects, such as a signal, and over what it does
-//! with the pointers that it has read. Where it only reads, or has critical sections of its own, no other call in between is slower than
-//! those that the program makes under the lock. Further callbacks are covered if the program makes some under the lock.
+//! If the function never takes the lock, the region extends over later uses of the same objects, such as a signal, and of the pointers read
+//! from them. If it only reads, or has critical sections of its own, the region spans no unrelated call that is slower than those the
+//! program already makes under the lock. Further callbacks are covered only if the program already runs some under the lock.
 
 use std::collections::BTreeSet;
 

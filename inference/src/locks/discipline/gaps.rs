@@ -1,9 +1,10 @@
-//! Critical sections that a function ends and at once begins again. To keep the mutex in between costs no more than to give it up.
+//! Closes *gaps*, where a function unlocks a mutex and at once locks it again. Holding it throughout costs no more than releasing it.
 //!
-//! The code between them must be straight and call nothing but accessors. A gap that a loop passes without another release is left
-//! open: the loop may wait for what other threads do in it. So is one in a section that the caller began, and one that passing runs show to be harmless.
-//! A reader has to unlock before it can write, so that gap is no break of the discipline. Nor is the way around work that is done in the
-//! gap at other times, as in `unlock(); if (callback) callback(); lock();`.
+//! A gap must be straight-line code that calls only accessors. It stays open if it is a loop's only release, since the loop may be waiting
+//! for other threads; if the caller began the critical section; or if passing runs show it to be harmless.
+//!
+//! Two gaps do not violate the locking discipline: releasing a read lock to take the write lock, and a path that skips optional unlocked
+//! work, as in `unlock(); if (callback) callback(); lock();`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The guard of each global and field: Eraser's lock sets, by calling context and on the code.
+//! Infers the *guard* of each global and field, the mutex that protects it: a static, context-sensitive form of Eraser's lock sets.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,8 @@
-//! The other functions that use the data of a witness without its lock. No test need call them: the witness has shown that threads share the data.
+//! Given a witness (two calls that failed when overlapped), finds the other functions that use the same data without its lock. No test need
+//! call them, since the witness shows that threads share the data.
 //!
-//! Where the program has a mutex for it, only writers count, since a reader may do without on purpose. Otherwise all users of a global do,
-//! unless they only load it once.
+//! If the program has a mutex for the data, only writers count, since a reader may skip it on purpose. Otherwise every user of a global
+//! counts, unless it only loads it once.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
-//! The locks of functions that lack the one which the other uses of the same memory hold.
+//! Adds locks to functions that access data without the mutex that its other users hold.
 //!
-//! The function at fault takes the program's mutex if it can name that, or else a lock that the critical sections share and it takes
-//! exclusively.
+//! Such a function takes the program's mutex if it can compute its address. Otherwise it takes an injected lock exclusively, and the
+//! existing critical sections take that lock in shared mode.
 
 use std::collections::{BTreeMap, BTreeSet};
 

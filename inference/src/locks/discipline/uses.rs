@@ -1,6 +1,6 @@
-//! The uses of each global and field that can run beside another thread. Points-to classes would join memory that has different guards.
+//! Collects the possibly concurrent accesses to each global and field. Points-to classes would merge data that different mutexes guard.
 //!
-//! The accesses within a callee say nothing about the guard if it serves members of several kinds.
+//! Accesses in a generic callee, such as a list function that is passed several different members, are no evidence of the guard.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,5 @@
-//! The repairs of witnesses. The witnesses on the same data get one repair together, by the first mechanism that fits:
+//! Repairs witnesses: calls that failed when overlapped. A *party* is one function's use of the data, and is *at fault* unless one critical
+//! section contains it. All witnesses on the same data share one repair, by the first mechanism that fits:
 //!
 //! 1. Each party at fault keeps the program's mutex from its first critical section on, or takes it. The other parties pay nothing.
 //! 2. One lock by type: exclusive for the parties at fault, and shared for the critical sections, also for those that no test ran.

@@ -1,12 +1,12 @@
-//! Around admission: which pairs a correlated set has, and one lock for them all instead of one for each of its variables as well.
+//! Gives a set of correlated variables one lock, in place of a lock for each variable.
 //!
-//! A set is one abstract variable (Weeratunge et al., section 5), and what an activation does to it, from the first access to the last write, one
-//! region. So pairs of one variable within it are pairs of the set where they lead to a write: after `x = 1; y = y + 1` has read y, the set is half written,
-//! whatever guards y alone. Those that lead to reads only add nothing that the lock on the variable would not do.
+//! A set is one abstract variable (Weeratunge et al., section 5), and one call's accesses to it, from the first to the last write, are one
+//! region. So a member's pair belongs to the set if it leads to a write: once `x = 1; y = y + 1` has read y, the set is half updated,
+//! whatever guards y alone. For pairs that lead only to reads, the variable's own lock is enough.
 //!
-//! A set is *in force* if some pair of it was admitted. Then the admitted pairs of its variables become pairs of the set, so that one
-//! region spans them all. A pair of one variable keeps a lock of its own only where runs have seen the set interleaved at one of
-//! its ends: there the set's lock would forbid more than was ever kept.
+//! A set is *in force* if one of its pairs was admitted. Its members' admitted pairs then move to the set, so that one region spans them
+//! all. A pair keeps its own lock if runs interleaved the set at one of its ends, since the set's lock would forbid an observed
+//! interleaving, or if the set's lock cannot cover all its paths.
 
 use std::collections::BTreeSet;
 

@@ -1,10 +1,9 @@
-//! Loops that may wait for a variable: a lock that is held around one keeps away the very write that ends it.
+//! Detects loops that may spin on a variable. A lock held around one would block the write that ends it.
 //!
-//! A loop in which the variable is read, and written by nobody, is taken for one that waits, unless it *counts* (`model::program::Counted`): a
-//! counter that moves in each turn comes to its bound whatever other threads do. What is left of such a loop without its test, loops
-//! within it, must not wait either.
+//! A loop that reads the variable and never writes it is assumed to spin, unless it is *counted* (`model::program::Counted`): a counter
+//! that advances in each iteration reaches its bound whatever other threads do. Inner cycles that avoid its test must not spin either.
 //!
-//! Asked of pairs that close a loop, before anything is placed, and of all loops around which a lock is held, once all is placed.
+//! Pairs that span a back edge are checked before placement, and all loops under a lock are checked after it.
 //! Not handled: loops that wait for one variable while the lock of another is held.
 
 use model::ids::{FunctionId, NodeId};

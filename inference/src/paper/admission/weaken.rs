@@ -1,11 +1,11 @@
-//! Which EXCLUSIVE pairs need keep out writes only: those that write nothing before their second end.
+//! Weakens EXCLUSIVE pairs to READ, which excludes only writers, if they write nothing before their second access.
 //!
-//! A remote read between such a pair's ends sees what it would have seen before the first, so nobody can tell the difference; and readers
-//! that need not exclude each other are much cheaper (`Config::reads`).
+//! A remote read inside such a pair sees the same value as before the pair, so it is harmless; and readers that need not exclude each other
+//! are much cheaper (`Config::reads`).
 //!
-//! A pair does not stand alone. Where one that writes ends at the head of another, the two make one region (`x = 1; if (x) x = 2;`), and a
-//! read in the second half would see what the first half left. So such heads keep their pairs EXCLUSIVE, and hand that on to the next pair.
-//! Of correlated variables the region may have begun at another variable, so their pairs are weakened only if they only read.
+//! Pairs chain. If a pair that writes ends at the head of another, the two form one region (`x = 1; if (x) x = 2;`), and a remote read in
+//! the second half would see an intermediate value. So later pairs of the chain stay EXCLUSIVE if they end in a write. With correlated
+//! variables the region may have begun at another variable, so their pairs are weakened only if they only read.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,12 +1,12 @@
-//! Which variables another thread could have interfered with at all: the *opportunity* behind a pair.
+//! Finds the variables on which another thread had an *opportunity* to interleave a pair.
 //!
-//! A pair that was never interleaved teaches something only where it could have been. Two kinds of shared memory offer no
-//! opportunity: memory that is handed over (created here, used there, freed here again), whose accesses by several threads the
-//! program's synchronization puts in order; and memory that is written only before it is handed to its readers. A write
-//! that never ran may come at any time, so it always counts (Weeratunge et al., Fig. 1), unless it comes before all threads (`early`). Accesses under locks count as able to meet,
-//! so atomicity across two locked sections stays visible. The end of an object counts only as far as it was seen to meet somebody (`blocks`).
+//! That a pair was never interleaved is evidence only if it could have been. There is no opportunity if the program's synchronization
+//! orders all accesses, as in an ownership transfer, or if the memory is written only before it is published. A write that never ran may
+//! come at any time, so it always counts (Weeratunge et al., Fig. 1), unless it precedes all threads (`early`). Locks do not count as
+//! ordering accesses, so atomicity across two critical sections stays visible. A deallocation counts only if a run saw it conflict with a
+//! concurrent access (`blocks`).
 //!
-//! Not handled: order by atomics; what may be written by code that was not captured.
+//! Not handled: ordering by atomics; writes by code that was not captured.
 
 use model::ids::{FunctionId, SiteKey, VariableId};
 use model::profile::Evidence;

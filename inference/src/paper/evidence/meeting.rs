@@ -1,12 +1,12 @@
-//! Whether the program's own locks keep everybody out of a pair already.
+//! Decides whether the program's own locks already keep a pair atomic.
 //!
-//! The paper asks for one lock that all accesses of the variable hold. Of memory that is used again and again that asks too much: whoever
-//! takes a free object writes it before anybody else can see it, under no lock or that of the free list. Runs say which accesses met
-//! (`Evidence::met`), so an access may do without the pair's locks if it ran often and never met the pair's accesses. Nor is it enough that
-//! both hold locks of one class: where they met without one *instance* in common, these locks keep nobody out. What always came before any other thread
-//! says nothing of later, unless it is to memory with one instance, and no order put it there.
+//! The paper requires one lock that all accesses to the variable hold. That is too strict for recycled memory: a thread initializes a free
+//! object before publishing it, under no lock or that of the free list. So an access need not hold the pair's locks if it ran often and
+//! never conflicted concurrently with the pair's accesses (`Evidence::met`). Conversely, locks of one class are not enough if two accesses
+//! conflicted without a common lock *instance*. An access that always ran before the memory was shared is ignored, unless the variable has
+//! a single instance and no synchronization enforced that order.
 //!
-//! Not handled: accesses that never ran; order by atomics, which is no order.
+//! Not handled: accesses that never ran; ordering by atomics, which counts as unordered.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,13 +1,14 @@
-//! One region instead of two that follow each other at once: `?release` on the way and the next acquisition are left out.
+//! Merges two adjacent regions of one lock, by removing the `?release` and the acquisition between them.
 //!
-//! The lock is held on from where it would be released to where it is taken again, as a constraint like a loop's (`lift`). That is done where
-//! - *every* way from the release comes to an acquisition of the lock in the very mode in which it is held, within `LONGEST` nodes that only
-//!   compute and access memory, and each of these acquisitions becomes needless, since no other way leads to it with the lock not held;
-//! - *no wait is added*: no other lock is taken on the way, nor in front of the acquisition;
-//! - the two do not lie in one loop, so that no lock is held from one turn to the next on this account;
-//! - it *pays*: the acquisition ran `OFTEN` times in the profiled runs. What runs seldom costs nothing.
+//! The lock stays held in between through an extra constraint, as for loops (`lift`). This requires that:
 //!
-//! Not handled: ways of which only some lead to an acquisition; regions of different modes.
+//! - *every* path from the release reacquires the lock in the same mode, within `LONGEST` nodes that only compute and access memory, and no
+//!   other path reaches those acquisitions without the lock;
+//! - *no wait is added*: no other lock is taken on the path, or just before the acquisition;
+//! - the regions are not in the same loop, so that merging holds no lock across iterations;
+//! - it *pays*: the acquisition ran at least `OFTEN` times in the profile. Cold code costs nothing.
+//!
+//! Not handled: releases from which only some paths reacquire; regions of different modes.
 
 use std::collections::{BTreeMap, BTreeSet};
 

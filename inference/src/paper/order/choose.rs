@@ -1,8 +1,8 @@
 //! A total order of the injected locks that costs little to enforce.
 //!
-//! Tangles come in the skeleton's topological order. Within one, the greedy heuristic of Eades, Lin and Smyth (1993) looks for an order that few
-//! edges violate, weighed by what turning them around costs: for each witness one acquisition more, and as many
-//! executions of it as the place of the held lock's acquisition has in a profiled run. Ties go to the smaller id.
+//! The strongly connected components of the `skeleton` come in topological order. Within one, the greedy heuristic of Eades, Lin and Smyth
+//! (1993) looks for an order that few edges violate. An edge's weight is the cost of reversing it: for each place where it arises, one
+//! extra acquisition, plus how often the held lock is acquired there in a profiled run. Ties go to the smaller id.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
-//! The edges of the full graph between locks of one tangle, with modes and witnesses.
+//! Builds the exact lock-order edges within each strongly connected component of the `skeleton`, with their modes and locations.
 //!
-//! There may still be too many: calls that take a thousand locks under each of a thousand others. Then only the number that each call would
-//! add is returned, so that pairs can be given up by it.
+//! There may still be too many, if calls take a thousand locks under each of a thousand others. Then only the number of edges that each
+//! call would add is returned, so that the caller can choose which pairs to drop.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,8 +1,7 @@
-//! Hoisting (Weeratunge et al., section 8, Figure 8): the extra constraints that turn acquisitions around which violate the lock order.
+//! Hoisting (Weeratunge et al., section 8, Figure 8): takes a lock earlier where its acquisition violates the lock order.
 //!
-//! In every cycle of waits, an acquisition that violates the order is preceded by an extra one before the other lock is taken, held on all
-//! paths between the two on which that other lock is held; it is a constraint of its own, not a pair, so that no conflict removes
-//! it. Program locks never move.
+//! If a cycle takes A under B against the order, A is also acquired before B, and held on all paths between the two on which B is held.
+//! This is a separate constraint, not a pair, so that no conflicting access removes it. The program's own locks never move.
 
 use std::collections::{BTreeMap, BTreeSet};
 

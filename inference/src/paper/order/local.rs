@@ -1,4 +1,4 @@
-//! What one function holds where it takes something, the program's locks and injected ones together.
+//! Finds the locks, injected or the program's own, that one function holds at each acquisition and call.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,6 @@
-//! The program's own locks that are taken in more than one order: left as they are, and told with the places where one is taken while
-//! another is held.
+//! Reports lock-order cycles among the program's own locks, with the places where they nest. These cycles are not repaired.
 //!
-//! Not here: which these are (`order`, `resolve`).
+//! `order` and `resolve` find them.
 
 use std::collections::BTreeSet;
 

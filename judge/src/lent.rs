@@ -1,4 +1,4 @@
-//! Functions whose address is only lent, as a comparator's is to a search: nothing keeps it, so they run only during those calls.
+//! Finds callbacks whose address is passed but never stored, like the comparator of a search. They run only during the call that gets them.
 
 use std::collections::BTreeSet;
 

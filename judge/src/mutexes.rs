@@ -1,7 +1,7 @@
 //! Names for mutexes that are the same in both builds, and what runs under each.
 //!
-//! A mutex is named by the field that lies beside its data. So a project's own mutex class, whose one field all its mutexes share, is
-//! looked through.
+//! A mutex is named by its field in the record that holds the guarded data. The inner field of a project's mutex wrapper class is skipped,
+//! since it would give all mutexes the same name.
 
 use std::collections::BTreeSet;
 

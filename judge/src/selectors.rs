@@ -1,5 +1,5 @@
-//! The phis that say where control goes next. The compiler sends a `return`, `break` or `goto` through the clean-up of its scopes with
-//! such a number, so paths that merged there would seem to leave in each other's way.
+//! Finds the phis that select a branch target. The compiler routes `return`, `break` and `goto` through shared clean-up code, and such a
+//! phi says where to continue. Without tracking it, each path through the clean-up would seem to reach the others' targets.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,8 @@
-//! What calls through function pointers run, by the addresses that the program stores in each global, field and parameter.
+//! Resolves indirect calls by the function addresses that the program stores in each global, field and parameter.
 //!
-//! A table that only its own unit can name, and that is only read, is *closed*. A client may set any other pointer. But what replaces a
-//! lock must lock, and what replaces an allocator must allocate, so the program's own function stands for all of them.
+//! A table that is private to its unit and only read is *closed*: all its targets are known. A client may set any other pointer. But a
+//! replacement for a lock function must still lock, and one for an allocator must allocate, so the program's own function represents them
+//! all.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

@@ -1,4 +1,4 @@
-//! One build with the facts of its functions, and the part that each plays: where other callers can enter, and what is a client.
+//! One analyzed build: its function summaries, the entry points that outside callers may use, and which functions are client code.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! Follows calls from some sites downward, and gives each site below in the terms of the first function.
+//! Walks down the call graph from some sites, and expresses each site that it reaches in terms of the starting function's values.
 //!
-//! A function is entered once for each way that a rule can tell apart: by the mutexes held, by what the search finds notable in the
-//! arguments, and by the last caller that makes or ends an object or directs threads.
+//! A function is visited once for each context that a rule can distinguish: the mutexes held, the argument names that the search asks
+//! about, and the innermost caller that constructs or destroys an object, or starts or joins threads.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -1,7 +1,7 @@
 //! Coverage: if a patch puts racing data under a mutex, every access to that data holds the mutex, whether it ran or not.
 //!
-//! Left to exploration are the accesses that no other thread can meet: while the object is made or ended, and in a function that itself
-//! starts or joins the threads.
+//! Accesses that are presumably not concurrent are left to exploration: those during the object's construction or destruction, and those in
+//! a function that itself starts or joins the threads.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Which data belongs to a mutex, and when no other thread can have it.
+//! Associates data with its mutex, and recognizes accesses that cannot be concurrent, as during construction and destruction.
 
 use outline::Role;
 

@@ -1,4 +1,4 @@
-//! Places the missing locks that inference has found in the survey's code, and gives them its names.
+//! Converts the missing locks that inference found into leads of the survey, with the survey's positions and names.
 
 use super::findings::SuspectKind;
 use super::touches::{Lead, Survey};

@@ -1,6 +1,7 @@
-//! Answers the orders of other processes: all units of a program in parallel.
+//! Serves requests from other atomfix processes, working on all units of a program in parallel.
 //!
-//! Orders and answers are `model::pass`, in postcard's form. An order that cannot be read is a bug in atomfix, as both sides are of one build.
+//! Requests (*orders*) and answers are `model::pass`, encoded with postcard. An unreadable request is a bug in atomfix, since both sides
+//! come from the same build.
 
 use std::collections::BTreeSet;
 

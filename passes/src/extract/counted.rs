@@ -1,11 +1,9 @@
-//! Loops that count: they end after so many turns whatever other threads do, unlike those that wait for memory to change.
+//! Finds counted loops. Unlike spin loops, they end after a bounded number of iterations whatever other threads do.
 //!
-//! Looked for are a comparison at the end of a block with a phi, or what is that phi and a constant more, on one side, and a bound that no
-//! turn of the loop moves by itself on the other. The phi must move by constants in the one direction in which the comparison ends the loop.
-//!
-//! A bound in memory may be moved by others, so it must be loaded plainly: atomic and volatile loads are how one waits. Counters that overflow,
-//! or step over a bound that is compared for equality, are taken for faults. Not handled: counters in memory, floating-point counters,
-//! iterators whose comparison is a call, and lists.
+//! A block must end by comparing a phi, or a phi plus a constant, with a bound that the loop does not itself advance. The phi must step by
+//! constants toward the exit. Other threads may change a bound in memory, so it must be a plain load: atomic and volatile loads indicate
+//! waiting. A counter is assumed not to overflow or to skip a bound that is tested for equality; either would be a bug. Not handled:
+//! counters in memory, floating-point counters, iterators whose comparison is a call, and lists.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 

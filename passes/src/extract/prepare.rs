@@ -1,6 +1,6 @@
-//! Preparation, the same for every use: promote locals to registers (`sroa`), so that what is left in memory may matter,
-//! and find the functions that are left alone whole, with the reason. Exploration, which only calls hooks before instructions, sees into
-//! most of them all the same.
+//! Prepares a module for every pass: promotes locals to registers (`sroa`), which removes irrelevant memory accesses, and finds the
+//! functions that cannot be transformed, each with the reason. Exploration still instruments most of those, since it only inserts calls
+//! before instructions.
 //!
 //! Everything here is a function of one body (and of the module's ifuncs), so nodes are numbered alike everywhere.
 

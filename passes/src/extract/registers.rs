@@ -3,9 +3,9 @@
 //! snapraid's parity functions load `%xmm0` in one statement, add to it in others and store it in a last one. That works as long as the
 //! compiler puts nothing between them that uses the register; our calls do. Such a function is left alone.
 //!
-//! A register is suspect that a statement names without declaring it, and a vector register that several statements name and clobber: each
-//! may only need it for itself, but which it is would take the meaning of every instruction. Not seen: values that stay from one function to
-//! another, and general registers that are declared as clobbered.
+//! A register is suspect if a statement uses it without declaring it, or if it is a vector register that several statements use and
+//! clobber. Each may use it only as scratch, but proving that would need the semantics of every instruction. Not detected: values kept
+//! across functions, and general registers that are declared as clobbered.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
-//! Vector instructions that touch memory where a mask says so, lane by lane, as programs write them by intrinsics of the processor. What the
-//! optimizer makes of loops needs nothing here: accesses were collected before.
+//! Masked vector loads and stores that the source writes as intrinsics. Auto-vectorized loops need no handling, since accesses are
+//! collected before optimization.
 //!
-//! Not handled: gathering, scattering, compressing and expanding. Functions that do these are named.
+//! Not handled: gather, scatter, compress and expand. Functions that use them are reported.
 
 use crate::Skip;
 use crate::llvm::{Instruction, Module, Value};

@@ -1,4 +1,4 @@
-//! Locks whose mechanism is `copies`: once two threads have met in the lock's functions, each uses its own copy of some static variables.
+//! The mechanism `copies`: once two threads have run the lock's functions concurrently, each uses its own copy of some static variables.
 
 use model::hardening::{Class, Hardening, Mechanism};
 use model::repair::{Key, Lock, Repair};

@@ -1,6 +1,7 @@
-//! Regions in R that are one load: a glance at the lock does for them (`runtime-rt/lock`, `glance`), as long as nobody writes.
+//! Turns a read-locked region of a single load into an optimistic (seqlock) read, which takes the lock only if a writer interferes
+//! (`runtime-rt/lock`, `glance`).
 //!
-//! Not here: volatile loads, which are not to be done twice; library calls that read; loads that several locks are taken for.
+//! Not converted: volatile loads, which must not be repeated; library calls that read; loads that take several locks.
 
 use std::collections::{HashMap, HashSet};
 

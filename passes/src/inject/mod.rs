@@ -1,9 +1,13 @@
-//! A plan's locks into a module: `place` turns the plan's places into instructions, `apply` inserts the operations, `glance`
-//! makes those cheap that guard one load, `accesses` adds the hooks of keyed locks and `address` finds what they take, `reach` says what can stay as it was,
-//! `switches` lets locks pause, `merge` makes one critical section of a split one, `table` makes the module that defines the locks. `atomics`, `update` and `sequence` make atomic instructions in
-//! the place of a lock, and `memory_orders` strengthens those that there are. `library_mutexes` announces calls that the runtime has no
-//! stand-in for, `direct` finds those that need none, and `idle` keeps a function's original body for when its locks are off.
-//! `copies` gives each thread its own static scratch variables.
+//! Injects a plan's locks into a module.
+//!
+//! - `place` maps the plan's positions to instructions, `apply` inserts the operations, and `table` builds the module that defines the
+//!   locks.
+//! - `accesses` adds the hooks of keyed locks, and `address` computes their keys.
+//! - `glance` makes single loads optimistic, `merge` joins split critical sections, and `reach` finds the code that can stay unchanged.
+//! - `switches` lets locks pause, and `idle` keeps a function's original body for when its locks are off.
+//! - In place of a lock, `atomics`, `update` and `sequence` emit atomic instructions, `memory_orders` strengthens existing ones, and
+//!   `copies` gives each thread its own static scratch variables.
+//! - `library_mutexes` reports mutex calls that the runtime does not intercept, and `direct` finds those that it need not see.
 
 mod accesses;
 mod address;

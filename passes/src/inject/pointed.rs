@@ -1,7 +1,7 @@
-//! Proves that a mutex lies behind a pointer. No type shows that the pointer is set, or what it points to, so the function itself must:
-//! its next call on every path is given that pointer, or its last call on every path unlocked through it.
+//! Proves that a pointer points to a mutex. Types show neither that it is set nor what it points to, so the function's code must: on every
+//! path the next call is passed that pointer, or on every path the previous call unlocked through it.
 //!
-//! So this serves an access that has slipped out of its critical section. Any other pays for a probe of the address.
+//! This covers an access just outside its critical section. For any other, the runtime first probes the address.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,4 @@
-//! Which locks of a plan a unit cannot give their mechanism: an atomic instruction, copies, or the address that they name.
+//! Finds the locks whose mechanism cannot be applied in a unit: an atomic instruction, per-thread copies, or computing the lock's address.
 
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! Keeps the cleanups that the passes add from turning an asynchronous cancellation into `std::terminate`.
 //!
-//! Such a cancellation unwinds from any instruction. The personality routine of C++ ends the program at one that is not in its function's
-//! table of calls, and a function has such a table once it has a cleanup. That of C passes on. LLVM inlines no function into one with
-//! another routine, so C's is used only in programs that can switch asynchronous cancellation on.
+//! Such a cancellation can unwind from any instruction. The C++ personality routine terminates if that instruction is not in the function's
+//! call-site table, and adding a cleanup gives a function such a table. The C routine continues unwinding. But LLVM does not inline across
+//! different personality routines, so C's is used only in programs that can enable asynchronous cancellation.
 
 use crate::llvm::{Function, Module};
 

@@ -1,12 +1,11 @@
-//! Memory that provably belongs to one thread when the whole module is looked at: locals that are only handed to functions
-//! with known bodies, which keep them to themselves, and what the parameters of such functions point to when all callers
-//! hand them such memory. Accesses to it need no hooks.
+//! Module-wide escape analysis. Accesses to provably thread-private memory need no hooks. That covers locals that are passed only to known
+//! functions which do not capture them, and the targets of parameters to which all callers pass such memory.
 //!
-//! Nodes are not touched by this, since their numbers depend on one body only: such an access is a site that is never seen.
+//! The access keeps its node, since node numbers must depend on one body only; its site is just never reported.
 //!
-//! Two fixpoints: *escape* grows from where pointers leave for the unknown, through the parameters that they are handed to;
-//! *privacy of parameters* starts from all parameters of local functions that are only called directly, and shrinks. The
-//! latter is sound by induction over the depth of calls: what the first caller hands down is a local of its own.
+//! There are two fixpoints. *Escape* propagates from pointers that reach unknown code, through the parameters that they are passed to.
+//! *Privacy of parameters* starts with all parameters of local functions that are only called directly, and shrinks. It is sound by
+//! induction on call depth: the outermost caller passes one of its own locals.
 
 use std::collections::{HashMap, HashSet};
 

@@ -1,8 +1,8 @@
-//! What a call of a function outside the program hands to it, where the table of externals says nothing of it: which pointers, and what
-//! may become of what they point to.
+//! Finds the pointers that a call passes to an external function, and how it may access their targets, where the table of external
+//! functions does not describe them.
 //!
-//! Whether the callee is the program's own, in another module, is known by name where it is called so. Through a pointer anybody may be called:
-//! the hook looks where that is.
+//! For a direct call, the name shows whether another module of the program defines the callee. For an indirect call, the hook checks the
+//! target address at run time.
 
 use std::collections::BTreeSet;
 

@@ -1,9 +1,8 @@
-//! Calls of recording hooks become calls of the short ways in `inline.ll`, which the compiler puts in their place in loops that call
-//! nothing else: while recording pauses, a hook is then a comparison, and the loop keeps its registers. To inline all of them would
-//! make compiling four times as slow.
+//! Replaces calls of recording hooks by the fast paths in `inline.ll`. These are inlined in loops that make no other call: during sampling
+//! back-off a hook is then one comparison, and the loop keeps its registers. Inlining all of them would make compiling four times as slow.
 //!
-//! Each place gets a word of its own, the pause in which it was last found to be nothing new (`runtime-rt/record`, `pace`). Modules
-//! without this step call the hooks themselves, which do the same more slowly.
+//! Each site gets a word that holds the last back-off period in which it had nothing new to record (`runtime-rt/record`, `pace`). Modules
+//! without this step call the hooks directly, which do the same more slowly.
 
 use std::collections::{HashMap, HashSet};
 

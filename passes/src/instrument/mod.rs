@@ -1,8 +1,11 @@
-//! Hooks into bodies, in the order of the work: `escape` finds accesses that need none, `quiet` such functions, `hooks`
-//! declares them, `frame` gives each activation its identity, `cancellation` keeps its cleanups harmless, `access` surrounds accesses and calls, `handed` finds what
-//! functions outside the program are handed, `signature` what names say of that, `assembly` reads inline assembly, `annotations` those of ThreadSanitizer, `libraries` tells of their mutexes, `inline` makes hooks cheap while recording pauses, `spin` shortens loops
-//! for exploration, `locals` removes the gate's hooks where inlining shows that they are needless,
-//! `sized` makes the others cheaper, `suspensions` divides a coroutine into activations. Which nodes there are was collected before (`extract::collect`); nothing here walks code.
+//! Inserts the hooks of the recorder and the gate at the nodes that `extract::collect` found.
+//!
+//! - `escape` and `quiet` find the accesses and functions that need no hooks.
+//! - `hooks` declares them, and `access` puts them around accesses and calls.
+//! - `frame` identifies each activation, `cancellation` keeps its cleanups harmless, and `suspensions` splits a coroutine into activations.
+//! - `handed` and `signature` find the memory passed to external functions. `assembly`, `annotations` and `libraries` handle inline
+//!   assembly, ThreadSanitizer's annotations and libraries' mutexes.
+//! - `inline` and `sized` make hooks cheaper, `locals` removes those that inlining proves needless, and `spin` shortens spin loops.
 
 mod access;
 mod annotations;

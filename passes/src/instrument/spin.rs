@@ -1,8 +1,8 @@
-//! Spinning before a wait, which exploration does without: libstdc++ (11 to 14) looks sixteen times before its latches, barriers, semaphores
-//! and atomics wait, and each look is a step that others can come between. One look does: the wait looks again, and what a later look
-//! would have seen the first one sees where the thread comes to it later.
+//! Shortens libstdc++'s spinning for exploration. Versions 11 to 14 poll sixteen times before a latch, barrier, semaphore or atomic waits,
+//! and each poll is a scheduling point. One poll is enough: the wait checks again, and any value that a later poll could see, the first
+//! sees in a schedule that delays the thread.
 //!
-//! Not here: what other libraries do before they wait.
+//! Not handled: spinning in other libraries.
 
 use crate::llvm::{Module, Opcode, Value};
 

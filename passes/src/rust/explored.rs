@@ -1,4 +1,5 @@
-//! What a Rust program under the gate does without. Only whole bodies change, so all other functions keep their keys.
+//! Removes parts of Rust's standard library from gated builds: its start-up, the stack overflow handler, channel back-off and the
+//! symbolizer. Only whole bodies change, so all other functions keep their keys.
 
 use super::sources::Item;
 use crate::PassError;

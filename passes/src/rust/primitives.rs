@@ -1,7 +1,8 @@
-//! Makes calls of `runtime-rt/rust/src/primitives.c` where the standard library works on a `Mutex`, `RwLock`, `Condvar` or parker.
+//! Replaces the standard library's operations on a `Mutex`, `RwLock`, `Condvar` or parker by calls of `runtime-rt/rust/src/primitives.c`.
 //!
-//! Their fast paths are inlined everywhere. So the atomic instruction that begins one becomes the call, with the result that says "done",
-//! and the slow path is dead code. If any atomic instruction of the primitive's source file is then left, the library is not as expected.
+//! Their fast paths are inlined everywhere. So the atomic instruction that begins one is replaced by the call and a result that means
+//! success, which makes the slow path dead code. If an atomic instruction from the primitive's source file remains, the library's
+//! implementation is not the expected one.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,4 @@
-//! What every mechanism reads and what it makes.
+//! The input and output of every patch mechanism: a suspected bug (`Case`) and an uncompiled patch (`Draft`).
 
 use std::collections::BTreeSet;
 

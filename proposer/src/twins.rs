@@ -1,4 +1,4 @@
-//! Twins: other places with the fault of a failure. A rewrite of one is verified only if some client runs it.
+//! Proposes patches with and without *twins*, other places with the same defect. An edit of a twin is verified only if some test runs it.
 
 use std::cell::RefCell;
 

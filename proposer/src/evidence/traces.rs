@@ -1,7 +1,7 @@
-//! Reads traces into [`Observed`]. Events and critical sections are those of the index, and the happens-before relation is kept here.
+//! Reads traces into [`Observed`]. Events and critical sections come from the predictor's index; happens-before is computed here.
 //!
-//! So are the call stacks. The index sees a return only when the caller goes on, which a caller without bitcode never does; here the
-//! callee that each call names decides.
+//! Call stacks are also rebuilt here, from the callee that each call names. The index detects a return only at the caller's next event, and
+//! a caller without bitcode has none.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::Hash;

@@ -1,4 +1,4 @@
-//! The statements of the source that take a mutex, and the counterparts of their calls.
+//! Finds the source statements that lock a mutex, and the counterpart of a call, such as the write lock for a read lock.
 
 use super::idiom::{self, Idiom, Operation};
 use crate::evidence::code::Code;

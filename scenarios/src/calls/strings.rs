@@ -1,7 +1,7 @@
-//! Strings that the project's tests and comments pass to a function, for one that refuses `"a"`.
+//! Collects example strings from the project's tests and comments, for functions that reject the default argument `"a"`.
 //!
-//! The second string of all parameters is the commonest example of the type, so that calls still meet on one key. The third is the
-//! parameter's own.
+//! A string parameter has three values. The second is the most common example for the tested type, and is the same for all parameters, so
+//! that calls still collide on one key. The third is an example for that parameter.
 
 use std::cmp::Reverse;
 

@@ -1,4 +1,4 @@
-//! What a patch and its test say of the operations of a type.
+//! The operations to focus on when checking a patch: those that it changes, those that share their data, and how the test calls them.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! The search of one type: rounds in which each pair of functions gets one new scenario, with any of their overloads. As many scenarios
-//! go to suspects, and as many vary one that has reached new code.
+//! The search of one type. In each round, every pair of functions gets one new scenario, with any of their overloads. Equally many
+//! scenarios target suspects, and equally many mutate a scenario that reached new code.
 //!
-//! No later scenario has all the operations of a finding in its threads, so a bug that is easy to hit does not take the time of others.
+//! Later scenarios never run all the operations of a known finding concurrently, so an easy bug does not use up the time for others.
 
 use std::collections::BTreeSet;
 

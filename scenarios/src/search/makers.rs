@@ -1,7 +1,7 @@
-//! Chooses the calls that give an object.
+//! Chooses the calls that construct the object under test.
 //!
-//! Small arguments come first, since a container of two fills up. The set-up of a test replaces them if more calls work with it, and joins
-//! them if its object answers differently.
+//! Small arguments come first, since a container of capacity two fills up quickly. Set-up code from one of the project's tests replaces
+//! these calls if more operations work with it, and is used as well if its object gives different results.
 
 use super::alone::{alone, returns, uniform};
 use super::engine::Engine;

@@ -1,4 +1,4 @@
-//! Varies a scenario that has reached new code, as a coverage-guided fuzzer does. So a state that took luck to reach meets many calls.
+//! Mutates a scenario that reached new code, as a coverage-guided fuzzer does, so that a rarely reached state is tested with many calls.
 
 use super::generator::Generator;
 use crate::calls::{Domain, OperationId};

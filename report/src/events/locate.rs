@@ -1,4 +1,5 @@
-//! The last place before an operation of the compiled program. It may be inside a statement: a lost update needs an event in `n++`.
+//! Finds where to insert an event in the source just before a compiled operation. That may be inside a statement: a lost update needs an
+//! event within `n++`.
 
 use tree_sitter::Node;
 

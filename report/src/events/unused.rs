@@ -1,4 +1,4 @@
-//! What only deleted sleeps used: a variable with the delay, or a wrapper. Left in place, it fails a build with `-Wall -Werror`.
+//! Finds declarations that become unused when sleeps are deleted, such as a delay variable or a wrapper. They would fail `-Wall -Werror`.
 //!
 //! Names are matched by their spelling within the scope of a declaration, so a namesake there counts as a use.
 

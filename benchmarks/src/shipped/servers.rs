@@ -33,8 +33,10 @@ const SERVERS: [Package; 3] = [
         source: ("pistache", "0.0.5"),
         mutated: "examples/rest_server.cc src/common/transport.cc",
         // Its example would listen on all interfaces, and `plant` puts that file back. Clang refuses a template that is never used.
+        // Its queue loses a wake-up unless it clears its event first. That real bug would count for every planted one.
         configure: r#"sed -i "s/dependency('date', fallback.*/declare_dependency()/" meson.build
             sed -i 's/IP(0, 0, 0, 0)/IP(127, 0, 0, 1)/' src/common/net.cc
+            sed -i '/auto ret = Queue<T>::pop/,/return ret/{/auto ret/d; s/return ret/return Queue<T>::pop()/}' include/pistache/mailbox.h
             meson setup out --buildtype debugoptimized -D{b_lto=false,default_library=static,PISTACHE_BUILD_EXAMPLES=true} \
                 -Dcpp_args='-fdelayed-template-parsing -w'"#,
         build: "ninja -j$CMAKE_BUILD_PARALLEL_LEVEL -C out examples/runrest_server",
@@ -49,7 +51,7 @@ const SERVERS: [Package; 3] = [
 #[derive(clap::Args)]
 pub struct Options {
     /// Take the first so many bugs of each server
-    #[arg(long, default_value_t = 12)]
+    #[arg(long, default_value_t = 16)]
     most: usize,
     /// Select the bugs, and explore nothing
     #[arg(long)]

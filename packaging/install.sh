@@ -17,7 +17,9 @@ data -t "$prefix/include/atomfix/test" "$top"/include/atomfix/test/*.h
 data -t "$prefix/share/pkgconfig" "$top/packaging/atomfix-test.pc"
 sed -i "s/@VERSION@/$("$built/atomfix" -V | cut -d " " -f 2)/" "$prefix/share/pkgconfig/atomfix-test.pc"
 data -t "$prefix/share/cmake/Atomfix" "$top"/packaging/*.cmake
-data -t "$prefix/share/doc/atomfix" "$top"/LICENSE-* "$top"/docs/*.md
+data -t "$prefix/share/doc/atomfix" "$top"/LICENSE-* "$top"/docs/*.md "$top/docs/report.png" "$top/CHANGELOG.md" "$top/CONTRIBUTING.md"
+# The pages of both folders are in one now.
+sed -i -E 's,\]\((docs/|\.\./(CHANGELOG|CONTRIBUTING)),](\2,g' "$prefix/share/doc/atomfix"/*.md
 for folder in examples internals schemas; do
     data -t "$prefix/share/doc/atomfix/$folder" "$top/docs/$folder"/*
 done

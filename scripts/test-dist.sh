@@ -1,5 +1,5 @@
 #!/bin/sh
-# Usage: test-dist.sh TARBALL. Runs the README's example and a C++ program from the unpacked tarball, as the user `nobody`, with
+# Usage: test-dist.sh TARBALL. Repairs a C and a C++ program from the unpacked tarball, as the user `nobody`, with
 # conda-forge's LLVM. The system's compilers, headers and LLVM are hidden in a mount namespace, so this needs root, and micromamba.
 # CONDA_ENV names an environment that has the packages already.
 set -eu

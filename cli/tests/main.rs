@@ -8,6 +8,7 @@ mod harden;
 mod interposed;
 mod kernels;
 mod layers;
+mod licenses;
 mod paper;
 mod patterns;
 mod plans;

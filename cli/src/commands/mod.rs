@@ -62,8 +62,8 @@ struct CargoLine {
     no_sandbox: bool,
 }
 
-const LONG: &str = "Finds concurrency bugs in C, C++ and Rust programs by exploring their thread schedules, and replays them. For C and C++ \
-it also writes source patches, and injects locks that keep atomicity violations from happening.";
+const LONG: &str = "Finds concurrency bugs in C, C++ and Rust programs by exploring their thread schedules, and replays them. It \
+injects locks that keep them from happening, and for C and C++ it writes source patches.";
 
 const EPILOG: &str = "Example:
   atomfix cc -g -O2 -pthread main.c -o app

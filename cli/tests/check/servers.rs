@@ -164,7 +164,7 @@ fn the_numbers_of_a_servers_descriptors_do_not_depend_on_those_of_atomfix() {
     let source = include_str!("../servers/counter.c").replace("if (prebuilt) prebuilt();", "if (sets[1] != 5) abort();");
     let sandbox = compiled(&source);
     sandbox.write("old", include_str!("../servers/first.clients"));
-    sandbox.shell("atomfix check ./app --max-schedules 2 -- config --atomfix-clients=old").has(0, &["no failure"]);
+    sandbox.shell("atomfix check ./app --max-schedules 2 -- config --atomfix-clients=old 3>&- 4>&- 5>&-").has(0, &["no failure"]);
 }
 
 const HEADERS: &str = "#include <arpa/inet.h>\n#include <assert.h>\n#include <pthread.h>\n#include <stdlib.h>\n#include <sys/mman.h>

@@ -6,7 +6,7 @@
 //! C library's), `start` (takes over before `main`). A process that is not started by `atomfix check` passes straight through.
 //!
 //! Invariant: while an execution runs, no fiber ever blocks in the kernel on our account; a thread waits in the model.
-//! Not handled: static executables, and code that makes system calls by itself.
+//! Not handled: static executables.
 #![cfg_attr(panic = "abort", no_std)]
 #![cfg_attr(not(panic = "abort"), expect(dead_code, reason = "the way in is there only where the archive is built to be linked"))]
 

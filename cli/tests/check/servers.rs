@@ -152,10 +152,22 @@ fn writes_that_race_are_listed_and_repaired_though_no_answer_shows_them() {
     edit("pthread_mutex_lock(&mutex), served++, pthread_mutex_unlock(&mutex);");
     assert!(!test().has(0, &["PASS"]).out.contains("data race"));
     edit("served++;");
-    test().has(0, &["PASS", "data race", "app.c:49"]);
-    under(&sandbox, "profile ./app --explore 8", "none", "cache").has(0, &["data races between writes, added to the profile: app.c:49"]);
+    test().has(0, &["PASS", "data race", "app.c:48"]);
+    under(&sandbox, "profile ./app --explore 8", "none", "cache").has(0, &["data races between writes, added to the profile: app.c:48"]);
     sandbox.shell("atomfix harden ./app -o hard; cp hard app").has(0, &["1 repair, always on", "served, by an atomic instruction"]);
     under(&sandbox, &format!("test ./app --races {BOUNDED}"), "none", "cache").has(0, &["PASS"]);
+}
+
+#[test]
+fn one_lock_is_tried_first_against_a_bug_with_several_symptoms() {
+    let copy =
+        "static void copy(char *to, char *from) { to[0] = from[0];\nto[1] = from[1];\nstrcpy(to + 2, from + 2); }\nstatic void serve(";
+    let source = include_str!("../servers/counter.c").replace("static void serve(", copy);
+    let unlocked = "pthread_mutex_unlock(&mutex), copy(text, own), pthread_mutex_lock(&mutex);";
+    let sandbox = compiled(&source.replace("GAP(\"stale\");\n    strcpy(text, own);", unlocked));
+    sandbox.write("clients.py", include_str!("../servers/clients.py"));
+    let said = under(&sandbox, "fix ./app -v -o fixed --max-schedules 300", "none", "reload").has(0, &["use-after-free", "(serve)"]);
+    assert!(!said.err.contains("(copy)"), "{}", said.err);
 }
 
 #[test]

@@ -245,8 +245,11 @@ impl<'a> Search<'a> {
             // The time is over, and the last search ended at its first failure. So it has not shown that the others are gone.
             let conditions = self.problem.conditions;
             let latest = best.added.iter().filter_map(|added| added.found_after).max().unwrap_or(0);
-            let whole = conditions.rounds.search(&best.build.runner, End::Strategy, conditions.outlasting(latest))?;
-            best.added.retain(|_| !whole.timed_out && !conditions.is_stopped());
+            let mut whole = conditions.rounds.search(&best.build.runner, End::Strategy, conditions.outlasting(latest))?;
+            if whole.timed_out || conditions.is_stopped() {
+                best.added.clear();
+                whole = self.problem.before.0.clone();
+            }
             best.build.explored = sequence::joined(best.build.explored, whole);
         }
         let left = self.classes(&best.build)?;

@@ -13,6 +13,7 @@ use model::ids::SiteKey;
 use model::observation::Observations;
 use model::operation::Effect;
 use model::pair::Meeting;
+use model::profile::Run;
 use model::report::{Build, CheckResult};
 use traffic::dialog::ENV_SAME_ANSWERS;
 
@@ -66,13 +67,24 @@ fn add_races(profile: &mut Observations, races: &BTreeSet<[SiteKey; 2]>) {
         for race in races {
             // A store has its own key, and a call one for each effect.
             let [one, other] = race.map(|site| if run.sites.contains_key(&site) { site } else { Effect::Write.of(site) });
-            for site in [one, other] {
-                let Some(seen) = run.sites.get_mut(&site) else { continue };
-                seen.shared = seen.shared.max(1);
-                run.pairs.iter_mut().filter(|(pair, _)| pair.second == site).for_each(|(_, seen)| seen.shared = seen.shared.max(1));
-                run.met.insert((one.min(other), one.max(other)), Meeting::Unordered);
-            }
+            add_racing_write(run, one, other);
+            add_racing_write(run, other, one);
         }
+    }
+}
+
+/// The read of the same update counts too, as it would for the recorder.
+fn add_racing_write(run: &mut Run, write: SiteKey, rival: SiteKey) {
+    let mut sites = vec![write];
+    for (pair, seen) in run.pairs.iter_mut().filter(|(pair, _)| pair.second == write) {
+        seen.shared = seen.shared.max(1);
+        let is_update = (pair.head, pair.tail) == (pair.first, write) && run.sites.get(&pair.first).is_some_and(|first| !first.rw.writes());
+        sites.extend(is_update.then_some(pair.first));
+    }
+    for site in sites {
+        let Some(seen) = run.sites.get_mut(&site) else { continue };
+        seen.shared = seen.shared.max(1);
+        run.met.insert((site.min(rival), site.max(rival)), Meeting::Unordered);
     }
 }
 

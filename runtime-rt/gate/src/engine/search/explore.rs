@@ -182,8 +182,9 @@ fn explore_once(
         }
         let schedules = classes.schedules;
         // A directed run that is cut may have been starved, and its schedule is too long to be of use.
+        // A run that lists races leaves that to the search, but for a server it is the search.
         if let Ended::Failed(failed) | Ended::Cut(failed) = &ended
-            && (outcome == Outcome::Failed || !(engine.is_directed() || races::are_listed(engine)))
+            && (outcome == Outcome::Failed || engine.serves() || !(engine.is_directed() || races::are_listed(engine)))
         {
             output::count(engine, classes, failed);
         }

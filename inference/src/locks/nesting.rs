@@ -36,6 +36,7 @@ pub(super) struct Nesting<'a> {
     /// Nodes that take a lock of the program, themselves or in a call.
     pub(super) mutexes: BTreeSet<Point>,
     callers: Vec<Vec<Point>>,
+    known_callers: Vec<OnceCell<Vec<Point>>>,
     sections: Vec<OnceCell<Sections>>,
 }
 
@@ -48,7 +49,8 @@ impl<'a> Nesting<'a> {
         let locks_mutex = |call: &Call| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock | SyncOp::Wait, _)));
         let callers = code.calls.functions().map(|function| context.execution.callers(function).to_vec()).collect();
         let sections = code.calls.functions().map(|_| OnceCell::new()).collect();
-        let mut nesting = Self { context, locks, loops, paths, callers, sections, mutexes: context.executed_calls(locks_mutex) };
+        let (known_callers, mutexes) = (code.calls.functions().map(|_| OnceCell::new()).collect(), context.executed_calls(locks_mutex));
+        let mut nesting = Self { context, locks, loops, paths, mutexes, callers, known_callers, sections };
         for function in code.calls.functions() {
             for (node, callees) in code.calls.of_function(function) {
                 let is_direct = code.callee((function, node)).is_some() && !code.is_library(function);
@@ -114,7 +116,8 @@ impl<'a> Nesting<'a> {
         let (code, ran) = (&self.context.code, self.context.execution.callers(function));
         let is_named = move |call: Point| code.callee(call).is_some_and(|name| code.calls.is_defined(name));
         let is_direct = move |call: &Point| is_named(*call) && !code.is_library(call.0) && !ran.contains(call);
-        ran.iter().copied().chain(self.callers[function.index()].iter().copied().filter(is_direct))
+        let all = || ran.iter().copied().chain(self.callers[function.index()].iter().copied().filter(is_direct)).collect();
+        self.known_callers[function.index()].get_or_init(all).iter().copied()
     }
 
     /// These nodes and the calls that lead to them.

@@ -38,7 +38,7 @@ pub(super) fn gap(object: &object::File<'_>, bitcodes: &[&[u8]], origin: &str) -
         in_bitcode.add(bitcode, &folder.path().join("unit.bc"), origin)?;
     }
     if in_object.iter().any(|name| !in_bitcode.all.contains(name)) {
-        return Ok(Some("parts of it were joined in without bitcode"));
+        return Ok(Some("parts of it were linked in without bitcode"));
     }
     Ok(in_bitcode.strong.iter().any(|name| !in_object.contains(name)).then_some("its symbols were changed after it was compiled"))
 }

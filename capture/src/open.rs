@@ -289,7 +289,7 @@ fn contents(program: &Path, record: &LinkRecord, objects: &[u8]) -> Result<Vec<V
         let content = match input.kept {
             Some(kept) => {
                 let part = kept.offset.checked_add(kept.length).and_then(|end| objects.get(kept.offset..end));
-                let why = || format!("{} does not lie in it", input.path.display());
+                let why = || format!("the stored copy of {} is out of bounds", input.path.display());
                 let damaged = || CaptureError::DamagedRecord { path: program.to_owned(), section: OBJECTS_SECTION, why: why() };
                 part.ok_or_else(damaged)?.to_vec()
             }

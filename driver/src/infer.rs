@@ -425,14 +425,14 @@ fn sites_at(program: &Program, text: &str, counts: fn(&Node) -> bool) -> Result<
     let found: Vec<SiteKey> = meant.iter().filter(|node| counts(node)).filter_map(|node| node.site).collect();
     if found.is_empty() {
         let called: BTreeSet<&str> = meant.iter().flat_map(|node| callees(node)).collect();
-        let what = format!("--explain {text}: no access to memory that may be shared stands there");
+        let what = format!("--explain {text}: this location has no access to possibly shared memory");
         return Err(if called.is_empty() {
-            Failure::usage(what, "lines are those of the build that was profiled")
+            Failure::usage(what, "line numbers refer to the build that was profiled")
         } else {
             let called: Vec<String> = called.into_iter().map(readable).collect();
             Failure::usage(
-                format!("{what}, but calls of {}", called.join(", ")),
-                "a pair may end at what they access: name a line of theirs",
+                format!("{what}, only calls of {}", called.join(", ")),
+                "name a line inside those functions; their accesses can be part of a pair",
             )
         });
     }

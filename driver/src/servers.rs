@@ -140,7 +140,8 @@ fn replayable(
     let runner = Runner::build(subject, build, &[], limits, observer)?;
     let store = |recording: &Recording| stored::write(&runner.subject.project, recording);
     let naming = |path: &Path| [&words[1..], &[OsString::from_iter([ARGUMENT.as_ref(), path.as_os_str()])]].concat();
-    let (mut why, mut best) = ("the server answers their bytes differently each time, as with TLS or session tokens".to_owned(), None);
+    let (mut why, mut best) =
+        ("the server responds differently to the same requests each time, as with TLS or session tokens".to_owned(), None);
     for keeps_time in [false, true] {
         recording.keeps_time = keeps_time;
         let path = store(&recording)?;

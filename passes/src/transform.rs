@@ -240,7 +240,7 @@ fn transform_announcing(
         let open = is_open(body, hooks);
         count(body, planned, open, &mut done);
         if hooks == Some(Hooks::Gate) && open && body.skipped.contains_key(&Skip::VectorMemory) {
-            let why = "vector instructions in it gather, scatter or the like, which is not seen";
+            let why = "its vector memory accesses, such as gathers and scatters, are not instrumented";
             done.refused.push((body.function.name(), why.to_owned()));
         }
         let joins = joins.next().unwrap_or_default();

@@ -63,7 +63,7 @@ pub enum ProfileError {
         why: &'static str,
     },
     /// Another atomfix has the program swapped at this moment.
-    #[error("{}: another atomfix has the instrumented program in its place right now", path.display())]
+    #[error("{}: another atomfix process has temporarily replaced it with an instrumented build", path.display())]
     Swapped {
         /// The program.
         path: PathBuf,

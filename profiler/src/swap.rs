@@ -284,7 +284,7 @@ mod tests {
         let f = fixture();
         let swap = swap(&f.program, &f.instrumented, &f.project, OsStr::new("/folder:seed=1")).expect("swapped");
         let error = recover(&f.program, &f.project).expect_err("in effect").to_string();
-        assert!(error.ends_with("another atomfix has the instrumented program in its place right now"), "{error}");
+        assert!(error.ends_with("another atomfix process has temporarily replaced it with an instrumented build"), "{error}");
         assert_eq!(content(&f.program), "instrumented");
         swap.undo().expect("undone");
         assert_eq!(recover(&f.program, &f.project).expect("nothing to do"), Recovery::Nothing);

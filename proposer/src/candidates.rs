@@ -145,7 +145,7 @@ impl<'a> Evidence<'a> {
     fn candidate(&self, case: Option<&Case<'a>>, draft: Draft<'a>) -> Result<Candidate, String> {
         let applied = render(&draft.edits).ok_or_else(|| format!("\"{}\" has edits that overlap", draft.title))?;
         if let Some((file, _)) = applied.iter().find(|(file, _)| file.is_generated()) {
-            return Err(format!("{}: the file is generated; change what it is made from", file.path));
+            return Err(format!("{}: the file is generated; edit its generator or template", file.path));
         }
         let own = Suspect::at(draft.about.iter().copied());
         let is_shown = case.is_some()

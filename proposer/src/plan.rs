@@ -43,7 +43,7 @@ pub fn of_plan<'l>(program: &Program, files: &BTreeMap<String, SourceFile>, lock
         let draft = if lock.order.is_empty() {
             global(&Case::new(&code, &observed, suspect.clone()), Extent::Regions, Origin::Standard)
         } else {
-            Err("an order is no mutex".to_owned())
+            Err("an ordering constraint cannot be written as a mutex".to_owned())
         };
         match draft {
             Ok(Draft { edits: more, .. }) => (all, edits, patched) = (suspect, more, patched + 1),

@@ -87,9 +87,10 @@ fn probe() -> Result<(), Refusal> {
     let (why, help) = match made {
         Ok(status) if status.success() => return Ok(()),
         Ok(status) => (format!("its first process ended with {status}"), ALLOW),
-        Err(error) if error.raw_os_error() == Some(libc::EROFS) => {
-            (format!("{} takes no overlay", folder.display()), "work on a local file system, in a folder that has no mount below it")
-        }
+        Err(error) if error.raw_os_error() == Some(libc::EROFS) => (
+            format!("an overlay file system cannot be mounted on {}", folder.display()),
+            "work on a local file system, in a folder that has no mount below it",
+        ),
         Err(error) if error.raw_os_error() == Some(libc::ENOSYS) => {
             (format!("the kernel lacks a call: {error}"), "use Linux 5.12 or later")
         }

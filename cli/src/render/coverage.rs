@@ -23,7 +23,7 @@ pub(crate) fn show(coverage: &Coverage, detail: Detail) {
     files.sort_by_key(|file| Reverse(file.counts.alone + file.counts.never));
     files.iter().take(detail.room(FILES_SHOWN)).for_each(|file| row(file.counts, &file.file));
     let more = files.len().saturating_sub(detail.room(FILES_SHOWN));
-    row(coverage.counts, &if more > 0 { format!("total, with {more} more that -v shows") } else { "total".to_owned() });
+    row(coverage.counts, &if more > 0 { format!("total, including {more} more (-v shows all)") } else { "total".to_owned() });
     if !coverage.suspects.is_empty() {
         println!("\nsuspects (leads for new tests, not failures):");
     }

@@ -30,7 +30,7 @@ pub(crate) fn show_emitted(emitted: &Emitted) {
         let (orderings, runs) = (counted(emitted.orderings, "ordering"), counted(emitted.runs, "run"));
         eprintln!("with {orderings}, the test failed {} of {runs} on real threads: {failure}", emitted.failed);
         if emitted.failed < emitted.runs {
-            eprintln!("  note: the schedule does not decide the failure, so one passing run proves nothing");
+            eprintln!("  note: these orderings do not always trigger the failure, so one passing run proves nothing");
         }
         show_next(&emitted.diff);
     }

@@ -89,7 +89,9 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, done: &Done, detail: 
 
 fn show_experiments(options: &Options, experiments: &Experiments) {
     let verdict = match experiments {
-        Experiments { schedules: 0, failed: false, .. } => "the test is too long to explore; `atomfix fix` takes a shorter one".to_owned(),
+        Experiments { schedules: 0, failed: false, .. } => {
+            "the test is too long to explore; run `atomfix fix` with a shorter one".to_owned()
+        }
         Experiments { schedules, failed: false, .. } => format!("no failure in {}", counted(*schedules, "forced schedule")),
         Experiments { left, sampled, .. } if left.is_empty() => {
             let sample = sampled.map(|count| format!(" in a sample of {}; `check` searches further", counted(count, "schedule")));

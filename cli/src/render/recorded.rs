@@ -16,7 +16,7 @@ pub(super) fn show(recorded: &Recorded, detail: Detail) {
         }
         0 => format!("explored: 0 of {all} whose threads shared data"),
         _ => format!(
-            "explored: {explored} of {all} whose threads shared data, in {}; {compared} with the result of plain runs as a check",
+            "explored: {explored} of {all} whose threads shared data, in {}; {compared} checked against the output or files of plain runs",
             counted(*schedules, "schedule")
         ),
     }];

@@ -120,7 +120,7 @@ fn objects_joined_by_the_linker_are_covered_if_all_of_them_is() {
     sandbox.check_round_trip("app", &["main.c", "one.c", "two.cpp"]);
     sandbox.cc("main.o all.o -o app").good();
     sandbox.check_round_trip("app", &["main.c"]);
-    check_uncovered(&sandbox, "app", &[("all.o", "parts of it were joined in without bitcode")]);
+    check_uncovered(&sandbox, "app", &[("all.o", "parts of it were linked in without bitcode")]);
 }
 
 #[test]

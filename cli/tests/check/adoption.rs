@@ -64,10 +64,10 @@ fn a_stored_failure_that_no_longer_replays_is_sought_and_reported_once() {
     let test = || sandbox.shell(&format!("atomfix test ./app {BOUNDED}"));
     test().has(1, &[]);
     sandbox.compile("app.c", &COUNTS.replace("hits = hits + 1; misses++", "misses += 2; misses--; hits = hits + 1"), &[]);
-    test().has(1, &["the stored assert at app.c:7 no longer replays, but a schedule near it fails"]);
+    test().has(1, &["the stored assert at app.c:7 no longer replays, but a similar schedule fails"]);
     sandbox.shell("atomfix replay app.atomfix/tests/*/*.schedule").has(1, &["reproduced: the same failure"]);
     sandbox.compile("app.c", &COUNTS.replace("hits = hits + 1", "hits++"), &[]);
-    test().has(0, &["no longer replays, and 300 schedules near it did not fail"]);
+    test().has(0, &["no longer replays, and 300 schedules similar to it did not fail"]);
     assert!(!test().has(0, &["PASS"]).out.contains("stored"));
 }
 
@@ -81,7 +81,7 @@ fn the_search_near_a_stored_failure_forgets_what_it_has_learned_of_the_older_pro
     let (older, fresh) = (habits(&sandbox, "FAIL"), habits(&compiled(COUNTS), "FAIL"));
     assert_ne!(older, fresh);
     sandbox.compile("app.c", COUNTS, &[]);
-    assert_eq!(habits(&sandbox, "a schedule near it fails"), fresh);
+    assert_eq!(habits(&sandbox, "a similar schedule fails"), fresh);
 }
 
 #[test]

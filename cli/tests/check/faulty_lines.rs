@@ -17,7 +17,11 @@ int main(void) {{ pthread_t t; pthread_create(&t, 0, one, 0), other(), pthread_j
 fn the_likely_cause_is_the_access_that_the_mutex_does_not_cover() {
     let locked = "LOCK, n++, UNLOCK";
     for (one, other, cause) in [
-        ("LOCK; int old = n; UNLOCK, LOCK, n = old + 1, UNLOCK", locked, ["likely cause: what t1 reads at app.c:6:", "is stale"]),
+        (
+            "LOCK; int old = n; UNLOCK, LOCK, n = old + 1, UNLOCK",
+            locked,
+            ["likely cause: the value that t1 reads at app.c:6:", "can be stale"],
+        ),
         ("int old = n; LOCK, n = old + 1, UNLOCK", locked, ["likely cause: t1 reads at app.c:6:", "without the mutex that t0 holds"]),
         ("LOCK; int old = n; UNLOCK, n = old + 1", locked, ["likely cause: t1 writes at app.c:6:", "without the mutex that t0 holds"]),
         ("LOCK, n = n + 1, UNLOCK", "n++", ["likely cause: t0 writes at app.c:7:", "without the mutex that t1 holds"]),

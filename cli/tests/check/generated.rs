@@ -24,7 +24,10 @@ pub(super) fn bugs(sandbox: &Sandbox, field: &str) -> Vec<String> {
 fn a_wrong_result_gets_a_table_a_plain_test_and_every_report() {
     let sandbox = libraries();
     let said = api(&sandbox, 1000, "name_table.h --junit out.xml --sarif out.sarif --html out.html -- name_table.c");
-    said.has(1, &["bug: name_table_drop is not atomic beside name_table_retain", "| thread 1 ", "name_table_free: it destroys the object"]);
+    said.has(
+        1,
+        &["bug: name_table_drop is not atomic with respect to name_table_retain", "| thread 1 ", "name_table_free: it destroys the object"],
+    );
     assert_eq!(bugs(&sandbox, "kind"), ["output-mismatch"]);
     sandbox.shell(&bugs(&sandbox, "replay")[0]).has(1, &["the same failure as recorded", "no sequential order gives"]);
     assert!(sandbox.read(&bugs(&sandbox, "source")[0]).lines().count() < 35);
@@ -45,7 +48,7 @@ fn a_lost_wake_up_is_a_bug_and_a_call_that_rightly_blocks_is_none() {
 fn a_bug_of_a_class_is_patched_at_once() {
     let sandbox = libraries();
     let said = api(&sandbox, 200, "lease_pool.h --class LeasePool --fix -- lease_pool.cpp");
-    said.has(1, &["LeasePool::acquire is not atomic beside acquire", "x = new LeasePool(1)", " PATCHED LeasePool::acquire"]);
+    said.has(1, &["LeasePool::acquire is not atomic with respect to acquire", "x = new LeasePool(1)", " PATCHED LeasePool::acquire"]);
     assert!(sandbox.shell("cat lease_pool.h.atomfix/LeasePool/*.patch").out.contains("+++ b/lease_pool."));
 }
 
@@ -187,7 +190,7 @@ fn a_wake_up_that_an_order_loses_is_a_bug_and_arguments_may_differ() {
 fn one_assertion_or_one_wrong_result_is_one_cause_and_a_helper_is_none() {
     let sandbox = libraries();
     let said = api(&sandbox, 60, "shapes.h --class lane --class stock --class crew");
-    said.has(1, &["taken for internal, since the library calls them itself and they take no lock against its threads: crew_drop"]);
+    said.has(1, &["assumed internal (called by the library, and not synchronized with its threads): crew_drop"]);
     let rules = bugs(&sandbox, "rule");
     assert!(rules.len() == 2 && rules[0].contains("lane_push") && rules[0].contains("lane_emplace"), "{rules:?}");
     assert_eq!(rules[1], r#""stock_peek" = "not-atomic""#);
@@ -286,7 +289,7 @@ fn a_build_directory_is_searched_by_its_suspects_with_the_includes_of_its_units(
     let report: Value = serde_json::from_str(&sandbox.read("out.json")).expect("JSON");
     assert_eq!(report["tests"][0]["name"], "struct tally");
     assert!(report["coverage"]["files"].to_string().contains("kit.c"), "{report}");
-    assert_eq!(sandbox.shell("atomfix api build --timeout 0.001").out.matches("there was no room for it").count(), 2);
+    assert_eq!(sandbox.shell("atomfix api build --timeout 0.001").out.matches("the search budget ran out before this type").count(), 2);
 }
 
 #[test]

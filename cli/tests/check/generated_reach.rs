@@ -127,7 +127,7 @@ fn blocks_and_outputs_are_given_back_and_their_addresses_may_come_again() {
             }}"
         );
         let sandbox = library(&format!("struct slab; struct block; struct slab *slab_new(void); {take}; {give};"), &source);
-        fails_until_fixed(&sandbox, "lib.c", 200, &["give is not atomic beside give"]);
+        fails_until_fixed(&sandbox, "lib.c", 200, &["give is not atomic with respect to give"]);
     }
 }
 

@@ -113,7 +113,7 @@ int main(void) { pthread_t t; pthread_create(&t, 0, nap, 0), pthread_create(&t, 
 #[test]
 fn without_a_sandbox_what_a_cut_execution_leaves_is_no_failure() {
     let sandbox = built("scratch_folder.c", &[]);
-    sandbox.shell("atomfix check ./app --no-sandbox --until-failure --timeout 250").has(2, &["has left something behind"]);
+    sandbox.shell("atomfix check ./app --no-sandbox --until-failure --timeout 250").has(2, &["has changed external state"]);
 }
 
 #[test]

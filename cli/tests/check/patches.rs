@@ -257,7 +257,9 @@ fn a_test_that_relies_on_two_calls_being_atomic_gets_no_lock_of_its_own() {
     let sandbox = Sandbox::new();
     sandbox.write("tickets.h", include_str!("../patches/tickets.h"));
     sandbox.compile("app.c", include_str!("../patches/client_only.c"), &[]);
-    sandbox.atomfix(&["fix", "./app", "--patch", "app.patch"]).has(1, &["app.patch is empty: no patch was verified", "a mere caller"]);
+    sandbox
+        .atomfix(&["fix", "./app", "--patch", "app.patch"])
+        .has(1, &["app.patch is empty: no patch was verified", "which is only a caller"]);
 }
 
 #[test]

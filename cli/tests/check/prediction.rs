@@ -111,7 +111,7 @@ fn real_threads_are_paused_until_an_outside_client_interleaves_them() {
     sandbox.write("test.sh", format!("./app >count & {clients}; wait; test $(cat count) = 24"));
     sandbox
         .shell("mkfifo a b; cp app before; atomfix check ./app --strategy assetfuzzer --swap --json out.json --junit out.xml -- sh test.sh")
-        .has(1, &["a directed run failed", "between app.c:12 (increment) and app.c:15 (increment) for another at app.c:15"]);
+        .has(1, &["a directed run failed", "between app.c:12 (increment) and app.c:15 (increment) to let another thread run at app.c:15"]);
     let result = crate::check::sandbox::report(&sandbox, "out.json");
     assert!(!result.complete && result.failures[0].message == "the command failed (exit status 1)", "{result:?}");
     assert!(sandbox.read("out.json").contains(r#""memory_model": "sc""#));

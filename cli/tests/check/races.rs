@@ -146,7 +146,7 @@ fn a_failure_names_the_pair_that_no_passing_run_interleaved() {
     let report: Value = serde_json::from_str(&sandbox.read("result.json")).expect("JSON");
     let violation = report["results"][0]["failures"][0]["violations"][0].as_str().unwrap_or_default();
     assert!(violation.starts_with("fill: t"), "{violation}");
-    for place in ["read app.c:7", "write app.c:8", "as in no passing run"] {
+    for place in ["read app.c:7", "write app.c:8", "which no passing run showed"] {
         assert!(violation.contains(place), "{violation}");
     }
     let replayed = sandbox.atomfix(&["replay", &sandbox.schedules()[0]]);

@@ -107,7 +107,7 @@ fn a_test_that_the_detector_has_not_seen_to_its_end_says_so() {
     let sandbox = built("outlasts.c", &[]);
     sandbox
         .shell("atomfix test ./app --max-schedules 10 --timeout 10 --max-stall none")
-        .has(0, &["TIMING", "; races were sought only in its beginning"]);
+        .has(0, &["TIMING", "; race detection covered only the start of the test"]);
 }
 
 #[test]

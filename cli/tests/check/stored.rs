@@ -59,10 +59,10 @@ fn a_failure_of_test_is_repaired_with_the_folder_and_variables_of_that_test() {
 fn a_failure_that_does_not_come_again_or_is_of_another_build_makes_no_repair() {
     let sandbox = shop();
     sandbox.shell("SCARCE=1 atomfix check ./app --until-failure -- plenty").has(1, &[]);
-    sandbox.shell(HARDEN).has(0, &["it makes no repair, since it does not fail here"]);
+    sandbox.shell(HARDEN).has(0, &["no repair was derived from it, since it does not fail here"]);
     sandbox.compile("app.c", &format!("{SHOP}int more;\n"), &[]);
     let said = sandbox.shell(&format!("SCARCE=1 {HARDEN}")).has(0, &[]);
-    assert!(!said.out.contains("always on") && !said.err.contains("makes no repair"), "{said:?}");
+    assert!(!said.out.contains("always on") && !said.err.contains("no repair was derived"), "{said:?}");
 }
 
 #[test]

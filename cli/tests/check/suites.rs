@@ -60,7 +60,7 @@ fn a_test_that_relies_on_a_sleep_is_reported_apart() {
 #[test]
 fn a_livelock_that_needs_threads_to_keep_in_step_is_reported_apart() {
     let sandbox = compiled(include_str!("../ui/deadlock/in_step.c"));
-    sandbox.test("./app").has(0, &["TIMING", "only if threads keep in step for ever: livelock at"]);
+    sandbox.test("./app").has(0, &["TIMING", "only if threads keep retrying in lockstep: livelock at"]);
     sandbox.test("./app --fail-on-timing").has(1, &["FAIL"]);
 }
 
@@ -94,7 +94,7 @@ fn a_test_that_corrupts_the_engine_forks_or_misses_a_file_costs_only_itself() {
 #[test]
 fn a_failure_that_comes_of_an_earlier_run_is_not_believed() {
     let sandbox = ctest(&["consumes", "stumbles"], "");
-    let reasons = ["a schedule that passed fails now", "does not come again with its schedule"];
+    let reasons = ["a schedule that passed fails now", "does not reproduce when its schedule is replayed"];
     sandbox.shell(&format!("touch token first second; atomfix test . {BOUNDED} --no-sandbox --json out.json")).has(4, &reasons);
     assert_eq!(statuses(&sandbox), ["consumes inconclusive", "stumbles inconclusive"]);
     // In the sandbox each run is the first.

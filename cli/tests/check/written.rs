@@ -25,7 +25,7 @@ fn a_statement_with_several_calls_need_not_be_atomic_and_a_misuse_is_no_bug() {
     sandbox.write("loop.cpp", format!("{start} for (int n = 0; n < 2; n++) routes_add(r, n ? \"/a\" : \"/b\"); }}"));
     sandbox.write("misuse.cpp", format!("{start} r = nullptr; }}"));
     let said = api(&sandbox, 1, "routes.h --scenario loop.cpp --scenario misuse.cpp -- -DFIXED routes.c");
-    said.has(0, &["PASS", "loop.cpp:4: this statement makes several calls", "misuse.cpp:3 fails (", "take turns as 2, 1"]);
+    said.has(0, &["PASS", "loop.cpp:4: this statement makes several calls", "misuse.cpp:3 fails (", "make their calls in the order 2, 1"]);
 }
 
 #[test]
@@ -33,9 +33,9 @@ fn a_type_whose_locks_never_ran_is_inconclusive_and_gets_a_draft_that_stays() {
     let sandbox = libraries();
     sandbox.shell("sed -i /index/d routes.h; mkdir build; atomfix cc -g -shared -fPIC routes.c -o build/libroutes.so").has(0, &[]);
     let draft = "build/api.atomfix/drafts/routes_add-routes_add.c";
-    api(&sandbox, 20, "build").has(4, &["no call that writes ran a lock", "or other arguments: routes_add", draft]);
+    api(&sandbox, 20, "build").has(4, &["no mutating call used a lock", "or other arguments: routes_add", draft]);
     let completed = sandbox.read(draft).replace("\"a\"", "\"/a\"");
-    api(&sandbox, 1, &format!("build --scenario {draft}")).has(4, &["no call that writes ran a lock"]);
+    api(&sandbox, 1, &format!("build --scenario {draft}")).has(4, &["no mutating call used a lock"]);
     sandbox.write(draft, &completed);
     api(&sandbox, 1, "build").has(4, &[draft]);
     api(&sandbox, 1, &format!("build --scenario {draft}")).has(1, &["routes_add(x, \"/a\") -> 1 | routes_add(x, \"/a\") -> 1"]);

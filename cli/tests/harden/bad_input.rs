@@ -119,7 +119,8 @@ fn what_is_missing_is_named() {
 
 #[test]
 fn a_line_without_accesses_is_told_with_what_it_calls() {
-    for (line, words) in [("main.c:32", "stands there, but calls of append@main.c\n"), ("main.c:10", "stands there\n")] {
+    for (line, words) in [("main.c:32", "possibly shared memory, only calls of append@main.c\n"), ("main.c:10", "possibly shared memory\n")]
+    {
         let said = Sandbox::new().shell(&format!("exec \"$ATOMFIX\" infer ./app --paper --explain {line}"));
         assert_eq!(said.code, 2, "{line}: {}{}", said.out, said.err);
         assert!(said.err.contains(words) && said.err.contains("help: "), "{line}: {}", said.err);

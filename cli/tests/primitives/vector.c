@@ -3,7 +3,7 @@
 // case left-out: 0 0
 // case load: 0 | 1
 // case around: pass
-// note store: not instrumented: scatter (vector instructions in it gather, scatter or the like, which is not seen)
+// note store: not instrumented: scatter (its vector memory accesses, such as gathers and scatters, are not instrumented)
 #include <immintrin.h>
 #include <pthread.h>
 #include <stdio.h>

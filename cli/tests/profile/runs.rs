@@ -142,7 +142,7 @@ fn a_program_is_read_and_instrumented_once() {
     let extract = &once[0];
     std::fs::write(extract, "no extract").expect("a file");
     let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "1"]);
-    assert!(said.err.contains("damaged, and made anew"), "{}", said.err);
+    assert!(said.err.contains("damaged, so it was rebuilt"), "{}", said.err);
     said.good();
     assert_ne!(std::fs::read(extract).expect("an extract"), b"no extract");
 }

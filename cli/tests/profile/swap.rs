@@ -78,13 +78,13 @@ fn the_next_command_undoes_what_a_killed_one_left() {
     let suite = "./app serve fifo & echo $! > server; wait";
     let mut atomfix = sandbox.start(&["profile", "./app", "--seed", "1", "--swap", "--", "sh", "-c", suite]);
     sandbox.shell("read line < fifo").good();
-    sandbox.atomfix(&["infer", "./app"]).refused("another atomfix has the instrumented program in its place right now");
+    sandbox.atomfix(&["infer", "./app"]).refused("another atomfix process has temporarily replaced it with an instrumented build");
     atomfix.kill().expect("killed");
     atomfix.wait().expect("it ended");
     sandbox.shell("kill $(cat server)").good();
     let said = sandbox.atomfix(&["infer", "./app"]);
     said.refused("there is no profile of this program");
-    assert!(said.err.contains("./app: put back in its place"), "{}", said.err);
+    assert!(said.err.contains("./app: the original was restored"), "{}", said.err);
     sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "1"]).good();
     sandbox.check_original();
 }

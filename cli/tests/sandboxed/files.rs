@@ -157,7 +157,9 @@ fn without_namespaces_a_test_does_not_fail_over_what_its_cut_run_has_left() {
           work(0), pthread_join(thread, 0), rmdir(\"scratch\"); }";
     let place = Place::new(Who::Refused);
     place.folder.write("long.c", source);
-    place.shell("atomfix cc -g -O1 -pthread long.c -o app; atomfix test ./app").has(4, &["INCONCLUSIVE", "a run has changed files"]);
+    place
+        .shell("atomfix cc -g -O1 -pthread long.c -o app; atomfix test ./app")
+        .has(4, &["INCONCLUSIVE", "a run has changed external state"]);
 }
 
 #[test]

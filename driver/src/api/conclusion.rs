@@ -54,12 +54,12 @@ pub(super) fn conclude(
     let helpers: BTreeSet<_> = helpers.iter().map(|finding| prepared.api[finding.suspect].short_name()).collect();
     notes.extend((!helpers.is_empty()).then(|| {
         let names = Vec::from_iter(helpers).join(", ");
-        format!("taken for internal, since the library calls them itself and they take no lock against its threads: {names}")
+        format!("assumed internal (called by the library, and not synchronized with its threads): {names}")
     }));
     notes.extend((illegal > scenarios && scenarios > 0).then(|| format!("{illegal} more scenarios fail or block without concurrency")));
     notes.extend((!idle.is_empty()).then(|| {
         format!(
-            "no call of these got as far as a lock or an atomic, so they may need another set-up or other arguments: {}",
+            "these functions never reached a lock or an atomic operation, so they may need another set-up or other arguments: {}",
             Vec::from_iter(idle).join(", ")
         )
     }));
@@ -80,7 +80,10 @@ pub(super) fn conclude(
         }
     }
     let further = Vec::from_iter(causes[bugs.len() + unconfirmed..].iter().map(|cause| prepared.api[cause.finding.suspect].short_name()));
-    notes.extend((!further.is_empty()).then(|| format!("scenarios of these fail too, and have no report: {}", further.join(", "))));
+    notes.extend(
+        (!further.is_empty())
+            .then(|| format!("these functions also have failing scenarios, which are not reported: {}", further.join(", "))),
+    );
     let mut left_out = [prepared.left_out.clone(), left_out].concat();
     left_out.sort_by(|one, other| one.name.cmp(&other.name));
     left_out.dedup_by(|one, other| one.name == other.name);
@@ -88,7 +91,9 @@ pub(super) fn conclude(
     let (status, summary) = match () {
         () if !bugs.is_empty() => (Status::Failed, format!("{} in {explored}", counted(bugs.len(), "bug"))),
         () if unconfirmed > 0 => (Status::Inconclusive, format!("a failure in {explored} is not confirmed")),
-        () if scenarios > 0 && is_vacuous => (Status::Inconclusive, format!("no call that writes ran a lock or an atomic in {explored}")),
+        () if scenarios > 0 && is_vacuous => {
+            (Status::Inconclusive, format!("no mutating call used a lock or an atomic operation in {explored}"))
+        }
         () if scenarios > 0 => (Status::Passed, explored),
         () if illegal > 0 => (Status::Inconclusive, "every scenario fails or blocks without concurrency".to_owned()),
         () => (Status::Inconclusive, "no scenario was explored".to_owned()),

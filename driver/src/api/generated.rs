@@ -128,7 +128,8 @@ impl Searches<'_> {
         while let Some((at, searched)) = next() {
             let (target, mut drafts, begin) = (&targets[at], Vec::new(), Instant::now());
             let has_room = !stop() && (at == 0 || target.is_named || clock.has_room(searched));
-            let built = if has_room { self.build(target) } else { Ok(Err("there was no room for it; name it with --class")) };
+            let built =
+                if has_room { self.build(target) } else { Ok(Err("the search budget ran out before this type; name it with --class")) };
             let tested = built.and_then(|built| match built {
                 Ok(built) => self.test(built, &mut clock, observer, &mut drafts),
                 Err(why) => Ok(TestedType::untested(&target.name, Status::Skipped, why)),

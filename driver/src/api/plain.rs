@@ -54,7 +54,7 @@ pub(super) fn build(
     confinement::compile(api, "", &confining)?;
     let built = compiler.compile(&source, &prepared.flags, &object)?;
     if let Err(said) = built.and(compiler.link(api.language, &[object.as_os_str(), confining.as_os_str()], &prepared.flags, &program)?) {
-        return Err(Failure::internal(format!("{title}, but its plain test does not build{said}")));
+        return Err(Failure::internal(format!("{title}, but its standalone test does not build{said}")));
     }
     let subject = open(&program, root)?;
     // Here, because several tests are built at a time.
@@ -78,7 +78,7 @@ pub(super) fn confirm(options: &Options, prepared: &Prepared, cause: &Cause, tes
             last.run()
         })?;
         if !exploration::fails(&explored) {
-            return Err(Failure::internal(format!("{title}, but not in its plain test {}", source.display())));
+            return Err(Failure::internal(format!("{title}, but the standalone test {} does not reproduce that", source.display())));
         }
         let (name, sources) = (last.setup.strategy.name.to_string(), runner.sources());
         let concluded = conclusion::conclude_in(&conclusion::schedules(&last)?, &last, name, &explored, &sources);
@@ -104,7 +104,7 @@ pub(super) fn title(api: &Api, finding: &Finding) -> (String, FailureKind) {
         Symptom::Results(_) if finding.scenario.observers.iter().any(|call| api[call.operation].awaits_callback()) => {
             (format!("after {name}, a callback may never run"), FailureKind::OutputMismatch)
         }
-        Symptom::Results(_) => (format!("{name} is not atomic beside {beside}"), FailureKind::OutputMismatch),
+        Symptom::Results(_) => (format!("{name} is not atomic with respect to {beside}"), FailureKind::OutputMismatch),
         Symptom::Fault { kind: FailureKind::DataRace, .. } => (format!("{name} races with {beside}"), FailureKind::DataRace),
         Symptom::Fault { kind, .. } => {
             (format!("{name} {} beside {beside}", if finding.symptom.is_hang() { "hangs" } else { "crashes" }), kind)

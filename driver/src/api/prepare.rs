@@ -196,7 +196,7 @@ fn drop_uncallable(all: &mut [Candidates], api: &Api, graph: &CallGraph<'_>, vis
         Some(match symbol {
             Some(symbol) if !graph.defines(symbol) => "no code that atomfix built defines it".to_owned(),
             Some(symbol) if is_missing(&symbol) => "its library does not export it".to_owned(),
-            _ if let Some(name) = suppliers.find(is_missing) => format!("nothing defines {name}, which gives an argument"),
+            _ if let Some(name) = suppliers.find(is_missing) => format!("{name}, which supplies one of its arguments, is not defined"),
             _ => unfit[id.0]?.to_owned(),
         })
     })

@@ -75,7 +75,7 @@ pub(super) fn search(
     first.failure.take().map_or(Ok(()), Err)?;
     if calibrated.makers.is_empty() && !(suite.stop)() {
         let hazard = calibrated.left_out.first().map(|one| format!("; {}: {}", one.name, one.why));
-        return Err(unconstructible(api, &hazard.unwrap_or_else(|| "; it fails, blocks or gives null with small arguments".to_owned())));
+        return Err(unconstructible(api, &hazard.unwrap_or_else(|| "; it fails, blocks or returns null with small arguments".to_owned())));
     }
     let mut notes = Vec::from_iter(first.has_early_thread.then(|| "a thread that starts before main is not controlled".to_owned()));
     drop(first);
@@ -128,7 +128,7 @@ pub(super) fn search(
     }
     notes.extend((!unsynchronized.is_empty()).then(|| {
         let names = Vec::from_iter(unsynchronized).join(", ");
-        format!("scenarios of these fail, but nothing shows that they are meant for threads (--class reports them): {names}")
+        format!("these functions have failing scenarios, but may not be meant to be thread-safe (--class reports them): {names}")
     }));
     let called = &campaign.counts.covered;
     let (idle, is_vacuous) = reached::idle(prepared, sites, called);

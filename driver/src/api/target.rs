@@ -119,7 +119,7 @@ impl Target {
             (answer, details) = ask(&target.headers)?;
         }
         let mut declared = answer.api.ok_or_else(|| {
-            let why = answer.errors.first().map_or("it is no class or structure", |error| &error.message);
+            let why = answer.errors.first().map_or("it is not a class or structure", |error| &error.message);
             let next = format!("name it with its template arguments, as in --class '{}<int>'", self.name);
             Failure::usage(format!("{}: it cannot be used: {why}", self.spellings[0]), next)
         })?;

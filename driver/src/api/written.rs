@@ -73,7 +73,7 @@ pub(super) fn test(
 fn read(file: &Path, flags: &[Vec<String>]) -> Result<(Written, Dialect), Failure> {
     let unfit = |why: &dyn std::fmt::Display| Failure::usage(format!("{}: {why}", file.display()), "name a scenario's .c or .cpp file");
     let text = input::read_at_most(file, 1).map_err(|error| unfit(&error))?;
-    let language = language_of(file).ok_or_else(|| unfit(&"it is no C or C++ source"))?;
+    let language = language_of(file).ok_or_else(|| unfit(&"it is not a C or C++ source file"))?;
     let (home, mut errors) = (file.canonicalize().map_err(|error| unfit(&error))?.display().to_string(), Vec::new());
     for flags in flags {
         let dialect = Dialect { language, flags: flags.clone(), home: home.clone() };
@@ -160,7 +160,7 @@ fn search(context: Context<'_>, prepared: &Prepared, scenario: &Scenario, time: 
 
 /// What goes wrong in which sequential order.
 fn misuse(api: &Api, scenario: &Scenario, worker: &mut Worker<'_>) -> String {
-    let Some(plan) = scenario.plan(api) else { return "atomfix.toml binds its calls to one thread".to_owned() };
+    let Some(plan) = scenario.plan(api) else { return "atomfix.toml restricts its calls to one thread".to_owned() };
     let wrong = scenario.orders().into_iter().find_map(|order| {
         let run = worker.run(&plan, Mode::Ordered(&order, Pace::Settled));
         let (what, open) = match run.fault {
@@ -170,7 +170,10 @@ fn misuse(api: &Api, scenario: &Scenario, worker: &mut Worker<'_>) -> String {
         let turns = Vec::from_iter(order.iter().map(|thread| (thread + 1).to_string())).join(", ");
         Some(match open.first().and_then(|at| api.operations.get(*at)) {
             Some(step) if step.place.is_empty() => format!("{} {what}", step.name),
-            step => format!("{} {what} without concurrency, when the threads take turns as {turns}", step.map_or("it", |step| &step.place)),
+            step => format!(
+                "{} {what} without concurrency, when the threads make their calls in the order {turns}",
+                step.map_or("it", |step| &step.place)
+            ),
         })
     });
     wrong.unwrap_or_else(|| "it exits early, or relies on the speed of the library's own threads".to_owned())

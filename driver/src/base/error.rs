@@ -97,7 +97,7 @@ impl From<ProfileError> for Failure {
             ProfileError::NoRoom { .. } => "free some space on the disk, or raise the limit on the size of files, and run this again",
             ProfileError::Recording { .. } => "run this again; if it happens again, please report it",
             ProfileError::Symbols { .. } => "`atomfix doctor` checks the toolchain",
-            ProfileError::Journal { .. } => "look whether the program is the original, then delete the journal",
+            ProfileError::Journal { .. } => "check that the original program is in place, then delete the journal",
             ProfileError::Swapped { .. } => "wait until it has ended",
             ProfileError::Control { .. } => "Linux 5.3 or later is needed",
         };

@@ -46,7 +46,7 @@ fn kept(path: &Path, observer: Observer<'_>) -> Option<Program> {
     let bytes = fs::read(path).ok()?;
     let program = wire::unframe(PROGRAM, &bytes).ok().and_then(|body| postcard::from_bytes(body).ok());
     if program.is_none() {
-        observer(Event::Warning(&format!("{}: damaged, and made anew", path.display())));
+        observer(Event::Warning(&format!("{}: damaged, so it was rebuilt", path.display())));
     }
     program
 }

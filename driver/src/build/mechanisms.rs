@@ -63,7 +63,7 @@ fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, is_meant: impl Fn
     for (lock, name) in meant.locks.iter().flat_map(|lock| meant.copied(lock.id).iter().map(|name| (lock.id, name))) {
         if modules.as_ref().map_err(Clone::clone)?.iter().all(|module| name.split_once('@').is_none_or(|(_, source)| source != module.name))
         {
-            found.insert(lock, format!("{name} is no static variable of this file"));
+            found.insert(lock, format!("{name} is not a static variable of this file"));
         }
     }
     Ok(found)

@@ -55,7 +55,7 @@ fn judge(
     let Some((lock, bypass)) = bypasses()?.into_iter().filter_map(missed).min_by_key(|(_, bypass)| !bypass.is_own()) else { return Ok(()) };
     let what = format!("{}: {} ({}) relies on calls that the lock runtime does not see: {bypass}", file.display(), lock.id, lock.variable);
     if !bypass.is_own() {
-        observer(Event::Warning(&format!("{what}; the lock does not keep these calls out, although `check` assumes so")));
+        observer(Event::Warning(&format!("{what}; the lock does not exclude these calls, although `check` assumes that it does")));
         return Ok(());
     }
     let next = match lock.by {

@@ -186,7 +186,7 @@ fn name(violation: &Violation, steps: &[TakenStep], sources: &Sources<'_>) -> St
     let variable = steps[violation.first].site.and_then(|site| sources.variable(site)).unwrap_or("memory behind a pointer");
     let (local, remote) = (steps[violation.first].thread, steps[violation.remote].thread);
     format!(
-        "{variable}: {local} ({}; {}) was interleaved by {remote} ({}), as in no passing run",
+        "{variable}: {local} ({}; {}) was interleaved by {remote} ({}), which no passing run showed",
         does(violation.first),
         does(violation.second),
         does(violation.remote)
@@ -248,7 +248,9 @@ fn limits(explored: &Explored) -> Vec<String> {
         notes.push(
             match explored.found.failures.iter().any(|found| !is_failure(found)) {
                 true => "an execution took no step within `--step-timeout` and was given up; raise that limit if the program is only slow",
-                false => "an execution had long taken no step when the time ran out; lower `--step-timeout` to see where it hangs",
+                false => {
+                    "an execution had made no progress for a long time when the time ran out; lower `--step-timeout` to see where it hangs"
+                }
             }
             .to_owned(),
         );

@@ -51,7 +51,10 @@ pub(super) fn note(
         let mut found = failures.iter().filter(|found| is_failure(found)).map(|found| (found.kind, location(found, &sources)));
         let back = found.find(|(kind, place)| !after.failures.iter().any(|left| left.kind == *kind && left.location == *place));
         Ok(back.map(|(kind, place)| {
-            format!("only precautions keep out {kind} at {place}, and they pause under load; `atomfix fix` makes that a repair")
+            format!(
+                "only precautions keep out {kind} at {place}, and they pause under load; `atomfix fix` replaces them with \
+                 an always-on repair"
+            )
         }))
     };
     search().unwrap_or_else(|failure| Some(format!("{UNEXPLORED}: {}", failure.what)))

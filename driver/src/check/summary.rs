@@ -148,7 +148,7 @@ fn has(failures: &[Finding], failure: &Finding) -> bool {
 fn why_incomparable(before: &Stored, after: &Stored) -> Option<&'static str> {
     let is_new = |failure: &Finding| failure.kind != FailureKind::DataRace && !has(&before.search.failures, failure);
     if before.conditions != after.conditions {
-        Some("that was explored with other arguments, input or options")
+        Some("that build was explored with other arguments, input or options")
     } else if after.search.schedules == after.cut {
         Some("none of its schedules ran to its end")
     } else {

@@ -153,7 +153,7 @@ fn case(invocation: &Invocation, limits: Limits, building: &mut Duration, observ
         let case = Case::of_program(invocation.shown.clone(), program.to_owned(), surroundings);
         Some((Case { arguments: arguments.clone(), has_run: true, ..case }, plain, result, begin.elapsed()))
     };
-    let (mut case, plain, first, time) = invocation.starts.iter().find_map(passing).ok_or("it does not pass soon when it runs alone")?;
+    let (mut case, plain, first, time) = invocation.starts.iter().find_map(passing).ok_or("it fails or times out when run alone")?;
     if time > limits.step {
         return Ok(case);
     }

@@ -76,7 +76,11 @@ pub fn repair_stored(options: &infer::Options, stop: fn() -> bool, observer: Obs
             let arguments: Vec<OsString> = test.arguments.iter().map(OsString::from).collect();
             let work = || test.surroundings.enter(|| repair(&options, test, stop, observer, &mut done));
             if let Err(failure) = with_fixtures((&options.program, &arguments), stop, observer, work).flatten() {
-                observer(Event::Warning(&format!("{}: it makes no repair: {}", test.failures[0].0.path.display(), failure.what)));
+                observer(Event::Warning(&format!(
+                    "{}: no repair was derived from it: {}",
+                    test.failures[0].0.path.display(),
+                    failure.what
+                )));
             }
         }
     }
@@ -109,7 +113,8 @@ fn tests(project: &Project, observer: Observer<'_>) -> Result<Vec<Test>, Failure
         let Some(surroundings) = stored.surroundings.clone() else {
             let (path, program) = (stored.path.display(), pasted(&project.program));
             observer(Event::Warning(&format!(
-                "{path}: it makes no repair, since it is not known how its test is started\n  help: run `atomfix test` on {program} again"
+                "{path}: no repair was derived from it, since it does not record how to start its test\n  \
+                 help: run `atomfix test` on {program} again"
             )));
             continue;
         };
@@ -145,7 +150,8 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
                 replayed.extend(Some(again).filter(|again| !again.has(Feature::C11) || !misses_store(&again.found.failures[0])));
             }
             None => observer(Event::Warning(&format!(
-                "{}: it makes no repair, since it does not fail here\n  help: use the folder and the input with which it was found, or delete it",
+                "{}: no repair was derived from it, since it does not fail here\n  \
+                 help: use the folder and the input with which it was found, or delete it",
                 stored.path.display()
             ))),
         }

@@ -56,7 +56,9 @@ pub(super) fn check(
         hangs: basis.hangs,
     };
     let types = api::compare(&patch, &mut Reading { judge, lines })?;
-    shown.left_out.extend(types.is_empty().then(|| "generated scenarios, since the test reaches the patch through no header".to_owned()));
+    shown
+        .left_out
+        .extend(types.is_empty().then(|| "generated scenarios, since the test does not call the patched code through a header".to_owned()));
     for (name, compared) in types {
         let Compared { scenarios, regression, doubtful, same_bug, other_bug, race, unexplored, is_cut_short } = match compared {
             Ok(compared) => compared,
@@ -72,7 +74,9 @@ pub(super) fn check(
             [ClientKind::Sequential, ClientKind::Concurrent].into_iter().zip(scenarios).map(|(kind, runs)| Client::new(kind, &name, runs)),
         );
         let said = |rule, what: &str, told: Told| Refusal::new(rule, format!("{what}: {}", told.text));
-        shown.warnings.extend(doubtful.map(|told| said(Rule::Behavior, "changes a generated scenario that may be a misuse", told)));
+        shown.warnings.extend(
+            doubtful.map(|told| said(Rule::Behavior, "changes the behavior of a generated scenario that may misuse the API", told)),
+        );
         shown.warnings.extend(other_bug.map(|told| said(Rule::Failure, "leaves another failure in a generated scenario", told)));
         shown.left_out.extend(is_cut_short.then(|| format!("further scenarios of {name}, since the time ran out")));
         if let Some((mut refusal, told)) = race {
@@ -80,16 +84,16 @@ pub(super) fn check(
             return Ok(Some(refusal));
         }
         if let Some(told) = same_bug {
-            return Ok(Some(said(Rule::Failure, "leaves the bug for another client of the same calls", told)));
+            return Ok(Some(said(Rule::Failure, "leaves the bug for other callers of the same functions", told)));
         }
         let Some(told) = regression else { continue };
         return Ok(Some(match suspicion.filter(|_| told.reenters) {
             Some(at) => {
                 let mut refusal = shown.warnings.remove(at);
-                refusal.message += &format!(", and if that calls back in, {}", told.text);
+                refusal.message += &format!(", and if that re-enters the library, {}", told.text);
                 refusal
             }
-            None if told.is_ordered => said(Rule::Behavior, "changes what happens with one call at a time", told),
+            None if told.is_ordered => said(Rule::Behavior, "changes the behavior of sequential calls", told),
             None => said(Rule::OtherClients, "breaks a generated scenario that passes without it", told),
         }));
     }

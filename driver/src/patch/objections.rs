@@ -105,11 +105,11 @@ impl<'a> Verifier<'a> {
         }
         lines.add(&runner.subject, traces)?;
         let blind = match self.author {
-            Author::Atomfix => lines.rewritten_blindly().zip(Some("adds more than a guard to code that no client ran")),
+            Author::Atomfix => lines.rewritten_blindly().zip(Some("adds more than a guard to code that no test or scenario ran")),
             Author::Other => testable
                 .iter()
                 .find_map(|own| lines.untested(own))
-                .zip(Some("may be wrong in code that no client ran; reach it from a test")),
+                .zip(Some("may be wrong in code that no test or scenario ran; reach it from a test")),
         };
         let blind = blind.map(|(line, why)| Refusal::new(Rule::NotJudged, why).at(vec![line.clone()]));
         Ok(findings.unresolved.into_iter().next().or(blind))
@@ -127,7 +127,10 @@ impl<'a> Verifier<'a> {
             return Ok(Some(Refusal::new(Rule::Failure, message)));
         }
         if cut(&earlier.explored) == 0 && cut(self.whole(earlier, self.conditions.rounds.round())?) == 0 {
-            return Ok(Some(Refusal::new(Rule::NotJudged, format!("{message}, which none does without it; it may add an endless loop"))));
+            return Ok(Some(Refusal::new(
+                Rule::NotJudged,
+                format!("{message}, which no execution of the original does; it may add an endless loop"),
+            )));
         }
         shown.warnings.push(Refusal::new(Rule::Failure, message));
         Ok(None)

@@ -187,7 +187,7 @@ fn other_output(case: &Case, before: &Runner<'_>, overlay: &Overlay, explored: &
     let [_, control] = is_stable.then(|| built(case, &shifted.collect(), before.limits))?.ok()??;
     let mut made = Temporary::default();
     made.add(&control.gated);
-    let message = format!("changes what the test {} prints, which has one thread", case.name);
+    let message = format!("changes the output of the single-threaded test {}", case.name);
     (printed(&running(&control, case, &before.setup, before.budget()))? == original).then(|| Refusal::new(Rule::Behavior, message))
 }
 

@@ -51,10 +51,11 @@ impl<'a> Overlaps<'a> {
         };
         let Broken { witness, kind, was_clean } = found.map_err(|why| self.obstacle = Some(why)).ok()??;
         if !was_clean {
-            let message = format!("cannot be compared: it has {kind} in {}, and the original gets no result there", witness.title());
+            let message =
+                format!("cannot be compared: it has {kind} in {}, and the same search of the original is inconclusive", witness.title());
             return Some(Refusal::new(Rule::NotJudged, message));
         }
-        let message = format!("breaks two calls that can overlap without it: {kind} in {}", witness.title());
+        let message = format!("breaks two calls that can run concurrently in the original: {kind} in {}", witness.title());
         Some(Refusal::new(Rule::OtherClients, message))
     }
 

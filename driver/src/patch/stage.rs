@@ -283,7 +283,7 @@ fn search(options: &Options, stored: &Stored, failures: Failures, observer: Obse
     let original = first_failure(&mut verifier, runner, failures, otherwise)?;
     if let Some(known) = known.filter(|_| original.explored.found.failures.is_empty()) {
         let mut bug = Bug::default();
-        let why = "this search does not find it again, so it could verify no patch; run `atomfix fix` with a higher --max-schedules";
+        let why = "this search did not reproduce the failure, so no patch can be verified; run `atomfix fix` with a higher --max-schedules";
         (bug.kind, bug.location, bug.reasons) = (known.kind.to_string(), known.location, vec![why.to_owned()]);
         return Ok(vec![bug]);
     }

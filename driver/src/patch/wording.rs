@@ -42,7 +42,11 @@ fn sentences(shown: &Shown) -> Vec<String> {
         (0, 0) => "It adds no line with code in this program.".to_owned(),
         (_, 0) => "Every changed line with code in this program ran.".to_owned(),
         (run, not) => {
-            format!("Of {}, {run} ran; no client was seen to run {}.", counted(run + not, "changed line"), named(&shown.lines_not_run))
+            format!(
+                "Of {}, {run} ran; no test or scenario was seen to run {}.",
+                counted(run + not, "changed line"),
+                named(&shown.lines_not_run)
+            )
         }
     });
     all.extend((!shown.lookalikes.is_empty()).then(|| format!("Similar code that it does not change: {}.", named(&shown.lookalikes))));

@@ -123,7 +123,9 @@ impl Runner<'_> {
                     forced.left = None;
                 }
                 Blame::Command => forced.left = Some(format!("the command also fails without pauses ({})", self.ending)),
-                Blame::Unknown => forced.left = Some(format!("the command failed ({first}), and no single pair repeats that")),
+                Blame::Unknown => {
+                    forced.left = Some(format!("the command failed ({first}), and forcing a single pair does not reproduce that"))
+                }
             }
             // A search that blames nothing counts toward the round, so a test that fails by itself is not repeated for long.
             if forced.left.is_some() {

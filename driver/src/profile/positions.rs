@@ -33,6 +33,6 @@ impl<'a> Positions<'a> {
     #[must_use]
     pub fn pause(&self, trap: &Trap) -> String {
         let [first, second, remote] = [trap.first, trap.second, trap.remote].map(|site| self.of(site));
-        format!("a thread was paused between {first} and {second} for another at {remote}")
+        format!("a thread was paused between {first} and {second} to let another thread run at {remote}")
     }
 }

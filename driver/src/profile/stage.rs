@@ -165,7 +165,7 @@ fn warn_of_latecomers(target: &Target, observer: Observer<'_>) {
     if late > 0 {
         let files = counted(late, "linked file");
         observer(Event::Warning(&format!(
-            "{files} of the build folder had no recorder; if the command built tests, profile again to include them"
+            "{files} in the build folder had no profiling instrumentation; if the command built tests, profile again to include them"
         )));
     }
 }

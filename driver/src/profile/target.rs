@@ -104,7 +104,7 @@ impl Target {
         for (place, swap) in swaps {
             match swap.undo() {
                 Ok(Recovery::Replaced) => {
-                    observer(Event::Warning(&format!("{} was built anew while the command ran; the new one stays", place.name())));
+                    observer(Event::Warning(&format!("{} was rebuilt while the command ran; the new one stays", place.name())));
                 }
                 Ok(_) => {}
                 Err(error) => result = Err(error.into()),

@@ -127,7 +127,7 @@ impl Project {
             self.store(&kept, &old)?;
             observer(Event::Warning(&format!(
                 "{} was edited, or written by an older atomfix; the new plan does not have those edits\n  \
-                 help: apply them with `atomfix harden --plan {}`, or make them last in atomfix.toml",
+                 help: apply them with `atomfix harden --plan {}`, or make them permanent in atomfix.toml",
                 path.display(),
                 pasted(&kept)
             )));
@@ -206,7 +206,7 @@ fn check_part(plan: &Hardening, build: Option<&str>) -> Result<(), String> {
         return Err(format!("schema {} is not known to this atomfix, which reads {PLAN_SCHEMA} to {HARDENING_SCHEMA}", plan.schema));
     }
     if let Some(percent) = plan.max_overhead.filter(|percent| !percent.is_finite() || *percent < 0.0) {
-        return Err(format!("max_overhead = {percent} is no percentage"));
+        return Err(format!("max_overhead = {percent} is not a percentage"));
     }
     if build.is_some_and(|build| plan.build != build) {
         return Err("this plan was made for another build".to_owned());
@@ -221,12 +221,12 @@ fn undo_swap(project: &Project, observer: Observer<'_>) -> Result<(), Failure> {
     match profiler::swap::recover(&project.program, &project.folder) {
         Ok(Recovery::Nothing) => {}
         Ok(Recovery::Undone) => {
-            observer(Event::Warning(&format!("{}: put back in its place after a killed `profile --swap`", project.name())))
+            observer(Event::Warning(&format!("{}: the original was restored after a killed `profile --swap`", project.name())))
         }
         Ok(Recovery::Replaced) => {
-            observer(Event::Warning(&format!("{}: built anew since a killed `profile --swap`; the new one stays", project.name())));
+            observer(Event::Warning(&format!("{}: rebuilt since a killed `profile --swap`; the new one stays", project.name())));
         }
-        Err(error) => return Err(Failure::usage(error.to_string(), "wait for the other command, or see whether the file is in order")),
+        Err(error) => return Err(Failure::usage(error.to_string(), "wait for the other command, or check that the file is intact")),
     }
     Ok(())
 }

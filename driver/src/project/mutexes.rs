@@ -29,7 +29,7 @@ impl Mutex {
         let is_word = |word: &str| !word.is_empty() && word.chars().all(|letter| letter.is_alphanumeric() || letter == '_');
         for (name, op) in &rows {
             if !name.split("::").all(is_word) {
-                return Err(format!("{name:?} is no name of a function; write it without parameters, as in \"Latch::enter\""));
+                return Err(format!("{name:?} is not a function name; write it without parameters, as in \"Latch::enter\""));
             }
             if rows.iter().any(|other| other.0 == *name && other.1 != *op) {
                 return Err(format!("{name:?} is named for two operations"));

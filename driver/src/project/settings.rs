@@ -128,7 +128,7 @@ mod tests {
             ("[api]\npop = 'not-atomar'", "atomfix.toml:2: unknown variant `not-atomar`"),
             ("[api]\npop = { value = [1] }", "atomfix.toml:2: unknown field `value`"),
             ("\n[[mutex]]\nlock = 'enter'", "atomfix.toml:2: missing field `unlock`"),
-            ("[[mutex]]\nlock = 'enter()'\nunlock = 'leave'", "atomfix.toml:1: \"enter()\" is no name"),
+            ("[[mutex]]\nlock = 'enter()'\nunlock = 'leave'", "atomfix.toml:1: \"enter()\" is not a function name"),
             ("max-overhead = nan", "atomfix.toml:1: max-overhead must be"),
             ("\nblocking = 'f'", "atomfix.toml:2: invalid type"),
             ("\n[[ignore]\n", "atomfix.toml:2: "),

@@ -20,7 +20,7 @@ pub(super) fn read(path: &Path) -> Result<Recording, Failure> {
     let refused = |what: String| Failure::usage(format!("{}{what}", path.display()), "record the server's clients again with --swap");
     let text = input::read_at_most(path, 4 * (MOST_BYTES as u64 >> 20)).map_err(|error| refused(format!(": {error}")))?;
     let read = Recording::read(&String::from_utf8_lossy(&text));
-    read.map_err(|BadLine(line)| refused(format!(":{line}: this recording is damaged, or of a later atomfix")))
+    read.map_err(|BadLine(line)| refused(format!(":{line}: this recording is damaged, or was written by a newer atomfix")))
 }
 
 /// Returns its absolute path. Only the user can read it, since traffic may hold passwords.
@@ -32,7 +32,7 @@ pub(crate) fn write(project: &Project, recording: &Recording) -> Result<PathBuf,
         let _ = (!is_named(&project.folder, &old.file_name().to_string_lossy())).then(|| fs::remove_file(old.path()));
     }
     let private = fs::set_permissions(&folder, PermissionsExt::from_mode(0o700)).and_then(|()| std::path::absolute(&folder));
-    let folder = private.map_err(|error| Failure::usage(format!("{}: {error}", folder.display()), "make the folder your own"))?;
+    let folder = private.map_err(|error| Failure::usage(format!("{}: {error}", folder.display()), "make sure that you own the folder"))?;
     let path = folder.join(format!("{:016x}.clients", fnv1a(text.as_bytes())));
     input::write(&path, text.as_bytes()).map(|()| path)
 }

@@ -65,7 +65,7 @@ pub(super) fn submit(
     });
     let has_begun = array.started() > 0;
     for trial in trials.iter_mut().filter(|_| has_begun || ran.is_ok()) {
-        let lost = (Outcome::new(trial.1.case, Status::Inconclusive, "its job did not come to it"), None);
+        let lost = (Outcome::new(trial.1.case, Status::Inconclusive, "its Slurm job ended without a result for it"), None);
         adopt(trial, verdict(&array.folder, trial).map_or(lost, |verdict| verdict.value), record);
     }
     array.close(&ran);

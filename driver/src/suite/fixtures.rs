@@ -39,9 +39,9 @@ pub(super) fn take_helpers(commands: &mut [Case]) -> Vec<Case> {
     let take = |case: &mut Case| {
         let helper = case.clone();
         case.excluded = Some(if is_of_fixture(case) {
-            "it belongs to a fixture, and is run plainly"
+            "it belongs to a fixture, and runs without exploration"
         } else {
-            "it is run plainly, before the tests that depend on it"
+            "it runs without exploration, before the tests that depend on it"
         });
         helper
     };

@@ -207,7 +207,9 @@ impl<'a> Trial<'a> {
             }
             _ if run.threads > 1 || run.has(Feature::Tasks) => return Ok(None),
             Some(found) if is_seen(found.kind) => return self.judge(run, Origin::Search(self.first), time),
-            _ if run.shows(Note::EarlyThread) => (Status::Inconclusive, "its threads start before main, out of control".to_owned()),
+            _ if run.shows(Note::EarlyThread) => {
+                (Status::Inconclusive, "its threads start before main, so atomfix cannot control them".to_owned())
+            }
             Some(found) if is_failure(found) => {
                 self.never_passes = true;
                 let what = self.sources().resolve(&wording::told(found));

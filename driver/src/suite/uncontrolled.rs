@@ -66,7 +66,7 @@ pub(super) fn complete(options: &Options, known: &Known, subject: &Subject, mut 
                 Some(status) => format!("its run under ThreadSanitizer ended with {status}"),
                 None => "its run under ThreadSanitizer did not end in time".to_owned(),
             };
-            end + if has_doubt { ", which cannot see what its prebuilt code, fences or assembly order" } else { "" }
+            end + if has_doubt { ", which cannot see synchronization in prebuilt code, fences or assembly" } else { "" }
         }
         Err(failure) => format!("not run under ThreadSanitizer: {}", failure.what.lines().next().unwrap_or_default()),
     };

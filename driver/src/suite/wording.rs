@@ -31,7 +31,7 @@ pub(super) fn failure(ruling: Ruling, evidence: &Evidence, checked: &CheckedBuil
     let judged = failures.min_by_key(|(failure, _)| failure.kind == FailureKind::DataRace);
     let what = judged.map(|(failure, diagnosis)| format!("{} at {}", failure.kind, diagnosis.location)).unwrap_or_default();
     match (ruling, &evidence.needs) {
-        (Ruling::Bug, _) if evidence.plain == Plain::Fail => format!("{what}; plain runs fail too, here or elsewhere"),
+        (Ruling::Bug, _) if evidence.plain == Plain::Fail => format!("{what}; plain runs fail too, though possibly at another location"),
         (Ruling::Bug, _) if evidence.replay == Replay::Differs => format!("{what}; its schedule does not replay"),
         (Ruling::Bug, Needs::Stall(Some(stall))) if let Some(missed) = &stall.missed_signal => format!("{what}, if {stall}: {missed}"),
         (Ruling::Bug, Needs::Stall(Some(stall))) => format!("{what}, if {stall}, which belongs to the code under test"),
@@ -39,7 +39,7 @@ pub(super) fn failure(ruling: Ruling, evidence: &Evidence, checked: &CheckedBuil
         (Ruling::Timing, Needs::Stall(Some(stall))) => format!("only if {stall}: {what}"),
         (Ruling::Timing, Needs::StillClock) => format!("only if no time passes between two readings of the clock: {what}"),
         (Ruling::Timing, _) => format!("only if a thread stalls for 10 ms or more: {what}"),
-        (Ruling::InStep, _) => format!("only if threads keep in step for ever: {what}"),
+        (Ruling::InStep, _) => format!("only if threads keep retrying in lockstep: {what}"),
         (Ruling::Doubtful(doubt), _) => format!("{}: {what}", doubt.words()),
     }
 }
@@ -59,18 +59,20 @@ pub(super) fn search(
         (Verdict::Complete, _) => return (Status::Passed, format!("{schedules}, complete")),
         (Verdict::Incomplete, _) => {
             let weak = match ended < FEW {
-                true if is_over && length.is_short() => "; more time would add none, but -v says what is not covered",
-                true => "; weak, so raise --timeout",
+                true if is_over && length.is_short() => "; more time would add no schedules, but -v says what is not covered",
+                true => "; weak search, so raise --timeout",
                 false => "",
             };
             let cut = if cut > 0 { format!("; {cut} more hit a limit") } else { String::new() };
             return (Status::Passed, format!("{schedules}{cut}{weak}"));
         }
-        (Verdict::Hung, _) if ended > 0 && checked.explored.counts.cut > 0 => format!("an execution goes on and on; {schedules} ended"),
+        (Verdict::Hung, _) if ended > 0 && checked.explored.counts.cut > 0 => {
+            format!("an execution does not end within its limits; {schedules} ended")
+        }
         (Verdict::Hung, _) if ended > 0 => format!("an execution took no step within its time limit; {schedules} ended"),
         (Verdict::NoResult, Length::Beyond(steps)) if cut > 0 => {
             format!(
-                "an execution has over {steps} steps; no failure in the beginnings of {}; raise {time_option}",
+                "an execution has over {steps} steps; no failure in the explored prefixes of {}; raise {time_option}",
                 counted(cut, "schedule")
             )
         }

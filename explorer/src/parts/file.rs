@@ -62,7 +62,7 @@ pub enum Unusable {
     #[error("{0}")]
     Damaged(#[from] Damage),
     /// Sound, but it does not say what such a file says.
-    #[error("line {line} of it is not what an exploration says")]
+    #[error("line {line} is not valid in a checkpoint")]
     Unreadable {
         /// Which line, from 1.
         line: usize,

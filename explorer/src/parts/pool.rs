@@ -87,7 +87,7 @@ pub fn run(
                 free = true;
                 idle.extend(Some(watched).filter(Watched::waits));
                 if explored.notes & Note::RandomAddresses.bit() != 0 {
-                    return Err(io::Error::other("addresses are randomized, so that parts of an exploration do not fit together"));
+                    return Err(io::Error::other("address randomization is on, so the results of separate workers cannot be combined"));
                 }
                 match &explored.ending {
                     Ending::Ended => campaign.finish(&id, explored),

@@ -290,7 +290,10 @@ pub const NOTES: &[(Note, &str)] = &[
     (Note::UnseenAtomics, "a library that is not instrumented synchronizes with futexes or atomics; its atomic accesses are not explored"),
     (Note::Outside, "the program waits for external events; their timing is not explored"),
     (Note::RawThreads, "the program creates threads with raw system calls; they are not controlled"),
-    (Note::WrittenAtExit, "a static destructor or exit handler changes shared memory while threads are alive; they are not run beside it"),
+    (
+        Note::WrittenAtExit,
+        "a static destructor or exit handler changes shared memory while threads are alive; its interleavings with them are not explored",
+    ),
     (Note::RandomAddresses, "address randomization could not be switched off: executions may differ"),
 ];
 

@@ -24,13 +24,13 @@ pub fn explain(program: &Program, site: SiteKey, variables: &Variables, points_t
         text.push_str(&format!(
             "  accesses {}: {}\n",
             names.place(place),
-            if variables.is_block(place) { "all of a block that is given back" } else { meaning(place) }
+            if variables.is_block(place) { "the whole of a freed heap block" } else { meaning(place) }
         ));
         for class in points_to.of_place(place) {
             text.push_str(&pointing(&names, place, class));
         }
         if variables.ambiguous().contains(place) {
-            text.push_str("    it never ran, and it may be too many variables: it stays by itself\n");
+            text.push_str("    it never ran, and it may alias too many variables, so it is not merged with any\n");
         }
         for id in variables.of_place(place) {
             let variable = variables.get(id);
@@ -43,7 +43,7 @@ pub fn explain(program: &Program, site: SiteKey, variables: &Variables, points_t
             let reasons: BTreeSet<String> =
                 variable.united_by.iter().map(|(a, b)| format!("{} and {}", names.site(*a), names.site(*b))).gather();
             let reasons: Vec<String> = reasons.into_iter().collect();
-            text.push_str(&list("    since runs saw on one address ", &reasons));
+            text.push_str(&list("    since these accessed the same address: ", &reasons));
         }
     }
     text
@@ -80,7 +80,7 @@ fn meaning(place: &Place) -> &'static str {
         Place::Global { .. } => "a fixed offset in a global",
         Place::GlobalElement { .. } => "an element of an array in a global",
         Place::Field { .. } => "a field of a type, in any object of it",
-        Place::Pointer { .. } => "its function says nothing more of that memory",
+        Place::Pointer { .. } => "its function gives no type or name for that memory",
     }
 }
 

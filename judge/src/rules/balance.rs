@@ -112,7 +112,7 @@ pub(super) fn unresolved(compared: &Compared<'_>) -> Option<Finding> {
             matches!(effect, Effect::Guard(_)) && after.is_changed(&version.code.functions[function], *line)
         };
         let (_, line) = version.facts[function].is_cut.then(|| effects(version, function))?.into_iter().find(is_new_guard)?;
-        let refusal = refusal(format!("changes the locks of {name}, which holds more sets of mutexes than the analysis follows"), line);
+        let refusal = refusal(format!("changes the locking in {name}, which has too many locksets to analyze"), line);
         Some(if earlier.is_some_and(|own| before.version.facts[own].is_cut) {
             Finding::Suspicion(refusal)
         } else {

@@ -92,8 +92,7 @@ fn closed_gap(compared: &Compared<'_>) -> Option<Refusal> {
                 let is_work = |site: &Site| matches!(site.act, Act::Call { function, .. } if function == work);
                 if is_in_gap(compared, earlier, &is_work, mutex.as_ref()) && !uses_data() {
                     let (mutex, work) = (compared.told(mutex.as_ref()), after.code.functions[*function].name());
-                    let message =
-                        format!("holds {mutex} over {work}, for which the original releases it, so those calls no longer overlap");
+                    let message = format!("holds {mutex} over {work}, which the original calls unlocked, so those calls no longer overlap");
                     return Some(Refusal::new(Rule::Concurrency, message).at(after.lines(&site.stack)));
                 }
             }
@@ -118,7 +117,7 @@ fn transfers_in_gap(compared: &Compared<'_>) -> Option<Refusal> {
                 mutexes.find(|mutex| is_in_gap(compared, earlier, &|own| is_repeated(before, earlier, own), mutex.as_ref()))
             {
                 let message =
-                    format!("holds {} over a loop of input or output, for which the original releases it", compared.told(mutex.as_ref()));
+                    format!("holds {} over a loop of input or output, which the original runs unlocked", compared.told(mutex.as_ref()));
                 return Some(Refusal::new(Rule::Concurrency, message).at(after.lines(&site.stack)));
             }
         }

@@ -96,8 +96,10 @@ impl Claims {
                 let (data, mutex) = (leaf.name.told(&after.code), compared.told(Some(&claim.mutex)));
                 let (function, writes) =
                     (after.code.functions[bare.frame().function].name(), bare.access().is_some_and(|(_, writes)| writes));
-                let message =
-                    format!("guards {data} with {mutex}, but {function} still {} it without that", if writes { "writes" } else { "reads" });
+                let message = format!(
+                    "guards {data} with {mutex}, but {function} still {} it without that mutex",
+                    if writes { "writes" } else { "reads" }
+                );
                 found.push(Refusal::new(Rule::Coverage, message).at(after.lines(&bare.stack)).proved_if(is_certain));
             }
         }

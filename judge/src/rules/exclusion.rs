@@ -154,7 +154,8 @@ fn lost(compared: &Compared<'_>, (leaf, claim): (&Leaf, &Claim), old: &[Shared<'
         let (other, _) = met.min_by_key(|(other, _)| (!holds(&other.kind), other.function == bare.function))?;
         let (data, mutex) = (leaf.name.told(&after.code), compared.told(Some(&claim.mutex)));
         let [does, meets] = [bare, other].map(|own| if own.kind.writes { "write" } else { "read" });
-        let message = format!("lets {} {does} {data} without {mutex}, which excluded the {meets} in {}", bare.function, other.function);
+        let message =
+            format!("lets {} {does} {data} without {mutex}, which protected it from the {meets} in {}", bare.function, other.function);
         // If no access holds the mutex any more, new code may synchronize in a way that is not seen.
         let is_only_deleted = bare.reached.stack.iter().all(|frame| compared.after.changed_lines(frame.function).next().is_none());
         // A shorter section may have handed its data over. Without any section, nothing has.

@@ -35,11 +35,14 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
             let called = compared.failing.iter().filter(|reached| reached.stack.iter().any(|frame| frame.function == earlier));
             let callee = called.chain(&compared.failing).map(|reached| reached.frame().function).find(|&callee| callee != earlier);
             let owner = callee.map_or_else(|| "the code that it calls".to_owned(), |callee| before.version.code.functions[callee].name());
-            let message = format!("edits {name}, a mere caller; other callers of {owner} keep the bug");
+            let message = format!("edits {name}, which is only a caller; other callers of {owner} still have the bug");
             return Some(refusal(message).proved_if(is_in_place_of_owner && is_test(compared, earlier)));
         }
         let mutex = (is_client || is_test(compared, earlier)).then(|| borrowed_mutex(compared, function))??;
-        Some(Finding::Suspicion(refusal(format!("locks {} in {name}, a client; other clients keep the bug", compared.told(Some(&mutex))))))
+        Some(Finding::Suspicion(refusal(format!(
+            "locks {} in {name}, a client; other clients still have the bug",
+            compared.told(Some(&mutex))
+        ))))
     }))
 }
 

@@ -36,7 +36,8 @@ pub(super) fn uncovered(compared: &Compared<'_>, edits: &[Edit<'_>], guarded: &B
                 let takers = version.leading_to(takes);
                 let mut locking = takers.iter().map(|&id| code.functions[id].outline.base.as_str()).chain([last_part(&mutex_told)]);
                 let function = template.class.map_or_else(|| template.name.to_owned(), |class| format!("{class}::{}", template.name));
-                let message = format!("guards {told} with {mutex_told}, but the function template {function} still uses it without that");
+                let message =
+                    format!("guards {told} with {mutex_told}, but the function template {function} still uses it without that mutex");
                 let at = Line { file: edit.file.to_owned(), line: line(used.start_position()), function };
                 (!locking.any(|name| template.mention(name).is_some())).then(|| Refusal::new(Rule::Coverage, message).at(vec![at]))
             })

@@ -21,7 +21,8 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
     };
     let ((function, leaf), read) = is.iter().find(|((_, leaf), _)| was.keys().any(|old| old.1 == *leaf && is_mended(old)))?;
     let (name, function) = (leaf.name.told(&after.code), after.code.functions[*function].name());
-    let message = format!("tests {name} under the mutex of a wait, but {function} still waits after testing it only without that");
+    let message =
+        format!("tests {name} under the condition variable's mutex, but {function} still tests it only outside that mutex before waiting");
     Some(Refusal::new(Rule::Coverage, message).at(after.lines(&read.stack)))
 }
 

@@ -67,7 +67,7 @@ impl fmt::Display for Damage {
         match self {
             Self::Truncated { offset } => write!(f, "it is truncated at byte {offset}"),
             Self::Foreign => f.write_str("it is not a file of atomfix (offset 0)"),
-            Self::OtherKind { found } => write!(f, "it holds '{}', which is not what belongs here (offset 8)", found.escape_ascii()),
+            Self::OtherKind { found } => write!(f, "it is the wrong kind of atomfix file: '{}' (offset 8)", found.escape_ascii()),
             Self::OtherVersion { found } => write!(f, "it has format version {found}, which this atomfix does not read (offset 12)"),
             Self::Corrupt { offset } => write!(f, "it is damaged: the checksum of the body at offset {offset} does not match"),
         }

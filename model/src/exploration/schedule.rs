@@ -131,7 +131,7 @@ impl fmt::Display for ScheduleError {
         write!(f, "line {}: ", self.line)?;
         match &self.problem {
             Problem::Foreign => f.write_str("not a schedule of atomfix"),
-            Problem::Version(found) => write!(f, "version {found} of the schedule's form, where this atomfix reads {SCHEDULE_VERSION}"),
+            Problem::Version(found) => write!(f, "the schedule has format version {found}, but this atomfix reads {SCHEDULE_VERSION}"),
             Problem::Truncated(what) => write!(f, "the schedule is truncated: {what} is missing"),
             Problem::Expected(what) => write!(f, "expected {what}"),
             Problem::Trailing => f.write_str("something follows the end of the schedule"),

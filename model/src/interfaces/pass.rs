@@ -201,7 +201,7 @@ pub enum PassError {
         to: NodeId,
     },
     /// The plan wants locks in a function in which none may be placed.
-    #[error("the plan wants locks in {function} ({key}), which must be left alone: {why}")]
+    #[error("the plan places locks in {function} ({key}), which cannot be instrumented: {why}")]
     Refused {
         /// The function's linkage name.
         function: String,

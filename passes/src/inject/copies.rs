@@ -31,8 +31,9 @@ pub(super) fn variables<'m>(module: Module<'m>, plan: &Hardening, lock: &Lock) -
     let (places, mut room, mut found) = (Places::new(module, source.clone()), MOST_BYTES, Vec::new());
     for name in names.iter().filter(|name| name.split_once('@').is_none_or(|(_, own)| own == source)) {
         let variable = module.globals().find(|&global| places.symbol(global) == *name);
-        let bytes =
-            variable.and_then(Value::copyable_bytes).ok_or_else(|| format!("{name} is no static variable that only code refers to"))?;
+        let bytes = variable
+            .and_then(Value::copyable_bytes)
+            .ok_or_else(|| format!("{name} is not a static variable, or is referenced from data"))?;
         room = room.checked_sub(bytes).ok_or_else(|| format!("its variables have more than {MOST_BYTES} bytes"))?;
         found.extend(variable);
     }

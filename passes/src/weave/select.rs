@@ -174,7 +174,7 @@ impl Weaver {
         if let Some(&first) = selected.first().filter(|_| !self.is_own(function) && !function.is_only_called()) {
             self.found()
                 .warnings
-                .insert((first, format!("`{}` is in a library, so calls through a pointer to it are no events", names.plain)));
+                .insert((first, format!("`{}` is in a library, so calls through a pointer to it trigger no event", names.plain)));
         }
         selected
     }

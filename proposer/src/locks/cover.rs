@@ -94,8 +94,9 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
         waiters.allow(code, run)?;
         let place = || code.points(run).first().map_or_else(|| function_of(run.first), |&point| code.place(point));
         let reader = mutex.for_reading().filter(|_| cover.only_reads(run));
-        let held = section::hold(code, reader.as_ref().unwrap_or(mutex), run, &runs, &mut edits)
-            .ok_or_else(|| format!("{}: a macro leaves the statements, or the mutex is only used under a condition", place()))?;
+        let held = section::hold(code, reader.as_ref().unwrap_or(mutex), run, &runs, &mut edits).ok_or_else(|| {
+            format!("{}: a macro jumps out of the critical section, or the mutex is only used under a condition", place())
+        })?;
         sections.push(held);
         cover.avoid_relocking(run, &mut edits)?;
     }
@@ -271,7 +272,7 @@ impl<'a> Cover<'_, 'a> {
         let run = frame.run(self.code).ok_or("the code is in an initializer, or parses only after preprocessing")?;
         let is_constexpr = run.first.definition().is_some_and(|function| function.children().iter().any(|part| part.text() == "constexpr"));
         match () {
-            () if run.file().is_generated() => Err("the file is generated; change what it is made from"),
+            () if run.file().is_generated() => Err("the file is generated; edit its generator or template"),
             () if is_constexpr => Err("a constexpr function cannot lock"),
             () if self.inside.contains(&frame.head.0) && !self.is_recursive => Err("the function is also called under the mutex"),
             () => self.mutex.at(self.code, run).map(|_| run).ok_or("the mutex cannot be named there"),

@@ -105,6 +105,6 @@ fn hoisted<'a>(code: &Code<'a>, update: Point, acquisition: Point) -> Option<Dra
     (may_hold(code, lock, passed) && untested_pointers(code, idiom::operand(lock), passed).is_empty()).then_some(())?;
     let mut edits = Edits::default();
     edits.move_before(lock, passed);
-    let why = "The value is now drawn under the mutex, so threads use their values in the order in which they drew them.".to_owned();
+    let why = "The value is now obtained under the mutex, so threads use their values in the order in which they obtained them.".to_owned();
     Some(Draft::new(format!("Take {} earlier in {}", idiom::name(lock), function_of(lock)), why, edits))
 }

@@ -34,7 +34,7 @@ pub fn set_life_cycle_apart(api: &mut Api, graph: &CallGraph<'_>) -> Vec<LeftOut
             operation.reach.initializes = false;
         } else if operation.role == Role::Call && !operation.reach.initializes && graph.destroys(&function_name(id)) {
             operation.role = Role::Delete;
-            ending.push(LeftOut { name: operation.name.clone(), why: "it ends the module".to_owned() });
+            ending.push(LeftOut { name: operation.name.clone(), why: "it shuts down the module".to_owned() });
         }
     }
     ending

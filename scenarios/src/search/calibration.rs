@@ -68,7 +68,7 @@ pub fn calibrate(api: &Api, engine: &mut dyn Engine, is_late: &dyn Fn() -> bool)
         } else if again == Some(FailureKind::DeadlockSelf) {
             "it returns holding a lock"
         } else if let Some(of) = operation.needs().find(|of| !with_role(Role::Call).any(|other| api[other].gives() == Some(of))) {
-            &format!("no call gives a `{of}`")
+            &format!("no function produces a `{of}`")
         } else {
             found.calls.push(id);
             first.insert(id, once.clone());

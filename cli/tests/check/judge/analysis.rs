@@ -81,7 +81,7 @@ fn a_client_does_not_take_the_mutex_of_a_class() {
         ("widget.cpp", "::color() const {\n", "::color() const {\n    std::lock_guard<std::mutex> hold(themes);\n"),
         ("widget.cpp", "{ theme.reset();", "{ std::lock_guard<std::mutex> hold(themes); theme.reset();"),
     ];
-    remarks(&sandbox, &edits, "a client; other clients keep the bug");
+    remarks(&sandbox, &edits, "a client; other clients still have the bug");
 }
 
 both_ways! {

@@ -27,13 +27,13 @@ fn a_second_waiter_shows_a_wake_up_that_is_newly_lost_or_still_lost() {
     let first_only = ("tray.c", "pthread_cond_broadcast(&has_note)", "if (length == 1) pthread_cond_signal(&has_note)");
     refuses(&sandbox, &[WAKES, first_only], &["other-clients: ", "tray_take hangs", "never returns"]);
     let when_full = ("tray.c", WAKES.1, "  if (length-- == 2) pthread_cond_signal(&has_room);\n");
-    refuses(&sandbox, &[when_full], &["failure: the patch leaves the bug for another client", "tray_put hangs"]);
+    refuses(&sandbox, &[when_full], &["failure: the patch leaves the bug for other callers", "tray_put hangs"]);
 }
 
 #[test]
 fn an_argument_that_was_made_up_refuses_nothing() {
     let trusting = ("tray.c", "sink->write ? sink->write(tray_length()) : 0", "sink->write(tray_length())");
-    warns(&tray(), &[WAKES, trusting], &["behavior: ", "may be a misuse", "tray_report({}) did not return"]);
+    warns(&tray(), &[WAKES, trusting], &["behavior: ", "may misuse the API", "tray_report({}) did not return"]);
 }
 
 #[test]
@@ -41,7 +41,10 @@ fn the_verdict_names_the_clients_and_the_lines_that_none_ran() {
     let sandbox = tray();
     write_diff(&sandbox, &[WAKES, ("tray.c", "int seen = length;", "int seen = +length;"), ("tray.c", "dump(1)", "dump(2)")]);
     let said = sandbox.atomfix(&["fix", "./app", "--try", "my.patch", "--json", "out.json"]);
-    said.has(0, &["scenarios of tray.h on one thread", "Of 3 changed lines, 2 ran; no client was seen to run tray.c:44 (tray_dump)"]);
+    said.has(
+        0,
+        &["scenarios of tray.h on one thread", "Of 3 changed lines, 2 ran; no test or scenario was seen to run tray.c:44 (tray_dump)"],
+    );
     let shown = &result(&sandbox)["tried"]["shown"];
     let all = |list: &str, field: &str| shown[list].as_array().expect("a list").iter().map(|own| own[field].clone()).collect::<Vec<_>>();
     assert_eq!(all("lines_run", "function"), ["tray_take", "tray_length"]);
@@ -69,7 +72,11 @@ fn a_test_without_threads_prints_the_same_but_for_numbers_of_lines() {
     );
     let build = format!("{BUILD} tray_test.c -o app; {BUILD} dumps.c -o dumps");
     sandbox.shell(&build).has(0, &[]);
-    refuses(&sandbox, &[WAKES, ("tray.c", "dump(1)", "dump(2)")], &["behavior: the patch changes what the test dumps prints"]);
+    refuses(
+        &sandbox,
+        &[WAKES, ("tray.c", "dump(1)", "dump(2)")],
+        &["behavior: the patch changes the output of the single-threaded test dumps"],
+    );
     let endless = ("tray.c", "dump(1)", "for (long turn = 0; turn >= 0; turn++) sched_yield()");
     refuses(&sandbox, &[WAKES, endless], &["not-judged: ", "the test dumps ends only without it"]);
     sandbox.shell(&format!("sed -i 's/dump(1)/dump(__LINE__)/' tray.c; {build}")).has(0, &[]);
@@ -97,5 +104,5 @@ fn scenarios_are_of_the_type_behind_a_helper_and_null_refuses_nothing() {
     let (sandbox, add) = (built("atomfix cc -g -pthread meter.c -o app"), "  meter->sum += 1;\n");
     let locked = format!("  pthread_mutex_lock(&meter->owner->mutex);\n{add}  pthread_mutex_unlock(&meter->owner->mutex);\n");
     let said = tried(&sandbox, &[("meter.h", add, &locked)]);
-    said.has(0, &["scenarios of meter on one thread", "may be a misuse: meter_add fails (signal)"]);
+    said.has(0, &["scenarios of meter on one thread", "may misuse the API: meter_add fails (signal)"]);
 }

@@ -12,7 +12,11 @@ fn tally(flags: &str) -> Sandbox {
 #[test]
 fn a_pair_that_was_clean_must_stay_so() {
     let split = ("tally.c", "LOCKED(own = tickets++);", "LOCKED(own = tickets); LOCKED(tickets = own + 1);");
-    refuses(&tally(""), &[LOCKED_HIT, split], &["breaks two calls that can overlap without it", "beside tally_ticket (tally_test.c:"]);
+    refuses(
+        &tally(""),
+        &[LOCKED_HIT, split],
+        &["breaks two calls that can run concurrently in the original", "beside tally_ticket (tally_test.c:"],
+    );
 }
 
 #[test]

@@ -80,7 +80,7 @@ fn no_callback_or_wait_comes_under_a_mutex() {
     refuses(
         &sandbox,
         &over_callback,
-        &["foreign-code: ", "holds cache::mutex over a callback", "cache::changed", "at cache.c:20", "if that calls back in"],
+        &["foreign-code: ", "holds cache::mutex over a callback", "cache::changed", "at cache.c:20", "if that re-enters the library"],
     );
     let deep = ("cache.c", "{ return count + 1; }", "{ extern int usleep(unsigned); usleep(1); return count + 1; }");
     warns(
@@ -169,7 +169,7 @@ fn every_waiter_tests_its_flag_under_the_mutex() {
     let sandbox = built(&format!("{copy}; atomfix c++ -g -pthread twin_waiters.cpp -o app"));
     let open = ("twin_waiters.cpp", "  is_open_ = true;\n", "  std::lock_guard<std::mutex> lock(mutex_);\n  is_open_ = true;\n");
     let wait = ("twin_waiters.cpp", "wait(lock);", "wait(lock, [this] { return is_open_.load(); });");
-    refuses(&sandbox, &[open, wait], &["coverage: ", "Latch::wait_briefly still waits"]);
+    refuses(&sandbox, &[open, wait], &["coverage: ", "Latch::wait_briefly still tests it only outside that mutex"]);
     accepts(&sandbox, &[open, wait, ("twin_waiters.cpp", "seconds(1));", "seconds(1), [this] { return is_open_.load(); });")]);
 }
 

@@ -187,7 +187,9 @@ pthread_create(&t, 0, work, (void *)222), work((void *)3333), pthread_join(t, 0)
     );
     sandbox.shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
     let edit = "atomfix infer build/libpart.so; sed s/digits@/other@/ build/libpart.so.atomfix/plan.toml > edited.toml";
-    sandbox.shell(&format!("{edit}; {HARDEN} --plan edited.toml 2>&1")).has(2, &["cannot use copies: other@lib.c is no static variable"]);
+    sandbox
+        .shell(&format!("{edit}; {HARDEN} --plan edited.toml 2>&1"))
+        .has(2, &["cannot use copies: other@lib.c is not a static variable"]);
 }
 
 #[test]

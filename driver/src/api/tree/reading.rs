@@ -76,7 +76,7 @@ pub(super) fn outlines<'a>(
     if read.len() < waiting.len() && options.types.is_empty() {
         let (count, all) = (read.len(), libraries.len() + programs.len());
         observer(Event::Warning(&format!(
-            "the types are those of {count} of {all} units, the most suspect; a longer --timeout reads more"
+            "types were read from only the {count} most suspect of {all} translation units; a longer --timeout reads more"
         )));
     }
     // A library of headers has its code in the programs.

@@ -29,7 +29,9 @@ pub(super) fn told(traced: &Traced<'_>, steps: &[TakenStep], pair: Violation, so
     let is_unbroken = |section: &&Section| second.iter().any(|later| std::ptr::eq(*later, *section));
     let cause = match first.iter().find(|section| has(&remote, section.lock)) {
         Some(common) if is_unbroken(common) => format!("{} under a lock that {} holds too", access(pair.remote)?, steps[pair.first].thread),
-        Some(common) if has(&second, common.lock) => format!("what {} is stale once it has released the mutex", access(pair.first)?),
+        Some(common) if has(&second, common.lock) => {
+            format!("the value that {} can be stale once the thread releases the mutex", access(pair.first)?)
+        }
         Some(_) => lacks(pair.second, pair.remote)?,
         None if first.iter().any(is_unbroken) => lacks(pair.remote, pair.first)?,
         None if remote.is_empty() => return None,

@@ -29,7 +29,10 @@ pub(in crate::check) fn refuse_leftovers(
         return Ok(());
     }
     Err(Failure::usage(
-        format!("{}: a schedule that passed at first fails now, so an earlier execution has left something behind", runner.name()),
-        "remove what it has left, and run with a sandbox (see `atomfix doctor`), or have the test clean up before it starts",
+        format!(
+            "{}: a schedule that passed at first fails now, so an earlier execution has changed external state, such as a file",
+            runner.name()
+        ),
+        "reset that state, and run with a sandbox (see `atomfix doctor`), or have the test clean up before it starts",
     ))
 }

@@ -190,7 +190,7 @@ fn together(mut sequential: Explored, mut weak: Explored) -> Explored {
     let found = match further {
         0 if fails(&weak) => "no further failure".to_owned(),
         0 if weak.is_exhaustive() => "no failure".to_owned(),
-        0 => "no failure, in a part of that model's schedules".to_owned(),
+        0 => "no failure (incomplete search)".to_owned(),
         count => counted(count, "further failure"),
     };
     sequential.found.remarks.push(format!("{SHARE} {schedules} with `--memory-model c11`, and found {found}"));

@@ -82,6 +82,6 @@ impl Solver for Z3 {
         let (integers, flags) = (self.context.get_value(integers)?, self.context.get_value(flags)?);
         let integers: Option<Vec<i64>> = integers.into_iter().map(|(_, value)| self.context.get_i64(value)).collect();
         let flags = flags.into_iter().map(|(_, value)| value == self.context.true_()).collect();
-        Ok(Answer::Satisfiable(integers.ok_or_else(|| io::Error::other("its solution has a value that is no integer"))?, flags))
+        Ok(Answer::Satisfiable(integers.ok_or_else(|| io::Error::other("its solution has a value that is not an integer"))?, flags))
     }
 }

@@ -175,12 +175,13 @@ impl Doubt {
             Self::LacksWakeUp(way) => return format!("it may hang only because atomfix does not model {way}"),
             Self::Model => plain::SUSPECT,
             Self::Unconfirmed => "every explored schedule fails, and a plain run did not confirm that in time",
-            Self::Leftovers => "a schedule that passed fails now, so a run has changed files, ports or the like",
+            Self::Leftovers => "a schedule that passed fails now, so a run has changed external state, such as files or ports",
             Self::NotRepeated => {
-                "a failure does not come again with its schedule, so it has a cause outside the process, such as a file or a port"
+                "a failure does not reproduce when its schedule is replayed, so it has a cause outside the process, such \
+                 as a file or a port"
             }
             Self::LacksSignal => "it may fail only because atomfix delivers no signal of a POSIX timer or through a signalfd",
-            Self::MayBeLeft => "it is not known whether this livelock needs threads to keep in step",
+            Self::MayBeLeft => "it is not known whether this livelock persists when threads run at different speeds",
             Self::MayBeTiming => "there was no time to learn whether this failure needs a long stall",
         }
         .to_owned()

@@ -24,8 +24,8 @@ impl Trial<'_> {
                 Some(Recalled::Replayed(explored)) => (explored, Origin::Stored),
                 Some(Recalled::Sought { what, near }) => {
                     let found = match fails(&near) {
-                        true => "but a schedule near it fails".to_owned(),
-                        false => format!("and {} near it did not fail", counted(near.counts.schedules, "schedule")),
+                        true => "but a similar schedule fails".to_owned(),
+                        false => format!("and {} similar to it did not fail", counted(near.counts.schedules, "schedule")),
                     };
                     self.remark = format!("; the stored {what} no longer replays, {found}");
                     (near, Origin::Search(self.first))

@@ -68,7 +68,7 @@ impl Trial<'_> {
         }
         let mut doubt = match () {
             () if explored.has_hung() => Some("an execution hung".to_owned()),
-            () if !exploration::has_ended(&explored) => Some(self.unfinished("a search for new failures ended a schedule")),
+            () if !exploration::has_ended(&explored) => Some(self.unfinished("a search for new failures completed a schedule")),
             () => None,
         }
         .map(|why| self.outcome(Status::Inconclusive, why, None));

@@ -55,8 +55,8 @@ impl Trial<'_> {
         let is_gone = status == Status::Passed && self.known.names(&self.case.name);
         let remarks = [
             (status == Status::Passed && self.sampled.is_some(), "; steps were sampled"),
-            (is_partial, "; races were sought only in its beginning"),
-            (status == Status::Passed && self.misses_bound, "; time ended a search before --max-schedules"),
+            (is_partial, "; race detection covered only the start of the test"),
+            (status == Status::Passed && self.misses_bound, "; a search timed out before reaching --max-schedules"),
             (is_gone, "; its known failure was not found"),
             (true, &plugins.unwrap_or_default()),
             (true, &self.remark),

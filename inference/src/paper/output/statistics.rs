@@ -57,14 +57,14 @@ impl Statistics {
             "variables that united several places",
             facts.variables.iter().filter(|&(v, _)| facts.variables.united(v).count() > 1).count().to_string(),
         );
-        row("places that never ran and may be too many variables", facts.variables.ambiguous().len().to_string());
+        row("places that never ran and may alias too many variables", facts.variables.ambiguous().len().to_string());
         row("accesses of shared variables that are more than one field", precision(facts, admission));
         row("shared variables", admission.shared.len().to_string());
         row("  of these not protected by one lock", admission.unprotected.len().to_string());
         row("pairs with remote writes between", admission.interleaved.to_string());
         row("pairs that the program's locks guarantee", admission.guaranteed.to_string());
         row("pairs on memory of one thread", admission.private.to_string());
-        row("pairs of unrelated types, on memory used twice", admission.unrelated.to_string());
+        row("pairs of unrelated types, on reused memory", admission.unrelated.to_string());
         row("pairs on memory whose ownership is transferred", admission.handed_over.to_string());
         row("pairs on memory written only before it is read", admission.constant.to_string());
         row("pairs before any thread is started", admission.early.to_string());

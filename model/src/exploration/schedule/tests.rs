@@ -111,7 +111,7 @@ fn errors_say_what_is_wrong_where() {
     let check = |text: &str, expected: &str| assert_eq!(parse(text).expect_err(expected).to_string(), expected);
     check("#!/bin/sh\n", "line 1: not a schedule of atomfix");
     check("", "line 1: not a schedule of atomfix");
-    check(&text.replacen("schedule 1", "schedule 9", 1), "line 1: version 9 of the schedule's form, where this atomfix reads 1");
+    check(&text.replacen("schedule 1", "schedule 9", 1), "line 1: the schedule has format version 9, but this atomfix reads 1");
     check(&text.replacen("t1 read", "t1 raed", 1), "line 14: expected a step 'THREAD KIND SITE OBJECT', a 'pick', or the 'checksum'");
     check(&text.replacen("-n", "-m", 1), "line 22: the checksum does not match: the schedule is damaged or was edited");
     check(&(text.clone() + "more\n"), "line 23: something follows the end of the schedule");

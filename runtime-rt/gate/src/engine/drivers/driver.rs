@@ -117,7 +117,7 @@ fn begin_fork(why: &str) -> InUse {
 
 fn begin_restore(engine: &Engine) -> Result<(), &'static str> {
     if !lenders::all_asleep(&engine.execution.lenders.borrow()) {
-        return Err("parked threads do not come to rest");
+        return Err("parked threads did not go to sleep");
     }
     if !dispatch::begin(engine) {
         return Err("the kernel lacks Syscall User Dispatch");

@@ -37,7 +37,10 @@ fn pattern(name: &str) -> Option<PikeVM> {
     let mut builder = PikeVM::builder();
     builder.syntax(syntax::Config::new().unicode(false).utf8(false)).thompson(thompson::Config::new().utf8(false));
     let built = builder.build(&variable(name)?);
-    Some(built.unwrap_or_else(|_| control::unable(&alloc::format!("{name} is no regular expression"), "correct the test's pattern")))
+    Some(
+        built
+            .unwrap_or_else(|_| control::unable(&alloc::format!("{name} is not a valid regular expression"), "correct the test's pattern")),
+    )
 }
 
 impl Expected {

@@ -49,7 +49,7 @@ pub(crate) fn resume(engine: &Engine) -> bool {
     };
     let old = core::mem::take(&mut player.network.inodes);
     if snapshot.channels.renew(|was, new| player.network.inodes.extend(old.get(&was).map(|&at| (inode(new), at)))).is_err() {
-        control::unable("its sockets and pipes cannot be made again", "raise `ulimit -n`");
+        control::unable("its sockets and pipes cannot be recreated", "raise `ulimit -n`");
     }
     engine.model.borrow_mut().go_on_from(&snapshot.model);
     engine.points.lifetimes.go_on_from(&snapshot.lifetimes);

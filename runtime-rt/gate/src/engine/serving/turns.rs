@@ -52,9 +52,10 @@ pub(crate) fn allowed(engine: &Engine, recording: &'static Recording, current: O
             Progress::Waits => return Ok(in_turn(&engine.model.borrow(), ready, current)),
             Progress::Until(end) => pass_time(engine, &mut engine.model.borrow_mut(), end),
             Progress::Begun if engine.prebuilt.is_starting.get() => return Err(Stop::Learnt.into()),
-            Progress::NeverBegun => {
-                control::unable("it does not listen where its clients found it", "give it a fixed address, and keep it in the foreground")
-            }
+            Progress::NeverBegun => control::unable(
+                "it does not listen on the address that its recorded clients used",
+                "give it a fixed address, and keep it in the foreground",
+            ),
             Progress::Signal(number) if interrupts::send_from_outside(engine, number) => return Err(Stop::Exited(0).into()),
             Progress::Hangs(client) => {
                 return Err(Stop::Failed(deadlocked(engine).unwrap_or_else(|| hung(&engine.model.borrow(), client))).into());

@@ -1,5 +1,5 @@
-//! Applies a plan that no checker has seen, which the `atomfix` command refuses to do: for programs that must end, with the results
-//! of the original, whatever locks are in them.
+//! Injects an unchecked plan, which the `atomfix` command refuses to do. This tests that programs terminate with the original's results,
+//! whatever locks are injected.
 //!
 //! The output carries the same record as a hardened program, so `atomfix check` explores it with its plan.
 

@@ -1,4 +1,4 @@
-//! What injected locks cost, beside others: two C programs with the archive linked in, and `parking_lot` measured here.
+//! Compares the cost of injected locks with other locks, using two C programs linked with the lock runtime, and `parking_lot`.
 //!
 //! The ratios that we promise are checked where a machine can show them: alone, by processor time.
 

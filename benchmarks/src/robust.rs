@@ -1,4 +1,4 @@
-//! The programs that test every wait and every way out (`runtime-rt/lock/tests/programs`), as often as wanted: what `cargo test` does
+//! Repeats the lock runtime's tests of waits and exits (`runtime-rt/lock/tests/programs`) any number of times. `cargo test` runs them
 //! twenty times.
 //!
 //! A full pass takes hours, so it can be interrupted: what is done is kept in a file, and counts again as long as archive and program

@@ -1,4 +1,4 @@
-//! What the gate and `atomfix` say to each other about clients, over a Unix socket. Each message ends with a zero byte.
+//! The protocol by which the gate asks `atomfix` about clients, over a Unix socket. Each message ends with a zero byte.
 //!
 //! `atomfix` speaks first: the plans that have failed before, one on each line. Then the gate sends transcripts, each after the byte
 //! of a [`Purpose`], and gets the byte of a [`Verdict`].

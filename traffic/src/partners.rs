@@ -1,6 +1,6 @@
-//! Which windows a round of the search tries.
+//! Chooses the windows (pairs of overlapping requests) that each round of the search tries.
 //!
-//! Requests that run the same code are of one class. A round has one window for each pair of classes, and each round takes other members.
+//! Requests that run the same code form a class. A round has one window for each pair of classes, with different members each round.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

@@ -1,4 +1,4 @@
-//! What one server process exchanged with the world during a test.
+//! The recorded input and output of one server process during a test.
 
 use alloc::vec::Vec;
 

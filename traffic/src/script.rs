@@ -1,4 +1,4 @@
-//! Turns a plan into what the clients do, one thing after the other. Stored schedules depend on the result.
+//! Expands a plan into a sequence of client actions. Stored schedules depend on the result.
 
 use alloc::vec;
 use alloc::vec::Vec;

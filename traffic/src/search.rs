@@ -1,7 +1,7 @@
-//! The search of a server: it visits one window after the other. Both serial orders come first, as the control.
+//! Explores a server one window of overlapping requests at a time. Both serial orders run first, as the control.
 //!
-//! Then a thread is held at each place that no earlier visit has tried against the same rival, and at a few others.
-//! Partial order sampling follows, for the failures that need more switches.
+//! Then a thread is paused at each place not yet tried against the same conflicting access, and at a few others. Partial order sampling
+//! follows, for failures that need more context switches.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec;

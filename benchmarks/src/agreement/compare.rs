@@ -1,5 +1,5 @@
-//! Many random programs: what each search of the compiled program finds must be what brute force finds in the program as data; and
-//! searches without a bound must tell the same failures apart.
+//! Checks on many random programs that each search of the compiled program finds the same outcomes as brute force on its model, and that
+//! unbounded searches report the same distinct failures.
 
 use std::fmt;
 use std::fs;

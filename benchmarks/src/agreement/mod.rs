@@ -1,7 +1,7 @@
-//! Random programs under the real engine: what searches find in a compiled program is what brute force finds in the same program as data.
+//! Differential test of the engine: searches of a compiled random program must agree with brute force on its model.
 //!
-//! In reading order: programs as arguments of the interpreter and as C (`source`), what an execution ends with in words (`outcome`),
-//! the engine's searches (`search`), all of it for many programs (`compare`).
+//! `source` encodes programs for the interpreter and as C, `outcome` describes results, `search` runs the engine's searches, and `compare`
+//! does all this for many programs.
 
 pub mod compare;
 pub mod outcome;

@@ -1,7 +1,7 @@
-//! What an execution ends with, in the same words for a program as data and for one that was run.
+//! Describes the outcome of an execution, in one format for a model and for a compiled program.
 //!
-//! Of a deadlock only that it is one: where each thread stands, a compiled program does not say. Of a process that a thread ends only what is
-//! in memory that threads share, as that is all that another thread could see.
+//! All deadlocks are one outcome, since a compiled program does not report where its threads are. If a thread exits the process, only
+//! shared memory counts, since other threads can observe nothing else.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;

@@ -1,5 +1,5 @@
-//! Kernels under the campaign. What a passing run may print is what `check` lists, exploring the untouched build completely. The FIXED variant is right under every schedule, so it must always be; the original may also fail as its
-//! `expect.toml` says, where that is an assertion (a failure that hangs would not be told from a hang of ours).
+//! Runs the fault campaign on kernels. A complete `check` of the unmodified build gives the valid outputs. The FIXED variant must always
+//! pass. The original may also fail the assertion in its `expect.toml`, but may not hang: that would look like a hang in injected locks.
 
 use std::collections::BTreeSet;
 use std::fs;

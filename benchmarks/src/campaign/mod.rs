@@ -1,5 +1,5 @@
-//! The fault campaign: random plans, which nobody would apply, in real programs. Taking injected locks away is always safe and holding
-//! them only forbids schedules, so every run must end, with a result that the original has too.
+//! The fault campaign: injects random lock plans into real programs. Revoking an injected lock is always safe and holding one only excludes
+//! schedules, so every run must terminate with a result that the original can produce.
 //!
 //! `random` makes plans, `kernels` and `real` say what a right result is, `journal` keeps what is done; this file builds, runs and counts.
 

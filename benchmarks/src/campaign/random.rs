@@ -1,5 +1,5 @@
-//! Plans at random: variables, places, modes and kinds of locks, no order of locks, exits that release nothing. What they have in common with real
-//! plans is only that they can be injected.
+//! Generates plans with random variables, places, modes and kinds of locks. They can be injected, but follow no lock order and may leave
+//! locks held at exits.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,6 @@
 //! The tables of counts, in `counts/SUITE.txt`: `COUNT [of UNIT] PATH [FLAG…] [# OURS: why it differs]`, a line each.
 //!
-//! Where ours is another count, that must be exactly the one that the reason explains; a hyphen in its place: none is expected, as no
-//! exploration ends.
+//! If atomfix's count differs, it must equal OURS. A hyphen there means that the exploration is not expected to finish.
 
 use anyhow::{Context, Result};
 

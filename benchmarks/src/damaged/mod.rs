@@ -1,4 +1,4 @@
-//! Damages right patches mechanically, and counts the wrong ones that `fix --try` refuses. A client that it never sees tells which are wrong.
+//! Mutates correct patches, and counts the wrong ones that `fix --try` refuses. A client hidden from the judge decides which are wrong.
 
 mod damage;
 mod run;

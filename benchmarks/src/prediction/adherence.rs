@@ -1,4 +1,4 @@
-//! How many directed runs bring their interleaving about, over all kernels that have a failure.
+//! Counts the directed runs that reach their target interleaving, over all kernels that have a failure.
 
 use std::path::Path;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Real programs as parts of small ones of ours (`clients/`): memcached's own objects with a `main` of ours, and liblzma.
+//! Links real code into small test drivers (`clients/`): memcached's objects with a replacement `main`, and liblzma.
 //!
 //! What is linked is what their own build systems make of unmodified sources, except that memcached's `main` is compiled once more
 //! under another name.

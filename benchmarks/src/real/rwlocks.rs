@@ -1,4 +1,4 @@
-//! The plan of a hardened program with pthread's reader-writer locks in place of ours, to measure what ours are worth.
+//! Applies a hardened program's plan with pthread reader-writer locks, as a baseline for the injected locks.
 //!
 //! Never shipped: `atomfix harden` knows nothing of it. `locks/rwlocks.c` says what it does not do.
 

@@ -1,4 +1,4 @@
-//! Whole programs under random schedules, held to one thing: that no execution fails to repeat itself.
+//! Runs whole programs under random schedules, and checks only that executions are deterministic.
 //!
 //! pbzip2 compresses a small file with two threads, memcached serves two clients with two workers, server and clients in one process.
 

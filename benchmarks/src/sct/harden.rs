@@ -1,4 +1,4 @@
-//! What hardening makes of the suite's programs: atomicity violations gone, everything else as it was.
+//! Checks that hardening removes the atomicity violations of SCTBench programs, and changes nothing else.
 //!
 //! Each program is profiled with its own arguments, hardened, and explored beside its original within one budget. A program that never
 //! passes gives no profile, and so gets no lock: that is `no profile`.

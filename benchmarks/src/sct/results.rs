@@ -1,7 +1,7 @@
-//! Trials that were made so far, in a file, so that a comparison that was interrupted goes on where it was: all of it takes hours.
+//! Stores finished trials, so that an interrupted comparison can resume. A full one takes hours.
 //!
-//! The file has one JSON object a line: the build of `atomfix` (a hash), the time limit of the trial in seconds, program, strategy and seed,
-//! and what came of it. A trial with another limit is another trial; of several alike the last one counts. Lines that are none are left out.
+//! Each line is a JSON object: the hash of the `atomfix` build, the time limit in seconds, program, strategy, seed and result. The time
+//! limit is part of a trial's identity. The last of several duplicates counts, and invalid lines are ignored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -1,8 +1,7 @@
 //! How soon each strategy finds the bug of each program.
 //!
-//! A sampler has some trials, each with a seed of its own; a strategy without a seed has one. What counts is the execution in
-//! which the failure came, of all that were begun: those of passes that began anew when more memory was found shared, and abandoned
-//! ones, count too. Executions cut at the step limit are no failures.
+//! A sampler gets several trials with different seeds, and a strategy without a seed gets one. The score is the number of executions
+//! started up to the failure, including abandoned ones and those before a restart. Hitting the step limit is not a failure.
 
 use std::fs;
 use std::path::Path;

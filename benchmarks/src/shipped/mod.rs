@@ -1,4 +1,5 @@
-//! Whether the file that a user ships is protected: bugs that pass a package's own tests are hardened by those tests, and then get a load.
+//! Measures whether a shipped binary is protected: a package with a bug that its tests miss is profiled under those tests, hardened, and
+//! run under load.
 //!
 //! `catalog` and `held_out` list the packages, `tree` builds their variants, `load` runs one, `screen` selects the bugs, `trial` hardens
 //! one and judges it, `cost` times the program without a bug, `summary` counts, and `run` takes the packages through these stages.

@@ -1,4 +1,4 @@
-//! What the run of a hardened file under the profiled command has shown.
+//! The results of running a hardened file under the profiled command.
 
 use driver::harden::{Doubt, Ending, Tried};
 use driver::wording::counted;

@@ -1,4 +1,4 @@
-//! What `atomfix profile` says of the processes that it has explored one by one.
+//! The output of `atomfix profile` for the processes that it explored individually.
 
 use driver::fix::{Recorded, Repaired};
 use driver::wording::counted;

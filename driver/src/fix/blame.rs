@@ -1,4 +1,4 @@
-//! Blames a pair for a failure that a short search does not find, and so cannot verify a repair for.
+//! Derives an unverified repair from a failing schedule, when a short search cannot find the failure again.
 //!
 //! Only the best proposal counts, and only if it is a pair of the profile: one that is open at the critical step, in a cycle of conflicts.
 

@@ -1,6 +1,6 @@
-//! A failing run interleaves many pairs, most of them by coincidence. Once a complete search has verified the repairs, it is known which.
+//! Removes coincidental interleavings from the profile's failing runs, once a complete search has verified the repairs.
 //!
-//! Those interleavings leave the profile, or its statistics could add a lock that the search has shown to be needless.
+//! A failing run interleaves many pairs that do not cause its failure. Their statistics could otherwise add a needless lock.
 
 use std::collections::BTreeSet;
 

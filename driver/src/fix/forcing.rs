@@ -1,7 +1,7 @@
 //! The second half of an experiment's search: directed executions that interleave each suspect pair.
 //!
-//! A sample of schedules seldom meets one given pair of a long test. The search of every build ends with them, so a failure that they find
-//! is looked for in the same way after its repair.
+//! Random schedules seldom interleave a given pair of a long test. Every build's search ends with these executions, so a repair is tested
+//! in the same way that its failure was found.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! What a caller may choose about `fix`, and why it may give up.
+//! The options of `fix`, and the reasons for which it may give up.
 
 use std::ffi::OsString;
 use std::fmt;

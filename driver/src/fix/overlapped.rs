@@ -1,4 +1,4 @@
-//! The last experiments of `profile`: it overlaps the calls of each profiled test, and stores the witnesses that a repair removes.
+//! The last experiments of `profile`: overlaps the calls of each profiled test, and stores the failing pairs of calls that it can repair.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;

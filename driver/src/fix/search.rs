@@ -1,6 +1,6 @@
-//! The repair loop for a hardened program: its candidates are constraints, and a failure's place is its position.
+//! The repair loop for a hardened program. Candidates are constraints, and failures are distinguished by kind and position.
 //!
-//! It explores without precautions, which may pause: what keeps a failure out must be a repair.
+//! It explores without precautions: they may pause, so only a repair counts as preventing a failure.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

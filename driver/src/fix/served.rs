@@ -1,7 +1,7 @@
 //! The experiments on a server: its recorded clients are overlapped in the gate, and each failure is repaired as a stored one is.
 //!
-//! Writes that race in it join the profile, where they count like the races of a recorded run. A read beside a write needs a failure.
-//! Real threads are paused only if the search finds nothing, since a test may also check what no answer shows, such as a log.
+//! Write-write races are added to the profile, like those of a recorded run. A read-write race counts only if it causes a failure. Real
+//! threads are paused only if the search finds nothing, since a test may check more than responses, such as a log.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;

@@ -1,4 +1,4 @@
-//! What lies around all the searches of one `fix`: the test's arguments, its profile and its fixtures, and the one real run that leaves its files.
+//! Set-up and clean-up for one `fix`: the test's arguments, profile and fixtures, and a final plain run that writes its files.
 
 use std::ffi::OsString;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Makes repairs of the failures that `check` and `test` have stored for a build, before its plan is inferred.
+//! Derives repairs from the failures that `check` and `test` have stored for a build, before its plan is inferred.
 //!
 //! A failing schedule interleaves many pairs, and only a search shows which of them matters. So the test is explored as in the experiments of
 //! `profile`, until its repairs exclude every failure. Where that search is too short to find a stored failure, `blame` reads its schedule.

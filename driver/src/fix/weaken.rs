@@ -1,4 +1,4 @@
-//! From memory orders that are all strong to a set of changes of which none can be dropped or weakened.
+//! Minimizes a set of strengthened memory orders, until no change can be dropped or weakened.
 
 use model::memory::{Operation, Order, OrderSite, Orders};
 

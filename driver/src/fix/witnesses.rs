@@ -1,4 +1,5 @@
-//! Repairs the witnesses of one test. A witness is stored only if its two calls pass the same search with the repair.
+//! Repairs one test's *witnesses*: pairs of calls that fail only when they overlap. One is stored only if its calls pass the same search
+//! with the repair.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;

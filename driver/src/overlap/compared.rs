@@ -1,4 +1,4 @@
-//! Overlaps the calls of tests with a patch. A pair that goes wrong is run without it too: what was clean before must be clean after.
+//! Checks a patch for regressions in overlapped calls. A pair that fails with the patch is also run without it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Overlaps the calls of tests, one test after the other: a survey, and then its pairs until the time is over.
+//! Overlaps the calls of each test in turn: traces the test, and then tries its pairs of calls until the time runs out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

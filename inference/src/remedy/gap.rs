@@ -1,4 +1,5 @@
-//! Regions that a synchronization bounds: from a test to the wait that it decides, and from a thread's creation to its initialization.
+//! Proposes regions that end or begin at a synchronization: from checking a condition to waiting for it, and from creating a thread to
+//! initializing its data.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Orders that all passing executions have and a failing one lacks.
+//! Proposes ordering constraints that hold in all passing executions, but not in a failing one.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! Constraints that remove a failure by keeping a thread from its work.
+//! Detects constraints that hide a failure by preventing a thread from doing its work.
 //!
-//! A worker that waits until it is told to stop never fails. In the schedules that such a constraint leaves, the thread does not even get
-//! to where it would wait, or skips later code which it ran in passing runs of the profile.
+//! A worker that is blocked until shutdown never fails. Under such a constraint, the thread never reaches the injected wait, or skips later
+//! code that it ran in the profile's passing runs.
 
 use model::constraint::Constraint;
 use model::ids::SiteKey;

@@ -1,4 +1,4 @@
-//! Chooses the pairs of calls to overlap by the memory that they touched, and what the repeated call gets copies of.
+//! Chooses the pairs of calls to overlap by the memory that they accessed, and the buffers to copy for the repeated call.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Whether a library means two calls to overlap, by its own behavior.
+//! Infers from a library's behavior whether it allows two calls to run concurrently.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! What only the first of two calls writes, with no lock against the other: an initialization on first use, or an insertion into a cache.
+//! Finds unprotected writes that only the first of two calls makes, such as lazy initialization or an insertion into a cache.
 
 use std::collections::BTreeSet;
 

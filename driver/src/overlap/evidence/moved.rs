@@ -1,7 +1,7 @@
-//! Brings together calls that the test makes on different objects, as its cases do: the earlier one is repeated on the later one's object.
+//! Pairs calls that the test makes on different objects, as in separate test cases: the earlier call is repeated on the later one's object.
 //!
-//! No types are known. Two objects are alike if they have one size, and one function has set up both. The blocks that it allocated for them
-//! correspond in their order, which predicts a part of the moved call's footprint.
+//! Types are unknown, so two objects match if they have the same size and the same function initialized both. The blocks that it allocated
+//! for them are matched in allocation order, which predicts some of the moved call's accesses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
-//! The results that a call hands over through its parameters, or in a structure that it returns.
+//! Finds the results that a call returns through output parameters or in a structure.
 //!
-//! Memory that a call leaves alone may hold anything, and so may the padding of what it copies from its own frame. Neither is compared.
+//! Memory that the call does not write, and padding that it copies from its stack, may be uninitialized. Neither is compared.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The code that the repair of a witness must cover: both calls, and the test's other calls that meet the one at fault.
+//! Finds the code that a repair must cover: both failing calls, and the test's other calls that conflict with the faulty one.
 
 use std::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
 //! Divides a sparse trace into the footprints of its calls.
 //!
-//! A call that an exception or a jump leaves has no mark of its end. It is dropped when the test goes on above its frames.
+//! A call that exits by an exception or a jump has no end marker. It is dropped once the test continues in an outer frame.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The request, which is the program's last argument.
+//! Reads the request for overlapped calls from the program's last argument.
 
 use core::ffi::c_char;
 

@@ -1,4 +1,4 @@
-//! Follows a runner that forks for each case into one child. That `fork` makes no process, and returns as it would in the child.
+//! Follows one child of a test runner that forks for each case. That `fork` creates no process, and returns as it would in the child.
 
 use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicI32, AtomicU32};

@@ -1,6 +1,6 @@
 //! The digest of what the two calls have written through their output parameters.
 //!
-//! An address depends on the build, and on which thread has allocated it. So of a pointer it only counts which others are equal to it.
+//! Addresses depend on the build and on the allocating thread, so the digest records only which pointers are equal.
 
 use alloc::vec::Vec;
 

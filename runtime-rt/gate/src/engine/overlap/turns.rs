@@ -1,4 +1,4 @@
-//! Leaves the strategy a choice only between the two overlapped calls.
+//! Restricts the strategy's scheduling choices to the two overlapped calls.
 //!
 //! Everywhere else a thread runs until it waits or yields, and time passes only when all threads wait. So every execution reaches the
 //! pair in the same state, and a difference from the serial orders comes from the overlap alone.

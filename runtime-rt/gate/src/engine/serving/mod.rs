@@ -1,4 +1,4 @@
-//! A server under its recorded clients (`docs/internals/servers.md`).
+//! Runs a server against its recorded clients (`docs/internals/servers.md`).
 
 pub(crate) mod snapshot;
 pub(crate) mod start;

@@ -1,6 +1,6 @@
-//! Executions begin where the server first waits for a client, with all its threads.
+//! Snapshots the server and its threads when it first waits for a client. Executions start from there.
 //!
-//! The shadow forgets the start, so memory that was only initialized there is not shared.
+//! Shadow memory is reset at that point, so initialization alone does not make memory count as shared.
 
 use alloc::vec::Vec;
 

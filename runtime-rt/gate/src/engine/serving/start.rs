@@ -1,4 +1,4 @@
-//! Reads the recording that the program's last argument names, and gives the server the start that it had.
+//! Reads the recording that the program's last argument names, and recreates the server's recorded start-up conditions.
 
 use alloc::boxed::Box;
 use alloc::ffi::CString;

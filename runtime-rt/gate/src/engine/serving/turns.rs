@@ -1,7 +1,7 @@
-//! Lets the clients act, and says which of the server's threads may take the next step.
+//! Advances the replayed clients, and decides which of the server's threads may take the next step.
 //!
-//! Only an overlapped window has a choice. Time passes only while the server is idle and a client waits, so every execution reaches
-//! its window in the same state.
+//! There are scheduling choices only in the window in which requests overlap. Time passes only while the server is idle and a client waits,
+//! so every execution reaches its window in the same state.
 
 use alloc::boxed::Box;
 use alloc::format;

@@ -25,7 +25,7 @@ const MOST_COMPILED: usize = 12;
 const MOST_EXPLORED: usize = 6;
 /// So many of those that leave a failure are explored to the end, to see which.
 const MOST_PARTIAL: usize = 2;
-/// One failure gets the edits of at most so many candidates.
+/// The most candidates that one search combines. A patch can have more, since patches for failures with one cause are merged.
 const MOST_JOINED: usize = 3;
 
 /// The search for edits that remove one failure of `base`, its target. They may leave the others, and no more.

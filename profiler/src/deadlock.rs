@@ -1,6 +1,6 @@
 //! Tells from `/proc` that a process group is deadlocked, so that a run need not last until its time limit.
 //!
-//! Not detected: deadlocks beside a thread that still polls, sleeps or reads, and those of a process that expects a timer's signal.
+//! Not detected: deadlocks beside a thread that sleeps or waits for input, and those of a process that expects a timer's signal.
 
 use std::fs;
 use std::os::unix::fs::FileExt;
@@ -9,6 +9,8 @@ use std::time::{Duration, SystemTime};
 
 const SYS_WAIT4: &str = "61";
 const SYS_FUTEX: &str = "202";
+const SYS_EPOLL_WAIT: &str = "232";
+const SYS_EPOLL_PWAIT: &str = "281";
 const FUTEX_PRIVATE: u64 = 128;
 const FUTEX_REALTIME: u64 = 256;
 const FUTEX_WAIT_BITSET: u64 = 9;
@@ -42,6 +44,10 @@ fn blocked(group: u32, left: Option<Duration>) -> Option<String> {
                     }
                     any_private |= operation & FUTEX_PRIVATE != 0;
                 }
+                // The timeout is an `int`, and -1 means none.
+                [SYS_EPOLL_WAIT | SYS_EPOLL_PWAIT, set, _, _, timeout, ..]
+                    if timeout.ends_with("ffffffff") && !expects_timer(&process, &status)? && is_woken_by_threads(&process, hex(set)?)? => {
+                }
                 [SYS_WAIT4, ..] => {}
                 _ => return None,
             }
@@ -49,6 +55,17 @@ fn blocked(group: u32, left: Option<Duration>) -> Option<String> {
         }
     }
     any_private.then_some(switches)
+}
+
+/// Whether an `epoll` set has only event counters, as that of an idle event loop does. An `io_uring` could signal one too.
+fn is_woken_by_threads(process: &Path, set: u64) -> Option<bool> {
+    let is = |descriptor: PathBuf, kind: &str| fs::read_link(descriptor).is_ok_and(|target| target == Path::new(kind));
+    let (descriptors, info) = (process.join("fd"), fs::read_to_string(process.join(format!("fdinfo/{set}"))).ok()?);
+    let mut members = info.lines().filter_map(|line| line.strip_prefix("tfd:")?.split_whitespace().next());
+    Some(
+        members.all(|own| is(descriptors.join(own), "anon_inode:[eventfd]"))
+            && !folders(&descriptors).any(|own| is(own, "anon_inode:[io_uring]")),
+    )
 }
 
 /// For how long a futex wait goes on at least, by the `timespec` at this address of its process.

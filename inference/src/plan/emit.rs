@@ -119,7 +119,7 @@ pub(crate) fn name<'v>(context: &Context<'_>, variables: impl IntoIterator<Item 
 
 /// What a candidate accesses. The data of the discipline is no variable unless the runs shared it.
 pub(crate) fn subject(context: &Context<'_>, candidate: &Candidate) -> String {
-    if candidate.variables.is_empty() { "data that the program locks".to_owned() } else { name(context, &candidate.variables) }
+    if candidate.variables.is_empty() { "shared data".to_owned() } else { name(context, &candidate.variables) }
 }
 
 fn pair(context: &Context<'_>, candidate: &Candidate) -> Option<Pair> {

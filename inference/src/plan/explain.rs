@@ -27,7 +27,8 @@ pub(crate) fn explain(context: &Context<'_>, locks: &[Chosen], candidates: &[Can
         (Some(_), _) => format!("call of {}", code.callee(point).unwrap_or("a function pointer")),
         (None, site) => if site.is_some_and(|site| site.effect.writes()) { "write" } else { "read" }.to_owned(),
     };
-    let mut lines = vec![format!("{}: {what}, executed {:.0} times a run", code.node(point).source, context.execution.at(point).count)];
+    let mut lines =
+        vec![format!("{}: {what}, executed {:.0} times a run", code.node(point).source, context.execution.at(point).count.ceil())];
     lines.extend((!variables.is_empty()).then(|| format!("accesses {}", name(context, variables.iter().copied()))));
     let rivals: BTreeSet<String> =
         sites.iter().flat_map(|&site| &context.shared.conflicts(site).rivals).map(|rival| code.text(rival.point)).gather();

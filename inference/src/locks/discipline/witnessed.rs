@@ -85,7 +85,7 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
             && !cluster.witnesses.iter().any(|witness| witness.needs_lock)
             && locks.iter().all(|stack| stack.last().is_some_and(|&lock| holds.is_reservable(lock)));
         let own: BTreeSet<Point> = cluster.witnesses.iter().flat_map(|witness| points(context, &witness.data)).gather();
-        let used = Vec::from_iter(uses.iter().filter(|uses| uses.points().any(|point| own.contains(&point))));
+        let used = Vec::from_iter(uses.iter().filter(|uses| is_witnessed(context, uses, &own)));
         if cluster.witnesses.iter().any(|witness| witness.scratch.is_empty() && !witness.is_first_use && !witness.is_precaution) {
             repairer.add_siblings(&used, &cluster.witnesses);
         }
@@ -124,6 +124,13 @@ fn points(context: &Context<'_>, sites: &[SiteKey]) -> Vec<Point> {
     sites.iter().filter_map(|&site| context.code.open_point(site)).collect()
 }
 
+/// Whether a witness with these nodes may conflict on some data. The nodes include the calls that lead to its accesses, and a global that
+/// such a call is only given to read takes no part.
+fn is_witnessed(context: &Context<'_>, uses: &Uses<'_>, nodes: &BTreeSet<Point>) -> bool {
+    let mut sites = uses.all.iter().filter(|site| nodes.contains(&site.point));
+    sites.any(|site| uses.record().is_some() || site.effect.writes() || context.code.call(site.point).is_none())
+}
+
 fn clusters<'w>(context: &Context<'w>, uses: &[Uses<'_>]) -> Vec<Cluster<'w>> {
     let mut found: Vec<Cluster<'_>> = Vec::new();
     for witness in context.witnesses {
@@ -131,7 +138,7 @@ fn clusters<'w>(context: &Context<'w>, uses: &[Uses<'_>]) -> Vec<Cluster<'w>> {
         // A witness has run all users of its scratch variables. Its other nodes are in helpers that are handed their addresses.
         let others = uses
             .iter()
-            .filter(|uses| witness.scratch.is_empty() && !uses.is_generic && uses.points().any(|point| own.contains(&point)))
+            .filter(|uses| witness.scratch.is_empty() && !uses.is_generic && is_witnessed(context, uses, &own))
             .flat_map(Uses::points);
         let mut joined = Cluster { witnesses: vec![witness], data: others.chain(own.iter().copied()).gather() };
         for other in Vec::from_iter(found.extract_if(.., |other| !other.data.is_disjoint(&joined.data))) {

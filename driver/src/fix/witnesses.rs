@@ -60,7 +60,8 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
     let stored = profiled.witnesses()?;
     for (witness, shown) in &findings.found {
         let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
-        let mut own = entries(findings.code, findings.survey, findings.candidates, (&shown.question.pair, &shown.controls));
+        let mut own =
+            entries(findings.code, findings.survey, (findings.candidates, findings.promises), (&shown.question.pair, &shown.controls));
         let mut earlier = open.iter().map(|(_, entry)| entry).chain(&stored);
         if let Some(same) = earlier.find(|entry| Covered::by(entry).may_repair(&shown.controls)) {
             own.insert(0, vec![StoredWitness { test: own[0][0].test, ..same.clone() }]);

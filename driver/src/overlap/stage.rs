@@ -16,6 +16,7 @@ use super::trial::{Answer, Bench, LONG_CALL, Shown, Unknown};
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
 use crate::base::wording::counted;
+use crate::project::promises::Promises;
 
 /// Pairs run in batches, so that the result does not depend on the number of jobs.
 pub(super) const BATCH: usize = 4;
@@ -40,8 +41,10 @@ pub struct Counts {
     pub unknown: usize,
     /// Those that were not run, since others with the same conflicts were clean.
     pub similar: usize,
-    /// The tests that were too long to be traced to their end.
+    /// The tests that were not traced to their end.
     pub cut: usize,
+    /// Those of them that fail without any overlap.
+    pub failed: usize,
 }
 
 /// One call of a test.
@@ -83,6 +86,7 @@ pub(crate) struct Findings<'s> {
     pub(crate) bench: &'s Bench,
     pub(crate) code: &'s Code,
     pub(crate) survey: &'s Survey,
+    pub(crate) promises: &'s Promises,
     pub(crate) candidates: &'s [Candidate<'s>],
     pub(crate) found: Vec<(Witness, Shown)>,
     counts: Counts,
@@ -105,15 +109,17 @@ impl Session {
         let (mut all, mut spent, mut processes, mut obstacle) = (Counts::default(), Duration::ZERO, Processes::of(test, code, split), None);
         loop {
             let before = Instant::now();
-            let Surveyed { bench, survey, promises, begin, .. } = &match processes.next(time.saturating_sub(spent), self.seed, self.stop) {
-                None => break,
-                Some(Ok(surveyed)) => surveyed,
-                // A child may need its parent, or start another program.
-                Some(Err(failure)) => {
-                    (obstacle, spent) = (obstacle.or(Some(failure)), spent + before.elapsed());
-                    continue;
-                }
-            };
+            let Surveyed { bench, survey, promises, begin, has_failed, .. } =
+                &match processes.next(time.saturating_sub(spent), self.seed, self.stop) {
+                    None => break,
+                    Some(Ok(surveyed)) => surveyed,
+                    // A child may need its parent, or start another program.
+                    Some(Err(failure)) => {
+                        (obstacle, spent) = (obstacle.or(Some(failure)), spent + before.elapsed());
+                        continue;
+                    }
+                };
+            all.failed |= usize::from(*has_failed);
             let choosing = Instant::now();
             let candidates = &candidates(code, survey, promises, self.callers);
             let ordered = self.ordered(code, candidates);
@@ -121,7 +127,7 @@ impl Session {
             let analysis = choosing.elapsed();
             let bench = &Bench { end: bench.end.and_then(|end| end.checked_add(analysis)), ..bench.clone() };
             let counts = Counts { calls: survey.calls.len(), ..Counts::default() };
-            let mut findings = Findings { bench, code, survey, candidates, found: Vec::new(), counts };
+            let mut findings = Findings { bench, code, survey, promises, candidates, found: Vec::new(), counts };
             self.try_pairs(&mut findings, ordered, test.jobs);
             spent += begin.elapsed().saturating_sub(analysis);
             all.add(findings.counts);
@@ -228,9 +234,10 @@ impl Witness {
 
 impl Counts {
     pub(crate) fn add(&mut self, more: Self) {
-        let Self { calls, pairs, clean, unrepeatable, undecided, unknown, similar, cut } = self;
-        let sums = [calls, pairs, clean, unrepeatable, undecided, unknown, similar, cut];
-        let more = [more.calls, more.pairs, more.clean, more.unrepeatable, more.undecided, more.unknown, more.similar, more.cut];
+        let Self { calls, pairs, clean, unrepeatable, undecided, unknown, similar, cut, failed } = self;
+        let sums = [calls, pairs, clean, unrepeatable, undecided, unknown, similar, cut, failed];
+        let more =
+            [more.calls, more.pairs, more.clean, more.unrepeatable, more.undecided, more.unknown, more.similar, more.cut, more.failed];
         sums.into_iter().zip(more).for_each(|(sum, more)| *sum += more);
     }
 
@@ -243,6 +250,7 @@ impl Counts {
             (self.unknown, "pair", "not known to be allowed"),
             (self.similar, "pair", "skipped after similar ones passed"),
             (self.cut, "test", "not traced to the end"),
+            (self.failed, "test", "failed without any overlap (`atomfix test` shows where)"),
         ];
         let rest = rest.into_iter().filter(|(count, ..)| *count > 0).map(|(count, noun, why)| format!("; {} {why}", counted(count, noun)));
         format!("{} overlapped among {}", counted(self.pairs, "pair"), counted(self.calls, "traced call")) + &rest.collect::<String>()

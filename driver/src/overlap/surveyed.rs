@@ -48,7 +48,7 @@ pub(super) struct Surveyed {
     pub(super) begin: Instant,
     /// Whether the trace ends before the test.
     is_cut: bool,
-    has_failed: bool,
+    pub(super) has_failed: bool,
     children: u32,
 }
 

@@ -2,10 +2,8 @@
 
 use std::path::PathBuf;
 
+use cargo_metadata::{Artifact, Package};
 use explorer::target::surroundings::Surroundings;
-use serde::Deserialize;
-
-use super::workspace::Package;
 
 /// A program or a test binary that cargo has built.
 #[derive(Clone, Debug)]
@@ -34,56 +32,37 @@ pub(super) enum Role {
     HostTests,
 }
 
-#[derive(Deserialize)]
-struct Artifact {
-    manifest_path: PathBuf,
-    target: Target,
-    profile: Profile,
-    executable: PathBuf,
-}
-
-#[derive(Deserialize)]
-struct Target {
-    kind: Vec<String>,
-    name: String,
-    doctest: bool,
-}
-
-#[derive(Deserialize)]
-struct Profile {
-    test: bool,
-}
-
 /// The executables among the messages, by name.
 pub(super) fn binaries(messages: &str, packages: &[Package]) -> Vec<Binary> {
     let artifacts = messages.lines().filter_map(|line| serde_json::from_str::<Artifact>(line).ok());
-    let mut binaries: Vec<Binary> = artifacts.map(|artifact| binary(artifact, packages)).collect();
+    let mut binaries: Vec<Binary> = artifacts.filter_map(|artifact| binary(artifact, packages)).collect();
     binaries.sort_by(|one, other| (&one.name, &one.path).cmp(&(&other.name, &other.path)));
     binaries
 }
 
-fn binary(Artifact { manifest_path, target, profile, executable }: Artifact, packages: &[Package]) -> Binary {
+fn binary(Artifact { manifest_path, target, profile, executable, .. }: Artifact, packages: &[Package]) -> Option<Binary> {
+    let path = executable?.into();
     // `-p` also selects a dependency that is no member.
-    let package = packages.iter().find(|package| package.manifest_path == manifest_path).map_or(&target.name, |package| &package.name);
-    let kind = target.kind.iter().map(String::as_str).find(|kind| ["bin", "test", "example", "bench"].contains(kind));
+    let package = packages.iter().find(|package| package.manifest_path == manifest_path).map_or(&target.name, |package| &*package.name);
+    let kind = ["bin", "test", "example", "bench"].into_iter().find(|&kind| target.is_kind(kind.into()));
     let manifest = std::fs::read_to_string(&manifest_path).ok().and_then(|text| text.parse().ok()).unwrap_or_default();
-    Binary {
+    Some(Binary {
         name: match kind {
             None => package.clone(),
             Some("test") => format!("{package}::{}", target.name),
             Some(kind) => format!("{package}::{kind}/{}", target.name),
         },
-        path: executable,
+        path,
         surroundings: Surroundings::default(),
         role: match () {
             () if !profile.test => Role::Program,
-            () if target.kind.iter().any(|kind| kind == "proc-macro") => Role::HostTests,
+            () if target.is_proc_macro() => Role::HostTests,
             () if has_harness(&manifest, kind, &target.name) => Role::Tests,
             () => Role::OneTest,
         },
         selector: vec![kind.map_or_else(|| "--lib".to_owned(), |kind| format!("--{kind}={}", target.name))],
         has_doctests: target.doctest,
-    }
+    })
 }
 
 /// Cargo's messages do not say. A target without a kind is the library.

@@ -47,7 +47,7 @@ pub fn build(options: &Options, atomfix: &Path, observer: Observer<'_>) -> Resul
     let output = workspace::run(&mut building)?;
     if !output.status.success() {
         let plain = if is_test { "cargo test --no-run" } else { "cargo build" };
-        let next = format!("mend the error above; if `{plain}` has none, run `atomfix doctor`");
+        let next = format!("fix the error above; if `{plain}` has none, run `atomfix doctor`");
         return Err(Failure::usage("cargo could not build the selected targets", next));
     }
     let mut binaries = artifacts::binaries(&String::from_utf8_lossy(&output.stdout), &workspace.packages);

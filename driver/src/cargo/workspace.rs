@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use serde::Deserialize;
+use cargo_metadata::{Metadata, Package};
 
 use super::options::Options;
 use super::toolchain::{self, INSTALL_RUST, Toolchain};
@@ -23,19 +23,6 @@ pub(super) struct Workspace<'a> {
     pub(super) packages: Vec<Package>,
 }
 
-#[derive(Deserialize)]
-pub(super) struct Package {
-    pub(super) name: String,
-    pub(super) manifest_path: PathBuf,
-}
-
-#[derive(Deserialize)]
-struct Metadata {
-    workspace_root: PathBuf,
-    target_directory: PathBuf,
-    packages: Vec<Package>,
-}
-
 impl<'a> Workspace<'a> {
     /// Checks the toolchain and the target, and prepares our target folder.
     pub(super) fn open(options: &'a Options, atomfix: &Path, observer: Observer<'_>) -> Result<Self, Failure> {
@@ -45,10 +32,11 @@ impl<'a> Workspace<'a> {
         let output = run(plain(options, &toolchain, "metadata").args(["--no-deps", "--format-version", "1"]))?;
         if !output.status.success() {
             let what = String::from_utf8_lossy(&output.stderr).trim().trim_start_matches("error: ").to_owned();
-            return Err(Failure::usage(format!("cargo cannot read the workspace: {what}"), "mend that, and run this again"));
+            return Err(Failure::usage(format!("cargo cannot read the workspace: {what}"), "fix that, and run this again"));
         }
-        let Metadata { workspace_root: root, target_directory: target, packages } = serde_json::from_slice(&output.stdout)
+        let Metadata { workspace_root, target_directory, packages, .. } = serde_json::from_slice(&output.stdout)
             .map_err(|error| Failure::toolchain(format!("the output of `cargo metadata` cannot be read: {error}"), INSTALL_RUST))?;
+        let [root, target] = [workspace_root, target_directory].map(PathBuf::from);
         let (own, is_new) = (target.join("atomfix"), !target.exists());
         let workspace = Self { options, toolchain, root, own, packages };
         tools::install(&workspace.own, atomfix)

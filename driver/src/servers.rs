@@ -26,6 +26,9 @@ use crate::proxy::{Tap, desk, referee, stored};
 /// For each try to record a passing run: how long other clients wait while the server answers one.
 const PATIENCE: [Duration; 3] = [Duration::ZERO, Duration::from_millis(5), Duration::from_millis(100)];
 
+const ONE_CLIENT: &str = "the command has one client, so it cannot notice a wrong response to concurrent requests\n  \
+                          help: send requests from two clients at the same time, and check both responses";
+
 /// A process of a server that has had clients.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -86,6 +89,9 @@ pub(crate) fn of(
     if !end.is_empty() && !recordings.is_empty() && !stop() {
         observer(Event::Warning(&format!("{end}; its requests up to there are explored")));
     }
+    if recordings.iter().any(has_one_client) {
+        observer(Event::Warning(ONE_CLIENT));
+    }
     // To judge one server takes a run of all, so answers that have just passed are not judged again.
     let skips_known = recordings.len() > 1 && end.is_empty();
     let accepts = |recording: &Recording, played: &Transcript| {
@@ -99,6 +105,11 @@ pub(crate) fn of(
     };
     let why = if started == 0 { "the command did not start it" } else { "no client of it was seen" };
     Ok((recordings.into_iter().map(server).collect(), if end.is_empty() { why.to_owned() } else { format!("{why}; {end}") }))
+}
+
+fn has_one_client(recording: &Recording) -> bool {
+    let mut senders = recording.events.iter().filter(|event| matches!(event.what, What::Sends(..))).map(|event| event.what.client());
+    senders.next().is_some_and(|first| senders.all(|other| other == first))
 }
 
 /// A run that passes, or else the one that has come furthest.

@@ -57,3 +57,16 @@ int main(void) { pthread_t a, b; pthread_create(&a, 0, use, &a), pthread_create(
     );
     sandbox.shell("atomfix check ./app").has(1, &["and atomic-read at app.c:5:"]);
 }
+
+#[test]
+fn a_use_of_the_c_librarys_hidden_state_is_named_by_its_function() {
+    let source = "#include <assert.h>\n#include <pthread.h>\n#include <string.h>
+void *split(void *text) {
+  strtok(text, \" \");
+  assert(strtok(0, \" \"));
+  return 0;
+}
+int main(void) { pthread_t t; pthread_create(&t, 0, split, strdup(\"a b\")); split(strdup(\"c d\")); pthread_join(t, 0); }\n";
+    let said = compiled(source).shell("atomfix check ./app").has(1, &["'s strtok at app.c:5"]);
+    assert!(!said.out.contains("atomic-update"), "{}", said.out);
+}

@@ -216,3 +216,12 @@ int main(void) {{ pthread_mutex_t *m = mmap(0, 64, PROT_READ | PROT_WRITE, MAP_S
     ));
     sandbox.test("./app").has(4, &["shares a lock with a child process"]);
 }
+
+#[test]
+fn a_script_with_one_client_is_told_what_it_cannot_check() {
+    let sandbox = server();
+    for (scenario, is_warned) in [("cache", true), ("together", false)] {
+        let said = under(&sandbox, "test ./app --max-schedules 20", "none", scenario).has(0, &["PASS"]);
+        assert_eq!(said.err.contains("the command has one client"), is_warned, "{}", said.err);
+    }
+}

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use capture::Unit;
 use explorer::timeline::Words;
-use model::event::KindCode;
+use model::event::{EventKind, KindCode};
 use model::external::{self, SyncOp, handed};
 use model::ids::{FunctionId, SiteKey};
 use model::memory::OrderSite;
@@ -53,6 +53,8 @@ struct Site {
     variable: Option<String>,
     /// The function that it gives a block of the heap back by, if it does.
     gives_back: Option<String>,
+    /// The function of the C library that it calls, if that has hidden state, as `strtok` does.
+    stateful_call: Option<String>,
     in_library: bool,
     in_workspace: bool,
     is_atomic: bool,
@@ -204,10 +206,15 @@ impl<'a> Sources<'a> {
         self.site(site)?.variable.as_deref()
     }
 
-    /// What happens at a step, in a word: of the write that gives a block back, the function's name.
+    /// What happens at a step, in a word. A free, or a use of the C library's hidden state, is named by its function.
     pub(crate) fn verb(&self, site: Option<SiteKey>, kind: KindCode) -> String {
-        let by = || self.site(site?)?.gives_back.as_deref();
-        by().filter(|_| kind.access() == Some(Rw::Write)).map_or_else(|| kind.to_string(), str::to_owned)
+        let function = site.and_then(|site| self.site(site)).zip(kind.access()).and_then(|(site, rw)| {
+            site.gives_back
+                .as_deref()
+                .filter(|_| rw == Rw::Write)
+                .or(site.stateful_call.as_deref().filter(|_| matches!(kind.kind(), EventKind::Access { atomic: true, .. })))
+        });
+        function.map_or_else(|| kind.to_string(), str::to_owned)
     }
 
     /// A text with every site in it replaced by its position.
@@ -278,6 +285,7 @@ fn sites_of(program: &Program) -> Sites {
                 position,
                 variable: variable(program, node),
                 gives_back: gives_back(node),
+                stateful_call: stateful_call(node),
                 in_library: is_standard_library(&function.name),
                 in_workspace: node.source.0.first().is_some_and(|position| model::rust::is_in_workspace(&position.file)),
                 is_atomic: node.accesses().iter().any(|access| access.atomic),
@@ -326,6 +334,11 @@ fn variable(program: &Program, node: &Node) -> Option<String> {
     let name = place.filter(|place| !matches!(place, Place::Pointer { .. })).map(|place| readable(&program.name_of(place)))?;
     // The module of a local variable stands in the position beside it.
     Some(name.split('@').next().unwrap_or_default().to_owned())
+}
+
+fn stateful_call(node: &Node) -> Option<String> {
+    let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &node.kind else { return None };
+    external::kept::kept(name).next().map(|_| name.clone())
 }
 
 /// The name of the function, an operator of C++ in short.

@@ -1,10 +1,9 @@
 //! Options that several commands share, and the parsers of option values.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use driver::check::Method;
-use driver::{MaxStall, SearchSettings};
 use explorer::parts::campaign::Shard;
 use explorer::strategy::config::Name;
 use explorer::strategy::iterative::Preemptions;
@@ -79,7 +78,7 @@ impl Choices {
     }
 }
 
-/// Where `profile`, `infer`, `harden` and `fix` write their result for programs.
+/// Where `profile`, `infer` and `harden` write their result for programs.
 #[derive(clap::Args)]
 pub(crate) struct Json {
     /// Also write the result as JSON
@@ -93,11 +92,16 @@ impl Json {
         self.json.as_deref().map_or(Ok(()), driver::refuse_unwritable)
     }
 
-    /// After it, in the envelope of all our reports.
+    /// After it.
     pub(crate) fn write(&self, result: impl FnOnce() -> serde_json::Value) -> Result<(), driver::Failure> {
-        let Some(path) = &self.json else { return Ok(()) };
-        driver::write(path, format!("{:#}\n", serde_json::json!({ "schema": 1, "results": [result()] })).as_bytes())
+        write_json(self.json.as_deref(), result)
     }
+}
+
+/// Writes one result in the envelope of all our reports, if a file is named.
+pub(crate) fn write_json(path: Option<&Path>, result: impl FnOnce() -> serde_json::Value) -> Result<(), driver::Failure> {
+    let Some(path) = path else { return Ok(()) };
+    driver::write(path, format!("{:#}\n", serde_json::json!({ "schema": 1, "results": [result()] })).as_bytes())
 }
 
 /// When variables count as correlated.
@@ -138,31 +142,6 @@ pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
 pub(crate) fn step_timeout() -> &'static str {
     static SECONDS: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| driver::check::STEP_TIMEOUT.as_secs_f64().to_string());
     &SECONDS
-}
-
-/// The machine that `check`, `test` and `fix` simulate.
-#[derive(clap::Args)]
-pub(crate) struct Machine {
-    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc, and a share of c11 if the program uses weaker orders]
-    #[arg(help_heading = "What to check", long, value_name = "MODEL", value_parser = memory_model)]
-    memory_model: Option<MemoryModel>,
-    /// Stall no thread for longer than this, to let a sleep or a timeout end first
-    #[arg(help_heading = "What to check", long, value_name = "SECONDS|none", default_value_t, value_parser = max_stall)]
-    max_stall: MaxStall,
-}
-
-impl Machine {
-    /// The same, for the driver.
-    pub(crate) fn settings(&self) -> SearchSettings {
-        let mut settings = SearchSettings::from(self.memory_model.unwrap_or_default());
-        settings.max_stall = self.max_stall;
-        settings
-    }
-}
-
-fn max_stall(text: &str) -> Result<MaxStall, &'static str> {
-    let limit = if text == "none" { Some(MaxStall::NONE) } else { seconds(text).ok().and_then(MaxStall::new) };
-    limit.ok_or("neither a number of seconds from 0.01 to 3600, nor `none`")
 }
 
 /// Reads `I/N`.

@@ -3,12 +3,14 @@
 mod api;
 mod capture;
 mod check;
+mod command;
 mod fixture;
 mod harden;
 mod interposed;
 mod kernels;
 mod layers;
 mod licenses;
+mod manual;
 mod paper;
 mod patterns;
 mod plans;

@@ -112,21 +112,14 @@ fn operand<'a>(code: &Code<'a>, point: Point, writes: bool) -> Option<Item<'a>> 
 
 /// The same as a sentence.
 pub(super) fn sentence(accesses: &[Involved]) -> String {
-    let step = |(n, access): (usize, &Involved)| {
+    let step = |access: &Involved| {
         let Frame { function, place, .. } = &access.stack[0];
-        let who = match n {
-            0 => "One thread",
-            _ if access.thread == accesses[n - 1].thread => "then it",
-            _ if access.thread == accesses[0].thread => "then the first",
-            _ if accesses[..n].iter().any(|earlier| earlier.thread == access.thread) => "then the second",
-            _ => "another",
-        };
-        format!("{who} {} in {function} ({place})", access.action)
+        format!("t{} {} in {function} ({place})", access.thread, access.action)
     };
-    let mut text = accesses.iter().enumerate().map(step).collect::<Vec<_>>().join("; ");
+    let mut text = accesses.iter().map(step).collect::<Vec<_>>().join("; then ");
     let unlocked: Vec<&str> = accesses.iter().filter(|access| access.locked_at.is_empty()).map(|access| &*access.stack[0].place).collect();
     if !unlocked.is_empty() && unlocked.len() < accesses.len() {
         text += &format!(". No mutex is held at {}", listed(unlocked));
     }
-    if text.is_empty() { text } else { text + "." }
+    if text.is_empty() { text } else { format!("Thread {text}.") }
 }

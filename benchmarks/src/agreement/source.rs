@@ -1,6 +1,6 @@
-//! Random programs as data for the compiled interpreter (`benchmarks/agreement/interpreter.c`), and as C of their own.
+//! Converts a random test program (`explorer::fake::program`) to input for `benchmarks/agreement/interpreter.c`, or to C source.
 //!
-//! Not here: injected locks, which programs do not have, writes to all variables at once, `once`, and barriers for more than two.
+//! Unsupported operations: injected locks, one write to all variables, `once`, and barriers for more than two threads.
 
 use std::fmt::Write;
 use std::ops::RangeInclusive;

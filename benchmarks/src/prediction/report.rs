@@ -1,4 +1,4 @@
-//! `atomfix-bench prediction`.
+//! `atomfix-bench prediction`: measures the time to the first bug, how often runs reach a predicted interleaving, or the analysis's cost.
 
 use std::path::Path;
 

@@ -14,7 +14,7 @@ pub(super) struct Library {
     pub(super) build: &'static str,
     /// Those of `atomfix api`.
     pub(super) arguments: &'static str,
-    /// The reports that are real bugs, by their kind and a part of their title or location (docs/measurements.md).
+    /// The reports that are real bugs, by their kind and a part of their title or location (benchmarks/trials.md).
     pub(super) real: &'static [(&'static str, &'static str)],
     /// The lines of the table `[api]` that silence its false alarms.
     pub(super) settings: &'static [&'static str],

@@ -12,7 +12,7 @@ pub(super) struct Suite {
     pub(super) target: &'static str,
     /// Its `--timeout`.
     pub(super) seconds: u32,
-    /// The summaries of failures that are real bugs, or their beginnings (docs/measurements.md).
+    /// The summaries of failures that are real bugs, or their beginnings (benchmarks/trials.md).
     examined: &'static [&'static str],
 }
 

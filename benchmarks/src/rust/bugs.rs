@@ -17,7 +17,7 @@ struct Bug {
     features: &'static [&'static str],
     /// `--races`, for a data race that has no visible effect.
     flags: &'static [&'static str],
-    /// Where the fixed version fails, if it has another real bug (docs/measurements.md).
+    /// Where the fixed version fails, if it has another real bug (benchmarks/trials.md).
     other_bug: Option<&'static str>,
 }
 

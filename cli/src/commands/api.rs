@@ -3,16 +3,14 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::Duration;
 
 use anyhow::Context;
 use driver::api::{Options, Tested};
 use driver::check::Cluster;
 use driver::suite::Status;
-use model::memory::MemoryModel;
 
-use super::test::{Reports, run_fix};
-use crate::options;
+use super::shared::{Search, SuiteReports};
+use super::test::run_fix;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -26,6 +24,11 @@ const EXAMPLES: &str = "Examples:
 /// The command line of `api`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("timeout", |own| own.help("Search all types together for this time [default: 60]")))]
+#[command(mut_arg("jobs", |own| own.help("Work on N threads [default: 1; for a build folder the cores, up to 8]")))]
+#[command(mut_arg("max_schedules", |own| own.help("End the search of each scenario after N schedules")))]
+#[command(mut_arg("memory_model", |own| own.help("Let atomic loads return the last store (sc, the default), or any that C11 allows")))]
+#[command(mut_arg("max_stall", |own| own.help("Stall a thread for up to this long, so that timers end early [default: no stalls]")))]
 pub(crate) struct Arguments {
     /// A header, or a build directory built with `atomfix cc`
     #[arg(value_name = "HEADER|BUILD_DIR")]
@@ -39,27 +42,12 @@ pub(crate) struct Arguments {
     /// Judge the scenario in this C or C++ file, and generate none; repeatable
     #[arg(long, value_name = "FILE", conflicts_with_all = ["class", "slurm"])]
     scenario: Vec<PathBuf>,
-    /// Search all types together for this time
-    #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = options::seconds)]
-    timeout: Duration,
     /// Stop after N scenarios of each type
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     max_scenarios: Option<u64>,
-    /// Work on N threads [default: 1; for a build folder the cores, up to 8]
-    #[arg(short = 'j', long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
     /// Search in N Slurm jobs, each with -j CPUs and the whole --timeout
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1000))]
     slurm: Option<u32>,
-    /// Seed the choice of scenarios
-    #[arg(long, value_name = "S", default_value_t = 0)]
-    seed: u64,
-    /// Report data races even if they do no visible harm
-    #[arg(long)]
-    races: bool,
-    /// Let atomic loads return: the last store (sc), or any that C11 allows (c11) [default: sc]
-    #[arg(long, value_name = "MODEL", value_parser = options::memory_model)]
-    memory_model: Option<MemoryModel>,
     /// Read the API's rules from this file [default: the nearest atomfix.toml]
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -68,7 +56,9 @@ pub(crate) struct Arguments {
     fix: bool,
 
     #[command(flatten)]
-    reports: Reports,
+    search: Search,
+    #[command(flatten)]
+    reports: SuiteReports,
 }
 
 /// Each thread holds a copy of the library's code in memory.
@@ -84,11 +74,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     // A search that ends at a count repeats exactly only on one thread.
     let is_parallel = suite.target.is_dir() && arguments.max_scenarios.is_none() && arguments.slurm.is_none();
     let cores = std::thread::available_parallelism().ok().filter(|_| is_parallel).map_or(1, |cores| cores.get().min(MOST_CORES));
-    (suite.arguments, suite.timeout, suite.jobs) = (arguments.arguments, arguments.timeout, arguments.jobs.map_or(cores, usize::from));
-    (suite.seed, suite.races, suite.memory_model) = (arguments.seed, arguments.races, arguments.memory_model.unwrap_or_default());
+    (suite.arguments, suite.jobs) = (arguments.arguments, cores);
+    arguments.search.set(suite);
     arguments.reports.set(suite);
     suite.cluster = arguments.slurm.map(Cluster::of_this_command).transpose()?;
-    suite.stop = interruption::requested;
     interruption::catch()?;
     let tested =
         progress::shown_with_output(|observer, print| driver::api(&options, observer, &|tested| print(&render::api::line(tested))));
@@ -112,7 +101,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
 fn fix(options: &Options, tested: &Tested) -> anyhow::Result<()> {
     let mut patches = Vec::new();
     for bug in tested.types.iter().flat_map(|tested| &tested.bugs).take_while(|_| !interruption::requested()) {
-        patches.push((bug.function.as_str(), run_fix(&bug.function, bug.fix(&options.atomfix))?));
+        let (mut command, patch) = bug.fix(&options.atomfix);
+        command.args(options.suite.fix_flags());
+        patches.push((bug.function.as_str(), run_fix(&bug.function, (command, patch))?));
     }
     render::api::show_patches(&patches);
     Ok(())

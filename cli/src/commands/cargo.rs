@@ -52,7 +52,7 @@ struct Test {
     #[arg(last = true, value_name = "ARGS")]
     arguments: Vec<String>,
     #[command(flatten)]
-    search: test::Search,
+    suite: test::Suite,
     #[command(flatten)]
     selection: Selection,
 }
@@ -99,15 +99,15 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     }
 }
 
-fn run_tests(Test { filter, arguments, search, selection }: Test, atomfix: &Path, detail: Detail) -> anyhow::Result<ExitCode> {
+fn run_tests(Test { filter, arguments, suite, selection }: Test, atomfix: &Path, detail: Detail) -> anyhow::Result<ExitCode> {
     let filter = Filter::parse(filter.into_iter().chain(arguments))?;
-    let mut options = search.options(PathBuf::new())?;
+    let mut options = suite.options(PathBuf::new())?;
     if let Some((cluster, words)) = options.cluster.as_mut().zip(words()) {
         cluster.command = [atomfix.into(), "cargo".into()].into_iter().chain(words).collect();
     }
     let built = driver::cargo::build(&selection.options(Goal::Test)?, atomfix, &warn)?;
     options.target = built.root.file_name().map_or_else(|| built.root.clone(), PathBuf::from);
-    search.run(&options, detail, |observer, ended| driver::cargo::test(&built, &filter, &options, observer, ended))
+    suite.run(&options, detail, |observer, ended| driver::cargo::test(&built, &filter, &options, observer, ended))
 }
 
 fn run_replay(Replay { schedule, step_timeout, gdb }: Replay, atomfix: &Path, detail: Detail) -> anyhow::Result<ExitCode> {

@@ -3,13 +3,13 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::Duration;
 
 use driver::check::{CheckedBuild, Cluster, Guide, Heuristic, Job, Options, Verdict};
 use explorer::parts::campaign::Shard;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
 
+use super::shared::{Reports, Search};
 use super::{check_prediction, check_swap};
 use crate::options;
 use crate::render::{self, Detail};
@@ -23,12 +23,18 @@ const EXAMPLES: &str = "Examples:
 /// The command line of `check`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("timeout", |own| own.help("Stop the search of each build after this time [default: no limit]")))]
+#[command(mut_arg("jobs", |own| own.help("Explore with N processes; the result does not depend on N")))]
 pub(crate) struct Arguments {
     /// The program, built with `atomfix cc` or made by `atomfix harden`
     program: PathBuf,
     /// The program's arguments
     #[arg(last = true, value_name = "ARGS")]
     arguments: Vec<OsString>,
+    #[command(flatten)]
+    search: Search,
+    #[command(flatten)]
+    reports: Reports,
 
     /// Choose schedules with: portfolio, dfs, bfs, delay, sleep, unpruned, dpor, pairs, random, pct:D, pos, weighted, surw, coverage, exitblock
     /// (also -rw, -dd, -rwdd); or predict them from traces with: predict, penelope, assetfuzzer, racefuzzer, atomfuzzer, passive, mcr
@@ -37,9 +43,6 @@ pub(crate) struct Arguments {
     /// Explore only schedules with at most K preemptions
     #[arg(help_heading = "Search", long, value_name = "K|none", default_value = "none", value_parser = options::preemptions)]
     preemptions: Preemptions,
-    /// Seed the randomized strategies
-    #[arg(help_heading = "Search", long, value_name = "S", default_value_t = 0)]
-    seed: u64,
     /// Reset the program between executions by: auto, restore, fork, exec
     #[arg(help_heading = "Search", long, value_name = "DRIVER", default_value = "auto", value_parser = options::driver)]
     driver: Driver,
@@ -53,27 +56,13 @@ pub(crate) struct Arguments {
     #[arg(help_heading = "Search", long, value_name = "NAME", conflicts_with_all = ["checkpoint", "merge", "slurm"])]
     trust: Vec<String>,
 
-    /// Stop the search of each build after this time
-    #[arg(help_heading = "Limits", long, value_name = "SECONDS", value_parser = options::seconds)]
-    timeout: Option<Duration>,
-    /// Stop after N executions
-    #[arg(help_heading = "Limits", long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    max_schedules: Option<u64>,
     /// Stop at the first failure
-    #[arg(help_heading = "Limits", long)]
+    #[arg(help_heading = "Search", long)]
     until_failure: bool,
     /// End an execution after N steps [default: 20000, raised for longer programs]
-    #[arg(help_heading = "Limits", long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(help_heading = "Search", long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     max_steps: Option<u64>,
-    /// Give an execution up after this time without a step
-    #[arg(help_heading = "Limits", long, value_name = "SECONDS", default_value = options::step_timeout(), value_parser = options::seconds)]
-    step_timeout: Duration,
 
-    /// Report data races as failures
-    #[arg(help_heading = "What to check", long)]
-    races: bool,
-    #[command(flatten)]
-    machine: options::Machine,
     /// Allow spurious wake-ups from condition waits (can hide lost wake-ups)
     #[arg(help_heading = "What to check", long)]
     spurious: bool,
@@ -84,12 +73,6 @@ pub(crate) struct Arguments {
     #[arg(help_heading = "What to check", long, value_name = "FILE")]
     against: Option<PathBuf>,
 
-    /// Also write the result as JSON
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    json: Option<PathBuf>,
-    /// Write the named build's result to this file as JUnit XML
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    junit: Option<PathBuf>,
     /// List the distinct outputs of passing executions
     #[arg(help_heading = "Report", long)]
     outcomes: bool,
@@ -100,9 +83,6 @@ pub(crate) struct Arguments {
     #[arg(help_heading = "Report", long)]
     require_complete: bool,
 
-    /// Explore with N processes; the result does not depend on N
-    #[arg(help_heading = "Long searches", short = 'j', long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1024))]
-    jobs: Option<u32>,
     /// Save progress in this file, and resume from it if it exists
     #[arg(help_heading = "Long searches", long, value_name = "FILE")]
     checkpoint: Option<PathBuf>,
@@ -125,7 +105,7 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let swap = arguments.prediction.swap;
+    let (swap, search, reports) = (arguments.prediction.swap, arguments.search, arguments.reports);
     let mut options = Options {
         program: arguments.program,
         arguments: arguments.arguments,
@@ -133,19 +113,19 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         strategy: arguments.strategy.name,
         prediction: arguments.prediction.of(arguments.strategy.method)?,
         preemptions: arguments.preemptions,
-        seed: arguments.seed,
+        seed: search.seed,
         driver: arguments.driver,
-        max_schedules: arguments.max_schedules,
-        timeout: arguments.timeout,
+        max_schedules: search.max_schedules,
+        timeout: search.timeout,
         until_failure: arguments.until_failure,
-        step_timeout: arguments.step_timeout,
+        step_timeout: search.step_timeout,
         max_steps: arguments.max_steps,
         spurious: arguments.spurious,
-        races: arguments.races,
+        races: search.races,
         outcomes: arguments.outcomes,
         reads_from: arguments.reads_from,
         kept: arguments.kept,
-        jobs: arguments.jobs,
+        jobs: search.jobs.map(u32::from),
         checkpoint: arguments.checkpoint,
         shard: arguments.shard,
         merge: arguments.merge,
@@ -157,17 +137,18 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         },
         cluster: arguments.slurm.map(Cluster::of_this_command).transpose()?,
         job: None,
-        json: arguments.json,
+        json: reports.json.clone(),
         stop: interruption::requested,
     };
     if swap && !check_swap::record(&mut options)? {
-        return check_swap::run(options, arguments.junit.as_deref(), detail);
+        return check_swap::run(options, &reports, detail);
     }
     let options = Job::adapt(options);
-    let junit = arguments.junit.filter(|_| options.job.is_none());
-    junit.as_deref().map(driver::refuse_unwritable).transpose()?;
+    // The command that has started a cluster's jobs writes the reports.
+    let reports = if options.job.is_some() { Reports::default() } else { reports };
+    reports.refuse_unwritable()?;
     interruption::catch()?;
-    let checked = progress::shown(|observer| driver::check::check_with(&options, arguments.machine.settings(), observer))?;
+    let checked = progress::shown(|observer| driver::check::check_with(&options, search.settings(), observer))?;
     render::check::show(&options, &checked, detail);
     if interruption::requested() {
         let schedules = checked.builds.iter().map(|build| build.result.schedules).sum();
@@ -185,10 +166,11 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         Some(Verdict::NoResult | Verdict::Incomplete) if arguments.require_complete => Exit::Incomplete,
         _ => Exit::Clean,
     };
-    if let Some((path, named)) = junit.zip(checked.builds.last()) {
+    if let Some(named) = checked.builds.last() {
         let why = if verdict == Some(Verdict::Hung) { "an execution hung" } else { "the search is incomplete" };
         let error = (exit != Exit::Clean || named.result.schedules == named.result.cut).then_some(why);
-        driver::write(&path, report::junit(&named.summary(), error).as_bytes())?;
+        let junit = reports.junit.iter().try_for_each(|path| driver::write(path, report::junit(&named.summary(), error).as_bytes()));
+        junit.and(reports.write_bugs(|| named.summary_with_sources()))?;
     }
     Ok(exit.into())
 }

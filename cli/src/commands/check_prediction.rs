@@ -23,7 +23,7 @@ pub(super) struct Choices {
     /// With mcr, give up a query to z3 after this time [default: 10]
     #[arg(long, value_name = "SECONDS", value_parser = options::seconds)]
     solver_timeout: Option<Duration>,
-    /// Explore a server under its own clients: the command after `--` starts both, and judges the answers. With assetfuzzer, pause real threads instead
+    /// Explore a server under its own clients: the command after `--` starts both, and checks the responses. With assetfuzzer, pause real threads instead
     #[arg(help_heading = "Search", long, requires = "arguments", conflicts_with_all = [
         "units", "save_trace", "trace", "preemptions", "driver", "max_steps", "step_timeout", "races", "spurious", "kept", "against",
         "outcomes", "reads_from", "require_complete", "jobs", "checkpoint", "slurm", "changed_since", "trust", "memory_model", "max_stall",

@@ -1,6 +1,5 @@
 //! `atomfix check --swap`: records a server's clients, or else runs AssetFuzzer on real threads while a command uses the program.
 
-use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -9,6 +8,7 @@ use driver::profile::{Fuzzing, Options};
 use driver::{Event, Failure, servers};
 use explorer::strategy::config::Name;
 
+use super::shared::Reports;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -37,8 +37,8 @@ pub(super) fn record(check: &mut driver::check::Options) -> anyhow::Result<bool>
     Ok(recorded.map_err(interruption::explain)?.map(|arguments| check.arguments = arguments).is_ok())
 }
 
-pub(super) fn run(check: driver::check::Options, junit: Option<&Path>, detail: Detail) -> anyhow::Result<ExitCode> {
-    check.json.as_deref().into_iter().chain(junit).try_for_each(driver::refuse_unwritable)?;
+pub(super) fn run(check: driver::check::Options, reports: &Reports, detail: Detail) -> anyhow::Result<ExitCode> {
+    reports.refuse_unwritable()?;
     let started = Instant::now();
     let options = Options {
         arguments: check.arguments,
@@ -54,7 +54,11 @@ pub(super) fn run(check: driver::check::Options, junit: Option<&Path>, detail: D
         render::fuzzed::show(&options, &profiled, detail);
     }
     profiled.stored.clone()?;
-    driver::profile::write_results(&options, &profiled, started.elapsed(), check.json.as_deref(), junit)?;
+    let written = driver::profile::write_results(&options, &profiled, started.elapsed(), reports.json.as_deref(), reports.junit.as_deref());
+    written.and(reports.write_bugs(|| {
+        let search = driver::profile::summary(&options, &profiled, started.elapsed());
+        report::Subject { name: search.program.clone(), before: Some(search), ..report::Subject::default() }
+    }))?;
     let clean = if interruption::requested() { Exit::Interrupted } else { Exit::Clean };
     Ok(if profiled.tally.failed.is_empty() { clean } else { Exit::Found }.into())
 }

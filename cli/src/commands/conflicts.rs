@@ -1,4 +1,4 @@
-//! What no single option shows: a result file that the command line also names otherwise, and options that others make idle.
+//! Checks across options: a result file that would overwrite another file of the command, and options that have no effect.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -55,6 +55,7 @@ pub(super) fn idle_options(command: &str, given: &ArgMatches) -> Vec<String> {
     let (idle, why): (&[&str], _) = match command {
         "profile" if !is_given("paper") => (&["set_support", "set_confidence"], "without --paper; give it to `infer` or `harden`"),
         "harden" if is_given("plan") => (&INFERENCE, "with --plan, which applies the plan as it is"),
+        "fix" if !is_given("patch") && !is_given("tried") => (&["jobs"], "without --patch or --try"),
         _ => return Vec::new(),
     };
     idle.iter().filter(|id| is_given(id)).map(|id| format!("{} has no effect {why}", flag(id))).collect()

@@ -7,10 +7,13 @@ use std::time::{Duration, Instant};
 
 use driver::check::Verdict;
 use driver::fix::Options;
-use driver::{Event, SearchSettings, servers};
+use driver::report::Format;
+use driver::{Event, Failure, SearchSettings, servers};
 use report::bugs::Diagnosed;
+use report::suite;
 
-use crate::options::{self, Choices, Json};
+use super::shared::{Reports, Search};
+use crate::options::{Choices, write_json};
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -25,6 +28,11 @@ const EXAMPLES: &str = "Examples:
 /// The command line of `fix`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_arg("paper", |paper| paper.hide(true)))]
+#[command(mut_arg("timeout", |own| own.help("Limit the repair, after profiling, to this time and keep the best result [default: 120]")))]
+#[command(mut_arg("jobs", |own| own.help("Compile and judge a patch on N threads [default: all cores]")))]
+#[command(mut_arg("max_schedules", |own| own.help("Run N schedules in each search [default: a few seconds' worth]")))]
+// Injected locks keep pairs of accesses atomic, and a data race need not have such a pair.
+#[command(mut_arg("races", |own| own.help("With --patch or --try: count data races as failures").conflicts_with("output")))]
 pub(crate) struct Arguments {
     /// The program, built with `atomfix cc`; it is profiled first if it has no profile. For a shared library, ARGS is a test program that loads it
     program: PathBuf,
@@ -35,44 +43,30 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE")]
     patch: Option<PathBuf>,
     /// Judge the unified diff in this file, and change nothing; exit with 0 if it is verified
-    #[arg(long = "try", value_name = "FILE", conflicts_with_all = ["output", "patch", "schedule"])]
+    #[arg(long = "try", value_name = "FILE", conflicts_with_all = ["output", "patch", "schedule", "sarif", "html"])]
     tried: Option<PathBuf>,
-    /// With --try: count data races as failures
-    #[arg(long, requires = "tried", conflicts_with_all = ["output", "patch"])]
-    races: bool,
-    /// Limit the whole repair, after profiling, to this time and keep the best result; -o and --patch get half each
-    #[arg(long, value_name = "SECONDS", default_value = "120", value_parser = options::seconds)]
-    timeout: Duration,
-    /// Run N schedules in each search [default: as many as take some seconds, estimated from the test's length]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    max_schedules: Option<u64>,
-    /// Seed the searches, and the profile if one is made
-    #[arg(long, value_name = "S", default_value_t = 0)]
-    seed: u64,
-    /// Repair a server under its own clients: the command after `--` starts both, and judges the answers
+    /// Repair a server under its own clients: the command after `--` starts both, and checks the responses
     #[arg(long, requires = "arguments", conflicts_with_all = ["schedule", "memory_model", "max_stall"])]
     swap: bool,
     /// Start from this failing schedule
     #[arg(long, value_name = "FILE")]
     schedule: Option<PathBuf>,
     #[command(flatten)]
-    machine: options::Machine,
+    search: Search,
     /// The program's arguments
     #[arg(last = true, value_name = "ARGS")]
     arguments: Vec<OsString>,
     #[command(flatten)]
-    json: Json,
+    reports: Reports,
     #[command(flatten)]
     choices: Choices,
 }
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let Arguments { program, output, patch, tried, races, timeout, max_schedules, seed, swap, schedule, machine, arguments, json, choices } =
-        arguments;
-    json.prepare()?;
-    let mut settings = machine.settings();
-    (settings.seed, settings.max_schedules, settings.races) = (seed, max_schedules, races);
+    let Arguments { program, output, patch, tried, swap, schedule, search, arguments, reports, choices } = arguments;
+    reports.refuse_unwritable()?;
+    let (settings, timeout, started) = (search.settings(), search.timeout.unwrap_or(Options::new("", "").timeout), Instant::now());
     patch.iter().try_for_each(|patch| driver::patch::refuse_output(&program, patch))?;
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
@@ -82,8 +76,27 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let arguments = if swap { recorded().map_err(interruption::explain)? } else { arguments };
     let named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
     let options = progress::shown(|observer| named.host(observer))?;
-    let wishes = Wishes { tried, patch, wants_program, settings, json };
-    driver::fix::as_its_test(&options, &progress::warn, || repair(named, &options, wishes, detail))?
+    let wishes = Wishes { tried, patch, wants_program, settings, json: reports.json.clone() };
+    let exit = driver::fix::as_its_test(&options, &progress::warn, || repair(named, &options, wishes, detail))??;
+    write_reports(&reports, &options.infer.program, exit, started.elapsed())?;
+    Ok(exit.into())
+}
+
+/// For JUnit the whole repair is one test. The other two files are those of `atomfix report`.
+fn write_reports(reports: &Reports, program: &Path, exit: Exit, time: Duration) -> Result<(), Failure> {
+    let (verdict, summary) = match exit {
+        Exit::Clean => (suite::Verdict::Passed, "no failure is left"),
+        Exit::Found => (suite::Verdict::Failed, "a failure is left, or has no verified patch"),
+        _ => (suite::Verdict::Skipped, "the search was interrupted or inconclusive"),
+    };
+    let junit = || suite::junit(&program.display().to_string(), &[suite::Case::new("fix", verdict, summary, time.as_secs_f64())]);
+    let mut written = reports.junit.iter().try_for_each(|path| driver::write(path, junit().as_bytes()));
+    for (output, format) in [(&reports.sarif, Format::Sarif), (&reports.html, Format::Html)] {
+        let Some(output) = output.clone() else { continue };
+        let options = driver::report::Options { program: program.to_owned(), format, output };
+        written = written.and(driver::report(&options, &progress::warn).map(drop));
+    }
+    written
 }
 
 /// What the user wants of the repair.
@@ -92,32 +105,32 @@ struct Wishes {
     patch: Option<PathBuf>,
     wants_program: bool,
     settings: SearchSettings,
-    json: Json,
+    json: Option<PathBuf>,
 }
 
 /// `named` has the program or library that the user named, and `options` the program that runs.
-fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail) -> anyhow::Result<ExitCode> {
+fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail) -> anyhow::Result<Exit> {
     let (Wishes { tried, patch, wants_program, settings, json }, timeout) = (wishes, named.timeout);
     if let Some(file) = tried {
         let judged =
             progress::shown(|observer| driver::patch::try_patch(options, settings, &file, observer)).map_err(interruption::explain)?;
         if interruption::requested() {
-            return Ok(Exit::Interrupted.into());
+            return Ok(Exit::Interrupted);
         }
         render::tried::show(&file, &judged);
-        json.write(|| render::bugs::judged(options, &file, &judged))?;
-        return Ok(if judged.refusals.is_empty() { Exit::Clean } else { Exit::Found }.into());
+        write_json(json.as_deref(), || render::bugs::judged(options, &file, &judged))?;
+        return Ok(if judged.refusals.is_empty() { Exit::Clean } else { Exit::Found });
     }
     if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
         let diagnosed = progress::shown(|observer| driver::patch::find_and_patch_with(options, settings, patch, observer));
         let diagnosed = diagnosed.map_err(interruption::explain)?;
-        json.write(|| render::bugs::diagnosed(options, &diagnosed))?;
+        write_json(json.as_deref(), || render::bugs::diagnosed(options, &diagnosed))?;
         let exit = match show_patch(patch, diagnosed, detail) {
             _ if interruption::requested() => Exit::Interrupted,
             true => Exit::Clean,
             false => Exit::Found,
         };
-        return Ok(exit.into());
+        return Ok(exit);
     }
     let started = Instant::now();
     if patch.is_some() {
@@ -139,7 +152,7 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
         progress::shown(|observer| driver::patch::remember(options, &fixed, observer));
         is_patched = patch.map(|patch| write_patch(options, settings, &patch, left, detail)).transpose()?;
     }
-    json.write(|| render::bugs::diagnosed(options, &driver::patch::diagnosed(&options.infer.program)))?;
+    write_json(json.as_deref(), || render::bugs::diagnosed(options, &driver::patch::diagnosed(&options.infer.program)))?;
     Ok(match () {
         () if is_patched == Some(false) && !interruption::requested() => Exit::Found,
         () if is_patched == Some(true) && !wants_program && !fixed.before.result.failures.is_empty() => Exit::Clean,
@@ -147,8 +160,7 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
         () if interruption::requested() => Exit::Interrupted,
         () if matches!(fixed.after.verdict(), Verdict::Hung | Verdict::NoResult) => Exit::Incomplete,
         () => Exit::Clean,
-    }
-    .into())
+    })
 }
 
 fn write_patch(options: &Options, settings: SearchSettings, output: &Path, timeout: Duration, detail: Detail) -> anyhow::Result<bool> {

@@ -13,10 +13,19 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ("Improve tests", &["migrate"]),
 ];
 
-/// The commands with many options, each with those that `--help` shows.
-const COMMON: [(&str, &str); 2] = [
-    ("check", "seed timeout max-schedules until-failure races memory-model max-stall against json junit jobs"),
-    ("fix", "output patch try timeout max-schedules seed schedule memory-model max-stall json"),
+/// The options that `--help` shows in every command that has them.
+const ALWAYS: &str = "output timeout max-schedules jobs seed races json junit sarif html verbose";
+
+/// The commands with rare options, each with the further ones that `--help` shows.
+const COMMON: [(&str, &str); 8] = [
+    ("check", "until-failure against swap"),
+    ("test", "filter exclude overlap swap known-failures fix coverage"),
+    ("cargo test", "known-failures coverage package workspace lib test features release"),
+    ("fix", "patch try schedule swap"),
+    ("api", "class scenario fix coverage"),
+    ("profile", "project runs swap duration no-experiments explore"),
+    ("infer", "explain profile max-overhead"),
+    ("harden", "plan profile max-overhead measure swap"),
 ];
 
 /// The command line with its commands under those headings.
@@ -32,14 +41,26 @@ pub(super) fn listed(line: Command) -> Command {
     }
     let template =
         format!("{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{lists}{header}Options:{header:#}\n{{options}}{{after-help}}");
-    COMMON.into_iter().fold(line.help_template(template), |line, (name, common)| line.mut_subcommand(name, |own| shortened(own, common)))
+    shortened(line.help_template(template), "")
 }
 
-fn shortened(command: Command, common: &str) -> Command {
+/// Gives a command and those below it `--help-all`, and hides their rare options from `--help`. `path` is its words after `atomfix`.
+pub(super) fn shortened(command: Command, path: &str) -> Command {
+    // The compilers pass every option on.
+    if command.is_disable_help_flag_set() {
+        return command;
+    }
+    let command = command.mut_subcommands(|inner| {
+        let path = format!("{path} {}", inner.get_name());
+        shortened(inner, path.trim_start())
+    });
     let help = |name: &'static str, action: ArgAction| Arg::new(name).long(name).action(action).help_heading(None).display_order(101);
+    let Some((_, common)) = COMMON.iter().find(|(name, _)| *name == path) else {
+        return command.arg(help("help-all", ArgAction::HelpLong).hide(true));
+    };
     command
         .mut_args(|option| {
-            let is_rare = option.get_long().is_some_and(|name| common.split(' ').all(|own| own != name));
+            let is_rare = option.get_long().is_some_and(|name| common.split(' ').chain(ALWAYS.split(' ')).all(|own| own != name));
             option.hide_short_help(is_rare)
         })
         .disable_help_flag(true)

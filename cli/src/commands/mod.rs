@@ -22,6 +22,7 @@ mod profile;
 mod replay;
 mod report;
 mod same_link;
+mod shared;
 mod stored;
 mod test;
 
@@ -127,7 +128,7 @@ fn parse() -> Result<(CommandLine, ArgMatches), clap::Error> {
         let given = groups::listed(CommandLine::command()).try_get_matches()?;
         return Ok((CommandLine::from_arg_matches(&given)?, given));
     };
-    let given = CargoLine::command().try_get_matches_from(words)?;
+    let given = groups::shortened(CargoLine::command(), "cargo").try_get_matches_from(words)?;
     let CargoLine { arguments, verbose, no_sandbox } = CargoLine::from_arg_matches(&given)?;
     Ok((CommandLine { command: Command::Cargo(arguments), verbose, no_sandbox }, given))
 }

@@ -38,7 +38,7 @@ pub(crate) struct Arguments {
     /// Record every program and library in this folder while the command after `--` runs
     #[arg(help_heading = "Runs", long, value_name = "BUILD_DIR", requires = "arguments", conflicts_with_all = ["program", "paper", "expect"])]
     project: Option<PathBuf>,
-    /// Shut a server down after this time, as Ctrl-C does, and keep what it taught
+    /// Shut a server down after this time, as Ctrl-C does, and keep its profile
     #[arg(help_heading = "Runs", long, value_name = "SECONDS", value_parser = options::seconds, conflicts_with = "expect")]
     duration: Option<Duration>,
     /// Run N times [default: 20; 3 with --project or a library; 1 with --swap or --duration]
@@ -56,7 +56,7 @@ pub(crate) struct Arguments {
     /// Do not explore the program afterwards. By default forced interleavings show which pairs need a repair, in many more runs
     #[arg(help_heading = "Runs", long)]
     no_experiments: bool,
-    /// Explore the processes that a command has started for this long, and overlap the tests' calls for the rest of twice that time, not counting builds and repairs
+    /// Explore the tests' schedules for this long. With overlapping their calls it takes up to twice that, plus builds and repairs
     #[arg(help_heading = "Runs", long, value_name = "SECONDS", default_value = "30", value_parser = options::seconds, conflicts_with = "no_experiments")]
     explore: Duration,
     /// Record for `harden --paper`: passing runs only, by address, with correlated sets

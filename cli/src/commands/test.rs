@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode, Stdio};
-use std::time::Duration;
 
 use anyhow::Context;
 use driver::check::Cluster;
 use driver::suite::{Options, Outcome, Status, Tested};
-use driver::{Failure, Observer, SearchSettings};
+use driver::{Failure, Observer};
 
-use crate::options::{self, NO_SANDBOX};
+use super::shared::{Search, SuiteReports};
+use crate::options::NO_SANDBOX;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -40,39 +40,23 @@ pub(crate) struct Arguments {
     /// Also make two of each test's own calls at the same time; this finds bugs with tests that use one thread
     #[arg(long)]
     overlap: bool,
-    /// Explore a server under its own clients: the command after `--` starts both, and judges the answers
+    /// Explore a server under its own clients: the command after `--` starts both, and checks the responses
     #[arg(long, requires = "arguments", conflicts_with_all = ["overlap", "slurm", "memory_model", "max_stall"])]
     swap: bool,
     #[command(flatten)]
-    search: Search,
+    suite: Suite,
 }
 
 /// The options that `cargo atomfix test` has too.
 #[derive(clap::Args)]
-pub(super) struct Search {
-    /// Spend this time on all tests together, after building
-    #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = options::seconds)]
-    timeout: Duration,
-    /// End each search of a test after N executions
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    max_schedules: Option<u64>,
-    /// Give an execution up after this time without a step
-    #[arg(long, value_name = "SECONDS", default_value = options::step_timeout(), value_parser = options::seconds)]
-    step_timeout: Duration,
-    /// Run N tests at a time
-    #[arg(short = 'j', long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: u16,
-    /// Deal the tests out to N Slurm jobs, each with -j CPUs and the whole --timeout
+#[command(mut_arg("timeout", |own| own.help("Spend this time on all tests together, after building [default: 60]")))]
+#[command(mut_arg("jobs", |own| own.help("Run N tests at a time [default: 1]")))]
+pub(super) struct Suite {
+    #[command(flatten)]
+    search: Search,
+    /// Divide the tests among N Slurm jobs, each with -j CPUs and the whole --timeout
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1000))]
     slurm: Option<u32>,
-    /// Seed the randomized strategies
-    #[arg(long, value_name = "S", default_value_t = 0)]
-    seed: u64,
-    /// Count data races as failures; otherwise they are only listed
-    #[arg(help_heading = "What to check", long)]
-    races: bool,
-    #[command(flatten)]
-    machine: options::Machine,
     /// Count a failure that needs a long stall across a sleep or a timeout of the test
     #[arg(help_heading = "What to check", long)]
     fail_on_timing: bool,
@@ -87,7 +71,7 @@ pub(super) struct Search {
     fix: bool,
 
     #[command(flatten)]
-    reports: Reports,
+    reports: SuiteReports,
     /// Exit with 4 if no failure was found but some test was not explored completely
     #[arg(help_heading = "Report", long)]
     require_complete: bool,
@@ -96,46 +80,16 @@ pub(super) struct Search {
     require_explored: Option<u8>,
 }
 
-/// The report files, which `api` has too.
-#[derive(clap::Args)]
-pub(super) struct Reports {
-    /// Also write the results as JSON
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    json: Option<PathBuf>,
-    /// Also write the results as JUnit XML
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    junit: Option<PathBuf>,
-    /// Also write the bugs as a SARIF log
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    sarif: Option<PathBuf>,
-    /// Also write the bugs as an HTML page
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    html: Option<PathBuf>,
-    /// Show which locks, atomics and shared writes ran concurrently, and rank suspects
-    #[arg(help_heading = "Report", long)]
-    coverage: bool,
-    /// Also write the coverage as an LCOV tracefile; implies --coverage
-    #[arg(help_heading = "Report", long, value_name = "FILE")]
-    lcov: Option<PathBuf>,
-}
-
-impl Reports {
-    pub(super) fn set(&self, options: &mut Options) {
-        [options.json, options.junit, options.sarif, options.html] = [&self.json, &self.junit, &self.sarif, &self.html].map(Clone::clone);
-        (options.coverage, options.lcov) = (self.coverage, self.lcov.clone());
-    }
-}
-
 /// Runs the command.
 pub(crate) fn run(
-    Arguments { target, arguments, filter, exclude, overlap, swap, search }: Arguments,
+    Arguments { target, arguments, filter, exclude, overlap, swap, suite }: Arguments,
     detail: Detail,
 ) -> anyhow::Result<ExitCode> {
-    let mut options = search.options(target)?;
+    let mut options = suite.options(target)?;
     (options.arguments, options.filters, options.excluded) = (arguments, filter, exclude);
     (options.overlap, options.swap) = (overlap, swap);
     let mut is_all_skipped = false;
-    let exit = search.run(&options, detail, |observer, ended| {
+    let exit = suite.run(&options, detail, |observer, ended| {
         driver::test(&options, observer, ended)
             .inspect(|tested| is_all_skipped = tested.outcomes.iter().all(|one| one.status == Status::Skipped))
     })?;
@@ -145,19 +99,15 @@ pub(crate) fn run(
     Ok(exit)
 }
 
-impl Search {
+impl Suite {
     /// The same, for the driver.
     pub(super) fn options(&self, target: PathBuf) -> Result<Options, Failure> {
         let mut options = Options::new(target);
-        (options.timeout, options.step_timeout) = (self.timeout, self.step_timeout);
-        (options.jobs, options.seed) = (self.jobs.into(), self.seed);
-        (options.races, options.timing_fails) = (self.races, self.fail_on_timing);
+        self.search.set(&mut options);
         self.reports.set(&mut options);
+        options.timing_fails = self.fail_on_timing;
         options.cluster = self.slurm.map(Cluster::of_this_command).transpose()?;
-        SearchSettings { memory_model: options.memory_model, max_stall: options.max_stall, .. } = self.machine.settings();
         (options.known_failures, options.records_failures) = (self.known_failures.clone(), self.record_failures);
-        options.max_schedules = self.max_schedules;
-        options.stop = interruption::requested;
         Ok(options)
     }
 

@@ -130,7 +130,9 @@ fn unprotected(why: &Unprotected) -> String {
             "the pair is inside the C++ library; run `atomfix infer --explain FILE:LINE` on the calling line".to_owned()
         }
         Unprotected::NeverObserved => "the pair was never observed in the profile; profile a test that runs this code".to_owned(),
-        Unprotected::NoProfile => "the plan does not list this pair, and the profile is missing or unreadable".to_owned(),
+        Unprotected::NoProfile => {
+            "the plan does not list this pair, and the program has no profile of its own; a library's locks never span two calls".to_owned()
+        }
     }
 }
 

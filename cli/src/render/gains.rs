@@ -2,6 +2,8 @@
 //!
 //! Most pairs of a large program are speculative, so no share of all pairs is given.
 
+use std::collections::BTreeMap;
+
 use driver::wording::counted;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::LockId;
@@ -18,7 +20,10 @@ pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> V
     let shown =
         |lock: &Lock, risk: Risk| if plan.class(lock.id) == Class::Precaution && risk.ignores_budget() { Risk::Opportunity } else { risk };
     let of_locks = |locks: Vec<&Lock>| {
-        by_evidence(locks.into_iter().flat_map(|lock| lock.pairs.iter().map(move |pair| known(pair.risk).map(|risk| shown(lock, risk)))))
+        by_evidence(locks.into_iter().flat_map(|lock| {
+            let regions = one_per_region(&lock.pairs, |pair| ([&pair.from, &pair.to], pair.risk));
+            regions.into_iter().map(move |pair| known(pair.risk).map(|risk| shown(lock, risk)))
+        }))
     };
     let (limited, firm): (Vec<&Lock>, _) = plan.of_class(Class::Repair).partition(|lock| limits.iter().any(|(id, _)| *id == lock.id));
     let is_limited = limited.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none_or(Risk::ignores_budget));
@@ -27,8 +32,9 @@ pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> V
     let orders = plan.of_class(Class::Repair).filter(|lock| !lock.order.is_empty()).count();
     let mut always = of_locks(firm);
     always.extend((orders > 0).then(|| counted(orders, "order")));
+    let refused = one_per_region(&plan.refused, |pair| ([&pair.from, &pair.to], pair.risk));
     let (precautions, refused) =
-        (of_locks(plan.of_class(Class::Precaution).collect()), by_evidence(plan.refused.iter().map(|pair| known(pair.risk))));
+        (of_locks(plan.of_class(Class::Precaution).collect()), by_evidence(refused.iter().map(|pair| known(pair.risk))));
     // A repair of memory orders alone needs no pair.
     if always.is_empty() && limited.is_empty() && precautions.is_empty() && plan.memory_orders.is_empty() {
         let why = if refused.is_empty() {
@@ -41,7 +47,7 @@ pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> V
     let classes = [
         ("protected under any load", always),
         ("protected within the limits below", limited),
-        ("protected only while that is cheap", precautions),
+        ("protected only within the overhead budget", precautions),
         ("not protected", refused),
     ];
     lines.extend(classes.into_iter().filter(|(_, parts)| !parts.is_empty()).map(|(title, parts)| format!("{title}: {}", parts.join(", "))));
@@ -53,7 +59,22 @@ pub(super) fn limit_lines(plan: &Hardening, limits: &Limits) -> Vec<String> {
     limits.iter().map(|(lock, words)| format!("limit: {lock} ({}) {words}", plan.locks[lock.index()].variable)).collect()
 }
 
-/// Counts pairs by what speaks against them.
+/// For each range of source lines, the pair with the strongest evidence. `key` gives a pair's lines and its risk.
+pub(super) fn one_per_region<P>(pairs: &[P], key: fn(&P) -> ([&String; 2], Option<Risk>)) -> Vec<&P> {
+    // Inconsistent locking has no risk, and ranks just below a data race.
+    let rank = |pair: &P| key(pair).1.map_or((Risk::Race, true), |risk| (risk, false));
+    let (mut places, mut regions) = (BTreeMap::new(), Vec::new());
+    for pair in pairs {
+        let place = *places.entry(key(pair).0).or_insert(regions.len());
+        match regions.get_mut(place) {
+            Some(known) => *known = std::cmp::min_by_key(*known, pair, |own| rank(own)),
+            None => regions.push(pair),
+        }
+    }
+    regions
+}
+
+/// Counts regions by their evidence.
 fn by_evidence(risks: impl Iterator<Item = Option<Risk>>) -> Vec<String> {
     let [mut failing, mut racing, mut unlike, mut others] = [0_usize; 4];
     for risk in risks {
@@ -65,12 +86,12 @@ fn by_evidence(risks: impl Iterator<Item = Option<Risk>>) -> Vec<String> {
         } += 1;
     }
     let kinds = [
-        (failing, " behind a failure or a rule"),
-        (racing, " in a data race"),
-        (unlike, " against the program's own locking"),
+        (failing, " with a failure or a [[require]] entry"),
+        (racing, " with a data race"),
+        (unlike, " with inconsistent locking"),
         (others, " with no known fault"),
     ];
-    kinds.into_iter().filter(|(count, _)| *count > 0).map(|(count, kind)| counted(count, "pair") + kind).collect()
+    kinds.into_iter().filter(|(count, _)| *count > 0).map(|(count, kind)| counted(count, "region") + kind).collect()
 }
 
 #[cfg(test)]
@@ -86,10 +107,10 @@ mod tests {
     fn pairs_are_counted_by_evidence_and_the_strongest_comes_first() {
         let risks = [Some(Risk::UnrunWrite), Some(Risk::Race), None, Some(Risk::Implicated), Some(Risk::Required)];
         let expected = [
-            "2 pairs behind a failure or a rule",
-            "1 pair in a data race",
-            "1 pair against the program's own locking",
-            "1 pair with no known fault",
+            "2 regions with a failure or a [[require]] entry",
+            "1 region with a data race",
+            "1 region with inconsistent locking",
+            "1 region with no known fault",
         ];
         assert_eq!(by_evidence(risks.into_iter()), expected);
     }

@@ -22,7 +22,14 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>
         limit_lines(plan, limits).iter().for_each(|line| println!("{}", readable(line)));
     }
     if inference::limits::locking_repairs(plan).next().is_some() {
-        println!("note: to avoid a hang, a repair may give way once a single hold has kept a thread waiting for 100 ms (inspect_ms)");
+        println!(
+            "note: to avoid a hang, an injected lock may be released once its holder has blocked another thread for 100 ms (inspect_ms)"
+        );
+    }
+    if hardened.is_library && inference::limits::locking_repairs(plan).next().is_some() {
+        println!(
+            "note: each lock ends with its call, so a value that one call leaves for the next (such as an error code) can still change"
+        );
     }
     for (n, overhead) in hardened.measured.iter().enumerate() {
         let verdict = match (
@@ -41,10 +48,10 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>
     println!("certificate {}: {}", hardened.certificate_hash, hardened.certificate_path.display());
     tried.into_iter().flat_map(|tried| hardened_run::lines(tried, plan)).for_each(|line| println!("{line}"));
     for library in &hardened.unhardened {
-        println!("note: a library is hardened by itself: atomfix harden {} -o OUT", relative(&pasted(library)));
+        println!("note: harden each library separately: atomfix harden {} -o OUT", relative(&pasted(library)));
     }
     match hardened.is_library {
-        true => println!("Next: put it in the original's place, and run `atomfix check` on a program that loads it"),
+        true => println!("Next: put it in the original's place, and run `atomfix check` on a client built with `atomfix cc`"),
         false => println!("Next: atomfix check {} -- ARGS", pasted(&options.output)),
     }
 }

@@ -12,7 +12,7 @@ use model::plan::confidence;
 use model::repair::{Key, Lock, Pair, RefusedPair, Repair, Share, Tier};
 
 use super::Detail;
-use super::gains::{Limits, gains};
+use super::gains::{Limits, gains, one_per_region};
 
 /// Entries of each list that are shown without `-v`.
 const SHOWN: usize = 3;
@@ -63,6 +63,9 @@ pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening
         lines.extend(class_line(plan, class, locks.len()).filter(|_| !locks.is_empty()));
         lines.extend(listed(locks.into_iter().map(|lock| lock_text(plan, lock, detail)), "", "more lock", detail));
     }
+    if plan.schema >= HARDENING_SCHEMA && plan.of_class(Class::Precaution).flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none()) {
+        lines.push("  help: if a precaution covers a real bug, keep it on: name its function under [[require]] in atomfix.toml".to_owned());
+    }
     if !plan.memory_orders.is_empty() {
         // Each instance of a template has an entry.
         let mut seen = BTreeSet::new();
@@ -72,12 +75,17 @@ pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening
         lines.extend(listed(changes.into_iter(), "    ", "more order", detail));
     }
     if !plan.refused.is_empty() {
-        lines.push(format!("{} without a lock:", counted(plan.refused.len(), "pair")));
-        lines.extend(listed(plan.refused.iter().map(refusal_line), "    ", "more pair", detail));
+        let regions = one_per_region(&plan.refused, |pair| ([&pair.from, &pair.to], pair.risk));
+        lines.push(format!("{} without a lock:", counted(regions.len(), "region")));
+        // Each variable of a region may have another reason.
+        let shown = if detail == Detail::Full { Vec::from_iter(&plan.refused) } else { regions };
+        lines.extend(listed(shown.into_iter().map(refusal_line), "    ", "more region", detail));
     }
     lines.extend(not_covered(&inferred.uncovered).into_iter().map(|(why, names)| format!("not covered: {names} ({why})")));
-    lines.extend(tiers(plan));
-    lines.extend(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line));
+    if detail == Detail::Full {
+        lines.extend(tiers(plan));
+        lines.extend(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line));
+    }
     lines.extend(overhead(plan));
     lines.extend(inferred.findings.iter().map(|finding| format!("note: {finding}")));
     lines.extend(inferred.certificate.wrong.iter().map(|finding| format!("the checker rejects this plan: {}", finding.text)));
@@ -163,10 +171,9 @@ fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
         Key::Mutex => ", by keeping the program's mutex",
     };
     let cost = if plan.baseline_ns > 0 { format!("; costs {}", cost(plan, lock.predicted_ns)) } else { String::new() };
-    let mut pairs: Vec<String> = lock.pairs.iter().map(|pair| pair_line(pair, plan.class(lock.id), detail)).collect();
-    pairs.dedup();
+    let regions = one_per_region(&lock.pairs, |pair| ([&pair.from, &pair.to], pair.risk));
     let mut lines = vec![format!("{} protects {}{by}{cost}", lock.id, lock.variable)];
-    lines.extend(listed(pairs.into_iter(), "    ", "more pair", detail));
+    lines.extend(listed(regions.into_iter().map(|pair| pair_line(pair, plan.class(lock.id), detail)), "    ", "more region", detail));
     lines.join("\n")
 }
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::Detail;
 use super::check::show_rest;
-use super::test::plain;
+use super::test::{plain, some_of};
 
 /// The witnesses in the brief form.
 const SHOWN: usize = 8;
@@ -34,9 +34,8 @@ pub(super) fn show(done: &Overlapped, detail: Detail) {
         println!("  help: an undecided pair may hide a bug; raise --explore, or profile fewer tests at a time");
     }
     if !done.not_allowed.is_empty() {
-        let (names, rest) = done.not_allowed.split_at(done.not_allowed.len().min(detail.room(SHOWN)));
-        let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
-        println!("{}", plain(&format!("  not known to be allowed: {}{more}", names.join(", "))));
+        let names = some_of(done.not_allowed.iter().map(String::as_str), detail);
+        println!("{}", plain(&format!("  not known to be allowed: {names}")));
         println!("  help: if threads may call some of these at the same time, add \"one|other\" = \"concurrent\" to [api] in atomfix.toml");
         println!("  help: `atomfix test --overlap` runs these pairs too, and shows which of them go wrong");
     }

@@ -69,6 +69,7 @@ mod scripts;
 mod seeds;
 mod servers;
 mod settings;
+mod shared_options;
 mod shipped;
 mod stored;
 mod suites;

@@ -2,10 +2,13 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::Command;
 
 use model::report::{CheckResult, Report};
 use tempfile::TempDir;
+
+pub(crate) use crate::command::Said;
+use crate::command::{limited, said};
 
 /// Seconds after which a command counts as hung.
 const LIMIT: &str = "300";
@@ -36,30 +39,6 @@ int main(void) {
 /// A folder that is removed at the end.
 pub(crate) struct Sandbox {
     folder: TempDir,
-}
-
-/// What a command said.
-#[derive(Debug)]
-pub(crate) struct Said {
-    /// Its exit code; -1 for a signal.
-    pub(crate) code: i32,
-    /// On standard output.
-    pub(crate) out: String,
-    /// On standard error.
-    pub(crate) err: String,
-}
-
-impl Said {
-    /// Asserts the exit code, and that each of these texts was printed on either stream.
-    #[track_caller]
-    pub(crate) fn has(self, code: i32, texts: &[&str]) -> Self {
-        let all = format!("{}{}", self.out, self.err);
-        assert_eq!(self.code, code, "{all}");
-        for text in texts {
-            assert!(all.contains(text), "no `{text}` in:\n{all}");
-        }
-        self
-    }
 }
 
 impl Sandbox {
@@ -101,9 +80,7 @@ impl Sandbox {
 
     /// Runs another command.
     pub(crate) fn run(&self, program: &str, arguments: &[&str]) -> Said {
-        let mut command = Command::new("timeout");
-        command.args(["--kill-after=5", LIMIT, program]).args(arguments);
-        said(command.current_dir(self.folder.path()))
+        said(limited(LIMIT, program).args(arguments).current_dir(self.folder.path()))
     }
 
     /// Runs `atomfix`, and sends it SIGINT after a second.
@@ -129,12 +106,6 @@ impl Sandbox {
         names.sort();
         names
     }
-}
-
-fn said(command: &mut Command) -> Said {
-    let Output { status, stdout, stderr } = command.stdin(Stdio::null()).output().expect("timeout is installed");
-    let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("UTF-8");
-    Said { code: status.code().unwrap_or(-1), out: text(stdout), err: text(stderr) }
 }
 
 /// A sandbox in which this C source is `app`.

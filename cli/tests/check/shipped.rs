@@ -136,6 +136,27 @@ int main(void) {
 }
 
 #[test]
+fn a_deadlock_beside_an_idle_event_loop_ends_a_command_that_has_no_time_limit() {
+    let source = "#include <pthread.h>\n#include <semaphore.h>\n#include <sys/epoll.h>\n#include <sys/eventfd.h>\n#include <sys/timerfd.h>
+static sem_t done;
+static int turns;
+static void *loop(void *unused) {
+  int set = epoll_create1(0), source = SOURCE;
+  struct epoll_event event = {EPOLLIN};
+  timerfd_settime(source, 0, &(struct itimerspec){{0}, {4}}, 0);
+  epoll_ctl(set, EPOLL_CTL_ADD, source, &event);
+  epoll_wait(set, &event, 1, -1);
+  turns++;
+  sem_post(&done);
+  return unused;
+}
+int main(void) { pthread_t t; sem_init(&done, 0, 0); pthread_create(&t, 0, loop, 0); sem_wait(&done); return turns - 1; }\n";
+    let profile = "atomfix profile ./app --runs 1 --no-experiments --swap -- ./app";
+    built("app.c", source, &["-DSOURCE=eventfd(0, 0)"]).shell(profile).has(2, &["deadlocked"]);
+    built("app.c", source, &["-DSOURCE=timerfd_create(CLOCK_MONOTONIC, 0)"]).shell(profile).has(0, &["1 run passed"]);
+}
+
+#[test]
 fn a_test_that_fails_whenever_its_threads_overlap_is_learned_from_serial_runs() {
     // Each thread works for longer than a head start lasts.
     let source = "#include <pthread.h>\n#include <time.h>
@@ -171,7 +192,10 @@ fn the_summary_begins_with_the_failure_that_was_repaired() {
     let summary = || sandbox.shell("atomfix harden ./app -o hard").has(0, &[]).out;
     sandbox.shell("atomfix profile ./app --seed 1").has(0, &[]);
     let said = summary();
-    assert!(said.starts_with("repaired: assert at app.c:47\nprotected under any load: 1 pair behind a failure or a rule"), "{said}");
+    assert!(
+        said.starts_with("repaired: assert at app.c:47\nprotected under any load: 1 region with a failure or a [[require]] entry"),
+        "{said}"
+    );
     sandbox.write("atomfix.toml", "[[ignore]]\nvariable = \"next_job\"\n");
     let said = summary();
     assert!(said.starts_with("NOTHING IS PROTECTED\nnot protected: "), "{said}");

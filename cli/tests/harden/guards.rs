@@ -79,7 +79,7 @@ fn orders(source: &str, options: &str) -> String {
         let told = run(folder.path(), &format!("exec \"$ATOMFIX\" {arguments}"));
         assert_eq!(told.code, 0, "{arguments}: {}{}", told.out, told.err);
     }
-    let told = run(folder.path(), "exec \"$ATOMFIX\" infer ./app --paper");
+    let told = run(folder.path(), "exec \"$ATOMFIX\" infer -v ./app --paper");
     assert_eq!(told.code, 0, "{}{}", told.out, told.err);
     told.out + &told.err
 }

@@ -86,9 +86,9 @@ fn a_profile_by_operation_and_its_constraints_are_still_enforced() {
     let project = project();
     let folder = project.path();
     fs::write(folder.join("app.atomfix/profile"), include_bytes!("golden/profile-7")).expect("a file");
-    assert!(succeed(folder, "infer ./app").contains("race-free, can be interleaved: 3 enforced"));
+    assert!(succeed(folder, "infer -v ./app").contains("race-free, can be interleaved: 3 enforced"));
     fs::write(folder.join("app.atomfix/constraints.toml"), include_str!("golden/constraints-1.toml")).expect("a file");
-    assert!(succeed(folder, "harden ./app -o hard --support 100000").contains("required: 2 enforced"));
+    assert!(succeed(folder, "harden ./app -o hard --support 100000 -v").contains("required: 2 enforced"));
     assert_repaired(folder);
 }
 

@@ -2,9 +2,11 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
 
 use tempfile::TempDir;
+
+pub(crate) use crate::command::Said;
+use crate::command::{limited, said};
 
 /// Seconds after which a command counts as hung.
 const LIMIT: &str = "120";
@@ -25,11 +27,7 @@ fn project() -> PathBuf {
 
 /// Runs a shell script in a folder, in which `$ATOMFIX` is our program.
 pub(crate) fn run(folder: &Path, script: &str) -> Said {
-    let mut command = Command::new("timeout");
-    command.args(["--kill-after=5", LIMIT, "sh", "-c", script]).env("ATOMFIX", env!("CARGO_BIN_EXE_atomfix"));
-    let Output { status, stdout, stderr } = command.current_dir(folder).stdin(Stdio::null()).output().expect("timeout is installed");
-    let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("UTF-8");
-    Said { code: status.code().unwrap_or(-1), out: text(stdout), err: text(stderr) }
+    said(limited(LIMIT, "sh").args(["-c", script]).env("ATOMFIX", env!("CARGO_BIN_EXE_atomfix")).current_dir(folder))
 }
 
 /// Runs `atomfix` in a folder, and fails the test unless it succeeds. Returns its standard output.
@@ -38,17 +36,6 @@ pub(crate) fn succeed(folder: &Path, arguments: &str) -> String {
     let said = run(folder, &format!("exec \"$ATOMFIX\" {arguments}"));
     assert_eq!(said.code, 0, "{arguments}: {}{}", said.out, said.err);
     said.out
-}
-
-/// What a command said.
-#[derive(Debug)]
-pub(crate) struct Said {
-    /// Its exit code; -1 for a signal.
-    pub(crate) code: i32,
-    /// On standard output.
-    pub(crate) out: String,
-    /// On standard error.
-    pub(crate) err: String,
 }
 
 /// A copy of the project in a folder of its own. The program in it still links from the objects of the first one.

@@ -2,12 +2,15 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, Command, Stdio};
 
 use model::observation::{OBSERVATIONS, Observations};
 use model::profile::Profile;
 use model::wire::unframe;
 use tempfile::TempDir;
+
+pub(crate) use crate::command::Said;
+use crate::command::{limited, said};
 
 /// Seconds after which a command counts as hung.
 const LIMIT: &str = "120";
@@ -69,49 +72,13 @@ int main(int argc, char **argv) {
 fn program() -> PathBuf {
     crate::fixture::shared("profiled", |folder| {
         fs::write(folder.join("app.c"), SOURCE).expect("a file");
-        let said = finish(timed().args(["cc", "-g", "app.c", "-o", "app", "-pthread"]).current_dir(folder));
+        let said = said(timed().args(["cc", "-g", "app.c", "-o", "app", "-pthread"]).current_dir(folder));
         assert_eq!(said.code, 0, "{}", said.err);
     })
 }
 
 fn timed() -> Command {
-    let mut command = Command::new("timeout");
-    command.args(["--kill-after=5", LIMIT, env!("CARGO_BIN_EXE_atomfix")]).stdin(Stdio::null());
-    command
-}
-
-fn finish(command: &mut Command) -> Said {
-    let Output { status, stdout, stderr } = command.output().expect("timeout is installed");
-    let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("UTF-8");
-    Said { code: status.code().unwrap_or(-1), out: text(stdout), err: text(stderr) }
-}
-
-/// What a command said.
-#[derive(Debug)]
-pub(crate) struct Said {
-    /// Its exit code; -1 for a signal.
-    pub(crate) code: i32,
-    /// On standard output.
-    pub(crate) out: String,
-    /// On standard error.
-    pub(crate) err: String,
-}
-
-impl Said {
-    /// Fails the test unless it was refused with these words, and with help.
-    #[track_caller]
-    pub(crate) fn refused(&self, words: &str) {
-        assert_eq!(self.code, 2, "{}{}", self.out, self.err);
-        assert!(self.err.contains(words), "{}", self.err);
-        assert!(self.err.contains("help: "), "{}", self.err);
-    }
-
-    /// Fails the test unless it went well.
-    #[track_caller]
-    pub(crate) fn good(self) -> Self {
-        assert_eq!(self.code, 0, "{}{}", self.out, self.err);
-        self
-    }
+    limited(LIMIT, env!("CARGO_BIN_EXE_atomfix"))
 }
 
 /// A copy of the program in a folder of its own.
@@ -143,7 +110,7 @@ impl Sandbox {
 
     /// Runs `atomfix`.
     pub(crate) fn atomfix(&self, arguments: &[&str]) -> Said {
-        finish(timed().args(arguments).current_dir(self.folder.path()))
+        said(timed().args(arguments).current_dir(self.folder.path()))
     }
 
     /// Starts `atomfix`, without a time limit in between, so that signals reach it.
@@ -155,9 +122,7 @@ impl Sandbox {
 
     /// Runs a shell script, in which `$ATOMFIX` is our program.
     pub(crate) fn shell(&self, script: &str) -> Said {
-        let mut command = Command::new("timeout");
-        command.args(["--kill-after=5", LIMIT, "sh", "-c", script]).env("ATOMFIX", env!("CARGO_BIN_EXE_atomfix"));
-        finish(command.current_dir(self.folder.path()).stdin(Stdio::null()))
+        said(limited(LIMIT, "sh").args(["-c", script]).env("ATOMFIX", env!("CARGO_BIN_EXE_atomfix")).current_dir(self.folder.path()))
     }
 
     /// The passing runs of the profile that was stored.

@@ -75,7 +75,7 @@ pub(super) fn search(
     first.failure.take().map_or(Ok(()), Err)?;
     if calibrated.makers.is_empty() && !(suite.stop)() {
         let hazard = calibrated.left_out.first().map(|one| format!("; {}: {}", one.name, one.why));
-        return Err(unconstructible(api, &hazard.unwrap_or_else(|| "; it fails, blocks or returns null with small arguments".to_owned())));
+        return Err(unconstructible(api, &hazard.unwrap_or_else(|| "; each attempt failed, blocked or returned null".to_owned())));
     }
     let mut notes = Vec::from_iter(first.has_early_thread.then(|| "a thread that starts before main is not controlled".to_owned()));
     drop(first);

@@ -96,10 +96,10 @@ pub(super) struct Worker<'a> {
     pub(super) failure: Option<Failure>,
 }
 
-/// What all searches of generated tests have in common. Timers are timely, as in the sequential orders.
+/// What all searches of generated tests have in common. By default timers end on time, as in the sequential orders.
 pub(super) fn setup(options: &suite::Options) -> Setup {
-    let timely = Setup::new(Name::Dpor, options.seed, Machine::from(machine::Pace::Timely));
-    Setup { races: options.races, ..timely.until(End::FirstFailure) }
+    let machine = if options.stalls_scenarios { options.max_stall.into() } else { Machine::from(machine::Pace::Timely) };
+    Setup { races: options.races, ..Setup::new(Name::Dpor, options.seed, machine).until(End::FirstFailure) }
 }
 
 impl<'a> Worker<'a> {
@@ -201,14 +201,15 @@ impl<'a> Worker<'a> {
         let is_sampled = self.incomplete > MOST_INCOMPLETE && !self.incomplete.is_multiple_of(MOST_INCOMPLETE);
         let mut seen = Observations::new(Goal::Scenario { is_sampled }, self.setup(), self.options.memory_model);
         let mut is_first = true;
-        let explored = search::drive(&mut seen, Budget { executions: None, time: None }, self.options.stop, |stage| {
-            let explored = self.search(slot, stage.setup.clone())?;
-            if std::mem::take(&mut is_first) {
-                self.incomplete = if explored.is_exhaustive() || explored.threads <= threads { 0 } else { self.incomplete + 1 };
-            }
-            self.schedules += explored.counts.schedules;
-            Ok::<_, std::io::Error>(explored)
-        })?;
+        let explored =
+            search::drive(&mut seen, Budget { executions: self.options.max_schedules, time: None }, self.options.stop, |stage| {
+                let explored = self.search(slot, stage.setup.clone())?;
+                if std::mem::take(&mut is_first) {
+                    self.incomplete = if explored.is_exhaustive() || explored.threads <= threads { 0 } else { self.incomplete + 1 };
+                }
+                self.schedules += explored.counts.schedules;
+                Ok::<_, std::io::Error>(explored)
+            })?;
         self.thoroughly(slot, explored, &self.setup()).inspect(|explored| self.was_complete = explored.is_exhaustive())
     }
 

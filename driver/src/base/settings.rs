@@ -1,5 +1,7 @@
 //! What a caller may choose about a search besides a stage's own options. Those types were released with all their fields, and cannot grow.
 
+use std::time::Duration;
+
 use explorer::target::machine::MaxStall;
 use model::memory::MemoryModel;
 
@@ -15,8 +17,12 @@ pub struct SearchSettings {
     pub max_schedules: Option<u64>,
     /// For how long a thread may be stalled, so that a timer ends first.
     pub max_stall: MaxStall,
-    /// For `try_patch`: data races are failures, even if the program has others.
+    /// For patches: data races are failures, even if the program has others.
     pub races: bool,
+    /// For `fix` and patches: how long an execution may go without a step; by default `check::STEP_TIMEOUT`.
+    pub step_timeout: Option<Duration>,
+    /// For patches: the threads that compile and judge one; by default one for each processor.
+    pub jobs: Option<usize>,
 }
 
 impl From<MemoryModel> for SearchSettings {

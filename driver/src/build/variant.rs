@@ -19,7 +19,7 @@ use super::{sanitizers, shared_units, support, units};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input::scratch;
-use crate::base::parallel::in_parallel;
+use crate::base::parallel::{in_parallel, processors};
 use crate::project::Project;
 use crate::project::linked::Linked;
 
@@ -192,7 +192,7 @@ impl Instrumented<'_> {
         // A library may need an earlier one.
         let (libraries, programs): (Vec<_>, Vec<_>) = self.linked.iter().zip(self.outs).partition(|(linked, _)| linked.is_library());
         libraries.iter().try_for_each(link)?;
-        in_parallel(&programs, std::thread::available_parallelism().map_or(1, usize::from), link).into_iter().collect::<Result<(), _>>()?;
+        in_parallel(&programs, processors(), link).into_iter().collect::<Result<(), _>>()?;
         let refused: BTreeSet<(String, String)> = transformed.into_values().flat_map(|unit| unit.refused).collect();
         Ok(refused.into_iter().map(|(what, why)| Uncovered { what, why, gap: Gap::Function }).collect())
     }

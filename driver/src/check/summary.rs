@@ -5,7 +5,7 @@ use explorer::target::habits::Feature;
 use explorer::target::machine::MaxStall;
 use explorer::target::watch::Explored;
 use model::report::{Build, CheckResult, Failure as Reported, FailureKind};
-use report::{Finding, Search};
+use report::{Finding, Search, SourceFile, line_of};
 use serde::{Deserialize, Serialize};
 
 use super::explanation::diagnosis::{Critical, Diagnosis, Step};
@@ -13,6 +13,7 @@ use super::exploration::drivers;
 use super::runner::Runner;
 use super::verdict::Verdict;
 use crate::base::error::Failure;
+use crate::base::input;
 use crate::base::wording::{pasted, readable};
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
@@ -33,6 +34,27 @@ pub struct CheckedBuild {
     pub files: SourceFiles,
 }
 
+/// A search for the HTML and SARIF reports, with the sources that it names. `files` has an entry for each failure.
+pub(crate) fn with_sources<'f>(name: &str, search: Search, files: impl IntoIterator<Item = Option<&'f SourceFiles>>) -> report::Subject {
+    let root = input::root(&[]);
+    let mut subject = report::Subject { name: name.to_owned(), ..report::Subject::default() };
+    for (finding, files) in search.failures.iter().zip(files) {
+        let places = finding.timeline.iter().map(|step| &step.location).chain([&finding.location]);
+        for (file, _) in places.filter_map(|place| line_of(place)) {
+            // The declaration of a function is named by its whole path.
+            if !subject.sources.contains_key(file)
+                && let Some(path) = files.and_then(|files| files.find(file)).or_else(|| file.starts_with('/').then(|| file.into()))
+                && let Ok(bytes) = std::fs::read(&path)
+            {
+                let text = String::from_utf8_lossy(&bytes).into_owned();
+                let path = path.strip_prefix(&root).unwrap_or(&path).display().to_string();
+                subject.sources.insert(file.to_owned(), SourceFile { path, text });
+            }
+        }
+    }
+    report::Subject { before: Some(search), ..subject }
+}
+
 impl CheckedBuild {
     /// What its search amounts to.
     #[must_use]
@@ -44,6 +66,12 @@ impl CheckedBuild {
     pub fn caveats(&self) -> impl Iterator<Item = &String> {
         let driver = drivers(&self.explored).next_back().map(|driver| driver.to_string());
         self.result.notes.iter().filter(move |&note| Some(note) != driver.as_ref())
+    }
+
+    /// Its [`summary`](Self::summary) with the sources, for the HTML and SARIF reports.
+    #[must_use]
+    pub fn summary_with_sources(&self) -> report::Subject {
+        with_sources(&self.result.program, self.summary(), std::iter::repeat(Some(&self.files)))
     }
 
     /// What reports show of it.

@@ -16,7 +16,7 @@ use super::parts::parts_without_statistics;
 use super::repair::State;
 use super::rounds::Rounds;
 use super::search::{Goal, Problem, Search};
-use super::searches::{Conditions, limits};
+use super::searches::Conditions;
 use crate::base::error::Failure;
 use crate::base::event::{Observer, without_warnings};
 use crate::base::input::scratch;
@@ -82,7 +82,7 @@ pub fn experiment(
     subject.gated(Build::Original, observer)?;
     let deadline = Instant::now() + (started.elapsed() + share) * ROUNDS + LONGEST_ROUND;
     let rounds = &Rounds::of((WORK_PER_RUN * runs).min(LONGEST_ROUND), share, deadline, observer);
-    let conditions = Conditions { arguments: &options.arguments, limits: limits(share, stop), rounds, observer };
+    let conditions = Conditions { arguments: &options.arguments, limits: rounds.limits(share, stop), rounds, observer };
     let done = explore(options, subject, &tally.observations, conditions);
     let done = done.map(|done| Experiments { timed_out: rounds.has_timed_out(), ..done });
     // Without a sandbox, an abandoned execution leaves the files that the program writes incomplete. One plain run writes them again.

@@ -13,6 +13,7 @@ use model::report::Build;
 use super::witnesses::{Finding, repair};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::parallel::processors;
 use crate::build::boundary::is_installed;
 use crate::build::gated::Subject;
 use crate::check::exploration::without_preemption;
@@ -70,7 +71,7 @@ pub fn overlap_calls(
     let callers = if options.tree { Callers::Any } else { Callers::ThisProgram };
     let (mut session, mut left) = (Session::new(callers, Unknown::Counted, 0, stop), time);
     let mut last = LastCode::default();
-    let (total, jobs) = (tests.len(), std::thread::available_parallelism().map_or(1, usize::from));
+    let (total, jobs) = (tests.len(), processors());
     for (ended, Case { name, program, arguments, surroundings, .. }) in tests.into_iter().enumerate().take_while(|_| !stop()) {
         if left.is_zero() {
             done.skipped.entry("the time ran out; raise --explore".to_owned()).or_default().push(name);

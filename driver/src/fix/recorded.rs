@@ -19,6 +19,7 @@ use model::report::{Build, FailureKind};
 use super::stored::{Repaired, repair_stored};
 use crate::base::error::Failure;
 use crate::base::event::{Observer, without_warnings};
+use crate::base::parallel::processors;
 use crate::base::plain_run::PlainRun;
 use crate::build::gated::Subject;
 use crate::check::exploration::has_ended;
@@ -86,7 +87,7 @@ pub fn explore_recorded(
             Err(why) => done.unexplored.entry(why).or_default().push(invocation.shown.clone()),
         }
     }
-    let jobs = std::thread::available_parallelism().map_or(1, usize::from);
+    let jobs = processors();
     let searching =
         suite::Options { timeout: time, time_option: "--explore", needs_schedules: true, jobs, stop, ..suite::Options::new("") };
     let tested = suite::test_cases(&searching, &cases, quiet, &|_| ())?;

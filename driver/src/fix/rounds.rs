@@ -7,11 +7,14 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use explorer::target::machine::Machine;
+use explorer::target::watch::Limits;
 use model::trace::Record;
 
 use crate::base::event::{Event, Observer};
+use crate::base::parallel::processors;
 use crate::base::prices::{FORK, RECORD, RESTORE, STEP};
 use crate::base::settings::SearchSettings;
+use crate::check::STEP_TIMEOUT;
 use crate::check::budget::Budget;
 
 /// The round of the longest tests.
@@ -34,6 +37,9 @@ const OUT_OF_TIME: &str =
 pub(crate) struct Rounds<'a> {
     pub(crate) seed: u64,
     pub(super) machine: Machine,
+    step_timeout: Duration,
+    /// The threads that compile and judge a patch.
+    pub(crate) jobs: usize,
     /// The round that the user chose.
     chosen: Option<u64>,
     round: Cell<u64>,
@@ -63,7 +69,14 @@ impl<'a> Rounds<'a> {
     /// That of `fix`, whose searches may take `timeout` from now.
     pub(crate) fn new(settings: SearchSettings, timeout: Duration, observer: Observer<'a>) -> Self {
         let own = Self::of(WORK, timeout / SHARES, Instant::now() + timeout, observer);
-        Self { seed: settings.seed, machine: settings.max_stall.into(), chosen: settings.max_schedules, ..own }
+        Self {
+            seed: settings.seed,
+            machine: settings.max_stall.into(),
+            chosen: settings.max_schedules,
+            step_timeout: settings.step_timeout.unwrap_or(own.step_timeout),
+            jobs: settings.jobs.unwrap_or(own.jobs),
+            ..own
+        }
     }
 
     /// The same, but nothing runs after `timeout`. Its last quarter is kept for the searches that have to follow a long one.
@@ -82,6 +95,8 @@ impl<'a> Rounds<'a> {
         Self {
             seed: 0,
             machine: Machine::default(),
+            step_timeout: STEP_TIMEOUT,
+            jobs: processors(),
             chosen: None,
             round,
             directed,
@@ -93,6 +108,11 @@ impl<'a> Rounds<'a> {
             samples_steps: Cell::new(false),
             observer,
         }
+    }
+
+    /// The limits of a single execution, under a command that has this much time.
+    pub(crate) fn limits(&self, time: Duration, stop: fn() -> bool) -> Limits {
+        Limits { whole: Some(time.max(self.step_timeout)), step: self.step_timeout, stop }
     }
 
     /// Sets the round from the full trace of an execution, which is empty if that was too long to trace.

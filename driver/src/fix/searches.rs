@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use explorer::strategy::config::Name;
 use explorer::target::machine::Pace;
@@ -18,7 +18,7 @@ use crate::base::event::Observer;
 use crate::build::gated::Subject;
 use crate::check::budget::Budget;
 use crate::check::runner::Runner;
-use crate::check::{CheckedBuild, STEP_TIMEOUT, conclusion, exploration, plan, search, stage};
+use crate::check::{CheckedBuild, conclusion, exploration, plan, search, stage};
 
 const SCOUTS: u64 = 500;
 
@@ -39,11 +39,6 @@ pub(crate) enum Goal {
     DataRacesToo,
     /// Only those for which no sleep or timeout has to end early.
     TimelyFailures,
-}
-
-/// The limits of a single execution, under a command that has this much time.
-pub(crate) fn limits(time: Duration, stop: fn() -> bool) -> Limits {
-    Limits { whole: Some(time.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop }
 }
 
 impl<'a> Conditions<'a> {

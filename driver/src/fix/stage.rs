@@ -17,7 +17,7 @@ use super::parts::{Part, parts};
 use super::repair::State;
 use super::rounds::Rounds;
 use super::search::{Goal, Locks, Problem, Search, in_part};
-use super::searches::{Conditions, limits};
+use super::searches::Conditions;
 use super::session::hardened_already;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -75,7 +75,7 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
     // The first build does not count toward the time.
     subject.gated(Build::Original, observer)?;
     let rounds = &Rounds::new(settings, options.timeout, observer);
-    let conditions = Conditions { arguments: &arguments, limits: limits(options.timeout, options.stop), rounds, observer };
+    let conditions = Conditions { arguments: &arguments, limits: rounds.limits(options.timeout, options.stop), rounds, observer };
     let original = conditions.runner(subject, Build::Original)?;
     let given = given.map(|(path, schedule)| reproduce(path, &schedule, &original.subject, conditions)).transpose()?;
 

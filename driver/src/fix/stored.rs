@@ -21,7 +21,7 @@ use super::parts::{Part, parts_without_statistics};
 use super::repair::State;
 use super::rounds::Rounds;
 use super::search::{Goal, Problem, Search};
-use super::searches::{Conditions, limits};
+use super::searches::Conditions;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
 use crate::base::wording::pasted;
@@ -141,7 +141,7 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
     // A search of a server first tries all requests that have failed, which its round does not count.
     let work = if crate::base::starts::recording(&arguments).is_some() { Duration::ZERO } else { WORK };
     let rounds = &Rounds::of(work, SHARE, Instant::now() + TIME, quiet);
-    let conditions = Conditions { arguments: &arguments, limits: limits(SHARE, stop), rounds, observer: quiet };
+    let conditions = Conditions { arguments: &arguments, limits: rounds.limits(SHARE, stop), rounds, observer: quiet };
     let (original, mut seen, mut replayed) = (conditions.runner(subject, Build::Original)?, Vec::new(), Vec::new());
     for (stored, schedule) in &test.failures {
         match reproduce(&original, schedule, &stored.path)? {

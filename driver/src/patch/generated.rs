@@ -39,8 +39,10 @@ pub(super) fn check(
     conditions: Conditions<'_>,
     (shown, lines): (&mut Shown, &mut Lines),
 ) -> Result<Option<Refusal>, Failure> {
+    let jobs = conditions.rounds.jobs;
     let apply = |subject: &Subject| {
-        let compiled = subject.extracted(&|_| ()).and_then(|program| Workspace::open(subject, &program)?.compile(overlay, Warnings::Own));
+        let compiled =
+            subject.extracted(&|_| ()).and_then(|program| Workspace::open(subject, &program, jobs)?.compile(overlay, Warnings::Own));
         compiled.map_err(|failure| format!("cannot be built: {}", failure.what))?
     };
     let suspicion = shown.warnings.iter().position(|own| own.rule == Rule::ForeignCode);

@@ -89,7 +89,9 @@ fn run_all<'s>(
         (conditions.observer)(Event::Testing { ended: number, tests: cases.len().min(MOST_RUN) });
         if !programs.contains_key(&*case.program) {
             let own = is_own.then(|| Runner::build(before.clone(), Build::Original, &[], conditions.limits, &|_| ())).transpose()?;
-            match own.map_or_else(|| built(case, overlay, conditions.limits), |own| Ok(Some([own, patched.clone()]))) {
+            match own
+                .map_or_else(|| built(case, overlay, conditions.limits, conditions.rounds.jobs), |own| Ok(Some([own, patched.clone()])))
+            {
                 Ok(builds) => {
                     builds.iter().filter(|_| !is_own).for_each(|[_, patched]| made.add(&patched.gated));
                     programs.insert(&case.program, builds);
@@ -184,7 +186,7 @@ fn other_output(case: &Case, before: &Runner<'_>, overlay: &Overlay, explored: &
     let shifted = overlay
         .keys()
         .filter_map(|path| Some((path.clone(), format!("\n{}", decode(&std::fs::read(path).ok()?).trim_start_matches('\u{feff}')))));
-    let [_, control] = is_stable.then(|| built(case, &shifted.collect(), before.limits))?.ok()??;
+    let [_, control] = is_stable.then(|| built(case, &shifted.collect(), before.limits, 1))?.ok()??;
     let mut made = Temporary::default();
     made.add(&control.gated);
     let message = format!("changes the output of the single-threaded test {}", case.name);
@@ -192,12 +194,12 @@ fn other_output(case: &Case, before: &Runner<'_>, overlay: &Overlay, explored: &
 }
 
 /// `None` if the program cannot be explored, or has no edited file. The error says why it does not build with the patch.
-fn built(case: &Case, overlay: &Overlay, limits: Limits) -> Result<Option<Builds<'static>>, String> {
+fn built(case: &Case, overlay: &Overlay, limits: Limits, jobs: usize) -> Result<Option<Builds<'static>>, String> {
     let build = |subject| Runner::build(subject, Build::Original, &[], limits, &|_| ());
     let opened = || {
         let subject = Subject::open(&case.program, &case.arguments, &|_| ()).ok().filter(|subject| subject.plan.is_none())?;
         let workspace =
-            Workspace::open(&subject, &subject.extracted(&|_| ()).ok()?).ok().filter(|workspace| workspace.can_build(overlay))?;
+            Workspace::open(&subject, &subject.extracted(&|_| ()).ok()?, jobs).ok().filter(|workspace| workspace.can_build(overlay))?;
         Some((workspace.compile(overlay, Warnings::Own).ok()?, build(subject).ok()?))
     };
     let Some((patched, before)) = opened() else { return Ok(None) };

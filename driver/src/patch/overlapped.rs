@@ -43,7 +43,7 @@ impl<'a> Overlaps<'a> {
         surroundings: &Surroundings,
         is_serial: bool,
     ) -> Option<Refusal> {
-        let jobs = std::thread::available_parallelism().ok().filter(|_| !is_serial).map_or(1, usize::from);
+        let jobs = if is_serial { 1 } else { self.conditions.rounds.jobs };
         let test = Test { subject: after.clone(), arguments: arguments.to_vec(), surroundings: surroundings.clone(), jobs };
         let found = match self.conditions.rounds.left().min(MOST_TIME) {
             Duration::ZERO => Err("the time ran out".to_owned()),

@@ -22,6 +22,7 @@ use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input::{self, root};
+use crate::base::parallel::processors;
 use crate::base::settings::SearchSettings;
 use crate::build::gated::Subject;
 use crate::build::reliance::is_of_discipline;
@@ -32,7 +33,7 @@ use crate::check::runner::Runner;
 use crate::check::{CheckedBuild, summary};
 use crate::fix::parts::for_library;
 use crate::fix::rounds::Rounds;
-use crate::fix::searches::{Conditions, Goal, limits};
+use crate::fix::searches::{Conditions, Goal};
 use crate::fix::session::hardened_already;
 use crate::fix::{self, Fixed};
 use crate::infer;
@@ -245,7 +246,7 @@ impl Opened {
             .filter_map(|linked| Some(read_plan(&Project::of(&linked.path).plan_path(), &linked.capture.build).ok()?.0));
         let plans = plans.collect::<Vec<_>>().into_iter().chain(subject.plan.take()).collect();
         subject.program.clone_from(&subject.project.program);
-        let workspace = Workspace::open(&subject, &subject.extracted(observer)?)?;
+        let workspace = Workspace::open(&subject, &subject.extracted(observer)?, stored.settings().jobs.unwrap_or_else(processors))?;
         Ok(Self { subject, plans, workspace })
     }
 
@@ -262,7 +263,7 @@ impl Opened {
 
 fn search(options: &Options, stored: &Stored, failures: Failures, observer: Observer<'_>) -> Result<Vec<Bug>, Failure> {
     let rounds = &Rounds::new(stored.settings(), options.timeout.unwrap_or(stored.timeout), observer);
-    let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, options.stop), rounds, observer };
+    let conditions = Conditions { arguments: &stored.arguments, limits: rounds.limits(stored.timeout, options.stop), rounds, observer };
     let opened = Opened::new(&options.program, stored, observer)?;
     let (mut verifier, subject) = (opened.verifier(conditions), &opened.subject);
     let known = summary::last(subject, Build::Original).and_then(|search| search.failures.into_iter().next());
@@ -280,14 +281,27 @@ fn search(options: &Options, stored: &Stored, failures: Failures, observer: Obse
     let repairs_race = verifier.repairs.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_some_and(|risk| risk <= Risk::Race));
     let (failures, otherwise) =
         (if known.is_some() { Failures::Found } else { failures }, if repairs_race { Goal::DataRacesToo } else { Goal::Failures });
-    let original = first_failure(&mut verifier, runner, failures, otherwise)?;
+    let original = match first_with_races(rounds, &runner, stored.races)? {
+        Some(racing) => racing,
+        None => first_failure(&mut verifier, runner, failures, otherwise)?,
+    };
     if let Some(known) = known.filter(|_| original.explored.found.failures.is_empty()) {
         let mut bug = Bug::default();
         let why = "this search did not reproduce the failure, so no patch can be verified; run `atomfix fix` with a higher --max-schedules";
         (bug.kind, bug.location, bug.reasons) = (known.kind.to_string(), known.location, vec![why.to_owned()]);
         return Ok(vec![bug]);
     }
+    if original.goal == Goal::DataRacesToo {
+        verifier.goal = Goal::DataRacesToo;
+    }
     verifier.patches(original)
+}
+
+/// If `races` count, the unedited program up to its first data race or other failure. `None` if a round finds neither.
+pub(super) fn first_with_races<'a>(rounds: &Rounds<'_>, runner: &Runner<'a>, races: bool) -> Result<Option<Version<'a>>, Failure> {
+    let explored = races.then(|| rounds.seek(runner, Goal::DataRacesToo, End::FirstFailure, rounds.round())).transpose()?;
+    let failing = explored.map(without_cuts).filter(|explored| !explored.found.failures.is_empty());
+    Ok(failing.map(|explored| Version::new(runner.clone(), Overlay::new(), Goal::DataRacesToo, explored)))
 }
 
 /// The unedited program, explored to its first failure. If it has none, the verifier's goal becomes `otherwise`.
@@ -329,7 +343,7 @@ fn explain(
     observer: Observer<'_>,
 ) -> Result<Vec<Bug>, Failure> {
     let (opened, rounds) = (Opened::new(program, stored, observer)?, &Rounds::new(stored.settings(), stored.timeout, observer));
-    let conditions = Conditions { arguments: &stored.arguments, limits: limits(stored.timeout, stop), rounds, observer };
+    let conditions = Conditions { arguments: &stored.arguments, limits: rounds.limits(stored.timeout, stop), rounds, observer };
     let (verifier, runner) = (opened.verifier(conditions), conditions.runner(opened.subject.clone(), Build::Original)?);
     let (version, mut bugs) = (Version::new(runner, Overlay::new(), Goal::Failures, checked.explored.clone()), Vec::new());
     for failures in checked.bugs().into_iter().take(MOST_EXPLAINED) {

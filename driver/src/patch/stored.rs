@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::time::Duration;
 
+use explorer::target::machine::Machine;
 use model::report::Build;
 use report::bugs::Bug;
 use serde::{Deserialize, Serialize};
@@ -26,6 +27,15 @@ pub(super) struct Stored {
     pub(super) seed: u64,
     #[serde(default)]
     pub(super) max_schedules: Option<u64>,
+    /// A [`Machine`] in its stored form; 0 for the default.
+    #[serde(default)]
+    pub(super) machine: u64,
+    #[serde(default)]
+    pub(super) races: bool,
+    #[serde(default)]
+    pub(super) step_timeout: Option<Duration>,
+    #[serde(skip)]
+    pub(super) jobs: Option<usize>,
     pub(super) bugs: Vec<Bug>,
     /// The build of atomfix that has judged their patches.
     #[serde(default)]
@@ -48,17 +58,35 @@ pub(crate) fn known(subject: &Subject) -> Vec<Bug> {
 impl Stored {
     /// A search that has found nothing yet.
     pub(super) fn new(arguments: Vec<OsString>, timeout: Duration) -> Self {
-        Self { arguments, timeout, seed: 0, max_schedules: None, bugs: Vec::new(), judged_by: own_version() }
+        Self {
+            arguments,
+            timeout,
+            seed: 0,
+            max_schedules: None,
+            machine: 0,
+            races: false,
+            step_timeout: None,
+            jobs: None,
+            bugs: Vec::new(),
+            judged_by: own_version(),
+        }
     }
 
     /// Forgets the bugs if they are of a search with other settings.
-    pub(super) fn searching(mut self, SearchSettings { seed, max_schedules, .. }: SearchSettings) -> Self {
-        self.bugs.retain(|_| (self.seed, self.max_schedules) == (seed, max_schedules));
-        Self { seed, max_schedules, ..self }
+    pub(super) fn searching(mut self, settings: SearchSettings) -> Self {
+        let deciding = |own: SearchSettings| (own.seed, own.max_schedules, own.max_stall, own.races);
+        if deciding(self.settings()) != deciding(settings) {
+            self.bugs.clear();
+        }
+        // Every field is named, so that a new one cannot be dropped here.
+        let SearchSettings { seed, max_schedules, max_stall, races, step_timeout, jobs, memory_model: _ } = settings;
+        Self { seed, max_schedules, machine: Machine::from(max_stall).habits(), races, step_timeout, jobs, ..self }
     }
 
     pub(super) fn settings(&self) -> SearchSettings {
-        SearchSettings { seed: self.seed, max_schedules: self.max_schedules, ..SearchSettings::default() }
+        let Self { seed, max_schedules, machine, races, step_timeout, jobs, .. } = *self;
+        let max_stall = Machine::of(machine).unwrap_or_default().max_stall;
+        SearchSettings { seed, max_schedules, max_stall, races, step_timeout, jobs, ..SearchSettings::default() }
     }
 
     pub(super) fn read(subject: &Subject) -> Option<Self> {

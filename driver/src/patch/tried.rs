@@ -15,7 +15,7 @@ use report::bugs::{Bug, Shown};
 
 use super::diff;
 use super::reading::Basis;
-use super::stage::{Failures, Opened, first_failure};
+use super::stage::{Failures, Opened, first_failure, first_with_races};
 use super::stored::Stored;
 use super::verify::{Author, Verifier, Version, too_brief};
 use super::wording::verification;
@@ -31,7 +31,7 @@ use crate::check::exploration::{is_failure, without_cuts};
 use crate::fix;
 use crate::fix::memory_orders::Trials;
 use crate::fix::rounds::Rounds;
-use crate::fix::searches::{Conditions, Goal, limits};
+use crate::fix::searches::{Conditions, Goal};
 
 /// The verdict on a patch.
 #[derive(Clone, Debug, Default)]
@@ -56,16 +56,15 @@ pub struct Judged {
 /// Judges the unified diff in `file` against the program and the arguments of `test`. No source file is written.
 pub fn try_patch(test: &fix::Options, settings: SearchSettings, file: &Path, observer: Observer<'_>) -> Result<Judged, Failure> {
     let rounds = &Rounds::strict(settings, test.timeout, observer);
-    let stored = Stored::new(test.arguments.clone(), test.timeout);
+    let stored = Stored::new(test.arguments.clone(), test.timeout).searching(settings);
     let opened = Opened::new(&test.infer.program, &stored, observer)?;
     let (overlay, unused) = diff::applied(file, &opened.workspace)?;
-    let conditions = Conditions { arguments: &stored.arguments, limits: limits(test.timeout, test.stop), rounds, observer };
+    let conditions = Conditions { arguments: &stored.arguments, limits: rounds.limits(test.timeout, test.stop), rounds, observer };
     let mut verifier = Verifier { author: Author::Other, repairs: Vec::new(), ..opened.verifier(conditions) };
     let runner = conditions.runner(opened.subject.clone(), Build::Original)?;
     let judged = rounds.measure(&runner).and_then(|()| {
-        let races = settings.races.then(|| rounds.seek(&runner, Goal::DataRacesToo, End::FirstFailure, rounds.round())).transpose()?;
-        let mut original = match races.map(without_cuts).filter(|explored| !explored.found.failures.is_empty()) {
-            Some(explored) => Version::new(runner, Overlay::new(), Goal::DataRacesToo, explored),
+        let mut original = match first_with_races(rounds, &runner, settings.races)? {
+            Some(racing) => racing,
             None => first_failure(&mut verifier, runner, Failures::Unknown, Goal::DataRacesToo)?,
         };
         search_weak(rounds, &mut original, settings.memory_model)?;

@@ -19,7 +19,7 @@ use super::branches;
 use super::declarations::Declarations;
 use crate::base::error::Failure;
 use crate::base::input;
-use crate::base::parallel;
+use crate::base::parallel::in_parallel;
 use crate::build::gated::Subject;
 use crate::build::outlined::outlines;
 use crate::build::source_files::SourceFiles;
@@ -66,10 +66,12 @@ pub(super) struct Workspace {
     unedited: OnceLock<Arc<Declarations>>,
     /// How many versions were compiled.
     compiled: AtomicU32,
+    /// How many units are compiled at a time.
+    jobs: usize,
 }
 
 impl Workspace {
-    pub(super) fn open(subject: &Subject, program: &Program) -> Result<Self, Failure> {
+    pub(super) fn open(subject: &Subject, program: &Program, jobs: usize) -> Result<Self, Failure> {
         let mut parts = Vec::new();
         for (file, linked) in subject.linked.iter().enumerate() {
             let modules = units::extract(&linked.capture.units.iter().collect::<Vec<_>>(), &subject.project.cache())?;
@@ -82,7 +84,7 @@ impl Workspace {
                 is_described: OnceLock::new(),
             }));
         }
-        let preprocessed = in_parallel(&parts, |part| part.preprocess(&[]));
+        let preprocessed = in_parallel(&parts, jobs, |part| part.preprocess(&[]));
         parts.iter_mut().zip(preprocessed).for_each(|(part, preprocessed)| part.preprocessed = preprocessed);
 
         let finder = SourceFiles::of(&subject.project.program, &subject.linked);
@@ -95,7 +97,7 @@ impl Workspace {
         let files = names.into_iter().filter_map(read).collect();
         let spelled: BTreeSet<PathBuf> = parts.iter().flat_map(|part| part.files().map(|name| spelled(&part.unit, name))).collect();
         let links = spelled.iter().flat_map(|path| path.ancestors()).filter(|path| path.is_symlink()).map(Path::to_owned).collect();
-        Ok(Self { original: subject.clone(), parts, files, stale, links, unedited: OnceLock::new(), compiled: AtomicU32::new(0) })
+        Ok(Self { original: subject.clone(), parts, files, stale, links, unedited: OnceLock::new(), compiled: AtomicU32::new(0), jobs })
     }
 
     /// The project's files, by the compiler's names.
@@ -114,7 +116,7 @@ impl Workspace {
         for (new, old) in patched.iter().flat_map(|patched| &patched.linked).zip(&self.original.linked) {
             units.extend(new.capture.units[old.capture.units.len()..].iter().map(|unit| (unit, &*unit.origin)));
         }
-        let files = in_parallel(&units, |&(unit, source)| {
+        let files = in_parallel(&units, self.jobs, |&(unit, source)| {
             let file = |name: &str| {
                 let (path, text) = overlay.get_key_value(real_path(&spelled(unit, name)).to_str()?)?;
                 (!self.has(path)).then(|| (name.to_owned(), SourceFile { path: path.clone(), text: text.clone() }))
@@ -145,11 +147,9 @@ impl Workspace {
             overlay.get(&file.path).into_iter().for_each(|text| file.text.clone_from(text));
         }
         files.extend(self.new_files(overlay)?);
-        let units =
-            in_parallel(
-                &self.parts,
-                |part| if self.is_edited(part, overlay) { part.preprocess(&remaps) } else { part.preprocessed.clone() },
-            );
+        let units = in_parallel(&self.parts, self.jobs, |part| {
+            if self.is_edited(part, overlay) { part.preprocess(&remaps) } else { part.preprocessed.clone() }
+        });
         Ok(Sources::new(&files, &units.into_iter().flatten().collect::<Vec<_>>()))
     }
 
@@ -225,7 +225,7 @@ impl Workspace {
             part.is_described.get() == Some(&false)
                 && version.linked[part.place[0]].capture.units[part.place[1]].bitcode == part.unit.bitcode
         });
-        for (part, unedited) in parts.iter().zip(in_parallel(&parts, |part| part.unedited(Warnings::Common).cloned())) {
+        for (part, unedited) in parts.iter().zip(in_parallel(&parts, self.jobs, |part| part.unedited(Warnings::Common).cloned())) {
             let (bitcode, _) =
                 unedited.ok_or_else(|| Failure::usage(format!("{}: it no longer compiles", part.source), "build the program again"))?;
             version.linked[part.place[0]].capture.units[part.place[1]].bitcode = bitcode;
@@ -304,7 +304,7 @@ impl Workspace {
         let (_copies, remaps) = remapped(overlay, &self.links)?;
         let (mut subject, edits) = (self.original.clone(), serde_json::to_vec(overlay).expect("texts have a JSON form"));
         let compile = |part: &&Part| if self.is_deleted(part, overlay) { empty_unit().map(Ok) } else { part.compile(&remaps, warnings) };
-        for (part, compiled) in edited.iter().zip(in_parallel(&edited, compile)) {
+        for (part, compiled) in edited.iter().zip(in_parallel(&edited, self.jobs, compile)) {
             match compiled? {
                 Ok(bitcode) => subject.linked[part.place[0]].capture.units[part.place[1]].bitcode = bitcode,
                 Err(why) => return Ok(Err(why)),
@@ -406,9 +406,4 @@ pub(super) fn unlinked(failure: &Failure) -> String {
 
 fn named_file(name: &str, path: &Path) -> Option<(String, SourceFile)> {
     Some((name.to_owned(), SourceFile { text: decode(&std::fs::read(path).ok()?), path: path.to_str()?.to_owned() }))
-}
-
-/// [`parallel::in_parallel`] on all processors.
-fn in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    parallel::in_parallel(items, std::thread::available_parallelism().map_or(1, usize::from), work)
 }

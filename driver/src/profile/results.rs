@@ -35,14 +35,14 @@ pub fn write_results(
     if json.is_none() && junit.is_none() {
         return Ok(());
     }
-    let (program, seconds) = (options.program.display().to_string(), time.as_secs_f64());
-    let (schedules, failures) = (u64::from(profiled.tally.runs()), findings(profiled));
+    let search = summary(options, profiled, time);
+    let Search { schedules, seconds, .. } = search;
     let reported = |finding: &Finding| {
         let Finding { kind, message, location, count, details, .. } = finding.clone();
         Reported { kind, message, location, schedule: String::new(), violations: details, count, first: None }
     };
     let result = CheckResult {
-        program: program.clone(),
+        program: search.program.clone(),
         build: Build::Original,
         strategy: "assetfuzzer".to_owned(),
         schedules,
@@ -51,19 +51,33 @@ pub fn write_results(
         abandoned: 0,
         cut: 0,
         diverged: 0,
-        failures: failures.iter().map(reported).collect(),
+        failures: search.failures.iter().map(reported).collect(),
         estimate: None,
         outcomes: Vec::new(),
         reads_from: None,
         interleaved: Vec::new(),
         seconds,
         schedules_per_second: schedules as f64 / seconds,
-        notes: vec![NOTE.to_owned()],
+        notes: search.notes.clone(),
     };
-    let (coverage, notes) = (result.coverage.to_string(), result.notes.clone());
-    let search = Search { program, schedules, coverage, complete: false, seconds, notes, outcomes: Vec::new(), failures };
     let written = json_report::write(json, &Report::new(vec![result]), &[model::memory::MemoryModel::Sequential]);
     written.and(junit.map_or(Ok(()), |path| input::write(path, report::junit(&search, None).as_bytes())))
+}
+
+/// What reports show of a profile with directed runs, which took `time`.
+#[must_use]
+pub fn summary(options: &Options, profiled: &Profiled, time: Duration) -> Search {
+    let schedules = u64::from(profiled.tally.runs());
+    Search {
+        program: options.program.display().to_string(),
+        schedules,
+        coverage: Coverage::Sampled(schedules).to_string(),
+        complete: false,
+        seconds: time.as_secs_f64(),
+        notes: vec![NOTE.to_owned()],
+        outcomes: Vec::new(),
+        failures: findings(profiled),
+    }
 }
 
 /// One for each directed run that failed, and one for each ending of observing runs.

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use explorer::target::machine::MaxStall;
+use model::memory::MemoryModel;
 
 use crate::check::{Cluster, Job, STEP_TIMEOUT};
 
@@ -30,6 +31,8 @@ pub struct Options {
     pub max_schedules: Option<u64>,
     /// For how long a thread may be stalled, so that a timer ends first.
     pub max_stall: MaxStall,
+    /// Whether `api` stalls threads too. Otherwise the sleeps and timeouts of its scenarios end on time.
+    pub stalls_scenarios: bool,
     /// The option that sets `timeout`, for advice.
     pub(crate) time_option: &'static str,
     /// Whether only what a schedule replays is of use, so that no test runs under ThreadSanitizer.
@@ -47,7 +50,7 @@ pub struct Options {
     /// Whether data races are failures. They are listed in any case.
     pub races: bool,
     /// Which values atomic loads may return.
-    pub memory_model: model::memory::MemoryModel,
+    pub memory_model: MemoryModel,
     /// Whether a failure counts that needs a long stall across a sleep or a timeout.
     pub timing_fails: bool,
     /// A file for the results as JSON.
@@ -69,6 +72,16 @@ pub struct Options {
 }
 
 impl Options {
+    /// The flags under which `atomfix fix` counts the same failures.
+    #[must_use]
+    pub fn fix_flags(&self) -> Vec<String> {
+        let mut flags = vec![format!("--max-stall={}", self.max_stall), format!("--step-timeout={}", self.step_timeout.as_secs_f64())];
+        let model = [(MemoryModel::Sequential, "sc"), (MemoryModel::C11, "c11")].into_iter().find(|(model, _)| *model == self.memory_model);
+        flags.extend(model.map(|(_, name)| format!("--memory-model={name}")));
+        flags.extend(self.races.then(|| "--races".to_owned()));
+        flags
+    }
+
     /// The defaults of `atomfix test TARGET`.
     pub fn new(target: impl Into<PathBuf>) -> Self {
         Self {
@@ -81,6 +94,7 @@ impl Options {
             records_failures: false,
             max_schedules: None,
             max_stall: MaxStall::default(),
+            stalls_scenarios: false,
             time_option: "--timeout",
             needs_schedules: false,
             timeout: Duration::from_secs(60),
@@ -89,7 +103,7 @@ impl Options {
             cluster: None,
             seed: 0,
             races: false,
-            memory_model: model::memory::MemoryModel::Auto,
+            memory_model: MemoryModel::Auto,
             timing_fails: false,
             json: None,
             junit: None,

@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use model::memory::MemoryModel;
 use serde::{Deserialize, Serialize};
 
 use super::discovery::Case;
@@ -128,10 +127,8 @@ impl Outcome {
     pub fn fix_with(&self, atomfix: &Path, options: &Options) -> Option<(Command, PathBuf)> {
         let schedule = Path::new(&self.checked.as_ref()?.result.failures.first()?.schedule);
         let (patch, mut command) = (std::path::absolute(schedule.parent()?).ok()?.with_extension("patch"), Command::new(atomfix));
-        command.arg("fix").arg(&self.case.program).arg("--patch").arg(&patch).args(["--max-stall", &options.max_stall.to_string()]);
-        let model =
-            [(MemoryModel::Sequential, "sc"), (MemoryModel::C11, "c11")].into_iter().find(|(model, _)| *model == options.memory_model);
-        command.args(model.map(|(_, name)| format!("--memory-model={name}"))).arg("--").args(&self.case.arguments);
+        command.arg("fix").arg(&self.case.program).arg("--patch").arg(&patch).args(options.fix_flags());
+        command.arg("--").args(&self.case.arguments);
         self.case.surroundings.apply(&mut command);
         Some((command, patch))
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use report::bugs::{Diagnosed, Listed};
 use report::suite::{Case, Verdict};
-use report::{Finding, Search, SourceFile, line_of};
+use report::{Finding, Search};
 use serde_json::{Value, json};
 
 use super::findings::lines::RacingLine;
@@ -16,6 +16,7 @@ use crate::base::input;
 use crate::base::wording::counted;
 use crate::build::source_files::SourceFiles;
 use crate::check::explanation::frames::Frame;
+use crate::check::summary::with_sources;
 use crate::coverage::Coverage;
 use crate::project::captured::refuse_unwritable;
 
@@ -81,23 +82,8 @@ pub(crate) fn case(name: &str, status: Status, summary: &str, time: Duration, fa
 }
 
 fn subject(name: &str, results: &impl Results) -> report::Subject {
-    let ((search, files), root) = (results.as_search(name), input::root(&[]));
-    let mut subject = report::Subject { name: name.to_owned(), ..report::Subject::default() };
-    for (finding, files) in search.failures.iter().zip(files) {
-        let places = finding.timeline.iter().map(|step| &step.location).chain([&finding.location]);
-        for (file, _) in places.filter_map(|place| line_of(place)) {
-            // The declaration of a function is named by its whole path.
-            if !subject.sources.contains_key(file)
-                && let Some(path) = files.and_then(|files| files.find(file)).or_else(|| file.starts_with('/').then(|| file.into()))
-                && let Ok(bytes) = std::fs::read(&path)
-            {
-                let text = String::from_utf8_lossy(&bytes).into_owned();
-                let path = path.strip_prefix(&root).unwrap_or(&path).display().to_string();
-                subject.sources.insert(file.to_owned(), SourceFile { path, text });
-            }
-        }
-    }
-    report::Subject { before: Some(search), ..subject }
+    let (search, files) = results.as_search(name);
+    with_sources(name, search, files)
 }
 
 fn findings(outcome: &Outcome) -> Vec<Finding> {

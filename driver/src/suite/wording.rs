@@ -63,7 +63,7 @@ pub(super) fn search(
                 true => "; weak search, so raise --timeout",
                 false => "",
             };
-            let cut = if cut > 0 { format!("; {cut} more hit a limit") } else { String::new() };
+            let cut = if cut > 0 { format!("; {cut} more hit a step or thread limit") } else { String::new() };
             return (Status::Passed, format!("{schedules}{cut}{weak}"));
         }
         (Verdict::Hung, _) if ended > 0 && checked.explored.counts.cut > 0 => {
@@ -72,7 +72,7 @@ pub(super) fn search(
         (Verdict::Hung, _) if ended > 0 => format!("an execution took no step within its time limit; {schedules} ended"),
         (Verdict::NoResult, Length::Beyond(steps)) if cut > 0 => {
             format!(
-                "an execution has over {steps} steps; no failure in the explored prefixes of {}; raise {time_option}",
+                "an execution has over {steps} steps; no failure in the explored prefixes of {}; raise {time_option} or shorten the test",
                 counted(cut, "schedule")
             )
         }

@@ -1,7 +1,7 @@
 //! Inserts the calls of the monitor runtime into one function, in two steps around the insertion of locks and hooks.
 //!
-//! A thread may be held at an event, so the event must precede the locks and hooks of its instruction: it is inserted first. Ways out come
-//! last, since covering them replaces calls.
+//! A monitor may pause a thread at an event, so events are inserted first, ahead of their instruction's locks and hooks. Events at the
+//! function's returns and at exceptions are inserted last, since that replaces calls by `invoke`s.
 
 use model::abi;
 use model::weave::{EVENT, MARK, When};

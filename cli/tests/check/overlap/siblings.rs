@@ -51,3 +51,32 @@ int parse(void) { return find(1) + find(2); }";
         assert!(!said.out.contains("(parse): implicated") && !said.out.contains("not repaired"), "{}", said.out);
     }
 }
+
+#[test]
+fn a_global_that_the_faulty_call_only_reads_gets_no_lock() {
+    let library = "static struct settings { int step; } settings = {1}; static int next;
+void configure(int step) { settings.step = step; }
+static int scaled(const struct settings *own, int n) { return n * own->step; }
+int scale(int n) { return scaled(&settings, n); }
+static void advance(const struct settings *own, int from) { next = from + own->step; }
+void take(int *id) { *id = next; advance(&settings, *id); }";
+    let said =
+        written(library, "void take(int *); int main(void) { int id; take(&id), take(&id); }").shell(&format!("{PROFILE}; {HARDEN} -v"));
+    let said = said.has(0, &["(take): implicated", "each lock ends with its call"]);
+    assert!(!said.out.contains("(scale): implicated") && !said.out.contains("(configure): implicated"), "{}", said.out);
+}
+
+#[test]
+fn a_call_that_frees_a_slot_of_the_racing_table_shares_the_lock() {
+    let library = "static struct slot { int is_used; char *name; } slots[4];
+static struct slot *slot(int handle) { return slots + handle; }
+void open_one(int *handle) { for (*handle = 0; slot(*handle)->is_used;) ++*handle; slot(*handle)->is_used = 1, slot(*handle)->name = malloc(1); }
+void close_one(int handle) { struct slot *own = slot(handle); free(own->name); own->is_used = 0; own->name = 0; }";
+    let test = "void open_one(int *), close_one(int); int main(void) { int handle; open_one(&handle), close_one(handle); }";
+    let covers_it = |settings: &str| {
+        let sandbox = written(library, test);
+        sandbox.write("atomfix.toml", settings);
+        sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(open_one): implicated"]).out.contains("(close_one): implicated")
+    };
+    assert_eq!(["", "[api]\nclose_one = \"not-concurrent\"\n"].map(covers_it), [true, false]);
+}

@@ -271,3 +271,12 @@ fn a_unity_build_includes_cases_that_have_another_extension() {
     sandbox.shell("atomfix c++ -g unity.cxx -o build/test -Lbuild -lpart -Wl,-rpath,$PWD/build").has(0, &[]);
     sandbox.shell(OVERLAP).has(1, &["case.cc:2) beside add ("]);
 }
+
+#[test]
+fn a_test_that_fails_only_under_the_gate_is_named_as_the_obstacle() {
+    let library = "static pthread_rwlock_t lock; static int count;
+void add(void) { pthread_rwlock_wrlock(&lock); count++; pthread_rwlock_unlock(&lock); }
+void finish(void) { pthread_rwlock_destroy(&lock); }";
+    let sandbox = written(library, "void add(void), finish(void); int main(void) { add(), finish(), add(); }");
+    sandbox.shell(PROFILE).has(0, &["1 test failed without any overlap"]);
+}

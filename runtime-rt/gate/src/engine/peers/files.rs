@@ -1,4 +1,4 @@
-//! Writes the files again that a test has made for its server.
+//! When a server's recorded clients are replayed, recreates the files that the test wrote for the server.
 
 use alloc::ffi::CString;
 

@@ -126,6 +126,13 @@ pub fn is_unserializable(program: &Program, observations: &Observations, options
 #[doc(hidden)]
 #[must_use]
 pub fn suspects(program: &Program, readable: fn(&str) -> String) -> Vec<Suspect> {
+    discipline(program, readable).0
+}
+
+/// The [`suspects`], and the sites at which their function holds a mutex on some path.
+#[doc(hidden)]
+#[must_use]
+pub fn discipline(program: &Program, readable: fn(&str) -> String) -> (Vec<Suspect>, BTreeSet<SiteKey>) {
     let (program, points_to) = analyzed(program);
     let options = Options { rules: Rules { list: Vec::new(), readable }, ..Options::default() };
     crate::locks::discipline::suspects::suspects(&Context::of(&program, &points_to, &Observations::default(), &options))

@@ -83,3 +83,16 @@ int submit(struct loop *l) { int n = ++l->active; pthread_mutex_lock(&l->m), l->
     let said = written(library, test).shell(OVERLAP);
     assert!(said.out.contains("nothing shows that they may overlap") && said.out.contains("0 distinct bugs"), "{}", said.out);
 }
+
+#[test]
+fn static_data_whose_locking_the_test_leaves_off_gets_no_repair() {
+    let library = "static pthread_mutex_t m; static int has_threads, next, made;
+void use_threads(void) { has_threads = 1; }
+static int advance(void) { return next++; }
+void take(int *id) { if (has_threads) pthread_mutex_lock(&m); *id = advance(); if (has_threads) pthread_mutex_unlock(&m); }
+void count(int *id) { *id = made++; }";
+    let test = "void take(int *), count(int *); int main(void) { int id; take(&id), count(&id); }";
+    let said =
+        written(library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(count): implicated", "not known to be allowed: take"]);
+    assert!(!said.out.contains("(take): implicated") && !said.out.contains("(advance): implicated"), "{}", said.out);
+}

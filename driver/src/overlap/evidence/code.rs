@@ -39,7 +39,7 @@ pub(crate) struct Code {
     /// The accesses to `errno`. The gate has that of every thread at one address.
     pub(super) errno: BTreeSet<SiteKey>,
     /// Tests of the same code share this analysis.
-    analyzed: Arc<OnceLock<Vec<Suspect>>>,
+    analyzed: Arc<OnceLock<(Vec<Suspect>, BTreeSet<SiteKey>)>>,
     suspects: OnceLock<BTreeMap<FunctionId, Vec<Suspect>>>,
 }
 
@@ -144,10 +144,19 @@ impl Code {
         found.rivals.iter().all(|&rival| self.callee(rival) != Some(&entry)).then_some(found)
     }
 
+    /// Whether the code has a critical section around this place, which a run may have skipped.
+    pub(super) fn is_in_section(&self, place: &Place) -> bool {
+        place.outward().any(|own| self.discipline().1.contains(&own.site))
+    }
+
+    fn discipline(&self) -> &(Vec<Suspect>, BTreeSet<SiteKey>) {
+        self.analyzed.get_or_init(|| inference::decide::discipline(&self.program, readable))
+    }
+
     fn suspects(&self) -> &BTreeMap<FunctionId, Vec<Suspect>> {
         self.suspects.get_or_init(|| {
             let mut found = BTreeMap::<_, Vec<_>>::new();
-            for suspect in self.analyzed.get_or_init(|| inference::decide::suspects(&self.program, readable)) {
+            for suspect in &self.discipline().0 {
                 if let Some(function) = suspect.sites.first().and_then(|&site| self.function(site)) {
                     found.entry(function).or_default().push(suspect.clone());
                 }

@@ -86,10 +86,13 @@ pub(crate) fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2],
             && racing.iter().all(|own| survey.memory.is_static(own.range.address) && is_hidden(own) && !survey.carried.overlaps(own.range))
     };
     let is_callers_job = |access: &Access| meeting.0.iter().any(leaves_locking) && survey.statically_guarded.overlaps(access.range);
+    // A library may lock only once its caller has asked for threads. Until then, any failure may be due to that.
+    let skips_lock = |own: &&Access| own.writes && own.held.is_empty() && code.is_in_section(&own.place);
     let is_early = |access: &Access| !shares_object && survey.memory.is_early(access.range.address, at.began);
     if racing.iter().any(|access| (is_hidden(access) || is_early(access)) && !is_callers_job(access))
         && racing.iter().all(is_behind_static)
         && ((has_object(at) && has_object(repeated)) || is_scratch())
+        && !racing.iter().any(skips_lock)
     {
         return Contract::HiddenState;
     }

@@ -1,9 +1,11 @@
 //! The breaks of the discipline that the code alone shows, by site. They are leads for coverage and for overlapped calls.
 
+use std::collections::BTreeSet;
+
 use model::address::Address;
 use model::ids::SiteKey;
 use model::program::Place;
-use predictor::ordered::Arrange;
+use predictor::ordered::{Arrange, Gather};
 
 use super::fault::lacks;
 use super::gaps::after;
@@ -40,7 +42,7 @@ pub struct Suspect {
 }
 
 /// The best first.
-pub(crate) fn suspects(context: &Context<'_>) -> Vec<Suspect> {
+pub(crate) fn suspects(context: &Context<'_>) -> (Vec<Suspect>, BTreeSet<SiteKey>) {
     let code = &context.code;
     let (program_locks, loops) = (ProgramLocks::of(code.program, &code.calls, &code.flows), Loops::of(context));
     let nesting = Nesting::of(context, &program_locks, &loops, Paths::Possible);
@@ -75,5 +77,6 @@ pub(crate) fn suspects(context: &Context<'_>) -> Vec<Suspect> {
         }));
     }
     found.arrange_by(|one, other| other.score.total_cmp(&one.score));
-    found
+    let locked = code.functions().flat_map(|function| code.points(function)).filter(|&point| holds.is_locked(point));
+    (found, locked.filter_map(site).gather())
 }

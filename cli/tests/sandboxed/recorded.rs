@@ -37,6 +37,9 @@ fn the_repair_that_a_test_shows_reaches_the_other_programs_of_its_build_tree() {
     let place = Place::new(Who::Own);
     place.shell("atomfix cc -w -O1 -g -c sum.c; atomfix cc -pthread sum.o -o app; atomfix cc -pthread sum.o -o tester").has(0, &[]);
     profile(&place, "--project .", "printf ab | ./tester -").has(0, &["explored: 1 of 1", "  fails: tester -", REPAIRED]);
+    // With a new profile of the tree, the same failure is looked at again.
+    place.shell("rm -r *.atomfix/constraints.toml *.atomfix/schedules").has(0, &[]);
+    place.shell("atomfix profile --project . --seed 9 --explore 100 -- sh -e test.sh").has(0, &["against output-mismatch"]);
 }
 
 #[test]

@@ -28,7 +28,8 @@ impl Project {
     pub(crate) fn new_failures(&self) -> Vec<StoredFailure> {
         let tests = named(&self.folder.join("tests"), "").into_iter().map(|folder| (self.surroundings(&folder), folder));
         let folders = [(Some(Surroundings::default()), self.folder.join("schedules"))].into_iter().chain(tests);
-        let (mut found, profile) = (Vec::new(), std::cell::LazyCell::new(|| fnv1a(&fs::read(self.profile_path()).unwrap_or_default())));
+        let profiles = || Vec::from_iter([self.profile_path()].into_iter().chain(self.tree_profile()).flat_map(fs::read)).concat();
+        let (mut found, profile) = (Vec::new(), std::cell::LazyCell::new(|| fnv1a(&profiles())));
         for (surroundings, folder) in folders {
             for path in named(&folder, "original-") {
                 let mark = format!("build/seen-{:016x}", fnv1a_from(*profile, &fs::read(&path).unwrap_or_default()));

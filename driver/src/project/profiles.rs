@@ -37,7 +37,7 @@ impl Project {
         self.program.canonicalize().ok()?.ancestors().skip(1).map(Self::of_tree).find(|tree| tree.profile_path().is_file())
     }
 
-    fn tree_profile(&self) -> Option<PathBuf> {
+    pub(super) fn tree_profile(&self) -> Option<PathBuf> {
         self.tree().map(|tree| tree.profile_path())
     }
 

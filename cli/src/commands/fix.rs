@@ -19,10 +19,10 @@ use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
 
 const EXAMPLES: &str = "Examples:
-  atomfix fix ./app -o app.fixed -- small.in             Repair what exploration finds in ./app small.in
+  atomfix fix ./app -o app.fixed -- small.in             Repair the failures of ./app small.in
   atomfix fix ./app --patch app.patch                    Write the repair as a source patch
   atomfix fix ./app --try mine.patch                     Judge a patch that you wrote
-  atomfix fix libq.so -o dist/libq.so -- ./test          Repair a library, and nothing else
+  atomfix fix libq.so -o libq.fixed.so -- ./test         Repair a library, and nothing else
   atomfix fix ./app -o app.fixed --schedule a.schedule   Start from a failure that `check` found";
 
 /// The command line of `fix`.

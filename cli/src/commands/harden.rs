@@ -15,7 +15,7 @@ use crate::terminal::{interruption, progress};
 
 const EXAMPLES: &str = "Examples:
   atomfix harden ./app -o app.hard                      Infer a plan and inject its locks
-  atomfix harden ./app -o app.hard --measure -- big.in  Time ./app big.in and keep the overhead within 5%
+  atomfix harden ./app -o app.hard --measure -- big.in  Limit the overhead on ./app big.in to 5%
   atomfix harden ./app -o app.hard --plan edited.toml   Check and apply an edited plan";
 
 /// The command line of `harden`.

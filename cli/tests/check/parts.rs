@@ -121,10 +121,10 @@ fn parts_come_out_the_same_whichever_are_done_by_one_process() {
         let expected = parts(&sandbox, &[&options[..], &["-j", "1", "--no-sandbox"]].concat());
         let number = expected.iter().filter(|line| line.starts_with("done ")).count();
         assert!(number >= least, "{driver}, {strategy}: {expected:?}");
-        // One for the parts, one to make a schedule simple, and twelve passing runs to compare the failure with.
+        // One for the parts, one to make a schedule simple, one to trace its likely cause, and twelve passing runs to compare the failure with.
         // With `exec`, each execution as well.
         let started = sandbox.read("starts").len();
-        assert!(driver == "exec" || started == 14, "{driver}, {strategy}: {number} parts by {started} processes");
+        assert!(driver == "exec" || started == 15, "{driver}, {strategy}: {number} parts by {started} processes");
         for jobs in ["2", "4"] {
             assert_eq!(parts(&sandbox, &[&options[..], &["-j", jobs]].concat()), expected, "{driver}, {strategy} -j {jobs}");
         }

@@ -224,7 +224,7 @@ fn a_lost_wake_up_is_repaired_where_the_signal_cannot_name_the_mutex() {
 fn fields_of_one_object_share_a_lock_by_object() {
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", RANGE, &[]);
-    sandbox.shell(FIX).has(0, &["1 repair, always on", "range.low", "per object", "0 guarded"]);
+    sandbox.shell(&format!("{FIX} -v")).has(0, &["1 repair, always on", "range.low", "per object", "0 guarded"]);
     assert!(sandbox.read("app.atomfix/plan.toml").contains("record = \"range\""));
 }
 

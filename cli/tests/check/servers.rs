@@ -68,6 +68,11 @@ fn a_server_may_drop_its_rights_call_a_prebuilt_library_and_name_its_temporary_f
 }
 
 #[test]
+fn test_quotes_the_script_that_rejects_the_answers() {
+    under(&server(), "test ./app --seed 1", "lost", "together tcp").has(1, &[REJECTED, "the test says: AssertionError"]);
+}
+
+#[test]
 fn answers_that_the_test_accepts_or_could_never_get_are_no_failure() {
     let sandbox = server();
     for scenario in ["unchecked", "in_turn"] {

@@ -31,7 +31,8 @@ use crate::base::starts::{self, with_own_network};
 struct Memory {
     recording: Arc<Recording>,
     failed: BTreeSet<Window>,
-    verdicts: BTreeMap<u64, Verdict>,
+    /// By the hash of a transcript. A rejection comes with the last line that the test printed.
+    verdicts: BTreeMap<u64, (Verdict, Option<String>)>,
     shown: Option<Transcript>,
     /// What the test said last when it first rejected answers in the current run.
     complaint: Option<String>,
@@ -96,18 +97,21 @@ fn answer(listener: &UnixListener, path: &Path, recording: &Recording, is_over: 
             message.get(1..).and_then(|text| Transcript::read(str::from_utf8(text).ok()?)).ok_or(io::ErrorKind::InvalidData)?;
         let key =
             transcript.events.iter().fold(0, |hash, (_, event)| fnv1a_from(hash, Event { gap: 0, ..event.clone() }.to_string().as_bytes()));
-        let verdict = match with(path, |memory| memory.verdicts.get(&key).copied()) {
-            _ if message[0] == Purpose::Show as u8 => with(path, |memory| (memory.shown = Some(transcript), Verdict::Unknown).1),
+        let (verdict, complaint) = match with(path, |memory| memory.verdicts.get(&key).cloned()) {
+            _ if message[0] == Purpose::Show as u8 => {
+                with(path, |memory| memory.shown = Some(transcript));
+                (Verdict::Unknown, None)
+            }
             Some(known) => known,
-            None => tap.as_ref().map_or(Verdict::Unknown, |tap| {
+            None => tap.as_ref().map_or((Verdict::Unknown, None), |tap| {
                 let verdict = confirmed(tap, recording, &transcript, is_over);
-                with(path, |memory| {
-                    memory.complaint = memory.complaint.take().or(tap.last_words().filter(|_| verdict == Verdict::Rejected))
-                });
-                verdict
+                (verdict, tap.last_words().filter(|_| verdict == Verdict::Rejected))
             }),
         };
-        with(path, |memory| memory.verdicts.extend((verdict != Verdict::Unknown).then_some((key, verdict))));
+        with(path, |memory| {
+            memory.complaint = memory.complaint.take().or_else(|| complaint.clone());
+            memory.verdicts.extend((verdict != Verdict::Unknown).then_some((key, (verdict, complaint))));
+        });
         (&line).write_all(&[verdict as u8, 0])?;
     }
     Ok(())

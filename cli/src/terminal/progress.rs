@@ -47,6 +47,9 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
         Event::Profiling { runs, passed, failed } => spinner.set_message(format!("run {} of {runs}, {failed} failed", passed + failed + 1)),
         Event::Forcing { run } => spinner.set_message(format!("forcing interleavings, run {run}")),
         Event::Testing { ended, tests } => spinner.set_message(format!("{ended} of {} done", counted(tests, "test"))),
+        Event::ExploringSuite { ended, tests, schedules, .. } => {
+            spinner.set_message(format!("{ended} of {} done, {}", counted(tests, "test"), counted(schedules, "schedule")));
+        }
         Event::Exploring { program, progress } => spinner.set_message(exploring(program, progress)),
         _ => {}
     };

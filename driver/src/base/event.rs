@@ -70,6 +70,16 @@ pub enum Event<'a> {
         /// All that were not cached.
         units: usize,
     },
+    /// The tests of a suite are being explored. Sent several times a second.
+    #[non_exhaustive]
+    ExploringSuite {
+        /// The tests that have their verdict.
+        ended: usize,
+        /// All tests.
+        tests: usize,
+        /// The schedules of all tests so far, roughly.
+        schedules: u64,
+    },
 }
 
 /// An observer that passes on all but warnings, for files that another stage warns of.

@@ -7,6 +7,8 @@
 use std::env;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use capture::CaptureError;
 use capture::find::record_of;
@@ -48,7 +50,7 @@ pub(crate) struct Subject {
 }
 
 /// A build with the gate in it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(crate) struct Gated {
     /// Where it is.
     pub(crate) path: PathBuf,
@@ -58,6 +60,8 @@ pub(crate) struct Gated {
     pub(crate) build: Build,
     /// Functions that exploration does not see into.
     pub(crate) unseen: Vec<Uncovered>,
+    /// The schedules that its runs have reported so far. Only for showing progress: it misses the last ones of each run.
+    pub(crate) schedules: Arc<AtomicU64>,
 }
 
 impl Gated {
@@ -184,7 +188,7 @@ impl Subject {
         let lines = std::fs::read_to_string(&listing).map_err(|error| unlisted(&listing, &error))?;
         let entry = |(what, why): (&str, &str)| Uncovered { what: what.to_owned(), why: why.to_owned(), gap: Gap::Function };
         let unseen = lines.lines().filter_map(|line| line.split_once('\t')).map(entry).collect();
-        Ok(Gated { path, identity, build, unseen })
+        Ok(Gated { path, identity, build, unseen, schedules: Arc::default() })
     }
 
     /// A gated build as a process to start.

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 
 use explorer::guided::Guidance;
@@ -159,10 +160,13 @@ impl<'a> Runner<'a> {
     ) -> Result<Explored, Failure> {
         let (name, limits) = (self.name(), if self.end.is_some() { within(self.limits, self.left()) } else { Some(self.limits) });
         let Some(limits) = limits else { return Ok(Explored::too_late(setup)) };
-        desk::attending(self.arguments, || {
-            run(&self.process(), limits, &mut |progress| (self.observer)(Event::Exploring { program: &name, progress }))
-                .map_err(|error| cannot_run(&name, &error))
-        })
+        let mut counted = 0;
+        let mut show = |progress: Progress| {
+            self.gated.schedules.fetch_add(progress.schedules.saturating_sub(counted), Relaxed);
+            counted = progress.schedules;
+            (self.observer)(Event::Exploring { program: &name, progress });
+        };
+        desk::attending(self.arguments, || run(&self.process(), limits, &mut show).map_err(|error| cannot_run(&name, &error)))
     }
 }
 

@@ -4,6 +4,8 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError, RwLock, mpsc};
 use std::time::Duration;
 
+const TICK: Duration = Duration::from_millis(200);
+
 /// Something to do.
 pub(super) struct Job<T> {
     pub(super) item: T,
@@ -23,13 +25,13 @@ pub(super) fn favor_slow(jobs: Vec<(Duration, &mut f64)>) {
 }
 
 /// Calls `work` with each item and its share of the time that is left when it starts, so what one job does not use goes to the later ones.
-/// `done` gets the results on the calling thread.
+/// `done` gets the results on the calling thread, and `None` for each [`TICK`] without one.
 pub(super) fn run<T: Send, R: Send>(
     jobs: Vec<Job<T>>,
     workers: usize,
     left: impl Fn() -> Duration + Sync,
     work: impl Fn(T, Duration) -> R + Sync,
-    done: impl FnMut(R),
+    mut done: impl FnMut(Option<R>),
 ) {
     let workers = workers.clamp(1, jobs.len().max(1));
     let (waiting, turn) = (Mutex::new(VecDeque::from(jobs)), RwLock::new(()));
@@ -52,13 +54,27 @@ pub(super) fn run<T: Send, R: Send>(
                 }
             });
         }
-        results.iter().for_each(done);
+        while let result @ (Ok(_) | Err(mpsc::RecvTimeoutError::Timeout)) = results.recv_timeout(TICK) {
+            done(result.ok());
+        }
     });
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_caller_gets_ticks_while_a_job_runs() {
+        let ((tick, ticks), mut results) = (mpsc::channel(), Vec::new());
+        let job = Job { item: ticks, weight: 1.0, is_serial: false };
+        let done = |result| match result {
+            Some(result) => results.push(result),
+            None => _ = tick.send(()),
+        };
+        run(vec![job], 1, || Duration::ZERO, |ticks, _| ticks.recv_timeout(Duration::from_secs(60)), done);
+        assert_eq!(results, [Ok(())]);
+    }
 
     #[test]
     fn a_slow_job_takes_at_most_half_of_the_weight_of_the_others() {

@@ -4,9 +4,11 @@
 //! The first round gives every test the same share of at least half the time. The second divides the rest among those that are not finished, by the
 //! chance that a further schedule is a new one. A test with long executions takes both its shares in the second round.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 
 use capture::cache::Cache;
@@ -38,6 +40,12 @@ const MOST_TIME: Duration = Duration::from_secs(1 << 32);
 type Programs<T> = BTreeMap<PathBuf, Result<T, Failure>>;
 
 type Opened = (Subject, Option<Framework>);
+
+/// Where the rounds of a search report, on the calling thread.
+struct Listener<'l> {
+    record: &'l mut dyn FnMut(usize, Outcome),
+    show_progress: &'l dyn Fn(),
+}
 
 /// Explores the tests of a build directory, or the cases of one test program. `ended` gets each test's result as soon as it is final.
 pub fn test(options: &Options, observer: Observer<'_>, ended: &dyn Fn(&Outcome)) -> Result<Tested, Failure> {
@@ -113,7 +121,7 @@ fn build(options: &Options, cases: &[Case], mut subjects: Programs<Opened>, obse
         let _ = subject.gated(subject.named(), observer);
     }
     for jobs in [first, later] {
-        pool::run(jobs, options.jobs, || Duration::ZERO, work, |program| programs.extend(program));
+        pool::run(jobs, options.jobs, || Duration::ZERO, work, |program| programs.extend(program.flatten()));
     }
     (programs, meter)
 }
@@ -130,10 +138,18 @@ fn run(
     if let Some(Err(failure)) = programs.values().next().filter(|_| programs.values().all(Result::is_err) && !(options.stop)()) {
         return Err(failure.clone());
     }
-    let (begin, mut outcomes) = (Instant::now(), BTreeMap::new());
+    let (begin, mut outcomes, done) = (Instant::now(), BTreeMap::new(), Cell::new(0));
+    let show_progress = &|| {
+        let schedules = programs.values().flatten().map(|program| program.gated.schedules.load(Relaxed)).sum();
+        observer(Event::ExploringSuite { ended: done.get(), tests: cases.len(), schedules });
+    };
+    let explore = |options: &Options, trials: Trials<'_>, record: &mut dyn FnMut(usize, Outcome)| {
+        explore(options, trials, &mut Listener { record, show_progress });
+    };
     let mut record = |index: usize, outcome: Outcome| {
         ended(&outcome);
         outcomes.insert(index, outcome);
+        done.set(outcomes.len());
         observer(Event::Testing { ended: outcomes.len(), tests: cases.len() });
     };
     observer(Event::Testing { ended: 0, tests: cases.len() });
@@ -257,7 +273,7 @@ fn until(end: Instant) -> Duration {
     end.saturating_duration_since(Instant::now())
 }
 
-fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usize, Outcome)) {
+fn explore(options: &Options, mut trials: Trials<'_>, listener: &mut Listener<'_>) {
     let (begin, time) = (Instant::now(), options.timeout.min(MOST_TIME) / if options.overlap { 2 } else { 1 });
     let deadline = begin + time;
     trials.iter_mut().for_each(|(_, trial)| trial.end = Some(begin + with_overtime(time)));
@@ -269,26 +285,26 @@ fn explore(options: &Options, mut trials: Trials<'_>, record: &mut dyn FnMut(usi
         && let each = Part::QuickStart.of(left() * count(options.jobs) / count(trials.len())).max(LEAST_SEARCH)
         && each >= last * 2
     {
-        let tried = round(options, trials, deadline, record, |trial, _| {
+        let tried = round(options, trials, deadline, listener, |trial, _| {
             // The same limit would end it again.
             let is_slow = trial.known_cost() * 2 > each;
             trial.advance(|trial| if left().is_zero() || is_slow { Ok(None) } else { trial.probe(each, Try::First) })
         });
         let (quick, slow): (Trials<'_>, Trials<'_>) = tried.into_iter().partition(|(_, trial)| trial.has_started);
         let share = quick.len() as f64 / (quick.len() + slow.len()).max(1) as f64;
-        search(options, quick, Instant::now() + left().mul_f64(share).max(Part::FirstRound.of(left())), record);
+        search(options, quick, Instant::now() + left().mul_f64(share).max(Part::FirstRound.of(left())), listener);
         (trials, last) = (slow, each);
     }
     trials.sort_by_cached_key(|(_, trial)| trial.known_cost());
-    let trials = round(options, trials, deadline, record, |trial, share| {
+    let trials = round(options, trials, deadline, listener, |trial, share| {
         let time = share.max(Part::FirstRun.of(left())).max(LEAST_SEARCH);
         trial.advance(|trial| if left().is_zero() { Ok(None) } else { trial.probe(time, Try::Last) })
     });
-    search(options, trials, deadline, record);
+    search(options, trials, deadline, listener);
 }
 
 /// Takes tests from their first run to their verdicts.
-fn search(options: &Options, trials: Trials<'_>, deadline: Instant, record: &mut dyn FnMut(usize, Outcome)) {
+fn search(options: &Options, trials: Trials<'_>, deadline: Instant, listener: &mut Listener<'_>) {
     let left = || if (options.stop)() { Duration::ZERO } else { until(deadline) };
     // With a process for each test there is nothing to divide, and one long search is worth more than two short ones.
     let is_divided = trials.len() > options.jobs;
@@ -305,7 +321,7 @@ fn search(options: &Options, trials: Trials<'_>, deadline: Instant, record: &mut
     let detected = [(short, options.races), (long, true)].map(|(trials, leads)| {
         let part = Part::Detector { leads };
         let end = Instant::now() + part.of(time.mul_f64(weight(&trials) / all));
-        round(options, trials, end, record, |trial, share| {
+        round(options, trials, end, listener, |trial, share| {
             let shares = [share, part.whole(share).max(LEAST_SEARCH)];
             trial.reserved = reserved(shares[1]);
             trial.advance(|trial| if left().is_zero() || trial.has_known_failure() { Ok(None) } else { trial.detect_races(shares, left()) })
@@ -317,7 +333,7 @@ fn search(options: &Options, trials: Trials<'_>, deadline: Instant, record: &mut
     let turn_of_long = Instant::now() + for_short;
     if is_divided {
         let end = Instant::now() + first_round(for_short, trials.len(), options.jobs);
-        trials = round(options, trials, end, record, |trial, share| {
+        trials = round(options, trials, end, listener, |trial, share| {
             trial.reserved = reserved(share);
             trial.advance(|trial| {
                 if left().is_zero() || trial.has_known_failure() { Ok(None) } else { trial.search_first(share.max(least_first(trial))) }
@@ -327,7 +343,7 @@ fn search(options: &Options, trials: Trials<'_>, deadline: Instant, record: &mut
     // The slowest come last, since an execution that is under way can overrun a share.
     long.sort_by_key(|(_, trial)| trial.execution());
     trials.extend(long);
-    let trials = round(options, trials, deadline, record, |trial, share| {
+    let trials = round(options, trials, deadline, listener, |trial, share| {
         trial.reserved = reserved(share);
         trial.advance(|trial| match is_divided && trial.length.is_short() {
             _ if left().is_zero() => Ok(None),
@@ -337,7 +353,7 @@ fn search(options: &Options, trials: Trials<'_>, deadline: Instant, record: &mut
             false => trial.search_last(share.max(least_first(trial)), is_divided.into()),
         })
     });
-    round(options, trials, deadline, record, |trial, share| {
+    round(options, trials, deadline, listener, |trial, share| {
         trial.advance(|trial| if trial.has_known_failure() { trial.search_past_known(share.max(LEAST_SEARCH)) } else { trial.finish() })
     });
 }
@@ -357,7 +373,7 @@ fn round<'a>(
     options: &Options,
     trials: Trials<'a>,
     end: Instant,
-    record: &mut dyn FnMut(usize, Outcome),
+    listener: &mut Listener<'_>,
     work: impl Fn(&mut Trial<'a>, Duration) -> Option<Outcome> + Sync,
 ) -> Trials<'a> {
     let job = |item: (usize, Trial<'a>)| Job { weight: item.1.weight, is_serial: item.1.case.is_serial, item };
@@ -367,9 +383,10 @@ fn round<'a>(
         options.jobs,
         || until(end),
         |(index, mut trial), share| (index, work(&mut trial, share), trial),
-        |(index, outcome, trial)| match outcome {
-            Some(outcome) => record(index, outcome),
-            None => open.push((index, trial)),
+        |result| match result {
+            Some((index, Some(outcome), _)) => (listener.record)(index, outcome),
+            Some((index, None, trial)) => open.push((index, trial)),
+            None => (listener.show_progress)(),
         },
     );
     open.sort_by_key(|(index, _)| *index);

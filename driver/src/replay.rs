@@ -28,6 +28,7 @@ use crate::build::sources::Sources;
 use crate::check::STEP_TIMEOUT;
 use crate::check::explanation::callers::Callers;
 use crate::check::explanation::tasks::Story;
+use crate::check::explanation::violated;
 use crate::check::exploration;
 use crate::check::missed::missed_stores;
 use crate::check::runner::Runner;
@@ -73,6 +74,16 @@ pub struct Replayed {
     pub process: Process,
     /// The setup that repeats the execution under a debugger (`explorer::target::process::debug`) and stops at the critical step.
     pub debug: Setup,
+}
+
+impl Replayed {
+    /// The numbers of the steps that may have caused the failure: the two accesses of each interleaved pair, and the remote one between them.
+    #[must_use]
+    pub fn interleaved_steps(&self) -> Vec<u64> {
+        let critical = self.critical.and_then(|number| usize::try_from(number).ok()?.checked_sub(1));
+        let pairs = violated::candidates(self.debug.replay.as_deref().unwrap_or_default(), critical);
+        pairs.iter().flat_map(|pair| [pair.first, pair.remote, pair.second]).map(|index| index as u64 + 1).collect()
+    }
 }
 
 /// How a replay ended.
@@ -173,7 +184,7 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
     }
     let age = if subject.identity(schedule.variant) == schedule.build { Age::Current } else { Age::OfAnotherBuild };
     let runner = Runner::build(subject, schedule.variant, &program_arguments, options.limits(), observer)?;
-    let (sources, setup) = (runner.sources(), setup(&schedule, &options.schedule).map_err(Refusal::Schedule)?);
+    let (sources, mut setup) = (runner.sources(), setup(&schedule, &options.schedule).map_err(Refusal::Schedule)?);
     let explored = runner.search(&setup.clone().with(Request::ShowsOutput))?;
     if let (Age::OfAnotherBuild, Some(divergence)) = (age, &explored.found.divergence) {
         let where_to = format!(", which does not follow it: {}", sources.resolve(divergence));
@@ -192,6 +203,9 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
     }
     let missed = explored.found.failures.iter().flat_map(missed_stores).map(|(number, text)| (number, sources.resolve(text)));
     let notes = missed.chain(Story::of(&traced).iter().flat_map(Story::notes)).collect();
+    // A schedule file has no addresses, which `interleaved_steps` needs.
+    let taken = explored.found.failures.iter().take(1).flat_map(|found| &found.steps);
+    setup.replay.iter_mut().flatten().zip(taken).for_each(|(stored, taken)| stored.range = taken.range);
     Ok(Replayed {
         verdict: judge(&schedule, &explored, &sources, &callers, age),
         age,

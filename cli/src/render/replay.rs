@@ -29,24 +29,27 @@ pub(crate) fn show(replayed: &Replayed, detail: Detail) {
         text.extend(failure.details.iter().map(|line| format!("  {line}\n")));
     }
     let stop = replayed.debug.debug.as_ref().map(|debug| debug.stop);
-    print!(
-        "{}",
-        relative(&readable(&format!("{text}\n{}", abridged(&replayed.timeline, replayed.critical, stop, detail.room(ROWS_SHOWN)))))
-    );
+    let timeline = abridged(&replayed.timeline, replayed.critical, stop, &replayed.interleaved_steps(), detail.room(ROWS_SHOWN));
+    print!("{}", relative(&readable(&format!("{text}\n{timeline}"))));
 }
 
 /// The timeline with its critical step marked; of a long one, only the rows within `reach` of that step, of the end,
-/// or of an earlier `stop` of the debugger.
-fn abridged(timeline: &str, critical: Option<u64>, stop: Option<u64>, reach: usize) -> String {
+/// or of an earlier `stop` of the debugger, and the rows of the steps in `kept`.
+fn abridged(timeline: &str, critical: Option<u64>, stop: Option<u64>, kept: &[u64], reach: usize) -> String {
     let rows: Vec<(usize, &str)> = timeline.lines().enumerate().collect();
     let number = |row: &str| row.split_whitespace().next()?.parse::<u64>().ok();
-    let [marked, stop, last] = [critical, stop, Some(u64::MAX)]
-        .map(|step| rows.iter().rposition(|(_, row)| number(row).is_some_and(|number| Some(number) <= step)));
+    let row_of = |step: Option<u64>| rows.iter().rposition(|(_, row)| number(row).is_some_and(|number| Some(number) <= step));
+    let [marked, stop, last] = [critical, stop, Some(u64::MAX)].map(row_of);
+    let kept = Vec::from_iter(kept.iter().filter_map(|&step| row_of(Some(step))));
     let focus = marked.or(stop.filter(|_| stop != last));
     // A Rust program ends with many steps of its standard library.
     let end = rows.iter().rposition(|(_, row)| !row.contains("(/rustc/")).map_or(rows.len(), |last| last + 1);
     let is_shown = |at: usize| {
-        rows.len() / 3 <= reach || at == 0 || (at < end && end - at <= reach) || focus.is_some_and(|focus| focus.abs_diff(at) <= reach)
+        rows.len() / 3 <= reach
+            || at == 0
+            || kept.contains(&at)
+            || (at < end && end - at <= reach)
+            || focus.is_some_and(|focus| focus.abs_diff(at) <= reach)
     };
     let mut text = String::new();
     for run in rows.chunk_by(|one, other| is_shown(one.0) == is_shown(other.0)) {
@@ -67,10 +70,10 @@ mod tests {
     fn a_long_timeline_keeps_the_critical_step_and_the_end() {
         let timeline = "step\n1 a\n2 b\n3 c ×5\n8 d\n9 e\n10 f\n11 g\n";
         let brief = "step\n  ...  1 row (-v shows all)\n2 b\n3 c ×5  <- critical step\n8 d\n  ...  2 rows (-v shows all)\n11 g\n";
-        assert_eq!(abridged(timeline, Some(4), None, 1), brief);
-        assert_eq!(abridged(timeline, None, Some(4), 1), brief.replace("  <- critical step", ""));
-        assert_eq!(abridged(timeline, None, None, usize::MAX), timeline);
+        assert_eq!(abridged(timeline, Some(4), None, &[], 1), brief);
+        assert_eq!(abridged(timeline, None, Some(4), &[], 1), brief.replace("  <- critical step", ""));
+        assert_eq!(abridged(timeline, None, None, &[], usize::MAX), timeline);
         let in_rust = format!("{timeline}12 h (/rustc/a.rs:1)\n");
-        assert_eq!(abridged(&in_rust, Some(4), None, 1), format!("{brief}  ...  1 row (-v shows all)\n"));
+        assert_eq!(abridged(&in_rust, Some(4), None, &[], 1), format!("{brief}  ...  1 row (-v shows all)\n"));
     }
 }

@@ -136,3 +136,18 @@ fn json_results_fit_their_published_schemas() {
             .has(0, &[field]);
     }
 }
+
+#[test]
+fn a_brief_timeline_keeps_the_interleaved_pair() {
+    let sandbox = crate::check::sandbox::compiled(
+        "#include <assert.h>\n#include <pthread.h>
+static volatile int counter; static pthread_mutex_t m;
+static void pad(void) { for (int n = 0; n < 10; n++) pthread_mutex_lock(&m), pthread_mutex_unlock(&m); }
+static void *add(void *none) { int old = counter; pad(); counter = old + 1; pad(); return none; }
+int main(void) { pthread_t t; pthread_create(&t, 0, add, 0), add(0), pthread_join(t, 0); assert(counter == 2); }\n",
+    );
+    let said = sandbox.shell("atomfix check ./app --until-failure --seed 1").has(1, &["interleaved pair"]);
+    let replay = said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command");
+    let brief = sandbox.shell(replay).has(1, &["(-v shows all)", "read counter (app.c:5"]).out;
+    assert_eq!(brief.matches("write counter (app.c:5").count(), 2, "{brief}");
+}

@@ -8,7 +8,7 @@ pub(crate) mod holds;
 mod passing;
 pub(crate) mod tasks;
 pub(super) mod unprotected;
-mod violated;
+pub(crate) mod violated;
 
 pub(crate) mod backtraces;
 pub(crate) mod diagnosis;

@@ -20,6 +20,12 @@ pub(super) fn likeliest(steps: &[TakenStep], critical: Option<usize>, passing: &
     found
 }
 
+/// The pairs that [`likeliest`] chooses from. This needs no passing schedule.
+pub(crate) fn candidates(steps: &[TakenStep], critical: Option<usize>) -> Vec<Violation> {
+    let open = violations(steps, &consecutive(steps, critical));
+    if open.is_empty() { violations(steps, &consecutive(steps, None)) } else { open }
+}
+
 /// The earlier pair without which the accesses of this one would not have met, as when two threads have drawn the same slot.
 fn origin(steps: &[TakenStep], late: Violation, passing: &Passing<'_>) -> Option<Violation> {
     let (before, [first, remote, _]) = (&steps[..late.remote], sites(steps, late)?);

@@ -100,7 +100,7 @@ pub fn overlap_calls(
             done.skipped.entry(failure.what).or_default().push(name);
         }
     }
-    done.not_allowed = session.not_allowed.into_iter().collect();
+    done.not_allowed = session.not_allowed();
     done.left =
         done.findings.iter().filter(|own| !own.is_repaired && own.witness.contract != Contract::Unknown).map(Finding::title).collect();
     Ok((done.counts != Counts::default() || !done.skipped.is_empty()).then_some(done))

@@ -77,8 +77,10 @@ pub(crate) struct Session {
     witnessed: BTreeSet<(FunctionKey, SiteKey, bool)>,
     /// How many pairs with each signature were clean.
     clean: BTreeMap<u64, usize>,
-    /// The functions of the pairs that were only counted.
-    pub(crate) not_allowed: BTreeSet<String>,
+    /// The functions of the pairs that were only counted, each with its source file.
+    not_allowed: BTreeMap<String, String>,
+    /// The files that any test has shown to be its framework's. A test that never calls the library does not show that.
+    framework: BTreeSet<String>,
 }
 
 /// The result for one process of a test.
@@ -94,7 +96,21 @@ pub(crate) struct Findings<'s> {
 
 impl Session {
     pub(crate) fn new(callers: Callers, unknown: Unknown, seed: u64, stop: fn() -> bool) -> Self {
-        Self { callers, unknown, seed, stop, witnessed: BTreeSet::new(), clean: BTreeMap::new(), not_allowed: BTreeSet::new() }
+        Self {
+            callers,
+            unknown,
+            seed,
+            stop,
+            witnessed: BTreeSet::new(),
+            clean: BTreeMap::new(),
+            not_allowed: BTreeMap::new(),
+            framework: BTreeSet::new(),
+        }
+    }
+
+    /// The library's functions that were not overlapped, since nothing shows that they may be.
+    pub(crate) fn not_allowed(&self) -> Vec<String> {
+        self.not_allowed.iter().filter(|(_, file)| !self.framework.contains(*file)).map(|(name, _)| name.clone()).collect()
     }
 
     /// Builds a test, and overlaps its calls for this time. `conclude` gets the result of its first process, and of each that this forks.
@@ -189,7 +205,9 @@ impl Session {
             }
         }
         (counts.undecided, counts.unknown) = (counts.undecided + pending.len(), left_out.len());
-        self.not_allowed.extend(left_out.iter().flat_map(|own| own.calls).map(|call| code.name(call.function)));
+        self.not_allowed
+            .extend(left_out.iter().flat_map(|own| own.calls).map(|call| (code.name(call.function), code.file(call.function).to_owned())));
+        self.framework.extend(survey.framework.iter().cloned());
     }
 }
 

@@ -96,3 +96,20 @@ void count(int *id) { *id = made++; }";
         written(library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(count): implicated", "not known to be allowed: take"]);
     assert!(!said.out.contains("(take): implicated") && !said.out.contains("(advance): implicated"), "{}", said.out);
 }
+
+#[test]
+fn a_test_that_calls_only_its_framework_does_not_make_that_a_library() {
+    let test = "void begin(int), run(void (*)(void)); int next(void), end(void); static int is_idle;
+static void one(void) { if (!is_idle) next(), next(); }
+int main(int count, char **words) { is_idle = count > 1; begin(1), begin(2), run(one); return end() < 0; }";
+    let sandbox = written("static int n; int next(void) { return n++; }", "int main(void) {}");
+    sandbox.write("test.c", test);
+    sandbox.write(
+        "frame.c",
+        "static int n; void begin(int k) { n += k; } void run(void (*f)(void)) { n++, f(); } int end(void) { return n; }",
+    );
+    sandbox.shell("atomfix cc -g -c frame.c && ar rc frame.a frame.o").has(0, &[]);
+    sandbox.shell("atomfix cc -g test.c frame.a $PWD/build/libpart.so -o build/test").has(0, &[]);
+    let profile = "atomfix profile --project build --seed 1 -- sh -c 'build/test idle && build/test'";
+    sandbox.shell(profile).has(0, &["not known to be allowed: next\n"]);
+}

@@ -196,7 +196,7 @@ impl Code {
         self.callee(site).is_some_and(|name| kept(name).any(|(state, _)| state == Kept::Tokens))
     }
 
-    pub(super) fn file(&self, function: FunctionId) -> &str {
+    pub(crate) fn file(&self, function: FunctionId) -> &str {
         file(self.program.function(function))
     }
 

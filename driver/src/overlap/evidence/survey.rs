@@ -44,6 +44,8 @@ pub(crate) struct Survey {
     pub(super) internal_mutexes: BTreeSet<u64>,
     /// The sites whose calls enter the code under test.
     entering: BTreeSet<SiteKey>,
+    /// The source files of the test framework.
+    pub(crate) framework: BTreeSet<String>,
     pub(super) has_threads: bool,
     /// The functions that only created threads have called, each while all others waited for its end.
     pub(super) solitary: BTreeSet<FunctionId>,
@@ -75,6 +77,7 @@ impl Survey {
         }
         let inherited = Vec::from_iter(calls.iter().flat_map(|call| inherited(code, call, &memory)).cloned());
         let survey = Self {
+            framework: framework.iter().map(|&file| file.to_owned()).collect(),
             carried: inherited.iter().map(|access| access.range).collect(),
             inherited,
             constant: constant(&calls, &memory),

@@ -72,7 +72,7 @@ fn show_bug(bug: &Bug, detail: Detail) {
     }
     println!("  test: {}", relative(&pasted(&bug.source)));
     println!("  to reproduce: {}", relative(&bug.replay()));
-    println!("  if this is intended, add to the table [api] of atomfix.toml: {}", bug.rule);
+    println!("  if this is no bug, add to the table [api] of atomfix.toml: {}", bug.rule);
 }
 
 fn show_left_out(tested: &TestedType, detail: Detail) {

@@ -80,10 +80,9 @@ pub(super) fn conclude(
         }
     }
     let further = Vec::from_iter(causes[bugs.len() + unconfirmed..].iter().map(|cause| prepared.api[cause.finding.suspect].short_name()));
-    notes.extend(
-        (!further.is_empty())
-            .then(|| format!("these functions also have failing scenarios, which are not reported: {}", further.join(", "))),
-    );
+    notes.extend((!further.is_empty()).then(|| {
+        format!("these functions also fail, but the time or the limit of {MOST_BUGS} reports was reached: {}", further.join(", "))
+    }));
     let mut left_out = [prepared.left_out.clone(), left_out].concat();
     left_out.sort_by(|one, other| one.name.cmp(&other.name));
     left_out.dedup_by(|one, other| one.name == other.name);

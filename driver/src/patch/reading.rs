@@ -120,7 +120,10 @@ impl<'w> Reader<'w> {
             return match self.workspace.unabridged(patched, [overlay; 2], templates)? {
                 Some(after) => self.compare(basis, [&before, &after], overlay, |judge| Some(judge.findings())),
                 None => {
-                    let fault = Refusal::new(Rule::Declarations, "does not compile in a function that this program does not call");
+                    let fault = Refusal::new(
+                        Rule::Declarations,
+                        "causes a compile error in an inline function or template that this program does not use",
+                    );
                     Ok(Some(Findings { faults: vec![fault], ..Findings::default() }))
                 }
             };

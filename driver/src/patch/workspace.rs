@@ -330,7 +330,7 @@ impl Workspace {
                 let capture = &mut subject.linked[file].capture;
                 capture.add_needed(&self.original.linked[file].capture, &units, scratch.path())?.map_err(|[one, other]| {
                     let what = format!("the patch adds {one} and {other}, which define the same symbol");
-                    Failure::usage(what, "leave the one that this build does not use out of the diff")
+                    Failure::usage(what, "keep only the file that this build uses in the diff")
                 })?;
                 taken.extend(capture.units.iter().map(|unit| unit.origin.clone()));
             }

@@ -105,7 +105,7 @@ impl Cause {
             Self::Sleep => "given up (sleep) before a sleep or a wait for a signal",
             Self::Poll => "given up (poll) before a wait for descriptors, processes or in a listed function",
             Self::Stream => "given up (stream) before input or output that was not ready",
-            Self::ProgramLock => "given up (program-lock) before a wait for a lock whose owner waited for this thread",
+            Self::ProgramLock => "given up (program-lock) to avoid a deadlock with one of the program's own locks",
             Self::Strengthened => "given up (strengthened): a shared hold could not be upgraded to exclusive at once",
             Self::DeadFrame => "given up (dead-frame): the function that took it had exited",
             Self::Cycle => "revoked (cycle): its holder waited for the thread that wanted it",

@@ -79,7 +79,7 @@ enum Command {
     Changes,
     /// Measure what hardening and profiling cost on real programs
     Cost(cost::report::Options),
-    /// Measure three programs under load that were profiled with a test-sized input
+    /// Measure small programs under load that were profiled with a test-sized input
     Load {
         /// Take the median of this many alternating runs
         #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u16).range(1..))]

@@ -173,11 +173,11 @@ fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
     let cost = if plan.baseline_ns > 0 { format!("; costs {}", cost(plan, lock.predicted_ns)) } else { String::new() };
     let regions = one_per_region(&lock.pairs, |pair| ([&pair.from, &pair.to], pair.risk));
     let mut lines = vec![format!("{} protects {}{by}{cost}", lock.id, lock.variable)];
-    lines.extend(listed(regions.into_iter().map(|pair| pair_line(pair, plan.class(lock.id), detail)), "    ", "more region", detail));
+    lines.extend(listed(regions.into_iter().map(|pair| pair_line(pair, lock, plan.class(lock.id), detail)), "    ", "more region", detail));
     lines.join("\n")
 }
 
-fn pair_line(pair: &Pair, class: Class, detail: Detail) -> String {
+fn pair_line(pair: &Pair, lock: &Lock, class: Class, detail: Detail) -> String {
     let mut parts = Vec::from_iter(match (class, pair.risk) {
         (Class::Precaution, None) => Some("no test has shown it to fail".to_owned()),
         (Class::Precaution, Some(risk)) if risk.ignores_budget() => Some("interleaving it changes a result".to_owned()),
@@ -188,7 +188,9 @@ fn pair_line(pair: &Pair, class: Class, detail: Detail) -> String {
         parts.push(format!("observed {} ({}, {})", counted(pair.seen, "time"), counted(pair.threads, "thread"), counted(pair.runs, "run")));
         parts.push(format!("interleaving opportunities: {}; confidence {}%", pair.near, confidence(pair.near)));
     }
-    parts.extend(pair.except.iter().map(|what| format!("not on paths through {what}")));
+    // This line stands for all pairs of its region.
+    let of_region = lock.pairs.iter().filter(|other| (&other.from, &other.to) == (&pair.from, &pair.to));
+    parts.extend(BTreeSet::from_iter(of_region.flat_map(|other| &other.except)).iter().map(|what| format!("not on paths through {what}")));
     let colon = if parts.is_empty() { "" } else { ": " };
     format!("{}{colon}{}", span(&pair.from, &pair.to), parts.join("; "))
 }

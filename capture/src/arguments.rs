@@ -1,8 +1,8 @@
-//! What a compiler call needs beside the user's own arguments.
+//! Decides which arguments `atomfix cc` adds to a compiler call.
 //!
-//! Clang itself judges the arguments: here they are only looked through for the few that matter, with the options known
-//! that take the next argument as their value. What we add stands between `--start-no-unused-arguments` and its end, so
-//! that no warning speaks of arguments that the user did not give.
+//! Validation is left to clang. This module only scans for the few arguments that matter, and knows which options take a separate value.
+//! Added arguments go between `--start-no-unused-arguments` and its closing flag, so that clang never warns about an argument that the user
+//! did not give.
 //!
 //! | the call | added |
 //! |---|---|

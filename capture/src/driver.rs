@@ -1,14 +1,12 @@
-//! `atomfix cc`: clang, called so that its objects carry their bitcode and its links leave a record.
+//! `atomfix cc`: runs clang so that each object embeds its bitcode, and each linked file records how it was linked.
 //!
-//! Where it can, this process *becomes* clang (`exec`), so that status, signals and output are clang's own. A call that
-//! makes objects is waited for: the section with the bitcode gets another name then, since GNU tools take an object with
-//! a `.llvmbc` section for one to be optimized at link time, and load whichever LLVM they find. Where the call may link, a
-//! folder whose `ld`, `ld.lld`, .. are symbolic links to this program is put in front of clang's search path by
-//! `COMPILER_PATH`: clang then calls `linker` with the whole truth about the link, response files, temporary objects and
-//! start-up files included. What that linker must know travels in the variable `ATOMFIX_CALL`.
+//! Where possible, this process `exec`s clang, so that status, signals and output are clang's own. If the call makes objects, it waits
+//! instead and then renames their `.llvmbc` section: GNU tools treat an object with that section as LTO input, and load whichever LLVM they
+//! find. If the call may link, `COMPILER_PATH` puts a folder first on clang's search path, in which `ld`, `ld.lld`, .. are symbolic links
+//! to this program. Our `linker` module thus gets the complete link command, including response files, temporary objects and start-up
+//! files. What else it needs is passed in the variable `ATOMFIX_CALL`.
 //!
-//! The folder is kept in the user's cache; where there is none to write to, it is temporary, and this process waits for
-//! clang to remove it.
+//! The folder is kept in the user's cache. Without a writable cache it is temporary, and this process removes it after clang exits.
 
 mod usual_ld;
 

@@ -1,8 +1,8 @@
 //! Lets `atomfix cc` find `<atomfix/test.h>` under any prefix.
 //!
-//! Every argument of the compiler is embedded in the object, and so is part of the identity of the build, which stored plans and
-//! schedules name. So the folder is added only to a call that includes the header and would not find it. Conditionals are not evaluated,
-//! and includes of a macro are not followed.
+//! The include folder is added only to a call that includes the header and would not find it. That is because compiler arguments are
+//! embedded in the object, so an extra one changes the build's identity, to which stored plans and schedules are tied. The scan for
+//! includes does not evaluate conditionals or follow `#include MACRO`.
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};

@@ -1,9 +1,9 @@
 //! Makes clang keep `no_sanitize("thread")` in the bitcode of an unsanitized build.
 //!
-//! clang marks such functions only if it is to emit sanitizer metadata. So we ask for metadata, with a list that exempts every function:
-//! the marks stay, and the machine code is the same. Both arguments are left out when a command is read back, so they are no part of the
-//! identity of a build. clang stores its arguments in the object, so it gets the list by a descriptor, whose name is the same wherever
-//! atomfix is installed.
+//! clang marks such functions only when it emits sanitizer metadata. So we add two arguments: one requests metadata, and the other names an
+//! ignore list that exempts every function. The marks stay, and the machine code is unchanged. Both are dropped when a stored command is
+//! read back, so they do not affect the build's identity. clang stores its arguments in the object, so the list is passed as a file
+//! descriptor, whose path does not depend on where atomfix is installed.
 
 use std::ffi::OsString;
 use std::fs::File;

@@ -1,7 +1,7 @@
-//! The functions that a hardened executable defines under libc's names, because shared libraries call them.
+//! Chooses the libc functions that a hardened executable interposes, so that calls from shared libraries reach the lock runtime.
 //!
-//! A function is interposed only if the lock runtime would otherwise miss a call on a reserved mutex, a sandbox or a common wait. Any other
-//! wait in a library is detected when a thread that wants the injected lock inspects its holder.
+//! A function is interposed only if the runtime would otherwise miss a common wait, the set-up of a sandbox, or a call on a mutex that it
+//! has reserved for one thread. Any other wait in a library is detected when a thread that wants the injected lock inspects its holder.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Redirects all inputs of one link, and fits the lock runtime to them.
+//! Redirects the library calls in all inputs of one link to the lock runtime, and edits the runtime to keep only what those inputs need.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

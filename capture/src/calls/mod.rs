@@ -1,10 +1,10 @@
-//! Leads a program's calls of libc and the C++ library to the lock runtime, and leaves its symbols and function addresses alone.
+//! Redirects a program's calls of libc and the C++ library to the lock runtime, without changing its symbols or function addresses.
 //!
-//! `redirect` points the relocations of calls at the runtime's stand-ins. That happens after the compiler has chosen its library calls, and also
-//! works for objects without bitcode. `interpose` defines the few names that shared libraries must reach, and `prune` drops what is then unused
-//! of the runtime. `elf` edits the objects, and `link` does all of this for one link, whose inputs `survey` reads. `bypass` finds the calls on mutexes
-//! that get past the runtime all the same, and `padding` keeps the runtime's data from shifting the program's within cache lines.
-//! `wrappers` is for the other runtimes.
+//! `redirect` points call relocations at the runtime's replacement functions (*stand-ins*). That happens after the compiler has chosen its
+//! library calls, and also works for objects without bitcode. `interpose` defines the few names that shared libraries must reach, and
+//! `prune` drops the unused parts of the runtime. `elf` edits the objects, and `link` does all of this for one link, whose inputs `survey`
+//! reads. `bypass` finds mutex calls that still miss the runtime, and `padding` keeps the runtime's data from shifting the program's within
+//! cache lines. `wrappers` keeps the libc calls of the other runtimes away from a test's `--wrap` functions.
 
 mod bypass;
 mod elf;

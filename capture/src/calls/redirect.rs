@@ -1,4 +1,4 @@
-//! Points an object's references to some functions at others.
+//! Rewrites an object's relocations, so that references to the given functions go to their replacements.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,8 +1,8 @@
-//! The process that has LLVM: `atomfix` starts it for what the passes do, so that all else starts without LLVM, and outlives its end.
+//! The helper process that runs the LLVM passes. It is separate so that `atomfix` starts without loading LLVM, and survives its crashes.
 //!
-//! Reads an order to its end, does it, and writes the answer (`passes::serve`). With `--declarations SOURCE ARGUMENTS` it
-//! writes what libclang says of a unit, and with `--declarations` alone its version. With `--api FILE` it answers the question in
-//! that file about a header. It is no command for people.
+//! It reads one whole request, carries it out and writes the answer (`passes::serve`). With `--declarations SOURCE ARGUMENTS` it prints the
+//! declarations that libclang finds in a unit, and with `--declarations` alone libclang's version. With `--api FILE` it answers that file's
+//! query about a header. Users do not run it directly.
 #![expect(clippy::print_stderr, clippy::print_stdout, reason = "what fails is said to the user of `atomfix`")]
 
 use std::io::{Read, Write};

@@ -1,4 +1,4 @@
-//! `atomfix check`: explores thread schedules of a program; of a hardened one, and of its original beside it.
+//! `atomfix check`: explores a program's thread schedules. For a hardened program, it also explores the original.
 
 use std::ffi::OsString;
 use std::path::PathBuf;

@@ -1,6 +1,7 @@
-//! The first lines of a plan's summary: what holds under any load, what holds only while it is cheap, and what is left.
+//! The first lines of a plan's summary: what repairs always protect, what precautions protect while they are cheap, and what is
+//! unprotected.
 //!
-//! Most pairs of a large program are speculative, so no share of all pairs is given.
+//! It gives no percentage of protected pairs, because most atomic pairs inferred for a large program are speculative.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
-//! A replay in gdb: it stops at the step after which the failure is certain, in the source of the thread that takes it.
+//! Replays a schedule in gdb, and stops at the critical step, in the source of the thread that takes it.
 //!
-//! The schedule was followed before, so what the engine learnt on the way is known. Threads are fibers of one thread of the system:
-//! gdb shows the one that runs; the others stand where the timeline says.
+//! The schedule has already been replayed once, so this run starts with what the engine learned then. The program's threads are fibers on
+//! one OS thread, so gdb shows only the running one. The replay's timeline shows where the others are.
 
 use std::process::Command;
 

@@ -1,4 +1,5 @@
-//! Divides the time. Searches get the timeout, and in a build directory reading, building and reporting get as much again.
+//! Divides the time of `atomfix api` among the types. The searches share `--timeout`. For a build directory, the same amount again is
+//! allowed for parsing, building and reporting.
 //!
 //! Each thread that tests types has a clock of its own.
 

@@ -1,4 +1,4 @@
-//! From a search to its verdict, with a confirmed plain test for each cause.
+//! Turns the search of a type into a verdict. Each cause of failure is confirmed by a standalone test.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! The suspects of a type, and drafts of scenarios for those that no generated one has reached.
+//! Selects the suspects (code that deserves a concurrent test) that a type's functions lead to. For those that no generated scenario has
+//! reached, it writes draft scenarios for the user to complete.
 
 use std::path::{Path, PathBuf};
 

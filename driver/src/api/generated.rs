@@ -1,4 +1,5 @@
-//! Tests the types of a library, several at a time: builds the interpreter of each, searches for its share of the time, and reports.
+//! Tests a library's types, several at a time. For each it builds the program that interprets scenarios, searches for the type's share of
+//! the time, and reports.
 
 use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, Once, PoisonError, mpsc};

@@ -1,7 +1,7 @@
-//! The types through which a test reaches patched code, and what their interpreters are linked with.
+//! Finds the types through which a test reaches patched code, and the files to link their scenario interpreters with.
 //!
-//! Only what the test calls is known to be public. A patch may change the contract of any other type, as by leaving a lock to its caller.
-//! An interpreter includes the test's source, so it sees the same headers, macros and arguments of templates.
+//! Only types that the test calls are known to be public. A patch may change the contract of any other, for example by making the caller
+//! take a lock. An interpreter includes the test's source, so it sees the same headers, macros and template arguments.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

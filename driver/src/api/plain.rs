@@ -1,4 +1,4 @@
-//! Writes a finding as a plain test, and explores that. Only what fails there too is reported, so every report can be replayed.
+//! Writes a failing scenario as a standalone test, and explores it. It is reported only if that fails too, so every report can be replayed.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

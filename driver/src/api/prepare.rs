@@ -1,4 +1,4 @@
-//! From a type to its interpreter: drops the calls that do not compile or link, and builds the rest with the gate.
+//! Builds a type's *interpreter*, the program that runs its scenarios under the gate. Calls that do not compile or link are dropped.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;

@@ -1,4 +1,4 @@
-//! Which suspects the operations of a type lead to, and which of its code the scenarios have run.
+//! Finds which operations of a type lead to a suspect (code that deserves a concurrent test), and which code the scenarios have run.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! The results in the reports of a suite whose tests are the types.
+//! Converts the results of `api` to the report formats of `atomfix test`, with each type as one test.
 
 use report::suite::Case;
 use report::{Finding, Search};

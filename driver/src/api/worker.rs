@@ -1,4 +1,4 @@
-//! A resident interpreter under the gate, in a temporary folder. It gets one scenario after the other through a file that it maps.
+//! A long-lived process that runs a type's scenarios under the gate, in a temporary folder. It reads each from a memory-mapped file.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;

@@ -1,4 +1,4 @@
-//! A failure whose schedule is too long to store. Its file names the search in place of the steps, and a replay repeats that search.
+//! Handles failing schedules that are too long to store. The file holds the random search's parameters instead, and a replay reruns it.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! What a caller may choose about a search besides a stage's own options. Those types were released with all their fields, and cannot grow.
+//! Search settings that supplement each stage's options. Adding fields to those public structs would break the released API.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Changes to how a user's program starts.
+//! Adjusts the environment in which a user's program starts, for example by preloading a library or giving it a private network.
 
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt;

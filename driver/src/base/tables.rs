@@ -1,7 +1,8 @@
 //! Reads TOML files that may be large, or junk.
 //!
-//! The parser takes a hundred times the size of its input before it looks at a key. So a large text is first read a window at a time,
-//! each cut before a `[[table]]` and put behind the keys and the table that it belongs to. Junk is thus refused at the cost of one window.
+//! The parser allocates a hundred times the size of its input before it checks any key. So a large text is first checked in windows, split
+//! before `[[table]]` headers. Each is prefixed with its enclosing keys and table so that it parses alone. Rejecting junk then takes only
+//! the memory for one window.
 
 use std::fmt;
 use std::ops::Range;

@@ -1,4 +1,5 @@
-//! Which mechanisms a plan's locks can have. Inference proposes them by their shape; only the passes see types and data flow.
+//! Checks that each lock of a plan can be implemented as proposed, for example as one atomic instruction. Inference proposes that from the
+//! shape of the code alone; only the LLVM passes see types and data flow.
 
 use capture::cache::Cache;
 use inference::decide::Sought;

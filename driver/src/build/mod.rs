@@ -1,4 +1,4 @@
-//! What is made from a program's bitcode: its extract, and its recording, hardened and gated builds.
+//! Derives from a program's bitcode the list of its functions and accesses, and its builds for profiling, hardening and exploration.
 
 pub(crate) mod boundary;
 pub(crate) mod declarations;

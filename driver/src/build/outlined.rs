@@ -1,4 +1,4 @@
-//! The outlines of units, which the judge of patches reads.
+//! Computes and caches each unit's *outline*: the summary of its declarations and data flow that the judge of patches reads.
 
 use capture::Unit;
 use capture::cache::Cache;

@@ -1,4 +1,4 @@
-//! The gate's hooks in a program whose Rust crates are optimized and compiled apart, so that an edit costs only those that it changes.
+//! Adds the gate's hooks to a Rust program whose crates are optimized and compiled separately, so an edit rebuilds only the changed crates.
 //!
 //! Hooks are still placed in the whole module, since where they are needed depends on all callers.
 

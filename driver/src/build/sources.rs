@@ -1,4 +1,4 @@
-//! Where sites stand in the source and what they access, found out only when something is to be shown.
+//! Looks up the source position of an instrumented operation (a *site*) and what it accesses. This is done lazily, when output needs it.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};

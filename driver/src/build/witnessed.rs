@@ -1,6 +1,6 @@
 //! Maps stored witnesses (calls that failed when they were overlapped) to sites of the file that is being hardened.
 //!
-//! A header's code has other keys in each instance of a template, so its sites are found by their source positions.
+//! A site in a header has a different key in each template instantiation, so such sites are matched by source position.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

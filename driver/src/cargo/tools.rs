@@ -1,4 +1,5 @@
-//! The names by which cargo and build scripts call atomfix, in a folder of our own. Cargo does not notice when they change, so we do.
+//! Installs the links through which cargo and build scripts call atomfix. Cargo does not notice when they point to a different atomfix, so
+//! this module then forces a rebuild.
 
 use std::ffi::OsString;
 use std::os::unix::fs::{PermissionsExt, symlink};

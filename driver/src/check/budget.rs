@@ -1,7 +1,8 @@
 //! Divides a search's limits on time and executions among its stages.
 //!
-//! A search that has a bound on executions divides only those. Its time is then a safety limit: each stage may use all that is left, and
-//! one that runs out sets `timed_out` of the whole result. So the result depends on the machine's speed only if it says so.
+//! If a search has a bound on executions, only the executions are divided. The time is then a safety limit: each stage may use all that is
+//! left, and one that runs out sets `timed_out` in the overall result. Unless that is set, the result does not depend on the machine's
+//! speed.
 //!
 //! `test` runs several searches for each test, and gives each a [`Part`] of the time. That holds with a bound too, since one execution
 //! that never ends must leave time for the other searches.

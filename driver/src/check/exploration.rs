@@ -1,4 +1,4 @@
-//! What the result of a search shows, and the setups that repeat its schedules. Nothing here runs the engine.
+//! Interprets the result of a search, and builds the engine settings that replay its schedules. Nothing here runs the engine.
 
 use std::os::unix::process::ExitStatusExt;
 

@@ -1,9 +1,10 @@
 //! Lists the access pairs that a plan keeps atomic, so that schedules can be checked for violations (atomicity safety: Weeratunge, Zhang
 //! and Jagannathan, "Accentuating the Positive", theorem 2).
 //!
-//! A plan names a pair by its frontier, the two nodes of one function that contain the accesses; the profile maps those to accesses. Left
-//! out: accesses also seen under a frontier that the plan does not enforce, since schedules do not show call frames; pairs that are not
-//! enforced on blocking paths; and pairs of a correlated set, whose accesses are to different memory.
+//! A plan identifies a pair by its *frontier*: the two operations in one function that make the accesses, directly or through calls. The
+//! profile maps frontiers to accesses. Accesses that also belong to an unenforced frontier are left out, since a schedule has no call
+//! frames to tell the two apart. So are pairs that are not enforced on paths that block, and pairs across correlated variables, whose
+//! accesses are to different memory.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The project's code among some units, with one path for each source file, as the judge's survey reads it.
+//! Collects the project's own code from translation units, for the static analysis in the `judge` crate. Each source file gets one path.
 
 use std::collections::{BTreeMap, BTreeSet};
 

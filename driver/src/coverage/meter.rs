@@ -1,4 +1,5 @@
-//! Gathers the marks of all programs of a run by source position, and joins them with the survey.
+//! Merges the coverage that the gate recorded in all programs of a run by source position, and joins it with the static analysis of the
+//! code.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

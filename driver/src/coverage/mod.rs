@@ -1,7 +1,7 @@
 //! Concurrency coverage: which critical sections, atomic operations and shared writes the tests ran beside a conflict, and what looks wrong.
 //!
-//! The gate marks sites in every schedule. The judge's survey says which of them count, and ranks the suspects. Inference finds
-//! those that lack a mutex.
+//! The gate records which operations each schedule covers. A static analysis in the `judge` crate (the *survey*) decides which of them
+//! count, and ranks the *suspects*: code that deserves a concurrent test. Inference finds the suspects that lack a mutex.
 
 mod code;
 

@@ -1,6 +1,7 @@
 //! Derives an unverified repair from a failing schedule, when a short search cannot find the failure again.
 //!
-//! Only the best proposal counts, and only if it is a pair of the profile: one that is open at the critical step, in a cycle of conflicts.
+//! Only the best proposed lock is considered, and only if it protects an atomic pair known to the profile. The pair must span the critical
+//! step and lie on a cycle of conflicting accesses.
 
 use explorer::target::watch::Explored;
 use inference::decide::Proposal;

@@ -1,5 +1,5 @@
-//! Schedules that fail only in that their output or files differ from those of plain runs, or a server's answers from those of serial orders.
-//! No test has rejected such a result.
+//! Recognizes failures that no test has rejected, and that are only a different result: the output or files differ from those of plain
+//! runs, or a server's responses differ from those to requests sent one at a time.
 
 use explorer::expectations::{ENV_SAME_FILES, ENV_SAME_OUTPUT};
 use explorer::target::surroundings::Surroundings;

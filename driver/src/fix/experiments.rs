@@ -1,6 +1,6 @@
 //! The experiments that end profiling: the controlled scheduler forces interleavings, and what makes the test fail becomes a repair.
 //!
-//! So the luck of the profiled runs does not decide whether a bug stays excluded under load.
+//! So whether a bug gets a repair, which stays on under load, does not depend on which interleavings the profiled runs happened to hit.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

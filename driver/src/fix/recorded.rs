@@ -1,8 +1,8 @@
-//! The experiments under a command: each process whose threads shared data is started again in the sandbox, explored as `test` does,
-//! and repaired as a stored failure is.
+//! Explores and repairs the processes that a profiled command started. Each one whose threads shared data is restarted in the sandbox and
+//! explored as by `atomfix test`. Its failures are repaired like those that `check` stores.
 //!
-//! Many tests check little. So where plain runs all give the same output or files, a schedule that gives others is excluded too:
-//! by a repair if no serial order gives its result, and otherwise by a precaution.
+//! Many tests check little. So if all plain runs give the same output or files, schedules with a different result are prevented too: by a
+//! repair if no serial order gives that result, and otherwise by a precaution.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! How long the searches of `fix` are. They are bounded by executions, so that one seed gives one result on any machine under any load.
 //!
-//! A *round* is the executions of an ordinary search. It follows from the counts of one traced execution, never from a clock.
-//! Time is only a safety limit, for tests whose work does not show in those counts. The user is told when it ends a search.
+//! A *round* is the number of executions in an ordinary search. It is computed from the operation counts of one traced execution, never
+//! from a clock. Time is only a safety limit, for tests whose cost those counts miss. The user is told when that limit ends a search.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};

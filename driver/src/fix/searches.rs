@@ -1,4 +1,4 @@
-//! The searches of `fix` and of patches, each for some rounds.
+//! Runs the schedule searches for `fix` and for patches, within the limits on executions that the `rounds` module sets.
 
 use std::ffi::OsString;
 use std::sync::Arc;

@@ -1,7 +1,8 @@
-//! The experiments on a server: its recorded clients are overlapped in the gate, and each failure is repaired as a stored one is.
+//! Explores a profiled server by replaying its recorded clients concurrently under the gate. Failures are repaired like those of `check`.
 //!
-//! Write-write races are added to the profile, like those of a recorded run. A read-write race counts only if it causes a failure. Real
-//! threads are paused only if the search finds nothing, since a test may check more than responses, such as a log.
+//! Write-write races are added to the profile, as in a profiling run. A read-write race counts only if it causes a failure. If the search
+//! finds nothing, and only then, interleavings are also forced by pausing real threads under the real test, which may check more than
+//! responses, such as a log.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;

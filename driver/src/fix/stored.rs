@@ -1,8 +1,9 @@
 //! Derives repairs from the failures that `check` and `test` have stored for a build, before its plan is inferred.
 //!
-//! A failing schedule interleaves many pairs, and only a search shows which of them matters. So the test is explored as in the experiments of
-//! `profile`, until its repairs exclude every failure. Where that search is too short to find a stored failure, `blame` reads its schedule.
-//! Not handled: schedules of hardened builds, data races as such, and failures that need an order or stronger memory orders.
+//! A failing schedule interleaves many pairs of accesses, and only a search shows which of them matters. So the test is explored as at the
+//! end of `profile`, until its repairs prevent every failure. If that search is too short to find a stored failure again, the `blame`
+//! module derives an unverified repair from the stored schedule. Not handled: schedules of hardened builds, data races that cause no other
+//! failure, and failures whose repair needs an ordering between threads or stronger memory orders.
 
 use std::ffi::OsString;
 use std::path::Path;

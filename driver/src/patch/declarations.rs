@@ -1,4 +1,4 @@
-//! The compiler's facts of one version of the sources. A unit is parsed when the proposer first asks about one of its files.
+//! Gives the proposer what libclang knows about one version of the sources. A unit is parsed on the first query about one of its files.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;

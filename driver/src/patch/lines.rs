@@ -1,6 +1,7 @@
-//! Which of a patch's lines some client ran.
+//! Finds which of a patch's lines were executed by some test.
 //!
-//! Traces have calls and shared accesses. A line with neither ran if control must pass it to come to one of those, or to return from there.
+//! Traces record only calls and shared accesses. A line with neither counts as executed if control must pass through it to reach a recorded
+//! operation, or to get from one to the function's return.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
-//! Whether a test has a data race with a patch that it has not without.
+//! Checks whether a patch introduces a data race into a test.
 //!
-//! Lines move, and the detector names only the latest of the conflicting accesses. So a race is old if its variable raced before, or if
-//! each of its accesses did.
+//! Races cannot be matched exactly: a patch moves lines, and the detector names only the latest conflicting access. So a race counts as old
+//! if, without the patch, its variable had a race or each of its accesses was part of one.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Gives the judge what it reads: the outlines of two versions, the edits between them, and traces.
+//! Prepares the judge's input: summaries of the bitcode before and after a patch (*outlines*), the edits, and execution traces.
 
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};

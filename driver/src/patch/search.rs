@@ -1,4 +1,4 @@
-//! Goes through the failures of a program, and from each verified patch on to the failures that it leaves.
+//! Patches a program's failures one at a time. After each verified patch, it continues with the failures of the patched program.
 //!
 //! A failure that no single candidate removes waits until the others have had their turn. Then further edits are tried on top of its best
 //! candidate, and become one patch with it if that removes the failure. Edits that lead nowhere are dropped.

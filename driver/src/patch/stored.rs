@@ -1,4 +1,5 @@
-//! What the last `fix` ran, and the bugs and patches that were found since. Like all of the `build` folder, what cannot be read counts as absent.
+//! Stores the arguments and settings of the last `fix`, and the bugs and patches found since. As everywhere in the `build` folder, an
+//! unreadable file is treated as missing.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;

@@ -1,4 +1,4 @@
-//! What was shown of a verified patch, in words.
+//! Describes for the user which checks a verified patch has passed.
 
 use judge::Line;
 use report::bugs::{ClientKind, Shown};

@@ -1,6 +1,6 @@
-//! AssetFuzzer on real threads: observes a command, and then runs it with traps set for each candidate.
+//! AssetFuzzer on real threads: observes a command, predicts harmful interleavings, and reruns it while pausing threads to force each one.
 //!
-//! Directed runs that pass are not stored, since a test may overlook the harm of an interleaving. Those that fail implicate their pairs.
+//! Forced runs that pass are not stored, since a test may overlook the harm of an interleaving. Those that fail implicate their pairs.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

@@ -1,7 +1,7 @@
-//! Finds the one place whose pauses make a command fail, among many that were tried together: by bisection, as in group testing.
+//! Finds which pause made a command fail, after a run that paused threads at many code locations. It bisects them, as in group testing.
 //!
-//! Real threads repeat a failure only now and then, and a test may fail by itself. So runs with one place alternate with runs without any, and
-//! the place is blamed only if it fails the command far more often.
+//! On real threads a failure recurs only sometimes, and the test may be flaky anyway. So runs that pause at one location alternate with
+//! runs without pauses, and the location is blamed only if its runs fail far more often.
 
 use model::ids::SiteKey;
 

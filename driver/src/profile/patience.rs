@@ -1,4 +1,4 @@
-//! How long a run may take if the user has set no limit. A test that has been timed is not given a minute for each hang.
+//! The default time limit of a profiling run. It adapts to the longest passing run, so that a hang in a fast test does not cost a minute.
 
 use std::time::Duration;
 

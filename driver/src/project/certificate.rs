@@ -1,7 +1,7 @@
-//! The certificate of a plan: where it is stored, its hash, and which lines of the plan its findings are about.
+//! Stores and hashes a plan's certificate (the result of checking the plan), and maps its findings to lines of the plan.
 //!
-//! `certificate.json` is what the hash in a hardened program's link record is taken of (BLAKE3, as `b3sum` prints it);
-//! `certificate.txt` says the same for people.
+//! A hardened program's link record holds the hash of `certificate.json` (BLAKE3, as `b3sum` prints it). `certificate.txt` has the same
+//! content in readable form.
 
 use std::path::PathBuf;
 

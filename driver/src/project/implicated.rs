@@ -1,6 +1,8 @@
-//! `implicated/`: the pairs whose predicted interleaving made `check` fail, or the command of `profile`. Inference enforces them whatever they cost.
+//! `implicated/`: the pairs of accesses whose predicted interleaving caused a failure in `check` or in a profiled command. Inference
+//! protects them regardless of cost.
 //!
-//! Each is an empty file named by the sites of its frontier, `HEAD-TAIL`, so that the jobs of a cluster can add theirs at the same time.
+//! Each pair is an empty file, so that cluster jobs can add theirs concurrently. Its name, `HEAD-TAIL`, identifies the two operations in
+//! one function that make the accesses, directly or through calls.
 
 use std::collections::BTreeSet;
 

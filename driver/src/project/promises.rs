@@ -1,4 +1,4 @@
-//! What the rules of `[api]` say about overlapping two functions.
+//! Tells from the `[api]` rules of `atomfix.toml` whether two functions may run concurrently, and whether they must be atomic.
 
 use scenarios::rules::{Mark, Rules, names};
 

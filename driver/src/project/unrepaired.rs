@@ -1,4 +1,5 @@
-//! The failures that the last experiments of `profile` found and could not repair. `infer` and `harden` repeat them. It is a cache, which may be missing.
+//! Caches the failures that the last `profile` found and could not repair, so that `infer` and `harden` can report them again. The file may
+//! be missing.
 
 use std::fs;
 use std::path::Path;

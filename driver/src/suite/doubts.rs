@@ -1,7 +1,7 @@
-//! The further runs that gather the evidence on a failure.
+//! Reruns a failing test to check that the failure is real.
 //!
-//! Without a sandbox all executions of a test share the machine's files, and the model of the system may be wrong. So it is asked whether the
-//! schedule fails again in a fresh process, whether some other schedule passes there, and how plain runs end.
+//! It may not be: without a sandbox all executions share the machine's files, and the gate's model of the system may be wrong. The reruns
+//! show whether the schedule fails again in a fresh process, whether another schedule passes there, and how plain runs end.
 
 use explorer::strategy::config::Name;
 use explorer::target::found::FoundFailure;

@@ -1,4 +1,4 @@
-//! The types of a build directory. Flags come from its units, and template arguments and set-up from their code.
+//! Finds the types to test in a build directory. Its translation units supply the compiler flags, template arguments and set-up code.
 
 mod files;
 

@@ -1,4 +1,5 @@
-//! How likely some functions are to have a concurrency bug: by the suspects that they lead to, and else by how near they are to a lock.
+//! Scores how likely a group of functions is to have a concurrency bug: by the suspicious code that they reach (the suspects of
+//! `--coverage`), and otherwise by their distance from a lock in the call graph.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Has libclang outline the units of a build directory, the most suspect first, for as long as the time allows.
+//! Parses a build directory's units with libclang to list their types, until time runs out. Units most likely to have a bug come first.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! One failure with its one traced replay. The ruling, the diagnosis, the stacks and the repairs all read that.
+//! A failure and its traced replay, which runs once and is shared by the verdict, the diagnosis, the call stacks and the search for
+//! repairs.
 
 use std::cell::OnceCell;
 

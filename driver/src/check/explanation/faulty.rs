@@ -1,4 +1,4 @@
-//! The line to edit for an interleaved pair, by the mutexes that its three accesses hold.
+//! Suggests the line to edit for an atomicity violation, from the mutexes held at the pair's two accesses and at the one between them.
 
 use explorer::target::found::TakenStep;
 use explorer::violation::Violation;

@@ -1,7 +1,7 @@
 //! Why a hardened build allowed a pair of accesses to be interleaved, according to the plan that was applied and the profile.
 //!
-//! Plans name a pair by its frontier, the two nodes of one function that contain the accesses; the profile says which those are.
-//! Refusals carry source lines only, so they are matched by line.
+//! A plan identifies a pair by its *frontier*: the two operations in one function that make the accesses, directly or through calls. The
+//! profile maps accesses to frontiers. Pairs that inference refused to protect are listed only by source line, and are matched by that.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! `--strategy mcr`: runs what the search by maximal causality asks for, until it asks for nothing more.
+//! `--strategy mcr`: runs the schedules that maximal causality reduction generates, until there are no more.
 
 use explorer::target::setup::End;
 use model::prediction::direction::Direction;

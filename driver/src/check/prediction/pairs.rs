@@ -1,4 +1,4 @@
-//! Forces the interleavings of given pairs, in their order. Every pair has its first turn before any has its second.
+//! Tries to force another thread between the accesses of each given pair, in list order. All pairs are tried once before any is retried.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The executions of one predictive search: their limits, and their sum.
+//! Runs the executions of one predictive search within its limits, and accumulates their results.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Whether a failure may come of something that the model of the system lacks.
+//! Checks whether a failure may be a false positive, caused by operating system behavior that the gate does not model.
 
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::Feature;

@@ -1,4 +1,4 @@
-//! Divides a sparse trace into the footprints of its calls.
+//! Splits a test's trace by call into the code under test. Each call gets a *footprint*: its accesses and the mutexes held at each.
 //!
 //! A call that exits by an exception or a jump has no end marker. It is dropped once the test continues in an outer frame.
 

@@ -1,4 +1,5 @@
-//! The tests of a pytest command that loads a library. Our plugin runs the one that a variable names, so the command's own options stay.
+//! Lists the tests of a pytest command that loads a library. Our plugin selects one by an environment variable, so the command's options
+//! need no change.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

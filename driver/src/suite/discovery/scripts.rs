@@ -1,6 +1,7 @@
-//! Tests whose command is a script or a tool. It runs once in the sandbox, and each threaded process of the project becomes a test.
+//! Finds the tests behind a script or a tool. It runs once in the sandbox, and each of the project's threaded processes becomes a test.
 //!
-//! A server keeps its clients. Not kept for any other process: its input, the files that the script has made for it, and the script's checks of its output.
+//! A server is explored with its recorded clients. Any other process is explored without its input, the files that the script made for it,
+//! and the script's checks of its output.
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};

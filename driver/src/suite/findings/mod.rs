@@ -1,4 +1,4 @@
-//! What is listed of a test with call stacks, and the suppressions that match those.
+//! A test's findings that are reported with call stacks, such as data races and lock-order inversions, and their suppressions.
 
 pub(super) mod suppressions;
 

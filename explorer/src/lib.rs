@@ -1,4 +1,4 @@
-//! Schedule exploration: strategies as data in, data out, and what surrounds them.
+//! Schedule exploration: the strategies that choose schedules, which do no I/O, and the code that runs them and analyzes their results.
 //!
 //! The modules are declared from the bottom layer up, and each imports only those before it. `fake` is a simulated program that
 //! tests them all; `strategy` and `target` gather the public paths.

@@ -24,7 +24,8 @@
 //! One definition for all strategies ([`Point::preempts`]): a step is a preemption when the thread of the previous step
 //! is still enabled, its pending event is neither a yield nor a time-out nor the end of the process, and another thread is chosen. The passing of a
 //! time-out (or a spurious wake-up) counts as a preemption when an event of another kind was enabled: otherwise loops of
-//! timed waits would be unbounded within a bound. Picks are free. So there is always a step that is not a preemption.
+//! timed waits would be unbounded within a bound. Choices within a step (`pick`) never count as preemptions.
+//! So there is always a step that is not a preemption.
 
 pub use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Step, Strategy, Supply};
 pub use crate::interface::{around, budget, prefix, reads_from, replay};

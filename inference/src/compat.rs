@@ -1,4 +1,4 @@
-//! Released paths of items that now live elsewhere. At the root, `infer` and `pipeline` are those of the paper's engine.
+//! Re-exports that keep the released paths of moved items working. The top-level `infer` and `pipeline` belong to the `--paper` algorithm.
 
 pub use crate::base::{flow, sets};
 pub use crate::calls::{early, ends, program_lock, reach, summary};

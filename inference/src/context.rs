@@ -1,4 +1,4 @@
-//! What the deciding phases read.
+//! The shared input of the phases that `decide` runs: a program, its profile, and facts derived from them.
 
 use std::collections::BTreeSet;
 

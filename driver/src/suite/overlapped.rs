@@ -1,4 +1,5 @@
-//! `test --overlap`: each test gets a further result for its overlapped calls, and each witness one of its own.
+//! Runs `test --overlap`, which makes pairs of a test's calls concurrently. Each test gets one extra result for this, and each failing
+//! overlap (a *witness*) is reported as a separate result.
 
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
 //! A suite from start to end: find its tests, build their programs, run each once, and those with threads under the race detector. Then
 //! search them in two rounds. A test whose first run is long is put off until the others have their verdicts.
 //!
-//! The first round gives every test the same share of at least half the time. The second divides the rest among those that are not finished, by the
-//! chance that a further schedule is a new one. A test with long executions takes both its shares in the second round.
+//! The first round divides at least half the time equally among the tests. The second divides the rest among the unfinished ones, weighted
+//! by the chance that one more schedule shows new behavior. A test with long executions takes both its shares in the second round.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! The status of a test and its line, from the judge's rulings.
+//! Turns the judge's rulings into a test's status and its one-line summary.
 
 use explorer::target::found::FoundFailure;
 use explorer::target::message::sentences;

@@ -1,4 +1,5 @@
-//! The earlier accesses to each eight bytes of memory, found by their page. Pages and lists keep their room from one execution to the next.
+//! The race detector's shadow memory: the earlier accesses to each eight-byte granule, indexed by page. Its allocations are reused from one
+//! execution to the next.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;

@@ -3,10 +3,10 @@
 //!
 //! Orders come from creation and joins; from whatever releases and acquires one object: locks of all kinds (injected ones too),
 //! conditions, semaphores, barriers, `once`, futexes; and from atomic operations and fences, by their memory orders. An atomic access
-//! whose order is not told counts as acquiring and releasing. The readers of a lock do not order each other.
+//! whose order is unknown counts as acquiring and releasing. The readers of a lock do not order each other.
 //! What is reported is a race in the sense of C++20.
 //!
-//! Memory that is allocated anew has no past.
+//! Allocating memory clears its access history.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;

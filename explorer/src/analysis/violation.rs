@@ -1,9 +1,8 @@
 //! Finds the atomicity violations in a failing schedule: a pair of accesses that passing runs kept atomic, and the remote access that came
 //! between them.
 //!
-//! A pair of atomicity `Exclusive` is violated by any conflicting access of another thread between its ends, one of
-//! atomicity `Read` by a write (the lattice in `model::pair`). Of several violations of one
-//! pair the last is named: the one nearest to the failure.
+//! An `Exclusive` pair is violated if another thread makes any conflicting access between its two accesses, a `Read` pair only by a write
+//! (see the lattice in `model::pair`). If a pair is violated several times, only the violation nearest to the failure is reported.
 //!
 //! Not here: whether a violation caused the failure. Up to three are named, the latest first.
 

@@ -5,15 +5,15 @@
 //! outcomes. So what is not known to commute conflicts: events on overlapping ranges, unless both only read, or both are
 //! shared acquisitions, or both are releases of shared holds.
 //!
-//! A compare-and-swap is taken as what it would do now: one that would fail commutes with reads and with others that would fail, and
-//! neither order makes it succeed. Whatever could change its outcome writes, and so conflicts.
+//! A compare-and-swap is classified by what it would do now. One that would fail commutes with reads and with other failing ones, since
+//! neither order makes it succeed. Any event that could change its outcome is a write, and so conflicts.
 //!
-//! A failure that ends the process is the same failure whatever others did before; that it keeps them from doing more is for searches to
-//! know, which try them where it happened. The process's end by `exit` runs handlers and shows what was done, so it conflicts with all.
+//! A failure that ends the process is the same whatever other threads did before. It does cut them off, so the searches themselves must try
+//! those threads at that point. `exit` conflicts with everything, since it runs handlers that can observe what the threads did.
 //!
-//! Start, join, exit and the return from a futex touch no memory: their order is by enabledness alone (a thread is there only after its creation; a join is enabled
-//! only after the exit, a return after the wake-up). Two creations compete for the next `ThreadId`, and a creation writes that to where its caller wants it.
-//! Not here: happens-before, which has these orders as edges of its own.
+//! Thread start, join, thread exit and the return from a futex touch no memory. They are ordered only by when they become enabled: a start
+//! after the creation, a join after the exit, a return after the wake-up. Two creations compete for the next `ThreadId`, and each writes it
+//! to its caller's memory. Not here: happens-before, which has explicit edges for these orders.
 
 use model::event::{Comparison, Event, EventKind, Range};
 use model::pair::{Mode, Rw};

@@ -1,7 +1,7 @@
 //! A fallback to fair scheduling, for strategies that may starve a thread.
 //!
-//! A retry loop that counts its tries is no spin loop to the engine, and a strategy that prefers its thread would run it to the step limit.
-//! So an execution that has become much longer than the shortest that passed goes on as a random walk.
+//! The engine does not recognize a retry loop that counts its tries as a spin loop, so a strategy that prefers its thread would run it to
+//! the step limit. An execution therefore continues as a random walk once it is much longer than the shortest passing one.
 
 use model::ids::ThreadId;
 

@@ -1,4 +1,4 @@
-//! The directed run: one execution that follows a planned prefix, pauses threads to bring an aim about, and then runs freely.
+//! A directed run is one execution that follows a planned prefix, pauses threads to force a target interleaving, and then runs freely.
 
 mod pattern;
 mod reacquisition;

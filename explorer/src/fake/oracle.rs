@@ -1,5 +1,5 @@
-//! Brute force: what strategies are judged by. It shares the machine with them, and no code of theirs: it has its own
-//! recursion, its own count of preemptions, and counts traces by comparing whole schedules.
+//! Enumerates a simulated program's schedules by brute force, as the reference for testing strategies. It shares only the interpreter with
+//! them: it has its own recursion and preemption count, and counts traces by comparing whole schedules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::vec::Vec;

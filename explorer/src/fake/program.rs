@@ -1,4 +1,4 @@
-//! Programs as data, and their text form: a line a thread, `name: operation, operation, …`; the first is the initial one.
+//! Simulated programs and their text form: one line per thread, `name: operation, operation, …`. The first line is the initial thread.
 //!
 //! | operation | does |
 //! |---|---|
@@ -24,8 +24,9 @@
 //! | `create a`, `join a`, `yield`, `exit` | threads; `exit` ends the process: what comes after it runs alone |
 //! | `assert r == 1`, `skip 2 unless r == 1`, `drop k` | part of the step before them; an assertion that fails is one of its own; `drop` is a release, `drop k R` weakens |
 //!
-//! Names need no declaration. Waits on conditions end without a cause where a program's `spurious` says so, not its text; likewise waits at semaphores and
-//! variables, but for those with a time limit, go on after a signal's handler where its `restart` says so. A pipe has room for as much as the number at the end of its name says (`p2`), for one thing without. Texts are ours, so a mistake in one panics.
+//! Names need no declaration. Two settings are fields of a program, and not in its text: `spurious` allows spurious wake-ups from condition
+//! waits, and `restart` resumes untimed semaphore and futex waits after a signal handler. A pipe's capacity is the number that ends its
+//! name (`p2`), or else 1. The texts are never user input, so a syntax error panics.
 
 use std::string::{String, ToString};
 use std::vec::Vec;

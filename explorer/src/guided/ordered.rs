@@ -1,10 +1,11 @@
 //! A search that runs every schedule exactly once, in the order of a [`Priority`].
 //!
-//! A *decision* is the choice of a thread, or a pick within a step. A schedule is a chain of *turns*: the decisions at which it does not
-//! take the first option. Its children have one more turn, after its last.
+//! A schedule is stored as its *turns*: the decisions (which thread runs, or a choice within a step) at which it does not take the first
+//! option. A child schedule adds one turn after its parent's last. The queue is sorted by *rank*: the number of turns to threads that the
+//! priority postpones, then a cost such as preemptions. A turn adds 0 or 1 to each, so a schedule's children have at most four ranks.
 //!
-//! Of the children of one rank only the latest is queued. Running it repeats its parent up to that turn, and so passes the next sibling.
-//! An execution thus queues at most five schedules, however long it is. When the queue is full, subtrees are finished depth first.
+//! For each rank, only the child that branches off last is queued. Running it replays the parent up to there, which finds the next sibling.
+//! So an execution of any length queues at most four children and one sibling. When the queue is full, subtrees are finished depth first.
 
 use alloc::collections::BTreeMap;
 use alloc::rc::Rc;

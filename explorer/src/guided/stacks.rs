@@ -1,6 +1,6 @@
-//! The marks that each thread's call stack gives it.
+//! Tracks each thread's call stack, to tell whether it is in code that a change impacts, in trusted code, or at a targeted site.
 //!
-//! Sites that are not listed, those of the C++ library, leave the thread at the call that led there.
+//! Only sites in the user's code are known. A thread inside the C++ library counts as still being at the call that led there.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

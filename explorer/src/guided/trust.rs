@@ -1,4 +1,4 @@
-//! Keeps a strategy from preempting a thread between two steps of one call into trusted code. A thread that blocks or yields is still left.
+//! Keeps a strategy from preempting a thread within one call into trusted code. Other threads still run if it blocks or yields.
 //!
 //! Not for partial order reduction, which assumes that it may switch threads at every step.
 

@@ -1,6 +1,6 @@
 //! Happens-before, by vector clocks.
 //!
-//! A store carries a *message*: the clock that a load acquires from it. An event has its thread's time, which moves on behind it.
+//! A store carries a *message*: the clock that a load acquires from it. An event is stamped with its thread's time, which then advances.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

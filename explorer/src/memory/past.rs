@@ -1,8 +1,9 @@
 //! Each thread's causal past: the events that precede it in every equivalent interleaving. It prunes redundant weak-memory choices.
 //!
-//! If an access could have run before a location's last store, a search that tries both orders already covers its missing that store. So
-//! older stores are offered only if the last one is in the thread's past. No execution is lost: among its interleavings, one with the
-//! fewest accesses after a store that they miss needs no other choices. Overestimating the past only costs executions.
+//! If an access could have run before a location's last store, a search that tries both orders already covers the case where it does not
+//! see that store. So older stores are offered only if the last one is in the thread's past. No execution is lost: take its interleaving
+//! with the fewest accesses that run after a store without seeing it; that one needs only the offered choices. Overestimating the past only
+//! costs extra executions.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

@@ -7,8 +7,9 @@
 //!
 //! Plain accesses are not logged, so one is assumed between any two events of a thread. That makes RC11's `sb|≠loc` all of `sb`, as in C++20.
 //!
-//! An access to the last store has no edge that leads away from it, and closes no cycle. For another one, what its edges lead to is marked in
-//! sweeps over the log. All edges go forward there, except those of earlier such accesses, after which a sweep is repeated.
+//! A new access that reads or follows its location's last store has no outgoing edge, so it closes no cycle. For an access to an older
+//! store, a forward sweep over the event log marks all that it reaches. Only earlier accesses to older stores have edges that point
+//! backward in the log; the sweep is repeated when it follows one.
 
 use alloc::collections::{BTreeMap, VecDeque};
 

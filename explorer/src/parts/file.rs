@@ -1,5 +1,4 @@
-//! An exploration in a file, so that it can be gone on with, or joined with those of other shards. Framed by `model::wire`; the body
-//! is text:
+//! The checkpoint file of an exploration, used to resume it or to merge it with other shards. `model::wire` frames it; the body is text:
 //!
 //! ```text
 //! build 5d0c0f5e0b7a1c22

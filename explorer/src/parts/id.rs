@@ -1,4 +1,4 @@
-//! Names of parts: a part that another one leaves is named after it. In text, numbers between dots: `0.3.1`.
+//! Identifiers of work units (*parts*). A part split off from another extends its parent's identifier: `0.3.1` comes from `0.3`.
 
 use core::fmt;
 use core::str::FromStr;

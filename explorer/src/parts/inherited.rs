@@ -1,4 +1,4 @@
-//! An exploration that takes over from one which cannot be continued, such as that of another release.
+//! Starts an exploration afresh, keeping the failures and counts of one that cannot be resumed, such as that of another release.
 
 use super::campaign::{Campaign, Shard, Subject};
 use super::total::total;

@@ -1,5 +1,5 @@
-//! What a line of a result can say: details, remarks and an exit status. Stacks, timers, tasks and libraries are written only as
-//! records, a keyword and its fields. The others display as sentences, and travel in a `message::Message`.
+//! The types of a result's failure details, remarks and exit status. Stacks, timers, tasks and libraries are written only as
+//! machine-readable records (a keyword and fields). The others also display as sentences, and are sent in a `message::Message`.
 
 use alloc::vec::Vec;
 use core::fmt;

@@ -31,11 +31,11 @@
 //! end
 //! ```
 //!
-//! A step is thread, kind, site, for accesses `#n`: the n-th access that its thread makes, whether others were
-//! scheduling points or not; and the memory that it touches, address (hexadecimal) and length.
-//! `interleaved FIRST REMOTE SECOND` names the sites of a pair that was to be kept, and of what came between.
-//! `out 1`: some random ends of the schedule of failure 1 do not fail, as those of who goes round and may still get out.
-//! `outcome HASH COUNT TEXT` is a way in which executions that did not fail ended, by what they printed. Text to the end of a line has `\` and line ends escaped.
+//! A step lists its thread, kind and site, then `#n` if it is its thread's n-th access (counting those that were not scheduling points),
+//! and the memory that it touches as hexadecimal address and length.
+//! `interleaved FIRST REMOTE SECOND` names the sites of an atomic pair, and of the access that came between them.
+//! `out 1` means that some random continuations of failure 1's schedule do not fail, as when a looping thread may still leave its loop.
+//! `outcome HASH COUNT TEXT` counts passing executions with the same output. Free text ends with its line; `\` and newlines are escaped.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;

@@ -1,6 +1,7 @@
 //! The machine that a search simulates. All commands start from [`Machine::default`], so a schedule means the same in each.
 //!
-//! Setups, schedules and checkpoints store it among their habits. Those without [`CURRENT`] are of older releases, and keep their meaning.
+//! Setups, schedules and checkpoints store it in their 64 configuration bits (`habits`). Values without [`CURRENT`] come from older
+//! releases, and keep their old meaning.
 //!
 //! | bits | content |
 //! |---|---|

@@ -1,7 +1,7 @@
 //! The typed messages of a result, which `atomfix` acts on.
 //!
-//! `FoundFailure::details` and `Found::remarks` are released as lists of strings, and their types cannot gain a field. So a message is two
-//! of those strings: its sentence, which is only shown, and its record, which is only read. A record is U+001E, a keyword and fields:
+//! `FoundFailure::details` and `Found::remarks` are lists of strings in the released API, and their structs cannot gain a field. So a
+//! message is two strings: a sentence that is only displayed, and a record that is only parsed. A record is U+001E, a keyword and fields:
 //!
 //! ```text
 //! t1 freed it at s00112233445566aa

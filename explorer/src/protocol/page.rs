@@ -7,8 +7,8 @@
 //! | 4096 | up to 16 MiB | the setup, text; ends with a zero byte |
 //! | 16 MiB | up to 48 MiB | what was found, text; `Word::FoundBytes` long |
 //!
-//! Words are written by the target, except where said otherwise; each is meaningful by itself, whenever it is read. A target that does several
-//! parts, one after the other, waits after each until what it found was read and the next setup is there; and before the first if there is no setup.
+//! The target writes the words, unless noted otherwise; each can be read alone at any time. A target that runs several work units waits
+//! after each until its results have been read and the next setup has arrived. It also waits before the first if there is no setup yet.
 
 use model::cause::Cause;
 use model::ids::{Label, LockId, ThreadId};

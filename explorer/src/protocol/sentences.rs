@@ -1,5 +1,5 @@
-//! Reads the sentences of the releases up to 0.5.0, whose results have no records of messages. These texts are part of their
-//! checkpoints, and never change. Nothing else in the workspace calls the released `read` functions.
+//! Parses the messages of releases up to 0.5.0, which stored only English sentences and no machine-readable records. Their checkpoints
+//! contain these texts, so they must never change. Nothing else in the workspace calls the `read` functions of the released API.
 
 use alloc::string::String;
 use alloc::vec::Vec;

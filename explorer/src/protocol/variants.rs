@@ -1,4 +1,4 @@
-//! One setup from another: each method changes one thing.
+//! Builder methods for `Setup`: each returns the setup with one setting changed.
 
 use model::memory::MemoryModel;
 

@@ -1,7 +1,7 @@
 //! How every run of a user's program starts: in which folder, with which variables, and in which sandbox.
 //!
-//! They belong to the calling thread for the length of a closure, and not to a `Program`, which is a released struct. So every search and
-//! replay within it has them, and several threads can run different tests.
+//! These settings are thread-local for the duration of a closure, since `Program` is a released struct and cannot gain fields. So they
+//! apply to every search and replay within the closure, and several threads can run different tests.
 
 use std::cell::{Cell, RefCell};
 use std::ffi::OsString;

@@ -1,4 +1,5 @@
-//! The sites of one program whose coverage is measured. Each process gets a copy of their table, and its marks are added when it is dropped.
+//! Measures which sites of a program have run or conflicted with another thread. Each process marks them in its own copy of the site table,
+//! which is merged into the total when it is dropped.
 
 use std::fs::File;
 use std::io;

@@ -1,13 +1,12 @@
-//! Coverage-guided sampling: what is covered are pairs of a read and the write that it reads from, and executions are drawn near
-//! those that showed new pairs (after Wolff, Shi, Duck, Mathur, Roychoudhury, "Greybox fuzzing for concurrency testing", ASPLOS
-//! 2024).
+//! Coverage-guided sampling: it mutates executions that showed a new reads-from pair, that is, a read and the write that it sees (after
+//! Wolff, Shi, Duck, Mathur, Roychoudhury, "Greybox fuzzing for concurrency testing", ASPLOS 2024).
 //!
-//! An execution is asked to satisfy a few *wishes*, each that what happens at one place is read at another one. A thread that is
-//! about to read is held back until the wished write came, and one that is about to overwrite it until it was read; when all are
-//! held back, all may go on. What wishes leave open is decided by random priorities of pending steps, drawn anew after a conflict,
-//! as in partial order sampling. Wishes that showed a new pair are kept and varied.
+//! Each execution tries to satisfy a few constraints (*wishes*) of the form "the read at site B sees the write at site A". The reader is
+//! held back until that write has happened, and a thread about to overwrite the value until it has been read. If all threads are held back,
+//! any may run. Other choices follow random priorities of pending steps, redrawn after a conflict, as in partial order sampling. Wishes
+//! that showed a new pair are kept and mutated.
 //!
-//! Synchronization counts too: every step on an object writes it, save what commutes. Memory is bounded.
+//! An operation on a synchronization object counts as a write to it, unless it commutes. Memory use is bounded.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;

@@ -1,7 +1,8 @@
 //! Pauses threads under a sampler, as a kernel does when it takes their processor away.
 //!
 //! In a long execution a sampler keeps all threads at about the same pace, so none stands still in the middle of one operation while
-//! another does a whole one. Here a thread is paused at random, the more likely the rarer its place is, for a length of any order of magnitude.
+//! another does a whole one. Here threads are paused at random, most likely in rarely executed code. The lengths of the pauses vary over
+//! many orders of magnitude.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;

@@ -1,7 +1,7 @@
-//! Strategies that draw each schedule at random: what they have in common, around how each draws.
+//! The code common to all samplers, the strategies that draw each schedule at random.
 //!
-//! A sampler never ends by itself, and says of what it covers only how many schedules it drew. All chance comes from one
-//! generator, which options within steps are drawn from too.
+//! A sampler never ends by itself, and reports only the number of schedules as its coverage. One random generator makes all its choices,
+//! including those within a step.
 
 use alloc::vec::Vec;
 

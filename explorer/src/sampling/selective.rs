@@ -1,12 +1,12 @@
-//! The selectively uniform random walk (Zhao et al., ASPLOS 2025): the orders of the events on *one* object, drawn anew for each
-//! execution, are as likely as each other, whatever else the threads do between them.
+//! The selectively uniform random walk (Zhao et al., ASPLOS 2025). Each execution selects *one* object at random, and makes all orders of
+//! the events on it equally likely, whatever else the threads do between them.
 //!
-//! A thread is intended to perform the next event on the object, drawn in proportion to how many such events it, and the threads
-//! that it has yet to create, still have before them. The others wait when they come to the object; off it, all run at
-//! random. How many events threads have on which object is learnt: the most in any execution so far. The first one is a plain walk.
+//! The next thread to use the object is drawn in advance, weighted by how many events on it remain for that thread and those that it has
+//! yet to create. Other threads wait when they reach the object; elsewhere all run at random. The event counts per thread and object are
+//! the maxima over earlier executions, so the first execution is a plain random walk.
 //!
-//! Not handled: sets of several objects, and counts that depend on the schedule: a thread that has more events than it ever had
-//! is given one more at a time.
+//! Not handled: sets of several objects, and counts that depend on the schedule. A thread that exceeds its count is assumed to have one
+//! event left each time.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

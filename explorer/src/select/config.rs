@@ -1,4 +1,4 @@
-//! A strategy by name and parameters: what options on the command line and the page shared with the target carry.
+//! A strategy's name and parameters, as given on the command line and passed to the target through shared memory.
 
 use alloc::boxed::Box;
 use core::fmt;

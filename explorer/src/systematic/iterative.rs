@@ -1,10 +1,10 @@
 //! The default systematic search: passes of depth-first search with a rising bound on preemptions (or delays), then one
 //! without a bound.
 //!
-//! Most failures need few preemptions, so bounded passes find them first and with the simplest schedules. They prune
-//! nothing. The last pass has no bound and prunes by sleep sets; it is the only one that may say that all is covered. When
-//! a bound has kept nothing out, or the search has no limit and a bounded pass has become long, the next pass is the last one. Passes repeat the schedules of lower bounds; counts are of
-//! executions.
+//! Most failures need few preemptions, so bounded passes find them first and with the simplest schedules. They prune nothing. The last pass
+//! has no bound and prunes by sleep sets; only it may report complete coverage. The search skips to it when a bound has excluded no
+//! schedule, or when no maximum bound was requested and a bounded pass grows long. Each pass repeats the schedules of lower bounds, and the
+//! reported counts include these repeats.
 
 use model::ids::ThreadId;
 use model::pair::Mode;

@@ -1,13 +1,12 @@
-//! Conflicts first: for every two places in the code that conflict, a schedule in which one comes right after the other.
+//! A search that takes each pair of conflicting operations in the code, and runs a schedule in which one comes right after the other.
 //!
-//! Most concurrency failures need one thread to be interrupted at one conflicting access, and another to go on from there
-//! through one of its own. So the default schedule is run and its steps looked at; then, for each pair of conflicting
-//! steps A of thread p and B of thread q, p goes on until it has done A, then q until it has done B, then either q to its end
-//! or p again. New places that come up on the way make new pairs. The search ends when there are no more: after as many
-//! executions as the code has conflicting pairs, however many schedules there are.
+//! Most concurrency failures need one thread to be preempted at an access, and another to then make a conflicting one. So the search first
+//! runs the default schedule. For each two conflicting steps in it, A of thread p and B of thread q, it runs p through A, then q through B,
+//! then either q to its end or p again. Operations first seen in these runs add new pairs. The search ends when no pair is left, so its
+//! length depends on the number of conflicting pairs, not of schedules.
 //!
-//! Places are told apart by site, kind, order of the two threads, and whether they come for the first time in their thread,
-//! the second, or later. Where the thread that should go on cannot, or offers the processor to others, the default one does.
+//! Operations (*places*) are distinguished by site, kind, the creation order of the two threads, and whether it is the thread's first,
+//! second or a later visit. If the thread that should run blocks or yields, the default thread runs instead.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;

@@ -1,9 +1,8 @@
 //! The path of a depth-first search: the steps of the current execution, first those to repeat, then those that were added.
 //!
-//! It is all that such a search keeps: each execution repeats the path up to the deepest level that has an alternative left and
-//! takes that. What the alternatives are, and which steps are added, the searches say; this is what they have in common:
-//! following the path, noticing that an execution leaves it, going through all options within steps, and going back.
-//! Levels that were cut off are used again, so nothing is allocated once the path has had its greatest length.
+//! The path is such a search's only state: each execution replays it to the deepest level with an untried alternative, and takes that. Each
+//! search defines its own alternatives and new steps. This module does the common work: replaying, detecting divergence, enumerating the
+//! choices within steps, and backtracking. Removed levels are reused, so nothing is allocated once the path has reached its maximum length.
 
 use alloc::vec::Vec;
 

@@ -1,11 +1,11 @@
-//! Phase 2, continued: the program's own locks, which of them may be held where, and what calls leave held or release.
+//! Finds which of the program's own locks may be held at each node, and which ones a call leaves held or releases (part of phase 2).
 //!
 //! The bitcode is from before inlining, so a `lock_guard` constructor or an `item_lock()` wrapper is a call that returns with a lock
 //! held; without that in the summaries no lock would be seen at all.
 //!
-//! A lock is a *class*: the place of its mutex, pointers resolved (`indirect`). Not handled: two locks of one class held at once (the first
-//! unlock ends both); a release on some paths only counts as a release, as in guards
-//! that remember whether they own the lock.
+//! Locks are tracked by *class*: the variable or field that holds the mutex, with pointers resolved (`indirect`). Not handled: two locks of
+//! one class held at once (the first unlock ends both). A release on only some paths counts as a release on all, which suits guards that
+//! remember whether they own the lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 

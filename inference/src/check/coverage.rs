@@ -1,5 +1,5 @@
-//! What must hold of one lock in one function: pairs are covered, accesses are protected, ways out release, nothing upgrades from R,
-//! and nothing waits, for a peer or for the variable itself, with the lock held.
+//! Checks one injected lock in one function. It must be held across each pair and at each access that it protects, and released at every
+//! exit. It must never be upgraded from read mode, nor held while waiting for another thread or spinning on the protected variable.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,9 +1,10 @@
-//! Finds lock-order cycles through locks that are keyed by object or by mutex. Each counts as one lock class, like the program's mutexes.
+//! Finds lock-order cycles through *keyed* injected locks, which have one instance per object or per mutex of the program. Each counts as
+//! one lock class, like the program's mutexes.
 //!
-//! A lock keyed by object is taken at each listed access, under the locks held there. A lock keyed by mutex keeps a mutex held over all
-//! acquisitions in its scope, and takes the mutex that it names. Instances of one class are not distinguished; the runtime guards those. A
-//! lock keyed by object that covers several fields is several classes, which may be taken in either order, unless its key is the object's
-//! start.
+//! A lock keyed by object is taken at each access that it protects, under the locks held there. A lock keyed by mutex keeps a program mutex
+//! held during all acquisitions in its scope; if the plan names a mutex for it, it also takes that one. Deadlocks between instances of one
+//! class are left to the runtime. A lock keyed by object that covers several fields counts as several classes, which may be taken in either
+//! order, unless all fields use the object's start address as their key.
 
 use std::collections::{BTreeMap, BTreeSet};
 

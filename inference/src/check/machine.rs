@@ -1,7 +1,7 @@
-//! The abstract machine: one frame's hold of one lock, and what the plan's operations do to it.
+//! Simulates the plan's acquire, downgrade and release operations on one lock within one call of a function.
 //!
-//! A hold is absent or has a label and a mode; operations are functions of it. So the set of holds that can exist at a node is found
-//! exactly by following every one of them over every edge.
+//! The state (*hold*) is either "not held", or a mode and the label that a release must match. An operation's result depends only on that
+//! state, so propagating each state over every control-flow edge gives exactly the states possible at each node.
 
 use std::collections::{BTreeMap, BTreeSet};
 

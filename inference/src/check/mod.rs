@@ -1,5 +1,5 @@
-//! The independent checker. It takes a program, a plan and the places that each lock protects, replays the plan's operations
-//! along abstract paths, and says what it established. It shares no code with the phases that made the plan.
+//! The independent checker. It takes a program, a plan and the memory locations that each lock protects, simulates the plan's lock
+//! operations along control-flow paths, and returns a certificate of what it proved. It shares no code with the phases that made the plan.
 //!
 //! Invariant: `Certificate::checked` is true only if no violation was found.
 

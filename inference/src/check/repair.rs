@@ -1,4 +1,4 @@
-//! Checks a plan whose locks list their accesses, and finds the tier of each pair.
+//! Checks a plan in which each lock lists the accesses that it protects, and classifies each pair as certified or guarded (its *tier*).
 //!
 //! Every pair must be covered, every listed access protected, and every exit must release. A possible wait, an upgrade or a cycle is
 //! no violation here: it makes the pairs guarded, and only a plan that calls them certified is wrong.

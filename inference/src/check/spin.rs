@@ -1,8 +1,8 @@
 //! The checker's search for spin loops under a lock. A loop that holds the lock throughout, and reads the protected memory without writing
 //! it, may wait for a write that the lock blocks.
 //!
-//! A counted loop is exempt if its header is re-entered only through the counter's steps, it passes the header between any two exit tests,
-//! and no inner cycle that avoids the test may spin.
+//! A loop bounded by a counter is exempt if every path back to its header advances the counter, it passes the header between any two exit
+//! tests, and no inner loop can spin without reaching the exit test.
 
 use std::collections::{BTreeMap, BTreeSet};
 

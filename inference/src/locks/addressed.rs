@@ -1,6 +1,6 @@
-//! Repairs that take an address other than the accessed one: a mutex of the program, or the start of an object.
+//! Lets a repair lock one of the program's mutexes, or an object's start address, instead of the accessed address.
 //!
-//! Only the passes see types and data flow, so they are asked which accesses can compute it.
+//! Only the compiler passes see types and data flow, so they are asked at which accesses that address can be computed.
 
 use std::collections::BTreeSet;
 

@@ -1,10 +1,10 @@
-//! Joins the holds of a repair that follow each other closely, as a JIT compiler coarsens locks: an operation then acquires once.
+//! Merges a repair's critical sections that follow each other closely, as a JIT compiler coarsens locks, to save acquisitions.
 //!
-//! A *bridge* is one more region, from a node under the lock to the next one that would acquire it. It has no loop, wait, callback, I/O or
-//! other lock, and is shorter than the acquisition that it saves. It makes a read exclusive only if a write always precedes or follows
-//! that read, so readers of read-mostly data stay readers.
+//! A *bridge* keeps the lock held from one section to the next. It has no loop, wait, callback, I/O or other lock, and takes less time than
+//! the acquisition that it saves. It puts a read under an exclusive lock only if a write always precedes or follows that read, so readers
+//! of read-mostly data still share the lock.
 //!
-//! Not joined: locks by address. A longer scope would hold two instances at once, which two threads may take in opposite orders.
+//! Per-address locks are not merged: a longer scope would hold two instances at once, which two threads may take in opposite orders.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! One stage of a test, in its surroundings. A stage is repeated if the sandbox has kept something from the test that a plain run has.
+//! Runs one stage of a test with the test's directory, environment and sandbox. The stage is repeated if the sandbox may have withheld
+//! something that a plain run has, such as the network or files left by earlier tests.
 
 use std::time::{Duration, Instant};
 

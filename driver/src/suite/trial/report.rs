@@ -1,4 +1,4 @@
-//! A test's verdict with its stored schedules, its stacks and its line.
+//! Builds a test's result from its verdict: stores the failing schedules, and adds call stacks and the summary line.
 
 use explorer::strategy::config::Name;
 use explorer::target::machine::Pace;

@@ -1,4 +1,4 @@
-//! The search of a test that is too long for many schedules with all their steps.
+//! Searches a long test with random schedules in which only a sample of the steps are scheduling points, so that more schedules fit.
 
 use std::time::{Duration, Instant};
 

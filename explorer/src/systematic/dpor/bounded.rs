@@ -1,13 +1,12 @@
 //! Partial order reduction within a number of preemptions (BPOR: Coons, Musuvathi, McKinley, OOPSLA 2013).
 //!
-//! For every pair of steps in conflict that nothing else orders, the second one's thread is tried at the first one's point; and,
-//! since that may be a preemption too many, also at the last point before it where a switch costs nothing more than the
-//! execution spent: these are the *conservative points*. An equivalent schedule within the bound so stays within reach.
-//! There are no sleep sets: below a bound they lose outcomes. Where a conflict's second step was not enabled, all threads
-//! are tried.
+//! For each two conflicting steps that nothing else orders, the search backtracks to the first and tries the second one's thread there.
+//! That may exceed the bound, so it also tries the thread at the *conservative point*: the last earlier one where a switch costs no extra
+//! preemption. This keeps an equivalent schedule within the bound reachable. If the second step was not enabled, all threads are tried.
+//! There are no sleep sets, since with a bound they lose outcomes.
 //!
-//! All conflicting steps count, not the last one of each thread: what is enabled where is not looked at more closely.
-//! When the bound has kept nothing out, the search was complete without it.
+//! The search backtracks for all conflicting steps, not just each thread's last, instead of analyzing exactly where each is enabled. If the
+//! bound excluded no schedule, the result is as complete as that of an unbounded search.
 
 use alloc::vec::Vec;
 

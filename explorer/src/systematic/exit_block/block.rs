@@ -1,8 +1,8 @@
-//! What ends an atomic block, and what blocks have in common.
+//! Defines which events end an atomic block (*exits*), and when two blocks conflict.
 //!
-//! An exit is whatever may let another thread go on, or show it something: a release of a lock (the last one, when it is
-//! held several times), the release within a wait, the creation of a thread, a thread's end; and, beyond what the thesis
-//! has, a post, an arrival at a barrier, a wake-up of a futex, an atomic access, a yield, the passing of a time-out.
+//! An exit is any event that may unblock another thread or publish data to it. Bruening's thesis has lock releases (the outermost, for a
+//! recursive lock), the release within a wait, and a thread's creation and end. This module adds semaphore posts, arrivals at barriers,
+//! futex wakes, atomic accesses, yields and expired time-outs.
 
 use alloc::vec::Vec;
 

@@ -1,8 +1,8 @@
-//! Whether shared memory is accessed under locks, over all executions: any two accesses to common memory of which one
-//! writes have a lock in common, unless the creation or the end of a thread orders them.
+//! Checks the locking discipline over all executions: two accesses to the same memory, one of them a write, must hold a common lock, unless
+//! the creation or the end of a thread orders them.
 //!
-//! Finer than Eraser's state machine (Savage et al., TOCS 1997) in what it allows: initialization and what follows a join need
-//! no lock, and locks need to be common to two accesses, not to all. That is what exchanging blocks needs.
+//! This allows more than Eraser's state machine (Savage et al., TOCS 1997): initialization and accesses after a join need no lock, and each
+//! two accesses need a common lock, rather than one lock for all. That suffices for reordering atomic blocks.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

@@ -1,9 +1,8 @@
-//! Who holds which locks, what each thread released last, and the reverse lock chains that lead from a thread that cannot
-//! get a lock back to itself.
+//! Finds potential deadlocks by *reverse lock chains*, from the locks that each thread holds and the one that it released last.
 //!
-//! A thread that has just left an inner region holds the outer lock still, and could as well have stopped before the inner
-//! one. So the chain goes from the wanted lock to its holder, on to the lock that this one released last, to its holder, and so
-//! on. The step is taken only when the holder held the wanted lock as it took its last one: locks need not be nested.
+//! A thread that holds A and has just released B could have been stopped before it took B, and would then wait for B's holder. So a chain
+//! goes from the lock that a blocked thread wants to its holder, to the lock which that holder released last, to its holder, and so on. A
+//! chain back to the blocked thread is a lock cycle. Locks need not be nested, so a link counts only if A was held when B was taken.
 
 use alloc::vec::Vec;
 

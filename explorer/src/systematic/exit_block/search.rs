@@ -1,8 +1,7 @@
-//! The search over orders of blocks: depth first, by a stack of branches, each of which begins with some of the blocks of the
-//! execution before.
+//! Searches the orders of atomic blocks depth first, with a stack of branches. Each branch replays a prefix of the previous execution.
 //!
-//! Exact counts depend on who is chosen: the thread of the block before while it can go on, else whoever became able to first.
-//! So the enabled threads are a list, not a set.
+//! The exact number of executions depends on which thread is tried first: the previous block's thread if it is still enabled, or else the
+//! one that became enabled first. So the enabled threads are a list, not a set.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::rc::Rc;

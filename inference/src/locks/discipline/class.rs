@@ -1,4 +1,4 @@
-//! Where one guard is held: by a function itself, or by some of its callers.
+//! Finds where one of the program's mutexes (a *guard*) is held, either by a function itself or by some of its callers.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, VecDeque};

@@ -1,7 +1,9 @@
-//! Which pairs the experiments force, where to pause a real thread so that another can interleave one, and which pairs a failure after such a pause implicates.
+//! Plans experiments that pause a real thread inside a pair, so that another thread can interleave it. Chooses the pairs and where to
+//! pause, and decides which pairs a resulting failure implicates.
 //!
-//! Without a data race, the other thread needs a mutex, so the pause comes before a node of the region that locks. Otherwise it comes
-//! before the tail. A pause is in the frontier's own function, so it tells apart the callers of one accessor.
+//! If the pair has no data race, the other thread needs a mutex to get in, so the pause comes before a lock call within the pair. Otherwise
+//! it comes before the second access. The pause is in the innermost function that spans both accesses, so that different callers of one
+//! accessor are tested separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! A *witness* records two calls that failed when they were run concurrently, as the code that must not interleave.
+//! A *witness* records two calls that failed when run concurrently. It identifies the code in them that must not interleave.
 
 use model::ids::{FunctionId, SiteKey};
 

@@ -1,4 +1,5 @@
-//! Callers that use a pointer which their callee has looked up under a mutex. If a patch mends one of them, the others have its bug.
+//! Finds functions that use a pointer which a callee looked up under a mutex and returned. If a patch fixes one such caller, the callee's
+//! other callers still have the same bug.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;

@@ -1,4 +1,4 @@
-//! Shared data by the names that the source gives it, and all accesses to some of it.
+//! Identifies shared data by its names in the source, and finds all accesses to given data.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,7 @@
-//! What a function's own lines do, as a sequence that can be compared with that of another version or another function.
+//! Lists the accesses, calls and synchronization in a function's body, without entering callees, so that two functions or two versions of
+//! one can be compared.
 //!
-//! Not seen: arithmetic, which outlines leave out, and handlers of exceptions.
+//! Not included: arithmetic, which the judge's summaries of bitcode omit, and exception handlers.
 
 use std::collections::{BTreeMap, BTreeSet};
 

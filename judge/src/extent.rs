@@ -1,4 +1,5 @@
-//! How far a patch reaches: its lines, the functions that share their data, and those that look like the ones that it changes.
+//! Finds the lines that a patch changes, the other functions that use the same data, and unpatched functions that resemble the patched
+//! ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 

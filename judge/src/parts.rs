@@ -1,4 +1,4 @@
-//! Members that point only to objects which their own class makes. A virtual call on such a *part* runs no client's code.
+//! Finds *parts*: pointer members that only point to objects created by their own class. A virtual call on one cannot run client code.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
 //! Whether a patch concerns code that the compiler left out: inline functions and members of templates that nothing calls.
 //!
-//! The text only says whether it is worth compiling the sources again with all their functions. It decides no verdict.
+//! This searches the source text, and only decides whether to recompile with all functions emitted. It never accepts or refuses a patch.
 
 use std::collections::BTreeSet;
 

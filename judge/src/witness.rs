@@ -1,6 +1,7 @@
 //! What traces of one build show: which accesses race, which conflict in the failure, and which functions ran.
 //!
-//! Every synchronization and every atomic access is taken to order all earlier ones of its object, so a race here is a race by any definition.
+//! Each synchronization or atomic access is assumed to happen after all earlier ones on the same object. That over-approximates
+//! happens-before, so a race found here is a race under any definition.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -1,4 +1,4 @@
-//! Released paths of items that now live elsewhere.
+//! Keeps the import paths of earlier releases working for items that have moved.
 
 /// What the gate and the predictor exchange.
 pub mod prediction {

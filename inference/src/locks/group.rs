@@ -1,4 +1,4 @@
-//! A lock in the making: its variables, regions and accesses, with its load kept up to date as it grows.
+//! A lock under construction: its variables, regions and accesses, and a cost estimate that is updated as they are added.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,5 @@
-//! The cheapest mechanism that keeps a pair atomic: an atomic instruction, the program's own mutex, a lock by object, and last one by type.
+//! Chooses the cheapest mechanism that keeps a pair atomic. In order of preference: an atomic instruction, the program's own mutex, a lock
+//! per object, and one lock for all objects of a type.
 //!
 //! The choice follows from the code, not from counts: a test that has one object says nothing about how many production has.
 

@@ -1,10 +1,10 @@
 //! Removes lock-order cycles within one class of locks (repairs or precautions), as far as the overhead allowance permits. The remaining
 //! cycles are guarded at run time.
 //!
-//! A lock that is held while a mutex of the program is taken is hoisted above every critical section that takes it (Weeratunge, Zhang and
-//! Jagannathan, "Accentuating the Positive", section 8), and locks that are still on a cycle become one lock. All mutexes count as one
-//! vertex, so no alias analysis can go wrong. Keyed locks and those of an inner class count as that vertex too, and their regions as
-//! critical sections.
+//! If a program mutex is taken under an injected lock, that lock is *hoisted*: acquired before every critical section in which it is needed
+//! (Weeratunge, Zhang and Jagannathan, "Accentuating the Positive", section 8). Locks that are still on a cycle are merged. All program
+//! mutexes share one vertex of the lock-order graph, so the result does not depend on alias analysis. Per-object and per-mutex locks are
+//! treated like program mutexes, and their regions like critical sections. So are repairs, when precautions are being ordered.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
-//! The operations of one lock in each function, by the path-sensitive rules of `placement`.
+//! Decides where each function acquires and releases one lock, by the path-sensitive rules of `crate::place`.
 //!
-//! Regions that touch each other share the strongest mode that any of them, or a call in them, needs. So no hold is upgraded: an
-//! upgrade under a mutex of the program could wait for a reader that wants the mutex.
+//! Regions that touch all use the strongest mode that any of them, or a call in them, needs. This avoids upgrading a read lock, which could
+//! deadlock: a thread that upgrades while holding a program mutex may wait for a reader that wants that mutex.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,10 +1,10 @@
-//! Which pairs are repairs. Evidence and the mechanism decide, and never a count or a time.
+//! Decides which pairs become repairs. That depends on the evidence and the available mechanism, never on execution counts or timings.
 //!
 //! | Evidence | A repair if |
 //! |---|---|
-//! | a failure, or a rule | always |
-//! | a harmful data race | an atomic instruction or the program's own mutex fits it: that costs what the fix in the source costs |
-//! | it chains with a repair | the chain has a harmful race or a failure that no atomic instruction excludes |
+//! | a failure, or a rule in the project's settings | always |
+//! | a harmful data race | an atomic instruction or the program's own mutex can fix it, which costs the same as a fix in the source |
+//! | a repair in its chain of consecutive pairs | the chain has a harmful race or a failure that no atomic instruction prevents |
 
 use std::collections::BTreeSet;
 

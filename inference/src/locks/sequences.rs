@@ -1,5 +1,5 @@
-//! Repairs whose pairs check, update and reread one scalar with nothing else between, as `if (n != MAX) n++` does. Each such sequence can be
-//! one compare-and-swap loop. The lock keeps its key and its operations, for a module that cannot lower it.
+//! Finds repairs that can be compare-and-swap loops: their pairs check, update and reread one scalar with nothing else between, as in
+//! `if (n != MAX) n++`. The plan still describes the whole lock, as a fallback for modules in which the loop cannot be generated.
 
 use std::collections::BTreeSet;
 

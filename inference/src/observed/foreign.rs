@@ -1,7 +1,8 @@
-//! The calls of code without bitcode in which the runs saw a thread wait or do the program's work, as in an event loop. A callback
-//! into another linked file is such code too.
+//! Finds calls into code without bitcode during which a profiled thread waited or ran the program's work, as in an event loop. A callback
+//! into another executable or shared library counts as such a call.
 //!
-//! The lock runtime gives up a thread's holds before the waits that it sees. It sees none of these, so no lock may be held over one.
+//! The runtime releases a thread's injected locks before each wait that it intercepts. It cannot intercept these waits, so no injected lock
+//! may be held across such a call.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! What the code alone says about the memory that a node accesses: its variables, and for a call of the C++ library the global or
-//! field that it is given. This names variables, and finds the accesses that no run executed.
+//! Determines statically which memory a node accesses: its variables or, for a C++ library call, the global or field passed to it. The
+//! result is used to name variables, and to find accesses that no run executed.
 
 use std::collections::{BTreeMap, BTreeSet};
 

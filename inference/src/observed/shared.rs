@@ -1,7 +1,7 @@
-//! Shared variables: the sets of sites that conflicted with each other at run time, with the accesses to the same memory that never ran.
+//! Groups access sites into shared variables. Each has sites that conflicted at run time, plus unexecuted accesses to the same memory.
 //!
-//! A site that only ever ran on private memory, before the first thread, or ordered by a wait is in none, so it never takes a lock,
-//! whatever its type. A deallocation belongs to every variable in the block and unites none.
+//! A site belongs to no variable if it only ever ran on thread-private memory, before the first thread started, or ordered by a wait. It
+//! then takes no lock, whatever type it accesses. A deallocation belongs to every variable in the freed block, but does not merge them.
 
 use std::collections::{BTreeMap, BTreeSet};
 

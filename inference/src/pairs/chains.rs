@@ -1,7 +1,8 @@
-//! Racing pairs that follow each other on one variable, as in `use(turn); turn++; if (turn == n) turn = 0`. They are one operation.
+//! Finds *chains*: consecutive racing pairs on one variable that form one operation, as in `use(turn); turn++; if (turn == n) turn = 0`.
 //!
-//! A chain may become a repair without a failure of each pair, so it ends where an always-on lock would cover open-ended work.
-//! A call that itself races on the variable is no such work, but a step of the operation: `if (length + n > size) flush();`.
+//! A whole chain may get an always-on lock even though some of its pairs never caused a failure. To keep that lock short, such a pair is
+//! left out if it spans work of unbounded duration, such as a loop or I/O. A call that itself races on the variable does not end the chain,
+//! since it is part of the operation: `if (length + n > size) flush();`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

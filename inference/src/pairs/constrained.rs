@@ -1,4 +1,5 @@
-//! The regions of `Constraint::Exclusive` as required candidates. Each constraint has a variable of its own, which its regions write.
+//! Turns the regions of each `Constraint::Exclusive` into candidate pairs that must get a lock. They are modeled as writing one synthetic
+//! variable per constraint, so that they exclude each other.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,8 @@
-//! Keeps precautions off the jobs that workers do in parallel, however short these were in the profile.
+//! Prevents precautions from spanning the jobs that worker threads run in parallel, however short the jobs were in the profile.
 //!
-//! A worker takes a job, does it, and reports it done. A lock over that would pause in production, and with it the other pairs of its
-//! variables; under exploration it would hide the jobs' overlap. An experiment can still make such a pair a repair.
+//! A lock held from taking a job to reporting it done serializes the workers. In production the runtime would pause it, leaving the other
+//! pairs on its variables unprotected too. Under exploration it would keep the jobs from overlapping. Such a pair can still become a repair
+//! if forcing its interleaving causes a failure.
 
 use std::collections::BTreeSet;
 

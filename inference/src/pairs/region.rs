@@ -1,6 +1,7 @@
-//! The region of a pair: all paths from head to tail that neither wait nor pass from one unit of work to the next.
+//! Computes a pair's *region*, the code that its lock covers: all paths from the first access (head) to the second (tail) that neither wait
+//! nor continue into the next unit of work, such as the next iteration of a worker's loop.
 //!
-//! A wait that is merely possible bars nothing: the runtime releases the lock if it happens.
+//! A call that only might wait does not exclude a path: the runtime releases the lock if it does wait.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Applies the project's rules to candidates, and keeps them out of the dependencies of an async program.
+//! Refuses or requires candidate pairs as the rules in the project's settings say. Also refuses pairs in an async program's dependencies.
 
 use model::constraint::Constraint;
 use model::ids::VariableId;

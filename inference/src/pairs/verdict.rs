@@ -1,5 +1,5 @@
-//! Judges a pair by its observed interleavings. Those of failing runs implicate it; one in passing runs marks only that remote site
-//! harmless.
+//! Decides from observed interleavings whether a pair should be atomic. An interleaving in failing runs implicates the pair. One in passing
+//! runs shows only that this particular access by the other thread is harmless.
 //!
 //! A pass may be luck, so it never excuses a data race, or a write between a check and the update that follows it (a lost update).
 

@@ -1,17 +1,15 @@
 //! Phase 7: deadlock resolution (Weeratunge et al., section 8).
 //!
-//! Injected locks get one total order, in front of all program locks (`order::choose`). In every cycle of waits, acquisitions that violate the order
-//! are hoisted (`hoist`). This is repeated until no cycle is left; every round adds constraints over finitely many nodes.
+//! Injected locks get one total order, before all program locks (`order::choose`). On each lock-order cycle, acquisitions that violate the
+//! order are moved earlier (`hoist`), until no cycle is left. This terminates, since each round adds constraints over finitely many nodes.
 //!
-//! Where hoisting cannot help, because the longer region could wait for a peer or lies in a function that is left alone, or where one
-//! lock would need more extra acquisitions than `Config::hoists`, pairs are refused instead: those that span most acquisitions on
-//! cycles, those of the lock whose region takes the other one, and in the end all pairs of the variable; then everything
-//! begins again without them. Locks are never merged: a merged lock is held over both regions and taken at every access of either
-//! variable, and where hoisting fails because of a wait or a program lock it fails for the merged lock as well.
-//! Cycles of program locks alone are reported and left as they are.
+//! Hoisting fails if the longer region could wait for another thread or lies in a function that must not be changed, or if one lock would
+//! need more than `Config::hoists` extra acquisitions. Resolution then drops pairs and restarts. It drops those that span the most
+//! acquisitions on cycles, those of the outer lock, and as a last resort all pairs of the variable. Locks are never merged: a merged lock
+//! covers both regions and is taken at every access of either variable, and a wait or program lock that prevents hoisting would still
+//! prevent it. Cycles of program locks alone are only reported.
 //!
-//! In the end acquisitions are lifted out of loops (`lift`) and regions that follow each other made one (`sequence`), as far as that closes no
-//! cycle.
+//! Finally, acquisitions are moved out of loops (`lift`) and adjacent regions are joined (`sequence`), where that creates no cycle.
 
 use std::collections::{BTreeMap, BTreeSet};
 

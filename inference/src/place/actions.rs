@@ -1,4 +1,4 @@
-//! A placement as the operations of a plan, with labels that are dense over the plan.
+//! Converts placed lock operations into those of a plan. Labels, which identify acquisitions, are numbered consecutively across the plan.
 
 use std::collections::BTreeMap;
 

@@ -1,15 +1,14 @@
 //! The lock constraint sets `lc` of Weeratunge et al., Figure 6, for one variable in one function.
 //!
-//! A constraint ⟨head, tail, mode⟩ says that a lock is to be held from head to tail. It is in `lc` of exactly the nodes on paths
-//! from head to tail with neither end, and no other *must* access, in their interior: that is what the rules Gen and Join leave
-//! after `notreachable` and `conflict`, with these corrections.
-//! - Paths have neither end in their interior, so a constraint ends on the out-edges of its second end, and a pair of a
-//!   node with itself covers each way around its loops once and begins anew at the node.
-//! - Only must accesses conflict. The paper asks for one access that is on all remaining paths; a set of accesses that together
-//!   cut all remaining paths off ends a constraint just as well, since the two ends cannot be consecutive on any of them.
+//! A constraint ⟨head, tail, mode⟩ says that a lock must be held from head to tail. It is in `lc` of the nodes on each path from head to
+//! tail that passes through neither of them again, nor through another *must* access (one that certainly touches the variable). This is the
+//! result of the paper's rules Gen and Join with `notreachable` and `conflict`, after two corrections:
+//! - A path cannot pass through its head or tail, so a constraint ends on the edges out of its tail. If head and tail are the same node, it
+//!   covers one trip around each of the node's loops, and then starts again.
+//! - Only must accesses conflict. The paper ends a constraint if one access lies on all remaining paths. Here it also ends if each path has
+//!   some such access, since head and tail then cannot be consecutive accesses on any of them.
 //!
-//! A *hoisted* constraint (section 8) holds a lock between two acquisitions and is cut by nothing; nor is one that holds a lock around a
-//! loop (`lift`).
+//! No access ends a *hoisted* constraint (section 8), which holds a lock between two acquisitions, or one that spans a loop (`lift`).
 
 use std::fmt;
 

@@ -1,15 +1,14 @@
-//! Where one function acquires, degrades and releases the lock of one variable (Weeratunge et al., Figure 6, second part).
+//! Decides where one function acquires, downgrades and releases one variable's lock (Weeratunge et al., Figure 6, second part).
 //!
-//! The runtime knows a hold by its label, the node of its latest acquisition, so everything here is computed *per label*: which
-//! constraints may be in force while the hold carries it. A hold is released on the edges over which none of them
-//! stays in force, and degraded where only READ ones do. The paper's rules for redundant releases follow: a release is placed
-//! only for labels that a hold can have at that edge.
+//! The runtime tags a held lock with a *label*, the node that last acquired it. So this module computes, for each label, which constraints
+//! (ranges that need the lock) may be active. The lock is released on edges where none stays active, and downgraded where only READ ones
+//! do. A release is placed only for labels that can reach its edge, which subsumes the paper's rules for redundant releases.
 //!
-//! Beyond the figure:
-//! - An access outside all regions, or stronger than the region around it, gets a protection of its own, also where it never ran.
-//! - A head at which the lock is certainly held strongly enough acquires nothing and joins its constraints to the hold (`join`).
-//! - A hold from which a stronger acquisition may be reached begins in U, and from X is degraded to U only, so two
-//!   upgraders never wait for each other.
+//! Additions to the figure:
+//! - An access outside all regions, or that needs a stronger mode than its region, takes the lock itself, even if it never ran.
+//! - A constraint that starts where the lock is certainly held in a strong enough mode extends that hold instead of acquiring (`join`).
+//! - A lock that may later be upgraded is taken in update mode (U), and is downgraded from exclusive mode only to U. So two upgraders never
+//!   wait for each other.
 //!
 //! `optimize` says which of this can be turned off. Not here: lifting acquisitions out of loops (`lift`).
 

@@ -1,4 +1,5 @@
-//! Regression tests: schedules that make real threads repeat a failing execution. [`candidates`] is the released form of [`schedules`].
+//! Derives regression tests: schedules that make real threads repeat a failing execution. [`candidates`] is the older interface to
+//! [`schedules`], kept for compatibility.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A trace cut into segments: what a thread does from one place where an event can stand to the next.
+//! Splits a trace into *segments*: what one thread does between two source positions at which a test schedule's event can be inserted.
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -1,4 +1,4 @@
-//! The places that each site accesses, as numbers: sorted once, then looked up by bisection. Walking it in the order of sites is quick.
+//! Maps each site to the ids of the memory locations (`Place`) that it accesses. Sorted once, for binary search and fast ordered iteration.
 
 use model::ids::SiteKey;
 use model::program::Program;

@@ -1,4 +1,5 @@
-//! Union-find that groups places into variables. The root of a class is its smallest id, so the order of unions does not matter.
+//! Union-find that groups places (memory locations such as globals and fields) into variables. The root of a class is its smallest id, so
+//! the order of unions does not matter.
 //!
 //! Places are slow to compare and numerous, so they are interned in a hash table, which is never iterated.
 

@@ -1,6 +1,6 @@
-//! Phase 1: from access sites, run or not, to variables.
+//! Phase 1: groups access sites, executed or not, into variables. A *place* is memory as the code names it, such as a global or a field.
 //!
-//! Each `Place` is a class of its own to begin with, so a site that never ran falls to the class of its place: the write of Weeratunge et al.,
+//! Each `Place` starts as a separate variable with all its sites, including those that never ran, like the write in Weeratunge et al.,
 //! Figure 1. Then, for every two sites that a run saw on one address, some variable is made to contain both:
 //! - named places (globals, fields) are merged, unless the memory was clearly reused, as by a custom allocator: disjoint fields of one
 //!   record, or fields of different records that no thread accessed consecutively;
@@ -11,7 +11,7 @@
 //! becomes one variable. So static analysis adds sites to variables, but never merges two that the runs kept apart, which would make locks
 //! coarse. The exception is that all elements of an array are one variable, however they are indexed.
 //!
-//! A range access belongs to the variable of each place in it (`model::range`), since sharing an address with another access does not show
+//! A range access such as `memcpy` belongs to the variable of each place it covers (`model::range`), since a shared address does not show
 //! which place was involved. If it goes through a pointer and never ran, points-to analysis supplies the places. A freed block belongs to
 //! the variables of all its contents (`blocks`).
 //!

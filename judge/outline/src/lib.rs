@@ -1,7 +1,9 @@
-//! What the judge of patches reads of a unit's bitcode: its declarations, and for each function the flow of pointers and flags.
+//! Defines *outlines*, the summaries of bitcode that the judge reads: a unit's declarations, and each function's flow of pointers and
+//! flags.
 //!
-//! `passes` writes it and `judge` reads it, in one build, so the form has no version. It keeps what `model::program` leaves out and
-//! a guard object needs: locals, stored values and the conditions of branches. Other arithmetic is left out, and its results are unknown.
+//! The same atomfix build writes them (`passes`) and reads them (`judge`), so the format has no version. Unlike `model::program`, they keep
+//! locals, stored values and branch conditions, which are needed to track objects like `std::unique_lock`. Other arithmetic is left out,
+//! and its results count as unknown.
 #![forbid(unsafe_code)]
 
 use serde::{Deserialize, Serialize};

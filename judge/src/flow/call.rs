@@ -1,4 +1,4 @@
-//! Calls: each is followed in the caller's state, replayed from a library's facts, or only noted.
+//! Interprets a call in one of three ways: runs the callee in the caller's state, applies a library function's summary, or only records it.
 
 use std::hash::Hash;
 

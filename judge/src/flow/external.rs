@@ -1,4 +1,4 @@
-//! Calls of functions without bitcode, as the tables of `model::external` describe them. A lock that waits always succeeds.
+//! Interprets calls of functions without bitcode, using the tables of `model::external`. A blocking lock call is assumed to succeed.
 
 use std::rc::Rc;
 

@@ -1,7 +1,7 @@
-//! What the templates of the system's headers do for the project's code that calls them.
+//! Models the effects of templates from system headers on the project code that calls them. It recognizes the C++ library's by name.
 //!
-//! A library calls through pointers for ends of its own too, as streams and allocators do. Only those calls count that can run the
-//! project's clients: invoking a function object, and destroying what a smart pointer owns. The names here are those of the C++ library.
+//! An indirect call in a library counts only if it can run code supplied by the project's users: invoking a function object, or destroying
+//! what a smart pointer owns. Internal indirect calls, as in streams and allocators, are ignored.
 
 use std::collections::BTreeSet;
 

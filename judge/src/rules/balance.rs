@@ -1,4 +1,4 @@
-//! Balance: a function returns with the mutexes that it returned with before. Also says where the analysis cannot tell.
+//! Balance: a patch must not change which mutexes a function holds when it returns. Also reports where the analysis cannot tell.
 
 use std::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
-//! Concurrency: calls that could overlap still can, beyond the critical sections of the data itself.
+//! Concurrency: a patch must not serialize calls that could run in parallel before, except for the critical sections that protect the data.
 //!
-//! Jobs that a pool runs through a pointer are foreign code, and the driver compares how many threads the two builds start.
+//! Checked elsewhere: locking around jobs that a pool calls through a pointer (`foreign`), and starting fewer threads (the driver).
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Declarations: what the source says of a variable, a member or a function stays as it is.
+//! Declarations: a patch must not change how an existing variable, member or function is declared.
 
 use std::collections::BTreeMap;
 

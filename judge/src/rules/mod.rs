@@ -1,4 +1,4 @@
-//! The rules, one to a file. Each compares the two builds, so a fault that the original has too refuses nothing.
+//! The rules, one per file. Each compares the original and patched builds, so a patch is not refused for a fault that was already there.
 
 mod sharing;
 

@@ -1,7 +1,7 @@
 //! Order: a patch adds no relock and no cycle of mutexes, and locks no mutex outside its lifetime.
 //!
-//! The lock order is between names, so two objects of one type share a node. A call through a pointer adds no edge; the rule on foreign
-//! code keeps new ones from under a mutex, and exploration sees the others.
+//! The lock-order graph identifies mutexes by name, so the same member of two objects is one node. Indirect calls add no edges: the
+//! `foreign` rule refuses new ones under a mutex, and existing ones are left to exploration.
 
 use std::collections::BTreeSet;
 

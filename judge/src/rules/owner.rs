@@ -1,6 +1,6 @@
-//! Owner: a patch edits the code that owns the data, and no caller that merely uses its type or module.
+//! Owner: a patch must edit the code that owns the data, not a caller that merely uses its type or module.
 //!
-//! An edit of a caller helps no other caller. An edit of the test may only hide the failure, so no assertion may go either.
+//! Fixing one caller leaves the bug for the others. Editing the test might only hide the failure, so removing an assertion is refused too.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! Coverage in function templates that nothing calls. No compiler can emit them without arguments, so their syntax has to do.
+//! Applies the coverage rule to function templates that are never instantiated. They have no bitcode, so their syntax is checked instead.
 //!
-//! Such a template of an edited file is refused if it names guarded data, but neither the mutex nor a function that takes it. One that its
-//! file calls is left alone, since that caller may hold the mutex.
+//! A patch is refused if such a template in an edited file mentions protected data, but neither its mutex nor a function that locks it. A
+//! template that is called in its own file is exempt, since the caller may hold the mutex.
 
 use std::collections::BTreeSet;
 

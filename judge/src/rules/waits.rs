@@ -1,6 +1,7 @@
-//! Coverage of a lost wake-up: if a patch makes one function test a flag under the mutex of its wait, every function that waits for it does.
+//! Checks that a lost wake-up is fixed everywhere: if a patch makes one function test a flag under the mutex that it waits with, every
+//! function that waits for that flag must do so.
 //!
-//! Such a flag is often atomic, so that it has no data race and the rule for racing data claims nothing.
+//! The `coverage` rule is not enough: it applies only to data races, and such a flag is often atomic.
 
 use std::collections::BTreeMap;
 

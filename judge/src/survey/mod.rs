@@ -1,7 +1,8 @@
-//! The places of one build that tests should run concurrently, and those among them that look wrong. It reads the facts that the rules read.
+//! Surveys one build for code that tests should run concurrently, and for likely bugs in it. It uses the same analysis as the patch rules.
 //!
-//! `touches` says what each function does to which data, and under which mutexes. `points` lists what coverage counts. `splits` and
-//! `notifications` find leads, and `unguarded` adds those of inference. `suspects` ranks them and names their callers.
+//! `touches` says which data each function accesses, and under which mutexes. `points` lists the operations that coverage counts. `splits`
+//! and `notifications` find *leads* (possible bugs), and `unguarded` adds the missing locks that inference found. `suspects` ranks the
+//! leads and names their callers.
 
 mod findings;
 

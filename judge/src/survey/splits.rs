@@ -1,6 +1,6 @@
-//! Two steps that look like one: critical sections of one mutex that follow each other, and a load and a store of one atomic.
+//! Finds operations that look atomic but take two steps: consecutive critical sections of one mutex, or a load and a store of one atomic.
 //!
-//! The second step must stand later in the source, so the turns of a loop are no pair.
+//! The second step must come later in the source, so successive iterations of a loop do not count.
 
 use std::collections::BTreeSet;
 

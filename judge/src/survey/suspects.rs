@@ -1,4 +1,5 @@
-//! Ranks the leads, and names the public calls that reach each one and its conflict.
+//! Ranks the possible bugs that a survey found. For each, names the public functions that reach it and those that reach the conflicting
+//! code.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
-//! What each function does to which data, at its own lines, and which mutexes it or its callers hold meanwhile.
+//! Collects the data that each function's body reads and writes, and the mutexes that it or its callers hold at each access.
 //!
-//! Data is named by the outermost member of its object, so the lists of two owners stay apart. A call that is given the address of a member
-//! does to it what the callee does to its parameter without a mutex.
+//! Data is named by the outermost member, such as `Pool::jobs` rather than `List::head`, so that the lists of two classes stay distinct. A
+//! call like `push(&pool->jobs)` counts as making those accesses to the member that the callee makes without a mutex.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

@@ -1,4 +1,4 @@
-//! Memory orders: what an atomic operation asks for, where the source says so, and what a repair makes of it.
+//! Memory orders of atomic operations: the order requested, its position in the source, and the order that a repair replaces it with.
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;

@@ -1,7 +1,7 @@
-//! Accesses to several places at once: copies, fills, input into a record, loads and stores wider than a field.
+//! Handles accesses that cover several fields or elements: copies, fills, input into a record, and loads and stores wider than a field.
 //!
-//! Such an access has one place, where it begins. `spread` adds the other places of the program that lie within its bytes, by name and
-//! offset: fields of the same global, elements of arrays in it, fields of the same type of objects.
+//! At first such an access names only the memory location (`Place`) where it starts. `spread` adds the program's other locations within its
+//! bytes, matched by name and offset: fields and array elements of the same global, or fields of the same record type.
 //!
 //! Not handled: lengths that are computed; records within records that are also accessed as their own type; bare pointers, which
 //! `inference::variable` looks at.

@@ -1,4 +1,4 @@
-//! What tells the parts of a Rust program apart, once `passes` has merged its crates into one module.
+//! Tells a Rust workspace's code from its dependencies and the standard library, after `passes` has merged the crates into one module.
 
 /// Linking appends this to the name of each function of the standard library, since a generic one is compiled into the user's crate.
 /// Demanglers keep a suffix that begins with a dot.

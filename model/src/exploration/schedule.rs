@@ -24,10 +24,11 @@
 //! checksum 0123456789abcdef
 //! ```
 //!
-//! A step is thread, kind, site and object (`-` where there is none), and `*n` when it comes n times in a row. A `pick`
-//! belongs to the step before it. Text to the end of the line has `\`, line ends and carriage returns escaped, and so has an
-//! object its spaces (`\_`). A line `habits NUMBER` after the strategy is there only where it is not 0. `failure`, `location` and `message` come together or not at all. The checksum is FNV-1a over
-//! all bytes before its line; as no step of that hash loses anything, no single flipped bit goes unnoticed.
+//! A step line gives the thread, kind, site and object (`-` for none), then `*n` if it repeats n times. A `pick` line records a choice made
+//! in the preceding step, such as which waiter a signal wakes. Free text escapes `\`, newlines and carriage returns; object names also
+//! escape spaces (`\_`). `habits NUMBER` follows the strategy unless it is 0: a bit set of program behaviors that need extra scheduling
+//! points. `failure`, `location` and `message` appear together or not at all. The checksum is FNV-1a over all bytes before its line. Each
+//! step of that hash is invertible, so it detects any single flipped bit.
 //!
 //! Not here: following a schedule (`explorer::strategy::replay`), and whether it fits a build.
 

@@ -1,14 +1,15 @@
-//! What a hardened build of schema 3 defines so that its locks can pause, and the hooks that precautions call.
+//! The table through which the runtime pauses the locks of a hardened build (plan schema 3), and the hooks that precautions call.
 //!
-//! [`TABLE`] is a row of lines of [`LINE`] bytes, which are zero but for the 64-bit words named here.
+//! [`TABLE`] is an array of cache lines of [`LINE`] bytes. Words default to 64 bits; unlisted bytes are zero. Version 1 lacks the last
+//! two parts. To choose which precaution to pause, the runtime divides the cost of each by its *weight*.
 //!
 //! | lines | content |
 //! |---|---|
-//! | 1 | word 0: 2, or 1 without the last two parts. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`] |
+//! | 1 | word 0: the version, 1 or 2. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`] |
 //! | as many as needed | a *switch* for each lock: one byte, 0 while the lock is on. Hardened code tests it before it calls a hook |
-//! | 1 for each lock | its *meter*. Word 0: 0 for a repair, else the *weight* of a precaution, which its cost is divided by when one must pause. Word 1 of a repair: a byte for each [`Pending`] |
-//! | as many as needed | a *live bit* for each lock, in 32-bit words: 1 while its switch is on. One instruction tests all locks of a function |
-//! | as many as needed | a byte for each lock: what it needs to see of the program's mutexes |
+//! | 1 for each lock | its *meter*. Word 0: 0 for a repair, else the weight. Word 1 of a repair: a byte for each [`Pending`] |
+//! | as many as needed | a *live bit* for each lock, in 32-bit words: 1 while its switch is on. One instruction tests a function's locks |
+//! | as many as needed | a byte for each lock: which calls on the program's mutexes the runtime must observe for it |
 
 use super::abi::{self, Archive, Hook};
 

@@ -1,5 +1,5 @@
-//! Why a hold of an injected lock ended before its region, or never began: the same words in production (`stats=1`), in exploration
-//! (`check`) and in `docs/internals/locks.md`.
+//! The reasons why an injected lock was released before the end of its region, or never acquired. Production statistics (`stats=1`),
+//! exploration (`check`) and `docs/internals/locks.md` use the same names for them.
 
 /// A cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

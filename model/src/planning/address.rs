@@ -1,4 +1,4 @@
-//! The address that a keyed lock takes at each of its accesses, where that is not the accessed address itself.
+//! The address that selects a per-object or per-mutex lock, where it is not the accessed address: the object's start, or the mutex.
 
 use alloc::boxed::Box;
 use alloc::string::String;

@@ -1,5 +1,5 @@
-//! The functions that lack the guard of some data, as in Engler, Chen, Hallem, Chou and Chelf, "Bugs as Deviant Behavior": the more
-//! functions hold it and the fewer lack it, the likelier a bug.
+//! Finds and scores *suspects*: functions that access data without its guard, the mutex that usually protects it. The more functions hold
+//! the guard and the fewer lack it, the likelier a bug (Engler, Chen, Hallem, Chou and Chelf, "Bugs as Deviant Behavior").
 //!
 //! A suspect need not be wrong. So a reason to doubt one lowers its score, and does not remove it.
 

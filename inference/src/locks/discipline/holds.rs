@@ -1,7 +1,8 @@
-//! What each function has locked at each of its nodes, by access path.
+//! Computes which mutexes a function holds at each control-flow node. Mutexes are identified by access path, such as `queue->lock`.
 //!
-//! A lock that is held on some path counts as held. An unlock that is the only lock operation of an `if` without `else` counts on both
-//! paths, since the lock then has the same condition. A function that unlocks what it has not locked holds that from its entry.
+//! A mutex that is held on some path counts as held. After `if (c) unlock(m);`, with no `else` and no other lock operation, `m` counts as
+//! released on both paths, since it was presumably locked under the same condition. A function that unlocks a mutex without locking it is
+//! assumed to hold it on entry.
 
 use std::collections::{BTreeMap, BTreeSet};
 

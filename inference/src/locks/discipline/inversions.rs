@@ -1,5 +1,5 @@
-//! Two mutexes that the executed code takes in both orders, where the checker cannot name them: members that are locked through guards or
-//! wrappers. Longer cycles, and two mutexes of one name, are not found.
+//! Finds lock-order inversions in executed code that the plan checker misses because it cannot identify a mutex: a member that is locked
+//! through a guard object or a wrapper. Not found: cycles of more than two mutexes, and inversions between two mutexes of the same name.
 
 use std::collections::BTreeMap;
 

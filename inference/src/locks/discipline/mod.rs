@@ -1,10 +1,10 @@
-//! Locks for code that breaks the program's own locking discipline. They need no race and no failure, so they also protect code that the
-//! tests run in one thread only. Such code may be right, so they are precautions unless there is a witness.
+//! Adds locks to code that breaks the program's own locking discipline. This needs no observed race or failure, so it also protects code
+//! that the tests run in one thread only. Such code may be correct, so the locks are precautions unless two calls failed when overlapped.
 //!
-//! `paths` names mutexes, `holds` says what each function has locked, and `class` what its callers have. `gaps` finds critical sections that
-//! are split for nothing. `effects` and `uses` say who accesses which data, and `guard` under which lock. `fault` finds the functions that
-//! lack it outside of its `set_up`. `unguarded` makes the likely ones hold it over their `extent`, unless the `evidence` of the runs clears
-//! them. `suspects` lists all of them for other commands.
+//! `paths` identifies mutexes, `holds` says which ones a function holds, and `class` which ones its callers hold. `gaps` finds needlessly
+//! split critical sections. `effects` and `uses` say who accesses which data, and `guard` infers the mutex that protects it. `fault` finds
+//! the functions that lack this mutex, except in initialization and teardown (`set_up`). `unguarded` adds a lock over part of each likely
+//! bug's function (`extent`), unless the runs clear it (`evidence`). `suspects` lists all findings for other commands.
 
 mod paths;
 

@@ -1,5 +1,5 @@
-//! How a function reaches a mutex, and what other functions call the same one. These are the access paths of Blackshear, Gorogiannis,
-//! O'Hearn and Sergey, "RacerD". Points-to classes would make one mutex of all that a program locks through `void *` or one wrapper.
+//! Identifies a mutex by its access path, such as `pool->queue.lock`, and translates a callee's paths into its caller's (Blackshear,
+//! Gorogiannis, O'Hearn and Sergey, "RacerD"). Points-to analysis would merge all mutexes that are locked through `void *` or one wrapper.
 
 use std::collections::{BTreeMap, BTreeSet};
 

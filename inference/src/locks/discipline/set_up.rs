@@ -1,4 +1,5 @@
-//! Code that sets up or tears down what a guard protects. It is no suspect: the mutex may not exist there, so it could not be taken.
+//! Recognizes code that initializes or tears down mutex-protected data. It is not suspected of a missing lock, since the mutex may not
+//! exist at that point.
 
 use model::address::Address;
 use model::ids::FunctionId;

@@ -1,4 +1,5 @@
-//! The breaks of the discipline that the code alone shows, by site. They are leads for coverage and for overlapped calls.
+//! Lists the missing locks and split critical sections that static analysis finds, with their sites. Coverage reports and the search for
+//! calls to overlap use them as hints.
 
 use std::collections::BTreeSet;
 

@@ -4,8 +4,8 @@
 //! 1. Each party at fault keeps the program's mutex from its first critical section on, or takes it. The other parties pay nothing.
 //! 2. One lock by type: exclusive for the parties at fault, and shared for the critical sections, also for those that no test ran.
 //!
-//! A test shows one path. So a party's region covers all nodes of its function that lead to the same globals and fields,
-//! and its `siblings` are parties too.
+//! A test exercises only one path. So a party's locked region covers all nodes of its function that lead to the same globals and fields,
+//! and other functions that use the data without its lock (`siblings`) become parties too.
 
 use std::collections::{BTreeMap, BTreeSet};
 

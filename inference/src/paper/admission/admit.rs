@@ -1,12 +1,12 @@
-//! Phase 3: which observed pairs get a lock.
+//! Phase 3: decides which observed pairs are *admitted*, that is, get a lock.
 //!
-//! Observations are grouped by frontier and variable, the weakest atomicity winning. A group is admitted unless a remote write
-//! came between (NONE), the program's own locks guarantee it already, nothing could have come between (`exposure`), or it is
-//! *refused*: then a reason is kept for the report.
-//! Whether the variable is racy is not asked: many real atomicity bugs are free of races.
+//! Observations are grouped by variable and by frontier: the two nodes that contain the accesses in their innermost common call. A group
+//! has the weakest atomicity observed. It is admitted unless another thread's write interleaved it (NONE), the program's locks already keep
+//! it atomic, nothing could have interleaved it (`exposure`), or it is *refused*, with a reason for the report. A data race is not
+//! required, since many real atomicity bugs have none.
 //!
-//! Not handled: locks that have a number only (`LockName::Other`) are trusted within one run, since numbers of two runs do not
-//! correspond; a class of heap locks is taken for the lock of the object, as the pair's lock *instances* suggest.
+//! Limits: locks known only by number (`LockName::Other`) are compared within one run only, since numbers differ between runs. A class of
+//! heap locks is assumed to be the accessed object's own lock, if the lock *instances* seen for the pair suggest so.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,9 +1,8 @@
-//! What locks may cost. A variable whose operations would run in the innermost loops of the profile is left unprotected, and said
-//! so, rather than making the program several times slower.
+//! Limits the overhead of locks. A variable whose lock operations would run in the profile's innermost loops is left unprotected and
+//! reported, rather than making the program several times slower.
 //!
-//! Cost is counted in operations and compared with all recorded accesses of the same runs, so no clock is needed: an access takes
-//! about a nanosecond, an operation a few. Not handled: waiting for a lock that others hold; loops out of which an acquisition
-//! could be lifted.
+//! The number of lock operations is compared with the number of recorded accesses in the same runs. No clock is needed, since an access
+//! takes about a nanosecond and a lock operation a few. Not modeled: contention, and savings from moving an acquisition out of a loop.
 
 use std::collections::BTreeMap;
 

@@ -4,9 +4,9 @@
 //! region. So a member's pair belongs to the set if it leads to a write: once `x = 1; y = y + 1` has read y, the set is half updated,
 //! whatever guards y alone. For pairs that lead only to reads, the variable's own lock is enough.
 //!
-//! A set is *in force* if one of its pairs was admitted. Its members' admitted pairs then move to the set, so that one region spans them
-//! all. A pair keeps its own lock if runs interleaved the set at one of its ends, since the set's lock would forbid an observed
-//! interleaving, or if the set's lock cannot cover all its paths.
+//! A set is *in force* if one of its pairs was admitted (chosen to get a lock). Its members' admitted pairs then move to the set's lock, so
+//! that one region spans them all. A pair keeps its own lock in two cases: a run interleaved the set at one of the pair's accesses, which
+//! the set's lock would forbid; or the set's lock cannot cover all the pair's paths.
 
 use std::collections::BTreeSet;
 

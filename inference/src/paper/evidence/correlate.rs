@@ -1,13 +1,12 @@
 //! Correlated sets: variables that belong together, so that one lock protects them all (Weeratunge et al., section 5).
 //!
-//! Step one, `candidates`, is association mining in the manner of MUVI (Lu et al., SOSP 2007): two variables are correlated if
-//! accesses to them run near each other often enough, reads near reads or writes near writes, and each is seldom seen without the
-//! other. Sets are made of variables that are all correlated with each other, and a variable is in one set at most.
-//! Step two is runs that watch the candidates (`model::correlation`). `join` makes one more variable of each set that was watched,
-//! whose pairs are admitted like any other's.
+//! Step one, `candidates`, is association mining as in MUVI (Lu et al., SOSP 2007): two variables are correlated if their accesses often
+//! run close together, reads near reads or writes near writes, and each is seldom seen without the other. The variables of a set are
+//! pairwise correlated, and sets are disjoint. In step two, further runs record pairs on these sets (`model::correlation`). `join` then
+//! adds each recorded set as an extra variable, whose pairs get locks by the usual rules.
 //!
-//! The instance of a set is fixed if all its variables are globals, and an object if they are fields of one type. Not handled: other
-//! mixtures; elements of arrays within objects, which count as the object that would begin so far before them.
+//! A set of globals has one instance, and a set of fields of one type has one per object. Not handled: other mixtures; arrays within
+//! objects, where subtracting the field's offset from a later element's address gives the wrong object.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

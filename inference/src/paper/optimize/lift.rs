@@ -1,16 +1,15 @@
 //! Lifting out of loops: one acquisition before a loop instead of one in each of its iterations.
 //!
-//! A loop's own acquisitions of one lock are lifted to the nodes that lead into it, as a constraint that is in force in the whole loop and
-//! ends on every way out. That is done where
-//! - it *adds no wait*: what the lock is not held over now takes no lock, calls nothing in the program and waits for nothing;
-//! - the lock is held over three quarters of the loop's accesses and calls already;
+//! The lock is acquired at the nodes that enter the loop, held throughout, and released at every exit. This requires that:
+//! - it *adds no wait*: the newly covered code takes no lock, calls nothing in the program and waits for nothing;
+//! - the lock already covers three quarters of the loop's accesses and calls;
 //! - it *pays*: by the profile's counts, the acquisitions in the loop ran more often than the loop was entered;
-//! - the loop *ends by itself*. Where the lock is held around from one iteration to the next already, nothing changes in this regard.
-//!   Elsewhere lifting makes one region of many: then the loop may only read what another thread cannot write meanwhile, must write
-//!   the variable itself, must not call into the program, and may have made at most `LONGEST` accesses each time it was entered.
+//! - the loop *ends without help from other threads*. If the lock is already held between iterations, lifting does not affect that.
+//!   Otherwise the loop may only read memory that no other thread can write meanwhile, must write the variable itself, must not call into
+//!   the program, and may have made at most `LONGEST` accesses per entry.
 //!
-//! `resolve` looks at the lock order again afterwards and takes back what would close a cycle of waits. Not handled: loops with several entries
-//! or whose entry leads elsewhere too; loops that no run entered.
+//! `resolve` then rechecks the lock order, and undoes any lifting that could deadlock. Not handled: loops with several entries, or whose
+//! entry node also branches elsewhere; loops that no run entered.
 
 use std::collections::BTreeMap;
 

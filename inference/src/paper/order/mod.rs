@@ -5,18 +5,17 @@
 //! graph of edges. Weeratunge et al. drop every edge of READ under READ instead, which is unsound: T1 holds R(x) and wants R(y), T2 holds
 //! X(y) and wants X(x).
 //!
-//! The edges are as many as the locks held at calls times the locks that the calls may take, so they are not all made. A *skeleton*
-//! (`skeleton`) has one hub for each component of the call graph, and no modes; it is as small as the program. Locks that are not on a common
-//! cycle of it cannot be on one of the full graph. Only between the locks of one *tangle*, a component of the skeleton, are edges made
-//! (`detail`), with modes and witnesses.
+//! The full graph is too large to build: each call adds an edge from every lock held to every lock that the callee may take. So a
+//! linear-size over-approximation without modes comes first (`skeleton`). Locks that share no cycle there share none in the full graph.
+//! Exact edges are built only within each *tangle*, a strongly connected component of the skeleton (`detail`).
 //!
-//! Each edge keeps its witnesses, each within one function: where the held lock was acquired (by the function or by a
-//! callee that returns with it), and where the other one is (by the function or in a call). A lock that a caller holds is the
-//! caller's witness. An acquisition is no edge when the thread certainly holds that lock strongly enough already, *on the
-//! paths on which the first lock is held*: that is what hoisting brings about.
+//! Each edge records its *witnesses*. A witness is two nodes of one function: where the held lock was acquired (directly, or by a callee
+//! that returns with it), and where the second is (directly, or in a call). If a caller holds the first lock, the witness is in that
+//! caller. There is no edge if, *on all paths that hold the first lock*, the second is already held in a strong enough mode. This is how
+//! acquiring a lock earlier (`hoist`) removes edges.
 //!
-//! Not handled: locks held by one thread only, or under a common third lock, make edges all the same; two locks of one class of
-//! program locks are one lock, and an edge from it to itself is none.
+//! Limits: locks that only one thread takes, or that are taken under a common third lock, still get edges. Program locks of one class count
+//! as one lock, and edges from it to itself are ignored.
 
 mod graph;
 mod local;

@@ -1,8 +1,8 @@
-//! The skeleton of the lock order: locks without modes, and one hub for each component of the call graph.
+//! Builds the *skeleton*, a compact over-approximation of the lock-order graph. Its vertices are the locks, plus one *hub* for each
+//! strongly connected component of the call graph.
 //!
-//! A hub leads to the locks that its functions take themselves and to the hubs of those that they call, so the skeleton grows with the program
-//! and not with what calls reach. It has every edge of the full graph, and more: modes are left out, and so is
-//! that a lock may surely be held already.
+//! A hub has edges to the locks that its functions take directly, and to their callees' hubs, so the size is linear in the program's. Every
+//! edge of the full graph is a path here. There are extra paths, since the skeleton ignores modes and whether a lock is already held.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

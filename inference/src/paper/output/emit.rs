@@ -1,4 +1,4 @@
-//! From placements to the plan: lock ids in lock order, labels dense over the plan, reasons and source lines for people.
+//! Builds the plan from the placed locks. Numbers locks in lock order and acquisitions consecutively, and adds reasons and source lines.
 
 use std::collections::BTreeMap;
 

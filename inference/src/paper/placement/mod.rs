@@ -1,4 +1,4 @@
-//! Phases 4 and 5: applies `crate::place` to each admitted pair.
+//! Phases 4 and 5: places the lock operations for each pair that gets a lock, using `crate::place`.
 
 pub(crate) mod held_loops;
 mod pairs;

@@ -1,4 +1,4 @@
-//! The constraint of an admitted pair.
+//! Turns a pair that gets a lock into a constraint: over which nodes the lock must be held, and in which mode.
 
 use model::pair::{Atomicity, Mode};
 

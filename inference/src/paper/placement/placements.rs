@@ -1,8 +1,8 @@
-//! Runs phase 5 over all functions and variables, with what calls acquire taken into account.
+//! Phase 5: places lock operations for all functions and variables, allowing for the locks that callees acquire.
 //!
-//! A hold in R around a call that acquires the same lock more strongly is an upgrade as much as one in the same function; so
-//! it is computed which functions may acquire more strongly than R, calls included, and placing is repeated until no label is
-//! newly found to be upgraded. Labels only ever move from R to U, so this ends.
+//! If a function holds a lock in read mode (R) and a callee acquires it in a stronger mode, that is an upgrade, so the function must use
+//! update mode (U). That can affect its own callers, so placement repeats until it finds no new upgrade. It terminates because acquisitions
+//! only change from R to U.
 
 use std::collections::{BTreeMap, BTreeSet};
 

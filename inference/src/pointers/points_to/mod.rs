@@ -1,12 +1,12 @@
 //! Which memory pointers may point into, over all modules of the program: a unification-based points-to analysis (Steensgaard 1996),
 //! sensitive to fields, through function pointers, callbacks and the entry functions of threads.
 //!
-//! Every value has one *cell*, a place in a class of memory; whatever two values may both point to, they have the same cell. So it
-//! errs on the side of too few classes, takes no account of order or calling context, and is nearly linear. Property test: a small
-//! interpreter of pointer programs (`tests/points_to.rs`).
+//! Every value points to one *cell*, an offset in a class of memory. Two values that may point to the same memory share a cell. So the
+//! analysis over-approximates aliasing, is flow- and context-insensitive, and takes nearly linear time. A property test compares it with a
+//! small interpreter of pointer programs (`tests/points_to.rs`).
 //!
-//! Not handled: pointers in variable arguments and inline assembly, pointers that libraries keep and give back (`model::external` has what they
-//! do), and what steps out of one field of a record into the next.
+//! Not handled: pointers in variadic arguments and inline assembly; pointers that libraries store and return later, beyond what
+//! `model::external` describes; pointer arithmetic from one field of a record into the next.
 
 mod classes;
 mod solve;

@@ -1,4 +1,4 @@
-//! From flows to classes: one pass over all flows, each of which unites at once what it relates; then callbacks, until nothing new.
+//! Computes the points-to classes: unifies both sides of each pointer flow in one pass, then resolves callbacks to a fixed point.
 
 use std::collections::{BTreeMap, BTreeSet};
 

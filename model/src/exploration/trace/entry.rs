@@ -1,4 +1,5 @@
-//! The released flat form of a full trace, which the gate no longer writes: entries of [`ENTRY`] bytes, without results.
+//! The older format of a full trace, kept for compatibility: entries of [`ENTRY`] bytes, without the operations' results. The gate no
+//! longer writes it.
 
 use alloc::vec::Vec;
 

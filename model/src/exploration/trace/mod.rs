@@ -1,8 +1,8 @@
 //! The trace of one execution under the gate, which `predictor::execution` indexes.
 //!
-//! The trace of a directed run has the operations on shared memory, their values, and the activations that contain them. Any other run
-//! leaves a *full* trace: it has every call and every access, scheduling point or not, and the number of each step. Its reader finds the
-//! activations.
+//! A run that the predictor steers records the operations on shared memory, their values, and the function calls that contain them. Any
+//! other run leaves a *full* trace: every call and every access, scheduling point or not, and the number of each step. The reader of a full
+//! trace reconstructs the call stacks.
 
 mod record;
 

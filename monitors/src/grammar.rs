@@ -1,7 +1,7 @@
-//! Context-free grammars of any form, recognized by left corners on a graph-structured stack.
+//! Matches a trace against any context-free grammar, with a left-corner recognizer on a graph-structured stack.
 //!
-//! An Earley recognizer keeps something of every position of the trace. Here a frame is reused wherever an existing one has the same
-//! future, so for the usual grammars memory depends only on the nesting depth, with left, right or double recursion (`S -> S S`).
+//! An Earley recognizer keeps state for every position of the trace. This one reuses an existing stack frame if it accepts the same
+//! continuations. So for the usual grammars memory depends only on the nesting depth, with left, right or double recursion (`S -> S S`).
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::rc::Rc;

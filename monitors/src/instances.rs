@@ -1,7 +1,8 @@
 //! The monitor instances of one property (Chen and Roşu, "Parametric Trace Slicing and Monitoring").
 //!
-//! The instance of a binding sees the events whose bindings are part of it, from its first creation event on. The set of instances is
-//! closed under joins, so a new instance starts as a copy of the largest one that is part of it.
+//! Each instance belongs to a binding of parameters. From its first creation event on, it sees the events that bind a subset of it:
+//! `{a=1, b=2}` also sees those of `{a=1}`. The union of two compatible instances' bindings always has an instance too. So among the
+//! subsets of a new binding there is a single largest instance, and the new one starts as a copy of it.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;

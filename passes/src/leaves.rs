@@ -1,4 +1,4 @@
-//! Functions that call nothing outside their module until hooks or locks are inserted.
+//! Realigns the stack in functions that called nothing outside their module before hooks or locks were inserted.
 //!
 //! Such a function works on any stack, so hand-written assembly may call it without aligning the stack, as x264's does.
 //! The runtimes need the alignment of the ABI.

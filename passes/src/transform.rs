@@ -1,8 +1,8 @@
-//! The one transformation: a plan's locks, hooks, or both, into a module. Sites are collected on the pristine module first,
-//! so node numbers and keys are the same with and without a plan.
+//! Inserts a plan's locks, instrumentation hooks, or both into a module. Sites are collected on the unchanged module first, so node numbers
+//! and keys are the same with and without a plan.
 //!
-//! In a function, locks are inserted before hooks, so that an operation before a node stands before the node's hooks and one
-//! behind it stands behind them. Ways out come last (see `llvm::Function::ways_out`).
+//! In a function, locks are inserted before hooks, so that the lock operations around an access also enclose its hooks. The function's
+//! exits are instrumented last (see `llvm::Function::ways_out`).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Turns an order of events into the legs of a direction.
+//! Converts an order of events to a schedule for the gate (`Direction`). Each *leg* of it runs one thread up to and including an operation.
 
 use model::prediction::direction::{Direction, Leg};
 use model::trace::Operation;

@@ -1,8 +1,8 @@
-//! Collects and sorts with little machine code.
+//! Helpers for sorting and for building B-trees that keep the binary small.
 //!
-//! The standard library compiles a whole stable sort for each closure of `sort_by`, for each iterator that is collected into a `BTreeMap`,
-//! and for each type of `BTreeSet`. Here B-trees are filled by insertion, and all slices share one sort of indices. A hot loop over plain
-//! values should still use `sort_unstable`, and one that builds large sets `collect`.
+//! The standard library instantiates a whole stable sort for each closure of `sort_by`, for each iterator that is collected into a
+//! `BTreeMap`, and for each type of `BTreeSet`. Here B-trees are filled by insertion, and all slices share one sort of indices. Hot loops
+//! should still use `sort_unstable` for plain values, and `collect` for large sets.
 
 use core::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};

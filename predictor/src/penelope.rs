@@ -1,8 +1,9 @@
-//! Plans a schedule that reaches a cut-point, and keeps to the observed order wherever the locks allow it.
+//! Plans a schedule that reaches a *cut-point*, where one thread is between two accesses and another makes a conflicting one. It keeps the
+//! observed order wherever the locks allow.
 //!
-//! Sorrentino, Farzan and Madhusudan, "PENELOPE: Weaving Threads to Expose Atomicity Violations", section 4.2. Its three regions come out
-//! of one list scheduler. Unlike there, other threads finish their critical sections, since their writes may already have been read, and
-//! they also run as far as the cut-point depends on them.
+//! After Sorrentino, Farzan and Madhusudan, "PENELOPE: Weaving Threads to Expose Atomicity Violations", section 4.2. One list scheduler
+//! produces all three regions of the paper's schedule. Unlike in the paper, other threads finish their critical sections, since their
+//! writes may already have been read. They also run every event that the cut-point depends on.
 
 use model::pair::Rw;
 use model::prediction::direction::Leg;

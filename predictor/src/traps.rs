@@ -1,5 +1,6 @@
-//! Candidates for real threads. There is no trace of those, so the hybrid analysis works on what the recorder has summed up: its pairs
-//! and links are the windows, and its conflicts are the accesses that the relaxed happens-before relation leaves unordered.
+//! Finds interleavings to force on real threads. Each (a *trap*) is two accesses of one thread, and another thread's access to put between
+//! them. Real threads leave no trace, so the hybrid (lockset and happens-before) analysis uses the recorder's summary. Its pairs and links
+//! (nearby accesses of one thread) give the two accesses. Its conflicts, which relaxed happens-before leaves unordered, give the third.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! How a run's output differs from the expected output: the first line that does, and the cause if it is invisible.
+//! Describes the first line in which a run's output differs from the expected output, and names invisible causes such as CRLF line ends.
 
 /// Bytes shown on each side of the first difference.
 const CONTEXT: usize = 40;

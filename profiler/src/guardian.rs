@@ -1,4 +1,4 @@
-//! A process that undoes swaps if this one is killed, so that a build tree is not left full of recording builds.
+//! A watchdog process that restores the original programs if atomfix is killed while instrumented builds are in their place (`swap`).
 
 use std::io::Write;
 use std::os::unix::process::CommandExt;

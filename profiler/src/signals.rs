@@ -1,4 +1,4 @@
-//! Ctrl-C and friends as a flag, so that what was begun is put back before the process ends.
+//! Turns termination signals such as Ctrl-C into a flag, so that the process can undo its changes before it exits.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,4 +1,4 @@
-//! Released paths of what is now in `proposer`.
+//! Re-exports items that moved to `proposer`, so that their import paths from earlier releases still work.
 
 pub use proposer::{Patch, SourceFile, is_system_header};
 

@@ -1,4 +1,5 @@
-//! SARIF 2.1.0: each failure with a flow for each thread, and the pairs with a data race or a failing run against them.
+//! Writes SARIF 2.1.0: each failure with a code flow per thread, and the atomic pairs that have a data race or that a failing run
+//! implicates.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,8 @@
-//! Injected orders, after Jin, Zhang, Deng, Liblit and Lu, "Automated Concurrency-Bug Fixing" (CFix). The lock runtime and the gate share
-//! this definition.
+//! Defines injected orders, which make an operation B wait for an operation A of other threads. After Jin, Zhang, Deng, Liblit and Lu,
+//! "Automated Concurrency-Bug Fixing" (CFix). The lock runtime and the gate share this definition.
 //!
-//! An order is one counter, zero at the start. *First A before B* uses `Happened` and `AwaitFirst`; *all A before B* uses the others.
+//! Each order is one counter that starts at zero. If B waits for the first A, the roles are `Happened` and `AwaitFirst`. If B waits for
+//! every A, they are `Expect`, `Finished` and `AwaitAll`.
 
 /// What a place in the code does for an order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

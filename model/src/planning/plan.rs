@@ -1,7 +1,7 @@
 //! The plan: which locks to inject where. Inference writes it, people read and edit it (`plan.toml`), injection applies it.
 //!
-//! Order at one place: releases, then degrades, then acquires by ascending `LockId`; ids follow the lock order.
-//! Not here: whether a plan is right (`certificate`).
+//! Where several operations share a program point, releases run first, then downgrades to read mode (`Degrade`), then acquires by ascending
+//! `LockId`, which is the lock order. Not here: whether a plan is right (`certificate`).
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;

@@ -1,5 +1,5 @@
-//! The locks of a plan file: a [`Plan`]'s operations, plus what each lock is keyed by, the tier and risk of each pair, and the
-//! predicted cost.
+//! The locks of a plan file. To a [`Plan`]'s operations this adds each lock's key (one lock for all objects, one per address, or a mutex of
+//! the program), each pair's tier (such as certified) and risk, and the predicted cost.
 //!
 //! A file of schema 1 is a repair whose locks are all [`Key::Type`] and whose pairs are all [`Tier::Certified`]. [`Repair::plan`] gives
 //! the part that both schemas share.

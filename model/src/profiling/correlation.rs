@@ -1,8 +1,8 @@
 //! Correlated sets: variables that a program uses together, so that one lock should protect them all (Weeratunge et al., section 5).
 //!
-//! They are found in two steps. First runs count which sites run near each other (`Joint`), in the manner of MUVI (Lu et al., SOSP
-//! 2007). From that, candidates are chosen, and further runs *watch* them: each instance of a set counts as one more address with a last
-//! access and remote flags of its own. What to watch is a list of sites that the recorder reads from a file:
+//! They are found in two steps. Early runs count which sites execute close together (`Joint`), as in MUVI (Lu et al., SOSP 2007), and the
+//! counts give candidate sets. Later runs *watch* the candidates: the recorder treats each instance of a set as one more address, and
+//! tracks its last access and whether other threads have accessed it since. The recorder reads the sites to watch from a file:
 //!
 //! | offset | bytes | content |
 //! |---|---|---|

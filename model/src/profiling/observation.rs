@@ -1,7 +1,7 @@
 //! The profile file in full: passing and failing runs, each with the interleavings that it showed and what its code cost.
 //!
-//! Like [`Profile`], which it wraps, it is a set of runs, so merging is a union. A file of [`crate::base::wire::PROFILE`] holds
-//! [`Observations::paper`] alone.
+//! Like [`Profile`], which it wraps, it is a set of runs, so merging is a union. A file in the format [`crate::base::wire::PROFILE`] holds
+//! only [`Observations::paper`]: the passing runs that were recorded by address only.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;

@@ -1,4 +1,5 @@
-//! The places at which recording processes pause a thread, so that another can interleave its pair, and what came of the pauses.
+//! The table that tells recorded processes where to pause threads, and counts the outcomes. A thread that has made the first access of an
+//! atomic pair (a *trigger*) pauses at a site before the second (a *place*), so that another thread can come between the two.
 //!
 //! It is a file beside the folder of the recordings, named with [`SUFFIX`]. All processes of a run map it and count in it, so a test suite
 //! of many processes pauses no more than one process would. It lasts for one run, and consists of 64-bit words in the machine's order:

@@ -1,4 +1,4 @@
-//! What passing runs taught: pair observations, and per site what was seen of it.
+//! A profile: what passing runs showed about each access site, and about each pair of consecutive accesses by one thread to one address.
 //!
 //! A profile is a *set of runs*, each with a random 128-bit identity, so merging is set union: commutative, associative,
 //! and the same run twice counts once. `Profile::evidence` folds the set into what inference reads.

@@ -1,7 +1,7 @@
-//! Collecting: each body's nodes, in program order, with handles to their instructions. This is the one numbering that
-//! extraction, instrumentation and injection share; nothing is changed here.
+//! Lists the nodes of each function (such as its accesses and calls) in program order, with handles to their instructions. Extraction,
+//! instrumentation and injection all use this numbering. The module is not changed.
 //!
-//! Node 0 is the entry block's. Site ordinals count the nodes that have a site; the steps of a coroutine come last.
+//! Node 0 stands for the entry block. The nodes that have a site are also numbered separately, with a coroutine's steps last.
 
 use std::collections::{BTreeMap, HashMap};
 

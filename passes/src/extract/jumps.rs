@@ -1,6 +1,7 @@
-//! The calls of `setjmp` and its siblings, which return again after a jump. `pthread_cleanup_push` makes one in C without exceptions.
+//! Finds calls of `setjmp` and its variants, which return again after a `longjmp`. In C without exceptions, `pthread_cleanup_push` has one.
 //!
-//! Other functions that return twice, such as `vfork` and `getcontext`, do not tell the later return from the first, or share the frame.
+//! Other functions that return twice are not supported: the two returns look the same (`getcontext`), or two processes share the stack
+//! frame (`vfork`).
 
 use model::external::{self, Attribute};
 

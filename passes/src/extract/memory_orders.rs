@@ -1,7 +1,7 @@
-//! Where a body names memory orders.
+//! Finds where a function specifies the memory orders of its atomic operations.
 //!
-//! In C an order is part of an instruction. In C++ it is an argument of `std::atomic`, whose functions choose among instructions by it, and the
-//! place that matters is the call.
+//! In C the order is part of the atomic instruction. In C++ it is an argument to a method of `std::atomic`, which selects an instruction
+//! from it, so the call of that method is the location that matters.
 
 use model::ids::SiteKey;
 use model::memory::{Author, Operation, Order, OrderSite, Orders};

@@ -1,9 +1,9 @@
-//! Places: what memory a pointer points to, as far as one function's code tells.
+//! Gives a static name (a *place*) to the memory that a pointer points to, using only one function's code.
 //!
-//! A pointer is followed back through GEPs to its base. In a global, constant indices count exactly, and the first
-//! computed one makes it an element. Elsewhere the outermost named record on the way names the field, with all elements
-//! of an array taken as one; failing that, struct-path TBAA does; failing that, it is a class of its own, named by the first
-//! site of the function that used the same base (a copy whose both ends are such names the second by a hash of the site).
+//! The pointer is followed back through GEPs to its base. In a global, constant indices give an exact offset; from the first variable index
+//! on, the place is any element of that array. Elsewhere the place is a field of the outermost named struct in the GEPs, with all elements
+//! of an array treated as one, or else the field that struct-path TBAA gives. Memory with neither is named after the function's first site
+//! that used the same base. If that would give both operands of a `memcpy` one name, the second gets a hash of the site.
 //!
 //! Not here: pointers through memory, phis and parameters (whole-program points-to).
 

@@ -1,8 +1,8 @@
 //! Pointer flow: what the whole-program points-to analysis needs to know of each body and of the initial values of globals.
 //!
-//! Constant steps through records keep their offset, all elements of an array are the first; so a pointer that a loop moves on byte
-//! by byte walks over elements too. Integers count where a conversion shows that they are pointers. Constant data without pointers is
-//! left out: nobody writes it.
+//! Field offsets are kept, but all elements of an array are treated as the first. A pointer that a loop advances by bytes is also treated
+//! as moving over an array. Integers are tracked if they are cast to or from pointers. Constant data without pointers is left out, since
+//! nothing writes it.
 //!
 //! Not handled: variable arguments, inline assembly, exceptions as objects.
 

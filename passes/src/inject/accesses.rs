@@ -1,6 +1,7 @@
-//! The listed accesses of locks that are keyed by object or by mutex: `scope_lock`, `scope_pin` or `scope_take` goes before each.
+//! Inserts `scope_lock`, `scope_pin` or `scope_take` before each access that the plan lists for a lock keyed by object or by mutex. Such a
+//! lock holds the object's address, or reserves the program's mutex, until the enclosing region (its *scope*) closes.
 //!
-//! These hooks take no frame. They follow the plan's operations before the same node, so a scope that opens there covers them.
+//! These hooks have no frame argument. They go after the plan's other operations at that access, so a scope that opens there covers them.
 
 use model::abi::{SCOPE_LOCK, SCOPE_PIN, SCOPE_TAKE};
 use model::ids::{LockId, NodeId};

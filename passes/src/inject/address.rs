@@ -1,7 +1,8 @@
-//! Finds, at a listed access, the address that its lock names (`model::address`).
+//! Computes the address to lock at an access, where it is not the accessed one: for example, the object's mutex (`model::address`).
 //!
-//! The runtime reads a mutex, so a plan is not trusted: the code must show that the object is alive, and its type that a mutex lies there.
-//! Behind a pointer there is no type. Unless the code shows a mutex there (`pointed`), the runtime is told to probe the address first.
+//! The runtime reads the mutex, so the plan is not trusted: the code must show that the object is alive, and the object's type must have a
+//! mutex at that offset. LLVM's pointers are untyped, so that check fails for a mutex reached through a pointer. Unless `pointed` proves
+//! that there is one, the runtime is told to probe the address first.
 
 use std::collections::HashSet;
 

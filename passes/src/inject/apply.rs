@@ -1,6 +1,6 @@
-//! Chooses the operations of each body and inserts them.
+//! Inserts the plan's lock operations into each function.
 //!
-//! At one place: releases, then degrades, then acquires by ascending lock (`model::plan`).
+//! At one program point, releases go first, then downgrades to read mode, then acquires by ascending lock id (`model::plan`).
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,7 @@
-//! Locks whose mechanism is `atomic`: pairs that overlap become one update (`update`, `sequence`), and every other access a relaxed atomic one.
+//! Replaces a planned lock by atomic instructions, if its mechanism is `atomic`. Overlapping atomic pairs become one read-modify-write
+//! (`update`, `sequence`), and each of the lock's other accesses becomes a relaxed atomic access.
 //!
-//! Hooks of the gate and the recorder see them as what they become: one atomic update, at the site of the first load.
+//! The gate and the recorder see the replaced pairs as one atomic update, at the site of the first load.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,8 +1,8 @@
-//! Calls on mutexes that go straight to libc, and the mutexes that no injected lock can reach.
+//! Finds the mutexes that cannot interact with injected locks, and makes their calls bypass the lock runtime and go straight to libc.
 //!
-//! The runtime has to see a mutex that may be reserved, or lie on a cycle of waits. Unless a hook is given its address, either needs a
-//! thread that holds the mutex while it calls a hook or waits. That is ruled out for a variable whose address stays in this unit, if each of
-//! its critical sections ends in the function that began it and calls nothing outside of the unit.
+//! The runtime must intercept a mutex that it may reserve for a thread, or that may be part of a deadlock. Either can happen only if a hook
+//! is given the mutex's address, or a thread calls a hook or waits while holding it. So a mutex variable is exempt if its address never
+//! leaves this translation unit, and each of its critical sections ends in the function that began it and calls nothing outside the unit.
 //!
 //! Not handled: a mutex on the heap, or one that other units can name. Its type proves nothing, since code may cast or have no bitcode.
 

@@ -1,15 +1,16 @@
-//! Gives a function its original body back for the time in which its locks are off or paused.
+//! Lets a function run without hooks while its injected locks are off or paused.
 //!
-//! Hooks that are never called still cost: each has its test, and the function saves registers for them. So the function is copied. At its
-//! entry one test of the live bits (`model::budget`) jumps to the copy, and in the function itself the switches read as off, which lets LLVM
-//! delete the hooks. That is sound, since hardened code allows for a switch that changes at any time.
+//! A skipped hook still costs a test, and the function saves registers for it. So the function is copied, and only the copy keeps the
+//! hooks. One test at the entry jumps to the copy if any of its locks is on (the live bits of `model::budget`). In the original, each
+//! lock's switch becomes the constant "off", so LLVM deletes the hooks. That is sound, since hardened code tolerates a switch changing at
+//! any time.
 //!
-//! The module is inlined first. Otherwise each accessor would have a test of its own, and hand its caller's locals to a copy.
+//! Inlining runs first. Otherwise each small accessor would have its own entry test, and its caller's locals would escape to its copy.
 //!
-//! Its calls on mutexes go straight to libc as well. The test then also covers every other lock that needs to see them.
+//! The hook-free body also calls libc's mutex functions directly, so the entry test includes every other lock that must see those calls.
 //!
-//! A precaution may also pause during a call. So a loop that still has its tests gets an idle version, which a thread moves to between two
-//! iterations, and leaves by the loop's own exits.
+//! A precaution may also pause while the function runs. So a loop that still tests switches gets a hook-free version too. A thread moves to
+//! it between two iterations, and stays there until the loop exits.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 

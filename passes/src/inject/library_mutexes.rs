@@ -1,4 +1,5 @@
-//! Tells the lock runtime of the calls on libraries' mutexes (`model::external::mutexes`), so that a wait for one ends no hold.
+//! Reports calls on libraries' mutexes (`model::external::mutexes`) to the lock runtime, so that a thread that waits for one keeps its
+//! injected locks.
 //!
 //! Not seen: calls through pointers.
 

@@ -1,7 +1,7 @@
-//! From the plan's places to instructions: each operation is inserted *before* one, so this finds which.
+//! Maps a position in the plan, such as `before n3` or `edge n3 n4`, to the instruction before which its operations are inserted.
 //!
-//! Several places may come to stand before one instruction. They run in this order: cross-block edges (at the end of the
-//! block that they leave or at the start of the one that they enter), before a block, edges within a block, before a node.
+//! Several positions may map to one instruction. Their operations run in this order: edges between blocks (at the end of the source block
+//! or the start of the target), before a block, edges within a block, before a node.
 
 use model::ids::NodeId;
 use model::plan::At;

@@ -1,5 +1,5 @@
-//! Proves that a pointer points to a mutex. Types show neither that it is set nor what it points to, so the function's code must: on every
-//! path the next call is passed that pointer, or on every path the previous call unlocked through it.
+//! Proves that a pointer points to a mutex at a given access. Its type shows neither that it is initialized nor what it points to, so the
+//! proof uses the nearby calls: on every path the next call is passed that pointer, or on every path the previous call unlocked through it.
 //!
 //! This covers an access just outside its critical section. For any other, the runtime first probes the address.
 

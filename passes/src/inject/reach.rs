@@ -1,4 +1,4 @@
-//! How far injected operations reach. Code beyond that is left as it was, so that LLVM optimizes it as in the original.
+//! Finds the calls and functions that injected locks affect. All other code is left unchanged, so that LLVM optimizes it as before.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 

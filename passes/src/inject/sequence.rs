@@ -1,7 +1,8 @@
-//! Loads and stores of one scalar along one path, as one compare-and-swap loop: `if (n != MAX) n++`, or `n--; if (n == 0)`.
+//! Replaces the loads and stores of one scalar along one path by one compare-and-swap loop: `if (n != MAX) n++`, or `n--; if (n == 0)`.
 //!
-//! The loop stands at the first load, and computes from that value what the path would leave in memory. The branches stay, and later loads
-//! become the values that they would have read. A path that reaches no store writes nothing, so the scalar may be constant.
+//! The loop goes at the first load, and computes from the loaded value what the path would leave in memory. The branches stay, and later
+//! loads are replaced by the values that they would have read. A path that reaches no store still writes nothing, so it is safe on a scalar
+//! in read-only memory.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 

@@ -1,6 +1,7 @@
 //! Puts each hook of a lock behind a test of the lock's switch (`model::budget`), so that a lock that is paused or off calls nothing.
 //!
-//! A switch may change during a hold. So an activation keeps, for each lock, the label of its hold in a local, which LLVM mostly folds away.
+//! A switch may change while its lock is held. So each stack frame has a local per lock that says whether it holds the lock, and under
+//! which *label*: the number by which the plan matches a release to an acquire. LLVM mostly folds these locals away.
 //!
 //! | hook | is called if |
 //! |---|---|

@@ -1,7 +1,7 @@
-//! A load and the next store of the same scalar, as one atomic instruction: an `atomicrmw`, or else a compare-and-swap loop.
+//! Replaces a load and the next store of the same scalar by one atomic update: an `atomicrmw`, or else a compare-and-swap loop.
 //!
-//! The update takes place where the load stood. What the stored value is computed from, between the two, is copied there, so it must be
-//! pure. Locals that unoptimized code keeps in memory are seen through.
+//! The update goes where the load was. The instructions between the two that compute the stored value are copied there, so they must be
+//! pure. Values are followed through the locals that unoptimized code keeps in memory.
 
 use std::collections::{HashMap, HashSet};
 

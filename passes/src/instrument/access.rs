@@ -1,4 +1,5 @@
-//! Hooks around accesses and calls: one rule a kind of node.
+//! Inserts the hooks of the recorder or the gate around accesses and calls. Below, "the table" is that of known external functions, and a
+//! function is "quiet" if no hook can run in it.
 //!
 //! | node | record | gate |
 //! |---|---|---|
@@ -11,12 +12,12 @@
 //! | call of a function | `call` before, unless the callee is quiet | `call` before; if it is defined in this module, `enter`, in the user's code only |
 //! | inline assembly | nothing | `access` for each operand that is memory; `assembly` when it synchronizes without any, touches memory through a register, or draws random numbers |
 //!
-//! `Hooks::RecordInline` records by operation (`model::operation`): functions of the standard library have no activation and mark their
-//! accesses, calls of code without bitcode announce their operands, and basic blocks are counted.
+//! `Hooks::RecordInline` records a library call as a single access (`model::operation`): functions of the standard library get no recorded
+//! frame and mark their accesses as the library's, calls of code without bitcode report their operands, and basic blocks are counted.
 //!
-//! A coroutine that is about to suspend counts as a call of what keeps state: its frame says where it goes on, and no hook sees that.
+//! A coroutine's suspension is treated as a call of a function with hidden state, since no hook sees the store of its resume point.
 //!
-//! Memory that belongs to one thread when the whole module is looked at (`escape`) counts as none.
+//! Accesses to memory that `escape` proves thread-private get no hooks.
 
 use std::collections::{BTreeSet, HashSet};
 

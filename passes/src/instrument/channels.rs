@@ -1,6 +1,6 @@
-//! Tells the recorder of calls that order threads through a descriptor, and of inline assembly that synchronizes.
+//! Reports to the recorder the calls that synchronize threads through a file descriptor, and inline assembly that synchronizes.
 //!
-//! Their notice has a null address, and in place of its site the descriptor or the address of the assembly's operand.
+//! The hook's address argument is null. Its site argument carries the descriptor, or the address of the assembly's memory operand.
 
 use model::external::{self, Attribute};
 use model::notice::{self, Notice};

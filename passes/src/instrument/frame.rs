@@ -1,4 +1,4 @@
-//! Activations: an alloca whose address is the frame's identity, and code on every way out of a function.
+//! Instruments a function's entry and exits. It adds an alloca whose address identifies each invocation (*activation*) to the runtime.
 
 use model::abi;
 use model::ids::FunctionKey;

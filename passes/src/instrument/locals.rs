@@ -1,8 +1,9 @@
 //! Removes the gate's hooks from locals that prove private once functions are inlined, so that they are promoted to registers.
 //!
-//! Hooks are placed before any optimization, where each iterator, guard and temporary of C++ is memory behind some `this`. Here functions are
-//! inlined as if they had no hooks. An access to a local whose address then goes nowhere else is only counted, so all other accesses keep
-//! their numbers. Promoting one local may free another that it pointed to, so this is repeated.
+//! Hooks are inserted before any optimization, when each C++ iterator, guard and temporary is still memory accessed through `this`. This
+//! pass inlines functions as if they had no hooks. If a local's address then does not escape, its hooks are replaced by increments of the
+//! gate's access counter, so all other accesses keep their numbers. Promoting one local may make another that it pointed to private, so
+//! this is repeated.
 //!
 //! Left alone: modules that are not optimized, coroutines, and atomic accesses, which are always steps.
 

@@ -1,4 +1,5 @@
-//! What a call of code without bitcode does to memory, for recording by operation. The tables are those that exploration uses (`handed`).
+//! Determines the memory that a call of code without bitcode reads and writes, so that the recorder can treat the call as a single access.
+//! It uses the same tables of external functions as exploration (`handed`).
 //!
 //! Buffers that the caller has just stored into a passed object (zlib's `next_out`) count as passed too.
 

@@ -1,6 +1,6 @@
-//! What the arguments of a function of the C++ library are, read off its demangled name: what it only reads, its streams and strings.
+//! Classifies the arguments of a C++ library function from its demangled name: which are read-only, and which are streams or strings.
 //!
-//! A name that is not understood says nothing, and whoever asks has to take each argument for memory that is written.
+//! If the name cannot be parsed, the caller must assume that the function writes through every argument.
 
 use model::external::handed::Object;
 

@@ -1,4 +1,4 @@
-//! Gives plain reads and writes of a word or less the gate's hook for their size, which has less to find out and fewer arguments.
+//! Replaces the gate's general hook on plain reads and writes of at most a word by a size-specific one, with fewer checks and arguments.
 
 use model::abi;
 use model::pair::Rw;

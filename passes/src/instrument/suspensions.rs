@@ -1,7 +1,8 @@
-//! Activations of a coroutine: each stretch between two suspensions is one, since holds and recorded frames belong to a thread's stack.
+//! Treats each stretch of a coroutine between two suspensions as a separate invocation, since held locks and recorded frames belong to one
+//! thread's stack.
 //!
-//! Once `await_suspend` has begun, another thread may resume or free the coroutine. So nothing that is inserted may lie in its state on
-//! the heap, where LLVM puts every local that escapes, and every value that lives from before that call to after it.
+//! Once `await_suspend` has begun, another thread may resume or free the coroutine. So inserted code must keep nothing in the coroutine's
+//! heap frame, where LLVM puts every local that escapes and every value that is live across that call.
 
 use std::collections::HashSet;
 

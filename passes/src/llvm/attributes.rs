@@ -1,4 +1,4 @@
-//! Function attributes: asking, adding, and removing the promises that hooks break.
+//! Reads and adds function attributes, and removes those that inserted hooks make untrue.
 
 use inkwell::llvm_sys::{LLVMAttributeFunctionIndex, core};
 

@@ -1,4 +1,4 @@
-//! Source chains from debug locations.
+//! Reads an instruction's source position from debug information, with the chain of calls through which it was inlined.
 
 use inkwell::llvm_sys::debuginfo;
 use model::rust;

@@ -1,7 +1,7 @@
 //! Names of fields and elements from debug information (`fields.cpp`).
 //!
-//! Not here: records without debug information, which have no names; template arguments (what all instances of
-//! a template call a field counts).
+//! Fields of a struct without debug information get no names. Template arguments are ignored, so a field gets the name that all instances
+//! of the template give it.
 
 use std::ffi::c_char;
 use std::ptr::NonNull;

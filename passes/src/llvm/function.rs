@@ -1,4 +1,4 @@
-//! Functions: names, bodies, what makes them odd, ways out.
+//! Wraps LLVM functions: their names, blocks, loops and exits, and special cases such as coroutines and callers of `setjmp`.
 
 use inkwell::llvm_sys::prelude::LLVMValueRef;
 use inkwell::llvm_sys::{LLVMLinkage, LLVMVisibility, core};

@@ -1,4 +1,4 @@
-//! Merging and dividing modules, and changing whole symbols.
+//! Links and splits modules, renames and internalizes symbols, and replaces function bodies.
 
 use std::ffi::{c_int, c_void};
 use std::marker::PhantomData;

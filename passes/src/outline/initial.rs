@@ -1,4 +1,4 @@
-//! The addresses in the initial value of a global, such as a table of functions, as a body that stores them.
+//! Represents a global's initializer, such as a table of function pointers, as a synthetic function that stores each address in it.
 
 use outline::{Block, End, Function, Operand, Operation, Role};
 

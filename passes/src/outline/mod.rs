@@ -1,4 +1,5 @@
-//! Bitcode to the outline that the judge of patches reads: `declarations` has the symbols and records, and `body` the functions.
+//! Converts a translation unit's bitcode to an *outline*, the simplified form in which the judge of patches reads it. `declarations`
+//! converts the symbols and struct types, and `body` the functions.
 
 mod body;
 mod declarations;

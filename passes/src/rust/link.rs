@@ -1,8 +1,8 @@
 //! Merges the crates of a program, with the standard library, into one module that has only what the program can reach.
 //!
-//! The user's code stays as rustc's front end made it, except that two kinds of library function are inlined. With those of
-//! `core::sync::atomic`, an atomic operation is an instruction with constant orders at the user's line, as in C. Those that only compute,
-//! such as `UnsafeCell::get`, would hide which object a pointer is of.
+//! The user's code stays as rustc's front end made it, except that two kinds of library function are inlined. Inlining `core::sync::atomic`
+//! makes each atomic operation an instruction with constant memory orders at the user's line, as in C. Inlining pure helpers, such as
+//! `UnsafeCell::get`, shows which object a pointer points into.
 
 use std::collections::HashSet;
 

@@ -1,6 +1,6 @@
-//! Rust programs. `link` merges their crates into the one module that all other passes see, and `primitives` makes calls of the standard
-//! library's locks in it. `explored` removes what a program under the gate does without, and `tasks` has it tell of its async tasks.
-//! `needed` finds the bodies that `link` need not read.
+//! Prepares Rust programs. `link` merges their crates into the one module that all other passes see, and `needed` finds the bodies that it
+//! need not read. `primitives` turns the standard library's inlined lock operations into runtime calls. In builds for the gate, `explored`
+//! removes unneeded parts of the standard library, and `tasks` inserts hooks that report async tasks.
 //!
 //! Parts of the standard library are recognized by their debug information, since inlining leaves nothing else of them. What is not
 //! recognized stays as it is.

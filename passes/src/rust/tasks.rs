@@ -1,7 +1,8 @@
-//! Has tokio, and the workspace's async code, tell the gate of tasks (`model::tasks`).
+//! Inserts hooks into tokio and the workspace's async code, which report task events such as spawns and polls to the gate (`model::tasks`).
 //!
-//! tokio's functions are found by their source file and name, in the versions that were tested. If a notice is missing that another one needs,
-//! tokio gets none, and results say that its tasks are not explored. Notices are inserted after sites were numbered, so schedules without tasks do not change.
+//! tokio's functions are found by their source file and name, in the versions that were tested. If a hook that another depends on cannot be
+//! placed, tokio gets no task hooks, and results say that its tasks are not explored. The hooks are inserted after sites are numbered, so
+//! schedules without tasks do not change.
 
 use std::cell::RefCell;
 use std::collections::HashMap;

@@ -1,4 +1,4 @@
-//! The names by which patterns know a function: as the source has them, without what only the compiler adds.
+//! Derives the function names that pointcuts match, such as `std::vector::push_back`: demangled, without implicit namespaces and ABI tags.
 
 use crate::llvm::demangle;
 

@@ -1,7 +1,8 @@
 //! Access patterns that a trace shows, or that another schedule of its events could show.
 //!
-//! The patterns are the eleven of Vaziri, Tip and Dolby, "Associating Synchronization Constraints with Data in an Object-Oriented Language",
-//! and the data race. Each analysis is one pass that pairs an access with the latest witnesses of other threads.
+//! The patterns are the eleven of Vaziri, Tip and Dolby, "Associating Synchronization Constraints with Data in an Object-Oriented
+//! Language", and the data race. Each analysis is one pass over the trace. It matches each access with the latest accesses, or pairs of
+//! accesses, that other threads made to the same memory (the *witnesses*).
 
 mod code;
 mod collect;

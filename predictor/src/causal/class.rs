@@ -1,7 +1,7 @@
-//! An execution as reads and writes of cells, with a hash of each thread's history.
+//! Models an execution as reads and writes of abstract variables (*cells*), with a hash of each thread's history.
 //!
-//! Conditions, semaphores, barriers and locks that are tried become cells too: each operation reads and writes a hash of those before it.
-//! So their orders are explored like values, lost wake-ups included.
+//! Condition variables, semaphores, barriers and locks used with try-lock are cells too: each operation reads a hash of the earlier ones
+//! and writes a new hash. Reordering them thus changes a value that is read, so the search explores their orders, lost wake-ups included.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
-//! The maximal causal model of a class as a formula, whose solutions are its feasible prefixes.
+//! Encodes the maximal causal model of an execution as a formula. Each solution is a feasible schedule prefix made of its events.
 //!
-//! Integer `n` is the time of event `n`. The prefix has the events before the time `end`. A goal puts its own events at `end`, where they
-//! must be enabled but may read other values.
+//! Integer variable `n` is the time of event `n`, and the prefix consists of the events before the time `end`. A *goal*, such as a race or
+//! a read of a new value, puts its events at `end`. There they must be enabled, but may read other values than in the trace.
 
 use model::locking::Waits;
 use model::trace::mix;

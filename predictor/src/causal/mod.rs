@@ -3,9 +3,10 @@
 //! Executions in which every thread reads the same values are one *class*. A solver reorders the events of a known class into a prefix
 //! that ends with a read of another value, and that no known class contains. Running it gives a new class.
 //!
-//! That is complete. Take any execution, and its longest prefix that some known class contains. Its next event reads another value there,
-//! or was still pending, so the solver finds that prefix. The thesis tries each read with each value only once, which misses
-//! combinations: of two independent reads that are 0 at first, it never asks for both to be 1.
+//! The search is complete. Take any execution outside the known classes, and its longest prefix that a known class contains. In that class,
+//! the next event either read another value or had not run yet. The solver is asked for both cases, so it finds that prefix. The thesis
+//! tries each read with each value only once, which misses combinations: if two independent reads both see 0 at first, it never asks for
+//! both to see 1.
 
 mod formula;
 

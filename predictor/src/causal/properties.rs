@@ -1,5 +1,5 @@
-//! Failures that lie within a class, where no read sees another value: data races and deadlocks. Also atomicity violations, which say
-//! which new classes to try first.
+//! Finds the data races and deadlocks that reordering an execution can reach without changing the value of any read. Also finds atomicity
+//! violations, which decide which new executions to try first.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The search over classes. The caller runs each direction that it gives, and hands the trace back.
+//! The main loop of the search by maximal causality. It proposes a schedule prefix (`Direction`); the caller runs it and returns the trace.
 
 use std::collections::{BTreeSet, VecDeque};
 

@@ -1,4 +1,5 @@
-//! The program's functions beside their source: where a node stands, and what the calls in some statements may do.
+//! Maps the program's bitcode to its source: the position of each access or call, and the possible effects of the calls in given
+//! statements.
 //!
 //! Only direct calls are followed; traces and exploration find out about the others.
 

@@ -1,7 +1,7 @@
 //! What a call does to mutexes, condition variables and threads, through any depth of wrappers.
 //!
-//! A function that both acquires and releases does neither for its caller. So this sees wrappers and guards, and needs no names; it does
-//! not see which mutex is meant, or a wrapper that releases on some path what it has acquired.
+//! If a function both acquires and releases, the two cancel out for its caller. So lock wrappers and guards are recognized by their net
+//! effect, whatever their names. Not detected: which mutex is used, and a lock wrapper that unlocks again on some path.
 
 use std::ops::BitOr;
 

@@ -1,4 +1,5 @@
-//! The conditions under which a mutex exists: tests of the pointers that lead to it, flags and `#if`s around all of its locks.
+//! Finds the conditions that must surround a new lock statement because the mutex does not always exist: null checks of the pointers that
+//! lead to it, and the flags and `#if`s around all existing statements that lock it.
 //!
 //! A test program usually runs only the case in which they hold, so they are read from the source.
 

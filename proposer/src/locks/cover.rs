@@ -1,7 +1,7 @@
 //! Chooses the statements that must hold a mutex.
 //!
-//! Each access is covered in the innermost of its frames that can name the mutex and is never called under it. An access that fits no frame
-//! is named in the commit message and does not cost the rest; exploration decides whether the rest is enough.
+//! For each access, the lock goes in the innermost function on its call stack that can name the mutex and is never called with it held. If
+//! there is none, the patch leaves that access out and says so in its commit message. Exploration decides whether the patch still suffices.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! How a project takes and releases its mutexes. What a statement does is a fact of the compiler; its text is only copied.
+//! Finds the statements with which a project locks and unlocks a mutex, so that a patch can copy them. They are recognized from the
+//! compiler's information, not from their text.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Makes some statements one critical section. The operations on the mutex within them go, so sections are joined or grow.
+//! Makes a range of statements one critical section. It removes their locks and unlocks of that mutex, so existing sections merge or grow.
 
 use super::conditional::Conditions;
 use super::idiom::{self, Idiom, Operation};

@@ -1,6 +1,6 @@
 //! Puts every use of a bug's data under its mutex, whether a test ran it or not.
 //!
-//! Exploration may never reach these uses, so one gets the mutex only if its source shows that this cannot deadlock. The others are named.
+//! Exploration may never reach these uses, so a use is locked only if the source shows that this cannot deadlock. The rest are reported.
 
 use std::collections::BTreeSet;
 

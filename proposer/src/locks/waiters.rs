@@ -1,6 +1,7 @@
-//! Loops that hold a mutex until a variable changes. A write of that variable must not come under the mutex.
+//! Finds loops that poll a variable while holding a mutex. A patch must not put a write of it under that mutex, or the loop would never
+//! end.
 //!
-//! A test may never run such a loop, and the patch breaks no rule of locking, so only the source shows it.
+//! A test may never run such a loop, and such a patch breaks no locking rule, so the hang can only be found in the source.
 
 use super::idiom::{self, Operation};
 use crate::draft::function_of;

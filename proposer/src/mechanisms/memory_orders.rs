@@ -1,7 +1,7 @@
-//! Stronger memory orders as a patch of single words.
+//! Strengthens memory orders in the source by replacing only their names, such as `memory_order_relaxed` by `memory_order_acquire`.
 //!
-//! An operation's position leads to its call, whose last arguments are the orders. A macro around the call is followed to its definition,
-//! and an order that is a parameter to the callers that pass it.
+//! The orders are the last arguments of the call at the atomic operation's source position. If a macro makes the call, it is followed to
+//! its definition. If the order is a parameter of the enclosing function, the callers' arguments are edited.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,4 +1,5 @@
-//! Moves the edge of a critical section, where no data race shows that it is in the wrong place.
+//! Extends a critical section, for bugs that show no data race: it notifies before the unlock, locks before an atomic update, or keeps the
+//! mutex between two sections.
 
 use std::collections::BTreeSet;
 

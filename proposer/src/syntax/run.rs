@@ -1,4 +1,4 @@
-//! The shortest run of statements around some source text that a lock can stand around.
+//! Finds the shortest sequence of statements that contains some source text and can be enclosed by a lock and an unlock.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Where an event can stand, and the words that it is named after.
+//! A source position at which a test event can be inserted, with the nearby identifiers that give the event its name.
 
 use std::ops::Range;
 

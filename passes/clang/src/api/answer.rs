@@ -1,4 +1,4 @@
-//! Answers one question.
+//! Answers one query of `atomfix api` about C or C++ source, using libclang.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! The abstract classes that functions take, and what a mock of each must define. An instantiated template shows no methods.
+//! Finds the abstract classes in parameter types, and the pure virtual methods that a mock of each must define. libclang lists no methods
+//! for an instantiated template.
 
 use clang::{Entity, EntityKind, TypeKind};
 use scenarios::declarations::Shape;

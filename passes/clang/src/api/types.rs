@@ -1,4 +1,4 @@
-//! libclang's types as the shapes that tests can make and print.
+//! Converts libclang's types to descriptions from which generated tests can construct and print values.
 
 use clang::{Accessibility, Entity, EntityKind, TypeKind};
 use scenarios::declarations::{Shape, Type};

@@ -1,4 +1,6 @@
-//! The independent checker of joined holds. Nothing can revoke the program's own mutex, so no section is merged without this proof.
+//! Checks that merged critical sections still release their mutex. The runtime cannot revoke the program's own mutex, so nothing is merged
+//! without this proof. A *gap* is the code after a deferred unlock, which now runs with the mutex held. A *hold* lasts from locking the
+//! mutex to really unlocking it.
 //!
 //! It follows the mutex through the whole function as it will be compiled. It trusts neither the plan nor its scopes, and shares no code
 //! with the search for gaps. It proves that:

@@ -1,6 +1,8 @@
-//! Inlines the calls within a scope, and puts off each unlock that has a gap until the scope ends. A lock in between then does nothing.
+//! Merges the critical sections in a scope (a region that must be atomic). It inlines the scope's calls, and defers to its end each unlock
+//! that `gap` found safe to defer. Until then, locking that mutex again does nothing.
 //!
-//! A local holds the mutex whose unlock is put off, or null. LLVM folds it away. While the lock is switched off, nothing is put off.
+//! A local points to the mutex whose unlock is deferred, or is null; LLVM folds it away. While the injected lock is off, nothing is
+//! deferred.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 

@@ -1,10 +1,11 @@
-//! The code between an unlock and the next lock of the same mutex, or else the end of the scope, and whether the mutex can stay locked in it.
+//! Decides whether a mutex can stay locked across a *gap*: the code from an unlock to the next lock of that mutex, or else to the end of
+//! the region that must be atomic.
 //!
-//! | a gap must not | since another thread could then |
+//! | a gap must not | because |
 //! |---|---|
-//! | call, but for hooks; access atomically or as `volatile` | be waited for |
-//! | loop, or lead back to its unlock | be polled for |
-//! | write shared memory on a path that does not lock again | take that as leave to destroy the mutex |
+//! | call anything but hooks, or make an atomic or `volatile` access | it might wait for another thread |
+//! | loop, or lead back to its unlock | it might poll for another thread |
+//! | write shared memory on a path that does not lock again | another thread might take the write as permission to destroy the mutex |
 
 use std::collections::HashSet;
 

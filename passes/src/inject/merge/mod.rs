@@ -1,11 +1,12 @@
-//! Compiles a split critical section as its patch: the mutex stays locked between its parts, and no runtime is called.
+//! Merges a split critical section at compile time, as a source patch would: the mutex stays locked between the parts, with no runtime
+//! call.
 //!
-//! This is lock coarsening, as a JIT compiler does it. It only forbids schedules, and cannot add a wait: between the unlock and the lock
-//! that it drops, the thread runs straight-line code that synchronizes with nobody. Where that cannot be shown, the runtime reserves the
-//! mutex as before. Gated builds keep the scope, which forbids the same schedules.
+//! This is lock coarsening, as in a JIT compiler. It only forbids schedules, and cannot add a wait: between the removed unlock and lock,
+//! the thread runs straight-line code that does not synchronize. Where that cannot be proved, the runtime reserves the mutex for the thread
+//! until the atomic region (the *scope*) ends. Builds for the gate keep the scope's hooks, which forbid the same schedules.
 //!
-//! `scope` finds the code in a lock's scopes, `gap` the unlocks in it that can be put off, `check` proves that the joined holds end,
-//! and `defer` changes the code.
+//! `scope` finds the code in a lock's scopes, and `gap` the unlocks in it that can be deferred. `check` proves that the merged sections
+//! end, and `defer` changes the code.
 
 mod check;
 mod defer;

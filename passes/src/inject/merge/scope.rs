@@ -1,6 +1,6 @@
-//! The instructions of a function that run in a scope of one lock.
+//! Finds the instructions of a function that run between a `scope_open` of one lock and the matching `scope_close`.
 //!
-//! A scope ends at the close with its label and frame. Paths that never get there, such as those of exceptions, count as outside.
+//! The two match if their label and frame arguments do. Paths that never reach the close, such as those of exceptions, count as outside.
 
 use std::collections::{HashMap, HashSet};
 use std::hash::Hash;

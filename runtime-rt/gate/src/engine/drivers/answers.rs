@@ -1,4 +1,5 @@
-//! Judges an execution of a server by its plan, and adds the window's requests to a failure.
+//! Decides whether an execution of a server failed, given what its clients were told to do (`traffic::plan`). It adds the concurrent
+//! requests (the *window*) to the report of a failure.
 
 use alloc::string::ToString;
 

@@ -1,8 +1,8 @@
-//! The exec driver: each execution in a fresh process, which starts the program anew and finds the engine's memory, strategy included,
-//! in a file at the same address. For what a fork does not copy: threads made before `main`, memory shared with others.
+//! The exec driver: starts the program anew for each execution. The new process maps the engine's memory, including the search strategy,
+//! from a file, always at the same address. It is for state that a fork does not copy: threads created before `main`, and memory shared
+//! with other processes.
 //!
-//! Invariant: the program is loaded at the same addresses in all processes, which `atomfix` sees to; a process that finds itself
-//! elsewhere says so and ends.
+//! Invariant: `atomfix` loads the program at the same addresses in all processes. A process loaded elsewhere reports that and exits.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;

@@ -1,4 +1,5 @@
-//! What is started once, before any driver: a prebuilt host up to its first thread, a server up to its first client, and OpenMP's runtime.
+//! Runs start-up code once, before any execution: a *host* (a prebuilt program that loads the library under test) up to its first thread, a
+//! server up to its first client, and OpenMP's runtime.
 //!
 //! The host runs under the gate, so its start is the same in every search and replay. That start becomes the common prefix, and executions
 //! are forks from its end. Forks would share its pipes, sockets and child processes, so a host that has any is started anew each time.

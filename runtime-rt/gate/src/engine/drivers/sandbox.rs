@@ -1,5 +1,5 @@
-//! Gives each execution that has a process of its own the same files, and ends what it has started. The restore driver needs none of this,
-//! since it makes no call that changes either.
+//! Isolates executions that run as separate processes: each starts with the same files, and the processes that it spawns are killed
+//! afterwards. The restore driver does not need this, since its executions neither change files nor spawn processes.
 //!
 //! Without a sandbox the files stay as the execution leaves them, and only its process group is ended.
 

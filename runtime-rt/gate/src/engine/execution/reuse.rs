@@ -1,4 +1,4 @@
-//! A parked thread that is lent twice in one execution: its thread-local variables and glibc's record of it are put back between.
+//! Resets a parked OS thread's TLS and glibc thread descriptor, so that a second fiber of the same execution can use them (`lenders`).
 //!
 //! Not handled: thread-local variables of libraries that were loaded with `dlopen` keep their values.
 

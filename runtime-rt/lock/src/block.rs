@@ -1,6 +1,6 @@
 //! Waiting for a lock: spin a little, then park, and inspect the holders from time to time.
 //!
-//! A waiter that only the order of arrival keeps out passes after an inspection interval, or as soon as a holder waits for it.
+//! A waiter that is blocked only by earlier waiters may jump the queue after one inspection interval, or as soon as a holder waits for it.
 //!
 //! Not here: cycles (`deadlock`), and when a holder loses its lock (`inspect`).
 

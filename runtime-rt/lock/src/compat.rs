@@ -1,4 +1,4 @@
-//! Released items that the runtime no longer uses.
+//! Public items that the runtime no longer uses, kept for compatibility with earlier releases.
 
 /// Looking up the function that another one hides.
 pub mod next {

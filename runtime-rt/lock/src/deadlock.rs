@@ -1,4 +1,5 @@
-//! Going to sleep without closing a cycle of waits: the thread looks for one first, and revokes one hold of each that it finds.
+//! Keeps injected locks from causing deadlocks. Before a thread sleeps, it looks for cycles in the wait-for graph, and breaks each by
+//! revoking one thread's hold of an injected lock.
 
 use core::sync::atomic::{AtomicU32, Ordering};
 

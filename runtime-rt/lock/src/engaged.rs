@@ -1,4 +1,4 @@
-//! Whether each repair has done its work in this process (`model::budget::Pending`), for statistics.
+//! Records, for statistics, whether each repair has acquired its lock or reserved a mutex in this process (`model::budget::Pending`).
 
 use core::sync::atomic::AtomicU8;
 use core::sync::atomic::Ordering::Relaxed;

@@ -1,4 +1,4 @@
-//! Events by place, for statistics: a table that is filled without locks and read at exit.
+//! Counts events by cause and by place (the lock and where it was acquired), for statistics. The table is lock-free, and is read at exit.
 //!
 //! | `lock` | meaning |
 //! |---|---|

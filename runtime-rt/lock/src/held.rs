@@ -1,4 +1,5 @@
-//! The table of permits, and all the ways in which a thread's own entries end.
+//! Releases a thread's object locks and mutex reservations. Also maps the table of *permits*, which say who may lock an object without
+//! checking the locks of other threads.
 
 use core::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
 

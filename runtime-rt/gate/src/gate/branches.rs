@@ -1,6 +1,7 @@
-//! The futures that a task's `select!`s and `timeout`s have begun to poll, and which of them are given up before they are ready.
+//! Tracks the futures that a task's `select!`s and `timeout`s have begun to poll, to find those that are cancelled before they are ready.
 //!
-//! Many futures have no code that drops them, so this follows their owners. Not handled: other owners, as `futures::select` or an aborted task.
+//! Many futures have no drop code to observe, so this watches the `select!` or `timeout` that owns them.
+//! Not handled: other owners, such as `futures::select` or an aborted task.
 
 use alloc::vec::Vec;
 

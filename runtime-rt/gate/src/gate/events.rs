@@ -1,4 +1,5 @@
-//! Events of a test's schedule (`include/atomfix/test.h`). The test says which are allowed; the model says which threads are blocked.
+//! Enforces the order of events that a test specifies with `include/atomfix/test.h`. A callback of the test decides whether an event may
+//! happen yet, given which threads are blocked in the model.
 
 use core::ffi::c_void;
 

@@ -1,10 +1,10 @@
-//! Holds of injected locks: modes R, U and X, re-entrant, released by origin.
+//! Tracks which threads hold which injected locks. The locks are re-entrant, with modes R (read), U (update) and X (exclusive).
 //!
-//! A hold belongs to a thread and a frame; its origin is the label of the newest acquisition in that frame. Releasing and
-//! degrading act only when the label matches. The strongest of a thread's holds counts against other threads.
+//! A hold belongs to a thread and a stack frame. Its *origin* is the label of the latest acquisition in that frame, and a release or
+//! downgrade takes effect only if it passes the same label. Other threads contend with the strongest mode that a thread holds.
 //!
-//! Releases are no scheduling points: nobody can see an injected lock except by waiting for it, so every schedule in
-//! which others run before a release equals one in which they run after it.
+//! Releases are not scheduling points. A thread can observe an injected lock only by waiting for it, so a schedule in which others run
+//! before a release is equivalent to one in which they run after it.
 
 use alloc::vec::Vec;
 

@@ -1,7 +1,7 @@
 //! The model of mutexes, spin locks and reader-writer locks.
 //!
-//! Readers pass waiting writers, as the C library's default reader-writer lock lets them, but for those that were made with the
-//! attribute that prefers writers. A robust mutex whose owner ends tells the next one so.
+//! Readers overtake waiting writers, as by default in the C library, unless the lock was created with the attribute that prefers writers.
+//! If the owner of a robust mutex ends, the next owner gets `EOWNERDEAD`.
 //! Not handled: priority protocols.
 
 use alloc::vec::Vec;

@@ -1,7 +1,7 @@
 //! The memory model (`explorer::memory`) in the gate: a thread announces an atomic access, and its step performs it.
 //!
-//! The program's memory holds the last store of each location. An access that misses it works on one cell here instead.
-//! Nothing is kept while a thread is the last one, since all stores happen before what it does.
+//! The program's memory holds the latest store to each location. An access that is to read an older value is redirected to a scratch copy.
+//! No history is kept while only one thread is left, since all stores happen before its accesses.
 
 use alloc::vec::Vec;
 use core::cell::Cell;

@@ -1,8 +1,8 @@
 //! The model of one execution: what every thread is about to do, whether it can, and what happens when it does.
 //!
-//! Enabledness is exact: a thread that the model says is enabled never blocks. Time is virtual: it passes only by sleeping
-//! and by time-outs. A wait with a deadline may time out at any moment, but in one place only some times until another thread changes
-//! something; otherwise loops of timed waits would go on for ever (`ends`).
+//! Enabledness is exact: a thread that the model says is enabled never blocks. Time is virtual: it passes only by sleeping and by
+//! time-outs. A timed wait may time out at any moment. So that loops of timed waits terminate, a wait with the same call stack may do so
+//! only a few times until another thread changes something (`ends`).
 //!
 //! Not handled: time-outs that are impossible in real time because another thread's deadline comes first are explored too.
 

@@ -1,9 +1,9 @@
-//! Which memory is shared: touched by two threads of one execution, by one of them to write.
+//! Shadow memory that finds shared bytes: those that two threads access in one execution, at least one of them writing.
 //!
 //! Each 64 bytes of memory have a [`Block`] of masks with a bit for each byte, so an access within them costs the same whatever its size.
 //! Blocks are found by their page, and emptied when an execution first touches them.
 //!
-//! To give memory back is to write to it. Of a heap block larger than 4 KiB only what was touched before, in any execution, is noted.
+//! Freeing memory counts as writing it. In a heap block over 4 KiB, this covers only the parts that some execution has accessed before.
 //!
 //! Sharing only grows, so exploring again with what was learned reaches a fixpoint.
 //!

@@ -1,6 +1,7 @@
-//! How long a schedule stalls threads. Virtual time adds up sleeps that overlap, so this has a clock of its own, which timers and leaps move.
+//! Measures how long a schedule stalls threads. Virtual time would count overlapping sleeps twice, so this keeps a separate clock. It
+//! advances when a timer expires, or when time skips ahead for a polling thread.
 //!
-//! The limit on stalls and the reports of them both read it.
+//! Both the stall limit and the reports of stalls use this clock.
 
 use explorer::target::detail::Timer;
 use model::ids::ThreadId;

@@ -1,4 +1,4 @@
-//! A synchronization object's memory decides which object it is.
+//! Detects that a new synchronization object has replaced an old one at the same address, by a marker (*stamp*) in its memory.
 //!
 //! The model keeps each object's state by address, but a program makes a new object at an old address without telling anyone: by a static
 //! initializer, a constructor or `memset`. So, like the C library, the gate leaves a word in the object's memory while its state is not the

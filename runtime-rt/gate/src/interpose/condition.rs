@@ -1,4 +1,4 @@
-//! Condition variables. The C library has them in two versions; ours stand before the newer.
+//! Condition variables. The C library has two symbol versions of these functions; we interpose the newer.
 
 use core::ffi::{CStr, c_int};
 

@@ -1,7 +1,8 @@
-//! Taking injected locks: which acquisitions are scheduling points.
+//! Acquires injected locks, and decides which acquisitions are scheduling points.
 //!
-//! A lock is *contended* once two threads of one execution have taken it, one of them in U or X. That is learned like shared memory, and
-//! until then acquiring it is no step. Acquisitions are numbered along with the thread's accesses, so that a schedule names those that were.
+//! Acquiring a lock is a step only once it is *contended*: two threads of one execution have taken it, one of them in update or exclusive
+//! mode. Like shared memory, that is learned during the search. Acquisitions are numbered along with the thread's accesses, so that a
+//! schedule can say which of them were steps.
 
 use model::event::Range;
 use model::ids::SiteKey;

@@ -1,7 +1,7 @@
 //! The exported symbols: each stands in front of a function of the C library, or is a hook that instrumented code calls.
 //!
-//! They are doors without logic: a call by a controlled thread becomes a request to the model, any other passes through.
-//! One family a file.
+//! They are thin wrappers: a call by a controlled thread becomes a request to the model, and any other call passes through. Each file has
+//! one family of functions.
 
 pub(crate) mod at_exit;
 pub(crate) mod barrier;

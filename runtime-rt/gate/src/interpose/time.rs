@@ -1,4 +1,4 @@
-//! Time: virtual while an execution runs. All clocks of the world run together.
+//! Interposes the time functions. During an execution they use virtual time, in which all real-time and monotonic clocks advance together.
 
 use core::ffi::{c_int, c_uint, c_void};
 

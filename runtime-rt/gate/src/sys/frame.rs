@@ -1,4 +1,4 @@
-//! The frame that a hook makes below its caller's.
+//! Defines hooks that push the callee-saved registers, so that the engine can inspect the caller's registers and stack frame.
 
 /// The bytes of the registers that `framed!` pushes. The address that the hook returns to lies behind them.
 pub(crate) const PUSHED: usize = 6 * size_of::<usize>();

@@ -1,6 +1,6 @@
 //! Reading memory that may not be there: another thread may have unmapped it since its address was known.
 //!
-//! One instruction does it. When it faults, the handler of the signal lets the code go on as if it had returned that there is nothing.
+//! The read is a single instruction. If it faults, the signal handler resumes after it, and the read returns no value.
 //! Needs the engine's handlers (`engine::traps::signals`).
 
 use core::arch::naked_asm;

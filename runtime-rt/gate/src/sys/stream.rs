@@ -1,7 +1,7 @@
-//! The C library's streams, as their own structure tells: what waits in the buffer of standard output can be taken out without a system call.
+//! Accesses the fields of a `FILE` directly, to take the buffered standard output without a system call.
 //!
-//! The beginning of the structure is part of the C library's interface for programs, and has stayed the same since 1999 (`struct _IO_FILE`
-//! of glibc). Whatever does not look like it is left alone.
+//! The first fields of glibc's `struct _IO_FILE` are part of its ABI, and have not changed since 1999. A stream that does not match that
+//! layout is left alone.
 
 use core::ffi::{c_char, c_int};
 

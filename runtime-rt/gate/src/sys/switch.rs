@@ -1,7 +1,7 @@
-//! Changing stacks and thread-local storage: what makes a fiber run.
+//! Switches between fibers by changing the stack and the thread-local storage.
 //!
 //! Where the processor or kernel lacks FSGSBASE, the TLS base is set by a system call instead, ten times slower.
-//! The floating-point control words belong to who runs: rounding, and which exceptions there were. Not handled: those that only the x87 unit had.
+//! Each fiber keeps its own floating-point rounding mode and exception flags. Not handled: the exception flags of the x87 unit.
 
 use core::arch::{asm, naked_asm};
 use core::sync::atomic::{AtomicBool, Ordering};

@@ -1,4 +1,4 @@
-//! Where the program's own code lies, and that of the libraries whose threads are known: the C library's, and C++'s.
+//! Finds the address ranges of the program's own code, and of the libraries whose synchronization is modeled: the C and C++ libraries.
 
 use core::ffi::{CStr, c_int, c_void};
 use core::ptr::{null, null_mut};

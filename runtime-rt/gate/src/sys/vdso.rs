@@ -1,10 +1,10 @@
-//! The shared object that the kernel maps into every process (vDSO): its functions read clocks and random numbers without a system call.
+//! Patches the vDSO's clock and random-number functions to make real system calls, which the engine can intercept.
 //!
-//! The C library calls them directly, past all symbols that can be interposed, as where it makes names of temporary files. They compute
-//! with the processor's clock, which faults while an execution runs; virtual time in its place lets the kernel's arithmetic take half
-//! a second a call. So each begins with the system call that it stands for, from now on.
+//! The C library calls these functions directly, bypassing interposition, for example to name temporary files. They read the time-stamp
+//! counter, which faults during an execution. Supplying virtual time instead would make the kernel's arithmetic take half a second per
+//! call. So the start of each function is overwritten with the equivalent system call.
 //!
-//! Not handled: `__vdso_getcpu`, which says what processor the process is on. Where the object cannot be written to, it stays as it is.
+//! Not handled: `__vdso_getcpu`, which returns the current processor. If the vDSO cannot be made writable, it is left unpatched.
 
 use core::ffi::CStr;
 use core::ptr::with_exposed_provenance_mut;

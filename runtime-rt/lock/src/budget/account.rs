@@ -1,10 +1,10 @@
 //! Which precautions pause, and when they resume. Times are in nanoseconds; nothing here reads a clock.
 //!
-//! The account is a token bucket: wall time adds the budget's share of itself, up to an allowance, and the precautions' cost in all
-//! threads is taken out. When it is empty, precautions pause until the recent cost of the others is within the budget: first those that
-//! exceed it alone, then the dearest per risk. One that has just resumed pauses without emptying it first.
+//! The account is a token bucket with a fixed capacity. It fills at the budgeted fraction of wall time, and the precautions' cost in all
+//! threads drains it. When it is empty, precautions are paused until the recent cost of the rest fits the budget: first those that exceed
+//! it alone, then those that cost most relative to their risk. One that has just resumed can be paused again before the bucket is empty.
 //!
-//! A review takes no lock, so a signal, a jump or a fork may interrupt it anywhere.
+//! `Account::review` takes no lock, so a signal, a `longjmp` or a fork may interrupt it anywhere.
 
 use core::sync::atomic::AtomicU64;
 use core::sync::atomic::Ordering::Relaxed;

@@ -1,7 +1,7 @@
-//! Waiting for a condition. Holds are given up, since the thread that signals may need them.
+//! Wraps condition waits. The waiter releases its injected locks, since the thread that signals may need them.
 //!
-//! When the wait returns, holds that resume are taken again and other threads' reservations of the mutex are awaited. Both happen
-//! with the mutex unlocked, which the program cannot tell from a later wake-up.
+//! After the wait, it reacquires those that are marked to resume, and waits until no other thread has the mutex reserved. It does both with
+//! the mutex unlocked, which to the program looks like a later wake-up.
 
 use core::ffi::c_int;
 

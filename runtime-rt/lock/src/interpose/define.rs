@@ -1,7 +1,7 @@
-//! Macros that define stand-ins.
+//! Macros that define stand-ins: the wrappers to which the program's library calls are redirected.
 //!
-//! The stand-in for `f` is the hidden symbol `__atomfix_instead_of_f`, and it calls `f` as the program would have: through the linker, with
-//! no pointer of its own.
+//! The stand-in for `f` is the hidden symbol `__atomfix_instead_of_f`. It calls `f` as the program would have, through the linker, and
+//! stores no function pointer.
 
 /// The function of this name and type that the program's calls would reach.
 macro_rules! original {

@@ -1,6 +1,6 @@
 //! Waiting for other processes: file locks, and the message queues and semaphores of System V and POSIX.
 //!
-//! A peer may be a thread of this very process, so holds are given up even though most peers know nothing of them.
+//! The other party is usually another process, but may be a thread of this one, so the waiter releases its injected locks.
 
 use core::ffi::{c_int, c_long, c_uint};
 

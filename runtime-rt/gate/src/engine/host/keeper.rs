@@ -1,4 +1,4 @@
-//! The socket to the sandbox's keeper.
+//! Sends requests over a socket to the keeper: the sandbox's first process, which owns its mounts.
 
 use core::sync::atomic::AtomicI32;
 use core::sync::atomic::Ordering::Relaxed;

@@ -1,5 +1,5 @@
-//! The timers of an execution, in virtual time: the alarm (`alarm`) and descriptors (`timerfd`). A call that waits for one of those gets
-//! its time as a limit, so the model ends all waits alike (`Model::due`).
+//! The timers of an execution, in virtual time: the alarm (`alarm`) and timer descriptors (`timerfd`). A call that waits for a timer gets
+//! the expiry time as its deadline, so the model treats it like any other timed wait (`Model::due`).
 //!
 //! Each timer descriptor is really an `eventfd` that the engine increments on expiry, so reading and polling need no special case. A thread
 //! that waits for one can be scheduled at any step, like a sleeping thread; virtual time then advances to the expiry.

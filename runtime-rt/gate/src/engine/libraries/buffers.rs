@@ -1,4 +1,5 @@
-//! Finds the program's memory that a `FILE` uses: a buffer that it was given, or the variable in which it publishes its text's address.
+//! Finds the program's memory that a `FILE` uses: a buffer that the program supplied, or the variable in which the stream stores the
+//! address of its contents, as with `open_memstream`.
 //!
 //! Such memory belongs to a stream if its address is stored in the `FILE`, or in a heap object that the `FILE` points to.
 

@@ -1,10 +1,11 @@
-//! Spin loops in prebuilt code, which has no hooks: a timer interrupts the thread, and the processor then traps after each instruction.
+//! Detects spin loops in prebuilt code, which has no hooks: a timer interrupts the thread, which is then single-stepped.
 //!
-//! A loop is a spin if its laps have the same registers at every instruction. Such a loop is in one state however long it has run, so
-//! the schedule does not depend on when the timer fires.
+//! A loop is a spin if its iterations (*laps*) have the same register values at every instruction. Its state is then the same however long
+//! it has run, so the schedule does not depend on when the timer fires.
 //!
-//! A loop that counts or draws numbers in memory repeats its registers only at some instructions, as computations seldom do. That is taken
-//! for a spin after a long time without a step. Its memory then depends on the timer, so a replay may diverge.
+//! A loop that updates a counter or a random generator in memory repeats its register values only at some instructions. Real computations
+//! seldom do even that, so it counts as a spin after a long time without a step. Its memory then depends on when the timer fired, so a
+//! replay may diverge.
 
 use alloc::collections::BTreeSet;
 use core::cell::{Cell, RefCell};

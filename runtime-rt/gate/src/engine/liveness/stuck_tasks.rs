@@ -1,4 +1,4 @@
-//! A deadlock in terms of async tasks. Their threads only say that the runtime is idle.
+//! Adds the waiting async tasks to a deadlock report. The threads alone would show only that the async runtime is idle.
 
 use alloc::format;
 use alloc::string::{String, ToString};

@@ -1,4 +1,5 @@
-//! Lost wake-ups that a timeout hides. A suspect is tested by waking its thread in place of the timeout.
+//! Detects lost wake-ups that go unnoticed because the wait times out. A suspected case is tested by waking the thread instead of letting
+//! it time out.
 
 use alloc::collections::BTreeMap;
 use alloc::format;

@@ -1,4 +1,5 @@
-//! Runs one pair of calls, and then compares their results and those of the test's next calls with the serial orders'.
+//! Runs two calls concurrently. Their results, and those of the test's next calls, are compared with runs that make the two calls in
+//! sequence.
 
 use core::cell::Cell;
 use core::ffi::c_void;

@@ -1,4 +1,4 @@
-//! A wrapped call, as `passes/src/llvm/overlap.cpp` describes it.
+//! The descriptor that `passes/src/llvm/overlap.cpp` emits for each call site that it wraps, so that a second thread can repeat the call.
 
 use core::cell::Cell;
 

@@ -1,6 +1,6 @@
-//! Acts out a script (`traffic::script`) between the server's steps.
+//! Plays the actions of a server's recorded clients (`traffic::script`) between the server's steps.
 //!
-//! An answer is complete when it has its recorded length, or when the server is idle and has had its recorded time.
+//! A response is complete once it is as long as the recorded one, or once the server is idle and the recorded response time has passed.
 
 use alloc::vec::Vec;
 

@@ -1,6 +1,6 @@
-//! Runs the part of a test that only leads up to its overlapped calls. While one thread lives, its accesses are counted and not looked at.
+//! Speeds up the part of a test before its overlapped calls: while there is only one thread, its accesses are counted but not checked.
 //!
-//! The count goes on, so the steps of a schedule have the same numbers either way. No spin loop or use after free is found meanwhile.
+//! Counting keeps the numbers in a schedule the same as without this shortcut. Spin loops and uses after free in that part are missed.
 
 use model::overlap::Request;
 

@@ -1,10 +1,10 @@
 //! Threads that interrupt each other: signals that one sends another, and cancellation.
 //!
-//! Where a program does either (`habits`), each point of a thread is preceded by a step that looks whether it was interrupted, and a
-//! thread that waits is woken by an interruption. A signal's handler then runs on the thread's own stack; a thread that was cancelled
-//! ends at the points that POSIX names, by unwinding.
+//! Once a program is known to use either (`habits`), an extra step before each scheduling point checks for an interruption, and an
+//! interruption wakes a waiting thread. A signal handler runs on the thread's own stack. A cancelled thread unwinds at a POSIX cancellation
+//! point.
 //!
-//! Not handled: cancellation between any two instructions (the asynchronous type), which is noted; signals from outside, but for those of a server's test.
+//! Not handled: asynchronous cancellation, which the result notes; signals from other processes, except those that a server's test sends.
 
 use core::ffi::{c_int, c_void};
 

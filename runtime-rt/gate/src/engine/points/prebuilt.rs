@@ -1,6 +1,6 @@
 //! The scheduling points of prebuilt code.
 //!
-//! Such code that spins, yields or polls a clock waits for other threads. It goes on once they have changed something, or all wait.
+//! When such code spins, yields or polls a clock, its thread is blocked until another thread changes something, or until all threads wait.
 
 use explorer::target::page::{Note, Word};
 

@@ -1,10 +1,11 @@
-//! The choices of an async runtime, as steps: whether a resource yields or stalls, which ready task runs, and which branch `select!` tries first.
+//! Turns an async runtime's choices into steps: whether an operation on a tokio resource, such as a channel, yields or stalls; which ready
+//! task runs; and which branch `select!` tries first.
 //!
-//! Option 0 is always what tokio would do. The others stay within what it documents: a task's budget may run out at any resource, and
-//! ready tasks have no order. A budget is spent as tokio spends it, so it stays so until the poll returns, and never after code has seen that
-//! some is left.
+//! Option 0 is always what tokio would do. The others stay within its documented behavior: a task's cooperative scheduling budget may run
+//! out at any resource, and ready tasks may run in any order. As in tokio, an exhausted budget stays exhausted until the poll returns. It
+//! is never forced to run out after code has seen that some is left.
 //!
-//! Nothing is followed until the program shows [`Habit::Tasks`].
+//! Tracking starts only once the program is known to use tasks ([`Habit::Tasks`]).
 
 use alloc::string::ToString;
 

@@ -1,4 +1,5 @@
-//! How a test's suite judges its output. `atomfix test` says so in the test's environment, so replays and `fix` judge it alike.
+//! The test suite's rules for whether a test's output means pass, fail or skip. `atomfix test` passes them in environment variables, so
+//! replays and `fix` apply the same rules.
 
 use alloc::string::String;
 use alloc::vec::Vec;

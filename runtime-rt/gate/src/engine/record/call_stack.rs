@@ -1,4 +1,4 @@
-//! A thread's call stack: its sites, its hash, and the records of the activations that the trace does not have yet.
+//! Tracks a thread's call stack and its hash, and emits the function entries and returns that are not yet in the trace.
 
 use alloc::vec::Vec;
 

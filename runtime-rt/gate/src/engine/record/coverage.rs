@@ -1,8 +1,8 @@
-//! Marks the sites that run, and those that conflict with another thread, in the table of the page (`explorer::target::sites`).
+//! Records coverage in the control page (`explorer::target::sites`): which sites ran, and which conflicted with another thread.
 //!
-//! Two uses of a byte or a lock conflict if one writes, and each thread was created and not yet joined at the other's use. A conflict
-//! counts for every frame of both threads, so wrappers and library code need not be known. Frames follow from the functions of the sites,
-//! and those of a recursion count as one.
+//! Two uses of a byte or a lock conflict if one writes, and each thread was created and not yet joined at the other's use. A conflict marks
+//! every site on both call stacks, so wrappers and library code need not be recognized. The stacks are inferred from the function that each
+//! site is in, so recursive calls collapse into one frame.
 
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};

@@ -1,4 +1,4 @@
-//! The guidance of a guided search, and the call stacks that it needs. Other searches pay one test at each hook.
+//! Holds the data that steers a guided search, and tracks the call stacks that it needs. In other searches this costs one branch per hook.
 
 use alloc::boxed::Box;
 use alloc::rc::Rc;

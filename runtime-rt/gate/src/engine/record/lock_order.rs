@@ -1,4 +1,5 @@
-//! The order in which one thread nests locks. It only tells whether a trace is worth searching for inversions, so it may err on that side.
+//! Looks for a cycle in the order in which one thread nests locks. This only decides whether to search the trace for lock-order inversions,
+//! so false positives are harmless.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;

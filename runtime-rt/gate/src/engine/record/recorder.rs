@@ -1,8 +1,8 @@
-//! What is kept of the current execution, from which a schedule is made if it fails.
+//! Records the steps and choices of the current execution, so that a schedule can be written if it fails.
 //!
-//! Of an execution that is too long for a schedule, only the latest steps are kept.
+//! If the execution is too long for a schedule, only its latest steps are kept.
 //!
-//! Until an execution has taken a step of its own, the one before is still here: its first steps may be taken again (`repeat`).
+//! An execution may begin by repeating the first steps of the previous one (`repeat`), so those stay here until it takes a new step.
 
 use alloc::vec::Vec;
 use core::ops::RangeInclusive;

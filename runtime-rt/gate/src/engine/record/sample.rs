@@ -1,4 +1,5 @@
-//! Which calls and accesses of a thread a sparse trace takes. A long call is mostly loops, so each of its sites is traced only a few times.
+//! Selects which of a thread's calls and accesses go into a sparse (sampled) trace. A long call is mostly loops, so each of its sites is
+//! traced only a few times.
 
 use alloc::vec::Vec;
 

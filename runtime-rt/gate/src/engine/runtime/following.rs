@@ -1,4 +1,5 @@
-//! Reads the request that `atomfix` has left in the trace's file, and gives a directed run its strategy.
+//! Sets up tracing from the request that `atomfix` left in the trace file. Also supplies the strategy for a directed run, which follows a
+//! planned prefix and then pauses threads to force a chosen interleaving.
 
 use alloc::boxed::Box;
 

@@ -1,4 +1,4 @@
-//! The memory model's settings, and what the result says of it: stores that were missed, and code that it cannot follow.
+//! Configures the memory model, and reports loads that read a stale value and code whose synchronization the model cannot track.
 
 use alloc::collections::BTreeSet;
 use alloc::format;

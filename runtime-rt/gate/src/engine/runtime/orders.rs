@@ -1,7 +1,7 @@
-//! What data races are found by: of everything that orders threads, and of every access, `explorer::races` is told.
+//! Feeds synchronization events and memory accesses to the data race detector (`explorer::races`).
 //!
-//! Nothing is told, at next to no cost, when races are not looked for. No access is told while its thread is the last one: all that
-//! others have done happens before it, and it happens before all that later threads do.
+//! With race detection off, this costs almost nothing. Accesses are skipped while only one thread is left, since they cannot race: all that
+//! earlier threads did happens before them, and they happen before all that later threads do.
 
 use explorer::memory::Link;
 use explorer::races::{Party, Race, Races};

@@ -1,4 +1,4 @@
-//! Threads that run prebuilt code. It may order them, and change what they poll, by instructions that no hook sees.
+//! Tracks threads that run prebuilt code. It has no hooks, so it may synchronize threads, or change memory that they poll, unobserved.
 
 use alloc::collections::BTreeSet;
 use alloc::string::{String, ToString};

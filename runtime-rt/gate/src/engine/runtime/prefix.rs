@@ -1,9 +1,9 @@
 //! The common prefix: what `main` does before it creates a thread is the same in every execution, so the restore driver runs it once.
 //!
-//! The prefix lies within the first step. At its end the driver's snapshot moves to the memory of that moment, and the engine's own state is
-//! copied. Later executions take the first step as always, but their initial thread goes on from there. Strategies see no difference.
+//! The prefix is part of the first step. When it ends, the driver takes a new memory snapshot and the engine's own state is copied. Later
+//! executions still take the first step, but their initial thread resumes at the end of the prefix. Strategies see no difference.
 //!
-//! That of a prebuilt host is kept for good, and forked (`drivers::host`).
+//! If the gate is preloaded into a prebuilt program, the prefix is never discarded, and executions fork from its end (`drivers::host`).
 //!
 //! Not kept: a prefix that is short, has a step (a sleep), or uses a descriptor or a random number; nor any prefix while a tool such as the
 //! race detector must see every access.

@@ -1,7 +1,8 @@
-//! Sampled steps, for tests that are too long to have a step at each shared access.
+//! Makes only a sample of shared accesses into steps, for tests that are too long to have a step at each.
 //!
-//! Each site counts down, and the engine sees only the execution at which it reaches zero. A site's first executions are all seen. Its gaps
-//! then grow, and each is drawn at random from all orders of magnitude. So rare code stays finely interleaved, and hot code runs almost free.
+//! Each site has a countdown, and the engine sees only the access at which it reaches zero. A site's first accesses are all seen. The gaps
+//! between samples then grow, each with a random order of magnitude. So rarely run code stays finely interleaved, and hot code has little
+//! overhead.
 //!
 //! The draws depend only on the schedule, so a replay sees the same sample.
 //!

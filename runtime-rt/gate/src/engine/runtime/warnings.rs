@@ -1,4 +1,4 @@
-//! Remarks on wrong uses of mutexes and threads that end no execution, if `page::WARNS` asks for them. Each is made once for its site and stack.
+//! Warns of non-fatal misuse of mutexes and threads, if `page::WARNS` is set. Each warning is given once per site and call stack.
 
 use alloc::string::ToString;
 

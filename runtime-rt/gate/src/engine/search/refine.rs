@@ -1,4 +1,4 @@
-//! Runs a failing execution again, now that it has found more shared memory.
+//! Reruns a failing execution that discovered new shared memory, to get a schedule that replays correctly.
 //!
 //! A replay stops each thread at its first access after its last step. That is right only if the thread's later accesses touch nothing
 //! shared, so such a schedule needs steps for the accesses that were not known to be shared when they were made.

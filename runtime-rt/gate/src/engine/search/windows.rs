@@ -1,4 +1,5 @@
-//! The search of a server (`traffic::search`) as a strategy, and the line to `atomfix`, which has the real test judge new answers.
+//! Adapts the search over a server's overlapping requests (`traffic::search`) to the strategy interface. When the server responds in a new
+//! way, this asks `atomfix` over a socket to check the responses with the real test.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;

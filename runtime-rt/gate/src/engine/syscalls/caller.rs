@@ -1,4 +1,4 @@
-//! How a fiber comes to a call's scheduling points, and passes the call to the kernel.
+//! Helpers for a fiber that makes a system call: waiting at the call's scheduling points, and passing the call to the kernel.
 
 use explorer::target::page::Note;
 use model::cause::Cause;

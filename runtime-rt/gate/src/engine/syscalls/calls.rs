@@ -1,7 +1,7 @@
-//! System calls that other threads may see, or that wait for them, made by the fiber that wants them.
+//! Performs, on the calling fiber, the system calls that other threads can observe or that may wait for other threads.
 //!
-//! Each is a scheduling point; one that would have to wait is not enabled until it need not. It is then made in a way that
-//! cannot wait. All such calls count as in conflict with each other: the kernel tells nobody which of them commute.
+//! Each is a scheduling point. A call that would block is disabled until it can proceed, and is then made in a non-blocking way. All these
+//! calls are assumed to conflict with each other, since the kernel does not reveal which of them commute.
 
 use explorer::target::page::Note;
 use model::event::Range;

@@ -1,7 +1,7 @@
-//! The kernel's random numbers: `getrandom` and the random devices.
+//! Emulates `getrandom` and the random devices with a seeded generator.
 //!
-//! They follow from a seed, which is a choice in an execution's first step once the program has shown [`Habit::Random`]. So a schedule says all
-//! that happens. Seed 0 gives the numbers of the schedules that have no such choice.
+//! Once the program is known to use random numbers ([`Habit::Random`]), the strategy chooses the seed in each execution's first step. So
+//! the schedule still determines the whole execution. Schedules without that choice use seed 0.
 
 use explorer::random::split_mix;
 use explorer::strategy::{Pick, Strategy};

@@ -1,7 +1,7 @@
-//! The program's actions for `SIGSEGV` and `SIGBUS`, where the kernel is told of them.
+//! Wraps the handlers for `SIGSEGV` and `SIGBUS` that the program installs in the kernel.
 //!
-//! The engine needs some of these faults itself: those of its guarded reads and of the processor's clock. So the kernel gets `filter`
-//! in place of the program's handler, and the program is told of its own.
+//! The engine must handle some of these faults itself: those from its reads of possibly unmapped memory, and from reads of the time-stamp
+//! counter. So `filter` is installed instead of the program's handler. A program that queries the action still sees its own.
 
 use core::arch::naked_asm;
 use core::ffi::{c_int, c_void};

@@ -1,4 +1,4 @@
-//! What a system call is to the race detector. Sending happens before receiving, and closing a descriptor races with using it.
+//! Reports system calls to the race detector. Sending happens before receiving, and closing a descriptor races with using it.
 //!
 //! As with ThreadSanitizer, `epoll_wait` is ordered after the write that woke it only by the read that follows.
 

@@ -1,4 +1,4 @@
-//! The link `/proc/self/exe` names the user's program and not its build with the gate, since tests look for their files beside it.
+//! Makes `/proc/self/exe` point to the user's original program, not the instrumented build, since tests look for their files beside it.
 
 use crate::engine::kernel::call::Call;
 use crate::engine::runtime::instance::Engine;

@@ -1,7 +1,8 @@
-//! The IDs of the process and its threads: the real ones, which a sandbox keeps the same, unless a schedule has `page::FIXED_PROCESS_ID`.
+//! The process and thread IDs that the program sees. The process ID is the real one, which in a sandbox is the same in every run, or a
+//! constant if the schedule has `page::FIXED_PROCESS_ID`.
 //!
-//! The fixed ID is above all that the kernel gives, so a call that is not translated reaches no other process.
-//! Not handled: paths below `/proc` that are made of it, and what the program has read before `main`.
+//! The constant is larger than any real ID, so a call in which it is not translated back cannot reach another process.
+//! Not handled: `/proc` paths that contain the constant, and IDs that the program read before `main`.
 
 use explorer::threads::MAX_THREADS;
 

@@ -1,4 +1,5 @@
-//! Calls that move data through a descriptor, and wait until it is ready: in one go, or as far as they get.
+//! Performs system calls that move data through a descriptor, such as `read` and `send`. They wait until it is ready, and may move the data
+//! in several pieces.
 
 use core::mem::offset_of;
 

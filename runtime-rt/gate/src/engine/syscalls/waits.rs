@@ -1,7 +1,7 @@
-//! Calls that may wait: what each waits for, and how it is made so that it cannot wait.
+//! Handles blocking system calls: determines what each waits for, and then makes it in a non-blocking way.
 //!
-//! Not handled: operations on System V semaphores of which some may wait and others must not, which all wait (noted); that a process other
-//! than a child lets go of a lock of a file.
+//! Not handled: a System V semaphore call that mixes blocking and non-blocking operations (all block, and the result notes it); the release
+//! of a file lock by a process that is not a child.
 
 use explorer::target::page::{MIXED_SEMAPHORES, Note};
 

@@ -1,6 +1,6 @@
-//! The processor's clock: instructions that read it fault, and are answered with virtual time, which each of them lets pass a little.
+//! Emulates the time-stamp counter. Instructions that read it are made to fault and return virtual time, which each read advances a little.
 //!
-//! Not handled: random numbers by instructions, which cannot be made to fault; a process that the program starts reads the real clock.
+//! Not handled: random-number instructions, which cannot be made to fault; child processes, which read the real counter.
 
 use core::ffi::c_void;
 

@@ -1,4 +1,4 @@
-//! Signals that mean death: recorded as failures of the execution, on a stack of their own.
+//! Records fatal signals as failures of the execution. The handlers run on an alternate stack.
 //!
 //! A handler that the program installs itself takes precedence; if it then dies, the parent process sees how.
 

@@ -1,4 +1,4 @@
-//! The signals of the search for spin loops in prebuilt code (`liveness::lap`).
+//! Handles the timer and single-step signals that are used to detect spin loops in prebuilt code (`liveness::lap`).
 
 use core::ffi::c_void;
 

@@ -1,11 +1,11 @@
-//! What an execution leaves in the kernel, and what is removed when it is over.
+//! Tracks the kernel objects that an execution creates, and removes them when it ends.
 //!
 //! The restore driver undoes calls by closing descriptors: those that make a pipe, socket pair, event counter or `epoll` set or open a
 //! file for reading, and those that use only such descriptors.
 //!
-//! Queues, semaphores and memory of System V without a key stay when a process ends, so executions that fail, are cut or abandoned before
-//! the program removes them would fill up the machine, of which each has a few thousand: then the program's calls fail, for others too. So
-//! they are removed under every driver, also without a sandbox. Not handled: those that were made before `main`, and what has a key.
+//! System V queues, semaphores and shared memory without a key (`IPC_PRIVATE`) outlive their process. Executions that fail or are stopped
+//! early would leak them until the machine's limit of a few thousand is reached, and calls would then fail in other programs too. So they
+//! are removed under every driver, even without a sandbox. Not handled: objects that were created before `main`, or that have a key.
 
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};

@@ -1,6 +1,7 @@
-//! `rename` where an overlay refuses it: to another overlay, and for an ordinary user of a folder that is older than the execution.
+//! Emulates `rename` by copying and deleting where the sandbox's overlay file system refuses it: between two overlays, and when an
+//! unprivileged user renames a directory that existed before the execution.
 //!
-//! Not handled: descriptors that are open on what is moved stay with the old file, and `RENAME_EXCHANGE` fails.
+//! Not handled: open descriptors still refer to the old file, and `RENAME_EXCHANGE` fails.
 
 use alloc::ffi::CString;
 use core::ffi::CStr;

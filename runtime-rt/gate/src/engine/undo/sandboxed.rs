@@ -1,4 +1,5 @@
-//! What the engine keeps for executions in a sandbox, and the errors that this causes. A failure after one shows no bug of the program.
+//! Tracks the state of the sandbox, and recognizes errors that the sandbox itself causes, such as running out of space. A failure after
+//! such an error is no evidence of a bug in the program.
 
 use alloc::ffi::CString;
 use alloc::vec::Vec;

@@ -1,4 +1,4 @@
-//! Threads that property monitors hold (`runtime-rt/monitor`). They wait at a futex, and one is woken when no thread can run.
+//! Wakes threads that a property monitor (`runtime-rt/monitor`) is delaying. They wait on a futex, and one is woken when no thread can run.
 
 use model::ids::ThreadId;
 

@@ -1,7 +1,9 @@
-//! Locks that are keyed by object or by mutex. A scope is private to its thread; what is locked or reserved in it is an ordinary hold.
+//! Models injected locks that are keyed by object or by mutex. Opening a protected region (a *scope*) blocks nobody. Within it, the thread
+//! locks objects, or keeps mutexes *reserved* after it unlocks them, so that no other thread can take them. Both are ordinary holds.
 //!
-//! To strategies a reserved mutex is still held: taking it is a `Lock` event, the unlock that reserves it a `Degrade`, its owner's next lock an `Acquire`, and
-//! the end of the reservation a release within a step. So reduction needs no rule of its own for reservations.
+//! Strategies see a reserved mutex as still held: locking it is a `Lock` event, the unlock that reserves it a `Degrade`, its owner's next
+//! lock an `Acquire`, and the end of the reservation a release within a step. So partial-order reduction needs no special rule for
+//! reservations.
 
 use alloc::vec::Vec;
 

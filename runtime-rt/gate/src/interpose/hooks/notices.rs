@@ -1,7 +1,8 @@
-//! The mutexes of libraries, and the events of OpenMP (`model::notice`).
+//! The hooks for mutexes that libraries implement themselves, and for OpenMP events (`model::notice`).
 //!
-//! A library's own mutex still runs. A lock of the model at its address stands in front of it, so that threads wait there, and searches and
-//! reports see a mutex. The library may unlock its own while a thread waits for anything else, so the thread then gives the stand-ins up.
+//! The library's mutex code still runs, but a thread first takes a modeled lock at the same address. So threads wait in the model, and
+//! searches and reports see a mutex. When a thread waits for anything else, it releases these modeled locks, since the library may have
+//! unlocked the real ones.
 
 use explorer::target::page::Note;
 use model::event::Range;

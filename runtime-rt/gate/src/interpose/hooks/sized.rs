@@ -1,4 +1,4 @@
-//! The hooks of plain reads and writes of a word or less: the quick way, or else the general hook.
+//! The hooks for non-atomic reads and writes of at most a word. They try the fast path, and fall back to the general hook.
 
 use model::event::Range;
 use model::ids::SiteKey;

@@ -1,4 +1,4 @@
-//! The hook of `model::tasks`.
+//! The hook by which instrumented async code reports task events (`model::tasks`).
 
 use model::tasks::Notice;
 

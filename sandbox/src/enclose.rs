@@ -1,4 +1,4 @@
-//! Gives a command its sandbox, and follows it from outside.
+//! Sets up a `Command` to run in a sandbox, and lets the caller read the sandbox's report.
 
 use std::ffi::{CString, OsString};
 use std::io;

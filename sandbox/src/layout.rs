@@ -1,8 +1,8 @@
 //! Which folders get an overlay. All others are read-only in the sandbox.
 //!
 //! Root gets one for each writable file system, and for each folder of `/`. The kernel limits an ordinary user in two ways: an overlay
-//! cannot lie on a folder with a mount below it, and it cannot change what has another owner or group, except its own top folder.
-//! So that user gets overlays on the writable folders at the top, and on those that the command line and the environment lead to.
+//! cannot cover a folder with a mount below it, and files with another owner or group cannot be changed through it, except for its top
+//! folder. So that user gets overlays on the topmost writable folders, and on those of paths in the command line and the environment.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};

@@ -1,4 +1,4 @@
-//! Whether this process uses the sandbox. It tries one when that is first asked.
+//! Decides whether this process runs programs in a sandbox. The first query creates a trial sandbox, to see if the machine allows it.
 
 use std::io;
 use std::os::fd::OwnedFd;

@@ -1,4 +1,5 @@
-//! What libclang says besides its [`Answer`](crate::declarations::Answer), whose released form cannot grow.
+//! Further results from libclang. They are kept out of [`Answer`](crate::declarations::Answer), since new fields would break its released
+//! API.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

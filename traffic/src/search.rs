@@ -1,7 +1,7 @@
 //! Explores a server one window of overlapping requests at a time. Both serial orders run first, as the control.
 //!
-//! Then a thread is paused at each place not yet tried against the same conflicting access, and at a few others. Partial order sampling
-//! follows, for failures that need more context switches.
+//! Then each run pauses one thread before a conflicting access. The runs cover the pairs of pause site and conflicting access not yet
+//! tried, and repeat a few old ones. Partial order sampling follows, for failures that need more context switches.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec;

@@ -1,7 +1,7 @@
-//! Keeps a crowd away from a type-wide lock. Waiters look at each other and wake every few milliseconds, which is quadratic.
+//! Limits the active waiters for a type-wide lock. Each wakes every few milliseconds and scans the others, so their cost is quadratic.
 //!
-//! When a lock has `FRONT` waiters, further threads that hold nothing sleep in the kernel's queue instead, and count as resting. Each
-//! thread that gets the lock after waiting wakes one of them. They still show what they wait for, so cycles through them are found.
+//! Once a lock has `FRONT` waiters, further threads that hold nothing sleep on a futex instead, and scans skip them. Each thread that gets
+//! the lock after waiting wakes one of them. They still publish what they wait for, so deadlocks through them are found.
 
 use core::sync::atomic::{AtomicU32, Ordering::SeqCst};
 

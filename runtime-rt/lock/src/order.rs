@@ -1,6 +1,7 @@
-//! The hook of injected orders (`model::order`). The counter is the `stamp` of the order's entry in the table of locks.
+//! Enforces injected orders (`model::order`), which make a thread wait for an event in another. Each order has an entry in the table of
+//! locks, and keeps its counter in the `stamp` field.
 //!
-//! A wait that lasts as long as a hold may is revoked, and switches its order off: a wrong order delays a process once.
+//! A wait has the same timeout as an injected lock. Timing out switches the order off, so a wrong order delays a process only once.
 
 use core::sync::atomic::AtomicBool;
 use core::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};

@@ -1,15 +1,15 @@
-//! The one domain of this process: its table of threads, and how a thread gets into and out of it.
+//! The process's table of thread records (its `Domain`), and how threads register and unregister.
 //!
-//! A thread registers at its first acquire, or when it first blocks on a lock of the program. In an executable it leaves by a destructor of
-//! thread-specific data, which runs after C++'s thread-local destructors, also on `pthread_exit` and cancellation.
-//! Should another such destructor acquire again afterwards, the thread registers once more; what the fourth and last round leaves
-//! behind is found by waiters, since its thread is dead.
+//! A thread registers at its first acquire, or when it first blocks on a lock of the program. In an executable, a destructor of
+//! thread-specific data unregisters it. That runs after C++'s thread-local destructors, also on `pthread_exit` and cancellation. If a later
+//! destructor acquires a lock, the thread registers again. libc runs at most four rounds of destructors; a lock still held after those is
+//! revoked by waiters, which find its thread dead.
 //!
 //! A library has no such destructor: it may be unloaded while one runs, keys are few, and under `dlmopen` they collide with the host's. There,
 //! threads that register free the records of those that have ended.
 //!
-//! A thread that blocks with no holds *rests*: scans for holders skip it, so idle threads cost nothing. Meanwhile `me` finds no
-//! record, which sends a signal handler's first hook through `register`, where the rest ends.
+//! A thread that blocks without injected locks *rests*: scans for holders skip it, so idle threads cost nothing. Meanwhile `me` returns no
+//! record, so a signal handler's first hook calls `register`, which makes the thread visible to scans again.
 
 use core::ffi::c_void;
 use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, AtomicUsize, Ordering};

@@ -1,4 +1,5 @@
-//! Holds that a condition wait suspends (`model::abi::MODE_RESUMES`). They are taken again in their original order, and not counted.
+//! Releases injected locks marked `model::abi::MODE_RESUMES` before a condition wait, and reacquires them afterwards in their original
+//! order. The statistics do not count this as an early release.
 
 use crate::block;
 use crate::hand_over::{self, Note};

@@ -1,8 +1,8 @@
-//! Ending another thread's tenure of a lock.
+//! Takes an injected lock away from another thread.
 //!
-//! The mark comes first, then the word: a holder that leaves meanwhile finds either its own word, or one that is no longer its
-//! own and leaves that alone. When the holder next looks at the entry it sees the mark: its releases and degrades do nothing,
-//! a new acquire takes the lock afresh. A tenure that ended by itself since it was seen is not counted as revoked.
+//! The revoker first marks the holder's entries as revoked, and then frees the lock word. A holder that releases concurrently changes the
+//! word only if it still owns it. Once the holder sees the mark, its releases and downgrades do nothing, and its next acquire takes the
+//! lock afresh. If the holder has already released the lock by itself, no revocation is counted.
 
 use crate::protocol::domain::Domain;
 use crate::protocol::entry::{Blocker, Entry};

@@ -1,8 +1,8 @@
-//! What `stats=1` prints at exit: one line in all, one a lock and cause, one a place (a label of the plan) and cause, one a
-//! precaution, and one a repair that has not engaged.
+//! Prints the counters of `stats=1` at exit. After a total come the holds that ended early, per lock and cause, and per code location (a
+//! label of the plan) and cause. Each precaution also gets a line, as does each repair that never took effect.
 //!
-//! The log is opened before `main`, since servers give up their rights and change their folder. One that closes every descriptor
-//! may have its number in use for something else at the end: then the log is opened by its name again.
+//! The log is opened before `main`, since servers drop privileges and change directory. If the program has closed or reused that descriptor
+//! by the end, the log is reopened by name.
 //!
 //! A process that ends without `exit` (a signal, `_exit`) prints nothing.
 

@@ -1,7 +1,7 @@
-//! What follows `atomfix_proceed()`: the property stays in force, and does not see the event that proceeded.
+//! Handles an event that `atomfix_proceed()` lets through despite a violation. The property stays in force, but does not see that event.
 //!
-//! If that event starts a round of the formula, as `begin` does in `(begin end)*`, the property must not see the `end` either. So the
-//! thread follows a monitor of its own, until that is in its first state again or rejects an event.
+//! If the event is the `begin` of `(begin end)*`, the property must not see the matching `end` either. So the thread's events go to a
+//! private monitor, until that returns to its initial state or rejects an event.
 
 use alloc::vec::Vec;
 

@@ -1,4 +1,4 @@
-//! The events at one place of the program, decoded from the words that the place passes.
+//! Decodes the words that an instrumented site passes to its hook into property events and their values.
 
 use alloc::ffi::CString;
 use alloc::vec::Vec;

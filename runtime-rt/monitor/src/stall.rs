@@ -1,5 +1,6 @@
-//! The wait of a held thread. No event tells that another thread has blocked, so held threads look from time to time: they grant events
-//! that have `thread_blocked`, and detect deadlocks. Under `atomfix check` the gate wakes one of them when no thread can run.
+//! Blocks a thread whose event the monitors do not allow yet. Nothing signals that another thread has blocked, so waiting threads poll for
+//! that, to grant events with a `thread_blocked` condition and to detect deadlocks. Under `atomfix check` the gate wakes one of them when
+//! no thread can run.
 
 use alloc::vec::Vec;
 use core::sync::atomic::Ordering::Relaxed;

@@ -1,4 +1,4 @@
-//! What the call graph of a compiled interpreter says of its operations.
+//! Classifies the operations under test by the compiled interpreter's call graph: for example, which destroy a lock or return holding one.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! A draft of a [written](super::written) scenario. What needs more than a number or a string is a null pointer for its author to set.
+//! Drafts a [written](super::written) scenario for the user to finish. Arguments that need more than a number or a string are left as null
+//! pointers to fill in.
 
 use super::interpreter::includes;
 use crate::declarations::{Declared, Form, Function, MODULE, Parameter, Shape};

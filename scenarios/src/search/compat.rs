@@ -1,4 +1,4 @@
-//! Released items that the search no longer uses.
+//! Public items that the search no longer uses, kept for compatibility with earlier releases.
 
 use model::report::FailureKind;
 

@@ -1,6 +1,6 @@
-//! Whether one scenario behaves otherwise with a patch than without it.
+//! Checks whether a patch changes the behavior of one scenario.
 //!
-//! The original is the specification. A scenario that it fails says nothing, and neither does a result that it gives only by chance.
+//! The unpatched code is the specification. Scenarios in which it fails are ignored, as are results that it gives only by chance.
 
 use std::collections::BTreeSet;
 

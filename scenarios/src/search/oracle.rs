@@ -1,11 +1,11 @@
-//! The verdict on one scenario.
+//! Judges one scenario by comparing its concurrent runs with the sequential orders of its calls.
 //!
 //! A scenario is a legal use of the type if every sequential order of it runs to its end. Then no schedule may crash or hang, and each must
 //! give the results of some order. Orders are run only until they explain what was seen.
 //!
-//! An order may also end with blocked calls that would return if they began only then. That is a lost wake-up, and no misuse.
+//! An order may also end with a blocked call that would return if it were started afresh. That is a lost wake-up, not an illegal use.
 //!
-//! The object's own threads may lag behind, but they may not sleep on a task that it has accepted.
+//! Threads that the object itself starts may be slow, but must not stay asleep while a task that it has accepted is pending.
 
 use std::collections::BTreeSet;
 

@@ -1,11 +1,13 @@
-//! POSIX and C11 mutexes. A thread keeps its injected locks while it waits for one, and shows the wait for cycle detection.
+//! Wrappers for POSIX and C11 mutexes. A thread keeps its injected locks while it waits for one, and publishes the wait for cycle
+//! detection.
 //!
-//! A thread that gets a mutex which another thread has reserved unlocks it, waits, and repeats its call. That includes `trylock` and
-//! timed locks: a delay is a schedule of the original program, a failure might not be. For the same reason no call fails because of
-//! such a passing owner.
+//! A thread that gets a mutex which another thread has reserved unlocks it, waits, and repeats its call. Even `trylock` and timed locks
+//! wait: the original program could be delayed here, but perhaps could not fail. For the same reason, no call fails just because another
+//! thread has locked the mutex briefly, only to find it reserved.
 //!
-//! A thread without holds calls libc's lock directly if the mutex looks free, or if all locks can pause. Its wait is then not shown, and a
-//! cycle through it ends by a pause or by the time limit. While no lock that is on reserves mutexes, `unlock` and `trylock` are jumps.
+//! A thread without injected locks calls libc directly if the mutex looks free, or if all injected locks can pause. Its wait is then not
+//! published, so a deadlock through it ends only when a lock pauses or times out. While no enabled lock reserves mutexes, `unlock` and
+//! `trylock` jump straight to libc.
 
 use core::ffi::c_int;
 use core::sync::atomic::Ordering;

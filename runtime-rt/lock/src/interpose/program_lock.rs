@@ -1,7 +1,8 @@
-//! Reader-writer locks of the program. A thread keeps its injected locks while it waits for one (regions span critical sections), unless the
-//! owner waits, directly or not, for this very thread. While it waits it shows the lock, so that waiters can see further.
+//! Wrappers for the program's reader-writer locks. A thread keeps its injected locks while it waits for one, since a protected region may
+//! span critical sections. It releases them if the owner waits, directly or not, for this thread. The wait is published, so that other
+//! waiters can follow it in the wait-for graph.
 //!
-//! A thread with holds tries the lock first. One without only looks at it, as it does at a mutex.
+//! To learn whether it will wait, a thread with injected locks tries the lock first. Other threads just read its state, as for a mutex.
 
 use core::ffi::c_int;
 

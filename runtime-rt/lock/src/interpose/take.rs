@@ -1,11 +1,12 @@
-//! Takes a mutex of the program for a region that forgot it. The mutex is reserved, and neither locked nor written. So the hold can be revoked,
-//! no `trylock` or `destroy` of the program fails because of it, and the mutex may lie in constant memory.
+//! Protects a region in which the program forgot to lock one of its mutexes. The thread (the *taker*) reserves the mutex, which keeps other
+//! threads out without locking or writing it. So the reservation can be revoked, no `trylock` or `destroy` of the program fails because of
+//! it, and the mutex may lie in constant memory.
 //!
-//! The taker joins the `takers` and then waits until the mutex is unlocked; a locker locks and then looks for takers. Each begins with an
-//! atomic instruction, so one of them sees the other. An owner that reserves the mutex as it unlocks goes first, and the taker starts again.
-//! Of two takers, the later to join sees the other's reservation, and withdraws its own.
+//! A taker registers in `takers` and then waits until the mutex is unlocked; a locking thread locks and then checks `takers`. Each begins
+//! with an atomic instruction, so one of them sees the other. An owner that reserves the mutex as it unlocks has priority, and the taker
+//! retries. Of two takers, the later to register sees the other's reservation, and withdraws its own.
 //!
-//! A precaution is charged for the hook and for its wait for an owner. When it pauses, its takers go on without the mutex.
+//! For a precaution, the hook and the wait for an owner count as overhead. When it pauses, its takers go on without the mutex.
 
 use core::cell::Cell;
 use core::sync::atomic::Ordering;

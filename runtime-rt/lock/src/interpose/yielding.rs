@@ -1,6 +1,7 @@
-//! Yielding the processor. A holder that keeps yielding while others wait for it is spinning, probably for them, and gives up.
+//! Wrappers for `sched_yield` and `thrd_yield`. A thread that keeps yielding while others wait for its injected locks is probably
+//! spin-waiting for those threads, so it releases the locks.
 //!
-//! A single yield inside a region is no wait, and is just where the region needs its lock.
+//! A single yield releases nothing: it is not a wait, and a context switch is exactly when the region needs its lock.
 
 use core::ffi::c_int;
 use core::sync::atomic::Ordering;

@@ -1,19 +1,19 @@
-//! Making a lock cheap for those that use it most: `BIASED` towards one thread, or `LIGHT` for readers.
+//! Biased locking: makes a lock cheap for one thread (`BIASED`) or for readers (`LIGHT`).
 //!
-//! Both leave out the full fence between publishing an entry and reading the word; who ends them does the domain's barrier, which
-//! fences all threads, before it reads entries. So they begin only after many uses of one kind, and less readily each time they
-//! end. Without process-wide barriers they never begin.
+//! Both omit the full fence between publishing an entry in the thread's held set and reading the lock word. In exchange, a thread that ends
+//! either state issues a process-wide barrier before it reads entries. That is costly, so they begin only after many uses of one kind, and
+//! less readily each time they end. Without process-wide barriers they never begin.
 //!
-//! Ending a bias towards T, by O:
+//! Thread O ends a bias towards T as follows. R, U and X are read, update and exclusive mode; T's *tenure* is all its holds of the lock.
 //!
 //! 1. The word becomes X, owned by O: from here on nobody enters, T included. Barrier.
 //! 2. O reads T's entries. None in force: O frees the word. R: O frees the word, with `READERS`. U or X: the word becomes T's, as
 //!    if T had entered without a bias. Barrier, and a second look: if T's tenure is gone, O takes the word back.
 //!
-//! T publishes or withdraws first and reads the word afterwards, so for each change of its entries one of two holds: T read
-//! `BIASED`, and O's barrier makes the change visible to step 2; or T read something else. Then an entering T withdraws and starts
-//! afresh, and a leaving T gives the word up if it finds it its own; if O makes it T's only after T read it, the second look finds
-//! the tenure gone. A tenure that only shrank meanwhile may leave T with more of the word than it needs until it leaves.
+//! T always changes its entries first and reads the word afterwards. If it reads `BIASED`, O's barrier makes the change visible to step 2.
+//! Otherwise, an acquiring T withdraws its entry and retries, and a releasing T frees the word if it is the owner. If O makes T the owner
+//! only after that read, O's second look finds the tenure gone. If T only weakened its holds meanwhile, it may own the word in a stronger
+//! mode than it needs until it releases the lock.
 
 use model::pair::Mode;
 

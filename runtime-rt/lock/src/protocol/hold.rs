@@ -1,4 +1,5 @@
-//! One entry of a thread's held set, and the names that its fields are made of.
+//! One entry in a thread's set of held locks, and the types of its fields. A *tenure* is one thread's uninterrupted ownership of a lock.
+//! The frame and label identify the function activation that acquired it, and where in the code.
 //!
 //! | field | content |
 //! |---|---|

@@ -1,7 +1,7 @@
-//! How a thread leaves a lock, or keeps less of it.
+//! Releases or downgrades an injected lock.
 //!
-//! Making room and then looking for waiters has no fence, so a thread that leaves may overlook a waiter that has just come: which is
-//! why waiters look twice with a pause in between, and again a moment later (`block`).
+//! There is no fence between the release and the check for waiters, so a waiter that has just arrived may be missed. Waiters therefore
+//! check the lock twice with a pause in between, and again a moment later (`block`).
 
 use model::pair::Mode;
 

@@ -1,8 +1,8 @@
-//! The lock itself, and what can be read off it: its 64 bytes, why holds end early, who holds it.
+//! The 64-byte structure of an injected lock, the reasons why a hold may end early, and queries for the lock's holders.
 //!
-//! Main invariant: of two threads whose holds of one lock are in force, the modes are compatible (`Mode::compatible`).
+//! Main invariant: if two threads have unrevoked holds of one lock, their modes are compatible (`Mode::compatible`).
 //!
-//! Not here: entering (`enter`), leaving (`leave`), making it cheap (`bias`).
+//! Not here: acquiring (`enter`), releasing (`leave`), biased locking (`bias`).
 
 use model::pair::Mode;
 

@@ -1,8 +1,8 @@
-//! Decides which mutexes a thread held at a *pin* (`model::abi::SCOPE_PIN`): all but those that it locked later. They stay reserved for the
-//! thread if it unlocks them within its scope.
+//! Decides which mutexes stay reserved for a thread that unlocks them within a scope: those that it held at a *pin*, a call of the hook
+//! `model::abi::SCOPE_PIN`.
 //!
-//! Only the later ones are recorded, so a thread without a pin pays nothing. A mutex for which there is no room counts as held at the
-//! pin, which reserves more than needed. Only the record's own thread uses this.
+//! Only mutexes locked after a pin are recorded, and all others count as held at it. So a thread without a pin pays nothing, and if the
+//! list overflows, more mutexes are reserved than needed. Each list is private to its thread.
 
 use crate::protocol::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed, array, constructor};
 

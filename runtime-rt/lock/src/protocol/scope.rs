@@ -1,4 +1,4 @@
-//! A thread's open scopes, and the entries that it holds in them.
+//! A thread's open *scopes*, the regions until whose end it keeps object locks and mutex reservations, and an entry for each one it holds.
 //!
 //! Other threads read the entries, which have a cache line to themselves. The rest is the thread's own (a revoker reads it for
 //! statistics). Every change lies between `begin` and `commit`; a signal handler that finds the state busy leaves it alone.

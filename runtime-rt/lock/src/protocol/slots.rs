@@ -1,4 +1,4 @@
-//! A set of slots that any thread can change, and whose complement can be listed in time proportional to its size.
+//! A bit set of thread indices (slots) that any thread can change. The absent slots can be listed in time proportional to their number.
 
 use core::sync::atomic::{AtomicU64, Ordering::SeqCst};
 

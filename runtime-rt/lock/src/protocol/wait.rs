@@ -11,9 +11,9 @@
 //! | 20-21 | the `Mode` that it wants |
 //! | 22-63 | address of the lock, divided by 64; 0: the thread does not wait |
 //!
-//! The order binds only threads that hold no injected lock, only once a waiter is overdue (`FAIR` in the word: until then a
-//! newcomer may overtake, which spares a context switch for each hand-over), and never for longer than an inspection interval:
-//! a thread that waits for nothing but the queue may own a lock of the program that a holder waits for.
+//! Arrival order applies only to threads that hold no injected lock, and only once a waiter is overdue (`FAIR` in the lock word). Until
+//! then a newcomer may overtake, which saves a context switch per hand-over. A thread defers to earlier waiters for at most one inspection
+//! interval, since it may own a lock of the program that the injected lock's holder is waiting for.
 //!
 //! Not here: parking itself (`block`).
 

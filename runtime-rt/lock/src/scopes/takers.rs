@@ -1,4 +1,5 @@
-//! Which threads may have taken a mutex. A taker must not write the mutex, which may be constant, so this is a table beside it.
+//! Tracks which threads may have *taken* a mutex: reserved it without locking it (`interpose::take`). The mutex may be in constant memory
+//! and must not be written, so this is a separate table, hashed by address.
 //!
 //! | bits of a cell | content | changed by |
 //! |---|---|---|

@@ -1,7 +1,7 @@
 //! A full fence in every running thread of the process: the heavy half of an asymmetric fence.
 //!
-//! Without it (an old kernel, a filter of system calls) the state is `Missing` for ever, and no bias begins. If it goes missing later,
-//! the biases that are left end with a pause in its place, thousands of times longer than a processor buffers a store.
+//! If `membarrier` is unavailable (an old kernel, a seccomp filter), the state stays `Missing` and no lock becomes biased. If it stops
+//! working later, ending a remaining bias uses a delay instead, thousands of times longer than a processor buffers a store.
 
 use core::sync::atomic::{AtomicU32, Ordering, fence};
 

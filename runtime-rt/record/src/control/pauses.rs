@@ -1,9 +1,9 @@
 //! Forces interleavings of many pairs in one run (`model::pauses`).
 //!
-//! A thread that has made a pair's first access pauses at a place within the pair, until another thread makes a conflicting access to the
-//! same memory. One thread of a process pauses at a time, so the others can get there. Pauses take at most half of the time after the
-//! first second, and get rarer at each place, so that they reach the late phases of a test. Accessors mostly work on private memory, so a
-//! first access that follows no conflicting one gets only a few pauses, from spare time.
+//! A thread pauses between a pair's two accesses, until another thread makes a conflicting access to the same memory. Only one thread of a
+//! process pauses at a time, so the others can get there. After the first second, pauses take at most half of the time. They get rarer at
+//! each site, to leave time for the late phases of a test. Accessor functions mostly work on thread-private memory, so a first access that
+//! follows no conflicting one gets only a few pauses, and only when the time budget has room to spare.
 
 use core::ops::Range;
 use core::sync::atomic::AtomicU64;

@@ -1,8 +1,8 @@
-//! Links: two accesses of one thread, to any addresses, that follow each other closely, with their frontier. Inference makes pairs across
-//! variables of them.
+//! Records *links*: two accesses of one thread in close succession, to any addresses, and their positions in the innermost function
+//! activation that contains both. Inference turns links into atomic pairs across variables.
 //!
-//! A thread remembers its latest distinct sites, and apart from those its latest sites on shared memory, so that private work in between
-//! does not hide them. A link is counted while either site is new to the thread, and seldom afterwards. No link spans a wait.
+//! A thread remembers its latest distinct sites. A second list has only those on shared memory, so that private work in between does not
+//! evict them. A link is counted during the thread's first executions of either site, and rarely sampled afterwards. No link spans a wait.
 
 use model::counters::Event;
 use model::ids::SiteKey;

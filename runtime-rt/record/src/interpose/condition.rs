@@ -1,5 +1,5 @@
-//! Condition variables: a wait ends one instance of its mutex and begins another. The new one is drawn before the wait, since the
-//! thread accesses nothing while it waits.
+//! Wrappers for condition variables. A wait ends one critical section of its mutex and begins another. The new one is recorded before the
+//! wait, which is safe since a waiting thread accesses nothing.
 
 use core::ffi::c_void;
 

@@ -1,5 +1,5 @@
-//! The allocator: a block that begins is a new object, and where it was allocated names the locks in it. One that ends is kept for a
-//! while (`quarantine`).
+//! Wrappers for the allocator. Each allocation is a new object, and locks inside it are named after the allocation site. Reuse of a freed
+//! block is delayed (`quarantine`).
 //!
 //! The work is done by the allocator that the program is linked with, so that its other functions (`malloc_usable_size`, `mallocx`) see
 //! blocks of their own. Not handled: blocks that such functions, or an allocator's own `operator new`, hand out are not tracked.

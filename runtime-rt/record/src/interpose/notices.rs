@@ -1,7 +1,8 @@
-//! The mutexes of libraries, the events of OpenMP, and calls of other prebuilt code (`model::notice`).
+//! Records operations on libraries' mutexes, OpenMP events, and calls into other uninstrumented code (`model::notice`).
 //!
-//! A library that starts threads hands work to them unseen. From then on, each call of prebuilt code and each return to it counts as an
-//! atomic update of one word. So accesses on either side conflict, but race only if they overlap in time.
+//! The recorder cannot see how a library hands work to its own threads. So once a library starts one, each call of or return to
+//! uninstrumented code counts as an atomic update of one global word. Accesses ordered by these updates still conflict, but race only if
+//! they overlap in time.
 
 use core::ffi::c_void;
 use core::ptr::null_mut;

@@ -1,4 +1,5 @@
-//! Waits for descriptors, sleeps and spins, so that the profile shows which calls of libraries make one. The lock runtime does not see them there.
+//! Wrappers for polling, sleeping and yielding. They record which library calls wait, since the lock runtime cannot see these waits inside
+//! a library.
 
 use core::ffi::{c_int, c_void};
 

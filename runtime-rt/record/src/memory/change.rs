@@ -1,8 +1,8 @@
-//! Whether a store changes what stands in memory.
+//! Detects whether a store changes the value in memory.
 //!
-//! A *silent* store (Lepak and Lipasti, ISCA 2000) writes the value that is there already. Nobody can tell whether it came between two accesses
-//! of another thread, so that a run passed says nothing about a store of another value at that place: it is no remote access in the sense of
-//! Weeratunge et al., Fig. 5. An atomic update that changes nothing, such as a compare-and-swap that fails, is a read.
+//! A *silent* store (Lepak and Lipasti, ISCA 2000) writes the value that is already there. If one falls between two accesses of another
+//! thread and the run passes, a different value might still have made it fail. So it does not count as a remote access in the sense of
+//! Weeratunge et al., Fig. 5. An atomic update that changes nothing, such as a failed compare-and-swap, counts as a read.
 //!
 //! Not handled, and taken for a change: stores of more than 16 bytes or across two cache lines, and ranges that library calls write.
 

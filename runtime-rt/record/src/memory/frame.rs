@@ -1,10 +1,9 @@
-//! The activations of one thread, and the frontier: the two nodes, in the innermost activation common to two accesses,
-//! that contain them (Weeratunge et al., Fig. 5; by activation instead of by context string, because two calls of one function from
-//! a loop are two activations).
+//! A thread's shadow call stack. It finds the *frontier* of two accesses: their positions in the innermost function activation that
+//! contains both. If `f` calls `get` and then `set`, those two calls are the frontier of the accesses inside them. This follows Weeratunge
+//! et al., Fig. 5, but compares activations instead of context strings, to tell apart two calls of one function from a loop.
 //!
-//! A serial number is drawn at every entry, call, return and lock operation of the thread. An activation with a serial not
-//! above that of an earlier access was alive then; if it still lives, both accesses lie in it. Its ring of calls says which
-//! call contained the earlier access.
+//! The thread's serial number grows at every entry, call, return and lock operation. A live activation contains an earlier access if its
+//! serial is at most that of the access. Its ring buffer of calls says which call contained that access.
 //!
 //! Frames left by `longjmp` are dropped when the stack pointer is seen above them. Frame addresses are addresses of allocas,
 //! so frames of inlined functions, which share one stack pointer, stay apart.

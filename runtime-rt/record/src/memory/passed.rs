@@ -1,4 +1,4 @@
-//! Memory that is passed to code without bitcode: whether the call wrote it shows in its first bytes before and after.
+//! Detects whether a call of uninstrumented code wrote through a pointer argument, by comparing the first bytes before and after the call.
 //!
 //! The pointer may be no address at all, or dangle after the call, so the kernel reads the bytes.
 //! Not handled: writes further into the object, and writes of the same bytes; these count as reads.

@@ -1,4 +1,5 @@
-//! From addresses to cells: a two-level table of pages, who owns each, and the stripes.
+//! Maps addresses to shadow cells through a two-level page table. A page is either owned by one thread, or shared and guarded by *stripes*:
+//! spin locks chosen by cache line. A thread publishes the page that it is accessing in `inflight`.
 //!
 //! State of `Page::owner`:
 //!
@@ -13,7 +14,7 @@
 //! makes all threads pass a barrier (`membarrier`), then loads `inflight`. Where the kernel lacks that, pages start `SHARED`.
 //! So the order of accesses to a word is the real one in both forms.
 //!
-//! Not handled: the part of an access beyond its first line is recorded in order, but not held until it has happened.
+//! Not handled: if an access spans cache lines, the later lines are recorded in order, but do not stay locked until it has happened.
 
 use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, AtomicUsize, Ordering, compiler_fence};
 

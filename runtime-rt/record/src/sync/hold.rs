@@ -1,8 +1,7 @@
 //! The locks that one thread holds, by *instance*: one acquisition of one lock (Weeratunge et al., Fig. 4).
 //!
-//! An instance that is held now and was acquired before an earlier access of the thread was held there too, so accesses need
-//! not remember what was held: the serial of each acquisition says it.
-//! A lock taken for reading does not protect a write, so it counts for reads only.
+//! Each acquisition has a serial number. One that is still held and is older than an earlier access was held at that access too, so
+//! accesses need not store their locks. A lock taken for reading does not protect a write, so it counts for reads only.
 
 use model::recording::SET_LOCKS;
 

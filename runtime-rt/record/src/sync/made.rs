@@ -1,8 +1,8 @@
-//! Locks that a loop makes: an array of locks, or one for each object of a pool. They stand for each other, so they share one name.
+//! Groups locks that a loop initializes, such as an array of locks or one per object of a pool, into a lock class with one name.
 //!
-//! Two locks that are initialized at one call, in one activation, belong to one class, named by the call; a helper that initializes
-//! unrelated locks is another activation each time, and keeps them apart. Not handled: arrays that are initialized statically;
-//! they keep one name for each element. A full table leaves locks with the names of their addresses.
+//! Two locks share a class, named after the call site, if that site initializes both within one function activation. So unrelated locks
+//! that separate calls of a helper initialize stay apart. Not handled: statically initialized arrays keep one name per element. When the
+//! table is full, locks are named by address.
 
 use core::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 

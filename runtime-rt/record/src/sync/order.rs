@@ -1,12 +1,12 @@
-//! Happens-before between accesses, as far as the program's synchronization orders them: whether a remote access could have
-//! come between at all, or memory was merely handed over (created here, used there, freed here again).
+//! Tracks happens-before, to tell accesses that could have interleaved from memory that was only handed from one thread to another.
 //!
-//! Vector clocks over the serials of `frame`: a release draws a serial, so what came before it has a smaller one. Edges:
-//! create, join, unlock to lock unless both are a reader's, signal, semaphores and barriers to the end of the wait. Accesses under a lock are taken as
-//! concurrent by the caller all the same, since locks order them only by chance.
+//! The vector clocks hold the per-thread serial numbers of `frame`. A release takes a new serial, so earlier accesses have smaller ones.
+//! Edges come from create, join, unlock to lock (unless both are a reader's), and from signals, semaphores and barriers to the end of the
+//! wait. The caller still treats accesses under a lock as concurrent, since locks order them only by chance.
 //!
-//! Not ordered, hence taken as concurrent: objects for which the table has no room, and unless operations are recorded, atomics and threads
-//! beyond the first `THREADS`. By operation, an earlier access of such a thread conflicts but is no race. An object made anew at the address of a dead one inherits its order.
+//! Synchronization objects that do not fit in the table add no edges, so accesses count as concurrent. Without `Recorder::by_operation`,
+//! the same goes for atomics and for threads beyond the first `THREADS`. With it, an earlier access of such a thread conflicts but is not a
+//! race. A new object at the address of a destroyed one inherits its clock.
 
 use core::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 

@@ -1,8 +1,8 @@
 //! Taking and releasing object locks. Invariant: no two threads have conflicting holds of one key.
 //!
-//! A thread writes its entry and then reads the permit. If the permit does not admit it, it withdraws the entry, closes the permit,
-//! reads the entries of the previous owner, and opens the permit for itself once none conflicts. With a fence between the write and the
-//! read on both sides, one of the two sees the other.
+//! Each key has a `permit`, which says who may lock it. A thread publishes an entry in its record and then reads the permit. If that does
+//! not allow the hold, it withdraws the entry, closes the permit to new holds, reads the previous owner's entries, and reopens the permit
+//! for itself once none conflicts. With a fence between the write and the read on both sides, one of the two threads sees the other.
 //!
 //! A closed permit belongs to nobody: any thread may close it again, which makes the earlier closer start over. So a thread that stops
 //! or dies halfway blocks nobody, and releasing or revoking a hold only clears its entry. Nothing here waits.

@@ -228,7 +228,7 @@ fn piece_file(capture: &Capture, piece: &Piece, objects: &[Option<PathBuf>], fol
             let objects: Option<Vec<_>> = new.iter().cloned().collect();
             let objects = objects.ok_or_else(|| CaptureError::DamagedInput {
                 origin: piece.name.clone(),
-                why: "an object joined by `ld -r` is transformed whole or not at all".to_owned(),
+                why: "an object made by `ld -r` can only be instrumented as a whole".to_owned(),
             })?;
             command::join(&capture.record.linker, &objects, &piece.name, &path)?;
         }

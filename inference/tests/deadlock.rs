@@ -324,7 +324,7 @@ fn locks_that_are_taken_at_once_have_no_order_between_them_and_are_held_together
     let findings = infer_checked(&case).findings;
     let told: Vec<&String> = findings.iter().filter(|line| line.contains("more than one order")).collect();
     assert_eq!(told.len(), 1, "{findings:?}");
-    let expected = "3 of its own locks in more than one order, as far as their classes tell: a, b, c; left as they are; \
+    let expected = "3 of its own locks in more than one order, if different instances count as one lock: a, b, c; left as they are; \
                     a, held from f.c:1 (f), then c at f.c:2 (f); b, held from f.c:1 (f), then c at f.c:2 (f); \
                     c, held from g.c:1 (g), then a at g.c:2 (g); c, held from g.c:1 (g), then b at g.c:2 (g)";
     assert!(told[0].ends_with(expected), "{told:?}");

@@ -121,10 +121,8 @@ fn undo(names: &Names) -> Result<Recovery, ProfileError> {
         return Ok(Recovery::Nothing);
     }
     let text = fs::read_to_string(&names.journal).map_err(ProfileError::read(&names.journal))?;
-    let swapped = parse(&text).ok_or_else(|| ProfileError::Journal {
-        path: names.journal.clone(),
-        why: "it does not begin with its first line and a hash (offset 0)",
-    })?;
+    let swapped = parse(&text)
+        .ok_or_else(|| ProfileError::Journal { path: names.journal.clone(), why: "its header or hash is missing (offset 0)" })?;
     let recovery = match hash(&names.program) {
         Ok(found) if found != swapped && !same_file(&names.program, &names.original) => Recovery::Replaced,
         Ok(_) | Err(_) => Recovery::Undone,

@@ -75,7 +75,7 @@ fn probe() -> Result<(), Refusal> {
     }
     let folder = std::env::current_dir().unwrap_or_else(|_| "/".into());
     if let Some(path) = (Rights::own() == Rights::User).then(|| foreign_entry(&folder)).flatten() {
-        let why = format!("{} has another owner or group, which a user namespace cannot write for", path.display());
+        let why = format!("{} has another owner or group, so it cannot be written from a user namespace", path.display());
         return Err(Refusal { why, help: "make its group your primary one with `newgrp`, or work in a copy of your own" });
     }
     if !Path::new("/proc/thread-self/children").exists() {

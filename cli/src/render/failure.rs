@@ -63,7 +63,7 @@ fn heading(CheckedBuild { result, explored, diagnoses, .. }: &CheckedBuild, inde
     let failure = &result.failures[index];
     let thread = explored.found.failures[index].thread.map(|thread| format!(", thread {thread}")).unwrap_or_default();
     let count = match failure.count {
-        0 => "seen before the search restarted with more shared memory".to_owned(),
+        0 => "found before the search restarted to track newly shared memory".to_owned(),
         // A killed process has not reported its final counts.
         count if explored.ending != Ending::Ended => format!("in at least {count} of {} schedules", result.schedules),
         count => format!("in {count} of {} schedules", result.schedules),

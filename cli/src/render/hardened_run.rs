@@ -19,11 +19,13 @@ pub(super) fn puts_repairs_in_doubt(tried: &Tried, plan: &Hardening) -> bool {
 pub(super) fn lines(tried: &Tried, plan: &Hardening) -> Vec<String> {
     let named = |lock: LockId| format!("{lock} ({})", plan.locks[lock.index()].variable);
     let ending = match tried.ending {
-        Ending::Passed if tried.processes == 0 => "passes, but no process of the file ended with `exit`, so its locks were not counted",
+        Ending::Passed if tried.processes == 0 => {
+            "passes, but no process that uses the file called `exit`, so there are no lock statistics"
+        }
         Ending::Passed => "passes",
         Ending::Failed => "FAILS, and passes with the original; do not ship this file before `atomfix check` or your tests have shown why",
         Ending::Stopped => "stopped after a minute, so run your tests with this file",
-        _ => "passes with neither file in the sandbox, so the file is untried",
+        _ => "fails in the sandbox with the original too, so the hardened file is untested",
     };
     let doubts = tried.doubts.iter().map(|&(lock, doubt)| match doubt {
         Doubt::Stalled(count) => {

@@ -50,7 +50,7 @@ pub(crate) fn show_repaired(options: &Options, Repaired { added, unverified, pre
 }
 
 pub(super) fn precaution_line(constraint: &Justified) -> String {
-    format!("  precaution: {}, against a result that differs, but that no test has rejected", constraint.summary)
+    format!("  precaution: {}, against a differing result that no test has rejected", constraint.summary)
 }
 
 /// What was inferred. The plan has it in full, and `failures` are those that it repairs.

@@ -117,7 +117,7 @@ fn show_experiments(options: &Options, experiments: &Experiments) {
 
 fn show_forced(forced: &Forced) {
     if forced.places == 0 {
-        println!("experiments: no threads were paused, since the command is too long");
+        println!("experiments: no interleaving was forced on real threads, since the command runs too long");
         println!("  help: also profile a part of the tests that takes under 30 s");
         return;
     }

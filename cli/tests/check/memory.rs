@@ -107,7 +107,7 @@ fn a_block_freed_twice_is_found() {
 #[test]
 fn what_is_freed_and_no_block_is_found() {
     let inside = two("char *volatile block = malloc(100); if (!get()) free(block + 32);", "take();");
-    check(&inside, &["bad-free: what is freed is no block of the heap"]);
+    check(&inside, &["bad-free: the freed pointer is not the start of a heap block"]);
 }
 
 #[test]

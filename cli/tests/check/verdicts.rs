@@ -144,7 +144,7 @@ fn what_hides_schedules_is_named() {
     hidden(built("timestamp_order.c", &["-DNDEBUG"]), "the order of their time stamps is not explored");
     built("timestamp_order.c", &[]).shell("atomfix check ./app").has(1, &["now >= last"]);
     for call in ["-DSTRSEP", "-DSTRTOK_R", "-DRAND_R"] {
-        hidden(built("libc_update.c", &[call]), "lost updates are not explored");
+        hidden(built("libc_update.c", &[call]), "lost updates inside it are not explored");
     }
 }
 

@@ -87,7 +87,7 @@ fn orders(source: &str, options: &str) -> String {
 #[test]
 fn a_guard_that_is_moved_gives_its_lock_to_the_new_one() {
     let said = orders(BY_VALUE, "-O1");
-    assert!(said.contains("in more than one order, as far as their classes tell: a, b;"), "{said}");
+    assert!(said.contains("in more than one order, if different instances count as one lock: a, b;"), "{said}");
 }
 
 /// Several locks at once, of each the last is held with `c`: in a guard of all, with guards that adopt them, with guards that are locked later, and
@@ -130,7 +130,7 @@ int main() {
 fn locks_that_are_taken_at_once_are_held_until_their_guards_end() {
     for options in ["-O0", "-O2"] {
         let said = orders(AT_ONCE, options);
-        let expected = "5 of its own locks in more than one order, as far as their classes tell: adopted, b, c, later, *";
+        let expected = "5 of its own locks in more than one order, if different instances count as one lock: adopted, b, c, later, *";
         assert!(said.contains(expected) && !said.contains("unheld"), "{options}: {said}");
         assert!(said.contains(" certified, 0 guarded") && !said.contains("the checker rejects"), "{options}: {said}");
     }
@@ -149,7 +149,7 @@ fn check(options: &str) {
         said = said + &told.out + &told.err;
     }
     let cycles: Vec<&str> = said.lines().filter(|line| line.contains("in more than one order")).collect();
-    let expected = "2 of its own locks in more than one order, as far as their classes tell: a, b; left as they are; \
+    let expected = "2 of its own locks in more than one order, if different instances count as one lock: a, b; left as they are; \
                     a, held from main.cpp:7 (forth), then b at main.cpp:8 (forth); b, held from main.cpp:12 (back), then a at main.cpp:13 (back)";
     assert!(!cycles.is_empty() && cycles.iter().all(|line| line.ends_with(expected)), "{options}: {said}");
     // The pointer that the thread is given.

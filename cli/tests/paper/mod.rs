@@ -368,7 +368,7 @@ fn copies_fills_and_input_of_a_record_take_the_locks_of_all_its_fields() {
 #[track_caller]
 fn check_orders(driver: &str, source: &str, expected: &[&str]) {
     let inferred = Case::build_with(driver, source).infer(&[]);
-    let orders = inferred.findings.iter().filter_map(|line| line.split_once("as far as their classes tell: "));
+    let orders = inferred.findings.iter().filter_map(|line| line.split_once("if different instances count as one lock: "));
     // Behind the names follows where they are taken.
     let orders: Vec<&str> = orders.filter_map(|(_, told)| told.split_once("; left as they are")).map(|(names, _)| names).collect();
     assert_eq!(orders, expected, "{:?}", inferred.findings);

@@ -11,7 +11,7 @@
 // case timed-and-spurious: 0 0 | 0 1 | 110 0 | 110 1
 // options timed-and-spurious: --spurious
 // case lost: done | lost-wake-up a thread waits for a signal that came before the wait
-// case never: deadlock-condition a thread waits for a signal that no other thread can give
+// case never: deadlock-condition a thread waits for a notification that no other thread can send
 // case not-owner: 1
 #define _GNU_SOURCE
 #include <pthread.h>

@@ -7,10 +7,10 @@
 // case mutex-of-wait: pass | misuse a synchronization object is used that was destroyed
 // case c11: misuse a synchronization object is used that was destroyed
 // case condition: misuse a synchronization object is used that was destroyed
-// case condition-waited-on: pass | misuse a synchronization object is destroyed that threads have or wait for | misuse a synchronization object is used that was destroyed
+// case condition-waited-on: pass | misuse a synchronization object is destroyed while threads hold it or wait for it | misuse a synchronization object is used that was destroyed
 // case condition-woken: pass
 // case rwlock: misuse a synchronization object is used that was destroyed
-// case rwlock-held: misuse a synchronization object is destroyed that threads have or wait for
+// case rwlock-held: misuse a synchronization object is destroyed while threads hold it or wait for it
 // case semaphore: misuse a synchronization object is used that was destroyed
 // case semaphore-looked-at: misuse a synchronization object is used that was destroyed
 // case semaphore-waited-for: misuse a synchronization object is used that was destroyed

@@ -4,7 +4,7 @@
 // case poll: 0 0 | 0 1 | 1 1 | 4 1
 // case receive: 4 1 | 11 0 | 11 1
 // case retake: 0 0
-// case compete: 0 4 | 4 0 | deadlock-condition a thread waits for a signal that no other thread can give
+// case compete: 0 4 | 4 0 | deadlock-condition a thread waits for a notification that no other thread can send
 // case detached: 0 1 | 4 1
 // case mask: 0 0 | 0 1
 #define _GNU_SOURCE

@@ -2,7 +2,7 @@
 // case barrier: 1 | 2
 // case barrier-again: 2
 // case barrier-last: 1 1 | 1 2 | 2 1 | 2 2
-// case barrier-alone: deadlock-condition a thread waits for a signal that no other thread can give
+// case barrier-alone: deadlock-condition a thread waits for a notification that no other thread can send
 // case once: 1 1
 // case spin: 2
 // case spin-try: 0 | 16

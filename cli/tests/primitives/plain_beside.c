@@ -1,5 +1,5 @@
 // What functions of threads read and write, where other threads write and read it without anything that orders them.
-// case futex: 11 | deadlock-condition a thread waits for a signal that no other thread can give
+// case futex: 11 | deadlock-condition a thread waits for a notification that no other thread can send
 // case semaphore: 110 | 22
 // case mutex: 110 | 22
 // case condition: 110 | 22

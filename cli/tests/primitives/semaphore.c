@@ -14,7 +14,7 @@
 // note shared: locks or semaphores may be shared with other processes
 // case full: -1 75 2147483647
 // case too-many: -1 22
-// case never: deadlock-condition a thread waits for a signal that no other thread can give
+// case never: deadlock-condition a thread waits for a notification that no other thread can send
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>

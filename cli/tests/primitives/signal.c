@@ -49,7 +49,7 @@
 // covers ticks: what is seen
 // case alarm-waited: 14
 // covers alarm-waited: what is seen
-// case watchdog: deadlock-condition a thread waits for a signal that no other thread can give
+// case watchdog: deadlock-condition a thread waits for a notification that no other thread can send
 // covers watchdog: what is seen
 // case timer: pass
 // covers timer: what is seen

@@ -116,7 +116,7 @@ pub(crate) fn explored_besides(joined: &Campaign) -> Option<&'static str> {
     let what = match joined.counted().schedules {
         0 => "the shards found different shared memory, so the merge repeats the search",
         all if all == joined.inherited_schedules() => "the merge repeats the search",
-        _ => "the merge also explores the work that lies between shards",
+        _ => "the merge also explores the schedules that no shard was given",
     };
     (!joined.is_over()).then_some(what)
 }

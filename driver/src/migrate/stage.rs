@@ -107,9 +107,9 @@ fn explain(kept: Kept) -> String {
         Kept::NothingHappens => {
             "no other thread advances in the test's files; it may wait for a timer, or for code in another file".to_owned()
         }
-        Kept::Unstable => "other threads reach a different point during it in each run".to_owned(),
+        Kept::Unstable => "where the other threads are when the sleep ends differs from run to run".to_owned(),
         Kept::Shared => "several threads sleep there at once".to_owned(),
-        Kept::Repeated => format!("it runs a varying number of times, or more than {MOST_REPEATS}"),
+        Kept::Repeated => format!("the sleep runs more than {MOST_REPEATS} times, or not equally often in all runs"),
         Kept::OutsideTests => "it runs outside the body of a test".to_owned(),
     }
 }

@@ -89,7 +89,7 @@ fn apply(
     let new = with_hunks(&old, hunks).map_err(|error| match with_hunks(&old, &hunks.reverse()) {
         Ok(_) if part.action == Action::Edit => (
             format!("it does not apply to {name}: it is applied already, or reversed"),
-            "take it out of the sources, as `git stash` or `patch -R` does, and build the program again",
+            "undo the patch with `git stash` or `patch -R`, and build the program again",
         ),
         _ => (format!("it does not apply to {name}: {error}"), AS_BUILT),
     })?;

@@ -134,8 +134,7 @@ fn profile_in(place: &Path) -> Result<PathBuf, Failure> {
 
 fn read(path: &Path) -> Result<Observations, Failure> {
     let bytes = crate::base::input::read_framed(path).map_err(|error| {
-        let next =
-            format!("make it readable, or move what is in its place and profile again: `ls -ld {}`", pasted(path.parent().unwrap_or(path)));
+        let next = format!("make it readable, or move it away and profile again; see `ls -ld {}`", pasted(path.parent().unwrap_or(path)));
         Failure::usage(format!("{}: cannot read: {error}", path.display()), next)
     })?;
     stored::decode(&bytes).map_err(|error| {

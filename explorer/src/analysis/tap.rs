@@ -15,7 +15,7 @@ pub fn fault(output: &str) -> Option<&'static str> {
         tests += u64::from(is("ok") || is("not ok"));
         plan = plan.or_else(|| line.strip_prefix("1..")?.split([' ', '#']).next()?.parse::<u64>().ok());
     }
-    plan.is_some_and(|planned| planned != tests).then_some("the test prints another number of results than its plan says")
+    plan.is_some_and(|planned| planned != tests).then_some("the number of results that the test prints differs from its TAP plan")
 }
 
 /// Whether a result has a `todo` directive, in any case. Meson and Automake let no `skip` excuse a failure.

@@ -377,7 +377,7 @@ pub const HIDDEN: &[(u64, &str)] = &[
     (ADDRESS_REUSE, "memory: a thread frees another thread's block and then allocates; getting the same address again is not explored"),
     (
         UNSPLIT_UPDATES,
-        "updates: a library call or an instruction that reads and then writes shared memory counts as one step; lost updates are not explored",
+        "updates: a library call or an instruction that reads and then writes shared memory counts as one step; lost updates inside it are not explored",
     ),
 ];
 

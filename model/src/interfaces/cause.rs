@@ -101,7 +101,7 @@ impl Cause {
         match self {
             Self::Condition => "given up (condition) before a wait for a condition",
             Self::Join => "given up (join) before a wait for a thread's end",
-            Self::Meet => "given up (meet) before a wait for a semaphore, a barrier, a futex or a lock of a file",
+            Self::Meet => "given up (meet) before a wait for a semaphore, a barrier, a futex or a file lock",
             Self::Sleep => "given up (sleep) before a sleep or a wait for a signal",
             Self::Poll => "given up (poll) before a wait for descriptors, processes or in a listed function",
             Self::Stream => "given up (stream) before input or output that was not ready",

@@ -177,7 +177,7 @@ pub enum PassError {
         nodes: usize,
     },
     /// The plan names an edge that the function does not have.
-    #[error("the plan names the edge from {from} to {to} of {function} ({key}), which has none there")]
+    #[error("the plan names a control-flow edge from {from} to {to} that {function} ({key}) does not have")]
     UnknownEdge {
         /// The function's linkage name.
         function: String,
@@ -211,7 +211,7 @@ pub enum PassError {
         why: String,
     },
     /// The result is not valid bitcode: a bug in atomfix.
-    #[error("atomfix made invalid code of {function} (this is a bug in atomfix): {message}")]
+    #[error("atomfix generated invalid code for {function} (this is a bug in atomfix): {message}")]
     Invalid {
         /// The function's linkage name.
         function: String,

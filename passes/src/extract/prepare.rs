@@ -74,7 +74,7 @@ fn refusal<'m>(function: Function<'m>, resolvers: &HashSet<Value<'m>>) -> Option
     let calls = function.instructions().filter(|instruction| instruction.opcode() == Opcode::LLVMCall).map(|call| call.called());
     // Rust's `asm!` must declare every register that it changes.
     if !function.name().starts_with("_R") && keeps_values(calls.filter_map(statement)) {
-        return harmed("its assembly keeps values in registers without a word to the compiler");
+        return harmed("its inline assembly keeps values in registers that it does not declare to the compiler");
     }
     // Splitting would change the key that stored schedules have for a caller of `setjmp`.
     if branches_indirectly && function.calls_returning_twice() {

@@ -128,7 +128,7 @@ impl<'m> Atomics<'m> {
             return Ok(());
         }
         if lock.by == Key::Mutex || plan.address(lock.id).is_some() || !lock.order.is_empty() || plan.class(lock.id) != Class::Repair {
-            return Err("only a repair by type, or by the accessed object, can be atomic");
+            return Err("an atomic instruction needs a repair whose lock is global, or keyed by the accessed object");
         }
         for nodes in updates(lock, body.key) {
             let accesses = nodes.iter().map(|&node| self.access(body, node)).collect::<Result<Vec<_>, _>>()?;

@@ -26,7 +26,7 @@ pub(crate) fn beside_copies(locks: &Repair, plan: &Hardening) -> Option<Repair> 
 pub(super) fn variables<'m>(module: Module<'m>, plan: &Hardening, lock: &Lock) -> Result<Vec<Value<'m>>, String> {
     let (names, source) = (plan.copied(lock.id), module.source_name());
     if names.is_empty() || lock.by != Key::Type || plan.class(lock.id) != Class::Repair {
-        return Err("only a repair by type that lists its variables as `copied` can".to_owned());
+        return Err("that needs a repair with one global lock, which lists its variables as `copied`".to_owned());
     }
     let (places, mut room, mut found) = (Places::new(module, source.clone()), MOST_BYTES, Vec::new());
     for name in names.iter().filter(|name| name.split_once('@').is_none_or(|(_, own)| own == source)) {

@@ -137,7 +137,7 @@ fn steps<'m>(path: &[(Instruction<'m>, Option<bool>)], accesses: &[Instruction<'
             steps.push(Step::Store(instruction));
         } else if needed.contains(&instruction.into()) && !accesses.contains(&instruction) {
             if !is_pure(instruction) || (index > first_branch && may_trap(instruction)) {
-                return Err("a stored value is not a pure function of the loaded one");
+                return Err("the value that is written depends on more than the value that was read");
             }
             needed.extend(instruction.operands());
             steps.push(Step::Compute(instruction));

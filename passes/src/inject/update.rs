@@ -45,7 +45,8 @@ impl<'m> Pair<'m> {
         let (mut needed, mut steps) = (HashSet::from([stored(store)]), Vec::new());
         for (index, &instruction) in between.iter().enumerate().rev() {
             if needed.contains(&instruction.into()) {
-                let step = step(instruction, &between[..index]).ok_or("a stored value is not a pure function of the loaded one")?;
+                let step =
+                    step(instruction, &between[..index]).ok_or("the value that is written depends on more than the value that was read")?;
                 needed.extend(step.inputs());
                 steps.push(step);
             }

@@ -191,7 +191,7 @@ extern "C" fn on_own_stack() -> ! {
         None if !control::is_told() => crate::sys::call::exit_process(0),
         None => {
             control::set(Word::Phase, Phase::Broken as u64);
-            control::broken("the setup is not one that this engine reads")
+            control::broken("the scheduler in the program cannot read the settings of this search")
         }
     }
 }

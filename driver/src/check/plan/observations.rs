@@ -169,7 +169,7 @@ impl Observations {
     }
 }
 
-const TOO_MANY_THREADS: &str = "the program creates more threads than a systematic search can number, so it was sampled";
+const TOO_MANY_THREADS: &str = "the program has too many threads for a systematic search, so schedules were sampled";
 
 /// One result. The schedules of a result are of one model, so failures that need no weak memory come first.
 fn together(mut sequential: Explored, mut weak: Explored) -> Explored {

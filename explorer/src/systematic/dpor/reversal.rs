@@ -1,8 +1,8 @@
-//! The event that the second step of a race becomes when the race is reversed.
+//! Predicts what the second step of a race would do if it ran before the first.
 //!
-//! A compare-and-swap may then read another value, and so change between a read and a write. The answer must be exact, since wakeup trees
-//! distinguish sequences by their dependences: a conservative guess would make independent steps siblings, each taken as covered by the
-//! other. The value is the one that the first step overwrote, because any write between the two would have ordered them.
+//! A compare-and-swap would then read the value that the first step overwrote, since any write between the two would have ordered them.
+//! So it may fail where it succeeded, and be a read in place of a write, or the reverse. The prediction must be exact: if two independent
+//! steps were taken as conflicting, DPOR would queue both orders in its wakeup tree, and then skip each as covered by the other.
 
 use model::event::{Comparison, Event, EventKind};
 

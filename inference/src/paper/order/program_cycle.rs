@@ -65,7 +65,7 @@ impl ProgramCycle {
         let name = |lock: ProgramLockId| source_name(source, &sites, names.name(lock));
         let all: Vec<String> = self.locks.iter().map(|&lock| name(lock)).collect();
         let mut text = format!(
-            "the program takes {} of its own locks in more than one order, as far as their classes tell: {}; left as they are",
+            "the program takes {} of its own locks in more than one order, if different instances count as one lock: {}; left as they are",
             all.len(),
             all.join(", ")
         );

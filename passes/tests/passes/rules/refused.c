@@ -62,7 +62,7 @@ int resolved(void) __attribute__((ifunc("resolve")));
 // EXTRACT:     function returns_twice {{f[0-9a-f]+}} refused: it calls a function that returns twice and is not setjmp
 // EXTRACT:     function assembly_goto {{f[0-9a-f]+}} refused: it has an asm goto
 // EXTRACT:     function naked {{f[0-9a-f]+}} refused: it is naked
-// EXTRACT:     function silent_registers {{f[0-9a-f]+}} refused: its assembly keeps values in registers without a word to the compiler
+// EXTRACT:     function silent_registers {{f[0-9a-f]+}} refused: its inline assembly keeps values in registers that it does not declare to the compiler
 // EXTRACT:     function tail {{f[0-9a-f]+}} refused: it has a call that must be a tail call
 // EXTRACT:     function resolve@refused.c {{f[0-9a-f]+}} refused: it resolves an ifunc
 // EXTRACT:     uncovered returns_twice: it calls a function that returns twice and is not setjmp

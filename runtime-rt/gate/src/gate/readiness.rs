@@ -122,7 +122,7 @@ impl fmt::Display for Readiness {
             Self::Refused { descriptor, .. } => write!(f, "for more room to write to descriptor {descriptor}"),
             Self::Bytes { descriptor, count } => write!(f, "for {count} bytes from descriptor {descriptor}"),
             Self::Writer { .. } => f.write_str("for a writer to open its FIFO"),
-            Self::Calls { .. } => f.write_str("for the other end of a pipe, or a lock of a file"),
+            Self::Calls { .. } => f.write_str("for the other end of a pipe, or a file lock"),
             Self::Queue { kind: Kind::Messages, id, .. } => write!(f, "for messages, or for room for them, in queue {id}"),
             Self::Queue { kind: Kind::Memory, id, .. } => write!(f, "for shared memory {id}"),
             Self::Queue { kind: Kind::Semaphores, id, .. } => write!(f, "for semaphores of set {id}"),

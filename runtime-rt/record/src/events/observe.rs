@@ -1,5 +1,5 @@
-//! Fig. 5 of Weeratunge et al.: two consecutive accesses of one thread to one address, and what came between, become an observation
-//! of a pair. Over all observations the weakest atomicity wins, and only locks common to all remain.
+//! Records a pair: two consecutive accesses of one thread to one address, and what other threads did to it in between (Weeratunge et al.,
+//! Fig. 5). Over all its executions, a pair keeps the worst interleaving that was seen, and only the locks that were held every time.
 
 use core::sync::atomic::Ordering;
 

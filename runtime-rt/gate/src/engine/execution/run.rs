@@ -169,7 +169,7 @@ fn step(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, current: Optio
     };
     let preempts = point.preempts(thread);
     engine.liveness.rounds.offer(model.found_enabled());
-    let Some(event) = point.event(thread) else { control::broken("a thread is enabled that is about to do nothing") };
+    let Some(event) = point.event(thread) else { control::broken("a runnable thread has no pending operation") };
     engine.points.pieces.step(thread, event, point.pending);
     let step = Step { thread, event: *event };
     let is_timer = ends_timer(event.kind);

@@ -216,7 +216,7 @@ pub(super) const STEP: Row = Row {
     caveat: Caveat::None,
     is_cancellable: false,
     ids: &[],
-    reason: "the program makes system calls that cannot be undone",
+    reason: "the program makes system calls that a memory snapshot cannot roll back",
 };
 
 /// Defines a method for each column that sets it.

@@ -52,7 +52,7 @@ pub(crate) fn of(model: &Model, waiting: &[ThreadId]) -> Failed {
     } else if peers.is_some_and(|thread| matches!(model.threads[thread.index()].request.ask, Ask::Call { .. })) {
         (FailureKind::DeadlockCondition, peers, "a thread waits in a system call that no other thread can complete")
     } else if peers.is_some() {
-        (FailureKind::DeadlockCondition, peers, "a thread waits for a signal that no other thread can give")
+        (FailureKind::DeadlockCondition, peers, "a thread waits for a notification that no other thread can send")
     } else if let Some(thread) = asks(|ask| !matches!(ask, Ask::Join { .. } | Ask::TimedJoin { .. })) {
         (FailureKind::DeadlockLock, Some(thread), "a thread waits for a lock that no other thread can release")
     } else {

@@ -79,7 +79,13 @@ pub(crate) fn begin(engine: &Engine, object: Range) -> Option<SiteKey> {
 /// In the same step: it is destroyed, which fails if threads have it or wait for it.
 pub(crate) fn finish(engine: &Engine, object: Range, site: Option<SiteKey>) {
     if is_in_use(&engine.model.borrow(), object) {
-        lifetime::fail(engine, site, FailureKind::Misuse, "a synchronization object is destroyed that threads have or wait for", None);
+        lifetime::fail(
+            engine,
+            site,
+            FailureKind::Misuse,
+            "a synchronization object is destroyed while threads hold it or wait for it",
+            None,
+        );
     }
     engine.note_progress();
     let is_semaphore = matches!(engine.model.borrow().objects.find(object), Some(State::Semaphore(_)));

@@ -86,7 +86,7 @@ pub(crate) fn free(engine: &Engine, block: *mut u8) {
     let standing = heap::standing(block);
     let range = match standing {
         Standing::Foreign => return,
-        Standing::NoBlock => fail(engine, called, FailureKind::BadFree, "what is freed is no block of the heap", None),
+        Standing::NoBlock => fail(engine, called, FailureKind::BadFree, "the freed pointer is not the start of a heap block", None),
         Standing::InUse => heap::asked_for(block),
         Standing::GivenBack => heap::extent(block),
     };

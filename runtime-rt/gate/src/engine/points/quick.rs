@@ -1,4 +1,4 @@
-//! The fast path of the access hooks, for an access that is no step and reveals no new sharing.
+//! The fast path of the access hooks, for an access that is not a scheduling point and does not make its memory shared.
 //!
 //! Spin detection runs at all steps and calls, but at other accesses only in periodic windows called *spells*, the first at the thread's
 //! start. Outside a spell such an access is only counted and noted in shadow memory. Spells depend only on the thread's access count, so a

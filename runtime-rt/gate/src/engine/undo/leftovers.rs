@@ -1,7 +1,7 @@
 //! Tracks the kernel objects that an execution creates, and removes them when it ends.
 //!
-//! The restore driver undoes calls by closing descriptors: those that make a pipe, socket pair, event counter or `epoll` set or open a
-//! file for reading, and those that use only such descriptors.
+//! The restore driver can undo a call that makes a pipe, socket pair, event counter or `epoll` set, or opens a file for reading: it closes
+//! the descriptor. That also undoes all calls that used only such descriptors.
 //!
 //! System V queues, semaphores and shared memory without a key (`IPC_PRIVATE`) outlive their process. Executions that fail or are stopped
 //! early would leak them until the machine's limit of a few thousand is reached, and calls would then fail in other programs too. So they

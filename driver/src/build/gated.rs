@@ -77,10 +77,10 @@ impl Gated {
 
 /// Builds that are removed when this is dropped.
 #[derive(Default)]
-pub(crate) struct Temporary(Vec<std::sync::Arc<Gated>>);
+pub(crate) struct Temporary(Vec<Arc<Gated>>);
 
 impl Temporary {
-    pub(crate) fn add(&mut self, gated: &std::sync::Arc<Gated>) {
+    pub(crate) fn add(&mut self, gated: &Arc<Gated>) {
         self.0.push(gated.clone());
     }
 }

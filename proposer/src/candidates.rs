@@ -106,6 +106,12 @@ impl<'a> Evidence<'a> {
     /// The patches, the best first; and for each mechanism that does not fit, the place and the reason.
     #[must_use]
     pub fn candidates(&self) -> (Vec<Candidate>, Vec<String>) {
+        self.candidates_until(&|| false)
+    }
+
+    /// The same, but only those that are written before `is_over` returns true. Writing all of them can take minutes.
+    #[must_use]
+    pub fn candidates_until(&self, is_over: &dyn Fn() -> bool) -> (Vec<Candidate>, Vec<String>) {
         let (code, observed) = (self.code, self.observed);
         let suspects = self.suspects();
         let twins: Vec<Suspect> =
@@ -117,7 +123,7 @@ impl<'a> Evidence<'a> {
         let is_race = !is_order && self.misuse().is_none() && observed.failing_races().next().is_some();
         let failure = Failure { kind: self.kind, is_race, whole: Case::new(code, observed, Suspect::default()), guesses: &cases };
         let (mut candidates, mut reasons) = (Vec::<(Candidate, bool)>::new(), Vec::new());
-        for (case, draft) in ranked(&failure) {
+        for (case, draft) in ranked(&failure, is_over) {
             let is_in_owner = draft.as_ref().is_ok_and(|draft| draft.is_in_owner);
             let variants = |draft: Draft<'a>| {
                 draft.variants().into_iter().flat_map(|own| self.dialects(own)).map(|variant| self.candidate(case, variant)).collect()

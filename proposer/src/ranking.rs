@@ -89,10 +89,11 @@ const MECHANISMS: &[Mechanism] = &[
     row(Rank::Varied, any, |case| new_mutexes(case, Extent::Regions)),
 ];
 
-/// The proposals by rank, then by guess, then by row. Each comes with the guess that it is for.
-pub(crate) fn ranked<'f, 'a>(failure: &Failure<'f, 'a>) -> Vec<(Option<&'f Case<'a>>, Proposal<'a>)> {
+/// The proposals by rank, then by guess, then by row. Each comes with the guess that it is for. No mechanism starts once `is_over`.
+pub(crate) fn ranked<'f, 'a>(failure: &Failure<'f, 'a>, is_over: &dyn Fn() -> bool) -> Vec<(Option<&'f Case<'a>>, Proposal<'a>)> {
     let mut found = Vec::new();
     for &Mechanism { rank, propose, .. } in MECHANISMS.iter().filter(|mechanism| (mechanism.applies)(failure.kind)) {
+        let propose = |case: &Case<'a>| if is_over() { Vec::new() } else { propose(case) };
         let guesses = failure.guesses.iter().enumerate();
         let guesses: Vec<(usize, &Case<'a>)> = match rank {
             Rank::Guess => guesses.collect(),

@@ -55,14 +55,15 @@ impl<'a> Verifier<'a> {
         let mut candidates = Vec::new();
         if depth == Depth::Patches {
             (conditions.observer)(Event::Proposing);
-            (candidates, bug.reasons) = evidence(&[]).candidates();
+            (candidates, bug.reasons) = evidence(&[]).candidates_until(&|| conditions.is_over());
         }
         // The plan comes second: it depends on how the profiled runs happened to go. Its nodes are those of the original.
         if version.overlay.is_empty() && !self.repairs.is_empty() {
             if bug.accesses.is_empty() {
                 bug.accesses = evidence(&self.repairs).accesses();
             }
-            let mut planned = if depth == Depth::Patches { evidence(&self.repairs).candidates().0 } else { Vec::new() };
+            let mut planned =
+                if depth == Depth::Patches { evidence(&self.repairs).candidates_until(&|| conditions.is_over()).0 } else { Vec::new() };
             planned.retain(|new| candidates.iter().all(|known: &Candidate| known.changes != new.changes));
             candidates.extend(planned);
         }

@@ -109,7 +109,8 @@ impl<'a> Verifier<'a> {
                 same.classes.push(class.clone());
             } else if candidates.is_empty() {
                 bug.reasons.splice(..0, (!has_room).then(|| "apply the other patches, and run `atomfix fix` again".to_owned()));
-                open.push(Open { bug, classes: vec![class.clone()], first, is_late: is_over && has_room, start: None });
+                let is_late = has_room && self.conditions.is_over();
+                open.push(Open { bug, classes: vec![class.clone()], first, is_late, start: None });
             } else {
                 let basis = Rc::new(Basis::new(self.conditions.rounds, &base.runner, &base.overlay, explored, &explanation)?);
                 let mut patching = Patching::new(self, (base, basis), (class.clone(), first), others, bug);

@@ -20,7 +20,9 @@ fn check(kind: FailureKind, schedule: &str, title: &str, patch: &str) {
     let (sources, mut observed) = (scene.sources(), Observed::default());
     let code = Code::new(&scene.program, &sources, str::to_owned);
     observed.add_failing(&code, &scene.trace(schedule), 0);
-    let (candidates, reasons) = Evidence::new(&code, &observed, kind, &[], &constraints).candidates();
+    let evidence = Evidence::new(&code, &observed, kind, &[], &constraints);
+    assert!(evidence.candidates_until(&|| true).0.is_empty(), "a mechanism ran after the time was over");
+    let (candidates, reasons) = evidence.candidates();
     let best = candidates.first().unwrap_or_else(|| panic!("no candidate: {reasons:?}"));
     let diff = TextDiff::from_lines(&before, &best.changes[0].new);
     let shown: String = diff.iter_all_changes().map(|line| format!("{}{}", line.tag(), line.value())).collect();

@@ -111,6 +111,7 @@ impl<'a> Evidence<'a> {
 
     /// The same, but only those that are written before `is_over` returns true. Writing all of them can take minutes.
     #[must_use]
+    #[doc(hidden)]
     pub fn candidates_until(&self, is_over: &dyn Fn() -> bool) -> (Vec<Candidate>, Vec<String>) {
         let (code, observed) = (self.code, self.observed);
         let suspects = self.suspects();

@@ -25,7 +25,7 @@ pub(super) fn lines(tried: &Tried, plan: &Hardening) -> Vec<String> {
         Ending::Passed => "passes",
         Ending::Failed => "FAILS, and passes with the original; do not ship this file before `atomfix check` or your tests have shown why",
         Ending::Stopped => "stopped after a minute, so run your tests with this file",
-        _ => "fails in the sandbox with the original too, so the hardened file is untested",
+        _ => "fails in the sandbox with the original too, so the hardened file is untried",
     };
     let doubts = tried.doubts.iter().map(|&(lock, doubt)| match doubt {
         Doubt::Stalled(count) => {

@@ -21,7 +21,7 @@ pub(crate) fn show(replayed: &Replayed, detail: Detail) {
         Verdict::Diverged(step) => format!("diverged at {step}\n"),
     };
     if replayed.age == Age::OfAnotherBuild {
-        text += &format!("  note: {} was rebuilt, but this schedule still applies to it\n", replayed.process.name.display());
+        text += &format!("  note: {} was rebuilt since this schedule was found, and still follows it\n", replayed.process.name.display());
     }
     if let Verdict::Reproduced(failure) | Verdict::Different(failure) = &replayed.verdict {
         text += &format!("\nfailure: {}: {}\n  at {}\n", failure.kind, failure.message, failure.location);

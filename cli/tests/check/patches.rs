@@ -150,6 +150,8 @@ cases! {
         a_reference_count_in_a_c_header_gets_builtins_that_cpp_can_compile: "reference_count.c",
         guards_without_a_name_are_all_named: "unnamed_guard.cpp",
         methods_that_the_test_never_ran_get_the_guard: "siblings.cpp",
+        a_sibling_is_locked_as_widely_as_the_tested_function: "reserved_slot.c",
+        a_sibling_takes_the_lock_before_its_atomic_update: "atomic_index.c",
         no_guard_goes_into_a_virtual_function_that_unused_code_calls_under_the_mutex: "virtual_under_lock.cpp",
         the_lock_goes_into_the_wrapper_as_elsewhere: "wrapper_layer.c",
         a_gap_between_a_test_and_its_wait_is_closed: "gap_before_wait.c",

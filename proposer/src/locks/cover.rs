@@ -108,7 +108,7 @@ pub(crate) fn cover<'a>(case: &Case<'a>, mutex: &Mutex<'a>, extent: Extent) -> R
     let title = if widens { format!("Widen the critical section of {name} in {functions}") } else { format!("Hold {name} in {functions}") };
     let why = format!("With {name} held around these accesses, one thread finishes its own before the other begins.");
     let mut draft = Draft {
-        siblings: cover.uses.guard(&sections, widens, &waiters),
+        siblings: cover.uses.guard(&sections, widens, extent == Extent::Functions, &waiters),
         runs,
         is_in_owner: mutex.is_of_owner,
         ..Draft::new(title, why, edits)
@@ -132,7 +132,7 @@ fn inside<'a>(case: &Case<'a>, mutex: &Mutex<'a>) -> Called<'a> {
 
 impl<'a> Cover<'_, 'a> {
     fn all_uses(&self, waiters: &Waiters<'a>) -> Result<Draft<'a>, String> {
-        let (Siblings { mended, edits, left }, name) = (self.uses.guard(&[], false, waiters), self.mutex.name());
+        let (Siblings { mended, edits, left }, name) = (self.uses.guard(&[], false, false, waiters), self.mutex.name());
         if mended.is_empty() || !left.is_empty() {
             return Err(format!(
                 "{name} cannot be held around the uses of the data in {}",

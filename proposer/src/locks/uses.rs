@@ -86,8 +86,8 @@ impl<'c, 'a> Uses<'c, 'a> {
     }
 
     /// Locks those that lie outside the `sections` of a patch. If the patch `widens` sections, theirs grow too: a second section in a
-    /// function that has one would keep the bug.
-    pub(super) fn guard(&self, sections: &[Run<'a>], widens: bool, waiters: &Waiters<'a>) -> Siblings<'a> {
+    /// function that has one would keep the bug. `are_functions` says that the sections are whole function bodies.
+    pub(super) fn guard(&self, sections: &[Run<'a>], widens: bool, are_functions: bool, waiters: &Waiters<'a>) -> Siblings<'a> {
         let (code, mut found) = (self.case.code, Siblings::default());
         let setup = Setup::of(self.case, self.mutex);
         let under = called_by(code, sections.iter().flat_map(|run| run.statements()).collect());
@@ -98,25 +98,37 @@ impl<'c, 'a> Uses<'c, 'a> {
         let is_apart = |named: &Item<'a>| sections.iter().all(|run| run.first.function() != named.function());
         let compiled = self.compiled.iter().filter(|(place, _)| covered.contains(place)).map(|&(_, named)| named).filter(is_apart);
         let mut open: Vec<Item<'a>> = self.all.iter().copied().chain(compiled).filter(is_open).collect();
+        let mut siblings: Vec<Item<'a>> = open.iter().copied().filter(is_apart).filter_map(Item::function).collect();
+        siblings.dedup();
+        open.extend(self.related(sections, &siblings));
         open.sort_by_key(|named| (&named.file.path, named.start()));
         open.dedup();
+        let nested = self.nested_operations(sections);
+        let is_nested_lock = |item: Item<'a>| nested.contains(item.text());
         for uses in open.chunk_by(|one, other| one.function() == other.function()) {
             let grown = (widens && is_apart(&uses[0])).then(|| self.grown(uses, sections)).flatten();
-            let (runs, mut edits) = (grown.map_or_else(|| self.runs(uses, sections), |(run, _)| vec![run]), Edits::default());
+            // Where the tested functions need more than a lock around their uses, so does this one.
+            let needs_all = |body: &Run<'a>| are_functions || body.descendants().into_iter().any(is_nested_lock);
+            let whole = uses[0].function().and_then(Run::body).filter(|body| grown.is_none() && is_apart(&uses[0]) && needs_all(body));
+            let runs = grown.map(|(run, _)| run).or(whole).map_or_else(|| self.runs(uses, sections), |run| vec![run]);
+            let mut edits = Edits::default();
             let all = [sections, &runs].concat();
             let guard = |&run: &Run<'a>| {
                 let within: Vec<Item<'a>> = uses.iter().copied().filter(|&named| run.contains(named)).collect();
                 let reader = self.mutex.for_reading().filter(|_| run.first.is_const() || !code.may_write(run));
                 let mutex = reader.as_ref().unwrap_or(self.mutex);
                 if code.calls_foreign(run) {
-                    return snapshot(code, mutex, run, &within, &mut edits).is_some();
+                    return whole.is_none() && snapshot(code, mutex, run, &within, &mut edits).is_some();
                 }
                 let (mut after_setup, path) = (run, mutex.at(code, run).map(|idiom| idiom.mutex).unwrap_or_default());
                 if setup.precede(&path, &mut after_setup, &mut edits).is_err() {
                     return false;
                 }
                 let is_apart = |held: Run<'a>| all.iter().all(|other| *other == run || !other.overlaps(held));
-                let is_quiet = |held: Run<'a>| self.is_quiet(grown.map_or(held, |(_, added)| added), sections);
+                let is_quiet = |held: Run<'a>| match whole {
+                    Some(_) => held.statements().into_iter().all(|item| self.is_quiet_except(item, &nested, sections)),
+                    None => self.is_quiet(grown.map_or(held, |(_, added)| added), sections),
+                };
                 let is_safe = |held: Run<'a>| is_apart(held) && is_quiet(held) && waiters.allow(code, held).is_ok();
                 !within.iter().any(|&named| escapes(named))
                     && section::hold(code, mutex, after_setup, &all, &mut edits).is_some_and(is_safe)
@@ -129,6 +141,23 @@ impl<'c, 'a> Uses<'c, 'a> {
             }
         }
         found
+    }
+
+    /// Where some functions do, without the mutex, what the `sections` make atomic with the data: use an atomic of the bug, or call a
+    /// function with a conflicting access. Locking the data alone would leave them the bug.
+    fn related(&self, sections: &[Run<'a>], functions: &[Item<'a>]) -> Vec<Item<'a>> {
+        let Case { code, observed, variables, .. } = self.case;
+        let atomics = variables.iter().filter(|(own, _)| own.is_atomic()).map(|(own, _)| own.uses(code.sources));
+        let atomics = atomics.filter(|uses| uses.iter().any(|&named| sections.iter().any(|run| run.contains(named)))).flatten();
+        let covered: BTreeSet<Point> = sections.iter().flat_map(|&run| code.points(run)).collect();
+        let stacks = observed.conflicts.iter().flat_map(|conflict| conflict.accesses).map(|n| &observed.accesses[n].stack);
+        let frames = stacks.flat_map(|stack| stack.iter().skip_while(|at| !covered.contains(at)).skip(1));
+        let callees: BTreeSet<usize> = frames.map(|&(f, _)| f).filter(|&f| code.is_users[f]).collect();
+        let points = functions.iter().copied().filter_map(Run::body).flat_map(|body| code.points(body));
+        let calls = points.filter(|&point| !code.reached(&[point]).is_disjoint(&callees)).filter_map(|point| code.token(point));
+        let is_held = |item: Item<'a>| self.mutex.at(code, item.into()).is_some_and(|idiom| idiom.may_be_held_before(code, item));
+        let within = atomics.chain(calls).filter(|named| named.function().is_some_and(|own| functions.contains(&own)));
+        within.filter(|named| !named.statement().is_some_and(is_held)).collect()
     }
 
     /// The uses of one function up to the end of its own section, if it has one in their block: with that lock or unlock, and without.
@@ -201,6 +230,24 @@ impl<'c, 'a> Uses<'c, 'a> {
             && !code.may(run, |call| pauses(call) || call.blocking.is_some())
             && run.descendants().into_iter().all(|item| is_seen(item) && !has_operation(item))
             && !self.takers.iter().any(|&taker| called.has(code, taker))
+    }
+
+    /// The statements inside `sections` that lock or unlock another mutex. Repeating them under this mutex adds no new lock order.
+    fn nested_operations(&self, sections: &[Run<'a>]) -> BTreeSet<&'a str> {
+        let code = self.case.code;
+        let is_own = |item: Item<'a>| self.mutex.at(code, item.into()).is_some_and(|own| own.operation(code, item).is_some());
+        let items = sections.iter().flat_map(|run| run.descendants());
+        items.filter(|&item| idiom::operation(code, item).is_some() && !is_own(item)).map(Item::text).collect()
+    }
+
+    /// As [`Self::is_quiet`], but allows the `nested` operations outside loops. A loop that locks may wait for another thread.
+    fn is_quiet_except(&self, item: Item<'a>, nested: &BTreeSet<&str>, known: &[Run<'a>]) -> bool {
+        match item.kind() {
+            "compound_statement" | "if_statement" | "else_clause" => {
+                item.children().into_iter().all(|child| self.is_quiet_except(child, nested, known))
+            }
+            _ => nested.contains(item.text()) || self.is_quiet(item.into(), known),
+        }
     }
 
     /// Whether a loop assigns to what it tests, and so waits for no other thread.

@@ -110,7 +110,12 @@ impl<'a> Variable<'a> {
         let declared = |token: Item<'a>| {
             Self::at(token).filter(|own| own.owner().is_some() || (own.declaration.is("declaration") && token.function().is_none()))
         };
-        sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter_map(declared).collect()
+        let in_file = |(index, file): (usize, &'a File)| {
+            Item::uses(file, name).into_iter().filter_map(declared).map(move |own| (index, own.name.start()))
+        };
+        let mut cache = sources.declared.borrow_mut();
+        let places = cache.entry(name.to_owned()).or_insert_with(|| sources.files().iter().enumerate().flat_map(in_file).collect());
+        places.iter().filter_map(|&(index, at)| Self::at(Item::around(&sources.files()[index], &(at..at + name.len()))?)).collect()
     }
 
     /// The fields of a class, or the globals of a file.

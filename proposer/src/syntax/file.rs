@@ -31,6 +31,8 @@ pub struct Sources {
     pub(crate) standard: Option<Standard>,
     /// The base clause of each class that was asked for, by its name. Finding a class takes long in a large header.
     pub(super) bases: RefCell<HashMap<String, String>>,
+    /// For each name that was asked for, where globals and fields declare it: the index of the file, and the offset.
+    pub(super) declared: RefCell<HashMap<String, Vec<(usize, usize)>>>,
 }
 
 /// One file, which is parsed when it is needed.

@@ -151,6 +151,7 @@ fn run(
         outcomes.insert(index, outcome);
         done.set(outcomes.len());
         observer(Event::Testing { ended: outcomes.len(), tests: cases.len() });
+        show_progress();
     };
     observer(Event::Testing { ended: 0, tests: cases.len() });
     // A script is not explored, but may have to undo what the test that it depends on has done.

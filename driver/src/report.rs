@@ -90,7 +90,7 @@ pub fn verifies_patches(program: &Path) -> bool {
 fn cannot_verify(program: &Path) -> Result<Option<&'static str>, Failure> {
     let subject = Subject::open_any(program, &[], &|_| ())?;
     if subject.own().is_library() {
-        return Ok(Some("a library cannot run by itself, so this patch is not verified; name a test program that uses it"));
+        return Ok(Some("a library cannot run by itself, so this patch is not verified; run this on a test program that uses it"));
     }
     let why = "the program's arguments are not known, so this patch is not verified; use `atomfix fix PROGRAM --patch FILE -- ARGS`";
     Ok((!patch::knows_arguments(&subject)).then_some(why))

@@ -392,7 +392,11 @@ fn what_a_profile_says_of_sites_that_this_build_does_not_have_is_left_out_and_co
     case.evidence.joint.insert((known, gone), model::correlation::Joint { seen: 9, apart: 0, aligned: 9 });
     let inferred = infer_checked(&case);
     assert_eq!(operations(&case, &inferred.plan), expected);
-    assert!(inferred.findings.contains(&"3 observed pairs name sites that this build does not have".to_owned()), "{:?}", inferred.findings);
+    assert!(
+        inferred.findings.contains(&"3 profiled pairs get no lock, since their code is not in this build; profile again".to_owned()),
+        "{:?}",
+        inferred.findings
+    );
 }
 
 #[test]

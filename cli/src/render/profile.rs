@@ -125,7 +125,10 @@ fn show_forced(forced: &Forced) {
     let (places, runs) = (counted(forced.places, "place"), counted(forced.runs, "run"));
     println!("experiments: {verdict} (threads were interleaved at {} of {places}, in {runs})", forced.interleaved);
     if forced.unfinished > 0 {
-        println!("  the time ran out before {} had been tried enough", counted(forced.unfinished, "place"));
+        println!(
+            "  the time ran out while {} still needed more attempts, so a bug there may be missed",
+            counted(forced.unfinished, "place")
+        );
     }
     for (pair, ending) in &forced.implicated {
         println!("  repair: {pair}, against a failure ({ending})");

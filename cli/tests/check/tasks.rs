@@ -26,7 +26,7 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     let has_line =
         |parts: &[&str]| assert!(said.out.lines().any(|line| parts.iter().all(|part| line.contains(part))), "{parts:?}: {said:?}");
     has_line(&["bug_cycle: deadlock-lock at", &at("The second lock.")]);
-    has_line(&["task 1 spawned at", &at("The spawn."), "waits for a lock held by task 0 at", &at("The second lock.")]);
+    has_line(&["task 1 spawned at", &at("The spawn."), "waits for a lock (held by task 0) at", &at("The second lock.")]);
     has_line(&["bug_permits: deadlock-condition at", &at("The second permit.")]);
     has_line(&["interleaved pair: task", &at("The check."), &at("The update.")]);
     has_line(&["critical step", ": task ", " at src/lib.rs:"]);

@@ -1,7 +1,7 @@
 //! The code common to all samplers, the strategies that draw each schedule at random.
 //!
-//! A sampler never ends by itself, and reports only the number of schedules as its coverage. One random generator makes all its choices,
-//! including those within a step.
+//! A sampler never ends by itself, and reports only the number of schedules as its coverage. The seed decides all its choices, including
+//! those within a step.
 
 use alloc::vec::Vec;
 

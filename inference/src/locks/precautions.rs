@@ -1,7 +1,7 @@
 //! Builds the precautions: locks for the pairs that are not repairs. The runtime pauses those that cost too much.
 //!
-//! It can only pause a whole lock, and a paused lock still costs a test of its switch. So a pair with a data race shares no lock with pairs
-//! that have weaker evidence, and no lock may exceed the budget by adding a weaker pair, merging or hoisting.
+//! It can only pause a whole lock, and a paused lock still costs a test of its switch. So pairs get their locks in order of evidence, and a
+//! lock does not grow to cover a weaker pair if its predicted overhead would then exceed the budget.
 
 use std::collections::BTreeSet;
 

@@ -165,7 +165,7 @@ fn findings(facts: &Facts<'_>, admission: &Admission) -> Vec<String> {
         findings.push("the profile holds no pair of accesses".to_owned());
     }
     if admission.unknown > 0 {
-        findings.push(format!("{} observed pairs name sites that this build does not have", admission.unknown));
+        findings.push(format!("{} profiled pairs get no lock, since their code is not in this build; profile again", admission.unknown));
     }
     let protected: Set<_> = admission.pairs.iter().map(|pair| pair.variable).collect();
     for (f, function) in facts.program.functions.iter().enumerate() {

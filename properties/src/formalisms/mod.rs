@@ -1,4 +1,6 @@
-//! The six formalisms, each compiled to a monitor. `finite` builds the automata of the first four; `category` selects verdicts.
+//! Compiles each of the six notations for properties to a monitor. State machines, regular expressions, LTL and past-time LTL become finite
+//! automata (`finite`); grammars and rewriting systems are interpreted (`rules`). `category` decides which of a monitor's results are
+//! allowed.
 
 mod finite;
 

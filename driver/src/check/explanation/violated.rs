@@ -20,7 +20,8 @@ pub(super) fn likeliest(steps: &[TakenStep], critical: Option<usize>, passing: &
     found
 }
 
-/// The pairs that [`likeliest`] chooses from. This needs no passing schedule.
+/// The pairs that are interleaved at the critical step, or else anywhere. Unlike [`likeliest`], this needs no passing schedule, so the two
+/// can differ.
 pub(crate) fn candidates(steps: &[TakenStep], critical: Option<usize>) -> Vec<Violation> {
     let open = violations(steps, &consecutive(steps, critical));
     if open.is_empty() { violations(steps, &consecutive(steps, None)) } else { open }

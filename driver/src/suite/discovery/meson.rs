@@ -1,4 +1,5 @@
-//! The tests of a Meson build, from its introspection file. Only Meson's own data has the default test setup, and says which are expected to fail.
+//! Reads the tests of a Meson build from its introspection file. That file lacks the default test setup and the expected failures, so those
+//! are read from Meson's private data.
 
 use std::collections::BTreeMap;
 use std::path::Path;

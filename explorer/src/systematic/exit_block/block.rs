@@ -1,8 +1,7 @@
-//! Defines which events end an atomic block (*exits*), and when two blocks conflict.
+//! Defines which events end an atomic block (*exits*), and when two blocks conflict. The search switches threads after an exit.
 //!
-//! An exit is any event that may unblock another thread or publish data to it. Bruening's thesis has lock releases (the outermost, for a
-//! recursive lock), the release within a wait, and a thread's creation and end. This module adds semaphore posts, arrivals at barriers,
-//! futex wakes, atomic accesses, yields and expired time-outs.
+//! Bruening's thesis has lock releases (the outermost, for a recursive lock), the release within a wait, and a thread's creation and end.
+//! This module adds other events that may unblock a thread or publish data, such as semaphore posts, futex wakes and atomic accesses.
 
 use alloc::vec::Vec;
 

@@ -117,7 +117,7 @@ pub(super) fn describe(model: &Model, thread: ThreadId) -> String {
     let request = model.threads[thread.index()].request;
     let at = model.threads[thread.index()].site().map_or_else(String::new, |site| format!(" at {site}"));
     let holders: Vec<String> = model.waits_for(thread).iter().map(ToString::to_string).collect();
-    let held = if holders.is_empty() { String::new() } else { format!(", held by {}", holders.join(" and ")) };
+    let held = if holders.is_empty() { String::new() } else { format!(" (held by {})", holders.join(" and ")) };
     let object = model.pending[thread.index()].and_then(|event| event.object).map_or_else(String::new, |object| format!(" {object}"));
     match request.ask {
         _ if model.is_spinning(thread) => format!("{thread} spins{at}"),

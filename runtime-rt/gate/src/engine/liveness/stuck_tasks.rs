@@ -66,7 +66,7 @@ fn line(tasks: &Tasks, task: &Task) -> String {
     let origin = task.origin.map(|site| format!(" {made} at {site}")).unwrap_or_default();
     let holders: Vec<String> = holders(tasks, task).iter().filter_map(name).collect();
     let what = match task.wait.task.as_ref().and_then(name) {
-        _ if !holders.is_empty() => format!(" for a lock held by {}", holders.join(" and ")),
+        _ if !holders.is_empty() => format!(" for a lock (held by {})", holders.join(" and ")),
         Some(other) => format!(" for the end of {other}"),
         None => String::new(),
     };

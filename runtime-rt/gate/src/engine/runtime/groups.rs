@@ -1,4 +1,4 @@
-//! The fields of `Engine`, grouped by the folder that mostly uses them.
+//! Structs that group some fields of `Engine` by the folder that mostly uses them.
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,7 @@
-//! A server's calls that name an address or an option of IP, on the network of `peers::network`. All others go to the kernel.
+//! Emulates the calls that set up a server's sockets, such as `bind`, `listen` and `accept`, on the simulated network (`peers::network`).
 //!
-//! A fiber may wait here when the snapshot is taken, so it must own none of the engine's memory across a wait.
+//! A thread may be waiting here when the process's memory is saved for later executions, so it must hold no allocation of the engine while
+//! it waits.
 
 use alloc::ffi::CString;
 use alloc::vec::Vec;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
+use model::hardening::Mechanism;
 use model::repair::{REPAIR_SCHEMA, Repair};
 use model::weave::{Found, Operation};
 pub use monitors::specification::Mode;
@@ -12,6 +13,8 @@ use properties::{Compiled, Declaration, Error, File, suggestion};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
+use crate::build::extracted::extracted;
+use crate::build::mechanisms::settle_copies;
 use crate::build::monitors::Monitors;
 use crate::build::variant;
 use crate::harden::refuse_output;
@@ -65,7 +68,12 @@ pub fn enforce(options: &Options, observer: Observer<'_>) -> Result<Enforced, Fa
     linked.refuse_monitored()?;
     let monitors = read(options)?;
     let origin = origin(&linked);
-    let plan = project::parse_plan(&origin.plan, &format!("{}: its plan", project.name()), &linked.capture.build)?;
+    let name = format!("{}: its plan", project.name());
+    let mut plan = project::parse_plan(&origin.plan, &name, &linked.capture.build)?;
+    if plan.terms.values().any(|terms| terms.mechanism == Mechanism::Copies) {
+        let program = extracted(&project, std::slice::from_ref(&linked), observer)?;
+        settle_copies((&linked, &program), &mut plan, &project.cache(), (&name, observer))?;
+    }
     let plan = linked.capture.record.hardened.is_some().then_some(plan);
     observer(Event::Building);
     let woven = monitors.weave(&linked, plan.as_ref(), None, &[])?;

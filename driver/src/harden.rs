@@ -79,7 +79,8 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
     let linked = Linked::open(&project.program)?;
     linked.refuse_monitored()?;
     if let Some(path) = &options.plan {
-        let (plan, certificate) = named_plan(&project, &linked, path, || extracted(&project, std::slice::from_ref(&linked), observer))?;
+        let (plan, certificate) =
+            named_plan(&project, &linked, path, || extracted(&project, std::slice::from_ref(&linked), observer), observer)?;
         return inject(&project, &linked, plan, &certificate, &options.output, observer);
     }
     let (inputs, mut measured) = (Inputs::read(&project, &linked, &options.infer, observer)?, Vec::new());
@@ -198,8 +199,9 @@ pub(crate) fn named_plan(
     linked: &Linked,
     path: &Path,
     extract: impl FnOnce() -> Result<Program, Failure>,
+    observer: Observer<'_>,
 ) -> Result<(Hardening, Certificate), Failure> {
-    let (plan, text) = project::read_plan(path, &linked.capture.build)?;
+    let (mut plan, text) = project::read_plan(path, &linked.capture.build)?;
     let mut program = extract()?;
     let _ = program.mark_blocking(&plan.blocking);
     let certificate = match plan.schema {
@@ -209,7 +211,9 @@ pub(crate) fn named_plan(
     if !certificate.checked {
         return Err(rejected(path, &text, &certificate));
     }
-    mechanisms::refuse_unlowered(linked, &plan, &project.cache(), &path.display().to_string())?;
+    let (name, cache) = (path.display().to_string(), project.cache());
+    mechanisms::settle_copies((linked, &program), &mut plan, &cache, (&name, observer))?;
+    mechanisms::refuse_unlowered((linked, &program), &plan, &cache, &name)?;
     Ok((plan, certificate))
 }
 

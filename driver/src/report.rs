@@ -112,7 +112,7 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<(rep
     if own.capture.record.hardened.is_none() && project.plan_path().exists() {
         // A plan is checked against its own file's code, without the libraries.
         let code = || if subject.linked.len() == 1 { Ok(program.clone()) } else { extracted(project, std::slice::from_ref(own), observer) };
-        let (plan, _) = named_plan(project, own, &project.plan_path(), code)?;
+        let (plan, _) = named_plan(project, own, &project.plan_path(), code, observer)?;
         subject.plan = [plan].into_iter().chain(subject.plan).reduce(joined);
     }
     let before = summary::last(&subject, Build::Original);

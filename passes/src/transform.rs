@@ -16,7 +16,7 @@ use model::repair::Repair;
 use serde_bytes::ByteBuf;
 
 use crate::extract::{self, Act, Body, Calls};
-use crate::inject::{Atomics, Glances, LibraryMutexes, PlannedBody, operations_of};
+use crate::inject::{Atomics, Copies, Glances, LibraryMutexes, PlannedBody, operations_of};
 use crate::instrument::{
     Bare, Cancellation, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_jumps, cover_suspensions,
     cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, uncaptured_locals, unhook_locals,
@@ -198,6 +198,8 @@ fn transform_announcing(
     let hooks = what.hooks;
     let cancellation = cancellation.unwrap_or_else(|| Cancellation::of(module.functions().map(Function::name)));
     let mut bodies = extract::bodies(module)?;
+    let shipped = terms.filter(|_| hooks.is_none());
+    let copies = shipped.map_or_else(|| Ok(Copies::default()), |plan| Copies::of(module, &bodies, plan))?;
     let mut joins = weaver.map(|weaver| weaver.select(module, &bodies)).unwrap_or_default().into_iter();
     let strengthened: Vec<usize> = bodies.iter().map(|body| terms.map_or(0, |plan| inject::strengthen(module, body, plan))).collect();
     let marked = bodies.iter_mut().map(|body| terms.map_or_else(|| Ok(Atomics::default()), |plan| Atomics::mark(body, plan)));
@@ -207,7 +209,6 @@ fn transform_announcing(
         // What functions of the C library only read. Not before, since which locals are nodes depends on whether functions keep addresses.
         module.run_passes("inferattrs")?;
     }
-    let shipped = terms.filter(|_| hooks.is_none());
     let planned = match what.plan {
         Some(plan) => {
             let locks = terms.and_then(inject::beside_atomics);
@@ -269,7 +270,9 @@ fn transform_announcing(
     if mutexes == LibraryMutexes::Announced {
         done.operations += inject::announce_library_mutexes(module)?;
     }
-    done.operations += shipped.map_or(Ok(0), |plan| inject::add_copies(module, &bodies, plan, &mut locking))?;
+    let copying = copies.apply();
+    done.operations += copying.len() as u64;
+    locking.extend(copying);
     leaves.realign(module);
     if what.hooks.is_some() {
         strip_promises(module);

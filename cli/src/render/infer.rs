@@ -164,7 +164,7 @@ fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
     }
     let by = match lock.by {
         _ if plan.mechanism(lock.id) == Mechanism::Atomic => ", by an atomic instruction",
-        _ if plan.mechanism(lock.id) == Mechanism::Copies => ", by a copy for each thread",
+        _ if plan.mechanism(lock.id) == Mechanism::Copies => ", by a copy for each call",
         Key::Type => "",
         Key::Object => ", per object",
         Key::Mutex if plan.address(lock.id).is_some() => ", by taking the program's mutex",

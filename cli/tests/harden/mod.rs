@@ -8,6 +8,7 @@ mod bypasses;
 mod certificate;
 mod claims;
 mod containers;
+mod copies;
 mod correct;
 mod discipline;
 mod discipline_library;

@@ -1,5 +1,6 @@
 //! Checks that each lock of a plan can be implemented as proposed, for example as one atomic instruction. Inference proposes that from the
-//! shape of the code alone; only the LLVM passes see types and data flow.
+//! shape of the code and from runs. A mechanism that is no lock needs two proofs: that of the LLVM passes, which see types and data flow, and
+//! that of the checker.
 
 use capture::cache::Cache;
 use inference::decide::Sought;
@@ -7,17 +8,46 @@ use model::hardening::{HARDENING_SCHEMA, Hardening, Mechanism};
 use model::ids::LockId;
 use model::pair::Rw;
 use model::pass::Unlowered;
+use model::program::Program;
 use model::repair::{Lock, LockedAccess};
 
+use super::witnessed::users;
 use super::{units, variant};
 use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::wording::readable;
 use crate::project::linked::Linked;
 
-/// Makes an ordinary lock of each atomic one that some module cannot lower.
-pub(crate) fn settle_mechanisms(linked: &Linked, plan: &mut Hardening, cache: &Cache) -> Result<(), Failure> {
-    for lock in unlowered(linked, plan, cache, |lock| plan.mechanism(lock) != Mechanism::Lock)?.into_keys() {
+/// Makes an ordinary lock of each one whose mechanism `is_meant` and has no proof. Returns those, with the reasons.
+pub(crate) fn settle_mechanisms(
+    (linked, program): (&Linked, &Program),
+    plan: &mut Hardening,
+    cache: &Cache,
+    is_meant: impl Fn(Mechanism) -> bool,
+) -> Result<Unlowered, Failure> {
+    let failed = unproven((linked, program), plan, cache, |lock| is_meant(plan.mechanism(lock)))?;
+    for &lock in failed.keys() {
         let terms = plan.terms.entry(lock).or_default();
         (terms.mechanism, terms.copied) = Default::default();
+    }
+    Ok(failed)
+}
+
+/// The same for the copies of a plan that was read from `name`, with a warning for each. Release 0.6.0 stored copies without a proof.
+pub(crate) fn settle_copies(
+    (linked, program): (&Linked, &Program),
+    plan: &mut Hardening,
+    cache: &Cache,
+    (name, observer): (&str, Observer<'_>),
+) -> Result<(), Failure> {
+    for lock in plan.locks.iter().filter(|lock| lock.enabled) {
+        if let Some(variable) = plan.copied(lock.id).iter().find(|variable| users(program, variable).next().is_none()) {
+            let what = format!("{name}: {} cannot use copies: {variable} is not a static variable of this file", lock.id);
+            return Err(Failure::usage(what, "remove its line 'mechanism = \"copies\"' to make it an ordinary lock"));
+        }
+    }
+    for (lock, why) in settle_mechanisms((linked, program), plan, cache, |mechanism| mechanism == Mechanism::Copies)? {
+        observer(Event::Warning(&format!("{name}: {lock} is a lock, since copies are not proven safe: {}", readable(&why))));
     }
     Ok(())
 }
@@ -35,20 +65,31 @@ pub(crate) fn locate(linked: &Linked, sought: &[Sought], cache: &Cache) -> Resul
     Ok(plan.locks.iter().map(|lock| !failed.contains_key(&lock.id)).collect())
 }
 
-/// Refuses a plan, read from the file `name`, with a lock that cannot have its mechanism.
-pub(crate) fn refuse_unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, name: &str) -> Result<(), Failure> {
-    let is_lock_free = |lock| plan.mechanism(lock) != Mechanism::Lock;
-    let Some((lock, why)) = unlowered(linked, plan, cache, |lock| is_lock_free(lock) || plan.address(lock).is_some())?.pop_first() else {
+/// Refuses a plan, read from the file `name`, with a lock that cannot be an atomic instruction or take its address.
+pub(crate) fn refuse_unlowered(file: (&Linked, &Program), plan: &Hardening, cache: &Cache, name: &str) -> Result<(), Failure> {
+    let is_atomic = |lock| plan.mechanism(lock) == Mechanism::Atomic;
+    let Some((lock, why)) = unproven(file, plan, cache, |lock| is_atomic(lock) || plan.address(lock).is_some())?.pop_first() else {
         return Ok(());
     };
-    Err(if is_lock_free(lock) {
-        let (word, wish) =
-            if plan.mechanism(lock) == Mechanism::Atomic { ("atomic", "be an atomic instruction") } else { ("copies", "use copies") };
-        let next = format!("remove its line 'mechanism = \"{word}\"' to make it an ordinary lock");
-        Failure::usage(format!("{name}: {lock} cannot {wish}: {why}"), next)
+    Err(if is_atomic(lock) {
+        let next = "remove its line 'mechanism = \"atomic\"' to make it an ordinary lock";
+        Failure::usage(format!("{name}: {lock} cannot be an atomic instruction: {why}"), next)
     } else {
         Failure::usage(format!("{name}: {lock} cannot take its address: {why}"), "restore its `address`, or remove that access")
     })
+}
+
+/// The locks that the checker or the passes refuse. The passes give the more exact reason.
+fn unproven(
+    (linked, program): (&Linked, &Program),
+    plan: &Hardening,
+    cache: &Cache,
+    is_meant: impl Fn(LockId) -> bool,
+) -> Result<Unlowered, Failure> {
+    let mut found = inference::check::unproven(program, plan);
+    found.retain(|&lock, _| is_meant(lock));
+    found.extend(unlowered(linked, plan, cache, is_meant)?);
+    Ok(found)
 }
 
 fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, is_meant: impl Fn(LockId) -> bool) -> Result<Unlowered, Failure> {
@@ -58,14 +99,5 @@ fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, is_meant: impl Fn
         return Ok(Unlowered::new());
     }
     (meant.blocking, meant.endings) = Default::default();
-    let planned = variant::planned_units(&linked.capture, &meant, cache)?;
-    let mut found = units::unlowered(&planned, &meant)?;
-    let modules = std::cell::LazyCell::new(|| units::extract(&planned, cache));
-    for (lock, name) in meant.locks.iter().flat_map(|lock| meant.copied(lock.id).iter().map(|name| (lock.id, name))) {
-        if modules.as_ref().map_err(Clone::clone)?.iter().all(|module| name.split_once('@').is_none_or(|(_, source)| source != module.name))
-        {
-            found.insert(lock, format!("{name} is not a static variable of this file"));
-        }
-    }
-    Ok(found)
+    units::unlowered(&variant::planned_units(&linked.capture, &meant, cache)?, &meant)
 }

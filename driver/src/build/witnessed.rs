@@ -51,7 +51,7 @@ pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'
         });
         let parties: Vec<Party> = parties.filter(|party| !party.sites.is_empty()).collect();
         let data = stored.data.iter().flat_map(find).collect();
-        // A function that the witness has not run may carry a value in the variable.
+        // If copies are not proven safe, the lock must reach the functions that the witness has not run.
         let is_known = |name: &String| {
             users(program, name).all(|user| user.nodes.iter().any(|node| node.site.is_some_and(|site| stored.data.contains(&site))))
         };
@@ -70,7 +70,7 @@ pub(crate) fn global(place: &Place) -> Option<&String> {
 }
 
 /// The functions that access a global or take its address.
-fn users<'p>(program: &'p Program, wanted: &'p String) -> impl Iterator<Item = &'p Function> {
+pub(super) fn users<'p>(program: &'p Program, wanted: &'p String) -> impl Iterator<Item = &'p Function> {
     program.functions.iter().filter(move |function| {
         function.nodes.iter().flat_map(Node::accesses).any(|access| global(&access.place) == Some(wanted))
             || function.pointers.flows.iter().any(|flow| matches!(flow, Flow::Symbol { name, .. } if name == wanted))

@@ -9,6 +9,7 @@ pub mod coverage;
 pub mod early;
 mod keyed;
 pub mod machine;
+mod mechanisms;
 pub mod order;
 mod repair;
 pub mod scene;
@@ -17,5 +18,7 @@ pub mod spin;
 mod verdict;
 mod ways_out;
 
+#[doc(hidden)]
+pub use mechanisms::unproven;
 pub use repair::{judge_hardening, judge_repair, lock_order};
 pub use verdict::{Verdict, check, judge};

@@ -74,7 +74,7 @@ pub enum Mechanism {
     Lock,
     /// Each of its regions is one atomic instruction.
     Atomic,
-    /// Once two threads have met in its functions, each thread uses its own copy of some static variables. The gate explores it as a lock.
+    /// Calls that overlap have their own copies of some static variables, which carry no value between calls. The gate explores it as a lock.
     #[doc(hidden)]
     Copies,
 }

@@ -280,7 +280,7 @@ fn call<'m>(instruction: Instruction<'m>, privacy: &mut Privacy<'m>) -> Result<O
 }
 
 /// The ranges that a call of this function touches: what is read, then what is written.
-fn touched(call: Instruction<'_>, external: &External, format: Option<Format>) -> Vec<Range> {
+pub(crate) fn touched(call: Instruction<'_>, external: &External, format: Option<Format>) -> Vec<Range> {
     let Some(format) = format else { return external.ranges.to_vec() };
     let first = format.argument + 1;
     let text = call.argument(format.argument).and_then(constant_text);

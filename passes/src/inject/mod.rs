@@ -6,7 +6,7 @@
 //! - `glance` makes single loads optimistic, `merge` joins split critical sections, and `reach` finds the code that can stay unchanged.
 //! - `switches` lets locks pause, and `idle` keeps a function's original body for when its locks are off.
 //! - In place of a lock, `atomics`, `update` and `sequence` emit atomic instructions, `memory_orders` strengthens existing ones, and
-//!   `copies` gives each thread its own static scratch variables.
+//!   `copies` gives overlapping calls their own static scratch variables.
 //! - `library_mutexes` reports mutex calls that the runtime does not intercept, and `direct` finds those that it need not see.
 
 mod accesses;
@@ -33,7 +33,7 @@ pub(crate) use apply::{
     Glances, PlannedBody, anchored, apply, give_up_before, guard_accesses, insert_orders, keep_frames_local, listed_calls, operations_of,
 };
 pub(crate) use atomics::{Atomics, beside_atomics};
-pub(crate) use copies::{add_copies, beside_copies};
+pub(crate) use copies::{Copies, beside_copies};
 pub(crate) use idle::add_idle_bodies;
 pub(crate) use library_mutexes::{LibraryMutexes, announce_library_mutexes};
 pub(crate) use memory_orders::strengthen;

@@ -1,4 +1,4 @@
-//! Finds the locks whose mechanism cannot be applied in a unit: an atomic instruction, per-thread copies, or computing the lock's address.
+//! Finds the locks whose mechanism cannot be applied in a unit: an atomic instruction, copies of variables, or computing the lock's address.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ pub(crate) fn unlowered(bitcode: &[u8], plan: &Hardening) -> Result<Unlowered, P
         let by_key: BTreeMap<_, _> = bodies.iter().map(|body| (body.key, body)).collect();
         let fault = |lock: &Lock| {
             if plan.mechanism(lock.id) == Mechanism::Copies {
-                return Some((lock.id, copies::variables(module, plan, lock).err()?));
+                return Some((lock.id, copies::variables(module, &bodies, plan, lock).err()?));
             }
             let (body, why) = match plan.address(lock.id) {
                 _ if plan.mechanism(lock.id) == Mechanism::Atomic => {

@@ -1,47 +1,69 @@
-// Gives threads their own copies of static variables, from the time that two of them meet. Each lock has two words for that:
+// Gives each call its own copy of a static variable, from the time that two calls overlap. Each variable has two flags for that:
 //
-//   users    the threads that have entered one of its functions, but for those that found 0 here and have left
-//   state    of each thread: outside, inside with the program's own variables, or with its copies for good
+//   busy   a call is using the variable itself
+//   met    a call has found it busy. From then on the flags are only read, so threads share no cache line that changes.
 //
-// So `users` never returns to 0 once two threads have met, and every thread changes to its copies at its next entry.
+// A copy lies on the stack of its call. So it takes nothing from other threads, and is safe in a signal handler. A call that does not return,
+// as after an exception or in the child of a `fork`, leaves `busy` set, which only makes later calls use copies.
 
 #include "llvm-c/Core.h"
+#include "llvm/ADT/SetVector.h"
 #include "llvm/IR/IRBuilder.h"
+#include "llvm/IR/InstIterator.h"
 #include "llvm/IR/Module.h"
 #include "llvm/IR/ReplaceConstant.h"
 #include "llvm/Transforms/Utils/BasicBlockUtils.h"
-#include "llvm/Transforms/Utils/EscapeEnumerator.h"
 
 using namespace llvm;
 
 namespace {
-
-enum State : uint64_t { OUTSIDE, INSIDE, COPYING };
-
-/// One for the whole linked file.
-GlobalVariable *word(Module &module, const Twine &name, GlobalValue::ThreadLocalMode mode) {
-  if (GlobalVariable *known = module.getNamedGlobal(name.str()))
-    return known;
-  Type *type = Type::getInt64Ty(module.getContext());
-  auto *made = new GlobalVariable(module, type, false, GlobalValue::WeakODRLinkage, Constant::getNullValue(type), name, nullptr, mode);
-  made->setVisibility(GlobalValue::HiddenVisibility);
-  return made;
-}
-
-Value *state(IRBuilder<> &builder, unsigned lock) {
-  Module &module = *builder.GetInsertBlock()->getModule();
-  return builder.CreateThreadLocalAddress(word(module, "__atomfix_copies_state_" + Twine(lock), GlobalValue::GeneralDynamicTLSModel));
-}
-
-Value *is_in(IRBuilder<> &builder, unsigned lock, State wanted) {
-  return builder.CreateICmpEQ(builder.CreateLoad(builder.getInt64Ty(), state(builder, lock)), builder.getInt64(wanted));
-}
 
 bool is_used_only_by_code(const Value *value) {
   return all_of(value->users(), [](const User *user) {
     const auto *call = dyn_cast<CallBase>(user);
     return isa<ConstantExpr>(user) ? is_used_only_by_code(user) : isa<Instruction>(user) && !(call && call->isInlineAsm());
   });
+}
+
+GlobalVariable *flag(GlobalVariable &variable, StringRef suffix) {
+  Type *type = Type::getInt8Ty(variable.getContext());
+  return new GlobalVariable(*variable.getParent(), type, false, GlobalValue::PrivateLinkage, Constant::getNullValue(type), variable.getName() + suffix);
+}
+
+/// Makes a function begin by choosing between the variable and a copy, and returns the chosen address.
+PHINode *choose(Function &function, GlobalVariable &variable, Value *busy, Value *met) {
+  // Locals must stay in the first block.
+  BasicBlock &entry = function.getEntryBlock();
+  for (Instruction &instruction : make_early_inc_range(entry))
+    if (auto *local = dyn_cast<AllocaInst>(&instruction); local && local->isStaticAlloca() && local != &entry.front())
+      local->moveBefore(entry.begin());
+  BasicBlock *body = entry.splitBasicBlock(entry.getFirstNonPHIOrDbgOrAlloca());
+  auto block = [&] { return BasicBlock::Create(function.getContext(), "", &function, body); };
+  BasicBlock *claim = block(), *meet = block(), *copy = block();
+  entry.getTerminator()->eraseFromParent();
+
+  IRBuilder<> builder(&entry);
+  LoadInst *has_met = builder.CreateAlignedLoad(builder.getInt8Ty(), met, Align(1));
+  has_met->setAtomic(AtomicOrdering::Monotonic);
+  builder.CreateCondBr(builder.CreateIsNull(has_met), claim, copy);
+  builder.SetInsertPoint(claim);
+  Value *was_busy = builder.CreateAtomicRMW(AtomicRMWInst::Xchg, busy, builder.getInt8(1), Align(1), AtomicOrdering::Acquire);
+  builder.CreateCondBr(builder.CreateIsNull(was_busy), body, meet);
+  builder.SetInsertPoint(meet);
+  builder.CreateAlignedStore(builder.getInt8(1), met, Align(1))->setAtomic(AtomicOrdering::Monotonic);
+  builder.CreateBr(copy);
+  // Outside the first block, a local takes room on the stack only if this path runs.
+  builder.SetInsertPoint(copy);
+  AllocaInst *own = builder.CreateAlloca(variable.getValueType());
+  own->setAlignment(function.getDataLayout().getPreferredAlign(&variable));
+  builder.CreateBr(body);
+
+  builder.SetInsertPoint(body, body->begin());
+  PHINode *address = builder.CreatePHI(variable.getType(), 2);
+  variable.replaceUsesWithIf(address, [&](Use &use) { return cast<Instruction>(use.getUser())->getFunction() == &function; });
+  address->addIncoming(&variable, claim);
+  address->addIncoming(own, copy);
+  return address;
 }
 
 } // namespace
@@ -54,51 +76,28 @@ extern "C" uint64_t atomfix_copyable_bytes(LLVMValueRef value) {
   return variable->getDataLayout().getTypeAllocSize(variable->getValueType());
 }
 
-extern "C" void atomfix_copy_for_threads(LLVMValueRef value, unsigned lock) {
-  auto *variable = unwrap<GlobalVariable>(value);
-  auto *copy = new GlobalVariable(*variable->getParent(), variable->getValueType(), false, GlobalValue::InternalLinkage, variable->getInitializer(),
-                                  variable->getName() + ".copy", nullptr, GlobalValue::GeneralDynamicTLSModel);
-  copy->setAlignment(variable->getAlign());
-  convertUsersOfConstantsToInstructions({variable});
-  DenseMap<Instruction *, Value *> addresses;
-  for (Use *use : to_vector(make_pointer_range(variable->uses()))) {
-    auto *place = dyn_cast<Instruction>(use->getUser());
-    if (!place)
-      continue;
-    if (auto *phi = dyn_cast<PHINode>(place))
-      place = phi->getIncomingBlock(*use)->getTerminator();
-    IRBuilder<> builder(place);
-    Value *&address = addresses[place];
-    if (!address) {
-      Value *is_copying = is_in(builder, lock, COPYING);
-      address = builder.CreateSelect(is_copying, builder.CreateThreadLocalAddress(copy), variable);
+extern "C" void atomfix_copy_on_overlap(LLVMValueRef value) {
+  GlobalVariable &variable = *unwrap<GlobalVariable>(value);
+  convertUsersOfConstantsToInstructions({&variable});
+  variable.removeDeadConstantUsers();
+  SetVector<Function *> functions;
+  for (User *user : variable.users())
+    functions.insert(cast<Instruction>(user)->getFunction());
+  GlobalVariable *busy = flag(variable, ".busy"), *met = flag(variable, ".met");
+  for (Function *function : functions) {
+    SmallVector<Instruction *> exits;
+    for (Instruction &instruction : instructions(*function)) {
+      if (isa<ReturnInst>(instruction))
+        exits.push_back(&instruction);
+      // A tail call promises not to use its caller's stack.
+      if (auto *call = dyn_cast<CallInst>(&instruction); call && call->isTailCall())
+        call->setTailCall(false);
     }
-    use->set(address);
-  }
-}
-
-extern "C" void atomfix_detect_overlap(LLVMValueRef value, unsigned lock) {
-  Function &function = *unwrap<Function>(value);
-  GlobalVariable *users = word(*function.getParent(), "__atomfix_copies_users_" + Twine(lock), GlobalValue::NotThreadLocal);
-  SmallVector<Instruction *> exits;
-  for (EscapeEnumerator escapes(function); IRBuilder<> *at = escapes.Next();)
-    exits.push_back(&*at->GetInsertPoint());
-  // Locals must stay in the first block.
-  BasicBlock &entry = function.getEntryBlock();
-  for (Instruction &instruction : make_early_inc_range(entry))
-    if (auto *local = dyn_cast<AllocaInst>(&instruction); local && local->isStaticAlloca() && local != &entry.front())
-      local->moveBefore(entry.begin());
-  IRBuilder<> builder(&entry, entry.getFirstNonPHIOrDbgOrAlloca());
-  auto only_if = [&](Value *condition) { builder.SetInsertPoint(SplitBlockAndInsertIfThen(condition, builder.GetInsertPoint(), false)); };
-  Value *is_outermost = is_in(builder, lock, OUTSIDE);
-  only_if(is_outermost);
-  Value *others = builder.CreateAtomicRMW(AtomicRMWInst::Add, users, builder.getInt64(1), Align(8), AtomicOrdering::Acquire);
-  Value *entered = builder.CreateSelect(builder.CreateIsNull(others), builder.getInt64(INSIDE), builder.getInt64(COPYING));
-  builder.CreateStore(entered, state(builder, lock));
-  for (Instruction *exit : exits) {
-    builder.SetInsertPoint(exit);
-    only_if(builder.CreateAnd(is_outermost, is_in(builder, lock, INSIDE)));
-    builder.CreateStore(builder.getInt64(OUTSIDE), state(builder, lock));
-    builder.CreateAtomicRMW(AtomicRMWInst::Sub, users, builder.getInt64(1), Align(8), AtomicOrdering::Release);
+    PHINode *address = choose(*function, variable, busy, met);
+    for (Instruction *exit : exits) {
+      IRBuilder<> builder(exit);
+      builder.SetInsertPoint(SplitBlockAndInsertIfThen(builder.CreateICmpEQ(address, &variable), exit->getIterator(), false));
+      builder.CreateAlignedStore(builder.getInt8(0), busy, Align(1))->setAtomic(AtomicOrdering::Release);
+    }
   }
 }

@@ -3,18 +3,17 @@
 //! Calls are marked first and wrapped last, since hooks and locks may replace a call by an invoke.
 
 use inkwell::llvm_sys::prelude::{LLVMModuleRef, LLVMValueRef};
-use model::ids::{LockId, SiteKey};
+use model::ids::SiteKey;
 use model::overlap::MOST_OPERANDS;
 
 use super::module::Module;
-use super::{Function, Instruction, Value};
+use super::{Instruction, Value};
 
 unsafe extern "C" {
     fn atomfix_mark_call(call: LLVMValueRef, key: u64);
     fn atomfix_wrap_marked_calls(module: LLVMModuleRef, most_operands: u32);
     fn atomfix_copyable_bytes(value: LLVMValueRef) -> u64;
-    fn atomfix_copy_for_threads(variable: LLVMValueRef, lock: u32);
-    fn atomfix_detect_overlap(function: LLVMValueRef, lock: u32);
+    fn atomfix_copy_on_overlap(variable: LLVMValueRef);
 }
 
 impl Instruction<'_> {
@@ -38,16 +37,9 @@ impl Value<'_> {
         Some(llvm!(atomfix_copyable_bytes(self.raw))).filter(|&bytes| bytes > 0)
     }
 
-    /// Threads use their own copies of such a variable once [`Function::detect_overlap`] has seen two meet.
-    pub(crate) fn copy_for_threads(self, lock: LockId) {
+    /// Each call gets a copy of such a variable on its stack, once two calls of the functions that use it have overlapped.
+    pub(crate) fn copy_on_overlap(self) {
         assert!(self.copyable_bytes().is_some(), "only static variables are copied");
-        llvm!(atomfix_copy_for_threads(self.raw, lock.0));
-    }
-}
-
-impl Function<'_> {
-    pub(crate) fn detect_overlap(self, lock: LockId) {
-        assert!(self.is_defined(), "only bodies are changed");
-        llvm!(atomfix_detect_overlap(Value::from(self).raw, lock.0));
+        llvm!(atomfix_copy_on_overlap(self.raw));
     }
 }

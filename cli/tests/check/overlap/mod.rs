@@ -70,5 +70,5 @@ fn with_boxes(test: &str) -> Sandbox {
 }
 
 const ECHO: &str = "static char digits[12];
-int echo(int n) { if (n >= 0) sprintf(digits, \"%d\", n); return atoi(digits); }";
-const COPIES: &str = "by a copy for each thread";
+int echo(int n) { sprintf(digits, \"%d\", n); return atoi(digits); }";
+const COPIES: &str = "by a copy for each call";

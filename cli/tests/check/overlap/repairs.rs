@@ -174,29 +174,41 @@ fn a_repair_covers_an_exported_callee_that_makes_all_the_writes() {
     written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): implicated", "(bump): implicated"]);
 }
 
+const ECHOING: &str = "#include <assert.h>\n#include <pthread.h>\nint echo(int);
+static void *work(void *own) { for (int i = 0; i < 300000; i++) assert(echo((long)own) == (long)own); return 0; }
+int main(void) { pthread_t t; pthread_create(&t, 0, work, (void *)222), work((void *)3333), pthread_join(t, 0); LAST }";
+
 #[test]
-fn a_scratch_variable_is_shared_until_two_threads_meet_and_then_copied() {
+fn a_scratch_variable_is_copied_for_calls_that_overlap() {
     let sandbox = written(ECHO, "int echo(int); int main(void) { return echo(7) != 7; }");
     sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", COPIES]);
-    sandbox.write(
-        "load.c",
-        "#include <assert.h>\n#include <pthread.h>\nint echo(int);
-static void *work(void *own) { for (int i = 0; i < 300000; i++) assert(echo((long)own) == (long)own); return 0; }
-int main(void) { pthread_t t; pthread_create(&t, 0, work, (void *)11), pthread_join(t, 0); assert(echo(-1) == 11);
-pthread_create(&t, 0, work, (void *)222), work((void *)3333), pthread_join(t, 0); }",
-    );
+    sandbox.write("load.c", ECHOING.replace("LAST", ""));
     sandbox.shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
+    sandbox.shell("readelf -lW dist/libpart.so | grep TLS").has(1, &[]);
     let edit = "atomfix infer build/libpart.so; sed s/digits@/other@/ build/libpart.so.atomfix/plan.toml > edited.toml";
     sandbox
         .shell(&format!("{edit}; {HARDEN} --plan edited.toml 2>&1"))
         .has(2, &["cannot use copies: other@lib.c is not a static variable"]);
 }
 
+fn remembering(library: &str) -> String {
+    library.replace("sprintf", "if (n >= 0) sprintf")
+}
+
+#[test]
+fn a_value_that_is_carried_on_an_untested_path_reaches_other_threads() {
+    let sandbox = written(&remembering(ECHO), "int echo(int); int main(void) { return echo(7) != 7; }");
+    assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES));
+    sandbox
+        .write("load.c", ECHOING.replace("LAST", "pthread_create(&t, 0, work, (void *)11), pthread_join(t, 0); assert(echo(-1) == 11);"));
+    sandbox.shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
+}
+
 #[test]
 fn a_variable_that_may_carry_a_value_or_is_large_gets_a_lock() {
     let library = format!("{ECHO}\nvoid fill(int *out, int n) {{ *out = echo(n); }}");
     let others = ["int last(void) { return atoi(digits); }", "char *exported = digits;"].map(|more| (format!("{library}\n{more}"), ""));
-    for (library, more) in [(library.replace("[12]", "[5000]"), ""), (library, "fill(&n, -1);")].into_iter().chain(others) {
+    for (library, more) in [(library.replace("[12]", "[5000]"), ""), (remembering(&library), "fill(&n, -1);")].into_iter().chain(others) {
         let sandbox = written(&library, &format!("void fill(int *, int); int main(void) {{ int n; fill(&n, 7); {more} }}"));
         assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES), "{library}");
     }
@@ -221,7 +233,8 @@ int look_up(int *out) { prepare(); return *out = table[0] + table[1]; }";
 
 #[test]
 fn each_thread_has_its_own_errno() {
-    let library = format!("#include <errno.h>\n{}", ECHO.replace("if (n >= 0)", "if (errno = 0, strtol(\"1\", 0, n) && !errno)"));
+    let library =
+        format!("#include <errno.h>\n{}", ECHO.replace("sprintf", "if (errno = 0, !strtol(\"1\", 0, n) || errno) return 0; sprintf"));
     written(&library, "int echo(int); int main(void) { return echo(7) != 7; }").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[COPIES]);
 }
 

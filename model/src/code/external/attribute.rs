@@ -18,6 +18,8 @@ pub enum Attribute {
     EventLoop,
     /// Accesses nothing that its arguments point to, or the gate models that access.
     IgnoresPointees,
+    /// Computes on its ranges alone: it keeps no pointer, calls nothing back and orders no threads. A range of a given length is written whole.
+    SelfContained,
 
     /// Works on a mutex of POSIX or C11.
     Mutex,

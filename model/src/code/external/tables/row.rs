@@ -30,6 +30,10 @@ pub(super) const fn memory(name: &'static str, ranges: &'static [Range]) -> Row 
     Row::of(External { name, ranges, sync: None, blocking: None })
 }
 
+pub(super) const fn pure(name: &'static str, ranges: &'static [Range]) -> Row {
+    memory(name, ranges).with(&[Attribute::SelfContained])
+}
+
 pub(super) const fn io(name: &'static str, ranges: &'static [Range]) -> Row {
     Row::of(External { name, ranges, sync: None, blocking: Some(Blocking::Descriptor) })
 }

@@ -1,0 +1,70 @@
+//! Finds the variables that a plan copies in one module, and changes the functions that use them.
+
+use model::hardening::{Class, Hardening, Mechanism};
+use model::repair::{Key, Lock, Repair};
+
+use super::proof::prove;
+use crate::PassError;
+use crate::extract::{Body, Places};
+use crate::llvm::{Function, Module, Value};
+
+/// Copies lie on the stack, which may be small. One page cannot reach past the stack's guard.
+const MOST_BYTES: u64 = 4096;
+
+/// The variables to copy, each with the functions that use it. All are proven to carry no value between calls.
+#[derive(Default)]
+pub(crate) struct Copies<'m>(Vec<(Value<'m>, Vec<Function<'m>>)>);
+
+impl<'m> Copies<'m> {
+    /// Comes before anything is inserted.
+    pub(crate) fn of(module: Module<'m>, bodies: &[Body<'m>], plan: &Hardening) -> Result<Self, PassError> {
+        let mut all = Self::default();
+        for lock in copying(plan) {
+            let own = variables(module, bodies, plan, lock).map_err(|why| PassError::Internal { what: format!("{}: {why}", lock.id) })?;
+            all.0.extend(own.0);
+        }
+        Ok(all)
+    }
+
+    /// Comes after all hooks. Returns the changed functions.
+    pub(crate) fn apply(self) -> Vec<Function<'m>> {
+        self.0.iter().for_each(|(variable, _)| variable.copy_on_overlap());
+        self.0.into_iter().flat_map(|(_, functions)| functions).collect()
+    }
+}
+
+fn copying(plan: &Hardening) -> impl Iterator<Item = &Lock> {
+    plan.locks.iter().filter(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Copies)
+}
+
+/// The locks to inject beside these, if a plan has any.
+pub(crate) fn beside_copies(locks: &Repair, plan: &Hardening) -> Option<Repair> {
+    copying(plan).next()?;
+    let mut others = locks.clone();
+    others.locks.retain(|lock| plan.mechanism(lock.id) != Mechanism::Copies);
+    Some(others)
+}
+
+/// Those of a lock's variables that this module defines, or why they cannot be copied.
+pub(in crate::inject) fn variables<'m>(
+    module: Module<'m>,
+    bodies: &[Body<'m>],
+    plan: &Hardening,
+    lock: &Lock,
+) -> Result<Copies<'m>, String> {
+    let (names, source) = (plan.copied(lock.id), module.source_name());
+    if names.is_empty() || lock.by != Key::Type || plan.class(lock.id) != Class::Repair {
+        return Err("that needs a repair with one global lock, which lists its variables as `copied`".to_owned());
+    }
+    let (places, mut room, mut found) = (Places::new(module, source.clone()), MOST_BYTES, Vec::new());
+    for name in names.iter().filter(|name| name.split_once('@').is_none_or(|(_, own)| own == source)) {
+        let (variable, bytes) = module
+            .globals()
+            .find(|&global| places.symbol(global) == *name)
+            .and_then(|variable| Some((variable, variable.copyable_bytes()?)))
+            .ok_or_else(|| format!("{name} is not a static variable, or is referenced from data"))?;
+        room = room.checked_sub(bytes).ok_or_else(|| format!("its variables have more than {MOST_BYTES} bytes"))?;
+        found.push((variable, prove(module, bodies, variable, bytes).map_err(|why| format!("{name} {why}"))?));
+    }
+    Ok(Copies(found))
+}

@@ -15,8 +15,8 @@ export PROGRAM="$work/app"
 objcopy --dump-section .atomfix.link=corpus/link-record/seed --dump-section .atombc=corpus/bitcode/seed "$PROGRAM" "$work/copy"
 cp "$PROGRAM.atomfix/profile" ../cli/tests/harden/golden/profile-* corpus/profile
 cp "$PROGRAM.atomfix/plan.toml" ../cli/tests/harden/golden/plan-* corpus/plan
-sed '$d' ../explorer/tests/golden/version-1.schedule >corpus/schedule/seed
-cp ../explorer/tests/golden/*.checkpoint corpus/checkpoint
+sed '$d' ../explore/explorer/tests/golden/version-1.schedule >corpus/schedule/seed
+cp ../explore/explorer/tests/golden/*.checkpoint corpus/checkpoint
 cp ../docs/examples/*.prop corpus/property
 
 # The readers are safe Rust, so they need no sanitizer, and so no nightly compiler.

@@ -82,7 +82,7 @@ fn no_source_folder_is_crowded() {
 
 #[test]
 fn unsafe_code_stays_where_it_is_allowed() {
-    let allowed = ["passes/src/llvm/", "runtime-rt/", "explorer/src/runner/process.rs", "sandbox/src/sys.rs"];
+    let allowed = ["passes/src/llvm/", "runtime-rt/", "explore/explorer/src/runner/process.rs", "explore/sandbox/src/sys.rs"];
     let is_unsafe = |line: &str| {
         let code = line.split("//").next().unwrap_or_default();
         ["unsafe {", "unsafe fn", "unsafe impl", "unsafe extern"].iter().any(|word| code.contains(word))
@@ -114,22 +114,22 @@ fn only_the_reader_of_old_results_parses_the_gates_sentences() {
     let readers = ["Detail::read", "Disposal::read", "Exited::of", "Exited::read", "Racing::read", "Remark::read"];
     let mut broken = sources();
     broken.retain(|name, text| name.contains("/src/") && readers.iter().any(|reader| text.contains(reader)));
-    broken.remove("explorer/src/protocol/sentences.rs").expect("the reader of old results");
+    broken.remove("explore/explorer/src/protocol/sentences.rs").expect("the reader of old results");
     check("read a result with `explorer::target::message::messages`", &Vec::from_iter(broken.into_keys()));
 }
 
 #[test]
 fn the_crates_form_a_star() {
     let allowed = |package: &str| match package {
-        "inference" | "proposer" => &["predictor"][..],
+        "inference" | "patch/proposer" => &["predictor"][..],
         "report" => &["judge", "proposer"],
-        "judge" => &["predictor", "outline"],
+        "patch/judge" => &["predictor", "outline"],
         "passes" => &["outline"],
         "passes/clang" => &["proposer", "scenarios"],
-        "properties" | "runtime-rt/monitor" => &["monitors"],
+        "enforce/properties" | "runtime-rt/monitor" => &["monitors"],
         "runtime-rt/gate" => &["explorer", "sandbox", "traffic"],
-        "traffic" => &["explorer"],
-        "explorer" => &["sandbox"],
+        "explore/traffic" => &["explorer"],
+        "explore/explorer" => &["sandbox"],
         "passes/plugin" => &["passes"],
         "driver" => &[
             "capture",

@@ -33,14 +33,21 @@ const INTERPOSERS: &str = "interposers.c";
 fn main() {
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
     let workspace = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets CARGO_MANIFEST_DIR")).join("../..");
-    for part in
-        ["runtime-rt/record", "runtime-rt/lock", "runtime-rt/gate", "runtime-rt/monitor", "model", "monitors", "explorer", "traffic"]
-    {
+    for part in [
+        "runtime-rt/record",
+        "runtime-rt/lock",
+        "runtime-rt/gate",
+        "runtime-rt/monitor",
+        "model",
+        "enforce/monitors",
+        "explore/explorer",
+        "explore/traffic",
+    ] {
         for changing in ["src", "Cargo.toml"] {
             println!("cargo::rerun-if-changed={}", workspace.join(part).join(changing).display());
         }
     }
-    for file in ["Cargo.toml", "Cargo.lock", "sandbox/src/digest.rs", "sandbox/src/protocol.rs"] {
+    for file in ["Cargo.toml", "Cargo.lock", "explore/sandbox/src/digest.rs", "explore/sandbox/src/protocol.rs"] {
         println!("cargo::rerun-if-changed={}", workspace.join(file).display());
     }
     println!("cargo::rerun-if-changed=build.rs");

@@ -43,7 +43,7 @@ fn a_trace_of_version_2_guides() {
 /// Its program was compiled under another path, so its sites have other keys too.
 #[test]
 fn a_trace_of_version_1_guides() {
-    let trace = blocks(include_bytes!("../../../predictor/tests/golden/version-1.trace"));
+    let trace = blocks(include_bytes!("../../../explore/predictor/tests/golden/version-1.trace"));
     assert_all_reached(&guided_by(&compiled(include_str!("golden/lost_update.c")), trace), 14);
 }
 

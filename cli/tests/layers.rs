@@ -47,6 +47,8 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("driver", &["suite"]),
     ("driver", &["coverage"]),
     ("driver", &["cargo"]),
+    ("driver", &["repair"]),
+    ("driver", &["experiments"]),
     ("driver", &["fix"]),
     ("driver", &["patch"]),
     ("driver", &["migrate"]),

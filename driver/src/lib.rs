@@ -50,6 +50,10 @@ pub mod cargo;
 
 pub mod api;
 
+mod repair;
+
+mod experiments;
+
 pub mod fix;
 
 pub mod patch;

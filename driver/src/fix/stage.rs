@@ -12,12 +12,7 @@ use model::memory::MemoryModel;
 use model::report::Build;
 use model::schedule::Schedule;
 
-use super::options::{Options, Unrepaired};
-use super::parts::{Part, parts};
-use super::repair::State;
-use super::rounds::Rounds;
-use super::search::{Goal, Locks, Problem, Search, in_part};
-use super::searches::Conditions;
+use super::options::Options;
 use super::session::hardened_already;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -33,6 +28,12 @@ use crate::infer::Decision;
 use crate::project::Project;
 use crate::project::constraints::Justified;
 use crate::project::linked::Linked;
+use crate::repair::parts::{Part, parts};
+use crate::repair::progress::State;
+use crate::repair::rounds::Rounds;
+use crate::repair::search::{Goal, Locks, Problem, Search, in_part};
+use crate::repair::searches::Conditions;
+use crate::repair::unrepaired::Unrepaired;
 use crate::{infer, replay};
 
 const WEAK_FAILURE_LEFT: &str = "a weak-memory failure is left, perhaps at an order in a library or in assembly, which `fix` cannot change\n  \

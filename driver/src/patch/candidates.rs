@@ -17,8 +17,8 @@ use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::check::causes::{Class, Classes};
 use crate::check::explanation::Explanation;
-use crate::fix::repair::{Failing, Repair, State};
-use crate::fix::searches::Conditions;
+use crate::repair::progress::{Failing, Repair, State};
+use crate::repair::searches::Conditions;
 
 /// For one failure, so many candidates are compiled, and so many explored.
 const MOST_COMPILED: usize = 12;

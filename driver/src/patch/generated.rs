@@ -12,7 +12,7 @@ use super::workspace::{Warnings, Workspace};
 use crate::api::{self, Compared, Told};
 use crate::base::error::Failure;
 use crate::build::gated::Subject;
-use crate::fix::searches::Conditions;
+use crate::repair::searches::Conditions;
 
 struct Reading<'r> {
     judge: &'r Judge<'r>,

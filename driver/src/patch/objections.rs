@@ -21,7 +21,7 @@ use crate::check::budget::Budget;
 use crate::check::explanation::Explanation;
 use crate::check::exploration::{cut, fails};
 use crate::check::runner::Runner;
-use crate::fix::searches::{Goal, sample};
+use crate::repair::searches::{Goal, sample};
 
 /// To see which changed lines run, so many executions of the test are traced before the other clients, and so many in all.
 const FIRST_TRACED: usize = 4;

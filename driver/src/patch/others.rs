@@ -34,7 +34,7 @@ use crate::check::parts::Joined;
 use crate::check::plan::{Goal, Observations};
 use crate::check::runner::Runner;
 use crate::check::search;
-use crate::fix::searches::Conditions;
+use crate::repair::searches::Conditions;
 use crate::suite::{Case, Prepared, Suite};
 
 /// So many other programs are built with the patch, so many tests are run, and so many are searched.

@@ -9,10 +9,10 @@ use report::bugs::{Client, ClientKind, Shown};
 
 use crate::base::wording::counted;
 use crate::build::gated::Subject;
-use crate::fix::searches::Conditions;
 use crate::overlap::compared::{Broken, Comparison};
 use crate::overlap::evidence::code::LastCode;
 use crate::overlap::surveyed::Test;
+use crate::repair::searches::Conditions;
 
 /// The safety limit of one test.
 const MOST_TIME: Duration = Duration::from_secs(20);

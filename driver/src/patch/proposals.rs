@@ -11,7 +11,7 @@ use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::wording::readable;
 use crate::check::explanation::Explanation;
-use crate::fix::proposals;
+use crate::repair::proposals;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Depth {

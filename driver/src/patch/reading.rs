@@ -19,7 +19,7 @@ use crate::build::outlined::outlines;
 use crate::check::explanation::Explanation;
 use crate::check::runner::Runner;
 use crate::check::verdict::timing;
-use crate::fix::rounds::Rounds;
+use crate::repair::rounds::Rounds;
 
 /// Passing executions that are traced, and the random schedules tried to get them.
 const PASSING: usize = 12;

@@ -18,7 +18,7 @@ use super::wording::verification;
 use crate::base::error::Failure;
 use crate::check::causes::{Class, Classes, Identity};
 use crate::check::explanation::Explanation;
-use crate::fix::repair::{Failing, Repair, State};
+use crate::repair::progress::{Failing, Repair, State};
 
 /// A search patches at most so many failures.
 const MOST_PATCHED: usize = 8;

@@ -31,14 +31,14 @@ use crate::check::explanation::Explanation;
 use crate::check::exploration::{fails, without_cuts};
 use crate::check::runner::Runner;
 use crate::check::{CheckedBuild, summary};
-use crate::fix::parts::for_library;
-use crate::fix::rounds::Rounds;
-use crate::fix::searches::{Conditions, Goal};
 use crate::fix::session::hardened_already;
 use crate::fix::{self, Fixed};
 use crate::infer;
 use crate::project::captured::refuse_unwritable;
 use crate::project::{Project, read_plan};
+use crate::repair::parts::for_library;
+use crate::repair::rounds::Rounds;
+use crate::repair::searches::{Conditions, Goal};
 
 /// The search for a first failure is so many times as long as the others.
 const FIRST_ROUNDS: u64 = 6;

@@ -29,9 +29,9 @@ use crate::check::conclusion;
 use crate::check::explanation::Explanation;
 use crate::check::exploration::{is_failure, without_cuts};
 use crate::fix;
-use crate::fix::memory_orders::Trials;
-use crate::fix::rounds::Rounds;
-use crate::fix::searches::{Conditions, Goal};
+use crate::repair::memory_orders::Trials;
+use crate::repair::rounds::Rounds;
+use crate::repair::searches::{Conditions, Goal};
 
 /// The verdict on a patch.
 #[derive(Clone, Debug, Default)]

@@ -13,8 +13,8 @@ use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::check::explanation::Explanation;
 use crate::fix;
-use crate::fix::rounds::Rounds;
-use crate::fix::searches::{Conditions, Goal};
+use crate::repair::rounds::Rounds;
+use crate::repair::searches::{Conditions, Goal};
 
 /// The edit that a search would try first. `None` if the program does not fail, or no mechanism fits.
 pub fn first_candidate(program: &Path, arguments: &[OsString], observer: Observer<'_>) -> Result<Option<Candidate>, Failure> {

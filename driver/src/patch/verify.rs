@@ -18,8 +18,8 @@ use crate::check::causes::Classes;
 use crate::check::exploration::without_cuts;
 use crate::check::runner::Runner;
 use crate::check::verdict::timing;
-use crate::fix::repair::{EFFORT, Failing};
-use crate::fix::searches::{Conditions, Goal};
+use crate::repair::progress::{EFFORT, Failing};
+use crate::repair::searches::{Conditions, Goal};
 
 /// What stays the same during a search.
 pub(super) struct Verifier<'a> {

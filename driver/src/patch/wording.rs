@@ -6,7 +6,7 @@ use report::bugs::{ClientKind, Shown};
 use super::verify::Version;
 use crate::base::wording::counted;
 use crate::check::conclusion;
-use crate::fix::searches::Goal;
+use crate::repair::searches::Goal;
 
 /// So many lines are named.
 const MOST_NAMED: usize = 8;

@@ -7,7 +7,7 @@ use model::report::FailureKind;
 use traffic::dialog::ENV_SAME_ANSWERS;
 
 /// The calling thread's surroundings without the comparison, if they have one.
-pub(super) fn without_comparison() -> Option<Surroundings> {
+pub(crate) fn without_comparison() -> Option<Surroundings> {
     let mut surroundings = Surroundings::current();
     let removed = surroundings
         .variables
@@ -17,6 +17,6 @@ pub(super) fn without_comparison() -> Option<Surroundings> {
 }
 
 /// Whether a failure in the calling thread's surroundings is such a difference.
-pub(super) fn is_difference(kind: FailureKind) -> bool {
+pub(crate) fn is_difference(kind: FailureKind) -> bool {
     kind == FailureKind::OutputMismatch && without_comparison().is_some()
 }

@@ -36,7 +36,7 @@ const OUT_OF_TIME: &str =
 /// The limits of all searches of one command.
 pub(crate) struct Rounds<'a> {
     pub(crate) seed: u64,
-    pub(super) machine: Machine,
+    pub(crate) machine: Machine,
     step_timeout: Duration,
     /// The threads that compile and judge a patch.
     pub(crate) jobs: usize,
@@ -52,13 +52,13 @@ pub(crate) struct Rounds<'a> {
     pub(crate) end: Option<Instant>,
     has_timed_out: Cell<bool>,
     /// Whether the test is too long for schedules with all their steps.
-    pub(super) samples_steps: Cell<bool>,
+    pub(crate) samples_steps: Cell<bool>,
     observer: Observer<'a>,
 }
 
 /// How the executions of a test are started.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Start {
+pub(crate) enum Start {
     /// From a snapshot that is taken before the first thread is created.
     Restore,
     /// In a new process.
@@ -90,7 +90,7 @@ impl<'a> Rounds<'a> {
     }
 
     /// One whose rounds do this `work`, and get this `share` of the time.
-    pub(super) fn of(work: Duration, share: Duration, deadline: Instant, observer: Observer<'a>) -> Self {
+    pub(crate) fn of(work: Duration, share: Duration, deadline: Instant, observer: Observer<'a>) -> Self {
         let (round, directed) = (Cell::new(LEAST_ROUND), Cell::new(LEAST_ROUND));
         Self {
             seed: 0,
@@ -116,7 +116,7 @@ impl<'a> Rounds<'a> {
     }
 
     /// Sets the round from the full trace of an execution, which is empty if that was too long to trace.
-    pub(super) fn calibrate(&self, start: Start, trace: &[Record]) {
+    pub(crate) fn calibrate(&self, start: Start, trace: &[Record]) {
         self.round.set(self.chosen.unwrap_or_else(|| round(self.work, start, trace)));
         self.directed.set(round(self.directed_work(), Start::Fork, trace));
     }
@@ -126,12 +126,12 @@ impl<'a> Rounds<'a> {
     }
 
     /// That of the executions that force pairs. Each has a process of its own.
-    pub(super) fn directed(&self) -> Budget {
+    pub(crate) fn directed(&self) -> Budget {
         Budget::new(self.directed.get(), (self.directed_work() * MARGIN).min(self.left()).max(self.share))
     }
 
     /// The executions of a round.
-    pub(super) fn length(&self) -> u64 {
+    pub(crate) fn length(&self) -> u64 {
         self.round.get()
     }
 
@@ -152,7 +152,7 @@ impl<'a> Rounds<'a> {
         self.executions(self.round.get().saturating_mul(rounds).max(executions))
     }
 
-    pub(super) fn executions(&self, executions: u64) -> Budget {
+    pub(crate) fn executions(&self, executions: u64) -> Budget {
         let rounds = u32::try_from(executions.div_ceil(self.round.get().max(1))).unwrap_or(u32::MAX);
         let time = match self.chosen {
             Some(_) => Duration::MAX,
@@ -181,13 +181,13 @@ impl<'a> Rounds<'a> {
         is_over
     }
 
-    pub(super) fn time_out(&self) {
+    pub(crate) fn time_out(&self) {
         if !self.has_timed_out.replace(true) {
             (self.observer)(Event::Warning(OUT_OF_TIME));
         }
     }
 
-    pub(super) fn has_timed_out(&self) -> bool {
+    pub(crate) fn has_timed_out(&self) -> bool {
         self.has_timed_out.get()
     }
 }

@@ -19,18 +19,18 @@ use crate::check::sequence::followed_by;
 
 /// Pairs by their frontiers, the riskiest first, and what became of them.
 #[derive(Default)]
-pub(super) struct Forcing {
-    pub(super) pairs: Vec<[SiteKey; 2]>,
+pub(crate) struct Forcing {
+    pub(crate) pairs: Vec<[SiteKey; 2]>,
     reached: RefCell<BTreeSet<[SiteKey; 2]>>,
 }
 
 impl Forcing {
-    pub(super) fn of(pairs: Vec<[SiteKey; 2]>) -> Self {
+    pub(crate) fn of(pairs: Vec<[SiteKey; 2]>) -> Self {
         Self { pairs, reached: RefCell::default() }
     }
 
     /// Continues a search that has this `end`, unless it was complete, has found what it looks for, samples its steps, or saw no execution end.
-    pub(super) fn after(&self, rounds: &Rounds<'_>, runner: &Runner<'_>, end: End, searched: Explored) -> Result<Explored, Failure> {
+    pub(crate) fn after(&self, rounds: &Rounds<'_>, runner: &Runner<'_>, end: End, searched: Explored) -> Result<Explored, Failure> {
         let has_found = end == End::FirstFailure && fails(&searched);
         if self.pairs.is_empty()
             || rounds.samples_steps.get()
@@ -50,7 +50,7 @@ impl Forcing {
     }
 
     /// The pairs that no directed execution has interleaved.
-    pub(super) fn unreached(&self) -> Vec<[SiteKey; 2]> {
+    pub(crate) fn unreached(&self) -> Vec<[SiteKey; 2]> {
         self.pairs.iter().copied().filter(|pair| !self.reached.borrow().contains(pair)).collect()
     }
 }

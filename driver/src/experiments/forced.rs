@@ -11,12 +11,6 @@ use model::report::Build;
 use profiler::run::Statuses;
 
 use super::coincidences;
-use super::forcing::Forcing;
-use super::parts::parts_without_statistics;
-use super::repair::State;
-use super::rounds::Rounds;
-use super::search::{Goal, Problem, Search};
-use super::searches::Conditions;
 use crate::base::error::Failure;
 use crate::base::event::{Observer, without_warnings};
 use crate::base::input::scratch;
@@ -25,6 +19,12 @@ use crate::check::exploration::{fails, has_ended};
 use crate::infer;
 use crate::profile::{LEAST_RUNS, LONGEST_ROUND, Options, Profiled, ROUNDS, run_plain};
 use crate::project::constraints::Justified;
+use crate::repair::forcing::Forcing;
+use crate::repair::parts::parts_without_statistics;
+use crate::repair::progress::State;
+use crate::repair::rounds::Rounds;
+use crate::repair::search::{Goal, Problem, Search};
+use crate::repair::searches::Conditions;
 
 /// For each profiled run: the work of one exploration, at the prices of [`Rounds`], and its share of the time.
 const WORK_PER_RUN: Duration = Duration::from_millis(50);

@@ -3,12 +3,12 @@
 use model::memory::{Operation, Order, OrderSite, Orders};
 
 /// The orders of each site with all at `seq_cst`.
-pub(super) fn strongest(sites: &[OrderSite]) -> Vec<Orders> {
+pub(crate) fn strongest(sites: &[OrderSite]) -> Vec<Orders> {
     vec![Orders::single(Order::SeqCst); sites.len()]
 }
 
 /// The weakest orders that still pass, given that the strongest do. Fences are kept longest, since one can stand for several accesses.
-pub(super) fn weakest<E>(sites: &[OrderSite], mut passes: impl FnMut(&[Orders]) -> Result<bool, E>) -> Result<Vec<Orders>, E> {
+pub(crate) fn weakest<E>(sites: &[OrderSite], mut passes: impl FnMut(&[Orders]) -> Result<bool, E>) -> Result<Vec<Orders>, E> {
     let mut best = strongest(sites);
     let mut adopt = |best: &mut Vec<Orders>, changes: &[(usize, Orders)]| {
         let mut tried = best.clone();

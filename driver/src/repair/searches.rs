@@ -57,7 +57,7 @@ impl Rounds<'_> {
     }
 
     /// Has `search` spend a budget, and tells the user if its time runs out.
-    pub(super) fn spend(
+    pub(crate) fn spend(
         &self,
         runner: &Runner<'_>,
         budget: Budget,
@@ -92,7 +92,7 @@ impl Rounds<'_> {
     }
 
     /// A search of [`Self::search`] that found nothing, with what `check` adds to it in a memory model.
-    pub(super) fn in_model(&self, runner: &Runner<'_>, explored: Explored, model: MemoryModel) -> Result<Explored, Failure> {
+    pub(crate) fn in_model(&self, runner: &Runner<'_>, explored: Explored, model: MemoryModel) -> Result<Explored, Failure> {
         self.spend(runner, self.round(), |runner| search::in_model(runner, model, explored.into())?.into_result())
     }
 

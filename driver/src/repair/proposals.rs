@@ -29,16 +29,16 @@ const ENTRIES_FOLLOWED: usize = 2000;
 const MOST_LISTED: usize = 5;
 
 /// Random executions that pass.
-pub(super) fn passing(rounds: &Rounds<'_>, original: &Runner<'_>, code: &UserCode<'_>) -> Result<Vec<Execution>, Failure> {
+pub(crate) fn passing(rounds: &Rounds<'_>, original: &Runner<'_>, code: &UserCode<'_>) -> Result<Vec<Execution>, Failure> {
     rounds.passing(original, SAMPLES)?.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
 }
 
 /// What is known of executions that pass.
 #[derive(Clone, Copy)]
-pub(super) struct Passing<'a> {
+pub(crate) struct Passing<'a> {
     /// Random ones of the original.
-    pub(super) samples: &'a [Execution],
-    pub(super) profile: Option<&'a Observations>,
+    pub(crate) samples: &'a [Execution],
+    pub(crate) profile: Option<&'a Observations>,
 }
 
 impl Passing<'_> {
@@ -50,7 +50,7 @@ impl Passing<'_> {
 
 /// A failing schedule, analyzed.
 #[derive(Default)]
-pub(super) struct Remedies {
+pub(crate) struct Remedies {
     failing: Execution,
     continued: Execution,
     /// For a server, the locks that rest on no system call. Those calls all conflict in the model, but mostly serve different clients.
@@ -59,7 +59,7 @@ pub(super) struct Remedies {
 }
 
 impl Remedies {
-    pub(super) fn of(code: &UserCode<'_>, explanation: &Explanation<'_>) -> Result<Self, Failure> {
+    pub(crate) fn of(code: &UserCode<'_>, explanation: &Explanation<'_>) -> Result<Self, Failure> {
         let longer = continued(explanation)?;
         let in_memory =
             explanation.traced.window().map(|_| Execution::of_records(code, &Vec::from_iter(longer.iter().map(without_system_call))));
@@ -69,14 +69,14 @@ impl Remedies {
     }
 
     /// Those of each failure of a search.
-    pub(super) fn of_all(code: &UserCode<'_>, runner: &Runner<'_>, explored: &Explored) -> Result<Vec<Self>, Failure> {
+    pub(crate) fn of_all(code: &UserCode<'_>, runner: &Runner<'_>, explored: &Explored) -> Result<Vec<Self>, Failure> {
         let of = |found| if is_failure(found) { Self::of(code, &Explanation::of(runner, explored, found)) } else { Ok(Self::default()) };
         explored.found.failures.iter().map(of).collect()
     }
 
     /// Adds a server's locks against the `same` failure of its original, where no injected lock keeps a thread from its next access.
     /// One bug often fails in many places. So a lock comes first if it also excludes more of `all` failures of the original.
-    pub(super) fn add(&mut self, code: &UserCode<'_>, same: &Self, all: &[Self]) {
+    pub(crate) fn add(&mut self, code: &UserCode<'_>, same: &Self, all: &[Self]) {
         let excludes =
             |lock: &Constraint, one: &Self| one.in_memory.first().is_some_and(|best| remedy::encloses(code, &one.continued, lock, best));
         let shared = all.iter().chain([same]).filter_map(|other| other.in_memory.first()).filter(|lock| excludes(lock, same));
@@ -86,17 +86,17 @@ impl Remedies {
     }
 
     /// Whether [`Self::locks`] depends on passing executions.
-    pub(super) fn may_start_early(&self) -> bool {
+    pub(crate) fn may_start_early(&self) -> bool {
         !remedy::early_starts(&self.continued).is_empty()
     }
 
     /// The locks that would exclude it, the best first.
-    pub(super) fn locks(&self, passing: Passing<'_>) -> Vec<Constraint> {
+    pub(crate) fn locks(&self, passing: Passing<'_>) -> Vec<Constraint> {
         [self.exclusions(&[]), self.early_starts(passing)].concat()
     }
 
     /// The locks and the orders that would, each with the best first.
-    pub(super) fn locks_and_orders(&self, passing: Passing<'_>) -> [Vec<Constraint>; 2] {
+    pub(crate) fn locks_and_orders(&self, passing: Passing<'_>) -> [Vec<Constraint>; 2] {
         let orders = remedy::orders([&self.failing, &self.continued], self.critical, passing.samples);
         let (mut locks, mut orders) = (self.exclusions(passing.samples), self.leaving_work(orders, passing));
         // The best order costs less than a lock for each early start, if one counter for all threads will do.
@@ -158,7 +158,7 @@ fn performed(mut trace: Vec<Record>) -> Vec<Record> {
 }
 
 /// A constraint in words.
-pub(super) fn summary(code: &UserCode<'_>, constraint: &Constraint) -> String {
+pub(crate) fn summary(code: &UserCode<'_>, constraint: &Constraint) -> String {
     let region = |region: &Region| span(&code.place(region.from), &code.place(region.to));
     let listed = |places: BTreeSet<String>| match Vec::from_iter(places) {
         places if places.len() > MOST_LISTED => format!("{} and {} more regions", places[0], places.len() - 1),

@@ -15,15 +15,15 @@ use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
 
 /// The program, or one of its libraries.
-pub(super) struct Part {
-    pub(super) project: Project,
-    pub(super) linked: Linked,
+pub(crate) struct Part {
+    pub(crate) project: Project,
+    pub(crate) linked: Linked,
     /// Without the constraints whose code has changed.
-    pub(super) inputs: Inputs,
+    pub(crate) inputs: Inputs,
 }
 
 /// The libraries that have a profile, of their own or of their build tree, and are not hardened yet, and last the program.
-pub(super) fn parts(subject: &Subject, options: &infer::Options, observer: Observer<'_>) -> Result<Vec<Part>, Failure> {
+pub(crate) fn parts(subject: &Subject, options: &infer::Options, observer: Observer<'_>) -> Result<Vec<Part>, Failure> {
     let mut found = Vec::new();
     for linked in &subject.linked {
         let project = if linked.is_library() { Project::of(&linked.path) } else { subject.project.clone() };
@@ -37,7 +37,7 @@ pub(super) fn parts(subject: &Subject, options: &infer::Options, observer: Obser
 }
 
 /// The same for a search that decides by itself what is repaired, whatever the statistics of the profile say.
-pub(super) fn parts_without_statistics(subject: &Subject, options: &infer::Options, observer: Observer<'_>) -> Result<Vec<Part>, Failure> {
+pub(crate) fn parts_without_statistics(subject: &Subject, options: &infer::Options, observer: Observer<'_>) -> Result<Vec<Part>, Failure> {
     Ok(parts(subject, options, observer)?.into_iter().map(|part| Part { inputs: part.inputs.without_statistics(), ..part }).collect())
 }
 
@@ -47,19 +47,19 @@ pub(crate) fn for_library(options: &infer::Options, library: &Linked) -> infer::
 }
 
 impl Part {
-    pub(super) fn read(project: Project, linked: &Linked, options: &infer::Options, observer: Observer<'_>) -> Result<Self, Failure> {
+    pub(crate) fn read(project: Project, linked: &Linked, options: &infer::Options, observer: Observer<'_>) -> Result<Self, Failure> {
         let mut inputs = Inputs::read(&project, linked, options, observer)?;
         let sites = inputs.program.sites();
         inputs.constraints.retain(|known| known.enforce.sites().iter().all(|site| sites.contains_key(site)));
         Ok(Self { project, linked: linked.clone(), inputs })
     }
 
-    pub(super) fn has(&self, function: FunctionKey) -> bool {
+    pub(crate) fn has(&self, function: FunctionKey) -> bool {
         self.inputs.program.functions.iter().any(|own| own.key == function)
     }
 
     /// The frontiers of the pairs that one of its plans repairs.
-    pub(super) fn repaired(&self, plan: &Hardening) -> BTreeSet<[SiteKey; 2]> {
+    pub(crate) fn repaired(&self, plan: &Hardening) -> BTreeSet<[SiteKey; 2]> {
         let frontiers = plan.of_class(Class::Repair).flat_map(|lock| &lock.pairs).filter_map(|pair| {
             let function = self.inputs.program.functions.iter().find(|function| function.key == pair.function)?;
             Some([function.node(pair.head).site?, function.node(pair.tail).site?])
@@ -68,7 +68,7 @@ impl Part {
     }
 
     /// Its stored memory orders, joined with those of these that lie in it.
-    pub(super) fn memory_orders(&self, more: &[Strengthened]) -> Vec<Strengthened> {
+    pub(crate) fn memory_orders(&self, more: &[Strengthened]) -> Vec<Strengthened> {
         let mut all = self.inputs.memory_orders.clone();
         for new in more.iter().filter(|new| self.has(new.function)) {
             match all.iter_mut().find(|known| known.site == new.site) {
@@ -81,7 +81,7 @@ impl Part {
     }
 
     /// Stores its constraints with some more, each with the text of its schedule.
-    pub(super) fn store<'a>(&self, mut all: Vec<Stored>, added: impl Iterator<Item = (&'a Stored, &'a str)>) -> Result<(), Failure> {
+    pub(crate) fn store<'a>(&self, mut all: Vec<Stored>, added: impl Iterator<Item = (&'a Stored, &'a str)>) -> Result<(), Failure> {
         for (entry, schedule) in added {
             self.project.subfolder("schedules")?;
             self.project.store_text(&entry.schedule, schedule)?;

@@ -19,11 +19,11 @@ use model::report::{Build, FailureKind};
 use super::differences::is_difference;
 use super::forcing::Forcing;
 use super::memory_orders::Trials;
-use super::options::Unrepaired;
 use super::parts::Part;
+use super::progress::{EFFORT, Failing, Repair, State};
 use super::proposals::{self, Passing, Remedies};
-use super::repair::{EFFORT, Failing, Repair, State};
 use super::searches::Conditions;
+use super::unrepaired::Unrepaired;
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::build::gated::{Subject, joined};
@@ -43,7 +43,7 @@ const OPERATIONS: usize = 2;
 
 /// Which failures a search takes on.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Goal {
+pub(crate) enum Goal {
     /// Atomicity violations and lost wake-ups, by locks. A failure that these leave is then taken on as by `Everything`.
     Atomicity,
     /// Also order violations and deadlocks, from the start.
@@ -52,17 +52,17 @@ pub(super) enum Goal {
 
 /// Which locks a build has.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Locks {
+pub(crate) enum Locks {
     Repairs,
     All,
 }
 
 /// A constraint that this search proposed.
 #[derive(Clone, PartialEq)]
-pub(super) struct Added {
+pub(crate) struct Added {
     /// The part that it lies in, by number.
-    pub(super) part: usize,
-    pub(super) entry: Stored,
+    pub(crate) part: usize,
+    pub(crate) entry: Stored,
     /// The text of its schedule file.
     schedule: String,
     against: Class,
@@ -71,27 +71,27 @@ pub(super) struct Added {
 }
 
 /// Plans that the checker accepts, explored together.
-pub(super) struct Planned<'a> {
+pub(crate) struct Planned<'a> {
     /// One for each part.
-    pub(super) decisions: Vec<Decision>,
-    pub(super) runner: Runner<'a>,
-    pub(super) explored: Explored,
+    pub(crate) decisions: Vec<Decision>,
+    pub(crate) runner: Runner<'a>,
+    pub(crate) explored: Explored,
 }
 
 /// What stays the same during a search.
 #[derive(Clone, Copy)]
-pub(super) struct Problem<'a> {
-    pub(super) goal: Goal,
-    pub(super) parts: &'a [Part],
-    pub(super) original: &'a Runner<'a>,
-    pub(super) conditions: Conditions<'a>,
+pub(crate) struct Problem<'a> {
+    pub(crate) goal: Goal,
+    pub(crate) parts: &'a [Part],
+    pub(crate) original: &'a Runner<'a>,
+    pub(crate) conditions: Conditions<'a>,
     /// The exploration of the original, and the diagnoses of its failures if they were made.
-    pub(super) before: (&'a Explored, &'a [Diagnosis]),
+    pub(crate) before: (&'a Explored, &'a [Diagnosis]),
     /// What the repaired program is called.
-    pub(super) output: &'a Path,
+    pub(crate) output: &'a Path,
 }
 
-pub(super) struct Search<'a> {
+pub(crate) struct Search<'a> {
     problem: Problem<'a>,
     /// For each part: its code, and passing executions once they are needed.
     code: Vec<(UserCode<'a>, Option<Vec<Execution>>)>,
@@ -104,9 +104,9 @@ pub(super) struct Search<'a> {
     beyond_atomicity: Classes,
     given_up: BTreeMap<Class, Unrepaired>,
     /// The memory orders that this search has strengthened.
-    pub(super) memory_orders: Vec<Strengthened>,
+    pub(crate) memory_orders: Vec<Strengthened>,
     /// The pairs that are forced in each build.
-    pub(super) forcing: Forcing,
+    pub(crate) forcing: Forcing,
 }
 
 impl Goal {
@@ -116,7 +116,7 @@ impl Goal {
     }
 
     /// Why a failure is not even tried.
-    pub(super) fn declines(self, kind: FailureKind) -> Option<Unrepaired> {
+    pub(crate) fn declines(self, kind: FailureKind) -> Option<Unrepaired> {
         use FailureKind::{DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock};
         match kind {
             FailureKind::StepLimit => Some(Unrepaired::Endless),
@@ -127,7 +127,7 @@ impl Goal {
 }
 
 impl<'a> Search<'a> {
-    pub(super) fn new(problem: Problem<'a>) -> Self {
+    pub(crate) fn new(problem: Problem<'a>) -> Self {
         let code = problem.parts.iter().map(|part| (UserCode::of(&part.inputs.program), None)).collect();
         let sources = problem.original.sources();
         let (of_original, tried, beyond_atomicity, given_up, memory_orders, forcing) = Default::default();
@@ -135,12 +135,12 @@ impl<'a> Search<'a> {
     }
 
     /// Why a failure of the last state is left.
-    pub(super) fn reason(&self, found: &FoundFailure) -> Unrepaired {
+    pub(crate) fn reason(&self, found: &FoundFailure) -> Unrepaired {
         self.given_up.get(&self.class(found)).copied().unwrap_or(Unrepaired::Stopped)
     }
 
     /// A failure in words. The diagnosis has the user's call where the failure is inside the C++ library.
-    pub(super) fn title(&self, found: &FoundFailure) -> String {
+    pub(crate) fn title(&self, found: &FoundFailure) -> String {
         let (class, (before, diagnoses)) = (self.class(found), self.problem.before);
         let known = before.found.failures.iter().zip(diagnoses).find(|(same, _)| self.class(same) == class);
         format!("{} at {}", class.0, known.map_or(&class.1, |(_, diagnosis)| &diagnosis.location))
@@ -155,12 +155,12 @@ impl<'a> Search<'a> {
     }
 
     /// Explores the inferred repairs alone.
-    pub(super) fn start(&self) -> Result<State<Self>, Failure> {
+    pub(crate) fn start(&self) -> Result<State<Self>, Failure> {
         self.explore(Vec::new(), Locks::Repairs)?.ok_or_else(|| Failure::internal("the checker rejects the inferred plan"))
     }
 
     /// Infers, builds and explores. `None` if the checker rejects a plan.
-    pub(super) fn explore(&self, added: Vec<Added>, locks: Locks) -> Result<Option<State<Self>>, Failure> {
+    pub(crate) fn explore(&self, added: Vec<Added>, locks: Locks) -> Result<Option<State<Self>>, Failure> {
         let Problem { parts, original, conditions, output, .. } = self.problem;
         (conditions.observer)(Event::Inferring);
         let mut decisions = Vec::new();
@@ -187,7 +187,7 @@ impl<'a> Search<'a> {
     }
 
     /// Strengthens memory orders until a build has no weak-memory failure. Returns the search that found one.
-    pub(super) fn strengthen(&mut self, runner: &Runner<'_>) -> Result<Option<Explored>, Failure> {
+    pub(crate) fn strengthen(&mut self, runner: &Runner<'_>) -> Result<Option<Explored>, Failure> {
         let parts = self.problem.parts;
         let found = Trials::new(runner, Classes::new(), self.problem.conditions.rounds)
             .strengthen(|site| parts.iter().any(|part| part.has(site.function)))?;
@@ -196,7 +196,7 @@ impl<'a> Search<'a> {
     }
 
     /// Excludes a failure that the user brought. Returns whether that worked.
-    pub(super) fn exclude(&mut self, best: &mut State<Self>, runner: &Runner<'_>, replayed: &Explored) -> Result<bool, Failure> {
+    pub(crate) fn exclude(&mut self, best: &mut State<Self>, runner: &Runner<'_>, replayed: &Explored) -> Result<bool, Failure> {
         let failing = self.failing(replayed, &replayed.found.failures[0]);
         while best.added.is_empty()
             && !self.conditions().is_over()
@@ -225,7 +225,7 @@ impl<'a> Search<'a> {
     }
 
     /// Adds constraints, and drops those that are not needed. Each that is dropped costs a full search, so likely groups go first.
-    pub(super) fn repair(&mut self, best: &mut State<Self>) -> Result<(), Failure> {
+    pub(crate) fn repair(&mut self, best: &mut State<Self>) -> Result<(), Failure> {
         self.grow(best)?;
         // The last one was added because all the others left a failure.
         let needed = best.added.last().filter(|last| last.found_after.is_some()).cloned();
@@ -238,7 +238,7 @@ impl<'a> Search<'a> {
     }
 
     /// Searches from the inferred plan, and stores the constraints that removed their failures. The result has only those.
-    pub(super) fn repair_and_store(&mut self) -> Result<State<Self>, Failure> {
+    pub(crate) fn repair_and_store(&mut self) -> Result<State<Self>, Failure> {
         let mut best = self.start()?;
         self.repair(&mut best)?;
         if !best.added.is_empty() && self.given_up.is_empty() && best.build.failures().next().is_some() {
@@ -390,18 +390,18 @@ impl<'a> Repair for Search<'a> {
 }
 
 /// Where the schedule with this text is stored beside its constraint.
-pub(super) fn schedule_name(text: &str) -> String {
+pub(crate) fn schedule_name(text: &str) -> String {
     format!("schedules/fixed-{:016x}.schedule", fnv1a(text.as_bytes()))
 }
 
 /// The constraints that lie in one part, each with the text of its schedule.
-pub(super) fn in_part(added: &[Added], part: usize) -> impl Iterator<Item = (&Stored, &str)> {
+pub(crate) fn in_part(added: &[Added], part: usize) -> impl Iterator<Item = (&Stored, &str)> {
     added.iter().filter(move |added| added.part == part).map(|added| (&added.entry, added.schedule.as_str()))
 }
 
 impl Planned<'_> {
     /// What went wrong in its executions. To hit a limit shows nothing.
-    pub(super) fn failures(&self) -> impl Iterator<Item = &FoundFailure> {
+    pub(crate) fn failures(&self) -> impl Iterator<Item = &FoundFailure> {
         self.explored.found.failures.iter().filter(|found| is_failure(found))
     }
 }

@@ -7,7 +7,6 @@ use std::path::PathBuf;
 use model::overlap::Request;
 use model::report::Build;
 
-use super::parts::Part;
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::base::wording::pasted;
@@ -25,6 +24,7 @@ use crate::overlap::trial::{Bench, Searched, Shown};
 use crate::overlap::{Contract, Witness};
 use crate::project::Project;
 use crate::project::witnesses::StoredWitness;
+use crate::repair::parts::Part;
 use crate::suite::Case;
 
 /// A witness, and what became of it.

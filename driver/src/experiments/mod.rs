@@ -1,0 +1,17 @@
+//! The experiments that end `profile`: short searches that turn suspicions into failures, and failures into stored repairs.
+
+mod coincidences;
+
+pub(crate) mod forced;
+
+mod blame;
+
+pub(crate) mod stored;
+
+pub(crate) mod witnesses;
+
+pub(crate) mod overlapped;
+
+pub(crate) mod recorded;
+
+pub(crate) mod served;

@@ -52,6 +52,9 @@ pub mod pauses;
 mod paper;
 
 // Inference from the traces of explored schedules.
+#[doc(hidden)]
+pub mod overlap;
+
 pub mod remedy;
 
 pub mod schedules;

@@ -1,6 +1,9 @@
 //! A *witness* records two calls that failed when run concurrently. It identifies the code in them that must not interleave.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use model::ids::{FunctionId, SiteKey};
+use serde::{Deserialize, Serialize};
 
 /// The uses of some data, two of which went wrong together.
 #[derive(Clone, Debug, Default)]
@@ -32,4 +35,48 @@ pub struct Party {
     pub writes: bool,
     /// False if one critical section contains it, which excludes the other parties that are not at fault.
     pub is_at_fault: bool,
+}
+
+/// An entry of `witnesses.toml`. [`Witness`] explains the fields that it shares.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub struct StoredWitness {
+    /// The two functions, as the rules of `[api]` name them.
+    pub functions: [String; 2],
+    /// What went wrong, for people.
+    pub failure: String,
+    /// The test's call, if nothing shows that its own program overlaps it. That program then needs no repair.
+    pub test: Option<SiteKey>,
+    /// The name of that program's file, which outlasts an edit of the test.
+    pub test_program: Option<String>,
+    pub needs_lock: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_first_use: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_precaution: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub scratch: Vec<String>,
+    pub data: BTreeSet<SiteKey>,
+    #[serde(rename = "party")]
+    pub parties: BTreeSet<StoredParty>,
+    /// The source positions of its sites in headers, by which they are found in other instances of the same code.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub positions: BTreeMap<String, BTreeSet<SiteKey>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub struct StoredParty {
+    pub sites: BTreeSet<SiteKey>,
+    pub callers: Vec<SiteKey>,
+    pub lock: Vec<SiteKey>,
+    pub writes: bool,
+    pub at_fault: bool,
+}
+
+impl StoredWitness {
+    /// The sites of its parties at fault.
+    pub fn faults(&self) -> impl Iterator<Item = SiteKey> {
+        self.parties.iter().filter(|party| party.at_fault).flat_map(|party| &party.sites).copied()
+    }
 }

@@ -8,7 +8,9 @@ use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 use scenarios::calls::Operation;
 use scenarios::reach::counts_references;
 
-pub(super) use crate::build::names::{file, plain_name, source_name};
+pub(super) use inference::overlap::boundary::file;
+
+pub(super) use crate::build::names::{plain_name, source_name};
 
 /// By the names that calls use.
 pub(super) type Functions<'p> = BTreeMap<String, &'p Function>;

@@ -1,12 +1,12 @@
 //! Derives from a program's bitcode the list of its functions and accesses, and its builds for profiling, hardening and exploration.
 
-pub(crate) mod boundary;
 pub(crate) mod declarations;
 pub(crate) mod extracted;
 pub(crate) mod gated;
 pub(crate) mod mechanisms;
 pub(crate) mod monitors;
 pub(crate) mod names;
+pub(crate) mod objects;
 pub(crate) mod outlined;
 mod parts;
 pub(crate) mod recorded;

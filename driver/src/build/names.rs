@@ -1,14 +1,6 @@
-//! What the source calls a function, and where it defines it.
-
-use model::program::Function;
+//! What the source calls a function.
 
 use crate::base::wording::readable;
-
-/// The file that defines a function. An alias has no lines.
-pub(crate) fn file(function: &Function) -> &str {
-    let mut files = function.nodes.iter().filter_map(|node| node.source.0.last()).map(|position| &*position.file);
-    files.find(|file| !file.is_empty()).unwrap_or(&function.module)
-}
 
 pub(crate) fn source_name(symbol: &str) -> String {
     let options = cpp_demangle::DemangleOptions::new().no_params().no_return_type();

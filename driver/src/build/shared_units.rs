@@ -8,13 +8,13 @@ use std::collections::BTreeSet;
 
 use capture::Unit;
 use capture::cache::Cache;
+use inference::overlap::code::returns_static;
 use model::external::SETS_CANCEL_TYPE;
-use model::external::kept::kept;
 use model::hardening::Hardening;
 use model::ids::SiteKey;
 use model::overlap::ORDER;
 use model::pass::{Hooks, SYMBOLS, Symbols, Transformed};
-use model::program::{Call, Callee, Module, Node, NodeKind};
+use model::program::{Module, Node};
 
 use super::parts;
 use super::units::{self, ByOriginal, Whole, bitcode_of, cached, cached_in, exchange, extract, in_units, order, own_version};
@@ -69,12 +69,6 @@ pub(super) fn wrapping<'u>(
     done.extend(wrapped(&|unit| !is_planned[unit] && has_calls(unit), None)?);
     done.extend(wrapped(&|unit| is_planned[unit], plan.map(plan_text))?);
     Ok(done)
-}
-
-/// Whether a node calls a function that returns a static buffer of the C library.
-pub(crate) fn returns_static(node: &Node) -> bool {
-    let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &node.kind else { return false };
-    kept(name).any(|(state, _)| state.has_static_result())
 }
 
 /// For each unit, whether the plan may change it.

@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 use capture::cache::Cache;
 use capture::{Capture, Hardened, Relink, Unit, relink_cached};
 use inference::limits::{locking_repairs, spans_library_mutex, uses_library_mutex};
+use inference::overlap::boundary::Boundary;
 use model::external::SETS_CANCEL_TYPE;
 use model::hardening::{Hardening, Mechanism};
 use model::ids::FunctionKey;
 use model::pass::Hooks;
 use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Place, Program, Uncovered};
 
-use super::boundary::{Boundary, Objects};
 use super::monitors::{Monitors, Woven};
+use super::objects::objects;
 use super::runtime::Runtime;
 use super::{sanitizers, shared_units, support, units};
 use crate::base::error::Failure;
@@ -148,7 +149,7 @@ impl Instrumented<'_> {
 
     /// The same, where the gate can repeat the test's calls into the code under test.
     pub(crate) fn build_wrapping(&self, program: &Program, cache: &Cache, observer: Observer<'_>) -> Result<Vec<Uncovered>, Failure> {
-        let sites = Boundary::of(program, &Objects::of(self.linked, cache)?).calls.into_keys().collect();
+        let sites = Boundary::of(program, &objects(self.linked, cache)?).calls.into_keys().collect();
         let table = self.plan.map(|plan| units::transform(&[], Some(plan), None)).transpose()?.and_then(|(_, table)| table);
         self.link(cache, observer, |units| Ok((shared_units::wrapping(units, &sites, self.plan, cache)?, table)))
     }

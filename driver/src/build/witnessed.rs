@@ -5,35 +5,31 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use inference::overlap::Rules;
+use inference::overlap::boundary::{Boundary, Objects, positions};
+use inference::witness::StoredWitness;
 use inference::witness::{Party, Witness};
 use model::ids::{FunctionId, SiteKey};
 use model::pointer::Flow;
-use model::program::{Function, Node, Place, Program};
+use model::program::{Function, Node, Program};
 
-use super::boundary::{Boundary, Objects, is_in_header};
 use super::names::plain_name;
 use crate::base::error::Failure;
 use crate::project::linked::Linked;
 use crate::project::promises::Promises;
 use crate::project::settings::Settings;
-use crate::project::witnesses::StoredWitness;
 use crate::project::{Project, profiles};
-
-/// The sites of a function that lies in a header, each with its position.
-pub(crate) fn positions(function: &Function) -> impl Iterator<Item = (String, SiteKey)> {
-    let name = is_in_header(function).then(|| plain_name(&function.name));
-    function.nodes.iter().filter_map(move |node| {
-        let at = node.source.0.first().filter(|at| at.line > 0)?;
-        Some((format!("{}:{}:{}", name.as_ref()?, at.line, at.column), node.site?))
-    })
-}
 
 /// Those of some witnesses that have a party at fault in this program, each in the program's own keys.
 pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'w StoredWitness>) -> Vec<Witness> {
     let own = std::cell::LazyCell::new(|| program.sites());
     let instances = std::cell::LazyCell::new(|| {
         let mut found: BTreeMap<String, Vec<SiteKey>> = BTreeMap::new();
-        program.functions.iter().flat_map(positions).for_each(|(position, site)| found.entry(position).or_default().push(site));
+        program
+            .functions
+            .iter()
+            .flat_map(|function| positions(function, plain_name))
+            .for_each(|(position, site)| found.entry(position).or_default().push(site));
         found
     });
     let locate = |stored: &'w StoredWitness| {
@@ -64,15 +60,10 @@ pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'
     stored.into_iter().filter_map(locate).collect()
 }
 
-/// The global that a place lies in.
-pub(crate) fn global(place: &Place) -> Option<&String> {
-    if let Place::Global { name, .. } | Place::GlobalElement { name, .. } = place { Some(name) } else { None }
-}
-
 /// The functions that access a global or take its address.
 pub(super) fn users<'p>(program: &'p Program, wanted: &'p String) -> impl Iterator<Item = &'p Function> {
     program.functions.iter().filter(move |function| {
-        function.nodes.iter().flat_map(Node::accesses).any(|access| global(&access.place) == Some(wanted))
+        function.nodes.iter().flat_map(Node::accesses).any(|access| access.place.global() == Some(wanted))
             || function.pointers.flows.iter().any(|flow| matches!(flow, Flow::Symbol { name, .. } if name == wanted))
     })
 }

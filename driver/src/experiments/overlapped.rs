@@ -7,6 +7,9 @@ use std::time::Duration;
 
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
+use inference::overlap::boundary::is_installed;
+use inference::overlap::code::{Callers, Code};
+use inference::overlap::trace::Run;
 use model::ids::FunctionId;
 use model::report::Build;
 
@@ -14,12 +17,10 @@ use super::witnesses::{Finding, repair};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::parallel::processors;
-use crate::build::boundary::is_installed;
 use crate::build::gated::Subject;
 use crate::check::exploration::without_preemption;
 use crate::check::runner::Runner;
-use crate::overlap::evidence::code::{Callers, Code, LastCode};
-use crate::overlap::evidence::trace::Run;
+use crate::overlap::code::LastCode;
 use crate::overlap::stage::{Findings, Session};
 use crate::overlap::surveyed::{Test, share};
 use crate::overlap::trial::Unknown;

@@ -4,6 +4,9 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use inference::overlap::covered::Covered;
+use inference::overlap::parties::entries;
+use inference::witness::StoredWitness;
 use model::overlap::Request;
 use model::report::Build;
 
@@ -17,13 +20,10 @@ use crate::build::witnessed::{located, program_name};
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
 use crate::infer;
-use crate::overlap::evidence::covered::Covered;
-use crate::overlap::evidence::parties::entries;
 use crate::overlap::stage::Findings;
 use crate::overlap::trial::{Bench, Searched, Shown};
 use crate::overlap::{Contract, Witness};
 use crate::project::Project;
-use crate::project::witnesses::StoredWitness;
 use crate::repair::parts::Part;
 use crate::suite::Case;
 

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use inference::overlap::candidates::{Candidate, candidate, candidates, path};
+use inference::overlap::code::{Callers, Code};
+use inference::overlap::contract::Contract;
 use judge::Concerned;
 use model::ids::FunctionId;
 use model::report::FailureKind;
 
-use super::evidence::candidates::{Candidate, candidate, candidates, path};
-use super::evidence::code::{Callers, Code};
-use super::evidence::contract::Contract;
+use super::code::read_code;
 use super::stage::{BATCH, Witness};
 use super::surveyed::{Processes, Surveyed, Test};
 use super::trial::{Answer, Unknown};
@@ -97,7 +98,7 @@ impl<'a> Comparison<'a> {
         self.open += aimed.drain(aimed.len().min(MOST_OF_TEST).min(MOST_PAIRS - self.tried.len())..).count();
         self.tried.extend(aimed.iter().map(|own| own.calls.map(path)));
         let before = std::cell::LazyCell::new(|| -> Result<_, Failure> {
-            let code = Code::of(&original.subject)?;
+            let code = read_code(&original.subject)?;
             Ok((original.survey(&code, bench.child, time, self.seed, self.stop)?, code))
         });
         let answered = aimed

@@ -2,7 +2,7 @@
 //!
 //! This follows Samak and Ramanathan, "Synthesizing Tests for Detecting Atomicity Violations". `docs/internals/overlap.md` has the design.
 
-pub(crate) mod evidence;
+pub(crate) mod code;
 
 pub(crate) mod trial;
 
@@ -12,5 +12,5 @@ pub(crate) mod stage;
 
 pub(crate) mod compared;
 
-pub use evidence::contract::Contract;
+pub use inference::overlap::contract::Contract;
 pub use stage::{Counts, TestCall, Witness};

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use inference::overlap::candidates::{Candidate, MOST_TRIES, candidates};
+use inference::overlap::code::{Callers, Code};
+use inference::overlap::contract::Contract;
+use inference::overlap::survey::Survey;
 use model::ids::{FunctionId, FunctionKey, SiteKey, fnv1a};
 use model::overlap::Request;
 
-use super::evidence::candidates::{Candidate, MOST_TRIES, candidates};
-use super::evidence::code::{Callers, Code};
-use super::evidence::contract::Contract;
-use super::evidence::survey::Survey;
 use super::surveyed::{Processes, Split, Surveyed, Test};
 use super::trial::{Answer, Bench, LONG_CALL, Shown, Unknown};
 use crate::base::error::Failure;

@@ -10,10 +10,10 @@ use explorer::target::machine::{Machine, Pace};
 use explorer::target::setup::Setup;
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
+use inference::overlap::code::Code;
+use inference::overlap::survey::Survey;
 use model::overlap::{Child, Request};
 
-use super::evidence::code::Code;
-use super::evidence::survey::Survey;
 use super::trial::Bench;
 use crate::base::error::Failure;
 use crate::build::gated::Subject;

@@ -9,8 +9,8 @@ use report::bugs::{Client, ClientKind, Shown};
 
 use crate::base::wording::counted;
 use crate::build::gated::Subject;
+use crate::overlap::code::LastCode;
 use crate::overlap::compared::{Broken, Comparison};
-use crate::overlap::evidence::code::LastCode;
 use crate::overlap::surveyed::Test;
 use crate::repair::searches::Conditions;
 

@@ -1,5 +1,6 @@
 //! Tells from the `[api]` rules of `atomfix.toml` whether two functions may run concurrently, and whether they must be atomic.
 
+use inference::overlap;
 use scenarios::rules::{Mark, Rules, names};
 
 use super::settings::Settings;
@@ -15,7 +16,13 @@ impl Promises {
         Self { rules: settings.api_rules(), concurrent: settings.concurrent.clone() }
     }
 
-    pub(crate) fn forbid(&self, [one, other]: [&str; 2]) -> bool {
+    fn marks(&self, name: &str, mark: Mark) -> bool {
+        with_class(name).any(|name| self.rules.marks(name, mark))
+    }
+}
+
+impl overlap::Rules for Promises {
+    fn forbid(&self, [one, other]: [&str; 2]) -> bool {
         let thread = |name| self.rules.of(name).find_map(|rule| rule.thread.as_ref());
         let is_out = |name| self.marks(name, Mark::NotConcurrent) || self.marks(name, Mark::Skip);
         is_out(one)
@@ -24,16 +31,12 @@ impl Promises {
             || (thread(one).is_some() && thread(one) == thread(other))
     }
 
-    pub(crate) fn allow(&self, both: [&str; 2]) -> bool {
+    fn allow(&self, both: [&str; 2]) -> bool {
         both.iter().all(|name| with_class(name).any(|name| self.concurrent.iter().any(|key| names(key, name))))
     }
 
-    pub(crate) fn are_atomic(&self, both: [&str; 2]) -> bool {
+    fn are_atomic(&self, both: [&str; 2]) -> bool {
         !both.iter().any(|name| self.marks(name, Mark::NotAtomic))
-    }
-
-    fn marks(&self, name: &str, mark: Mark) -> bool {
-        with_class(name).any(|name| self.rules.marks(name, mark))
     }
 }
 

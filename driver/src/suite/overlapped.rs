@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use inference::overlap::code::Callers;
 use model::overlap::Request;
 
 use super::discovery::Case;
@@ -15,7 +16,7 @@ use crate::build::gated::Subject;
 use crate::build::sources::Sources;
 use crate::check::explanation::explain::Depth;
 use crate::check::{conclusion, stage};
-use crate::overlap::evidence::code::{Callers, LastCode};
+use crate::overlap::code::LastCode;
 use crate::overlap::stage::{Findings, Session};
 use crate::overlap::surveyed::{Test, share};
 use crate::overlap::trial::{Bench, Shown, Unknown};

@@ -10,7 +10,7 @@ use model::hardening::{Hardening, Mechanism};
 use model::ids::{LockId, NodeId, PointerId};
 use model::pair::Rw;
 use model::pointer::{Called, Flow, Pointers};
-use model::program::{Access, Callee, Function, Node, NodeKind, Place, Program};
+use model::program::{Access, Callee, Function, Node, NodeKind, Program};
 use model::repair::Lock;
 
 /// The enabled locks whose mechanism has no proof, each with the reason.
@@ -90,8 +90,7 @@ fn escapes(flow: &Flow, pointers: &BTreeSet<PointerId>) -> bool {
 
 /// Whether a path reaches a read without passing a write, from the entry or from a node at which other code may use the variable.
 fn is_read_unwritten(function: &Function, global: &str, pointers: &BTreeSet<PointerId>) -> bool {
-    let is_named =
-        |access: &Access| matches!(&access.place, Place::Global { name, .. } | Place::GlobalElement { name, .. } if name == global);
+    let is_named = |access: &Access| access.place.global().is_some_and(|name| name == global);
     let is_behind = |access: &Access| function.pointers.behind.iter().any(|(place, own)| *place == access.place && pointers.contains(own));
     // A library function that a header defines inline has no accesses at its call.
     let is_read_by = |flow: &Flow, node: &Node| {

@@ -6,6 +6,18 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
 
+/// Headers below these folders are not the project's.
+const SYSTEM: [&str; 3] = ["/usr/include/", "/usr/lib/", "/usr/local/include/"];
+/// Nor are those of a toolchain under another prefix.
+const TOOLCHAIN: [&str; 4] = ["/sysroot/usr/include/", "/include/c++/", "/lib/gcc/", "/lib/clang/"];
+
+/// Whether a path is that of a header of the system or of the compiler.
+#[doc(hidden)]
+#[must_use]
+pub fn is_system_header(path: &str) -> bool {
+    SYSTEM.iter().any(|folder| path.starts_with(folder)) || TOOLCHAIN.iter().any(|folder| path.contains(folder))
+}
+
 /// One source position. Absent debug information gives an empty `file` and line 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]

@@ -211,6 +211,13 @@ pub enum Place {
 }
 
 impl Place {
+    /// The global that it lies in.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn global(&self) -> Option<&String> {
+        if let Self::Global { name, .. } | Self::GlobalElement { name, .. } = self { Some(name) } else { None }
+    }
+
     /// Whether there is exactly one instance, so that two accesses to it certainly touch the same memory.
     #[must_use]
     pub fn is_single_instance(&self) -> bool {

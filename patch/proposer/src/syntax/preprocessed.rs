@@ -5,10 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// Headers below these folders are not the project's.
-const SYSTEM: [&str; 3] = ["/usr/include/", "/usr/lib/", "/usr/local/include/"];
-/// Nor are those of a toolchain under another prefix.
-const TOOLCHAIN: [&str; 4] = ["/sysroot/usr/include/", "/include/c++/", "/lib/gcc/", "/lib/clang/"];
+/// Whether a path is that of a header of the system or of the compiler.
+pub use model::site::is_system_header;
+
 /// A macro that begins with one of these decorates a declaration.
 const DECORATIONS: [&str; 11] =
     ["__attribute__", "__declspec", "[[", "inline", "__inline", "__inline__", "noexcept", "_Pragma", "namespace", "extern", "}"];
@@ -16,12 +15,6 @@ const DECORATIONS: [&str; 11] =
 const KEYWORDS: [&str; 6] = ["try", "constexpr", "static", "override", "const", "final"];
 /// Macros are followed through so many others.
 const DEEPEST: u32 = 4;
-
-/// Whether a path is that of a header of the system or of the compiler.
-#[must_use]
-pub fn is_system_header(path: &str) -> bool {
-    SYSTEM.iter().any(|folder| path.starts_with(folder)) || TOOLCHAIN.iter().any(|folder| path.contains(folder))
-}
 
 /// The output of `clang -E -dD` for one unit, without the system's headers.
 #[derive(Clone, Debug, Default)]

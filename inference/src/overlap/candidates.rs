@@ -14,45 +14,45 @@ use super::first_use::may_initialize;
 use super::footprint::{Access, Argument, Call, is_on_stack};
 use super::meeting::{Meeting, may_meet};
 use super::outputs::{Written, outputs};
+use super::rules::Rules;
 use super::spans::byte;
 use super::survey::Survey;
-use crate::project::promises::Promises;
 
 /// So many calls that took one path through a function are looked at, and so many earlier paths of each function are repeated.
 const ALIKE: usize = 3;
 /// So many pairs are tried for two functions, and so many with the same conflicts.
-pub(crate) const MOST_TRIES: usize = 8;
+pub const MOST_TRIES: usize = 8;
 /// A request names at most so many blocks to copy.
-pub(crate) const MOST_BLOCKS: usize = 1024;
+pub const MOST_BLOCKS: usize = 1024;
 
-pub(crate) struct Candidate<'s> {
+pub struct Candidate<'s> {
     /// The call at which the pair runs, and the repeated one.
-    pub(crate) calls: [&'s Call; 2],
-    pub(crate) pair: Pair,
+    pub calls: [&'s Call; 2],
+    pub pair: Pair,
     /// The memory of the arguments that the pair copies.
     pub(super) copied: Vec<Range>,
     /// By the survey. The serial orders decide.
-    pub(crate) contract: Contract,
-    pub(crate) shares_object: bool,
-    pub(crate) compares_results: bool,
+    pub contract: Contract,
+    pub shares_object: bool,
+    pub compares_results: bool,
     /// For each call that may be at fault: its function, and the sites of its conflicts.
-    pub(crate) suspects: BTreeSet<(FunctionId, SiteKey)>,
+    pub suspects: BTreeSet<(FunctionId, SiteKey)>,
     /// Whether only its races on static memory count. The calls share an object that they must not, but would race so on separate ones too.
-    pub(crate) is_static_only: bool,
+    pub is_static_only: bool,
     /// Whether it is tried only as an initialization of static data, by one call beside itself. Nothing shows that they may overlap.
-    pub(crate) is_first_use_only: bool,
+    pub is_first_use_only: bool,
     /// Whether the program itself makes these calls in different threads, or a rule says that it may.
     pub(crate) is_for_program: bool,
     /// The round in which it is tried. Any two functions have one pair in each.
-    pub(crate) turn: usize,
+    pub turn: usize,
     /// See [`Meeting::signature`].
-    pub(crate) signature: u64,
+    pub signature: u64,
     has_race: bool,
 }
 
 impl<'s> Candidate<'s> {
     /// The results that its calls have written to buffers which the other does not get.
-    pub(crate) fn outputs(&self, code: &Code, survey: &Survey) -> Vec<Written<'s>> {
+    pub fn outputs(&self, code: &Code, survey: &Survey) -> Vec<Written<'s>> {
         let [at, repeated] = self.calls;
         let is_copied = |own: &&Argument| self.pair.arguments.iter().any(|&(operand, _)| operand == own.operand);
         let buffers = at.did.arguments.iter().filter(|own| is_private(code, survey, repeated, at, own)).collect();
@@ -60,13 +60,13 @@ impl<'s> Candidate<'s> {
     }
 
     /// What counts of a meeting between its calls.
-    pub(crate) fn part_of<'c>(&self, survey: &Survey, meeting: Meeting<'c>) -> Meeting<'c> {
+    pub fn part_of<'c>(&self, survey: &Survey, meeting: Meeting<'c>) -> Meeting<'c> {
         meeting.within(|access| !self.is_static_only || survey.is_hidden(self.calls[0], access))
     }
 }
 
 /// The pairs, the most promising first. Any two functions get their first try before others get a second.
-pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promises, callers: Callers) -> Vec<Candidate<'s>> {
+pub fn candidates<'s>(code: &Code, survey: &'s Survey, rules: &dyn Rules, callers: Callers) -> Vec<Candidate<'s>> {
     let names: BTreeMap<FunctionId, String> = survey
         .calls
         .iter()
@@ -89,15 +89,15 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
             latest.values_mut().for_each(|calls| calls.retain(|(_, call)| !needs(call)));
         }
         let twice = [&*names[&at.function]; 2];
-        let is_set_up = manages_library(survey, at) && !promises.allow(twice);
-        let is_ruled = promises.forbid(twice) || promises.allow(twice);
+        let is_set_up = manages_library(survey, at) && !rules.allow(twice);
+        let is_ruled = rules.forbid(twice) || rules.allow(twice);
         if !destroys && !is_closed(at.function) && !is_ruled && !initializers.contains(&at.function) && may_initialize(survey, at) {
             let own = candidate(code, survey, [at, at], None).filter(|own| is_set_up || own.contract == Contract::Unknown);
             let own = own.filter(|own| !own.suspects.is_empty() && !at.frees_subject());
             first_uses.extend(own.filter(|_| initializers.insert(at.function)).map(|own| Candidate {
                 contract: Contract::Unknown,
                 is_first_use_only: true,
-                compares_results: promises.are_atomic(twice),
+                compares_results: rules.are_atomic(twice),
                 ..own
             }));
         }
@@ -115,10 +115,10 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
         for (other_path, repeated) in latest.values().flatten().chain(&previous).copied().chain(moved) {
             let key = (path, other_path, std::ptr::eq(at, repeated));
             let both = [&*names[&at.function], &*names[&repeated.function]];
-            if seen.get(&key) >= Some(&ALIKE) || !may_meet(at, repeated) || promises.forbid(both) {
+            if seen.get(&key) >= Some(&ALIKE) || !may_meet(at, repeated) || rules.forbid(both) {
                 continue;
             }
-            let Some(mut candidate) = candidate(code, survey, [at, repeated], promises.allow(both).then_some(Contract::Declared)) else {
+            let Some(mut candidate) = candidate(code, survey, [at, repeated], rules.allow(both).then_some(Contract::Declared)) else {
                 continue;
             };
             let turn = *seen.entry(key).and_modify(|count| *count += 1).or_insert(1);
@@ -132,7 +132,7 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
                 continue;
             }
             candidate.is_for_program |= is_closed(at.function);
-            candidate.compares_results = promises.are_atomic(both);
+            candidate.compares_results = rules.are_atomic(both);
             let functions = [both[0].min(both[1]), both[0].max(both[1])];
             found.entry(functions).or_default().extend((!candidate.suspects.is_empty()).then_some((turn, candidate)));
         }
@@ -153,18 +153,13 @@ pub(crate) fn candidates<'s>(code: &Code, survey: &'s Survey, promises: &Promise
 }
 
 /// A hash of the sites that a call has passed.
-pub(crate) fn path(call: &Call) -> u64 {
+pub fn path(call: &Call) -> u64 {
     let sites: BTreeSet<u64> = call.did.accesses.iter().map(|access| access.site.0).collect();
     sites.into_iter().fold(call.did.accesses.first().map_or(0, |first| first.place.stack()[0].site.0), mix)
 }
 
 /// `None` if an object of the repeated call is gone, and no copy stands for it. It has no suspects if the calls cannot interleave.
-pub(crate) fn candidate<'s>(
-    code: &Code,
-    survey: &Survey,
-    [at, repeated]: [&'s Call; 2],
-    declared: Option<Contract>,
-) -> Option<Candidate<'s>> {
+pub fn candidate<'s>(code: &Code, survey: &Survey, [at, repeated]: [&'s Call; 2], declared: Option<Contract>) -> Option<Candidate<'s>> {
     let object = repeated.subject().zip(at.subject()).filter(|_| repeated.is_moved).map(|(own, other)| (own.operand, other.operand));
     let arguments = repeated.did.arguments.iter().filter(|argument| object.is_none_or(|(own, _)| own != argument.operand));
     let is_constructed = |own: &Argument| {

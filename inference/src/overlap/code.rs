@@ -1,40 +1,42 @@
 //! The test program's code, indexed by site.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
-use inference::decide::Suspect;
 use model::external::SyncOp;
 use model::external::kept::{Kept, kept};
 use model::ids::{FunctionId, FunctionKey, NodeId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 
+use super::boundary::{Boundary, Objects, Role, file, is_installed};
 use super::footprint::Place;
-use crate::base::error::Failure;
-use crate::base::wording::readable;
-use crate::build::boundary::{Boundary, Objects, Role, is_installed};
-use crate::build::gated::Subject;
-use crate::build::names::{file, plain_name};
-use crate::build::units;
-use crate::project::linked::Linked;
+use crate::decide::{Suspect, discipline};
 
 /// Whom the functions in an executable are written for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Callers {
+pub enum Callers {
     /// For other programs too, as when a test links a product's objects.
     Any,
     /// For this program alone. If it has threads, they show which calls it makes at the same time.
     ThisProgram,
 }
 
-pub(crate) struct Code {
+/// What turns a linkage name into one of the source.
+#[derive(Clone, Copy)]
+pub struct Naming {
+    pub readable: fn(&str) -> String,
+    /// Without the arguments of templates.
+    pub plain: fn(&str) -> String,
+}
+
+pub struct Code {
+    pub(super) naming: Naming,
     /// The source files of each shared library, headers included.
     libraries: Vec<BTreeSet<String>>,
     can_create_threads: bool,
-    pub(crate) program: Program,
-    pub(crate) boundary: Boundary,
+    pub program: Program,
+    pub boundary: Boundary,
     sites: HashMap<SiteKey, (FunctionId, NodeId)>,
     /// The accesses to `errno`. The gate has that of every thread at one address.
     pub(super) errno: BTreeSet<SiteKey>,
@@ -43,46 +45,30 @@ pub(crate) struct Code {
     suspects: OnceLock<BTreeMap<FunctionId, Vec<Suspect>>>,
 }
 
-/// The code of the program that was last asked for. The tests of one program follow each other.
-#[derive(Default)]
-pub(crate) struct LastCode(Option<(PathBuf, Result<Code, Failure>)>);
-
-impl LastCode {
-    pub(crate) fn of(&mut self, subject: &Subject) -> Result<&Code, Failure> {
-        let last = self.0.take_if(|(path, _)| *path != subject.program).and_then(|(_, code)| code.ok());
-        let inheriting = |code: Code| match last {
-            Some(last) if last.tested().eq(code.tested()) => Code { analyzed: last.analyzed, ..code },
-            _ => code,
-        };
-        self.0.get_or_insert_with(|| (subject.program.clone(), Code::of(subject).map(inheriting))).1.as_ref().map_err(Clone::clone)
-    }
-}
-
 impl Code {
-    pub(crate) fn of(subject: &Subject) -> Result<Self, Failure> {
-        let program = subject.extracted(&|_| ())?;
-        if subject.own().is_library() || program.functions.iter().any(|function| model::rust::is_source(file(function))) {
-            return Err(Failure::usage(
-                "only the calls of a C or C++ program that was built with `atomfix cc` can be overlapped",
-                "name such a test",
-            ));
-        }
+    /// `libraries` has the source files of each shared library.
+    pub fn of(program: Program, objects: &Objects, libraries: Vec<BTreeSet<String>>, naming: Naming) -> Self {
         let creates = |node: &Node| matches!(&node.kind, NodeKind::Call(Call { sync: Some((SyncOp::Create, _)), .. }));
-        let can_create_threads = program.functions.iter().flat_map(|function| &function.nodes).any(creates);
-        let files = |linked: &Linked| {
-            let modules = units::extract(&Vec::from_iter(&linked.capture.units), &subject.project.cache());
-            modules.map(|all| all.iter().flat_map(|module| &module.functions).map(|function| file(function).to_owned()).collect())
-        };
-        Ok(Self {
-            libraries: subject.linked.iter().filter(|linked| linked.is_library()).map(files).collect::<Result<_, _>>()?,
-            can_create_threads,
-            boundary: Boundary::of(&program, &Objects::of(&subject.linked, &subject.project.cache())?),
+        Self {
+            naming,
+            libraries,
+            can_create_threads: program.functions.iter().flat_map(|function| &function.nodes).any(creates),
+            boundary: Boundary::of(&program, objects),
             sites: program.sites().into_iter().collect(),
             errno: program.functions.iter().flat_map(uses_of_errno).collect(),
             analyzed: Arc::default(),
             suspects: OnceLock::new(),
             program,
-        })
+        }
+    }
+
+    /// The same, with the analysis of an earlier test if that has the same code under test.
+    #[must_use]
+    pub fn inheriting(self, earlier: Option<Self>) -> Self {
+        match earlier {
+            Some(earlier) if earlier.tested().eq(self.tested()) => Self { analyzed: earlier.analyzed, ..self },
+            _ => self,
+        }
     }
 
     fn tested(&self) -> impl Iterator<Item = FunctionKey> {
@@ -90,7 +76,7 @@ impl Code {
         all.filter(|(function, role)| role.is_tested() && !is_installed(function)).map(|(function, _)| function.key)
     }
 
-    pub(crate) fn function(&self, site: SiteKey) -> Option<FunctionId> {
+    pub fn function(&self, site: SiteKey) -> Option<FunctionId> {
         self.sites.get(&site).map(|&(function, _)| function)
     }
 
@@ -98,12 +84,12 @@ impl Code {
         self.sites.get(&site).map(|&(function, node)| self.program.function(function).node(node))
     }
 
-    pub(crate) fn role(&self, function: FunctionId) -> Role {
+    pub fn role(&self, function: FunctionId) -> Role {
         self.boundary.roles[function.index()]
     }
 
     /// Whether a function has all its callers in this threaded program, so that they say which of its calls overlap.
-    pub(crate) fn is_closed(&self, function: FunctionId, callers: Callers, has_threads: bool) -> bool {
+    pub fn is_closed(&self, function: FunctionId, callers: Callers, has_threads: bool) -> bool {
         match callers {
             Callers::ThisProgram => self.libraries.is_empty() && (has_threads || self.can_create_threads),
             Callers::Any => has_threads && self.boundary.is_one_file && self.role(function) == Role::Program,
@@ -111,12 +97,12 @@ impl Code {
     }
 
     /// Whether a function is under test, and may have callers beyond this program.
-    pub(crate) fn may_be_overlapped(&self, function: FunctionId) -> bool {
+    pub fn may_be_overlapped(&self, function: FunctionId) -> bool {
         self.role(function).is_tested() && !self.is_closed(function, Callers::Any, self.can_create_threads)
     }
 
     /// The functions with these linkage names, and all that call them.
-    pub(crate) fn leading_to(&self, names: &BTreeSet<String>) -> BTreeSet<FunctionId> {
+    pub fn leading_to(&self, names: &BTreeSet<String>) -> BTreeSet<FunctionId> {
         let names: BTreeSet<&str> = names.iter().filter_map(|name| name.split('@').next()).collect();
         let mut found = Vec::from_iter(self.program.functions.iter().map(|function| names.contains(&*function.name)));
         loop {
@@ -130,7 +116,7 @@ impl Code {
     }
 
     /// Whether a function, or the one that has a site, breaks the locking discipline.
-    pub(crate) fn is_suspect(&self, function: FunctionId, site: SiteKey) -> bool {
+    pub fn is_suspect(&self, function: FunctionId, site: SiteKey) -> bool {
         self.function(site).iter().chain([&function]).any(|function| self.suspects().contains_key(function))
     }
 
@@ -150,7 +136,7 @@ impl Code {
     }
 
     fn discipline(&self) -> &(Vec<Suspect>, BTreeSet<SiteKey>) {
-        self.analyzed.get_or_init(|| inference::decide::discipline(&self.program, readable))
+        self.analyzed.get_or_init(|| discipline(&self.program, self.naming.readable))
     }
 
     fn suspects(&self) -> &BTreeMap<FunctionId, Vec<Suspect>> {
@@ -170,8 +156,8 @@ impl Code {
     }
 
     /// As the rules of `[api]` name it.
-    pub(crate) fn name(&self, function: FunctionId) -> String {
-        plain_name(&self.program.function(function).name)
+    pub fn name(&self, function: FunctionId) -> String {
+        (self.naming.plain)(&self.program.function(function).name)
     }
 
     /// Whether it is a constructor of C++, which has the name of its class.
@@ -182,7 +168,7 @@ impl Code {
     }
 
     /// `FILE:LINE`.
-    pub(crate) fn line(&self, site: SiteKey) -> String {
+    pub fn line(&self, site: SiteKey) -> String {
         self.node(site).and_then(|node| node.source.0.first()).map_or_else(|| "?".to_owned(), |at| format!("{}:{}", at.file, at.line))
     }
 
@@ -196,7 +182,7 @@ impl Code {
         self.callee(site).is_some_and(|name| kept(name).any(|(state, _)| state == Kept::Tokens))
     }
 
-    pub(crate) fn file(&self, function: FunctionId) -> &str {
+    pub fn file(&self, function: FunctionId) -> &str {
         file(self.program.function(function))
     }
 
@@ -211,6 +197,12 @@ impl Code {
         let reached = self.boundary.reached(beside, Role::is_tested).into_iter().map(|reached| &functions[reached]);
         reached.filter(|reached| !is_installed(reached)).map(file).chain([self.file(function)]).collect()
     }
+}
+
+/// Whether a node calls a function that returns a static buffer of the C library.
+pub fn returns_static(node: &Node) -> bool {
+    let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &node.kind else { return false };
+    kept(name).any(|(state, _)| state.has_static_result())
 }
 
 fn uses_of_errno(function: &Function) -> impl Iterator<Item = SiteKey> {

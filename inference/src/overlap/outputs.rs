@@ -15,7 +15,7 @@ const MOST_OUTPUTS: usize = 64;
 /// An output, with the surveyed call and its write.
 #[derive(Clone, Copy)]
 pub(crate) struct Written<'s> {
-    pub(crate) output: Output,
+    pub output: Output,
     call: &'s Call,
     write: &'s Access,
 }
@@ -41,7 +41,7 @@ pub(super) fn outputs<'s>(code: &Code, calls: [(&'s Call, Vec<&Argument>); 2]) -
 
 impl Written<'_> {
     /// Whether its call makes the same writes in both serial orders.
-    pub(crate) fn is_in(&self, controls: &[[Call; 2]; 2]) -> bool {
+    pub fn is_in(&self, controls: &[[Call; 2]; 2]) -> bool {
         let is_same = |own: &&Access| own.writes && (own.site, own.range.length) == (self.write.site, self.write.range.length);
         let count = |call: &Call| call.did.accesses.iter().filter(is_same).count();
         controls.iter().all(|calls| count(&calls[usize::from(self.output.is_repeated)]) == count(self.call))

@@ -17,8 +17,8 @@ pub(crate) type Time = usize;
 
 /// A site in one activation of a function under test.
 #[derive(Debug)]
-pub(crate) struct Place {
-    pub(crate) site: SiteKey,
+pub struct Place {
+    pub site: SiteKey,
     /// When the activation began.
     pub(crate) activation: Time,
     pub(crate) caller: Option<Arc<Self>>,
@@ -29,25 +29,25 @@ pub(crate) struct Place {
 pub(crate) struct Hold {
     pub(crate) mutex: u64,
     pub(crate) is_shared: bool,
-    pub(crate) since: Time,
+    pub since: Time,
     /// Where the mutex was taken, if that was in a traced call.
-    pub(crate) place: Option<Arc<Place>>,
+    pub place: Option<Arc<Place>>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Access {
-    pub(crate) range: Range,
+pub struct Access {
+    pub range: Range,
     pub(super) time: Time,
     pub(crate) reads: bool,
-    pub(crate) writes: bool,
+    pub writes: bool,
     /// The value, if it is the store of a scalar.
     pub(super) stored: Option<u64>,
     pub(crate) is_atomic: bool,
     /// Whether a callback of the test makes it.
     pub(crate) is_in_test: bool,
     /// Its own site, which may lie in the standard library.
-    pub(crate) site: SiteKey,
-    pub(crate) place: Arc<Place>,
+    pub site: SiteKey,
+    pub place: Arc<Place>,
     /// The outermost first.
     pub(crate) held: Arc<[Hold]>,
 }
@@ -70,15 +70,15 @@ pub(super) struct Class {
 }
 
 #[derive(Debug)]
-pub(crate) struct Call {
-    pub(crate) id: CallId,
-    pub(crate) thread: ThreadId,
-    pub(crate) function: FunctionId,
+pub struct Call {
+    pub id: CallId,
+    pub thread: ThreadId,
+    pub function: FunctionId,
     pub(crate) began: Time,
     pub(super) stack: u64,
     /// The sites of the calls within which the test made it, the outermost first.
     pub(super) within: Vec<SiteKey>,
-    pub(crate) did: Deeds,
+    pub did: Deeds,
     pub(super) classes: Vec<Class>,
     /// The blocks that it allocated or freed.
     pub(super) transient: Spans,
@@ -89,8 +89,8 @@ pub(crate) struct Call {
 /// What is collected while a call runs.
 #[derive(Debug, Default)]
 pub(crate) struct Deeds {
-    pub(crate) arguments: Vec<Argument>,
-    pub(crate) accesses: Vec<Access>,
+    pub arguments: Vec<Argument>,
+    pub accesses: Vec<Access>,
     /// The mutexes that were held just after each acquisition.
     pub(crate) acquisitions: Vec<Arc<[Hold]>>,
     pub(super) allocated: Vec<Range>,
@@ -105,7 +105,7 @@ pub(crate) struct Deeds {
     /// Whether it began or ended with a mutex held.
     pub(super) is_under_lock: bool,
     /// Whether it may tell by design that another thread is busy: it may only try a lock, or another thread runs before it returns.
-    pub(crate) sees_threads: bool,
+    pub sees_threads: bool,
 }
 
 impl Place {
@@ -157,7 +157,7 @@ impl Call {
     }
 
     /// Whether it used the stack that the other call's frames lie in, as through a pointer to a variable that is gone.
-    pub(crate) fn uses_frames_of(&self, other: &Self) -> bool {
+    pub fn uses_frames_of(&self, other: &Self) -> bool {
         self.did.accesses.iter().any(|access| is_in_frames(other.stack, access.range.address) && access.held.is_empty())
     }
 }

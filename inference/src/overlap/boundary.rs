@@ -7,15 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use capture::cache::Cache;
 use model::ids::{FunctionKey, SiteKey};
 use model::operation::is_standard_library;
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
-
-use super::names::file;
-use super::units;
-use crate::base::error::Failure;
-use crate::project::linked::Linked;
+use model::site::is_system_header;
 
 /// Whose code a function is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,41 +23,28 @@ pub(crate) enum Role {
     Standard,
 }
 
-pub(crate) struct Boundary {
+pub struct Boundary {
     /// By function.
     pub(crate) roles: Vec<Role>,
     /// The functions that each one calls directly.
     pub(crate) callees: Vec<Vec<usize>>,
     /// The test's calls that may enter the code under test, each with its callee unless it is indirect.
-    pub(crate) calls: BTreeMap<SiteKey, Option<usize>>,
+    pub calls: BTreeMap<SiteKey, Option<usize>>,
     pub(crate) is_one_file: bool,
 }
 
 /// The modules that an executable links directly, and not from an archive.
 #[derive(Default)]
-pub(crate) struct Objects {
-    modules: BTreeSet<String>,
+pub struct Objects {
+    pub modules: BTreeSet<String>,
     /// Their functions. A library may have a module of the same name.
-    functions: BTreeSet<FunctionKey>,
-    has_shared_library: bool,
-    has_archive: bool,
-}
-
-impl Objects {
-    pub(crate) fn of(linked: &[Linked], cache: &Cache) -> Result<Self, Failure> {
-        let own = linked.iter().filter(|linked| !linked.is_library()).flat_map(|linked| &linked.capture.units);
-        let modules = units::extract(&Vec::from_iter(own.clone().filter(|unit| !unit.is_in_archive())), cache)?;
-        Ok(Self {
-            has_archive: own.count() > modules.len(),
-            functions: modules.iter().flat_map(|module| &module.functions).map(|function| function.key).collect(),
-            modules: modules.into_iter().map(|module| module.name).collect(),
-            has_shared_library: linked.iter().any(Linked::is_library),
-        })
-    }
+    pub functions: BTreeSet<FunctionKey>,
+    pub has_shared_library: bool,
+    pub has_archive: bool,
 }
 
 impl Boundary {
-    pub(crate) fn of(program: &Program, objects: &Objects) -> Self {
+    pub fn of(program: &Program, objects: &Objects) -> Self {
         let named: BTreeMap<String, usize> = program.functions.iter().map(Function::call_name).zip(0..).collect();
         let callee = |node: &Node| match &node.kind {
             NodeKind::Call(Call { callee: Callee::Direct(name), .. }) => named.get(name).copied(),
@@ -105,7 +87,7 @@ impl Boundary {
     }
 
     /// The functions that a created thread may reach, since one whose address is taken leads there.
-    pub(crate) fn beyond_main(&self, program: &Program) -> BTreeSet<usize> {
+    pub fn beyond_main(&self, program: &Program) -> BTreeSet<usize> {
         self.reached((0..self.roles.len()).filter(|&function| program.taken.contains(&program.functions[function].call_name())), |_| true)
     }
 
@@ -151,14 +133,20 @@ impl Boundary {
 }
 
 impl Role {
-    pub(crate) fn is_tested(self) -> bool {
+    pub fn is_tested(self) -> bool {
         matches!(self, Self::Program | Self::Library)
     }
 }
 
+/// The file that defines a function. An alias has no lines.
+pub fn file(function: &Function) -> &str {
+    let mut files = function.nodes.iter().filter_map(|node| node.source.0.last()).map(|position| &*position.file);
+    files.find(|file| !file.is_empty()).unwrap_or(&function.module)
+}
+
 /// Whether it comes from a header of the system or the compiler.
-pub(crate) fn is_installed(function: &Function) -> bool {
-    report::is_system_header(file(function))
+pub fn is_installed(function: &Function) -> bool {
+    is_system_header(file(function))
 }
 
 /// Whether compilers take a file for a source of C or C++. CMake's unity build includes such files in one with another extension.
@@ -170,6 +158,15 @@ fn folder(function: &Function) -> Option<&Path> {
     Path::new(file(function).trim_start_matches("./")).parent()
 }
 
-pub(super) fn is_in_header(function: &Function) -> bool {
+fn is_in_header(function: &Function) -> bool {
     Path::new(file(function)).file_name() != Path::new(&function.module).file_name()
+}
+
+/// The sites of a function that lies in a header, each with its position.
+pub fn positions(function: &Function, plain_name: fn(&str) -> String) -> impl Iterator<Item = (String, SiteKey)> {
+    let name = is_in_header(function).then(|| plain_name(&function.name));
+    function.nodes.iter().filter_map(move |node| {
+        let at = node.source.0.first().filter(|at| at.line > 0)?;
+        Some((format!("{}:{}:{}", name.as_ref()?, at.line, at.column), node.site?))
+    })
 }

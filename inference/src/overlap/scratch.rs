@@ -9,7 +9,6 @@ use super::code::Code;
 use super::footprint::{Access, Call};
 use super::memory::Memory;
 use super::spans::{Spans, byte};
-use crate::build::witnessed::global;
 
 /// The reads of static memory that a call makes before it has written there.
 pub(super) fn inherited<'c>(code: &'c Code, call: &'c Call, memory: &'c Memory) -> impl Iterator<Item = &'c Access> {
@@ -32,7 +31,7 @@ pub(super) fn variables(code: &Code, carried: &[Access], conflicts: &[&Access]) 
     let names: BTreeSet<String> = writes().filter_map(written).collect();
     let named: Spans = writes().filter(|access| written(access).is_some()).map(|access| access.range).collect();
     let names_it = |read: &Access| {
-        places(code, read).iter().any(|own| own.rw != Rw::Write && global(&own.place).is_some_and(|name| names.contains(name)))
+        places(code, read).iter().any(|own| own.rw != Rw::Write && own.place.global().is_some_and(|name| names.contains(name)))
     };
     let is_carried = carried.iter().any(|read| named.overlaps(read.range) || names_it(read));
     (!is_carried && conflicts.iter().all(|access| named.overlaps(access.range))).then_some(names)
@@ -55,7 +54,7 @@ fn places<'c>(code: &'c Code, access: &Access) -> &'c [program::Access] {
 /// The global that a plain write names.
 fn written(code: &Code, access: &Access) -> Option<String> {
     match Vec::from_iter(places(code, access).iter().filter(|own| own.rw.writes()))[..] {
-        [only] if !only.atomic => global(&only.place).cloned(),
+        [only] if !only.atomic => only.place.global().cloned(),
         _ => None,
     }
 }

@@ -7,18 +7,18 @@ use model::ids::SiteKey;
 use super::footprint::{Access, Call};
 use super::meeting::{Meeting, Side};
 use super::spans::Spans;
-use crate::project::witnesses::StoredWitness;
+use crate::witness::StoredWitness;
 
 /// The sites over which a repair holds its lock.
-pub(crate) struct Covered(BTreeSet<SiteKey>);
+pub struct Covered(BTreeSet<SiteKey>);
 
 impl Covered {
-    pub(crate) fn by(entry: &StoredWitness) -> Self {
+    pub fn by(entry: &StoredWitness) -> Self {
         Self(entry.faults().collect())
     }
 
     /// Whether it covers a race of two calls, and all their writes that lack a mutex. Only a search can show that this is enough.
-    pub(crate) fn may_repair(&self, controls: &[[Call; 2]; 2]) -> bool {
+    pub fn may_repair(&self, controls: &[[Call; 2]; 2]) -> bool {
         let orders = Meeting::of_orders(controls);
         let is_left = |meeting: &Meeting<'_>, own: &Access| own.writes && !meeting.is_transient(own.range) && !self.has(own);
         orders.iter().flat_map(|meeting| &meeting.0).flat_map(unlocked).any(|own| self.has(own))

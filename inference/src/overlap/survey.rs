@@ -6,6 +6,7 @@ use model::event::Range;
 use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::overlap::Pair;
 
+use super::boundary::is_installed;
 use super::code::Code;
 use super::footprint::{Access, Call, Time};
 use super::memory::{Memory, Object};
@@ -13,11 +14,10 @@ use super::moved::moved;
 use super::scratch::{constant, inherited};
 use super::spans::Spans;
 use super::trace::Run;
-use crate::build::boundary::is_installed;
 
-pub(crate) struct Survey {
+pub struct Survey {
     /// In the order in which they began.
-    pub(crate) calls: Vec<Call>,
+    pub calls: Vec<Call>,
     /// Earlier calls on the object of the call that began at each time.
     pub(super) moved: BTreeMap<Time, Vec<Call>>,
     pub(super) memory: Memory,
@@ -37,7 +37,7 @@ pub(crate) struct Survey {
     pub(super) inherited: Vec<Access>,
     pub(super) carried: Spans,
     /// The static memory that they only ever fill with the same value.
-    pub(crate) constant: Spans,
+    pub constant: Spans,
     /// When the first of them began that takes a mutex.
     pub(super) first_lock: Option<Time>,
     /// The mutexes that the library's own threads take.
@@ -45,14 +45,14 @@ pub(crate) struct Survey {
     /// The sites whose calls enter the code under test.
     entering: BTreeSet<SiteKey>,
     /// The source files of the test framework.
-    pub(crate) framework: BTreeSet<String>,
+    pub framework: BTreeSet<String>,
     pub(super) has_threads: bool,
     /// The functions that only created threads have called, each while all others waited for its end.
     pub(super) solitary: BTreeSet<FunctionId>,
 }
 
 impl Survey {
-    pub(crate) fn of(code: &Code, run: Run) -> Self {
+    pub fn of(code: &Code, run: Run) -> Self {
         let framework = framework(code, &run);
         let Run { mut calls, mut memory, entries, threads, .. } = run;
         let is_tested = |function: FunctionId| code.role(function).is_tested() && !framework.contains(code.file(function));
@@ -105,7 +105,7 @@ impl Survey {
     }
 
     /// The two calls of a pair that was chosen in another build of the test.
-    pub(crate) fn calls_of(&self, pair: &Pair) -> Option<[&Call; 2]> {
+    pub fn calls_of(&self, pair: &Pair) -> Option<[&Call; 2]> {
         let at = self.calls.iter().find(|call| call.id == pair.at)?;
         let earlier = if pair.object.is_some() { self.moved.get(&at.began)? } else { &self.calls };
         Some([at, earlier.iter().find(|call| call.id == pair.repeated)?])

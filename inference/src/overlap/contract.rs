@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use inference::decide::Suspect;
-
 use super::code::Code;
 use super::footprint::{Access, Call};
 use super::meeting::{Meeting, Side};
 use super::spans::byte;
 use super::survey::Survey;
+use crate::decide::Suspect;
 
 /// Why two calls may overlap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,7 +37,7 @@ impl Contract {
 }
 
 /// What the library's behavior says of a meeting between two surveyed calls, the second of which is repeated at the first.
-pub(crate) fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2], shares_object: bool, meeting: &Meeting<'_>) -> Contract {
+pub fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2], shares_object: bool, meeting: &Meeting<'_>) -> Contract {
     let racing: Vec<&Access> = meeting.unprotected().filter(|access| !access.is_in_test && !meeting.is_transient(access.range)).collect();
     let object = |access: &Access| survey.memory.object(access.range.address, at);
     let is_exposed = |access: &Access| object(access).is_some_and(|object| object.is_exposed);

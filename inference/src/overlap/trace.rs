@@ -14,24 +14,24 @@ use model::pair::Rw;
 use model::program::NodeKind;
 use model::trace::{Operation, Record};
 
+use super::boundary::Role;
 use super::code::Code;
+use super::code::returns_static;
 use super::footprint::{Access, Argument, Call, Deeds, Hold, Place, Time, classes, is_in_frames};
 use super::memory::Memory;
 use super::spin_locks;
-use crate::build::boundary::Role;
-use crate::build::shared_units::returns_static;
 
 /// One traced execution.
 #[derive(Default)]
-pub(crate) struct Run {
+pub struct Run {
     /// Those that entered the code under test and returned, in the order of their returns.
-    pub(crate) calls: Vec<Call>,
+    pub calls: Vec<Call>,
     /// The digests of results, after the pair and after each later call.
-    pub(crate) outcomes: Vec<u64>,
+    pub outcomes: Vec<u64>,
     /// Whether the survey ended before the test.
-    pub(crate) is_cut: bool,
+    pub is_cut: bool,
     /// The processes that the test has forked.
-    pub(crate) children: u32,
+    pub children: u32,
     pub(super) memory: Memory,
     /// The function that a call at each site has entered first, which is the test's own for some indirect calls.
     pub(super) entries: BTreeMap<SiteKey, FunctionId>,
@@ -80,7 +80,7 @@ impl call_stack::Frame for Frame {
 }
 
 impl Run {
-    pub(crate) fn read(code: &Code, records: &[Record]) -> Self {
+    pub fn read(code: &Code, records: &[Record]) -> Self {
         let mut run = Self { spinning: spin_locks::operations(records), ..Self::default() };
         for (now, record) in records.iter().enumerate() {
             match *record {
@@ -101,7 +101,7 @@ impl Run {
     }
 
     /// Whether the program locks a mutex, and a created thread ran while all others only waited for its end.
-    pub(crate) fn has_solitary_thread(&self) -> bool {
+    pub fn has_solitary_thread(&self) -> bool {
         self.threads.len() > 2
             && self.threads.values().any(|thread| !thread.mutexes.is_empty())
             && self.threads.iter().any(|(id, thread)| *id != ThreadId(0) && !thread.had_company)

@@ -5,24 +5,24 @@ use std::collections::BTreeSet;
 use model::ids::FunctionId;
 use model::overlap::Pair;
 
+use super::boundary::positions;
 use super::candidates::{Candidate, path};
 use super::code::Code;
 use super::contract::Contract;
 use super::covered::{Covered, racing_callees};
 use super::footprint::{Access, Call, Hold, Place};
 use super::meeting::{Meeting, Side};
+use super::rules::Rules;
 use super::scratch;
 use super::spans::Spans;
 use super::survey::Survey;
-use crate::build::witnessed::positions;
-use crate::project::promises::Promises;
-use crate::project::witnesses::{StoredParty, StoredWitness};
+use crate::witness::{StoredParty, StoredWitness};
 
 /// The repairs to try for two calls, given in both serial orders: the cheapest first. Each has one or two entries, whose texts are left empty.
-pub(crate) fn entries(
+pub fn entries(
     code: &Code,
     survey: &Survey,
-    (candidates, promises): (&[Candidate<'_>], &Promises),
+    (candidates, rules): (&[Candidate<'_>], &dyn Rules),
     (pair, controls): (&Pair, &[[Call; 2]; 2]),
 ) -> Vec<Vec<StoredWitness>> {
     let is_shown = |own: &&Candidate<'_>| (own.pair.at, own.pair.repeated, own.pair.object) == (pair.at, pair.repeated, pair.object);
@@ -33,7 +33,7 @@ pub(crate) fn entries(
         let orders = orders(counts);
         let writers = orders.each_ref().map(|meeting| meeting.0.each_ref().map(Side::writes));
         let is_lazy = (shown.contract == Contract::HiddenState || shown.is_first_use_only) && writers == [[true, false], [false, true]];
-        let entry = |extent| entry(code, survey, (candidates, promises), (shown, &orders, counts), extent);
+        let entry = |extent| entry(code, survey, (candidates, rules), (shown, &orders, counts), extent);
         let whole = entry(Extent::Calls);
         let is_inner = || !whole.needs_lock && races_in_callees(&orders);
         (is_lazy.then_some(Extent::Initializations).or_else(|| is_inner().then_some(Extent::RacingCallees)).map(entry), whole)
@@ -80,7 +80,7 @@ fn races_in_callees(orders: &[Meeting<'_>; 2]) -> bool {
 fn entry(
     code: &Code,
     survey: &Survey,
-    (candidates, promises): (&[Candidate<'_>], &Promises),
+    (candidates, rules): (&[Candidate<'_>], &dyn Rules),
     (shown, orders, counts): (&Candidate<'_>, &[Meeting<'_>; 2], Counts<'_>),
     extent: Extent,
 ) -> StoredWitness {
@@ -121,7 +121,7 @@ fn entry(
     entry.scratch = scratch::variables(code, &survey.inherited, &conflicts).into_iter().flatten().collect();
     if shown.contract == Contract::HiddenState && extent == Extent::Calls && !is_first_use && entry.scratch.is_empty() {
         let racing = orders.iter().flat_map(Meeting::unprotected).filter(|own| survey.memory.is_static(own.range.address));
-        add_other_writers(&mut entry, (code, survey, promises), shown, &racing.map(|own| own.range).collect());
+        add_other_writers(&mut entry, (code, survey, rules), shown, &racing.map(|own| own.range).collect());
     }
     // A critical section that no test runs tells the repair which mutex to take.
     if shown.contract == Contract::Locked && entry.parties.iter().all(|party| party.lock.is_empty()) {
@@ -136,7 +136,7 @@ fn entry(
     let sites: BTreeSet<_> =
         entry.parties.iter().flat_map(|party| party.callers.iter().chain(&party.lock)).chain(&entry.data).copied().collect();
     let functions: BTreeSet<FunctionId> = sites.iter().filter_map(|&site| code.function(site)).collect();
-    for (position, site) in functions.into_iter().flat_map(|function| positions(code.program.function(function))) {
+    for (position, site) in functions.into_iter().flat_map(|function| positions(code.program.function(function), code.naming.plain)) {
         if sites.contains(&site) {
             entry.positions.entry(position).or_default().insert(site);
         }
@@ -148,7 +148,7 @@ fn entry(
 /// and they may reach the memory through a pointer, which the analysis of the code does not follow.
 fn add_other_writers(
     entry: &mut StoredWitness,
-    (code, survey, promises): (&Code, &Survey, &Promises),
+    (code, survey, rules): (&Code, &Survey, &dyn Rules),
     shown: &Candidate<'_>,
     memory: &Spans,
 ) {
@@ -163,7 +163,7 @@ fn add_other_writers(
     };
     let mut paths = BTreeSet::new();
     for call in survey.calls.iter().filter(|call| call.did.accesses.iter().any(is_open_write) && paths.insert(path(call))) {
-        for rival in shown.calls.into_iter().filter(|rival| !promises.forbid([&code.name(call.function), &code.name(rival.function)])) {
+        for rival in shown.calls.into_iter().filter(|rival| !rules.forbid([&code.name(call.function), &code.name(rival.function)])) {
             let meeting = Meeting::expected(rival, call, &[]).within(|own| memory.overlaps(own.range));
             add(entry, code, survey, &meeting, &|side| std::ptr::eq(side.call, call) && side.writes());
         }

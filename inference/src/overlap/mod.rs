@@ -1,0 +1,22 @@
+//! What traces say about a test's calls: which to overlap, whether the library allows that, and whether a race is harmful. Nothing here runs a program.
+
+pub mod boundary;
+pub mod candidates;
+pub mod code;
+pub mod contract;
+pub mod covered;
+pub mod first_use;
+pub mod footprint;
+pub mod meeting;
+mod memory;
+mod moved;
+pub mod outputs;
+pub mod parties;
+mod rules;
+mod scratch;
+mod spans;
+mod spin_locks;
+pub mod survey;
+pub mod trace;
+
+pub use rules::Rules;

@@ -119,6 +119,21 @@ fn only_the_reader_of_old_results_parses_the_gates_sentences() {
 }
 
 #[test]
+fn only_the_table_of_evidence_chooses_a_class() {
+    let chooses = |text: &str| {
+        let code = text.split("#[cfg(test)]\nmod tests").next().unwrap_or_default();
+        let mut mentions = ["Class::Repair", "Class::Precaution"].into_iter().flat_map(|class| code.match_indices(class));
+        mentions.any(|(at, _)| !["== ", "!= ", "of_class("].iter().any(|asks| code[..at].ends_with(asks)))
+    };
+    let mut broken = sources();
+    broken.retain(|name, text| {
+        ["inference/src/", "driver/src/", "passes/src/"].iter().any(|folder| name.starts_with(folder)) && chooses(text)
+    });
+    broken.remove("inference/src/evidence.rs").expect("the table");
+    check("give a lock its evidence, and let `inference::evidence` choose the class", &Vec::from_iter(broken.into_keys()));
+}
+
+#[test]
 fn the_crates_form_a_star() {
     let allowed = |package: &str| match package {
         "inference" | "patch/proposer" => &["predictor"][..],

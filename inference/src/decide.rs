@@ -4,16 +4,18 @@ use std::collections::BTreeSet;
 
 use model::certificate::{Certificate, LockTitle};
 use model::constraint::Constraint;
-use model::hardening::{Class, Hardening};
+use model::evidence::Evidence;
+use model::hardening::Hardening;
 use model::ids::{LockId, SiteKey};
 use model::observation::Observations;
 use model::program::Program;
 use model::repair::{Repair, Risk};
-use predictor::ordered::Gather;
+use predictor::ordered::{Gather, set_of};
 
 use crate::calls::program_lock::ProgramLocks;
 use crate::check::judge_hardening;
 use crate::context::Context;
+use crate::evidence;
 pub use crate::locate::{Locator, MutexCalls, NOWHERE, Sought, Target};
 #[doc(hidden)]
 pub use crate::locks::discipline::suspects::Suspect;
@@ -182,10 +184,13 @@ pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId])
     (!demoted.is_empty()).then(|| demote(program, plan, &demoted))
 }
 
-/// Makes precautions of some repairs, and returns the new certificate. Repairs are certified among themselves, so tiers may change.
+/// Makes precautions of harmful races that need an injected lock after all, and returns the new certificate. Repairs are certified among themselves, so tiers may change.
 #[doc(hidden)]
 pub fn demote(program: &Program, plan: &mut Hardening, repairs: &[LockId]) -> Certificate {
-    repairs.iter().for_each(|&lock| plan.terms.entry(lock).or_default().class = Class::Precaution);
+    for &lock in repairs {
+        let terms = plan.terms.entry(lock).or_default();
+        (terms.class, terms.evidence) = (evidence::class([Evidence::HarmfulRace]), set_of([Evidence::HarmfulRace]));
+    }
     certify(&analyzed(program).0, plan)
 }
 

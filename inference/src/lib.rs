@@ -22,6 +22,8 @@ pub mod check;
 // The default engine.
 mod policy;
 
+mod evidence;
+
 mod rules;
 
 mod options;

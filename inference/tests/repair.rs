@@ -6,6 +6,7 @@ use inference::decide;
 use inference::repair::{Options, check};
 use model::address::Address;
 use model::constraint::{Constraint, Region};
+use model::evidence::Evidence;
 use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::{LockId, RunId};
 use model::observation::Outcome::{Failed, Perturbed, Undisturbed};
@@ -273,6 +274,7 @@ fn a_lost_update_gets_its_instruction_however_hot_it_is_and_however_long_the_tes
         let plan = hardening(&case, &[observed], &Options::default());
         let terms: Vec<_> = plan.terms.values().map(|terms| (terms.class, terms.mechanism)).collect();
         assert_eq!((terms, plan.refused.len()), (vec![(Class::Repair, Mechanism::Atomic)], 0));
+        assert_eq!(Vec::from_iter(plan.evidence(LockId(0))), [Evidence::CheapRace]);
     }
 }
 
@@ -299,6 +301,7 @@ fn an_update_that_cannot_be_an_instruction_is_a_repair_only_after_a_failure() {
         let mut plan = hardening(&case, &[run(&case)], &Options { implicated: implicated.into_iter().collect(), ..Options::default() });
         let certificate = decide::reclassify(&case.program, &mut plan, &[LockId(0)]);
         assert_eq!((plan.class(LockId(0)), certificate.map(|new| new.checked)), (class, implicated.is_none().then_some(true)));
+        assert_eq!(plan.evidence(LockId(0)).next(), Some(if implicated.is_some() { Evidence::Failure } else { Evidence::HarmfulRace }));
     }
 }
 

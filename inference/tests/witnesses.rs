@@ -4,6 +4,8 @@ use inference::decide::{self, MutexCalls, Options, Target};
 use inference::repair::{Rule, Selector};
 use inference::witness::{Party, Witness};
 use model::constraint::{Constraint, Region};
+use model::evidence::Evidence;
+use model::hardening::Hardening;
 use model::ids::{RunId, SiteKey};
 use model::observation::{Observations, Observed};
 
@@ -29,8 +31,7 @@ fn sequential(case: &Case) -> Observations {
     profile(observed)
 }
 
-/// The class of each lock, with the worst tier of its pairs.
-fn locks(case: &Case, observations: &Observations, options: &Options, witnessed: &[SiteKey], tentative: &[Constraint]) -> Vec<String> {
+fn plan(case: &Case, observations: &Observations, options: &Options, witnessed: &[SiteKey], tentative: &[Constraint]) -> Hardening {
     let party = |&site: &SiteKey| Party { sites: vec![site], writes: true, is_at_fault: true, ..Party::default() };
     let witness = Witness { parties: witnessed.iter().map(party).collect(), data: witnessed.to_vec(), ..Witness::default() };
     let witnesses = Vec::from_iter((!witnessed.is_empty()).then_some(witness));
@@ -38,6 +39,12 @@ fn locks(case: &Case, observations: &Observations, options: &Options, witnessed:
     (target.witnesses, target.tentative) = (&witnesses, tentative);
     let plan = decide::infer_for(&case.program, observations, "test", options, target).plan;
     assert_eq!(decide::check(&case.program, &plan).wrong, []);
+    plan
+}
+
+/// The class of each lock, with the worst tier of its pairs.
+fn locks(case: &Case, observations: &Observations, options: &Options, witnessed: &[SiteKey], tentative: &[Constraint]) -> Vec<String> {
+    let plan = plan(case, observations, options, witnessed, tentative);
     let worst = |lock: &model::repair::Lock| lock.pairs.iter().map(|pair| pair.tier).max().expect("a pair");
     plan.locks.iter().map(|lock| format!("{} {}", plan.class(lock.id), worst(lock))).collect()
 }
@@ -87,5 +94,21 @@ fn a_rule_of_the_user_counts_as_a_witness() {
     options.rules.list.push(Rule::Require(Selector { function: Some("f".to_owned()), ..Selector::default() }));
     for case in [parse(SPLIT), parse(FORGOTTEN)] {
         assert_eq!(locks(&case, &sequential(&case), &options, &[], &[]), ["repair certified"]);
+    }
+}
+
+#[test]
+fn the_plan_says_why_each_lock_exists() {
+    let strongest = |plan: Hardening| Vec::from_iter(plan.locks.iter().filter_map(|lock| plan.evidence(lock.id).next()));
+    let (case, plain, mut ruled) = (parse(SPLIT), Options::default(), Options::default());
+    ruled.rules.list.push(Rule::Require(Selector { function: Some("f".to_owned()), ..Selector::default() }));
+    let failing = Options { constraints: vec![exclusion()], ..Options::default() };
+    for (options, witnessed, evidence) in [
+        (&plain, &[][..], Evidence::Break),
+        (&plain, &[site("f", 2), site("g", 2)], Evidence::Witness),
+        (&ruled, &[], Evidence::Rule),
+        (&failing, &[], Evidence::Failure),
+    ] {
+        assert_eq!(strongest(plan(&case, &sequential(&case), options, witnessed, &[])), [evidence]);
     }
 }

@@ -174,6 +174,7 @@ fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
     let regions = one_per_region(&lock.pairs, |pair| ([&pair.from, &pair.to], pair.risk));
     let mut lines = vec![format!("{} protects {}{by}{cost}", lock.id, lock.variable)];
     lines.extend(listed(regions.into_iter().map(|pair| pair_line(pair, lock, plan.class(lock.id), detail)), "    ", "more region", detail));
+    lines.extend(plan.evidence(lock.id).next().map(|strongest| format!("    evidence: {strongest}")));
     lines.join("\n")
 }
 

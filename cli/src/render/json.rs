@@ -86,7 +86,7 @@ fn plan(options: &infer::Options, plan: &Hardening, inferred: Option<&Inferred>)
     let lock = |lock: &Lock| {
         let by = if lock.order.is_empty() { json!(lock.by) } else { json!("order") };
         let (class, mechanism) = (plan.class(lock.id), plan.mechanism(lock.id));
-        json!({ "id": lock.id.0, "class": class, "mechanism": mechanism, "protects": lock.variable, "by": by, "predicted_ns": lock.predicted_ns, "pairs": lock.pairs.iter().map(pair).collect::<Value>() })
+        json!({ "id": lock.id.0, "class": class, "evidence": Vec::from_iter(plan.evidence(lock.id)), "mechanism": mechanism, "protects": lock.variable, "by": by, "predicted_ns": lock.predicted_ns, "pairs": lock.pairs.iter().map(pair).collect::<Value>() })
     };
     json!({
         "program": options.program.to_string_lossy(),

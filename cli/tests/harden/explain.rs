@@ -8,6 +8,7 @@ fn each_line_gets_its_reason_and_nothing_is_written() {
     for (arguments, words) in [
         ("main.c:22", "conflicts with main.c:23 (append)"),
         ("main.c:23", "enforced by lock0"),
+        ("main.c:23", "; evidence: "),
         ("main.c:32", "no lock: no pair that can be interleaved begins or ends at this call"),
         ("main.c:45", "no lock: other threads only read this memory, or synchronization orders their accesses"),
     ] {

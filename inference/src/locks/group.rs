@@ -3,12 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
+use model::evidence::Evidence;
+use model::hardening::Class;
 use model::ids::VariableId;
 use model::repair::{Key, Risk};
 use predictor::ordered::Arrange;
 
 use super::cost::{Load, Usage};
 use crate::context::Context;
+use crate::evidence;
 use crate::observed::code::{Point, Site};
 use crate::pairs::candidate::Region;
 
@@ -23,6 +26,8 @@ pub(crate) enum Rivals {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Group {
     pub(crate) key: Key,
+    /// invariant: all of it gives one class.
+    pub(crate) evidence: BTreeSet<Evidence>,
     /// What it protects, if that is not its variables.
     pub(crate) title: Option<String>,
     /// What its accesses take, if not the accessed address or the mutexes that they hold.
@@ -47,6 +52,10 @@ pub(crate) struct Group {
 }
 
 impl Group {
+    pub(crate) fn class(&self) -> Class {
+        evidence::class(self.evidence.iter().copied())
+    }
+
     pub(crate) fn add_access(&mut self, context: &Context<'_>, site: Site) {
         let (node, writes) = (context.execution.at(site.point), site.effect.writes());
         let usage =
@@ -84,6 +93,7 @@ impl Group {
         }
         self.candidates.extend(other.candidates);
         self.regions.extend(other.regions);
+        self.evidence.extend(other.evidence);
         self.risks.extend(other.risks);
         self.hoists.extend(other.hoists);
         other.usage.into_iter().for_each(|(point, usage)| self.add(context, point, usage));

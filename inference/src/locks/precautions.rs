@@ -5,8 +5,9 @@
 
 use std::collections::BTreeSet;
 
+use model::evidence::Evidence;
 use model::repair::{Key, Risk};
-use predictor::ordered::Gather;
+use predictor::ordered::{Gather, set_of};
 
 use super::group::{Allowance, Group};
 use super::grow::Locks;
@@ -17,18 +18,6 @@ use super::repairs::Repairs;
 use crate::pairs::candidate::{Candidate, Refusal, Region};
 use crate::pairs::chains::Chain;
 use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};
-
-/// Pairs of one rank may share a lock.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Rank {
-    /// Pairs whose interleaving changed the result of a test. They get a lock however hot they are.
-    Tentative,
-    /// Harmful data races and their chains, likewise.
-    Harmful,
-    /// The other data races that runs have shown.
-    Race,
-    Weak,
-}
 
 /// The precautions in lock order. They come before the repairs. Candidates that are too hot are refused.
 pub(super) fn precautions(
@@ -50,25 +39,28 @@ pub(super) fn precautions(
     let (mut ordered, mut keys) = (repairs.locks.clone(), keys.to_vec());
     let races = left.iter().copied().filter(|&n| candidates[n].risk == Risk::Race).gather();
     let tentative = left.iter().copied().filter(|&n| candidates[n].is_tentative).gather();
-    for (rank, wanted) in [(Rank::Tentative, tentative), (Rank::Harmful, harmful), (Rank::Race, races), (Rank::Weak, left.clone())] {
+    let weak = left.clone();
+    for (evidence, wanted) in
+        [(Evidence::OtherResult, tentative), (Evidence::HarmfulRace, harmful), (Evidence::Race, races), (Evidence::Pair, weak)]
+    {
         // A keyed lock cannot be hoisted above a lock by type that is taken within it.
         let typed = nesting.with_callers(ordered.iter().filter(|group| group.key == Key::Type).flat_map(Group::acquirers));
         for &n in left.iter().filter(|&&n| candidates[n].region.iter().flat_map(Region::points).any(|point| typed.contains(&point))) {
             keys[n] = Key::Type;
         }
-        let groups = locks_of(nesting, candidates, &keys, (rank, &wanted), &mut left, &ordered);
+        let groups = locks_of(nesting, candidates, &keys, (evidence, &wanted), &mut left, &ordered);
         ordered.splice(..0, groups);
     }
     ordered.truncate(ordered.len() - repairs.locks.len());
     ordered
 }
 
-/// The locks of one rank in lock order, to come before `inner`. The candidates that get a lock or are refused leave `left`.
+/// The locks of pairs with the same evidence in lock order, to come before `inner`. The candidates that get a lock or are refused leave `left`.
 fn locks_of(
     nesting: &Nesting<'_>,
     candidates: &mut [Candidate],
     keys: &[Key],
-    (rank, wanted): (Rank, &BTreeSet<usize>),
+    (evidence, wanted): (Evidence, &BTreeSet<usize>),
     left: &mut BTreeSet<usize>,
     inner: &[Group],
 ) -> Vec<Group> {
@@ -78,11 +70,14 @@ fn locks_of(
     let allowance = Allowance(context.options.max_overhead * (execution.cpu_ns / 100.0).max(least));
     loop {
         let (mut locks, mut hot) = (Locks::new(context, candidates, keys), Vec::new());
-        match rank {
-            Rank::Tentative | Rank::Harmful => locks.add(&(wanted & left), left.iter().copied()),
-            Rank::Race | Rank::Weak => hot = locks.add_within(&(wanted & left), allowance),
+        // Evidence of harm gets a lock however hot the code is.
+        if evidence <= Evidence::HarmfulRace {
+            locks.add(&(wanted & left), left.iter().copied());
+        } else {
+            hot = locks.add_within(&(wanted & left), allowance);
         }
-        let groups = resolve(nesting, locks.into_groups(), inner, allowance);
+        let groups = locks.into_groups().into_iter().map(|group| Group { evidence: set_of([evidence]), ..group });
+        let groups = resolve(nesting, groups.collect(), inner, allowance);
         // Any contention would leave these unprotected, because their lock could not be hoisted above their own mutex.
         let lacking = groups.iter().filter(|group| group.lacks_hoists).flat_map(|group| &group.candidates);
         let unhoisted: Vec<usize> = lacking.copied().filter(|&n| crosses_mutex(context, &candidates[n])).collect();

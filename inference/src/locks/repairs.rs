@@ -1,13 +1,14 @@
-//! Decides which pairs become repairs. That depends on the evidence and the available mechanism, never on execution counts or timings.
+//! Finds the pairs whose evidence makes a repair, and builds their locks.
 //!
-//! | Evidence | A repair if |
+//! | Evidence | Pairs |
 //! |---|---|
-//! | a failure, or a rule in the project's settings | always |
-//! | a harmful data race | an atomic instruction or the program's own mutex can fix it, which costs the same as a fix in the source |
-//! | a repair in its chain of consecutive pairs | the chain has a harmful race or a failure that no atomic instruction prevents |
+//! | `Rule`, `Failure` | those that the project's settings or a failure ask for |
+//! | `CheapRace` | harmful data races that an atomic instruction or the program's own mutex can fix, at the cost of a fix in the source |
+//! | `PartOfRepair` | the others of their chain, if it has a harmful race or a failure that no atomic instruction prevents |
 
 use std::collections::BTreeSet;
 
+use model::evidence::Evidence;
 use model::ids::FunctionId;
 use model::repair::{Key, Risk};
 use predictor::ordered::Gather;
@@ -51,8 +52,9 @@ pub(super) fn repairs(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[Ca
     let of_all = repairs_of(&suspects);
     let (by_mutex, none) = (of_all.by_mutex(), Locks::new(context, candidates, keys));
     let updates: BTreeSet<usize> = suspects.iter().copied().filter(|&n| is_atomic(context, &none.alone(n))).gather();
-    let mut wanted = suspects.clone();
-    wanted.retain(|n| candidates[*n].is_demonstrated() || updates.contains(n) || by_mutex.contains(n));
+    let is_cheap = |n: &usize| suspects.contains(n) && (updates.contains(n) || by_mutex.contains(n));
+    let own_evidence = |n: &usize| candidates[*n].demonstration().or(is_cheap(n).then_some(Evidence::CheapRace));
+    let mut wanted: BTreeSet<usize> = suspects.iter().copied().filter(|n| own_evidence(n).is_some()).gather();
     let (under_mutex, others): (Vec<&Chain>, Vec<&Chain>) = chains.iter().partition(|chain| !chain.is_disjoint(&by_mutex));
     for chain in others {
         if !chain.is_disjoint(&wanted) && chain.intersection(&suspects).any(|n| !updates.contains(n)) {
@@ -74,6 +76,9 @@ pub(super) fn repairs(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[Ca
         }
     }
 
+    for group in found.atomic.iter_mut().chain(&mut found.locks) {
+        group.evidence = group.candidates.iter().map(|n| own_evidence(n).unwrap_or(Evidence::PartOfRepair)).gather();
+    }
     for group in &mut found.atomic {
         group.key = Key::Type;
     }

@@ -30,7 +30,6 @@ use crate::place::operation::Placement;
 /// One lock of the plan.
 pub(crate) struct Chosen {
     pub(crate) group: Group,
-    pub(crate) class: Class,
     pub(crate) mechanism: Mechanism,
     pub(crate) placements: BTreeMap<FunctionId, Placement>,
 }
@@ -52,14 +51,14 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     add_other_updates(context, &mut repairs.atomic, candidates);
     let (named, uses) = (named.with_sections(|function| holds.sections(function)), uses(&holds));
     let shown = witnessed(&holds, &uses, loops, candidates);
-    let known = Vec::from_iter(shown.iter().map(|(_, group)| group).chain(&repairs.locks).cloned());
+    let known = Vec::from_iter(shown.iter().chain(&repairs.locks).cloned());
     let mut deviations = unguarded(&holds, &uses, loops, candidates, &known.iter().chain(&repairs.atomic).collect::<Vec<_>>());
     deviations.extend(gaps(&holds, candidates, &known));
     deviations.extend(shown);
-    let mut of_class = |class| deviations.extract_if(.., |one| one.0 == class).map(|(_, group)| group).collect();
-    let witnessed = resolve(&named, of_class(Class::Repair), &repairs.locks, Allowance::UNLIMITED);
+    let (witnessed, suspects) = deviations.into_iter().partition(|group| group.class() == Class::Repair);
+    let witnessed = resolve(&named, witnessed, &repairs.locks, Allowance::UNLIMITED);
     let always_on = [&witnessed[..], &repairs.locks].concat();
-    let mut suspects = resolve(&named, of_class(Class::Precaution), &always_on, Allowance::UNLIMITED);
+    let mut suspects = resolve(&named, suspects, &always_on, Allowance::UNLIMITED);
     let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&suspects[..], &always_on].concat() };
     let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);
     if context.options.max_overhead <= 0.0 {
@@ -75,18 +74,18 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
     }
 
     let mut chosen = Vec::new();
-    for (groups, nesting, class, mechanism) in [
-        (precautions, &executed, Class::Precaution, Mechanism::Lock),
-        (suspects, &named, Class::Precaution, Mechanism::Lock),
-        (witnessed, &named, Class::Repair, Mechanism::Lock),
-        (repairs.locks, &possible, Class::Repair, Mechanism::Lock),
-        (repairs.atomic, &possible, Class::Repair, Mechanism::Atomic),
+    for (groups, nesting, mechanism) in [
+        (precautions, &executed, Mechanism::Lock),
+        (suspects, &named, Mechanism::Lock),
+        (witnessed, &named, Mechanism::Lock),
+        (repairs.locks, &possible, Mechanism::Lock),
+        (repairs.atomic, &possible, Mechanism::Atomic),
     ] {
-        chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(context, nesting, &group), group, class, mechanism }));
+        chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(context, nesting, &group), group, mechanism }));
     }
     for n in 0..chosen.len() {
         let lists_its_accesses = chosen[n].group.title.is_none() || chosen[n].group.risks.contains(&Risk::Implicated);
-        if chosen[n].class == Class::Repair && lists_its_accesses && is_one_swap(context, &chosen, n) {
+        if chosen[n].group.class() == Class::Repair && lists_its_accesses && is_one_swap(context, &chosen, n) {
             chosen[n].mechanism = Mechanism::Atomic;
         } else if chosen[n].group.scratch.is_some() {
             chosen[n].mechanism = Mechanism::Copies;

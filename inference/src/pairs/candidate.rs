@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use model::evidence::Evidence;
 use model::external::SyncOp;
 use model::ids::{NodeId, VariableId};
 use model::operation::Effect;
@@ -184,6 +185,12 @@ impl Candidate {
     /// Whether a failure or the user asks for it.
     pub(crate) fn is_demonstrated(&self) -> bool {
         self.risk.ignores_budget() && !self.is_tentative
+    }
+
+    /// Which of the two does.
+    pub(crate) fn demonstration(&self) -> Option<Evidence> {
+        let is_rule = self.risk == Risk::Required && self.unit != Unit::Constraint;
+        self.is_demonstrated().then_some(if is_rule { Evidence::Rule } else { Evidence::Failure })
     }
 
     /// Whether it is a data race that is wrong on its face: plain memory is read and then written, by the program or in a library call.

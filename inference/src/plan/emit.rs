@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::evidence::Evidence;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::{LockId, VariableId};
 use model::pair::{Atomicity, Rw};
@@ -66,9 +67,13 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
     });
     for (n, lock) in locks.iter().enumerate() {
         let terms = plan.terms.entry(LockId::new(n)).or_default();
-        (terms.class, terms.mechanism, terms.address) = (lock.class, lock.mechanism, lock.group.address.clone());
+        (terms.class, terms.mechanism, terms.address) = (lock.group.class(), lock.mechanism, lock.group.address.clone());
+        terms.evidence.clone_from(&lock.group.evidence);
         terms.copied =
             lock.group.scratch.iter().flatten().filter(|_| lock.mechanism == model::hardening::Mechanism::Copies).cloned().collect();
+    }
+    for order in (locks.len()..plan.locks.len()).map(LockId::new) {
+        plan.terms.entry(order).or_default().evidence.insert(Evidence::Failure);
     }
     let repaired = repairs(locks).flat_map(|lock| &lock.group.candidates).map(|&n| &candidates[n]);
     plan.unexplained_failures = u32::try_from(unexplained_failures(context, repaired)).unwrap_or(u32::MAX);
@@ -77,7 +82,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
 }
 
 fn repairs(locks: &[Chosen]) -> impl Iterator<Item = &Chosen> {
-    locks.iter().filter(|lock| lock.class == Class::Repair)
+    locks.iter().filter(|lock| lock.group.class() == Class::Repair)
 }
 
 /// What a user should know about a plan.

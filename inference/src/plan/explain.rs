@@ -33,9 +33,15 @@ pub(crate) fn explain(context: &Context<'_>, locks: &[Chosen], candidates: &[Can
     let rivals: BTreeSet<String> =
         sites.iter().flat_map(|&site| &context.shared.conflicts(site).rivals).map(|rival| code.text(rival.point)).gather();
     lines.extend(rivals.iter().take(RIVALS_SHOWN).map(|rival| format!("conflicts with {rival}")));
-    let locks: Vec<_> = locks.iter().enumerate().map(|(n, lock)| (format!("{}, a {}", LockId::new(n), lock.class), &lock.group)).collect();
+    let locks: Vec<_> =
+        locks.iter().enumerate().map(|(n, lock)| (format!("{}, a {}", LockId::new(n), lock.group.class()), &lock.group)).collect();
     let explained = lines.len();
-    lines.extend(locks.iter().filter(|(_, group)| group.usage.contains_key(&point)).map(|(id, _)| format!("runs under {id}")));
+    for (id, group) in locks.iter().filter(|(_, group)| group.usage.contains_key(&point)) {
+        lines.push(format!(
+            "runs under {id}{}",
+            group.evidence.first().map(|strongest| format!("; evidence: {strongest}")).unwrap_or_default()
+        ));
+    }
     let is_end =
         |candidate: &Candidate| candidate.head() == point || candidate.tail() == point || candidate.sites().any(|site| site.point == point);
     for (n, candidate) in candidates.iter().enumerate().filter(|(_, candidate)| is_end(candidate)) {

@@ -3,7 +3,7 @@
 //! A *repair* excludes a demonstrated failure or a harmful data race, and is always on. A *precaution* keeps any other pair atomic, and
 //! pauses while it costs more than the budget allows. No lock serves both. In files of schemas 1 and 2 every lock is a repair.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
@@ -12,6 +12,7 @@ use core::ops::{Deref, DerefMut};
 use serde::{Deserialize, Serialize};
 
 use super::address::Address;
+use super::evidence::Evidence;
 use super::plan::{Operation, Saving};
 use super::repair::{Key, Lock, LockedAccess, OrderPoint, Pair, RefusedPair, Repair, Share, is_default};
 use crate::base::ids::LockId;
@@ -50,6 +51,9 @@ pub struct Terms {
     /// The static variables of [`Mechanism::Copies`], named as in `program::Place`.
     #[doc(hidden)]
     pub copied: Vec<String>,
+    /// Why it exists. Empty in plans of 0.6.0 and earlier.
+    #[doc(hidden)]
+    pub evidence: BTreeSet<Evidence>,
 }
 
 /// Whether a lock may pause.
@@ -103,6 +107,12 @@ impl Hardening {
     #[must_use]
     pub fn copied(&self, lock: LockId) -> &[String] {
         self.terms.get(&lock).filter(|terms| terms.mechanism == Mechanism::Copies).map_or(&[], |terms| &terms.copied)
+    }
+
+    /// Why a lock exists, the strongest evidence first.
+    #[doc(hidden)]
+    pub fn evidence(&self, lock: LockId) -> impl Iterator<Item = Evidence> {
+        self.terms.get(&lock).into_iter().flat_map(|terms| &terms.evidence).copied()
     }
 
     /// The enabled locks of one class.
@@ -192,6 +202,8 @@ struct Entry {
     enabled: Option<bool>,
     #[serde(default, skip_serializing_if = "is_default")]
     class: Option<Class>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    evidence: BTreeSet<Evidence>,
     variable: String,
     #[serde(default, skip_serializing_if = "is_default")]
     by: Key,
@@ -222,8 +234,13 @@ impl From<File> for Hardening {
         let mut terms = BTreeMap::new();
         let lock = |entry: Entry| {
             let Entry { id, enabled, variable, by, resumes, cost, predicted_ns, pair, access, operation, order, .. } = entry;
-            let own =
-                Terms { class: entry.class.unwrap_or_default(), mechanism: entry.mechanism, address: entry.address, copied: entry.copied };
+            let own = Terms {
+                class: entry.class.unwrap_or_default(),
+                mechanism: entry.mechanism,
+                address: entry.address,
+                copied: entry.copied,
+                evidence: entry.evidence,
+            };
             terms.extend((!is_default(&own)).then_some((id, own)));
             let enabled = enabled.unwrap_or(true);
             Lock { id, enabled, variable, by, resumes, cost, predicted_ns, pairs: pair, accesses: access, operations: operation, order }
@@ -240,13 +257,14 @@ impl From<Hardening> for File {
     fn from(Hardening { plan, max_overhead, unexplained_failures, mut terms, memory_orders: memory_order }: Hardening) -> Self {
         let Repair { schema, build, blocking, endings, baseline_ns, fixed_ns, shares: share, locks, refused, savings: saving } = plan;
         let entry = |Lock { id, enabled, variable, by, resumes, cost, predicted_ns, pairs, accesses, operations, order }| {
-            let Terms { class, mechanism, address, copied } = terms.remove(&id).unwrap_or_default();
+            let Terms { class, mechanism, address, copied, evidence } = terms.remove(&id).unwrap_or_default();
             let (enabled, class) = (Some(enabled), (schema >= HARDENING_SCHEMA || class != Class::Repair).then_some(class));
             let (pair, access, operation) = (pairs, accesses, operations);
             Entry {
                 id,
                 enabled,
                 class,
+                evidence,
                 variable,
                 by,
                 mechanism,

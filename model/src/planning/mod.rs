@@ -6,6 +6,9 @@ pub mod certificate;
 #[cfg(feature = "serde")]
 pub mod constraint;
 #[cfg(feature = "serde")]
+#[doc(hidden)]
+pub mod evidence;
+#[cfg(feature = "serde")]
 pub mod hardening;
 pub mod order;
 pub mod plan;

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::evidence::Evidence;
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
@@ -17,17 +18,6 @@ use crate::base::sets::Set;
 use crate::context::Context;
 use crate::observed::code::{Point, Site};
 use crate::pairs::candidate::Candidate;
-
-/// The weakest first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Evidence {
-    /// The data was published, handed over or private.
-    Cleared,
-    /// Only the discipline speaks against the code.
-    Suspect,
-    /// A failure, a harmful data race or a rule does too.
-    Witnessed,
-}
 
 /// The recorded order and ownership.
 pub(super) struct Seen<'a> {
@@ -78,14 +68,14 @@ impl<'a> Seen<'a> {
         Self { context, harmful, ordered, neighbors, threads, in_threads }
     }
 
-    /// That for the nodes of one function which use some data without its guard.
-    pub(super) fn evidence(&self, held: &Held<'_>, uses: &Uses<'_>, points: &BTreeSet<Point>) -> Evidence {
+    /// That for the nodes of one function which use some data without its guard. `None` if it was published, handed over or private.
+    pub(super) fn evidence(&self, held: &Held<'_>, uses: &Uses<'_>, points: &BTreeSet<Point>) -> Option<Evidence> {
         let context = self.context;
         let (own, reached) = (functions(points), with_callees(context, points.iter().copied()));
         let is_meant = |point: &Point| (own.contains(&point.0) || reached.contains(point)) && !held.holds.has(held.guard, *point);
         let (bare, at) = (self.accesses(uses.points().filter(is_meant)), |point: &Point| context.execution.at(*point));
         if !bare.is_disjoint(&self.harmful) {
-            return Evidence::Witnessed;
+            return Some(Evidence::ConfirmedBreak);
         }
         // A helper may also run under the guard, and be ordered by that.
         let is_ordered = |site: &Site| self.ordered.contains(site) && !context.totals.is_locked(site);
@@ -97,7 +87,7 @@ impl<'a> Seen<'a> {
                 && !bare.iter().any(|&site| context.shared.conflicts(site).races)
                 && (bare.iter().any(is_ordered) || self.is_private(held, uses, &bare))
         };
-        if is_cleared { Evidence::Cleared } else { Evidence::Suspect }
+        (!is_cleared).then_some(Evidence::Break)
     }
 
     /// Whether threads shared data under the guard, but never the memory of these accesses. One thread alone shows nothing.

@@ -8,8 +8,8 @@
 
 use std::collections::BTreeMap;
 
+use model::evidence::Evidence;
 use model::external::SyncOp;
-use model::hardening::Class;
 use model::ids::NodeId;
 use model::operation::Effect;
 use model::repair::{Key, Risk};
@@ -17,6 +17,7 @@ use model::repair::{Key, Risk};
 use super::holds::{Holds, Operation, straight};
 use super::paths::{Path, lock_pointer};
 use crate::base::sets::Set;
+use crate::evidence::class;
 use crate::locks::group::Group;
 use crate::locks::mechanism::can_reserve;
 use crate::observed::code::{Point, Site};
@@ -26,7 +27,7 @@ use crate::pairs::region::{measured, single};
 use crate::pairs::ruled;
 
 /// A lock for the gaps of each function that no lock of `known` closes. Their candidates are added.
-pub(crate) fn gaps(holds: &Holds<'_>, candidates: &mut Vec<Candidate>, known: &[Group]) -> Vec<(Class, Group)> {
+pub(crate) fn gaps(holds: &Holds<'_>, candidates: &mut Vec<Candidate>, known: &[Group]) -> Vec<Group> {
     let context = holds.nesting.context;
     let is_closed = |region: &Region| known.iter().any(|group| region.points().all(|point| group.usage.contains_key(&point)));
     let excused = candidates.iter().filter(|candidate| matches!(candidate.region, Err(Refusal::Excused(_))));
@@ -55,15 +56,16 @@ pub(crate) fn gaps(holds: &Holds<'_>, candidates: &mut Vec<Candidate>, known: &[
                 (candidate.risk, candidate.region) = (Risk::Opportunity, Ok(region.clone()));
                 ruled::apply(context, &mut candidate);
                 if candidate.region.is_ok() {
-                    let class = if candidate.is_demonstrated() { Class::Repair } else { Class::Precaution };
-                    let group = own.entry((class, key)).or_insert_with(|| new(key));
+                    let evidence = candidate.demonstration().unwrap_or(Evidence::Break);
+                    let group = own.entry((class([evidence]), key)).or_insert_with(|| new(key));
+                    group.evidence.insert(evidence);
                     close(holds, group, mutex, region);
                     group.candidates.push(candidates.len());
                 }
                 candidates.push(candidate);
             }
         }
-        groups.extend(own.into_iter().map(|((class, _), group)| (class, group)));
+        groups.extend(own.into_values());
     }
     groups
 }

@@ -6,14 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
+use model::evidence::Evidence;
 use model::hardening::Class;
 use model::ids::{FunctionId, NodeId};
 use model::operation::Effect;
 use model::repair::{Key, Risk};
-use predictor::ordered::Gather;
+use predictor::ordered::{Gather, set_of};
 
 use super::class::{Contexts, Held};
-use super::evidence::{Evidence, Seen};
+use super::evidence::Seen;
 use super::extent::{extent, global_sections, spanning};
 use super::fault::{Fault, Lack, calls_in, lacks};
 use super::guard::{Guarded, Guards};
@@ -38,7 +39,7 @@ struct Deviation<'a> {
     function: FunctionId,
     fault: Fault,
     is_sole: bool,
-    evidence: Evidence,
+    evidence: Option<Evidence>,
     /// The memory that shows it best.
     uses: &'a Uses<'a>,
     /// Its nodes that show it.
@@ -69,7 +70,7 @@ pub(crate) fn unguarded(
     loops: &Loops,
     candidates: &mut Vec<Candidate>,
     known: &[&Group],
-) -> Vec<(Class, Group)> {
+) -> Vec<Group> {
     let (nesting, context) = (holds.nesting, holds.nesting.context);
     let guards = Guards::of(holds);
     let guarded = guards.guarded(uses);
@@ -93,19 +94,18 @@ pub(crate) fn unguarded(
         let takers = routes.iter().find_map(by);
         match lock(held, (loops, uses), (&one, regions, takers), candidates) {
             // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.
-            Some((class, group)) if group.key == Key::Type => replacing.entry((held.guard, class)).or_default().absorb(context, group),
+            Some(group) if group.key == Key::Type => replacing.entry((held.guard, group.class())).or_default().absorb(context, group),
             group => taking.extend(group),
         }
     }
     // No lock serves both classes, so a suspect excludes a repaired function only if that takes the precaution too.
-    for guard in Vec::from_iter(replacing.keys().filter(|key| key.1 == Class::Repair).map(|key| key.0)) {
-        if let Some(repair) = replacing.get(&(guard, Class::Repair)).cloned()
-            && let Some(precaution) = replacing.get_mut(&(guard, Class::Precaution))
-        {
-            precaution.absorb(context, Group { candidates: Vec::new(), title: None, ..repair });
+    for (guard, repair) in Vec::from_iter(replacing.iter().filter(|(key, _)| key.1 == Class::Repair).map(|(key, own)| (key.0, own.clone())))
+    {
+        if let Some((_, precaution)) = replacing.iter_mut().find(|(key, _)| key.0 == guard && key.1 == Class::Precaution) {
+            precaution.absorb(context, Group { candidates: Vec::new(), title: None, evidence: BTreeSet::new(), ..repair });
         }
     }
-    replacing.into_iter().map(|((_, class), group)| (class, group)).chain(taking).collect()
+    replacing.into_values().chain(taking).collect()
 }
 
 /// Whether locks can be placed in a function.
@@ -139,7 +139,7 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> BTreeMap<
         if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
             (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
         }
-        deviation.evidence = evidence.max(deviation.evidence);
+        deviation.evidence = evidence.into_iter().chain(deviation.evidence).min();
         deviation.faulty.extend(points);
     }
     for (&(guard, function), (_, deviation)) in &mut found {
@@ -208,7 +208,7 @@ fn lock(
     (loops, all): (&Loops, &[Uses<'_>]),
     (deviation, regions, takers): (&Deviation<'_>, Vec<Region>, Option<Taking>),
     candidates: &mut Vec<Candidate>,
-) -> Option<(Class, Group)> {
+) -> Option<Group> {
     let (context, function) = (held.holds.nesting.context, deviation.function);
     if takers.is_none() && !is_clear(held, deviation) {
         return None;
@@ -223,12 +223,7 @@ fn lock(
         ruled::apply(context, &mut candidate);
         own.push(candidate);
     }
-    let class = match deviation.evidence {
-        _ if own.iter().any(Candidate::is_demonstrated) => Class::Repair,
-        Evidence::Witnessed => Class::Repair,
-        Evidence::Suspect => Class::Precaution,
-        Evidence::Cleared => return None,
-    };
+    group.evidence = set_of([own.iter().filter_map(Candidate::demonstration).chain(deviation.evidence).min()?]);
     for candidate in own {
         group.candidates.extend(candidate.region.is_ok().then_some(candidates.len()));
         candidates.push(candidate);
@@ -238,7 +233,7 @@ fn lock(
     group.regions = regions;
     if let Some((address, takers)) = takers {
         takers.into_iter().for_each(|point| group.add_access(context, Site { point, effect: Effect::Write }));
-        return Some((class, Group { key: Key::Mutex, address: Some(address), ..group }));
+        return Some(Group { key: Key::Mutex, address: Some(address), ..group });
     }
     let mut rivals = &deviation.aliased | &held.virtual_calls();
     for contexts in all.iter().map(|uses| held.contexts(uses.points())) {
@@ -257,7 +252,7 @@ fn lock(
         group.add_region(context, &section, |_| false);
         group.hoists.push(section);
     }
-    Some((class, group))
+    Some(group)
 }
 
 /// Those of some nodes that can name their mutex. The passes are asked once, since they read the code anew each time.

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::hardening::Class;
+use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::Effect;
 use model::program::Place;
@@ -70,7 +70,7 @@ struct Repairer<'r> {
 }
 
 /// The locks of all witnesses. Their candidates are added.
-pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<(Class, Group)> {
+pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, candidates: &mut Vec<Candidate>) -> Vec<Group> {
     let (context, mut groups) = (holds.nesting.context, Vec::new());
     for cluster in clusters(context, uses) {
         let locks = cluster.witnesses.iter().flat_map(|witness| &witness.parties).map(|party| points(context, &party.lock));
@@ -100,14 +100,15 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
         let is_scratch = cluster.witnesses.iter().all(|witness| !witness.scratch.is_empty());
         let scratch: BTreeSet<String> = cluster.witnesses.iter().flat_map(|witness| witness.scratch.clone()).gather();
         let is_precaution = cluster.witnesses.iter().all(|witness| witness.is_precaution);
-        let (class, risk) = if is_precaution { (Class::Precaution, Risk::Race) } else { (Class::Repair, Risk::Implicated) };
+        let (evidence, risk) = if is_precaution { (Evidence::FirstUse, Risk::Race) } else { (Evidence::Witness, Risk::Implicated) };
         for (group, claimed) in made {
             let first = candidates.len();
             candidates.extend(claimed.into_iter().map(|region| candidate(context, region, risk)));
             let enforced = (first..candidates.len()).filter(|&n| candidates[n].region.is_ok()).collect();
             let scratch = (is_scratch && group.key == Key::Type).then(|| scratch.clone());
-            let group = Group { title: title.clone(), scratch, candidates: enforced, risks: set_of([risk]), ..group };
-            groups.extend((!group.candidates.is_empty()).then_some((class, group)));
+            let group =
+                Group { title: title.clone(), evidence: set_of([evidence]), scratch, candidates: enforced, risks: set_of([risk]), ..group };
+            groups.extend((!group.candidates.is_empty()).then_some(group));
         }
     }
     groups

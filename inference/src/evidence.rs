@@ -1,0 +1,15 @@
+//! The one table from a lock's evidence to its class. No other code chooses a class (`cli/tests/tidy.rs`).
+
+use model::evidence::Evidence;
+use model::hardening::Class;
+
+/// The strongest evidence decides. A lock with none is never made permanent.
+pub(crate) fn class(evidence: impl IntoIterator<Item = Evidence>) -> Class {
+    use Evidence::{
+        Break, CheapRace, ConfirmedBreak, Failure, FirstUse, HarmfulRace, OtherResult, Pair, PartOfRepair, Race, Rule, Witness,
+    };
+    match evidence.into_iter().min() {
+        Some(Rule | Failure | Witness | ConfirmedBreak | CheapRace | PartOfRepair) => Class::Repair,
+        Some(FirstUse | Break | OtherResult | HarmfulRace | Race | Pair) | None => Class::Precaution,
+    }
+}

@@ -1,0 +1,54 @@
+//! Why a lock exists. The plan stores that for each lock, and `inference` has the one table that gives the lock's class from it.
+
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// The strongest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Evidence {
+    /// `[[require]]` or `[[correlate]]` names the code.
+    Rule,
+    /// A failing schedule, a forced interleaving, or the statistics of failing runs.
+    Failure,
+    /// Overlapped calls fail or have a harmful race.
+    Witness,
+    /// A break of the locking discipline, with a failure or a harmful race at its accesses.
+    ConfirmedBreak,
+    /// A harmful race that an atomic instruction or the program's own mutex removes.
+    CheapRace,
+    /// It follows a repair in one chain, lies in the function that takes its mutex, or its lock covers it anyway.
+    PartOfRepair,
+    /// Overlapped calls race only in an initialization on first use.
+    FirstUse,
+    /// A break of the locking discipline alone.
+    Break,
+    /// Its interleaving changes a result that no test rejects.
+    OtherResult,
+    /// A harmful race that needs an injected lock, with its chain.
+    HarmfulRace,
+    /// Any other data race.
+    Race,
+    /// A pair that another thread could have interleaved.
+    Pair,
+}
+
+impl fmt::Display for Evidence {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Rule => "a rule in atomfix.toml",
+            Self::Failure => "a test fails when it is interleaved",
+            Self::Witness => "two calls fail or race when they overlap",
+            Self::ConfirmedBreak => "it omits the data's usual mutex, and fails or races",
+            Self::CheapRace => "a race that can lose an update, and is cheap to remove",
+            Self::PartOfRepair => "it belongs to the same operation",
+            Self::FirstUse => "two first calls race in an initialization",
+            Self::Break => "the program's own locking is inconsistent",
+            Self::OtherResult => "a result differs, though no test fails",
+            Self::HarmfulRace => "a race that can lose an update",
+            Self::Race => "a race with no known harm",
+            Self::Pair => "another thread could come between two accesses",
+        })
+    }
+}

@@ -9,3 +9,4 @@ include!("74368fe.rs.in");
 include!("6b490c0e.rs.in");
 include!("72ac973e.rs.in");
 include!("b2e0a6b0.rs.in");
+include!("a3378e9c.rs.in");

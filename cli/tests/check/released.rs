@@ -47,6 +47,19 @@ fn a_finished_checkpoint_gives_its_result_and_stays_as_it_is() {
     }
 }
 
+/// From this release on, a result has records beside its sentences.
+#[test]
+fn a_finished_checkpoint_with_records_gives_its_result() {
+    let sandbox = program();
+    adopt(&sandbox, "a3378e9c", "finished");
+    let before = fs::read(sandbox.path("finished")).expect("a file");
+    let result = check(&sandbox, "--strategy dpor --max-schedules 500 --checkpoint finished");
+    assert_eq!((result.schedules, result.failures[0].count), (500, 482));
+    assert!(result.notes.iter().all(|note| !note.contains(char::is_control)), "{result:?}");
+    assert!(fs::read(sandbox.path("finished")).expect("a file") == before);
+    sandbox.shell(&format!("atomfix replay {}", sandbox.schedules()[0])).has(1, &["x == 5"]);
+}
+
 #[test]
 fn an_unfinished_checkpoint_starts_over_and_keeps_its_failures_and_counts() {
     let sandbox = program();

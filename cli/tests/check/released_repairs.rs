@@ -2,20 +2,27 @@
 
 use std::fs;
 
+use model::hardening::{Class, Hardening};
+
 use crate::check::released::GOLDEN;
-use crate::check::sandbox::{Sandbox, check, compiled};
+use crate::check::sandbox::{Sandbox, check, compiled, report};
 
 const GONE: &[&str] = &["no failure found (complete search)", " gone"];
 
-fn golden(name: &str) -> String {
+pub(super) fn golden(name: &str) -> String {
     fs::read_to_string(format!("{GOLDEN}/{name}")).expect("a golden file")
 }
 
-/// A stored plan for the program in the sandbox, since the identity of a build depends on its paths.
-fn plan_for(sandbox: &Sandbox, name: &str) -> String {
+/// The plan that a hardened file in the sandbox carries.
+pub(super) fn plan_in(sandbox: &Sandbox, file: &str) -> Hardening {
+    toml::from_str(&capture::open(&sandbox.path(file)).expect("a linked file").record.hardened.expect("a plan").plan).expect("a plan")
+}
+
+/// A stored plan for a linked file in the sandbox, since the identity of a build depends on its paths.
+pub(super) fn plan_for(sandbox: &Sandbox, file: &str, name: &str) -> String {
     let plan = golden(name);
     let old = plan.parse::<toml::Table>().expect("TOML")["build"].as_str().expect("a build").to_owned();
-    plan.replace(&old, &capture::open(&sandbox.path("app")).expect("a program").build)
+    plan.replace(&old, &capture::open(&sandbox.path(file)).expect("a linked file").build)
 }
 
 #[test]
@@ -30,7 +37,7 @@ fn implicated_pairs_are_repaired() {
 #[test]
 fn memory_orders_are_strengthened_from_their_file_and_from_a_plan() {
     let sandbox = compiled(include_str!("golden/orders.c"));
-    sandbox.write("old.toml", plan_for(&sandbox, "6b490c0e/memory-orders.plan.toml"));
+    sandbox.write("old.toml", plan_for(&sandbox, "app", "6b490c0e/memory-orders.plan.toml"));
     let from_file = format!(
         "atomfix profile ./app --runs 2 --seed 1 --no-experiments
          cp '{GOLDEN}/6b490c0e/memory-orders.toml' app.atomfix; atomfix harden ./app -o hard --max-overhead 0"
@@ -105,7 +112,7 @@ fn properties_are_enforced() {
 #[test]
 fn repairs_of_the_locking_discipline_stay_repairs_in_a_stored_plan() {
     let sandbox = compiled(include_str!("golden/discipline.c"));
-    let plan = plan_for(&sandbox, "b2e0a6b0/discipline.plan.toml");
+    let plan = plan_for(&sandbox, "app", "b2e0a6b0/discipline.plan.toml");
     sandbox.write("old.toml", &plan);
     sandbox.shell("atomfix harden ./app -o hard --plan old.toml; ./hard").has(0, &[]);
     assert_eq!(capture::open(&sandbox.path("hard")).expect("a program").record.hardened.expect("a plan").plan, plan);
@@ -132,4 +139,19 @@ fn constraints_that_profile_stored_are_repairs_and_a_schedule_replays() {
     sandbox.shell("atomfix check ./hard --strategy dpor").has(0, GONE);
     let replay = format!("atomfix replay '{GOLDEN}/b2e0a6b0/deadlock.schedule' --program ./app");
     sandbox.shell(&replay).has(1, &["the same failure", "deadlock-lock"]);
+}
+
+#[test]
+fn a_constraint_that_was_stored_as_a_precaution_is_one() {
+    let sandbox = compiled(include_str!("golden/free_order.c"));
+    let script = format!(
+        "mkdir app.atomfix; cp '{GOLDEN}/a3378e9c/free_order.profile' app.atomfix/profile
+         cp '{GOLDEN}/a3378e9c/constraints.toml' app.atomfix; atomfix harden ./app -o hard --no-experiments
+         atomfix check ./hard --strategy dpor --outcomes --json out.json"
+    );
+    sandbox.shell(&script).has(0, &[]);
+    let plan = plan_in(&sandbox, "hard");
+    assert_eq!([Class::Repair, Class::Precaution].map(|class| plan.of_class(class).count()), [0, 1]);
+    // The original has two.
+    assert_eq!(report(&sandbox, "out.json").outcomes.len(), 1);
 }

@@ -10,14 +10,19 @@ const IDIOMS: [(&str, &str); 6] = [
     ("callback", include_str!("callback.c")),
 ];
 
-/// The program of a seed. The seeds 0 to 2, 3 to 5 and so on each cover every idiom, and every kind of short run.
-pub(super) fn program(seed: usize) -> String {
+/// The choices of a seed: each call gives a number below its bound, which is at most 256.
+pub(super) fn choices(seed: usize) -> impl FnMut(usize) -> usize {
     let mut stream = blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof();
-    let mut below = |bound: usize| {
+    move |bound| {
         let mut byte = [0];
         stream.fill(&mut byte);
         usize::from(byte[0]) % bound
-    };
+    }
+}
+
+/// The program of a seed. The seeds 0 to 2, 3 to 5 and so on each cover every idiom, and every kind of short run.
+pub(super) fn program(seed: usize) -> String {
+    let mut below = choices(seed);
     let mut idioms = [seed, seed + 3, below(IDIOMS.len())].map(|number| IDIOMS[number % IDIOMS.len()]);
     idioms.rotate_left(below(3));
     let (mut text, mut steps, mut results) = (include_str!("head.c").to_owned(), String::new(), String::new());

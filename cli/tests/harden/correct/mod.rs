@@ -3,6 +3,7 @@
 //! The source of each seed stays in `target/tmp/correct-SEED.c`. Not tested here: how fast the hardened program is.
 
 mod generate;
+mod libraries;
 
 use std::fs;
 

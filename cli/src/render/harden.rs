@@ -23,7 +23,7 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>
     }
     if inference::limits::locking_repairs(plan).next().is_some() {
         println!(
-            "note: to avoid a hang, an injected lock may be released once its holder has blocked another thread for 100 ms (inspect_ms)"
+            "note: to avoid a hang, an injected lock may be released once its holder has blocked another thread for 100 ms (inspect_ms), and steps back where that keeps happening (ATOMFIX_OPTIONS=log=FILE records that)"
         );
     }
     if hardened.is_library && inference::limits::locking_repairs(plan).next().is_some() {

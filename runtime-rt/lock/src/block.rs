@@ -7,6 +7,7 @@
 use model::pair::Mode;
 
 use crate::budget::live;
+use crate::inspect::MOMENT;
 use crate::protocol::atomic::{Ordering, fence};
 use crate::protocol::enter::attempt;
 use crate::protocol::graph::{Fate, fate};
@@ -17,17 +18,15 @@ use crate::protocol::thread::LOOKING;
 use crate::protocol::wait::{self, Order, Patience, Stamp, Turn, Waiting};
 use crate::protocol::word::{FAIR, OFF, WAITERS};
 use crate::revoke::revoke;
-use crate::sys::clock::{Nanoseconds, now};
-use crate::{deadlock, inspect, lobby, options};
+use crate::sys::clock::now;
+use crate::{deadlock, inspect, lobby, options, stalls};
 
 /// Rounds of spinning, at most: some microseconds in all.
 const SPIN_MOST: u32 = 24;
-/// A parked waiter looks again after this long, whatever happens; and is overdue.
-pub(crate) const MOMENT: Nanoseconds = Nanoseconds::milliseconds(5);
 /// Rounds of a pause after which stores of other processors have arrived: a microsecond or so.
 const DRAIN: u32 = 25;
 
-/// Enters, whatever it takes, unless the lock pauses meanwhile.
+/// Enters, whatever it takes, unless the lock pauses or steps back meanwhile.
 #[cold]
 pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
     if lock.word().has(OFF) {
@@ -102,10 +101,14 @@ fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting) {
             // interrupt everybody each time that somebody parks.
             (0..DRAIN).for_each(|_| core::hint::spin_loop());
         }
-        if live::is_paused(lock) || (waiting.patience == Patience::Overdue && live::is_paused_by_wait(lock, began)) {
+        let is_needless = live::is_paused(lock) || stalls::skips(lock, request.origin.label);
+        if is_needless || (waiting.patience == Patience::Overdue && live::is_paused_by_wait(lock, began)) {
             return abandon(me, lock);
         }
         if obstacle == Obstacle::Queue && (now().since(began) >= options::inspection() || is_needed_by_a_holder(me, lock)) {
+            if now().since(began) >= options::inspection() {
+                wait::forget_earlier(me, lock, waiting.stamp);
+            }
             request.turn = Turn::Passes;
             waiting.order = Order::Free;
             continue;

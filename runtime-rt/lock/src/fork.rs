@@ -6,7 +6,7 @@ use crate::held::FENCES;
 use crate::process::{self, DOMAIN};
 use crate::protocol::atomic::Ordering;
 use crate::protocol::lock::{Lock, Me};
-use crate::protocol::word::{BIASED, OFF, PRECAUTION, READERS, RESUMES, Word};
+use crate::protocol::word::{BIASED, OFF, PRECAUTION, READERS, RESUMES, STEPS_BACK, Word};
 use crate::{order, table};
 
 /// Has `in_child` run in forked children.
@@ -44,7 +44,7 @@ unsafe extern "C" fn in_child() {
 /// The word as it is for the only thread left.
 fn without_others(lock: &Lock, me: Option<Me>) -> Word {
     let word = lock.word();
-    let kept = Word((word.0 & (OFF | RESUMES | PRECAUTION)) | READERS);
+    let kept = Word((word.0 & (OFF | RESUMES | PRECAUTION | STEPS_BACK)) | READERS);
     let mine = word.owner().filter(|owner| me.is_some_and(|me| me.slot() == *owner));
     match (mine, word.exclusive()) {
         (Some(slot), Some(exclusive)) => kept.owned(exclusive, slot, word.ticket()),

@@ -18,8 +18,8 @@ use crate::protocol::leave::{Keep, disown, drop_tenure, follow, give_back, leave
 use crate::protocol::lock::{Attempt, Cause, Lock, Me, Request, mine, tenure};
 use crate::protocol::thread::Thread;
 use crate::protocol::wait::Turn;
-use crate::protocol::word::RESUMES;
-use crate::{deadlock, hand_over, options, process, sys};
+use crate::protocol::word::{RESUMES, STEPS_BACK};
+use crate::{deadlock, hand_over, options, process, stalls, sys};
 
 /// `model::abi::LOCK_ACQUIRE`.
 ///
@@ -38,10 +38,13 @@ pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label
     }
     let Some(me) = process::me() else { return acquire(lock, mode, label, frame) };
     let bits = Bits::passed(mode);
+    let word = lock.word();
+    if word.has(STEPS_BACK) {
+        return acquire(lock, mode, label, frame);
+    }
     if !me.thread.is_idle() {
         return acquire_besides(lock, mode, label, frame);
     }
-    let word = lock.word();
     if !me.thread.is_favored_by(word) {
         if !bits.is_read() {
             return acquire_open(lock, mode, label, frame);
@@ -168,6 +171,10 @@ extern "C" fn acquire(lock: &'static Lock, mode: u32, label: u32, frame: usize) 
     if me.thread.is_busy() {
         return lock.count(Cause::Nested);
     }
+    if lock.word().has(STEPS_BACK) && stalls::skips(lock, label) {
+        // A hold of the same frame ends, since the frame will release by the new label.
+        return release_any(lock, None, frame);
+    }
     begin_work(me.thread, lock);
     let tried = if me.thread.holds_nothing() {
         enter(me, lock, Request { mode, origin, turn: Turn::Last }, Place::Only)
@@ -219,7 +226,7 @@ extern "C" fn release(lock: &'static Lock, label: u32, frame: usize) {
         return;
     }
     let origin = Origin { label, frame: Frame(frame) };
-    let Some(share) = me.thread.share(lock, origin.frame) else { return release_revoked(lock, label, frame) };
+    let Some(share) = me.thread.share(lock, origin.frame) else { return release_any(lock, Some(label), frame) };
     let Some(here) = share.here.filter(|here| here.label == label) else { return };
     if !slip_out(me, lock, (here.place, here.mode), share.rest) {
         left_among(lock, here.mode, share.ticket, share.rest);
@@ -233,13 +240,13 @@ fn left_among(lock: &'static Lock, mode: Bits, ticket: Ticket, rest: Bits) {
     at_work(me, lock, || follow(me, lock, mode, ticket, rest));
 }
 
-/// A release of what somebody has revoked, or is about to.
+/// Ends a frame's hold, even one that another thread has revoked or is about to. With a label, only if it has that.
 #[cold]
 #[inline(never)]
-extern "C" fn release_revoked(lock: &'static Lock, label: u32, frame: usize) {
+fn release_any(lock: &'static Lock, label: Option<u32>, frame: usize) {
     let Some(me) = process::me() else { return };
-    let origin = Origin { label, frame: Frame(frame) };
-    if let Some(view) = mine(me, lock).find(|view| view.origin == origin) {
+    if let Some(view) = mine(me, lock).find(|view| view.origin == Origin { label: label.unwrap_or(view.origin.label), frame: Frame(frame) })
+    {
         at_work(me, lock, || leave(me, lock, view));
     }
 }

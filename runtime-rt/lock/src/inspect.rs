@@ -8,12 +8,14 @@
 //! | sleeps in the kernel, in a program that calls other libraries than C's and C++'s | `blocked` |
 //! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown; from the 3rd in a library, if it sleeps |
 //!
+//! The wait until a verdict is charged as a stall. So is, at each look, one for a holder that sleeps in a call which the runtime does not
+//! see: such a sleep may time out before any inspection, again and again. A hold is revoked at once where its lock has stepped back.
+//!
 //! A watch belongs to the hold, not to a waiter: any number of holders can be watched, and many waiters cost no more than one.
 //! Inspections are counted, not seconds, so stopping the whole process revokes nothing. Cycles are found earlier, in `deadlock`.
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
-use crate::options;
 use crate::process::DOMAIN;
 use crate::protocol::entry::Blocker;
 use crate::protocol::graph::{Fate, fate};
@@ -22,9 +24,11 @@ use crate::protocol::lock::{Cause, Lock, Me, Obstructor};
 use crate::protocol::scope::MAX_ENTRIES;
 use crate::protocol::thread::MAX_HOLDS;
 use crate::protocol::watch::{WATCHES, Watch};
-use crate::sys;
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
+use crate::{options, stalls, sys};
 
+/// A parked waiter looks again after this long, whatever happens; and is overdue.
+pub(crate) const MOMENT: Nanoseconds = Nanoseconds::milliseconds(5);
 pub(crate) const PATIENCE: u32 = 50;
 const PATIENCE_WITHOUT_CLOCK: u32 = 5;
 /// A library's runtime does not see waits in the host's code, so it must take a holder that sleeps for blocked.
@@ -34,17 +38,25 @@ const PATIENCE_IN_LIBRARY: u32 = 3;
 pub(crate) fn holder(me: Me, lock: &Lock, of: Obstructor) -> Option<Cause> {
     // The outermost frame's entry stays in place while nested ones come and go.
     let entries = me.domain.thread(of.slot).entries_of(lock.address()).filter(|view| view.ticket == of.ticket);
-    let index = match entries.max_by_key(|view| view.origin.frame).map(|view| view.place) {
+    let outermost = entries.max_by_key(|view| view.origin.frame);
+    let index = match outermost.map(|view| view.place) {
         Some(Place::Among(index)) => index.0 as usize,
         Some(Place::Only) => 0,
         None => MAX_HOLDS,
     };
-    verdict(me, of.slot, watch(of.slot, MAX_ENTRIES + index), of.ticket.0)
+    verdict(me, of.slot, (lock, outermost.map(|view| view.origin.label)), watch(of.slot, MAX_ENTRIES + index), of.ticket.0)
 }
 
 /// The same for an entry that has a waiter's mark.
 pub(crate) fn blocker(me: Me, of: Blocker) -> Option<Cause> {
-    verdict(me, of.slot, watch(of.slot, of.index.0 as usize), of.entry.overdue().0)
+    verdict(me, of.slot, origin(me, of), watch(of.slot, of.index.0 as usize), of.entry.overdue().0)
+}
+
+/// The lock of an entry, and the label of its outermost scope.
+pub(crate) fn origin(me: Me, of: Blocker) -> (&'static Lock, Option<u32>) {
+    let scopes = &me.domain.thread(of.slot).scopes;
+    let lock = scopes.lock_of(of.index);
+    (lock, scopes.label(lock))
 }
 
 /// Before an entry gets its first waiter: marks repeat, so an earlier hold's watch must go.
@@ -56,21 +68,30 @@ fn watch(slot: Slot, index: usize) -> &'static Watch {
     &DOMAIN.thread(slot).watches[index % WATCHES]
 }
 
-fn verdict(me: Me, holder: Slot, watch: &Watch, hold: u32) -> Option<Cause> {
-    let tid = me.domain.thread(holder).tid.load(Relaxed);
+#[inline(never)]
+fn verdict(me: Me, holder: Slot, (lock, label): (&Lock, Option<u32>), watch: &Watch, hold: u32) -> Option<Cause> {
+    let (tid, time, interval) = (me.domain.thread(holder).tid.load(Relaxed), now(), options::inspection());
     if watch.hold.load(Acquire) != hold {
         watch.inspections.store(0, Relaxed);
         watch.cpu.store(cpu_of(tid).map_or(0, |cpu| cpu.0), Relaxed);
-        watch.inspected.store(now().0, Relaxed);
+        watch.inspected.store(time.0, Relaxed);
         watch.hold.store(hold, Release);
-        return None;
     }
-    let (last, time) = (watch.inspected.load(Relaxed), now());
-    if time.since(Nanoseconds(last)) < options::inspection() || watch.inspected.compare_exchange(last, time.0, Relaxed, Relaxed).is_err() {
-        return None;
+    let (last, earlier) = (Nanoseconds(watch.inspected.load(Relaxed)), watch.inspections.load(Relaxed));
+    let period = interval.max(MOMENT);
+    let lasted = Nanoseconds(MOMENT.0 + u64::from(earlier) * period.0 + time.since(last).min(period).0);
+    let fate = || fate(me.domain, holder, me.slot());
+    let is_due = time.since(last) >= interval && watch.inspected.compare_exchange(last.0, time.0, Relaxed, Relaxed).is_ok();
+    let inspect = || judge(tid, fate(), watch.inspections.fetch_add(1, Relaxed) + 1, Nanoseconds(watch.cpu.load(Relaxed)));
+    let is_avoided = || label.is_some_and(|label| stalls::is_avoided(lock, label));
+    if let Some(cause) = is_due.then(inspect).flatten().or_else(|| is_avoided().then_some(Cause::Timeout)) {
+        stalls::charge(lock, label, lasted);
+        return Some(cause);
     }
-    let inspections = watch.inspections.fetch_add(1, Relaxed) + 1;
-    judge(tid, fate(me.domain, holder, me.slot()), inspections, Nanoseconds(watch.cpu.load(Relaxed)))
+    // The holder may be in a wait that it shows by the time that the kernel answers.
+    let sleeps_unseen = || fate() == Fate::Runs && sys::thread::sleeps(tid) && fate() == Fate::Runs;
+    let has_unseen_code = sys::linkage::is_library() || sys::linkage::calls_libraries();
+    (has_unseen_code && sleeps_unseen() && stalls::charge(lock, label, lasted)).then_some(Cause::Blocked)
 }
 
 /// The verdict of one inspection on a thread that had used `cpu` when it was first watched.

@@ -3,7 +3,7 @@
 //! | option | meaning |
 //! |---|---|
 //! | `stats=1` | print counters at exit, to standard error or the log |
-//! | `log=FILE` | append them to this file |
+//! | `log=FILE` | append them to this file, and a line whenever a lock steps back |
 //! | `inspect_ms=N` | the inspection interval, 100 if not given |
 //! | `sandbox=1` | make no optional system calls (`start` handles it) |
 //! | `max_overhead=PERCENT`, `max_overhead=none` | the budget of precautions (`start` handles it) |

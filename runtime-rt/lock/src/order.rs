@@ -10,7 +10,7 @@ use model::order::Role;
 
 use crate::protocol::lock::{Cause, Lock};
 use crate::protocol::word::OFF;
-use crate::{hooks, inspect, options, process, sys, table, tls};
+use crate::{hooks, inspect, options, process, stalls, sys, table, tls};
 
 /// Whether this process was forked from one with several threads, so that an event may be due from a thread that it does not have.
 static ORPHANED: AtomicBool = AtomicBool::new(false);
@@ -56,6 +56,6 @@ fn wait(order: &Lock, role: Role) {
             (inspections, inspected) = (inspections + 1, now);
         }
     }
-    order.set(OFF);
+    stalls::retire(order);
     order.count(Cause::Timeout);
 }

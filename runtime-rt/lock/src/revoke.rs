@@ -9,7 +9,7 @@ use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::lock::{Cause, Lock, Obstructor};
 use crate::protocol::wait;
 use crate::protocol::word::{READERS, Word};
-use crate::{budget, events, sys};
+use crate::{events, sys};
 
 /// Ends this tenure.
 #[cold]
@@ -37,7 +37,6 @@ pub fn revoke(domain: &'static Domain, lock: &Lock, from: Obstructor, cause: Cau
     if ended {
         lock.count(cause);
         events::note(lock, label, cause);
-        budget::live::revoked(lock);
     }
     wait::wake(domain, lock);
 }
@@ -51,7 +50,6 @@ pub fn revoke_entry(domain: &'static Domain, blocker: Blocker, cause: Cause) {
     if blocker.replace(domain, Entry(0)).is_some() {
         lock.count(cause);
         events::note(lock, label, cause);
-        budget::live::revoked(lock);
         sys::futex::wake_all(blocker.cell(domain));
     }
 }

@@ -54,6 +54,11 @@ pub fn names() -> impl Iterator<Item = &'static CStr> {
     core::iter::empty()
 }
 
+/// The name of the lock of this number; empty if it has none.
+pub(crate) fn name(number: u64) -> &'static [u8] {
+    usize::try_from(number).ok().and_then(|number| names().nth(number)).map_or(b"", CStr::to_bytes)
+}
+
 // What stands in for `model::budget::TABLE` in a program that does not define it.
 #[cfg(panic = "abort")]
 core::arch::global_asm!(

@@ -51,6 +51,20 @@ impl Line {
         self.text(digits.get(from..).unwrap_or_default())
     }
 
+    /// Adds a string with a number in the place of each `#`.
+    #[inline(never)]
+    #[must_use]
+    pub(crate) fn filled(mut self, template: &[u8], numbers: &[u64]) -> Self {
+        let mut numbers = numbers.iter();
+        for byte in template {
+            self = match if *byte == b'#' { numbers.next() } else { None } {
+                Some(&number) => self.number(number),
+                None => self.text(core::slice::from_ref(byte)),
+            };
+        }
+        self
+    }
+
     /// Ends it and writes it. A failure to write has nobody to be told to.
     #[inline(never)]
     pub fn write(self, descriptor: c_int) {

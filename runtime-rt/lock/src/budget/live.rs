@@ -14,7 +14,7 @@ use model::budget::{self, DEFAULT, PERCENT, UNLIMITED};
 use super::account::{ALLOWANCE, Account};
 use super::meter::{Meter, OFF, ON, Precaution};
 use super::summary;
-use crate::protocol::lock::{Cause, Lock};
+use crate::protocol::lock::Lock;
 use crate::protocol::word::PRECAUTION;
 use crate::sys::clock::{Nanoseconds, cpu_of_process, now};
 use crate::tls::{self, Countdown};
@@ -28,9 +28,6 @@ const SAMPLE: u32 = 128;
 const LONGEST: u64 = 20_000;
 /// The least that a call of a hook costs, in nanoseconds. The clock's own time hides so little.
 const SHORTEST: u64 = 3;
-
-/// A precaution that has stalled the program so often is switched off. Each stall lasts an inspection, which a trial cannot afford.
-const STALLS: u32 = 3;
 
 /// The precautions with no known fault get this part of the budget, and of the allowance.
 const SPECULATIVE: (u64, u64) = (5, 10);
@@ -193,17 +190,6 @@ fn newly_idle(now: Nanoseconds) -> u64 {
     let idle = offered.wrapping_sub(used.0).cast_signed();
     // The time of a running thread is added at the next tick, so `idle` may fall.
     u64::try_from(idle.saturating_sub(IDLE.fetch_max(idle, Relaxed))).unwrap_or(0)
-}
-
-/// After a waiter has revoked a hold of `lock`.
-#[cold]
-pub(crate) fn revoked(lock: &Lock) {
-    let is_stall = |cause: &Cause| Cause::STALLS.contains(cause);
-    let stalls: u32 = Cause::ALL.iter().zip(lock.counts()).filter(|(cause, _)| is_stall(cause)).map(|(_, count)| u32::from(count)).sum();
-    if let Some(one) = of(lock).filter(|_| stalls >= STALLS && BUDGET.load(Relaxed) != UNLIMITED) {
-        one.retire(now().0);
-        summary::update();
-    }
 }
 
 /// Before an interposed call that may wait: counts it, and leaves the clock to the `tick` after it.

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `ON` | hardened code calls the hooks |
 //! | `PAUSED` | it does not, until the account resumes it |
-//! | `OFF` | it never does: an option says so, or it has stalled too often |
+//! | `OFF` | it never does: an option says so |
 //!
 //! All accesses are relaxed. A lost update only makes a figure a little wrong.
 
@@ -85,7 +85,7 @@ impl Precaution<'_> {
         let end = match self.switch.load(Relaxed) {
             ON => now,
             PAUSED => self.meter.since.load(Relaxed),
-            _ => self.meter.since.load(Relaxed).max(start),
+            _ => start,
         };
         end.saturating_sub(start).saturating_sub(self.meter.paused.load(Relaxed))
     }
@@ -129,12 +129,6 @@ impl Precaution<'_> {
             self.meter.doublings.store(if again { DOUBLINGS.min(self.meter.doublings.load(Relaxed) + 1) } else { 0 }, Relaxed);
             self.meter.since.store(now, Relaxed);
         }
-    }
-
-    /// Switches it off for good.
-    pub(super) fn retire(self, now: u64) {
-        self.pause(now);
-        self.switch.store(OFF, Relaxed);
     }
 
     pub(super) fn resume(self, now: u64) {

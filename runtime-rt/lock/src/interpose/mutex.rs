@@ -179,8 +179,7 @@ impl Family {
         while let Some(blocker) = reserve::of_another_thread(mutex) {
             let Some(me) = process::me_or_register().filter(|me| me.slot() != blocker.slot) else { break };
             // A loop that reserves the mutex anew before each unlock would keep this thread out for ever.
-            if wait.is_starved() {
-                crate::revoke::revoke_entry(me.domain, blocker, crate::protocol::lock::Cause::Timeout);
+            if wait.ends_starvation(me, blocker) {
                 break;
             }
             self.unlock(mutex);

@@ -14,9 +14,9 @@ use core::sync::atomic::Ordering;
 use model::abi::TAKE_UNPROVEN;
 
 use super::{begin_lock, end_lock};
-use crate::block::MOMENT;
 use crate::budget::live;
 use crate::held::{self, HEAD_START};
+use crate::inspect::MOMENT;
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::Bits;
@@ -28,7 +28,7 @@ use crate::scopes::wait::{Wait, spin};
 use crate::scopes::{reserve, stuck, takers};
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
 use crate::sys::mutex::Mutex;
-use crate::{events, inspect, options, process, sys};
+use crate::{events, inspect, options, process, stalls, sys};
 
 /// `model::abi::SCOPE_TAKE`.
 ///
@@ -104,7 +104,6 @@ unsafe extern "C" fn take(lock: &'static Lock, given: usize, thread: &'static Th
 fn count(me: Me, lock: &Lock, cause: Cause) {
     lock.count(cause);
     events::note(lock, me.thread.scopes.label(lock), cause);
-    live::revoked(lock);
 }
 
 /// The result of one attempt.
@@ -152,6 +151,7 @@ fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
     }
     if let Some((owner, cause)) = verdict {
         stuck::give_up_on(owner, cause);
+        stalls::charge(lock, me.thread.scopes.label(lock), now().since(began));
         return Some(cause);
     }
     // A pause is no verdict on the owner: repairs still wait for it.

@@ -212,6 +212,18 @@ pub fn holders(domain: &'static Domain, lock: &Lock) -> impl Iterator<Item = (Sl
     domain.active().flat_map(move |slot| domain.thread(slot).entries_of(address).filter(|view| view.in_force).map(move |view| (slot, view)))
 }
 
+/// A scan of all threads with one copy of its code. Its users are on the way to a futex call, and every hardened file has them.
+pub(super) struct Scan<I>(pub(super) I);
+
+impl<I: Iterator> Iterator for Scan<I> {
+    type Item = I::Item;
+
+    #[inline(never)]
+    fn next(&mut self) -> Option<Self::Item> {
+        self.0.next()
+    }
+}
+
 /// A tenure that keeps another thread out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Obstructor {
@@ -224,6 +236,7 @@ pub struct Obstructor {
 }
 
 /// Every tenure that keeps the thread in this slot from having this mode.
+#[inline(never)]
 pub fn obstructors(domain: &'static Domain, lock: &Lock, slot: Slot, mode: Mode) -> impl Iterator<Item = Obstructor> {
     let word = lock.word();
     let owner = word.owner().filter(|&owner| word.exclusive().is_some() && owner != slot && (mode != Mode::R || word.bars_readers()));
@@ -231,5 +244,5 @@ pub fn obstructors(domain: &'static Domain, lock: &Lock, slot: Slot, mode: Mode)
     let known = holders(domain, lock)
         .filter(move |(other, view)| *other != slot && !view.mode.compatible(mode) && Some(*other) != owner)
         .map(|(other, view)| Obstructor { slot: other, ticket: view.ticket, label: Some(view.origin.label) });
-    owning.into_iter().chain(known)
+    Scan(owning.into_iter().chain(known))
 }

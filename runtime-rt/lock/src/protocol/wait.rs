@@ -22,7 +22,7 @@ use model::pair::Mode;
 use super::atomic::{Ordering, fence};
 use super::domain::Domain;
 use super::hold::Slot;
-use super::lock::{Lock, Me, Request, obstructors};
+use super::lock::{Lock, Me, Request, Scan, obstructors};
 use super::word::{FAIR, WAITERS};
 
 /// A number in the order of arrival at one lock.
@@ -112,12 +112,13 @@ impl Stamp {
 }
 
 /// Every thread that waits for this lock.
+#[inline(never)]
 pub fn waiters(domain: &'static Domain, lock: &Lock) -> impl Iterator<Item = (Slot, Waiting)> {
     let address = lock.address();
-    domain.active().filter_map(move |slot| {
+    Scan(domain.active().filter_map(move |slot| {
         let waiting = Waiting::unpack(domain.waiting(slot).load(Ordering::Acquire))?;
         (waiting.lock == address).then_some((slot, waiting))
-    })
+    }))
 }
 
 /// Whether the order lets this request go next. Readers do not mind readers before them.
@@ -134,6 +135,15 @@ pub fn is_first(me: Me, lock: &Lock, request: Request) -> bool {
         lock.unset(FAIR);
     }
     !others.any(|(_, waiting)| before(waiting) && !(waiting.mode == Mode::R && request.mode == Mode::R))
+}
+
+/// Takes the waiters that came before `stamp` out of the queue, since they have left a free lock unused. One that is stuck, as in a signal
+/// handler, would delay every later thread. The others show their waits again at their next look.
+#[cfg(not(feature = "loom"))]
+pub(crate) fn forget_earlier(me: Me, lock: &Lock, stamp: Stamp) {
+    for (slot, waiting) in waiters(me.domain, lock).filter(|(_, waiting)| waiting.stamp.precedes(stamp)) {
+        let _ = me.domain.waiting(slot).compare_exchange(waiting.pack(), 0, Ordering::SeqCst, Ordering::Relaxed);
+    }
 }
 
 /// Wakes whom the holders no longer keep out: every waiter that holds something, and of the others the first, or all readers before

@@ -6,14 +6,14 @@
 use super::wait;
 use crate::held::{self, Permits};
 use crate::hooks::dead_frames;
-use crate::process;
 use crate::protocol::atomic::Ordering;
 use crate::protocol::entry::Entry;
 use crate::protocol::hold::{Bits, Frame, Index, Origin};
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::scope::State;
 use crate::protocol::thread::Thread;
-use crate::protocol::word::OFF;
+use crate::protocol::word::{OFF, STEPS_BACK};
+use crate::{process, stalls};
 
 const FIRST: Index = Index(0);
 
@@ -23,8 +23,8 @@ const FIRST: Index = Index(0);
 /// `lock` is an entry of the table of locks, `mode` is 1 to 3, and `frame` is an address in a frame of the caller's thread.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_open(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
-    if lock.word().has(OFF) {
-        return;
+    if lock.word().has(OFF | STEPS_BACK) {
+        return open_unless_skipped(lock, mode, label, frame);
     }
     let Some(me) = process::me() else { return open_carefully(lock, mode, label, frame) };
     let scopes = &me.thread.scopes;
@@ -34,6 +34,22 @@ pub unsafe extern "C" fn __atomfix_scope_open(lock: &'static Lock, mode: u32, la
     scopes.begin();
     scopes.scope(0).set(lock, Bits::passed(mode), Origin { label, frame: Frame(frame) });
     scopes.commit(State::ONE_SCOPE);
+}
+
+/// If the lock has stepped back at this place, a scope of the same frame closes, since the frame will close it by the new label.
+#[cold]
+#[inline(never)]
+extern "C" fn open_unless_skipped(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
+    if lock.word().has(OFF) {
+        return;
+    }
+    if !stalls::skips(lock, label) {
+        return open_carefully(lock, mode, label, frame);
+    }
+    let Some(Me { thread, .. }) = process::me() else { return };
+    if let Some(depth) = thread.scopes.find(thread.scopes.state(), lock, Frame(frame)) {
+        close_among_others(lock, thread.scopes.scope(depth).origin().label, frame, thread);
+    }
 }
 
 #[inline(never)]

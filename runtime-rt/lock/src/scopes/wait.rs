@@ -4,16 +4,16 @@
 
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use crate::block::MOMENT;
 use crate::budget::live;
 use crate::held::{self, HEAD_START, Permits};
+use crate::inspect::MOMENT;
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Index;
 use crate::protocol::keyed::objects::{Objects, Outcome, blockers};
 use crate::protocol::lock::{Cause, Me};
 use crate::revoke::revoke_entry;
 use crate::sys::clock::{Nanoseconds, now};
-use crate::{deadlock, inspect, options, sys};
+use crate::{deadlock, inspect, options, stalls, sys};
 
 /// How often a spinning thread looks, with one more pause each time: some microseconds in all.
 const LOOKS: u32 = 24;
@@ -84,9 +84,16 @@ fn pause(times: u32) {
 }
 
 impl Wait {
-    /// Whether it has waited for as long in all as a single hold may last.
-    pub(crate) fn is_starved(&self) -> bool {
-        self.parked.is_some_and(|first| now().since(first).0 / u64::from(inspect::PATIENCE) >= options::inspection().0)
+    /// Revokes an entry if this has waited for as long in all as a single hold may last. Returns whether it has.
+    pub(crate) fn ends_starvation(&self, me: Me, blocker: Blocker) -> bool {
+        let waited = self.parked.map_or(Nanoseconds(0), |first| now().since(first));
+        let is_starved = waited.0 / u64::from(inspect::PATIENCE) >= options::inspection().0;
+        if is_starved {
+            let (lock, label) = inspect::origin(me, blocker);
+            stalls::charge(lock, label, waited);
+            revoke_entry(me.domain, blocker, Cause::Timeout);
+        }
+        is_starved
     }
 
     /// Returns when the entry has changed, if need be by revoking it. The wait is charged to the holder's lock.

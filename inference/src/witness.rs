@@ -10,6 +10,8 @@ pub struct Witness {
     pub data: Vec<SiteKey>,
     /// Whether no mutex of the program will do.
     pub needs_lock: bool,
+    /// Whether its lock need not span the callbacks that its parties make without a mutex.
+    pub ends_at_callbacks: bool,
     /// Whether it covers only an initialization, and not the later uses of the data.
     pub is_first_use: bool,
     /// Whether its lock may pause.

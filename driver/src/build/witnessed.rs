@@ -57,9 +57,18 @@ pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'
         };
         let is_same = stored.scratch.iter().all(|name| is_known(name) && users(program, name).next().is_some());
         let scratch = if is_same { stored.scratch.clone() } else { Vec::new() };
-        let &StoredWitness { needs_lock, is_first_use, is_precaution, .. } = stored;
+        let &StoredWitness { needs_lock, ends_at_callbacks, is_first_use, is_precaution, .. } = stored;
         let is_found = parties.iter().any(|party| party.is_at_fault);
-        is_found.then_some(Witness { parties, data, needs_lock, is_first_use, is_precaution, scratch, excluded: Vec::new() })
+        is_found.then_some(Witness {
+            parties,
+            data,
+            needs_lock,
+            ends_at_callbacks,
+            is_first_use,
+            is_precaution,
+            scratch,
+            excluded: Vec::new(),
+        })
     };
     stored.into_iter().filter_map(locate).collect()
 }

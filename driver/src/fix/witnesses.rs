@@ -18,6 +18,7 @@ use crate::build::witnessed::{located, program_name};
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
 use crate::infer;
+use crate::overlap::evidence::callbacks::narrow_first;
 use crate::overlap::evidence::covered::Covered;
 use crate::overlap::evidence::parties::entries;
 use crate::overlap::stage::Findings;
@@ -66,6 +67,7 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
         if let Some(same) = earlier.find(|entry| Covered::by(entry).may_repair(&shown.controls)) {
             own.insert(0, vec![StoredWitness { test: own[0][0].test, ..same.clone() }]);
         }
+        let mut own = narrow_first(own, &shown.controls);
         for entry in own.iter_mut().flatten() {
             entry.test_program = entry.test.map(|_| program_name(bench.subject.own()));
             (entry.functions, entry.failure) = (witness.calls.clone().map(|call| call.function), finding.title());
@@ -91,7 +93,7 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
             let libraries = parts.iter().map(|part| &part.project).filter(|own| own.profile_path().is_file());
             for project in libraries.chain([profiled]) {
                 project.change_witnesses(|known| {
-                    known.retain(|old| open.iter().all(|(_, new)| (&old.parties, &old.functions) != (&new.parties, &new.functions)));
+                    known.retain(|old| !open.iter().any(|(_, new)| replaces(new, old)));
                     known.extend(open.iter().map(|(_, entry)| entry.clone()));
                 })?;
             }
@@ -101,6 +103,11 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
         open.extend(left.into_iter().flat_map(|at| fallbacks[at].next().into_iter().flatten().map(move |entry| (at, entry))));
     }
     Ok(done)
+}
+
+/// An entry that spans callbacks stays, since the search has run with it, and another test may need it.
+fn replaces(new: &StoredWitness, old: &StoredWitness) -> bool {
+    (&old.parties, &old.functions) == (&new.parties, &new.functions) && (old.ends_at_callbacks || !new.ends_at_callbacks)
 }
 
 /// Stores the schedule of a witness.

@@ -25,6 +25,8 @@ pub(crate) struct StoredWitness {
     pub(crate) test_program: Option<String>,
     pub(crate) needs_lock: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) ends_at_callbacks: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_first_use: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_precaution: bool,

@@ -5,6 +5,7 @@ mod first_use;
 mod outputs;
 mod repairs;
 mod siblings;
+mod stalls;
 mod witnesses;
 
 use super::sandbox::Sandbox;

@@ -1,6 +1,6 @@
 //! What one call of the test did: its accesses, each with the mutexes that it held and its place in the code under test.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::event::Range;
@@ -93,6 +93,12 @@ pub(crate) struct Deeds {
     pub(crate) accesses: Vec<Access>,
     /// The mutexes that were held just after each acquisition.
     pub(crate) acquisitions: Vec<Arc<[Hold]>>,
+    /// Whether it called through a pointer.
+    pub(super) calls_back: bool,
+    /// When it did so with no mutex held.
+    pub(super) callbacks: Vec<Time>,
+    /// The activations that led to those calls.
+    pub(super) calling_back: BTreeSet<Time>,
     pub(super) allocated: Vec<Range>,
     pub(super) freed: Vec<Range>,
     /// The synchronization objects that it initialized or destroyed.

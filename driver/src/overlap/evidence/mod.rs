@@ -1,5 +1,6 @@
 //! What traces say about a test's calls: which to overlap, whether the library allows that, and whether a race is harmful. Nothing here runs a program.
 
+pub(crate) mod callbacks;
 pub(crate) mod candidates;
 pub(crate) mod code;
 pub(crate) mod contract;

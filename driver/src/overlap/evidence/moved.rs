@@ -71,6 +71,8 @@ fn translated(call: &Call, from: Instance<'_>, to: Instance<'_>) -> Call {
         arguments: call.did.arguments.iter().map(argument).collect(),
         accesses: call.did.accesses.iter().filter_map(access).collect(),
         acquisitions: call.did.acquisitions.iter().map(holds).collect(),
+        callbacks: call.did.callbacks.clone(),
+        calling_back: call.did.calling_back.clone(),
         allocated: Vec::new(),
         has_only_temporaries: false,
         freed: call.did.freed.iter().copied().filter_map(range).collect(),

@@ -11,7 +11,7 @@ use model::ids::{FunctionId, SiteKey, ThreadId};
 use model::locking::{LockKind, Locking, Waits};
 use model::overlap::{CallId, Mark};
 use model::pair::Rw;
-use model::program::NodeKind;
+use model::program::{Callee, NodeKind};
 use model::trace::{Operation, Record};
 
 use super::code::Code;
@@ -86,8 +86,14 @@ impl Run {
             match *record {
                 Record::Mark(thread, mark) => run.mark(code, thread, mark, now),
                 Record::Call(thread, site) => {
-                    if let Some(open) = run.thread(thread).open.last_mut() {
-                        open.visit(code, site, now);
+                    let Thread { open, held, .. } = run.thread(thread);
+                    if let Some(open) = open.last_mut() {
+                        let callback = open.visit(code, site, now).filter(|_| is_indirect(code, site));
+                        open.did.calls_back |= callback.is_some();
+                        if let Some(place) = callback.filter(|_| held.is_empty()) {
+                            open.did.callbacks.push(now);
+                            open.did.calling_back.extend(place.outward().map(|own| own.activation));
+                        }
                         open.frames.top_mut().into_iter().for_each(|top| top.is_calling |= top.place.site == site);
                     }
                 }
@@ -235,6 +241,11 @@ impl Run {
             _ => {}
         }
     }
+}
+
+fn is_indirect(code: &Code, site: SiteKey) -> bool {
+    code.node(site)
+        .is_some_and(|node| matches!(&node.kind, NodeKind::Call(call) if matches!(call.callee, Callee::Indirect(_) | Callee::OneOf(_))))
 }
 
 impl Open {

@@ -2,7 +2,7 @@
 //!
 //! If the function never takes the lock, the region extends over later uses of the same objects, such as a signal, and of the pointers read
 //! from them. If it only reads, or has critical sections of its own, the region spans no unrelated call that is slower than those the
-//! program already makes under the lock. Further callbacks are covered only if the program already runs some under the lock.
+//! program already makes under the lock. No region spans a callback that the program makes without a mutex.
 
 use std::collections::BTreeSet;
 
@@ -10,6 +10,7 @@ use model::ids::{FunctionId, NodeId, PointerId};
 use model::pointer::Flow;
 use predictor::ordered::{Arrange, Gather};
 
+use super::callbacks::{is_open_call, without_open_calls};
 use super::class::Held;
 use super::fault::Fault;
 use super::holds::{Holds, Operation};
@@ -27,29 +28,26 @@ use crate::policy::{HANDOVER_NS, LONGEST_REGION_NS};
 pub(super) fn extent(held: &Held<'_>, loops: &Loops, (function, uses): (FunctionId, &BTreeSet<Point>), fault: Fault) -> Vec<Region> {
     let context = held.holds.nesting.context;
     let within = context.code.functions().flat_map(|other| context.code.points(other)).filter(|&point| held.holds.has(held.guard, point));
-    let within = Vec::from_iter(within);
-    let calls_back = within.iter().any(|&point| context.code.is_callback(point));
-    let times = within.iter().map(|&point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
+    let times = within.map(|point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
     let slowest = times.fold(HANDOVER_NS, f64::max);
     let is_quick = |point: Point| context.execution.at(point).time <= slowest;
     let mut points = uses.clone();
     let (only_reads, is_whole) = (fault == Fault::Accesses, !held.is_locked_by(function) && fault != Fault::HoldsAnother);
     if is_whole {
         let is_plain = |&point: &Point| {
-            held.holds.steps(point).is_empty()
-                && !held.is_locked_at(point)
-                && if context.code.is_callback(point) { calls_back } else { is_quick(point) }
+            held.holds.steps(point).is_empty() && !held.is_locked_at(point) && (context.code.is_callback(point) || is_quick(point))
         };
         points.extend(later(held, function, uses).into_iter().filter(is_plain));
     }
+    points.retain(|&point| !is_open_call(held.holds, point));
     let is_alike = |point: Point| {
         let changes_order = fault == Fault::HoldsAnother && !held.holds.steps(point).is_empty();
-        let is_step = is_whole && !only_reads && (calls_back || !context.callbacks.contains(&point));
+        let is_step = is_whole && !only_reads;
         !held.holds.has(held.guard, point) && !changes_order && (points.contains(&point) || is_step || is_quick(point))
     };
-    let mut regions = spanning(context, loops, &points, &is_alike);
+    let mut regions = spanning(held.holds, loops, &points, &is_alike);
     if is_whole {
-        regions.extend(walks(context, loops, function, &points));
+        regions.extend(walks(context, loops, function, &points).filter_map(|region| without_open_calls(held.holds, region)));
     }
     regions
 }
@@ -120,14 +118,15 @@ pub(super) fn global_sections(holds: &Holds<'_>, points: &BTreeSet<Point>) -> Ve
 }
 
 /// A region for each node that does not wait, and for each two of one function that only nodes of one kind lie between.
-pub(super) fn spanning(context: &Context<'_>, loops: &Loops, points: &BTreeSet<Point>, is_alike: &dyn Fn(Point) -> bool) -> Vec<Region> {
+pub(super) fn spanning(holds: &Holds<'_>, loops: &Loops, points: &BTreeSet<Point>, is_alike: &dyn Fn(Point) -> bool) -> Vec<Region> {
+    let context = holds.nesting.context;
     let mut points: Vec<Point> = points.iter().copied().filter(|&point| !loops.waits(context, point)).collect();
     points.arrange_by_key(|&(function, node)| (function, context.code.flow(function).rank(node)));
     let mut regions: Vec<Region> = points.iter().map(|&point| single(context, point)).collect();
     for own in points.chunk_by(|a, b| a.0 == b.0) {
         let between = |head: NodeId, tail: NodeId| {
-            let region = loops.region(context, Frontier { function: own[0].0, head, tail }, Span::OverLoops).ok();
-            region.filter(|region| region.points().all(is_alike))
+            let region = loops.region(context, Frontier { function: own[0].0, head, tail }, Span::OverLoops).ok()?;
+            without_open_calls(holds, region).filter(|region| region.points().all(is_alike))
         };
         for (n, &(_, tail)) in own.iter().enumerate() {
             // A region contains those from the nodes within it.

@@ -4,6 +4,7 @@
 //! released on both paths, since it was presumably locked under the same condition. A function that unlocks a mutex without locking it is
 //! assumed to hold it on entry.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
@@ -74,6 +75,8 @@ pub(crate) struct Holds<'a> {
     /// The nodes that run only while the file is loaded, or in a one-time initializer.
     once: BTreeSet<Point>,
     stripes: Stripes,
+    /// For `callbacks`.
+    pub(super) open_calls: OnceCell<BTreeSet<Point>>,
 }
 
 impl<'a> Holds<'a> {
@@ -99,7 +102,16 @@ impl<'a> Holds<'a> {
                 |callee: &FunctionId| all[callee.index()].local && nesting.known_callers(*callee).all(|call| once.contains(&call));
             early.extend(called.into_iter().filter(is_early));
         }
-        let mut holds = Self { nesting, builders: builders(context, &paths), paths, functions, records, once, stripes: Stripes::of(code) };
+        let mut holds = Self {
+            nesting,
+            builders: builders(context, &paths),
+            paths,
+            functions,
+            records,
+            once,
+            stripes: Stripes::of(code),
+            open_calls: OnceCell::new(),
+        };
         for function in order {
             holds.functions[function.index()] = holds.locking(function);
         }

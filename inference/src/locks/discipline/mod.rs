@@ -4,7 +4,8 @@
 //! `paths` identifies mutexes, `holds` says which ones a function holds, and `class` which ones its callers hold. `gaps` finds needlessly
 //! split critical sections. `effects` and `uses` say who accesses which data, and `guard` infers the mutex that protects it. `fault` finds
 //! the functions that lack this mutex, except in initialization and teardown (`set_up`). `unguarded` adds a lock over part of each likely
-//! bug's function (`extent`), unless the runs clear it (`evidence`). `suspects` lists all findings for other commands.
+//! bug's function (`extent`), unless the runs clear it (`evidence`). These locks end at `callbacks`. `suspects` lists all
+//! findings for other commands.
 
 mod paths;
 
@@ -17,6 +18,8 @@ mod effects;
 mod uses;
 
 mod class;
+
+mod callbacks;
 
 mod set_up;
 

@@ -248,7 +248,7 @@ fn lock(
     }
     rivals.retain(|point| is_open(context, point.0));
     rivals.first()?;
-    for region in spanning(context, loops, &rivals, &|point| held.holds.is_locked(point)) {
+    for region in spanning(held.holds, loops, &rivals, &|point| held.holds.is_locked(point)) {
         group.add_region(context, &region, |_| false);
         group.regions.push(region);
     }

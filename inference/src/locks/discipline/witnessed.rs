@@ -5,7 +5,8 @@
 //! 2. One lock by type: exclusive for the parties at fault, and shared for the critical sections, also for those that no test ran.
 //!
 //! A test exercises only one path. So a party's locked region covers all nodes of its function that lead to the same globals and fields,
-//! and other functions that use the data without its lock (`siblings`) become parties too.
+//! and other functions that use the data without its lock (`siblings`) become parties too. A region ends at a callback that the
+//! program makes without a mutex, unless a witness with a party in that function needs more.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,9 +18,10 @@ use model::program::Place;
 use model::repair::{Key, Risk};
 use predictor::ordered::{Gather, set_of};
 
+use super::callbacks::is_open_call;
 use super::class::{Held, calls_by_function};
 use super::extent::spanning;
-use super::holds::Holds;
+use super::holds::{Holds, callees};
 use super::siblings::siblings;
 use super::unguarded::namers;
 use super::uses::Uses;
@@ -67,6 +69,8 @@ struct Repairer<'r> {
     guards: Vec<Held<'r>>,
     /// Whether one has none.
     has_unnamed_guard: bool,
+    /// The functions whose regions span callbacks.
+    wide: Set<FunctionId>,
 }
 
 /// The locks of all witnesses. Their candidates are added.
@@ -80,7 +84,9 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
         let guards = names.into_iter().map(|guard| Held::of(holds, guard, &calls)).collect();
         let has_unnamed_guard = locks.iter().any(|stack| named(stack).is_none());
         let members = members(holds, &cluster);
-        let mut repairer = Repairer { context, holds, loops, data: &cluster.data, members, guards, has_unnamed_guard };
+        let wide = cluster.witnesses.iter().filter(|witness| !witness.ends_at_callbacks).flat_map(|witness| &witness.parties);
+        let wide = wide.flat_map(|party| points(context, &party.sites)).map(|point| point.0).collect();
+        let mut repairer = Repairer { context, holds, loops, data: &cluster.data, members, guards, has_unnamed_guard, wide };
         let may_use_mutex = can_reserve(context)
             && !cluster.witnesses.iter().any(|witness| witness.needs_lock)
             && locks.iter().all(|stack| stack.last().is_some_and(|&lock| holds.is_reservable(lock)));
@@ -89,6 +95,7 @@ pub(crate) fn witnessed(holds: &Holds<'_>, uses: &[Uses<'_>], loops: &Loops, can
         if cluster.witnesses.iter().any(|witness| witness.scratch.is_empty() && !witness.is_first_use && !witness.is_precaution) {
             repairer.add_siblings(&used, &cluster.witnesses);
         }
+        repairer.leave_out_callbacks();
         let written = own.iter().flat_map(|&point| context.code.node(point).accesses()).filter(|access| access.rw.writes());
         let global = written.map(|access| &access.place).find(|place| matches!(place, Place::Global { .. } | Place::GlobalElement { .. }));
         let is_faulty = |point: Point| repairer.members.get(&(point.0, true)).is_some_and(|member| !member.is_sibling);
@@ -200,6 +207,43 @@ impl Repairer<'_> {
         }
     }
 
+    /// Whether the regions of a function end before this node.
+    fn avoids(&self, function: FunctionId, point: Point) -> bool {
+        !self.wide.contains(function) && is_open_call(self.holds, point)
+    }
+
+    /// Takes the calls that lead to callbacks out of the parties. What their callees do to the data without a mutex becomes a party.
+    fn leave_out_callbacks(&mut self) {
+        let (code, mut leading) = (&self.context.code, self.data.clone());
+        let (mut pending, mut entered) = (Vec::from_iter(self.data.iter().map(|point| point.0)), Set::<FunctionId>::default());
+        while let Some(function) = pending.pop() {
+            if entered.insert(function) {
+                leading.extend(self.holds.nesting.known_callers(function).inspect(|call| pending.push(call.0)));
+            }
+        }
+        let (mut pending, mut entered) = (Vec::from_iter(self.members.keys().copied()), BTreeSet::new());
+        while let Some(key @ (function, is_at_fault)) = pending.pop() {
+            let Some(mut member) = self.members.remove(&key) else { continue };
+            let calls = Vec::from_iter(member.points.extract_if(.., |&point| self.avoids(function, point)));
+            let (writes, is_sibling) = (member.writes, member.is_sibling);
+            self.members.extend((!member.points.is_empty()).then_some((key, member)));
+            for callee in
+                calls.into_iter().flat_map(|call| callees(self.context, call)).filter(|&callee| entered.insert((callee, is_at_fault)))
+            {
+                let own = Vec::from_iter(code.points(callee).filter(|point| leading.contains(point) && code.may_go_on(*point, NodeId(0))));
+                let is_open = !code.is_library(callee) && code.program.function(callee).refused.is_none();
+                if is_open && !own.iter().all(|&point| self.holds.is_locked(point)) {
+                    let inner = self.members.entry((callee, is_at_fault)).or_insert_with(|| Member { is_sibling, ..Member::default() });
+                    inner.points.extend(own);
+                    inner.callers.insert(Vec::new());
+                    (inner.writes, inner.may_begin_unlocked, inner.is_sibling) =
+                        (inner.writes || writes, true, inner.is_sibling && is_sibling);
+                    pending.push((callee, is_at_fault));
+                }
+            }
+        }
+    }
+
     /// The nodes that lead to the data in the innermost functions that hold any mutex there.
     fn locked_uses(&self) -> Vec<Point> {
         let (mut pending, mut entered, mut found) = (Vec::from_iter(self.data.iter().copied()), Set::<FunctionId>::default(), Vec::new());
@@ -233,7 +277,9 @@ impl Repairer<'_> {
                 if self.firsts(&member.points).all(|first| names(&first)) {
                     return Some((Some(route), self.regions(&member.points), self.firsts(&member.points).gather()));
                 }
-                let calls: BTreeSet<Point> = member.callers.iter().map(|stack| stack.iter().copied().find(names)).collect::<Option<_>>()?;
+                let function = member.points.first()?.0;
+                let naming = |stack: &Vec<Point>| stack.iter().copied().find(names).filter(|&call| !self.avoids(function, call));
+                let calls: BTreeSet<Point> = member.callers.iter().map(naming).collect::<Option<_>>()?;
                 Some((Some(route), calls.iter().map(|&call| single(self.context, call)).collect(), calls))
             };
             let (route, regions, accesses) = if member.may_begin_unlocked {
@@ -276,7 +322,7 @@ impl Repairer<'_> {
         let sections = self.guards.iter().flat_map(|held| held.contexts(self.data.iter().copied()).holding);
         let sections = sections.chain(self.has_unnamed_guard.then(|| self.locked_uses()).into_iter().flatten());
         let sections = sections.filter(|point| self.context.code.program.function(point.0).refused.is_none()).gather();
-        for region in spanning(self.context, self.loops, &sections, &|point| self.holds.is_locked(point)) {
+        for region in spanning(self.holds, self.loops, &sections, &|point| self.holds.is_locked(point)) {
             self.cover(&mut group, &region, Effect::Read);
         }
         (group, claimed)
@@ -296,7 +342,7 @@ impl Repairer<'_> {
         })
     }
 
-    /// Where a hold ends that covers this node: at a wait, and with each turn of a loop around it that may be polling for another thread.
+    /// Where a hold ends that covers this node: at a wait or a callback, and with each turn of a loop around it that may be polling.
     fn ends(&self, (function, node): Point) -> Set<NodeId> {
         let code = &self.context.code;
         let synchronizes = |at: Point| {
@@ -307,7 +353,11 @@ impl Repairer<'_> {
         let is_counted = |header: NodeId| code.program.function(function).counted.iter().any(|counted| counted.header == header);
         let around = code.loops(function).iter().filter(|(header, body)| body.contains(node) && !is_counted(**header));
         let polling = around.filter(|(_, body)| body.iter().any(|at| synchronizes((function, at)))).map(|(header, _)| *header);
-        code.points(function).filter(|&point| self.loops.waits(self.context, point)).map(|point| point.1).chain(polling).collect()
+        code.points(function)
+            .filter(|&point| self.loops.waits(self.context, point) || self.avoids(function, point))
+            .map(|point| point.1)
+            .chain(polling)
+            .collect()
     }
 
     /// Regions that lie end to end over all paths between some nodes of one function.

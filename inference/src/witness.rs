@@ -13,6 +13,8 @@ pub struct Witness {
     pub data: Vec<SiteKey>,
     /// Whether no mutex of the program will do.
     pub needs_lock: bool,
+    /// Whether its lock need not span the callbacks that its parties make without a mutex.
+    pub ends_at_callbacks: bool,
     /// Whether it covers only an initialization, and not the later uses of the data.
     pub is_first_use: bool,
     /// Whether its lock may pause.
@@ -50,6 +52,8 @@ pub struct StoredWitness {
     /// The name of that program's file, which outlasts an edit of the test.
     pub test_program: Option<String>,
     pub needs_lock: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ends_at_callbacks: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_first_use: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

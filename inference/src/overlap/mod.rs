@@ -1,6 +1,7 @@
 //! What traces say about a test's calls: which to overlap, whether the library allows that, and whether a race is harmful. Nothing here runs a program.
 
 pub mod boundary;
+pub mod callbacks;
 pub mod candidates;
 pub mod code;
 pub mod contract;

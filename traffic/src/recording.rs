@@ -30,6 +30,8 @@ pub struct Recording {
     pub judge: Option<Judge>,
     /// Whether clients wait between their requests as long as they did.
     pub keeps_time: bool,
+    /// The ports that the kernel chose for the server, in the order of its calls of `bind`.
+    pub ports: Vec<u16>,
     pub clients: Vec<Endpoint>,
     pub events: Vec<Event>,
     /// What the server asked of other servers.
@@ -42,7 +44,7 @@ pub struct Start {
     pub folder: Bytes,
     /// The program, and then its arguments.
     pub words: Vec<Bytes>,
-    /// Those that atomfix itself does not have, as `NAME=VALUE`.
+    /// Those that atomfix itself does not have, as `NAME=VALUE`; and as `NAME` those that only atomfix has.
     pub variables: Vec<Bytes>,
 }
 

@@ -3,9 +3,10 @@
 //! ```text
 //! atomfix-clients 1
 //! server /src 1700000000000000000 false false    folder, date, open input, whether clients keep their time
-//! word /src/server                               also `variable NAME=VALUE`; both belong to the last `server` or `judge`
+//! word /src/server                               also `variable NAME[=VALUE]`; both belong to the last `server` or `judge`
 //! judge /src 0 250000000                         folder, earlier servers, nanoseconds
 //! made /tmp/a.conf 33188 7 7 0 port%2080         path, mode, user, group, hash of the replaced content, content
+//! port 40213                                     one that the kernel chose for the server
 //! client stream %02%00%00P%7F%00%00%01           the server's `sockaddr`
 //! connects 1200 0                                nanoseconds since the last event, client; also `closes` and `closed`
 //! sends 800 0 PING%0A                            also `receives`
@@ -43,6 +44,7 @@ impl Display for Recording {
             write!(f, "judge {} {earlier} {nanoseconds}\n{command}", encoded(&command.folder))?;
         }
         self.files.iter().try_for_each(|file| writeln!(f, "made {file}"))?;
+        self.ports.iter().try_for_each(|port| writeln!(f, "port {port}"))?;
         self.clients.iter().try_for_each(|endpoint| writeln!(f, "client {endpoint}"))?;
         self.events.iter().try_for_each(|event| writeln!(f, "{event}"))?;
         for Exchange { peer, request, answer, closes } in &self.exchanges {
@@ -168,6 +170,7 @@ impl Recording {
                 self.judge = Some(Judge { command, earlier: fields.value()?, nanoseconds: fields.value()? });
             }
             "made" => self.files.push(fields.file()?),
+            "port" => self.ports.push(fields.value()?),
             "client" => self.clients.push(fields.endpoint()?),
             "exchange" => self.exchanges.push(Exchange {
                 peer: fields.endpoint()?,

@@ -7,18 +7,20 @@ use std::path::Path;
 use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SKIPS_BY, ENV_TAP};
 use explorer::target::surroundings::Surroundings;
 
-/// The same surroundings with a further library in all processes. The loader would split a path that has a space.
+/// The variables that preload a library, each with the entry that it needs. The loader would split a path that has a space.
+pub(crate) fn preload_entries(library: &Path) -> impl Iterator<Item = (&'static str, &OsStr)> {
+    let split = library.parent().zip(library.file_name()).filter(|_| library.as_os_str().as_bytes().contains(&b' '));
+    let folder = split.map(|(folder, _)| ("LD_LIBRARY_PATH", folder.as_os_str()));
+    folder.into_iter().chain([("LD_PRELOAD", split.map_or(library.as_os_str(), |(_, name)| name))])
+}
+
+/// The same surroundings with a further library in all processes.
 pub(crate) fn preloading(old: &Surroundings, library: &Path) -> Surroundings {
-    let (mut new, mut entry) = (old.clone(), library.as_os_str());
-    let mut prepend = |name: &str, entry: &OsStr| {
+    let mut new = old.clone();
+    for (name, entry) in preload_entries(library) {
         let old = old.variable(name).filter(|old| !old.is_empty());
         new.variables.push((name.into(), old.map_or_else(|| entry.to_owned(), |old| OsString::from_iter([entry, ":".as_ref(), &old]))));
-    };
-    if let Some((folder, name)) = library.parent().zip(library.file_name()).filter(|_| entry.as_encoded_bytes().contains(&b' ')) {
-        prepend("LD_LIBRARY_PATH", folder.as_os_str());
-        entry = name;
     }
-    prepend("LD_PRELOAD", entry);
     new
 }
 

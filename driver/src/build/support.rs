@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use super::runtime::Runtime;
 use crate::base::error::Failure;
 use crate::base::input;
+use crate::base::starts::preload_entries;
 
 /// The gate as a library to preload.
 const GATE: &str = "libatomfix-gate.so";
@@ -80,7 +81,16 @@ pub(crate) fn noting_starts(notes: &Path, library: &Path) -> Result<(), Failure>
 
 /// Makes one with which a server hands its connections to the socket with this folder and name.
 pub(crate) fn tapping(control: [&OsStr; 2], library: &Path) -> Result<(), Failure> {
-    let text = strings("control", control.into_iter()) + include_str!("support/tap.c");
+    let lists = preload_entries(library).flat_map(|(name, entry)| [name.as_ref(), entry]);
+    let code = concat!(
+        include_str!("support/tap/line.c"),
+        include_str!("support/tap/names.c"),
+        include_str!("support/tap/streams.c"),
+        include_str!("support/tap/datagrams.c"),
+        include_str!("support/tap/peers.c"),
+        include_str!("support/tap/processes.c"),
+    );
+    let text = strings("control", control.into_iter().chain([library.as_os_str()])) + &strings("lists", lists) + code;
     Ok(capture::compile_c(&text, &["-shared".as_ref()], library)?)
 }
 

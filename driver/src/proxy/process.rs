@@ -35,10 +35,13 @@ impl Process {
             let text = fs::read(self.home.join(name)).unwrap_or_default();
             Vec::from_iter(text.strip_suffix(&[0]).unwrap_or(&text).split(|&byte| byte == 0).map(<[u8]>::to_vec))
         });
+        let is_set =
+            |name: &Vec<u8>| variables.iter().any(|entry| entry.strip_prefix(&name[..]).is_some_and(|rest| rest.starts_with(b"=")));
+        let unset = std::env::vars_os().map(|(name, _)| name.into_vec()).filter(|name| !is_set(name));
         Start {
             folder: bytes(fs::read_link(self.home.join("cwd")).unwrap_or_default()),
             words: [bytes(self.program.clone())].into_iter().chain(words.into_iter().skip(1)).collect(),
-            variables: variables.into_iter().filter(|entry| new_variable(entry).is_some()).collect(),
+            variables: variables.iter().filter(|entry| new_variable(entry).is_some()).cloned().chain(unset).collect(),
         }
     }
 

@@ -142,6 +142,11 @@ impl Recorder<'_> {
                     server.add_files().and_then(|()| server.add(What::Signal(number)))
                 };
             }
+            &News::Bound { server, port } => {
+                let ports = &mut self.servers[server].recording.ports;
+                ports.extend((ports.len() < MOST_EVENTS).then_some(port));
+                return Some(());
+            }
             &(News::Opened(at) | News::Reset(at)) => (at, 0),
             News::FromOutside(at, bytes) => {
                 links[*at].inner.write(bytes);

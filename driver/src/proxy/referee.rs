@@ -45,7 +45,9 @@ struct Referee<'a> {
     absent: BTreeSet<Option<Client>>,
     /// The server's recorded ports, each with its number in this run.
     ports: BTreeMap<u16, u16>,
-    /// The same for the paths in its arguments, each up to a name that differs, as that of a temporary folder does.
+    /// How many ports the kernel has chosen for it.
+    bound: usize,
+    /// The paths in its arguments with those of this run, each up to a name that differs, as that of a temporary folder does.
     paths: BTreeMap<Vec<u8>, Vec<u8>>,
     exchanges: Vec<usize>,
     signals: usize,
@@ -62,9 +64,24 @@ pub(crate) fn judge(tap: &Tap, recording: &Recording, transcript: &Transcript, i
     let is_over = &|| is_over() || last.elapsed() > SLACK + 4 * Duration::from_nanos(judge.nanoseconds);
     let needed = events.iter().take(transcript.window.end).rposition(|(_, event)| event.what.is_request()).map_or(0, |last| last + 1);
     let patience = PATIENCE + 2 * Duration::from_nanos(recording.events[1..].iter().map(|event| event.gap).max().unwrap_or(0));
-    let (started, sides, absent, ports, paths, exchanges, signals, verdict) = Default::default();
-    let mut referee =
-        Referee { recording, events, needed, started, sides, absent, ports, paths, exchanges, signals, last, patience, verdict, is_over };
+    let (started, sides, absent, ports, bound, paths, exchanges, signals, verdict) = Default::default();
+    let mut referee = Referee {
+        recording,
+        events,
+        needed,
+        started,
+        sides,
+        absent,
+        ports,
+        bound,
+        paths,
+        exchanges,
+        signals,
+        last,
+        patience,
+        verdict,
+        is_over,
+    };
     match tap.run(&judge.command, with_own_network(Surroundings::default()), &mut referee) {
         Ok(Some(status)) if status.success() => Verdict::Accepted,
         Ok(Some(_)) if referee.needed == 0 => Verdict::Rejected,
@@ -167,6 +184,10 @@ impl Relay for Referee<'_> {
         self.sides.resize(links.len(), Side::default());
         match news {
             News::Signal { .. } => self.signals += 1,
+            News::Bound { port, .. } => {
+                self.ports.extend(self.recording.ports.get(self.bound).map(|&old| (old, port)));
+                self.bound += 1;
+            }
             News::Opened(at) if links[at].is_client => {
                 let like = self.recording.clients.get(links[..at].iter().filter(|link| link.is_client).count());
                 let ports = like.and_then(|like| like.address.port()).zip(links[at].endpoint.address.port());

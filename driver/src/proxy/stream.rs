@@ -30,10 +30,13 @@ impl Stream {
     }
 
     pub(super) fn read(&mut self, buffer: &mut [u8]) -> Option<Vec<u8>> {
-        let length = match net::recv(self.socket.as_ref().filter(|_| !self.has_read_all)?, &mut *buffer, RecvFlags::DONTWAIT) {
+        let socket = self.socket.as_ref().filter(|_| !self.has_read_all)?;
+        let length = match net::recv(socket, &mut *buffer, RecvFlags::DONTWAIT) {
             Err(Errno::AGAIN) => return None,
             read => read.map_or(0, |(length, _)| length),
         };
+        // The sender may hold back its next piece until this one is acknowledged.
+        let _ = net::sockopt::set_tcp_quickack(socket, true);
         self.has_read_all = length == 0;
         Some(buffer[..length].to_vec())
     }

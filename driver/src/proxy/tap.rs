@@ -1,4 +1,4 @@
-//! Runs a command under `build/support/tap.c`, and turns what that sends into connections that can be read and written.
+//! Runs a command under the library of `build/support/tap/`, and turns what that sends into connections that can be read and written.
 
 use std::ffi::OsStr;
 use std::io::{self, IoSliceMut};
@@ -70,6 +70,11 @@ pub(super) enum News {
         server: usize,
         number: i32,
     },
+    /// The kernel has chosen a port for a socket of the server.
+    Bound {
+        server: usize,
+        port: u16,
+    },
 }
 
 /// Who stands between the servers and the world.
@@ -95,6 +100,8 @@ struct Run<'r, R> {
     /// The IDs of each server and of its group within the sandbox.
     servers: Vec<([i32; 2], Mode)>,
     links: Vec<Link>,
+    /// The sockets that take the place of peers, and have to stay open.
+    sinks: Vec<OwnedFd>,
     buffer: Vec<u8>,
 }
 
@@ -123,7 +130,8 @@ impl Tap {
         let listener = listen(self.0.path(), SocketType::SEQPACKET)?;
         rustix::io::ioctl_fionbio(&listener, true)?;
         let _prepared = preloading(&surroundings, &self.0.path().join(LIBRARY)).keeping(self.0.path()).prepare(&mut command)?;
-        let mut run = Run { relay, listener, lines: Vec::new(), servers: Vec::new(), links: Vec::new(), buffer: vec![0; 1 << 17] };
+        let (lines, servers, links, sinks) = Default::default();
+        let mut run = Run { relay, listener, lines, servers, links, sinks, buffer: vec![0; 1 << 17] };
         child::attend(&mut command, || run.turn())
     }
 
@@ -205,21 +213,29 @@ impl<R: Relay> Run<'_, R> {
         };
         let sockets = rights.drain().filter_map(|own| if let RecvAncillaryMessage::ScmRights(all) = own { Some(all) } else { None });
         let word = |at: usize| message.get(at..)?.first_chunk().map(|&bytes| i32::from_ne_bytes(bytes));
+        let address = |at: usize| Some(Address::new(message.get(at + 4..)?.get(..usize::try_from(word(at)?).ok()?)?));
         match (*message.first()?, *server) {
             (b'S', _) => {
                 let mode =
                     Some(self.relay.starts(Process::of(net::sockopt::socket_peercred(line).ok()?.pid)?)).filter(|&own| own != Mode::Off)?;
+                let answer = [mode as i32, self.servers.len().try_into().ok()?].map(i32::to_ne_bytes);
                 *server = Some(self.servers.len());
                 self.servers.push(([word(4)?, -word(8)?], mode));
-                net::send(line, &[mode as u8], SendFlags::NOSIGNAL).ok()?;
+                net::send(line, answer.as_flattened(), SendFlags::NOSIGNAL).ok()?;
             }
+            // A server has lost its line.
+            (b'L', _) => {
+                *server = Some(usize::try_from(word(4)?).ok().filter(|&number| number < self.servers.len())?);
+                net::send(line, &[0], SendFlags::NOSIGNAL).ok()?;
+            }
+            (b'H', _) => self.sinks.extend(sockets.flatten()),
+            (b'B', server) => self.relay.hears(&mut self.links, News::Bound { server: server?, port: address(1)?.port()? }),
             (b'K', _) => {
                 let server = self.servers.iter().rposition(|(ids, _)| word(4).is_some_and(|id| ids.contains(&id)))?;
                 self.relay.hears(&mut self.links, News::Signal { server, number: word(8).filter(|number| (1..=64).contains(number))? });
                 return None;
             }
             (kind, server) => {
-                let address = |at: usize| Some(Address::new(message.get(at + 4..)?.get(..usize::try_from(word(at)?).ok()?)?));
                 self.link(kind, server?, [address(1)?, address(1 + ADDRESS)?], sockets.flatten(), message.get(1 + 2 * ADDRESS..)?.to_vec());
             }
         }

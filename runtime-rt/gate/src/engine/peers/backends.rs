@@ -64,6 +64,10 @@ impl Backends {
         has_changed
     }
 
+    pub(super) fn far_ends(&self) -> impl Iterator<Item = i32> {
+        self.connections.iter().filter_map(|own| own.far)
+    }
+
     /// Whether a peer might have answered what the recording does not know.
     pub(super) fn owe_answer(&self, recording: &Recording) -> bool {
         self.has_unknown_datagram || self.connections.iter().any(|own| !own.request.is_empty() && answers(recording, &own.peer))

@@ -50,6 +50,10 @@ impl Clients {
         &mut self.all[at]
     }
 
+    pub(super) fn far_ends(&self) -> impl Iterator<Item = i32> {
+        self.all.iter().filter_map(|own| own.far)
+    }
+
     pub(super) fn note(&mut self, what: What) {
         let gap = self.last.replace(self.now).map_or(0, |last| self.now - last);
         self.transcript.events.push((self.step, Event { gap, what }));

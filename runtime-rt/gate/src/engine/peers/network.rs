@@ -14,7 +14,7 @@ use crate::sys::file::File;
 use crate::sys::{poll, socket};
 
 /// Far ends have this number or a higher one.
-const FAR: i32 = 512;
+pub(super) const FAR: i32 = 512;
 
 /// The ports that are handed out begin here.
 const FIRST_PORT: u16 = 50_000;
@@ -27,7 +27,7 @@ pub(crate) struct Socket {
     pub(crate) far: Option<i32>,
     /// Whether it listens, or is bound to get datagrams.
     pub(crate) is_reachable: bool,
-    /// Whether any port would have done. A client then finds it under the port that it had in the recording.
+    /// Whether any port would have done. It gets the recorded one if that is known, and otherwise a client finds it under an alias.
     pub(crate) takes_any_port: bool,
     alias: Option<Address>,
     /// The senders of what it has to read, and for a connection its descriptor.
@@ -52,6 +52,8 @@ pub(crate) struct Network {
     pub(super) outbox: Vec<Datagram>,
     /// The far ends of new connections to recorded peers.
     pub(crate) calls: Vec<(Endpoint, i32)>,
+    /// How many sockets were bound to any port.
+    pub(crate) bound: usize,
 }
 
 pub(crate) fn inode(descriptor: i32) -> u64 {
@@ -70,6 +72,12 @@ impl Network {
     /// The index of a descriptor's socket.
     pub(crate) fn find(&self, descriptor: i32) -> Option<usize> {
         self.inodes.get(&inode(descriptor)).copied()
+    }
+
+    /// The descriptors that the server has not got, and that no client or peer has yet.
+    pub(super) fn far_ends(&self) -> impl Iterator<Item = i32> {
+        let of_sockets = self.sockets.iter().flat_map(|own| own.queue.iter().filter_map(|&(_, waiting)| waiting).chain(own.far));
+        of_sockets.chain(self.calls.iter().map(|&(_, far)| far))
     }
 
     /// Makes a socket for the server.

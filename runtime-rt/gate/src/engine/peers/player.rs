@@ -12,9 +12,10 @@ use traffic::search::Answers;
 use super::backends::Backends;
 use super::clients::Clients;
 use super::files;
-use super::network::Network;
+use super::network::{FAR, Network};
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
+use crate::sys::call::OWN_DESCRIPTORS;
 
 /// An answer is missing if none of it has come after so much more than its recorded time.
 const PATIENCE: u64 = 1_000_000_000;
@@ -74,6 +75,13 @@ pub(crate) struct Player {
 impl Player {
     pub(crate) fn begin(&mut self, recording: &Recording, plan: Plan) {
         (self.plan, self.actions) = (plan, script(recording, &plan).into_iter().rev().collect());
+    }
+
+    /// Whether a descriptor is the engine's, and so not open as far as the server knows.
+    pub(crate) fn holds(&self, descriptor: i32) -> bool {
+        let mut far_ends = self.network.far_ends().chain(self.clients.far_ends()).chain(self.backends.far_ends());
+        descriptor >= FAR
+            && (far_ends.any(|far| far == descriptor) || (descriptor >= OWN_DESCRIPTORS && self.network.find(descriptor).is_none()))
     }
 
     /// Goes on for as long as the server need not.

@@ -26,9 +26,12 @@ pub(crate) fn prepare(engine: &Engine) {
     CString::new(&recording.server.folder[..]).iter().for_each(|folder| _ = file::enter(folder));
     for variable in &recording.server.variables {
         let mut parts = variable.splitn(2, |&byte| byte == b'=').flat_map(CString::new);
-        if let Some((name, value)) = parts.next().zip(parts.next()) {
+        match (parts.next(), parts.next()) {
             // SAFETY: both end with a zero, and no thread of the program runs yet.
-            unsafe { libc::setenv(name.as_ptr(), value.as_ptr(), 1) };
+            (Some(name), Some(value)) => _ = unsafe { libc::setenv(name.as_ptr(), value.as_ptr(), 1) },
+            // SAFETY: it ends with a zero, and no thread of the program runs yet.
+            (Some(name), None) => _ = unsafe { libc::unsetenv(name.as_ptr()) },
+            (None, _) => {}
         }
     }
     if let Some(Ok([reader, writer])) = recording.has_open_input.then(socket::pipe) {

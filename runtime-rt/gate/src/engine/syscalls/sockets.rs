@@ -11,10 +11,11 @@ use traffic::address::{Address, Endpoint, Transport};
 
 use super::caller::Caller;
 use super::{handovers, waits};
+use crate::engine::host::control;
 use crate::engine::kernel::call::{Call, Outcome};
 use crate::engine::peers::network::{Datagram, Network, inode};
 use crate::engine::runtime::instance::Engine;
-use crate::sys::call::{Errno, word};
+use crate::sys::call::{self, Errno, OWN_DESCRIPTORS, word};
 use crate::sys::file::{self, File};
 use crate::sys::poll::{self, Waiting};
 use crate::sys::{given, socket};
@@ -35,7 +36,22 @@ pub(super) fn make(caller: &Caller<'_>, call: &Call) -> Option<Outcome> {
         outcome
     };
     let named = || Address::new(given::bytes(second, word(call.int(2))));
+    let is_ours = |descriptor: i32| engine.aside(|| engine.served.player.borrow().holds(descriptor));
     Some(match call.number {
+        libc::SYS_close if is_ours(call.int(0)) => Ok(0),
+        libc::SYS_close_range if call.int(2).cast_unsigned() & libc::CLOSE_RANGE_CLOEXEC == 0 => {
+            caller.step();
+            let range = call.int(0).cast_unsigned()..=call.int(1).cast_unsigned();
+            for descriptor in (0..OWN_DESCRIPTORS).filter(|&own| range.contains(&own.cast_unsigned()) && !is_ours(own)) {
+                engine.timers.borrow_mut().close(descriptor);
+                engine.libraries.streams.replaced(descriptor);
+                engine.aside(|| call::close(descriptor));
+            }
+            Ok(0)
+        }
+        libc::SYS_dup2 | libc::SYS_dup3 if is_ours(call.int(1)) && engine.aside(|| file::flags(call.int(1)).is_ok()) => {
+            control::unable("it replaces a descriptor that atomfix needs", "let it choose numbers below 512")
+        }
         libc::SYS_socket => {
             let family =
                 u16::try_from(call.int(0)).ok().filter(|&own| matches!(own.into(), libc::AF_UNIX | libc::AF_INET | libc::AF_INET6))?;
@@ -46,7 +62,7 @@ pub(super) fn make(caller: &Caller<'_>, call: &Call) -> Option<Outcome> {
             }
         }
         libc::SYS_socketpair => waits::make(caller, call).inspect(|_| with(engine, |network| network.pairs.push(call.pair(3).map(inode)))),
-        libc::SYS_bind => find().map(|at| at_step(&|network| bind(network, at, named())))?,
+        libc::SYS_bind => find().map(|at| at_step(&|network| bind(engine, network, at, named())))?,
         libc::SYS_listen => find().map(|at| at_step(&|network| Ok(0).inspect(|_| network.sockets[at].is_reachable = true)))?,
         libc::SYS_connect => find().map(|at| at_step(&|network| connect(engine, network, at, named())))?,
         libc::SYS_accept | libc::SYS_accept4 => accept(caller, call, find()?),
@@ -84,12 +100,14 @@ fn give(value: &[u8], [place, length]: [usize; 2], room: Option<u32>) -> Outcome
     Ok(0)
 }
 
-fn bind(network: &mut Network, at: usize, address: Address) -> Outcome {
+fn bind(engine: &Engine, network: &mut Network, at: usize, address: Address) -> Outcome {
     // A server may change the mode of its socket's file.
     if let Some(path) = address.path().and_then(|path| CString::new(path).ok()) {
         file::make_socket(&path).or_else(|error| if error.0 == libc::EEXIST { Ok(()) } else { Err(error) })?;
     }
-    let (port, own) = (network.next_port(at), &mut network.sockets[at]);
+    let recorded = engine.served.recording.get().and_then(|recording| recording.ports.get(network.bound).copied());
+    network.bound += usize::from(address.port() == Some(0));
+    let (port, own) = (recorded.unwrap_or_else(|| network.next_port(at)), &mut network.sockets[at]);
     (own.takes_any_port, own.is_reachable) = (address.port() == Some(0), own.local.transport == Transport::Datagrams);
     own.local.address = if own.takes_any_port { address.at(port) } else { address };
     Ok(0)

@@ -2,6 +2,9 @@
 //!
 //! A schedule stores its plan as the choices of its first step, so the meaning of these numbers is a stored format.
 
+/// The bit of [`Plan::probes`] in the number of the order.
+const PROBES: u32 = 4;
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Window {
     /// The event of its first request.
@@ -47,6 +50,8 @@ pub enum Order {
 pub struct Plan {
     pub window: Window,
     pub order: Order,
+    /// Whether one more client repeats a copied request after the window. Its answer shows what the window has left behind.
+    pub probes: bool,
     /// How many answers the serial orders lack. One more is a hang.
     pub missing: Option<u32>,
     /// The digest of answers that are known to be wrong.
@@ -75,7 +80,7 @@ impl Plan {
         };
         let [at, other] = [self.window.at, other].map(|number| u32::try_from(number).unwrap_or(0));
         let [missing, wrong] = [self.missing, self.wrong].map(|number| number.map_or(0, |number| number.wrapping_add(1)));
-        [at, kind, other, self.order as u32, missing, wrong]
+        [at, kind, other, self.order as u32 + if self.probes { PROBES } else { 0 }, missing, wrong]
     }
 
     /// `None` unless they are a plan for a recording with so many events.
@@ -93,7 +98,13 @@ impl Plan {
             6 => Partner::Timer(other as usize),
             _ => return None,
         };
-        let order = *[Order::Serial, Order::Reversed, Order::Overlapped].get(order as usize)?;
-        Some(Self { window: Window { at: event(at)?, partner }, order, missing: missing.checked_sub(1), wrong: wrong.checked_sub(1) })
+        let (probes, order) = (order & PROBES != 0, *[Order::Serial, Order::Reversed, Order::Overlapped].get((order & !PROBES) as usize)?);
+        Some(Self {
+            window: Window { at: event(at)?, partner },
+            order,
+            probes,
+            missing: missing.checked_sub(1),
+            wrong: wrong.checked_sub(1),
+        })
     }
 }

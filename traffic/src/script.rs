@@ -57,6 +57,13 @@ pub fn script(recording: &Recording, plan: &Plan) -> Vec<Action> {
         writer.actions.extend(requests.iter().any(|cue| cue.event == stop).then_some(Action::Outlast));
         writer.actions.extend([Action::Settle, Action::Close]);
     }
+    if let Partner::Copy(event, history) = partner
+        && plan.probes
+        && writer.cue(event).client.is_some()
+    {
+        let probe = writer.copy(event, history, 1);
+        writer.alone(probe);
+    }
     let is_whole = partner == Partner::None || (partner.is_recorded() && recording.judge.is_some());
     let mut messages = (at..stop).filter(|&event| !writer.is_played[event] && matches!(writer.what(event), What::Sends(..)));
     let end = messages.nth(OBSERVERS).filter(|_| !is_whole).unwrap_or(stop);
@@ -129,7 +136,7 @@ impl<'r> Writer<'r> {
                 }));
                 requests.push(self.cue(other));
             }
-            Partner::Copy(event, history) => requests.push(self.copy(event, history)),
+            Partner::Copy(event, history) => requests.push(self.copy(event, history, 0)),
             Partner::Timer(rank) => self.actions.extend([Action::Settle, Action::Approach(rank)]),
             Partner::None => {}
         }
@@ -140,8 +147,9 @@ impl<'r> Writer<'r> {
         requests
     }
 
-    fn copy(&mut self, event: usize, history: History) -> Cue {
-        let [client, idle] = [0, 1].map(|more| self.cue(event).client.map(|_| Client(self.recording.clients.len() + more)));
+    /// Brings a further client up to this request, after so many `others`.
+    fn copy(&mut self, event: usize, history: History, others: usize) -> Cue {
+        let [client, idle] = [0, 1].map(|more| self.cue(event).client.map(|_| Client(self.recording.clients.len() + 2 * others + more)));
         let earlier = Vec::from_iter(self.of_client(event, 0..event).filter(|_| client.is_some()));
         if let (Some(&event), History::Opening) = (earlier.first(), history) {
             self.alone(Cue { event, client: idle });

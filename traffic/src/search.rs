@@ -39,6 +39,8 @@ pub struct Answers {
     pub all: u32,
     /// What each of the two clients got within the window.
     pub parties: [u64; 2],
+    /// What all clients got after it.
+    pub later: u64,
     /// How many never came.
     pub missing: u32,
 }
@@ -50,8 +52,16 @@ pub enum Novelty {
     None,
     /// None does, and the test can judge them.
     ForTest,
-    /// None does, and both requests were served as if each came first.
+    /// None does. Both requests were served as if each came first, and an update was lost or made twice.
     BothFirst,
+}
+
+/// Who may find answers wrong.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Judges {
+    Test,
+    /// Those to a copied request are also compared with the serial orders.
+    TestAndSerialOrders,
 }
 
 #[derive(Clone, Copy)]
@@ -65,6 +75,7 @@ enum Run {
 
 pub struct Search<'r> {
     recording: &'r Recording,
+    judges: Judges,
     random: Random,
     sampler: Pos,
     /// By event: the sites that the server ran for it without a window.
@@ -81,6 +92,8 @@ pub struct Search<'r> {
     /// The current one comes first.
     runs: VecDeque<Run>,
     controls: Vec<Answers>,
+    /// By site: the most writes that one of the controls has made.
+    serial_writes: BTreeMap<u64, usize>,
     holds: BTreeSet<Hold>,
     tried: BTreeMap<[u64; 2], usize>,
     scheduler: Scheduler,
@@ -88,14 +101,15 @@ pub struct Search<'r> {
 
 impl<'r> Search<'r> {
     #[must_use]
-    pub fn new(recording: &'r Recording, seed: u64, suspects: Vec<Window>) -> Self {
+    pub fn new(recording: &'r Recording, judges: Judges, seed: u64, suspects: Vec<Window>) -> Self {
         let windows = [Window::default()].into_iter().chain(suspects.iter().copied()).collect();
         // The first run only finds the memory that is shared.
         let runs = [Run::Control(Order::Serial); 2].into();
-        let (code, partners, round, visits, writes, controls, holds, tried, scheduler) = Default::default();
+        let (code, partners, round, visits, writes, controls, serial_writes, holds, tried, scheduler) = Default::default();
         let (random, sampler) = (Random::new(seed), Pos::new(seed));
         Self {
             recording,
+            judges,
             random,
             sampler,
             code,
@@ -107,6 +121,7 @@ impl<'r> Search<'r> {
             suspects,
             runs,
             controls,
+            serial_writes,
             holds,
             tried,
             scheduler,
@@ -123,14 +138,15 @@ impl<'r> Search<'r> {
             self.code = vec![BTreeSet::new(); self.recording.events.len()];
         }
         self.scheduler = Scheduler::default();
+        let probes = self.judges == Judges::TestAndSerialOrders && matches!(window.partner, Partner::Copy(..));
         match run {
-            Run::Control(order) => return Some(Plan { window, order, ..Plan::default() }),
+            Run::Control(order) => return Some(Plan { window, order, probes, ..Plan::default() }),
             Run::Held(hold) => self.scheduler.aim = Some(hold),
             Run::Scout | Run::Sample => _ = self.sampler.begin(),
         }
         let has_all_orders = !matches!(window.partner, Partner::Burst(_) | Partner::Timer(_));
         let missing = self.controls.iter().map(|control| control.missing).max().filter(|_| has_all_orders);
-        Some(Plan { window, order: Order::Overlapped, missing, wrong: None })
+        Some(Plan { window, order: Order::Overlapped, probes, missing, wrong: None })
     }
 
     fn next_window(&mut self) -> Option<()> {
@@ -158,7 +174,7 @@ impl<'r> Search<'r> {
             // Its first run has had few steps, since little memory is known to be shared so early.
             self.runs.insert(self.runs.len() - 1, Run::Control(Order::Serial));
         }
-        (self.controls, self.holds) = Default::default();
+        (self.controls, self.serial_writes, self.holds) = Default::default();
         Some(())
     }
 
@@ -207,6 +223,9 @@ impl<'r> Search<'r> {
             (Some(Run::Control(_)), None) => self.leave_window(),
             (Some(Run::Control(_)), Some(answers)) => {
                 self.controls.push(answers);
+                for (&site, &count) in &self.scheduler.writes {
+                    self.serial_writes.entry(site).and_modify(|most| *most = count.max(*most)).or_insert(count);
+                }
                 self.holds.extend(self.scheduler.holds());
             }
             (Some(Run::Scout), _) => self.add_holds(),
@@ -219,10 +238,22 @@ impl<'r> Search<'r> {
             (Some(Partner::Copy(event, _)), [serial, reversed, ..]) if answers.parties == [serial.parties[0], reversed.parties[1]] => {
                 // Of two different requests, only an answer that depends on the order shows that its request came first.
                 let shows_order = (0..2).all(|party| serial.parties[party] != reversed.parties[party]);
-                if shows_order || event == self.windows[0].at { Novelty::BothFirst } else { Novelty::None }
+                let is_first = shows_order || event == self.windows[0].at;
+                if is_first && self.judges == Judges::TestAndSerialOrders && self.has_other_effect(answers) {
+                    Novelty::BothFirst
+                } else {
+                    Novelty::None
+                }
             }
             _ => Novelty::None,
         }
+    }
+
+    /// Whether the window has done something else than in the serial orders: later answers differ, or it has made a write more often.
+    /// Otherwise its requests have only reported a state that did exist, such as that both are under way.
+    fn has_other_effect(&self, answers: Answers) -> bool {
+        let is_repeated = |(site, count)| self.serial_writes.get(site).is_some_and(|most| count > most);
+        self.controls.iter().all(|control| control.later != answers.later) || self.scheduler.writes.iter().any(is_repeated)
     }
 
     /// The nanoseconds from a request to the next.

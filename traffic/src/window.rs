@@ -49,6 +49,8 @@ pub(crate) struct Scheduler {
     seen: BTreeMap<ThreadId, BTreeSet<(Place, Option<u64>, Lockset)>>,
     /// All steps so far.
     pub(crate) length: usize,
+    /// How often each site has written shared memory.
+    pub(crate) writes: BTreeMap<u64, usize>,
     steps: Vec<Taken>,
     locks: BTreeMap<ThreadId, Lockset>,
 }
@@ -97,6 +99,9 @@ impl Scheduler {
         let last = self.history.entry(step.thread).or_default();
         *last = [site(&step.event), last[0]];
         self.length += 1;
+        if step.event.kind.access().is_some_and(|(rw, _)| rw.writes()) {
+            *self.writes.entry(site(&step.event)).or_default() += 1;
+        }
         let (seen, locks) = (self.seen.entry(step.thread).or_default(), self.locks.entry(step.thread).or_default());
         let address = step.event.range.map(|range| range.address);
         if seen.len() < MOST_STEPS && seen.insert((place, address, locks.clone())) {

@@ -114,19 +114,18 @@ impl Clients {
 
     /// They do not depend on the pieces in which answers came, nor on the order among clients.
     pub(super) fn answers(&self, parties: [Option<Client>; 2], missing: u32) -> Answers {
-        let mut hashes = alloc::vec![[1; 2]; self.all.len()];
+        let (mut hashes, window) = (alloc::vec![[1; 3]; self.all.len()], &self.transcript.window);
         for (at, (_, event)) in self.transcript.events.iter().enumerate() {
             if let What::Receives(Client(own), bytes) = &event.what {
-                hashes[*own]
-                    .iter_mut()
-                    .take(1 + usize::from(self.transcript.window.contains(&at)))
-                    .for_each(|hash| *hash = fnv1a_from(*hash, bytes));
+                let parts = hashes[*own].iter_mut().zip([true, window.contains(&at), at >= window.end]);
+                parts.filter(|&(_, is_in)| is_in).for_each(|(hash, _)| *hash = fnv1a_from(*hash, bytes));
             }
         }
-        let all = hashes.iter().fold(0, |hash, [own, _]| mix(hash, *own));
+        let [all, later] = [0, 2].map(|part| hashes.iter().fold(0, |hash, own| mix(hash, own[part])));
         Answers {
             all: u32::try_from(all >> 33).unwrap_or(0),
             parties: parties.map(|own| own.and_then(|own| hashes.get(own.0)).map_or(0, |own| own[1])),
+            later,
             missing,
         }
     }

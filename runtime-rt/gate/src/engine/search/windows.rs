@@ -14,7 +14,7 @@ use explorer::target::setup::Setup;
 use model::report::Coverage;
 use traffic::dialog::{ENV_FOLDER, ENV_SAME_ANSWERS, Purpose, SOCKET, Verdict};
 use traffic::plan::{Plan, Window};
-use traffic::search::{Novelty, Search};
+use traffic::search::{Judges, Novelty, Search};
 
 use super::strategies::replays;
 use crate::engine::drivers::answers;
@@ -35,7 +35,6 @@ const FEW_CLIENTS: usize = 16;
 #[derive(Default)]
 pub(super) struct Judge {
     line: Option<i32>,
-    compares: bool,
     /// By the digest of the answers; without one, for all answers of the window.
     verdicts: BTreeMap<(Window, Option<u32>), u8>,
     began: u64,
@@ -55,11 +54,12 @@ impl Judge {
         // The path of a socket has a low limit.
         let folder = variable(ENV_FOLDER).and_then(|folder| file::open(&CString::new(folder).ok()?, libc::O_PATH, 0).ok());
         let line = folder.and_then(|folder| call::duplicate(socket::connect(&format!("/proc/self/fd/{}/{SOCKET}", folder.0)).ok()?.0).ok());
-        let own = Self { line, compares: variable(ENV_SAME_ANSWERS).is_some(), began: call::monotonic_time(), ..Self::default() };
+        let own = Self { line, began: call::monotonic_time(), ..Self::default() };
         let plan = |words: &[u32]| Plan::from_words(words, recording.events.len());
         let failed = String::from_utf8(own.listen()).unwrap_or_default();
         let suspects = failed.lines().filter_map(|line| Some(plan(&Vec::from_iter(line.split(' ').flat_map(str::parse)))?.window));
-        engine.served.search.replace(Some(Search::new(recording, setup.strategy.seed, suspects.collect())));
+        let judges = if variable(ENV_SAME_ANSWERS).is_some() { Judges::TestAndSerialOrders } else { Judges::Test };
+        engine.served.search.replace(Some(Search::new(recording, judges, setup.strategy.seed, suspects.collect())));
         engine.served.plan.set(setup.replay.iter().flatten().next().and_then(|first| plan(&first.picks)).unwrap_or_default());
         if recording.clients.len() > FEW_CLIENTS {
             engine.points.habits.add(Habit::ReusesThreads);
@@ -106,7 +106,7 @@ impl Judge {
         let wrong = answers.map(|own| own.all);
         let is_wrong = match with_search(engine, |search| search.end(answers)) {
             Novelty::None => false,
-            Novelty::BothFirst => self.compares,
+            Novelty::BothFirst => true,
             Novelty::ForTest => self.is_rejected(engine, plan.window, wrong),
         };
         if !is_wrong {

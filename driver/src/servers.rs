@@ -1,7 +1,8 @@
 //! Turns a server under a script into a test like any other, whose last argument names a recording of its clients.
 //!
 //! The recording is first replayed without overlapping requests. If the real test accepts those responses, it is also used to judge the
-//! responses of all other executions.
+//! responses of all other executions. If it does not, or a recorded run has not passed, the recording keeps that as a *doubt*, and no search
+//! of it is a pass.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -13,13 +14,15 @@ use explorer::target::message::sentences;
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
 use traffic::dialog::{Transcript, Verdict};
-use traffic::recording::{ARGUMENT, Client, MOST_BYTES, MOST_EVENTS, Recording, Start, What};
+use traffic::recording::{ARGUMENT, Client, Doubt, MOST_BYTES, MOST_EVENTS, Recording, Runs, Start, What};
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
 use crate::build::gated::Subject;
 use crate::check::runner::Runner;
 use crate::check::{STEP_TIMEOUT, exploration, plain};
+#[doc(hidden)]
+pub use crate::proxy::desk::{doubt, doubt_after_repair};
 use crate::proxy::recorder::{self, Take};
 use crate::proxy::{Tap, desk, referee, stored};
 
@@ -28,6 +31,10 @@ const PATIENCE: [Duration; 3] = [Duration::ZERO, Duration::from_millis(5), Durat
 
 const ONE_CLIENT: &str = "the command has one client, so it cannot notice a wrong response to concurrent requests\n  \
                           help: send requests from two clients at the same time, and check both responses";
+
+const NOT_STARTED: &str = "the command did not start it, or started it where LD_PRELOAD has no effect";
+
+const CANNOT_JUDGE: &str = "the test does not pass on replayed answers, so it has judged none";
 
 /// A process of a server that has had clients.
 #[derive(Clone, Debug)]
@@ -79,21 +86,16 @@ pub(crate) fn of(
     observer: Observer<'_>,
 ) -> Result<(Vec<Server>, String), Failure> {
     let (tap, programs) = (Tap::new()?, Vec::from_iter(programs.iter().flat_map(|program| program.canonicalize())));
-    let Take { recordings, started, status, is_full } = passing(&tap, &programs, command, limit, stop)?;
-    let end = match status {
-        _ if is_full => format!("the recording has reached its limit of {} MiB or {MOST_EVENTS} events", MOST_BYTES >> 20),
-        None => format!("the command did not end within {:.0} s", limit.as_secs_f64()),
-        Some(status) if status.success() => String::new(),
-        Some(status) => format!("the command fails with {status}{}", tap.last_words().map(|last| format!(" ({last})")).unwrap_or_default()),
-    };
-    if !end.is_empty() && !recordings.is_empty() && !stop() {
+    let (Take { recordings, started, .. }, doubt) = passing(&tap, &programs, command, limit, stop)?;
+    let end = doubt.as_ref().filter(|doubt| doubt.runs != Runs::Passed).map(|doubt| &doubt.why);
+    if let Some(end) = end.filter(|_| !recordings.is_empty() && !stop()) {
         observer(Event::Warning(&format!("{end}; its requests up to there are explored")));
     }
     if recordings.iter().any(has_one_client) {
         observer(Event::Warning(ONE_CLIENT));
     }
     // To judge one server takes a run of all, so answers that have just passed are not judged again.
-    let skips_known = recordings.len() > 1 && end.is_empty();
+    let skips_known = recordings.len() > 1 && end.is_none();
     let accepts = |recording: &Recording, played: &Transcript| {
         (skips_known && received(recording.events.iter()) == received(played.events.iter().map(|(_, event)| event)))
             || referee::judge(&tap, recording, played, &stop) == Verdict::Accepted
@@ -101,10 +103,15 @@ pub(crate) fn of(
     let server = |recording: Recording| Server {
         program: OsStr::from_bytes(&recording.server.words[0]).into(),
         requests: recording.events.iter().filter(|event| event.what.is_request()).count(),
-        arguments: replayable(&accepts, recording, Limits { whole: Some(limit.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop }, observer),
+        arguments: replayable(
+            &accepts,
+            Recording { doubt: doubt.clone(), ..recording },
+            Limits { whole: Some(limit.max(STEP_TIMEOUT)), step: STEP_TIMEOUT, stop },
+            observer,
+        ),
     };
-    let why = if started == 0 { "the command did not start it" } else { "no client of it was seen" };
-    Ok((recordings.into_iter().map(server).collect(), if end.is_empty() { why.to_owned() } else { format!("{why}; {end}") }))
+    let why = if started == 0 { NOT_STARTED } else { "no client of it was seen" };
+    Ok((recordings.into_iter().map(server).collect(), end.map_or_else(|| why.to_owned(), |end| format!("{why}; {end}"))))
 }
 
 fn has_one_client(recording: &Recording) -> bool {
@@ -112,8 +119,24 @@ fn has_one_client(recording: &Recording) -> bool {
     senders.next().is_some_and(|first| senders.all(|other| other == first))
 }
 
-/// A run that passes, or else the one that has come furthest.
-fn passing(tap: &Tap, programs: &[PathBuf], command: &[OsString], limit: Duration, stop: fn() -> bool) -> Result<Take, Failure> {
+/// What is wrong with the run that has just ended.
+fn fault(tap: &Tap, take: &Take, limit: Duration) -> Option<String> {
+    Some(match take.status {
+        _ if take.is_full => format!("the recording has reached its limit of {} MiB or {MOST_EVENTS} events", MOST_BYTES >> 20),
+        None => format!("the command did not end within {:.0} s", limit.as_secs_f64()),
+        Some(status) if status.success() => return None,
+        Some(status) => format!("the command fails with {status}{}", tap.last_words().map(|last| format!(" ({last})")).unwrap_or_default()),
+    })
+}
+
+/// A run that passes, or else the one that has come furthest. There is a doubt unless the first has passed.
+fn passing(
+    tap: &Tap,
+    programs: &[PathBuf],
+    command: &[OsString],
+    limit: Duration,
+    stop: fn() -> bool,
+) -> Result<(Take, Option<Doubt>), Failure> {
     let Surroundings { folder, variables, .. } = Surroundings::current();
     let start = Start {
         folder: std::path::absolute(folder.unwrap_or(".".into())).unwrap_or_default().into_os_string().into_vec(),
@@ -129,13 +152,18 @@ fn passing(tap: &Tap, programs: &[PathBuf], command: &[OsString], limit: Duratio
             )
         })?;
         let is_last = take.recordings.is_empty() || take.status.is_none_or(|status| status.success());
-        takes.push(take);
+        takes.push((fault(tap, &take, limit), take));
         if is_last {
             break;
         }
     }
     let length = |take: &Take| take.recordings.iter().map(|own| own.events.len()).sum::<usize>();
-    Ok(takes.into_iter().max_by_key(|take| (take.status.is_some_and(|status| status.success()), length(take))).expect("there is a try"))
+    let doubt = takes[0].0.clone().map(|why| match takes[0].1.status {
+        _ if takes.iter().any(|(fault, _)| fault.is_none()) => Doubt { runs: Runs::Passed, why: format!("{why}, though not in every run") },
+        Some(status) if !status.success() => Doubt { runs: Runs::Failed, why },
+        _ => Doubt { runs: Runs::Unfinished, why },
+    });
+    Ok((takes.into_iter().max_by_key(|(fault, take)| (fault.is_none(), length(take))).expect("there is a try").1, doubt))
 }
 
 /// Stores a recording, and returns the arguments that name it. Clients that do not wait are tried first, since a server's timers are costly.
@@ -183,10 +211,12 @@ fn replayable(
         )
     };
     let (_, is_quick) = best.ok_or_else(refused)?;
+    let doubt = recording.doubt.take().unwrap_or_else(|| Doubt { runs: Runs::Passed, why: CANNOT_JUDGE.to_owned() });
+    let guess = if doubt.runs == Runs::Passed { "; its requests may differ from run to run" } else { "" };
     observer(Event::Warning(&format!(
-        "{name}: only crashes, hangs and heap misuse are found, since the test does not pass on replayed answers; its requests may differ from run to run"
+        "{name}: only crashes, hangs and heap misuse are found, since the test does not pass on replayed answers{guess}"
     )));
-    Ok(naming(&store(&Recording { judge: None, keeps_time: !is_quick, ..recording })?))
+    Ok(naming(&store(&Recording { judge: None, doubt: Some(doubt), keeps_time: !is_quick, ..recording })?))
 }
 
 /// How many clients get a last answer of about the recorded length, if that is most of those that had one.

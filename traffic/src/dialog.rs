@@ -30,6 +30,8 @@ pub enum Purpose {
     Show = 1,
     /// The test is to judge it.
     Judge,
+    /// In place of a transcript comes the number of new sets of answers without a verdict so far. There is no reply.
+    Unjudged,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

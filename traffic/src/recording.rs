@@ -1,5 +1,6 @@
 //! The recorded input and output of one server process during a test.
 
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::address::Endpoint;
@@ -28,6 +29,8 @@ pub struct Recording {
     pub files: Vec<File>,
     /// The command that judges answers, if it can.
     pub judge: Option<Judge>,
+    /// Why the server has not passed, even if no schedule fails.
+    pub doubt: Option<Doubt>,
     /// Whether clients wait between their requests as long as they did.
     pub keeps_time: bool,
     /// The ports that the kernel chose for the server, in the order of its calls of `bind`.
@@ -55,6 +58,24 @@ pub struct Judge {
     pub earlier: usize,
     /// How long the command took.
     pub nanoseconds: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Doubt {
+    pub runs: Runs,
+    /// For the user.
+    pub why: String,
+}
+
+/// How the real runs of the command have ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Runs {
+    /// At least one has passed.
+    Passed,
+    /// None has, and at least one has failed.
+    Failed,
+    /// The only one was ended at a limit.
+    Unfinished,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

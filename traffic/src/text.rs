@@ -5,6 +5,7 @@
 //! server /src 1700000000000000000 false false    folder, date, open input, whether clients keep their time
 //! word /src/server                               also `variable NAME[=VALUE]`; both belong to the last `server` or `judge`
 //! judge /src 0 250000000                         folder, earlier servers, nanoseconds
+//! doubt failed the%20command%20fails             `passed`, `failed` or `unfinished` for its runs, and a sentence
 //! made /tmp/a.conf 33188 7 7 0 port%2080         path, mode, user, group, hash of the replaced content, content
 //! port 40213                                     one that the kernel chose for the server
 //! client stream %02%00%00P%7F%00%00%01           the server's `sockaddr`
@@ -15,6 +16,7 @@
 //! end
 //! ```
 
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt::{self, Display, Formatter};
 use core::str::{FromStr, Split};
@@ -23,9 +25,11 @@ use percent_encoding::{AsciiSet, CONTROLS, PercentEncode, percent_decode_str, pe
 
 use crate::address::{Address, Endpoint, Transport};
 use crate::dialog::Transcript;
-use crate::recording::{Bytes, Client, Event, Exchange, File, Judge, MOST_EVENTS, Recording, Start, What};
+use crate::recording::{Bytes, Client, Doubt, Event, Exchange, File, Judge, MOST_EVENTS, Recording, Runs, Start, What};
 
 const HEADER: &str = "atomfix-clients 1";
+
+const RUNS: [(Runs, &str); 3] = [(Runs::Passed, "passed"), (Runs::Failed, "failed"), (Runs::Unfinished, "unfinished")];
 
 /// The number of a line that cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,6 +46,9 @@ impl Display for Recording {
         write!(f, "{HEADER}\nserver {} {date} {has_open_input} {keeps_time}\n{server}", encoded(&server.folder))?;
         if let Some(Judge { command, earlier, nanoseconds }) = &self.judge {
             write!(f, "judge {} {earlier} {nanoseconds}\n{command}", encoded(&command.folder))?;
+        }
+        if let Some(Doubt { runs, why }) = &self.doubt {
+            writeln!(f, "doubt {} {}", RUNS[*runs as usize].1, encoded(why.as_bytes()))?;
         }
         self.files.iter().try_for_each(|file| writeln!(f, "made {file}"))?;
         self.ports.iter().try_for_each(|port| writeln!(f, "port {port}"))?;
@@ -168,6 +175,11 @@ impl Recording {
             "judge" => {
                 let command = Start { folder: fields.bytes(), ..Start::default() };
                 self.judge = Some(Judge { command, earlier: fields.value()?, nanoseconds: fields.value()? });
+            }
+            "doubt" => {
+                let word = fields.0.next()?;
+                let &(runs, _) = RUNS.iter().find(|(_, own)| *own == word)?;
+                self.doubt = Some(Doubt { runs, why: String::from_utf8(fields.bytes()).ok()? });
             }
             "made" => self.files.push(fields.file()?),
             "port" => self.ports.push(fields.value()?),

@@ -106,7 +106,8 @@ fn speed(tree: &Tree<'_>) -> Result<f64> {
     let unmutated = tree.unmutated()?;
     unmutated.plant()?;
     let checked = unmutated.step("checked", LIMIT)?;
-    ensure!(checked.status.success(), "without a planted bug: {}{}", checked.stdout, checked.stderr);
+    // 4 says that the test has not judged all answers.
+    ensure!(matches!(checked.status.code(), Some(0 | 4)), "without a planted bug: {}{}", checked.stdout, checked.stderr);
     let report: Report = serde_json::from_slice(&fs::read(unmutated.folder.join("checked.json"))?)?;
     Ok(report.results.last().context("the report is empty")?.schedules_per_second)
 }

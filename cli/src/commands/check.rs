@@ -166,8 +166,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         Some(Verdict::NoResult | Verdict::Incomplete) if arguments.require_complete => Exit::Incomplete,
         _ => Exit::Clean,
     };
+    let doubt = driver::servers::doubt(&options.arguments);
+    let exit = exit.unless(doubt.as_deref());
     if let Some(named) = checked.builds.last() {
-        let why = if verdict == Some(Verdict::Hung) { "an execution hung" } else { "the search is incomplete" };
+        let why = if verdict == Some(Verdict::Hung) { "an execution hung" } else { doubt.as_deref().unwrap_or("the search is incomplete") };
         let error = (exit != Exit::Clean || named.result.schedules == named.result.cut).then_some(why);
         let junit = reports.junit.iter().try_for_each(|path| driver::write(path, report::junit(&named.summary(), error).as_bytes()));
         junit.and(reports.write_bugs(|| named.summary_with_sources()))?;

@@ -78,6 +78,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let options = progress::shown(|observer| named.host(observer))?;
     let wishes = Wishes { tried, patch, wants_program, settings, json: reports.json.clone() };
     let exit = driver::fix::as_its_test(&options, &progress::warn, || repair(named, &options, wishes, detail))??;
+    let exit = exit.unless(servers::doubt_after_repair(&options.arguments).as_deref());
     write_reports(&reports, &options.infer.program, exit, started.elapsed())?;
     Ok(exit.into())
 }

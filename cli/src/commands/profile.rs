@@ -118,7 +118,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if let Some(left) = done.unrepaired() {
         driver::fix::store_unrepaired(&options.program, options.tree, &left)?;
     }
-    Ok(Exit::Clean.into())
+    Ok(Exit::Clean.unless(done.recorded.as_ref().and_then(|recorded| recorded.doubt.as_deref())).into())
 }
 
 /// The profile is stored, and a program that cannot be explored can still be hardened.

@@ -147,6 +147,9 @@ impl Suite {
         if let Some(hung) = outcomes.iter().find(has_hung) {
             return Some(format!("an execution of {} hung, or needs a higher --timeout", hung.name));
         }
+        if let Some(failing) = outcomes.iter().find(|outcome| outcome.has_failing_script()) {
+            return Some(format!("the script of {} fails in every run", failing.name));
+        }
         if !outcomes.iter().any(|outcome| matches!(outcome.status, Status::Passed | Status::Timing | Status::Known)) {
             return Some("no test was explored".to_owned());
         }

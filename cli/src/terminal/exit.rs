@@ -17,11 +17,21 @@ pub(crate) enum Exit {
     /// The toolchain is missing or failed.
     Toolchain = 3,
     /// Nothing found, but an execution hung or no schedule ran to its end; or the search is incomplete and `--require-complete` was given.
+    /// Also if a server's test has not passed, or has not judged its answers.
     Incomplete = 4,
     /// Nothing found until the user wanted it to end: what a shell says of Ctrl-C.
     Interrupted = 130,
     /// A bug in atomfix.
     Internal = 70,
+}
+
+impl Exit {
+    /// There is no success while a server's test leaves a doubt. This prints it.
+    pub(crate) fn unless(self, doubt: Option<&str>) -> Self {
+        let Some(why) = doubt.filter(|_| self == Self::Clean) else { return self };
+        eprintln!("atomfix: exit code 4: {}", why.replace(char::is_control, " "));
+        Self::Incomplete
+    }
 }
 
 impl From<Exit> for ExitCode {

@@ -166,7 +166,9 @@ impl<'a> Runner<'a> {
             counted = progress.schedules;
             (self.observer)(Event::Exploring { program: &name, progress });
         };
-        desk::attending(self.arguments, || run(&self.process(), limits, &mut show).map_err(|error| cannot_run(&name, &error)))
+        desk::attending(self.arguments, &self.gated.identity, || {
+            run(&self.process(), limits, &mut show).map_err(|error| cannot_run(&name, &error))
+        })
     }
 }
 

@@ -54,6 +54,9 @@ pub struct Recorded {
     pub repaired: Repaired,
     /// The positions of a server's writes that have raced with another write. The profile has those races now.
     pub racing_writes: BTreeSet<String>,
+    /// For a server: why its repairs do not account for it that no profiled run has passed.
+    #[doc(hidden)]
+    pub doubt: Option<String>,
     pub(super) races: BTreeSet<[SiteKey; 2]>,
 }
 

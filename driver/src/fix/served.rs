@@ -27,6 +27,7 @@ use crate::check::runner::Runner;
 use crate::check::{STEP_TIMEOUT, conclusion};
 use crate::profile::{Forced, LEAST_RUNS, Options, Profiled, profile_and_force_if};
 use crate::project::Project;
+use crate::proxy::desk;
 use crate::suite::races;
 use crate::{infer, servers};
 
@@ -59,6 +60,10 @@ pub fn profile_with_clients(
     if !done.failed.is_empty() {
         done.repaired = repair_stored(&infer::Options::new(&options.program), stop, observer)?;
     }
+    let is_left = !done.repaired.left.is_empty();
+    done.doubt =
+        done.doubt.take().or_else(|| is_left.then(|| "no run of the command has passed, and a failure is not repaired".to_owned()));
+    done.doubt.take_if(|_| profiled.tally.observations.passing().next().is_some());
     Ok((profiled, forced, Some(done)))
 }
 
@@ -98,6 +103,7 @@ fn explore(options: &Options, time: Duration, stop: fn() -> bool, observer: Obse
         let result =
             search(options, (number, arguments), Limits { whole, step: STEP_TIMEOUT, stop }, &without_warnings(observer), &mut done)?;
         (done.explored, done.schedules) = (done.explored + usize::from(result.schedules > 0), done.schedules + result.schedules);
+        done.doubt = done.doubt.take().or_else(|| desk::unexplained(arguments));
         for failure in result.failures {
             let how = format!("{} at {}: {}", failure.kind, failure.location, failure.message);
             match done.failed.iter().any(|(_, known)| *known == how) {

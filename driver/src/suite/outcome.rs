@@ -110,6 +110,13 @@ impl Outcome {
         }
     }
 
+    /// Whether it is a server whose script has failed in every run, and no schedule shows why.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_failing_script(&self) -> bool {
+        self.status == Status::Inconclusive && crate::proxy::desk::always_fails(&self.case.arguments)
+    }
+
     /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own.
     #[must_use]
     pub fn prefix(&self) -> String {

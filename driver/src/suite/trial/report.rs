@@ -11,6 +11,7 @@ use crate::check::explanation::Explanation;
 use crate::check::explanation::backtraces::CallStacks;
 use crate::check::explanation::explain::Depth;
 use crate::check::{CheckedBuild, conclusion, stage};
+use crate::proxy::desk;
 use crate::suite::outcome::{Outcome, Status};
 
 impl Trial<'_> {
@@ -44,6 +45,11 @@ impl Trial<'_> {
     }
 
     pub(super) fn outcome(&self, status: Status, summary: impl AsRef<str>, mut checked: Option<CheckedBuild>) -> Outcome {
+        let is_good = matches!(status, Status::Passed | Status::Timing | Status::Skipped);
+        let (status, summary) = match is_good.then(|| desk::doubt(&self.case.arguments)).flatten() {
+            Some(why) => (Status::Inconclusive, format!("{why}; {}", summary.as_ref())),
+            None => (status, summary.as_ref().to_owned()),
+        };
         if let Some(checked) = &mut checked {
             self.detection.note_unconfirmed(&checked.explored, &mut checked.result.notes);
         }
@@ -61,7 +67,7 @@ impl Trial<'_> {
             (true, &plugins.unwrap_or_default()),
             (true, &self.remark),
         ];
-        let summary = remarks.iter().filter(|(holds, _)| *holds).fold(readable(summary.as_ref()), |line, (_, remark)| line + remark);
+        let summary = remarks.iter().filter(|(holds, _)| *holds).fold(readable(&summary), |line, (_, remark)| line + remark);
         Outcome {
             time: self.spent,
             lacks_whole_run: is_partial || (status == Status::Inconclusive && self.detection.execution.is_none()),

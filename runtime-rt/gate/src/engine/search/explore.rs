@@ -103,7 +103,6 @@ fn explore_part(engine: &Engine, setup: &Setup, begun: InUse, judge: &mut Judge)
     races::report_unconfirmed(engine);
     engine.write_trace();
     endings.report();
-    judge.report();
     report_interleaved(&interleaved);
     if setup.part.is_some() || setup.sequel == Sequel::Nothing {
         report_rest(engine, &*strategy, limit);

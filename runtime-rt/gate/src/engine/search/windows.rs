@@ -123,20 +123,18 @@ impl Judge {
         // 0 stands for no verdict yet.
         let verdict = known.filter(|&known| known != 0).unwrap_or_else(|| if has_time { self.ask(engine, Purpose::Judge) } else { 0 });
         if control::get(Word::Stop) == 0 {
+            let before = self.unjudged();
             self.verdicts.insert((window, digest.filter(|_| verdict != Verdict::Impossible as u8)), verdict);
+            if let Some(line) = self.line.filter(|_| self.unjudged() != before) {
+                call::write(line, format!("{}{}\0", char::from(Purpose::Unjudged as u8), self.unjudged()).as_bytes());
+            }
         }
         verdict == Verdict::Rejected as u8
     }
 
-    /// At the end of the search.
-    pub(super) fn report(&self) {
-        let open = self.verdicts.values().filter(|&&verdict| verdict == 0 || verdict == Verdict::Unknown as u8).count();
-        if open > 0 {
-            control::remark(&format!(
-                "the test gave no verdict on {open} of {} new sets of answers: it was too slow, or sent other requests",
-                self.verdicts.len()
-            ));
-        }
+    /// The new sets of answers that have no verdict.
+    fn unjudged(&self) -> usize {
+        self.verdicts.values().filter(|&&verdict| verdict == 0 || verdict == Verdict::Unknown as u8).count()
     }
 }
 

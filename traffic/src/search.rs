@@ -252,7 +252,7 @@ impl<'r> Search<'r> {
     /// Whether the window has done something else than in the serial orders: later answers differ, or it has made a write more often.
     /// Otherwise its requests have only reported a state that did exist, such as that both are under way.
     fn has_other_effect(&self, answers: Answers) -> bool {
-        let is_repeated = |(site, count)| self.serial_writes.get(site).is_some_and(|most| count > most);
+        let is_repeated = |(site, count): (&u64, &usize)| self.serial_writes.get(site).is_some_and(|most| count > most);
         self.controls.iter().all(|control| control.later != answers.later) || self.scheduler.writes.iter().any(is_repeated)
     }
 

@@ -67,6 +67,7 @@ mod rust;
 pub(crate) mod sandbox;
 mod scripts;
 mod seeds;
+mod server_truth;
 mod servers;
 mod settings;
 mod shared_options;

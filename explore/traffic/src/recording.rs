@@ -1,5 +1,6 @@
 //! The recorded input and output of one server process during a test.
 
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::address::Endpoint;
@@ -28,8 +29,12 @@ pub struct Recording {
     pub files: Vec<File>,
     /// The command that judges answers, if it can.
     pub judge: Option<Judge>,
+    /// Why the server has not passed, even if no schedule fails.
+    pub doubt: Option<Doubt>,
     /// Whether clients wait between their requests as long as they did.
     pub keeps_time: bool,
+    /// The ports that the kernel chose for the server, in the order of its calls of `bind`.
+    pub ports: Vec<u16>,
     pub clients: Vec<Endpoint>,
     pub events: Vec<Event>,
     /// What the server asked of other servers.
@@ -42,7 +47,7 @@ pub struct Start {
     pub folder: Bytes,
     /// The program, and then its arguments.
     pub words: Vec<Bytes>,
-    /// Those that atomfix itself does not have, as `NAME=VALUE`.
+    /// Those that atomfix itself does not have, as `NAME=VALUE`; and as `NAME` those that only atomfix has.
     pub variables: Vec<Bytes>,
 }
 
@@ -53,6 +58,24 @@ pub struct Judge {
     pub earlier: usize,
     /// How long the command took.
     pub nanoseconds: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Doubt {
+    pub runs: Runs,
+    /// For the user.
+    pub why: String,
+}
+
+/// How the real runs of the command have ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Runs {
+    /// At least one has passed.
+    Passed,
+    /// None has, and at least one has failed.
+    Failed,
+    /// The only one was ended at a limit.
+    Unfinished,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

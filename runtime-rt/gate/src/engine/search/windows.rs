@@ -14,7 +14,7 @@ use explorer::target::setup::Setup;
 use model::report::Coverage;
 use traffic::dialog::{ENV_FOLDER, ENV_SAME_ANSWERS, Purpose, SOCKET, Verdict};
 use traffic::plan::{Plan, Window};
-use traffic::search::{Novelty, Search};
+use traffic::search::{Judges, Novelty, Search};
 
 use super::strategies::replays;
 use crate::engine::drivers::answers;
@@ -35,7 +35,6 @@ const FEW_CLIENTS: usize = 16;
 #[derive(Default)]
 pub(super) struct Judge {
     line: Option<i32>,
-    compares: bool,
     /// By the digest of the answers; without one, for all answers of the window.
     verdicts: BTreeMap<(Window, Option<u32>), u8>,
     began: u64,
@@ -55,11 +54,12 @@ impl Judge {
         // The path of a socket has a low limit.
         let folder = variable(ENV_FOLDER).and_then(|folder| file::open(&CString::new(folder).ok()?, libc::O_PATH, 0).ok());
         let line = folder.and_then(|folder| call::duplicate(socket::connect(&format!("/proc/self/fd/{}/{SOCKET}", folder.0)).ok()?.0).ok());
-        let own = Self { line, compares: variable(ENV_SAME_ANSWERS).is_some(), began: call::monotonic_time(), ..Self::default() };
+        let own = Self { line, began: call::monotonic_time(), ..Self::default() };
         let plan = |words: &[u32]| Plan::from_words(words, recording.events.len());
         let failed = String::from_utf8(own.listen()).unwrap_or_default();
         let suspects = failed.lines().filter_map(|line| Some(plan(&Vec::from_iter(line.split(' ').flat_map(str::parse)))?.window));
-        engine.served.search.replace(Some(Search::new(recording, setup.strategy.seed, suspects.collect())));
+        let judges = if variable(ENV_SAME_ANSWERS).is_some() { Judges::TestAndSerialOrders } else { Judges::Test };
+        engine.served.search.replace(Some(Search::new(recording, judges, setup.strategy.seed, suspects.collect())));
         engine.served.plan.set(setup.replay.iter().flatten().next().and_then(|first| plan(&first.picks)).unwrap_or_default());
         if recording.clients.len() > FEW_CLIENTS {
             engine.points.habits.add(Habit::ReusesThreads);
@@ -106,7 +106,7 @@ impl Judge {
         let wrong = answers.map(|own| own.all);
         let is_wrong = match with_search(engine, |search| search.end(answers)) {
             Novelty::None => false,
-            Novelty::BothFirst => self.compares,
+            Novelty::BothFirst => true,
             Novelty::ForTest => self.is_rejected(engine, plan.window, wrong),
         };
         if !is_wrong {
@@ -123,20 +123,18 @@ impl Judge {
         // 0 stands for no verdict yet.
         let verdict = known.filter(|&known| known != 0).unwrap_or_else(|| if has_time { self.ask(engine, Purpose::Judge) } else { 0 });
         if control::get(Word::Stop) == 0 {
+            let before = self.unjudged();
             self.verdicts.insert((window, digest.filter(|_| verdict != Verdict::Impossible as u8)), verdict);
+            if let Some(line) = self.line.filter(|_| self.unjudged() != before) {
+                call::write(line, format!("{}{}\0", char::from(Purpose::Unjudged as u8), self.unjudged()).as_bytes());
+            }
         }
         verdict == Verdict::Rejected as u8
     }
 
-    /// At the end of the search.
-    pub(super) fn report(&self) {
-        let open = self.verdicts.values().filter(|&&verdict| verdict == 0 || verdict == Verdict::Unknown as u8).count();
-        if open > 0 {
-            control::remark(&format!(
-                "the test gave no verdict on {open} of {} new sets of answers: it was too slow, or sent other requests",
-                self.verdicts.len()
-            ));
-        }
+    /// The new sets of answers that have no verdict.
+    fn unjudged(&self) -> usize {
+        self.verdicts.values().filter(|&&verdict| verdict == 0 || verdict == Verdict::Unknown as u8).count()
     }
 }
 

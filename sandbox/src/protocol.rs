@@ -5,6 +5,10 @@ pub const ENV_INSIDE: &str = "ATOMFIX_IN_SANDBOX";
 /// The variable that sets how many mebibytes of files the sandbox holds.
 pub const ENV_SIZE: &str = "ATOMFIX_SANDBOX_MIB";
 
+/// A question in place of a [`Request`]. Its answer is 1 if a file was changed under only one of its hard links, and otherwise 0.
+#[doc(hidden)]
+pub const HAS_SPLIT_LINK: u8 = u8::MAX;
+
 /// A request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]

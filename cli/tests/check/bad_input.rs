@@ -316,13 +316,12 @@ int main(void) { return 0; }
 }
 
 #[test]
-fn a_program_that_replaces_itself_ends_there_and_is_named() {
+fn a_program_that_replaces_itself_is_judged_by_the_new_one_and_is_named() {
     let sandbox = Sandbox::new();
     let source = "#include <pthread.h>\n#include <unistd.h>\nstatic void *work(void *p) { return p; }\nint main(void) {\n  pthread_t t;\n  \
                   pthread_create(&t, 0, work, 0);\n  pthread_join(t, 0);\n  execl(\"/bin/false\", \"false\", (char *)0);\n  return 1;\n}\n";
     sandbox.compile("app.c", source, &[]);
-    let said = sandbox.atomfix(&["check", "-v", "./app"]);
-    assert_eq!(said.code, 0, "{}{}", said.out, said.err);
+    let said = sandbox.atomfix(&["check", "-v", "./app"]).has(1, &["exit status 1", "the program started by exec"]);
     assert!(said.out.contains("the program starts other processes; they are not explored"), "{}", said.out);
     assert!(said.out.contains("driver fork: the program starts processes"), "{}", said.out);
 }

@@ -12,7 +12,7 @@
 //! ```
 //!
 //! An outcome is what a passing execution printed, `pass` when that is nothing; or a kind of failure and, of an exit status, its
-//! number, of another failure, its message.
+//! number, of another failure, its message. With `none`, no execution can be judged.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -70,6 +70,7 @@ fn cases(text: &str) -> Vec<Case<'_>> {
             expected: line(text, &argument.map_or_else(|| "outcomes".to_owned(), |name| format!("case {name}")))
                 .expect("outcomes")
                 .split(" | ")
+                .filter(|outcome| *outcome != "none")
                 .map(str::to_owned)
                 .collect(),
             options: line(text, &with("options", argument)).map(|words| words.split_whitespace().collect()).unwrap_or_default(),
@@ -98,7 +99,7 @@ fn check(rest: usize) {
                 arguments.extend(case.argument.iter().flat_map(|argument| ["--", argument]));
                 let said = sandbox.atomfix(&arguments);
                 let what = format!("{name} {flags} {} by {strategy}", case.argument.unwrap_or_default());
-                if !matches!(said.code, 0 | 1) {
+                if !matches!((said.code, case.expected.is_empty()), (0 | 1, false) | (4, true)) {
                     wrong.push(format!("{what}: {}{}", said.out, said.err));
                     continue;
                 }

@@ -1,6 +1,7 @@
 //! The failed expectations in the console output of GoogleTest, Catch2 and doctest. These frameworks go on after one and only set the exit status.
 
 use alloc::vec::Vec;
+use core::fmt;
 
 /// A variable of a test's environment: a regular expression that its output must match, whatever its exit status.
 pub const ENV_MUST_PRINT: &str = "ATOMFIX_MUST_PRINT";
@@ -18,7 +19,7 @@ pub const ENV_SAME_FILES: &str = "ATOMFIX_SAME_FILES";
 /// Likewise: a file that is its standard input.
 pub const ENV_INPUT: &str = "ATOMFIX_INPUT";
 
-/// The child of a forking runner that is followed, from 1. Those before it exit at once, unless the number is negative.
+/// Likewise: the [`Followed`] child of a runner that forks for each test.
 #[doc(hidden)]
 pub const ENV_CHILD: &str = "ATOMFIX_CHILD";
 /// Likewise: the milliseconds after which its suite gives it up, if that is sooner than [`PATIENCE_MS`].
@@ -28,6 +29,56 @@ pub const PATIENCE_MS: u64 = 10_000;
 
 /// So many lines are kept of what a framework says about one expectation.
 const LINES: usize = 12;
+
+/// A child of a forking runner whose threads are explored. Its text is the number, with `-` before it if the other children run, and
+/// `:shown` or `:hidden` after it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Followed {
+    /// Of its fork, from 1.
+    pub number: u32,
+    /// Whether the other children run. Otherwise they exit with 0 at once.
+    pub others_run: bool,
+    pub death: Death,
+}
+
+/// What happens if a followed child crashes, or exits with a status other than 0.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Death {
+    /// The execution fails.
+    Fails,
+    /// The runner sees it, and decides.
+    Shown,
+    /// The runner sees an exit with 0 in its place, and decides.
+    Hidden,
+}
+
+#[doc(hidden)]
+impl Followed {
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (number, death) = match text.split_once(':') {
+            None => (text, Death::Fails),
+            Some((number, "shown")) => (number, Death::Shown),
+            Some((number, "hidden")) => (number, Death::Hidden),
+            Some(_) => return None,
+        };
+        let unsigned = number.strip_prefix('-');
+        Some(Self { number: unsigned.unwrap_or(number).parse().ok()?, others_run: unsigned.is_some(), death })
+    }
+}
+
+impl fmt::Display for Followed {
+    fn fmt(&self, text: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let death = match self.death {
+            Death::Fails => "",
+            Death::Shown => ":shown",
+            Death::Hidden => ":hidden",
+        };
+        write!(text, "{}{}{death}", if self.others_run { "-" } else { "" }, self.number)
+    }
+}
 
 /// One failed expectation.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -171,7 +171,7 @@ extern "C" fn on_own_stack() -> ! {
     vdso::redirect();
     clock::take();
     crate::engine::overlap::argument::read(engine);
-    crate::engine::overlap::forks::read();
+    crate::engine::overlap::forks::read(engine);
     if let Some(file) = named_descriptor(c"ATOMFIX_TRACE").filter(|_| exec::job().is_none()) {
         engine.open_trace(file);
     }

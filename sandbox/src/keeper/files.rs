@@ -149,6 +149,15 @@ impl Files {
         self.mounts.iter().filter_map(of).fold(0, u64::wrapping_add)
     }
 
+    /// Whether the constructors or the execution have changed or removed a file that has other names. These still show the old file.
+    pub(super) fn has_split_link(&self, store: &OwnedFd) -> bool {
+        self.mounts.iter().any(|mount| {
+            let base = mount.base.and_then(|base| folders::open(store, &name(base, "")).ok());
+            let mut layers = mount.changed().map(|upper| &upper.folder).into_iter().chain(&base);
+            mount.real.as_ref().is_some_and(|real| layers.any(|layer| folders::splits_link(layer, real)))
+        })
+    }
+
     /// Makes the changes so far a layer of all later overlays.
     pub(super) fn keep_changes(&mut self, store: &OwnedFd) -> io::Result<()> {
         for mount in &mut self.mounts {

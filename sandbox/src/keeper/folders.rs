@@ -63,6 +63,22 @@ fn adds_at(upper: &OwnedFd, lower: &OwnedFd, depth: u32) -> bool {
     })
 }
 
+/// Whether an upper layer hides a file with several names. One that was linked anew in its place does not count.
+pub(super) fn splits_link(upper: &OwnedFd, lower: &OwnedFd) -> bool {
+    splits_at(upper, lower, 0)
+}
+
+fn splits_at(upper: &OwnedFd, lower: &OwnedFd, depth: u32) -> bool {
+    let is_linked = |folder: &OwnedFd, name: &CStr| {
+        statat(folder, name, AtFlags::SYMLINK_NOFOLLOW)
+            .is_ok_and(|file| FileType::from_raw_mode(file.st_mode).is_file() && file.st_nlink > 1)
+    };
+    any(upper, |name| match (open(upper, name), open(lower, name)) {
+        (Ok(upper), Ok(lower)) => depth < DEEPEST && splits_at(&upper, &lower, depth + 1),
+        _ => is_linked(lower, name) && !is_linked(upper, name),
+    })
+}
+
 /// The digest of the names and contents of the files in a tree. What is no regular file, such as the mark of a removed one, has only its name.
 pub(super) fn digest(folder: &OwnedFd, seed: u64) -> u64 {
     digest_at(folder, seed, 0)

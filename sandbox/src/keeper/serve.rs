@@ -9,7 +9,7 @@ use rustix::process::{Pid, WaitOptions, wait};
 
 use super::files::Files;
 use super::objects::Objects;
-use crate::protocol::{Answer, Request};
+use crate::protocol::{Answer, HAS_SPLIT_LINK, Request};
 use crate::report::Report;
 use crate::sys;
 
@@ -52,7 +52,14 @@ impl<'a> Keeper<'a> {
             }
             if !waits[0].revents().is_empty() {
                 let mut byte = [0];
-                let Some(request) = (read(line, &mut byte) == Ok(1)).then(|| Request::from_byte(byte[0])).flatten() else { return };
+                if read(line, &mut byte) != Ok(1) {
+                    return;
+                }
+                if byte == [HAS_SPLIT_LINK] {
+                    let _ = write(line, &[self.files.has_split_link(&self.store).into()]);
+                    continue;
+                }
+                let Some(request) = Request::from_byte(byte[0]) else { return };
                 let _ = write(line, &[self.answer(request).map_or(Answer::Failed, |()| Answer::Done) as u8]);
                 if request == Request::Digest {
                     let _ = write(line, &self.files.digest().to_ne_bytes());

@@ -9,6 +9,7 @@ use explorer::target::page::Note;
 use model::report::FailureKind;
 
 use super::{export, interpose};
+use crate::engine::drivers::successor;
 use crate::engine::host::failure::Failed;
 use crate::engine::host::{control, panic};
 use crate::engine::overlap::forks::{self, Child};
@@ -67,9 +68,9 @@ interpose! {
     }
 
     fn fork() -> libc::pid_t = wrapped(real) {
-        let fate = running().map_or(Child::Runs, forks::next);
-        if fate == Child::IsFollowed {
-            return 0;
+        let fate = forks::next(running());
+        if let Some(engine) = running().filter(|_| fate == Child::IsFollowed) {
+            return successor::follow(engine);
         }
         let explored = note_fork();
         let made = real();

@@ -11,6 +11,7 @@ pub(crate) mod maps;
 pub(crate) mod memory;
 pub(crate) mod path;
 pub(crate) mod poll;
+pub(crate) mod process;
 pub(crate) mod real;
 pub(crate) mod signal;
 pub(crate) mod socket;

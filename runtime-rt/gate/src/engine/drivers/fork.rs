@@ -7,16 +7,15 @@ use core::cell::RefCell;
 use explorer::strategy::Strategy;
 use explorer::target::detail::Exited;
 use explorer::target::page::{Phase, Word};
-use model::report::FailureKind;
 
-use super::sandbox;
+use super::{sandbox, successor};
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::host::control;
 use crate::engine::host::failure::Failed;
 use crate::engine::runtime::instance::Engine;
 use crate::engine::time::clock;
 use crate::engine::traps::dispatch;
-use crate::sys::call;
+use crate::sys::{call, process};
 
 /// What to do where the system refuses a process.
 const TOO_LITTLE: &str = "there are too many processes (`ulimit -u`), or too little memory is left; use fewer workers (`-j`)";
@@ -41,9 +40,13 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
 pub(super) fn run_and_exit(engine: &Engine, strategy: &mut dyn Strategy, limit: u64, result: &RefCell<Option<Ended>>) -> ! {
     // Not inherited; where it is missing, calls pass unseen, as has been said.
     let _ = dispatch::begin(engine);
+    successor::begin(engine);
     let ended = run::execute(engine, strategy, limit);
     sandbox::look_at_end(engine, &ended);
+    let status = successor::status_to_show(engine, &ended);
+    let exec = engine.execution.exec.take().filter(|_| ended == Ended::Passed);
     *result.borrow_mut() = Some(ended);
+    successor::hand_over(engine, status, exec);
     call::exit_process(0)
 }
 
@@ -53,24 +56,16 @@ pub(super) fn conclude(engine: &Engine, result: Option<Ended>, status: i32) -> E
     if control::get(Word::Phase) == Phase::Broken as u64 {
         call::exit_process(70);
     }
+    if let Some(successor) = engine.execution.successor.take() {
+        return successor::verdict(successor, result, status);
+    }
     result.filter(|_| status == LEFT_RESULT).unwrap_or_else(|| Ended::Failed(died(engine, status)))
 }
 
-unsafe extern "C" {
-    /// `fork` without its handlers, which would reset the parked threads whose TLS blocks we borrow.
-    fn _Fork() -> libc::pid_t;
-}
-
 /// Returns `None` in a new child, and here its wait status.
-///
-/// The child dies with us: one that runs for ever must not be left behind when `atomfix` is killed.
 pub(super) fn fork_and_wait(engine: &Engine) -> Option<i32> {
-    // SAFETY: the child uses only what it inherits.
-    let child = unsafe { _Fork() };
+    let child = process::fork();
     if child == 0 {
-        let arguments = [call::word(libc::PR_SET_PDEATHSIG), call::word(libc::SIGKILL), 0, 0, 0, 0];
-        // SAFETY: changes only what the kernel does to this process when its parent ends. It cannot fail with these arguments.
-        let _ = unsafe { call::system_call(libc::SYS_prctl, arguments) };
         sandbox::enter(engine);
         return None;
     }
@@ -79,7 +74,7 @@ pub(super) fn fork_and_wait(engine: &Engine) -> Option<i32> {
     }
     control::set(Word::Child, u64::from(child.unsigned_abs()));
     let status = call::wait_for(child);
-    sandbox::leave(child);
+    sandbox::leave(engine, child);
     control::set(Word::Child, 0);
     Some(status.unwrap_or_else(|error| control::broken(&alloc::format!("waiting for a child failed: errno {}", error.0))))
 }
@@ -101,7 +96,7 @@ fn died(engine: &Engine, status: i32) -> Failed {
         if let Some(caught) = engine.traps.caught.get().filter(|caught| caught.signal == signal) {
             return crate::engine::points::endings::crash(caught);
         }
-        return Failed::new(FailureKind::Signal, thread, site, &crate::engine::host::failure::message(signal, None));
+        return Failed::signaled(thread, site, signal, None);
     }
     Failed::exited(thread, site, Exited(libc::WEXITSTATUS(status)))
 }

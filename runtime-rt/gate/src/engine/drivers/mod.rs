@@ -7,3 +7,4 @@ mod fork;
 mod host;
 mod restore;
 mod sandbox;
+pub(crate) mod successor;

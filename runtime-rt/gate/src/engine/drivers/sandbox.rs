@@ -39,6 +39,9 @@ pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> 
     if let (Some(obstacle), Ended::Failed(_)) = (state.obstacle.take(), &ended) {
         give_up(obstacle);
     }
+    if matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit) && keeper::has_split_link() {
+        give_up(Obstacle::Linked);
+    }
     let has_ended = ended == Ended::Passed || matches!(&ended, Ended::Failed(failed) if failed.kind != FailureKind::StepLimit);
     let (free, executions) = state.renewed.get();
     let is_untouched = !state.needs_keeper.get() && !control::has_noted(Note::Forks) && free.is_some() && free == free_files();
@@ -117,8 +120,8 @@ pub(super) fn look_at_end(engine: &Engine, ended: &Ended) {
 }
 
 /// After the execution's process has ended.
-pub(super) fn leave(execution: i32) {
-    if !keeper::is_there() && control::has_noted(Note::Forks) {
+pub(super) fn leave(engine: &Engine, execution: i32) {
+    if !keeper::is_there() && (control::has_noted(Note::Forks) || engine.execution.followed.get().is_some()) {
         call::kill_group(execution);
     }
 }
@@ -139,6 +142,7 @@ fn give_up(obstacle: Obstacle) -> ! {
         Obstacle::ReadOnly => "it writes to a folder that is read-only in the sandbox; name that folder in any environment variable",
         Obstacle::Foreign => "it changes a file of another owner or group, which needs --no-sandbox",
         Obstacle::Apart => "it links or exchanges files in a way that needs --no-sandbox",
+        Obstacle::Linked => "it fails after it changes a file with several hard links, which needs --no-sandbox",
     };
     control::unable(why, "with --no-sandbox, let it work on copies of valuable files")
 }

@@ -74,7 +74,7 @@ pub(crate) fn execute(engine: &Engine, strategy: &mut dyn Strategy, limit: u64) 
     };
     engine.come_home();
     engine.served.answers.set(engine.served.recording.get().and_then(|recording| engine.served.player.borrow_mut().end(recording)));
-    matches!(*ended, Ended::Passed | Ended::Failed(_)).then(forks::end);
+    matches!(*ended, Ended::Passed | Ended::Failed(_)).then(|| forks::end(engine));
     if matches!(*ended, Ended::Passed) {
         engine.look_at_libraries();
         prebuilt::demand_guest();
@@ -379,7 +379,10 @@ fn free_somebody(engine: &Engine, strategy: &mut dyn Strategy) -> Result<(), Box
     let failed = deadlock::of(&model, &Vec::from_iter(model.alive()));
     if (control::has_noted(Note::SignalDescriptors) || engine.timers.borrow().has_others) && failed.kind == FailureKind::DeadlockCondition {
         // A thread that waits for a descriptor may wait for a signal of another thread, which would have come; and so would that of a timer.
-        return Err(Box::new(Ended::Passed));
+        let why = "its threads may wait for a signal of a POSIX timer or through a signalfd, which atomfix does not deliver";
+        let unjudged = Failed::new(FailureKind::StepLimit, failed.thread, failed.site, why);
+        // The answers of a server are judged afterwards.
+        return Err(Box::new(if engine.serves() { Ended::Passed } else { Ended::Failed(unjudged) }));
     }
     drop(model);
     if outside && !matches!(failed.kind, FailureKind::DeadlockLock | FailureKind::DeadlockSelf) && outside::wait(engine, Patience::Endless)

@@ -29,12 +29,19 @@ pub(crate) struct Failed {
     pub(crate) message: String,
     /// More words, and the records of messages.
     pub(crate) details: Vec<String>,
+    /// The signal that ends the process.
+    pub(crate) signal: Option<i32>,
 }
 
 impl Failed {
     /// A failure without details.
     pub(crate) fn new(kind: FailureKind, thread: Option<ThreadId>, site: Option<SiteKey>, message: &str) -> Self {
-        Self { kind, thread, site, location: None, message: message.to_string(), details: Vec::new() }
+        Self { kind, thread, site, location: None, message: message.to_string(), details: Vec::new(), signal: None }
+    }
+
+    /// The program has died of a signal, which is a fault if it has an address.
+    pub(crate) fn signaled(thread: Option<ThreadId>, site: Option<SiteKey>, signal: i32, address: Option<usize>) -> Self {
+        Self { signal: Some(signal), ..Self::new(FailureKind::Signal, thread, site, &message(signal, address)) }
     }
 
     /// What a server's client notices.
@@ -109,7 +116,7 @@ impl Classes {
             }
             known.count += 1;
         } else if self.list.len() < MOST {
-            let Failed { kind, thread, site, location, message, details } = failed.clone();
+            let Failed { kind, thread, site, location, message, details, .. } = failed.clone();
             // Records come last, so that each sentence has the index that it had in earlier releases.
             let (records, mut details): (Vec<_>, Vec<_>) = details.into_iter().chain(output()).partition(|line| is_record(line));
             details.extend(records);
@@ -159,7 +166,7 @@ const OTHERS: [(i32, &str); 10] = [
 ];
 
 /// What a deadly signal says.
-pub(crate) fn message(signal: i32, address: Option<usize>) -> String {
+fn message(signal: i32, address: Option<usize>) -> String {
     let Some(&(_, name)) = DEADLY.iter().chain(&OTHERS).find(|(number, _)| *number == signal) else {
         return alloc::format!("signal {signal}");
     };

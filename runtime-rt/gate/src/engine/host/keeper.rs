@@ -3,7 +3,7 @@
 use core::sync::atomic::AtomicI32;
 use core::sync::atomic::Ordering::Relaxed;
 
-use sandbox::protocol::{Answer, Request};
+use sandbox::protocol::{Answer, HAS_SPLIT_LINK, Request};
 
 use super::control;
 use crate::sys::call::{self, Errno};
@@ -35,6 +35,12 @@ pub(crate) fn ask(request: Request) {
 pub(crate) fn digest() -> u64 {
     ask(Request::Digest);
     u64::from_ne_bytes(receive())
+}
+
+/// Whether a file was changed under only one of its hard links.
+pub(crate) fn has_split_link() -> bool {
+    call::write(SOCKET.load(Relaxed), &[HAS_SPLIT_LINK]);
+    receive() == [1]
 }
 
 fn receive<const N: usize>() -> [u8; N] {

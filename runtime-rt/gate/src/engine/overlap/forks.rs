@@ -1,9 +1,9 @@
-//! Follows one child of a test runner that forks for each case. That `fork` creates no process, and returns as it would in the child.
+//! Chooses the child to follow in a test runner that forks for each case, and what becomes of the other children.
 
 use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicI32, AtomicU32};
+use core::sync::atomic::{AtomicBool, AtomicU32};
 
-use explorer::expectations::ENV_CHILD;
+use explorer::expectations::{ENV_CHILD, Followed};
 use explorer::target::page::SKIPS;
 use model::overlap::{self, Mark, Request};
 
@@ -22,25 +22,25 @@ pub(crate) enum Child {
 /// A static variable, so that every driver resets it together with the program's own.
 static FORKS: AtomicU32 = AtomicU32::new(0);
 
-/// The value of [`ENV_CHILD`].
-static WANTED: AtomicI32 = AtomicI32::new(0);
+/// Set in a runner that goes on after its followed child, if the later children are to exit at once.
+pub(crate) static LATER_ONES_EXIT: AtomicBool = AtomicBool::new(false);
 
 /// Before any execution.
-pub(crate) fn read() {
-    WANTED.store(variable(ENV_CHILD).and_then(|number| number.parse().ok()).unwrap_or(0), Relaxed);
+pub(crate) fn read(engine: &Engine) {
+    engine.execution.followed.set(variable(ENV_CHILD).as_deref().and_then(Followed::parse));
 }
 
 /// After an execution: a runner without that child has no test.
-pub(crate) fn end() {
-    if FORKS.load(Relaxed) < WANTED.load(Relaxed).unsigned_abs() {
+pub(crate) fn end(engine: &Engine) {
+    if engine.execution.followed.get().is_some_and(|wanted| FORKS.load(Relaxed) < wanted.number) {
         control::note_bit(SKIPS);
     }
 }
 
-/// In a fiber that is about to fork. A child has one thread, so only the forks of a lone thread count.
-pub(crate) fn next(engine: &Engine) -> Child {
-    let named =
-        Some(WANTED.load(Relaxed)).filter(|&own| own != 0).map(|own| overlap::Child { number: own.unsigned_abs(), runs_earlier: own < 0 });
+/// Before a fork, of a fiber or of a process without control. A child has one thread, so only the forks of a lone thread count.
+pub(crate) fn next(engine: Option<&Engine>) -> Child {
+    let Some(engine) = engine else { return if LATER_ONES_EXIT.load(Relaxed) { Child::Exits } else { Child::Runs } };
+    let named = engine.execution.followed.get().map(|own| overlap::Child { number: own.number, runs_earlier: own.others_run });
     let Some(wanted) = engine.overlap.get().map(Request::child).or(named).filter(|_| engine.model.borrow().is_alone()) else {
         return Child::Runs;
     };

@@ -4,17 +4,18 @@ use core::ffi::c_void;
 
 use explorer::target::detail::Exited;
 use explorer::target::message::Message;
-use explorer::target::page::{LEAVES_THREADS, LINGERS};
+use explorer::target::page::{LEAVES_THREADS, LINGERS, Note};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
-use model::report::FailureKind;
 
 use crate::engine::host::control;
-use crate::engine::host::failure::{Failed, message};
+use crate::engine::host::failure::Failed;
+use crate::engine::kernel::call::{Call, Outcome};
 use crate::engine::runtime::fault::Caught;
 use crate::engine::runtime::habits::Habit;
 use crate::engine::runtime::instance::{Engine, Stop};
 use crate::gate::ask::{Ask, Nanoseconds};
+use crate::sys::process;
 
 /// In a fiber: the thread ends with this result.
 pub(crate) fn end_thread(engine: &Engine, result: *mut c_void) -> ! {
@@ -62,6 +63,17 @@ pub(crate) fn end_process_at_once(engine: &Engine, status: i32) -> ! {
     engine.leave_for_good(Stop::Exited(status))
 }
 
+/// In a fiber: the process is to run another program, once the execution has left its result. Returns only if the file cannot be run.
+pub(crate) fn exec(engine: &Engine, call: &Call) -> Outcome {
+    if call.number == libc::SYS_execve {
+        engine.aside(|| process::may_execute(call.arguments[0]))?;
+    }
+    control::note(Note::Forks);
+    begin_to_end(engine);
+    engine.execution.exec.set(Some(*call));
+    engine.leave_for_good(Stop::Exited(0))
+}
+
 /// In a fiber: nobody else goes on from here. Code that `exit` runs may end the process again.
 fn begin_to_end(engine: &Engine) {
     let begun = engine.model.borrow().is_exiting();
@@ -92,12 +104,12 @@ pub(crate) fn by_status(engine: &Engine, thread: ThreadId, status: i32) -> Faile
 /// In a fiber: the process ends by a signal that it has sent itself. A crash handler sends the one that it has caught.
 pub(crate) fn by_signal(engine: &Engine, signal: i32) -> ! {
     let (thread, caught) = (Some(engine.current()), engine.traps.caught.get().filter(|caught| caught.signal == signal));
-    fail(engine, |site| caught.map_or_else(|| Failed::new(FailureKind::Signal, thread, site, &message(signal, None)), crash))
+    fail(engine, |site| caught.map_or_else(|| Failed::signaled(thread, site, signal, None), crash))
 }
 
 /// The failure that a fault is, if its handler does not go on.
 pub(crate) fn crash(Caught { thread, site, signal, address, .. }: Caught) -> Failed {
-    Failed::new(FailureKind::Signal, Some(thread), site, &message(signal, Some(address)))
+    Failed::signaled(Some(thread), site, signal, Some(address))
 }
 
 /// Runs the destructors of the thread's variables, the newest first.

@@ -5,6 +5,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
+use explorer::expectations::Followed;
 use explorer::races::{Race, Races};
 use explorer::target::warning::{Kind, Warning};
 use model::ids::{SiteKey, ThreadId};
@@ -15,6 +16,7 @@ use super::habits::Habits;
 use super::lifetimes::Lifetimes;
 use super::prefix::Prefix;
 use super::sampling::Sampling;
+use crate::engine::kernel::call::Call;
 use crate::engine::kernel::named::Names;
 use crate::engine::kernel::services::Services;
 use crate::engine::kernel::supplies::Supplies;
@@ -123,6 +125,21 @@ pub(crate) struct Execution {
     pub(crate) pristine: RefCell<Vec<Vec<u8>>>,
     /// Where executions begin, if not at `main`.
     pub(crate) prefix: RefCell<Option<Prefix>>,
+    /// The child of a forking runner in which they go on.
+    pub(crate) followed: Cell<Option<Followed>>,
+    /// The call by which the current one has replaced the program.
+    pub(crate) exec: Cell<Option<Call>>,
+    /// Who goes on after it without control, and so decides its verdict.
+    pub(crate) successor: Cell<Option<Successor>>,
+}
+
+/// Code that runs after the last step of an execution.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Successor {
+    /// The runner that has forked the followed child.
+    Parent,
+    /// The program that `exec` has started.
+    Program,
 }
 
 /// The search for data races.

@@ -78,10 +78,7 @@ fn in_model(engine: &Engine, call: &Call) -> Option<Outcome> {
         libc::SYS_rt_sigaction => Ok(interrupts::set_action(engine, [first, second, third])?.cast_unsigned()),
         libc::SYS_rt_sigpending => Ok(interrupts::pending(engine, first)),
         libc::SYS_exit_group => endings::end_process_at_once(engine, call.int(0) & 0xff),
-        libc::SYS_execve | libc::SYS_execveat => {
-            control::note(Note::Forks);
-            endings::end_process_at_once(engine, 0)
-        }
+        libc::SYS_execve | libc::SYS_execveat => endings::exec(engine, call),
         libc::SYS_clone | libc::SYS_clone3 => libc_threads::start(engine, call),
         libc::SYS_exit => endings::end_thread(engine, core::ptr::null_mut()),
         libc::SYS_sched_yield => {

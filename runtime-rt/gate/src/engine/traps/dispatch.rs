@@ -181,6 +181,7 @@ fn irregular(engine: &Engine, call @ &Call { number, arguments }: &Call) -> Opti
         }
         libc::SYS_execve | libc::SYS_execveat => {
             control::note(Note::Forks);
+            engine.execution.exec.set(Some(*call));
             engine.leave_for_good(Stop::Exited(0))
         }
         libc::SYS_fork => Some(Verdict::Done(fork(engine, call))),

@@ -4,6 +4,8 @@
 
 use alloc::string::String;
 use core::ffi::c_void;
+use core::sync::atomic::AtomicUsize;
+use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::target::page::{self, Note, Word};
 use model::ids::{SiteKey, ThreadId};
@@ -12,7 +14,7 @@ use model::report::FailureKind;
 use super::dispatch::{self, Verdict};
 use super::{landing, stepping};
 use crate::engine::host::control;
-use crate::engine::host::failure::{DEADLY, Failed, message};
+use crate::engine::host::failure::{DEADLY, Failed};
 use crate::engine::kernel::actions;
 use crate::engine::kernel::call::Call;
 use crate::engine::points::{endings, prebuilt};
@@ -21,13 +23,16 @@ use crate::engine::runtime::instance::{Engine, Stop, installed, running};
 use crate::engine::syscalls::futexes;
 use crate::engine::time::clock;
 use crate::sys::trap::{self, RAX, RIP, RSP};
-use crate::sys::{fault, guarded, signal};
+use crate::sys::{fault, guarded, process, signal};
 
 /// Bytes of the stack that handlers run on.
 pub(crate) const STACK_BYTES: usize = 1 << 16;
 
 /// What `atomfix` sends when nothing moves.
-const HUNG: i32 = libc::SIGXCPU;
+pub(crate) const HUNG: i32 = libc::SIGXCPU;
+
+/// The child that has the engine while this process waits for it; otherwise 0.
+pub(crate) static AWAITED: AtomicUsize = AtomicUsize::new(0);
 
 /// Installs the handlers. Their stack begins at this address: memory that is never write-protected, and that children which
 /// the program forks have a copy of.
@@ -128,11 +133,11 @@ pub(crate) fn end_full(engine: &Engine, site: SiteKey) -> ! {
 }
 
 fn deadly(engine: &Engine, site: Option<SiteKey>, fault: Fault) -> Failed {
-    let message = match fault {
-        Fault::Signal(signal, address) => message(signal, Some(address)),
-        Fault::Stack => String::from("SIGSEGV: the thread's stack has no room left"),
-    };
-    Failed::new(FailureKind::Signal, Some(engine.current()), site, &message)
+    let by = |signal, address| Failed::signaled(Some(engine.current()), site, signal, address);
+    match fault {
+        Fault::Signal(signal, address) => by(signal, Some(address)),
+        Fault::Stack => Failed { message: String::from("SIGSEGV: the thread's stack has no room left"), ..by(libc::SIGSEGV, None) },
+    }
 }
 
 extern "C" fn on_tick(_: i32, _: *mut libc::siginfo_t, context: *mut c_void) {
@@ -141,6 +146,11 @@ extern "C" fn on_tick(_: i32, _: *mut libc::siginfo_t, context: *mut c_void) {
 
 /// `atomfix` has seen no step for too long.
 extern "C" fn on_hang(_: i32, _: *mut libc::siginfo_t, _: *mut c_void) {
+    if let child @ 1.. = AWAITED.load(Relaxed) {
+        // `atomfix` has found this process asleep, which says nothing of that one.
+        control::set(Word::Asleep, 0);
+        return process::send(child, HUNG);
+    }
     if let Some(engine) = running().filter(|engine| engine.is_at_rest()) {
         end_hanging(engine);
     }

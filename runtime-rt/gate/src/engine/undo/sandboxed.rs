@@ -89,4 +89,6 @@ pub(crate) enum Obstacle {
     Foreign,
     /// To link or move from one overlay to another.
     Apart,
+    /// To change a file under all of its hard links.
+    Linked,
 }

@@ -30,6 +30,7 @@ mod files;
 mod fix;
 mod generated;
 mod generated_reach;
+mod grounds;
 mod hangs;
 mod incremental;
 mod injected;

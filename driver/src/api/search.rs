@@ -19,6 +19,7 @@ use super::reached;
 use super::worker::Worker;
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
+use crate::base::wording::counted;
 use crate::coverage::{Sites, Suspect};
 
 /// Calibrating and minimizing may go on for so long after a search's time.
@@ -48,6 +49,8 @@ pub(super) struct Searched {
 struct Shared<'a> {
     campaign: Campaign<'a>,
     draws: u64,
+    /// The scenarios whose search had no result, which do not count as explored.
+    unjudged: u64,
     /// When a scenario last reached new code.
     progress: Duration,
     /// The functions of the failures that do not count.
@@ -82,7 +85,7 @@ pub(super) fn search(
     let (mut campaign, aims) =
         (Campaign::new(api, calibrated, seed), Vec::from_iter(suspects.iter().map(|own| reached::operations(api, own))));
     aims.iter().for_each(|aim| campaign.aim_at(aim));
-    let campaign = Mutex::new(Shared { campaign, draws: 0, progress: Duration::ZERO, unsynchronized: BTreeSet::new() });
+    let campaign = Mutex::new(Shared { campaign, draws: 0, unjudged: 0, progress: Duration::ZERO, unsynchronized: BTreeSet::new() });
     let is_chosen_by_user = !suite.target.is_dir() || !options.types.is_empty();
     let locked = || campaign.lock().unwrap_or_else(PoisonError::into_inner);
     let concurrent = locked().campaign.concurrent.clone();
@@ -95,7 +98,12 @@ pub(super) fn search(
     let ended = in_parallel(&vec![(); workers], workers, |()| {
         let (mut worker, mut marks) = (worker()?, sites.marks());
         while let Some(scenario) = worker.failure.is_none().then(draw).flatten() {
+            worker.was_judged = false;
             let verdict = judge(api, &scenario, Mode::Concurrent, &mut worker);
+            if verdict == Verdict::Passed && !worker.was_judged {
+                locked().unjudged += 1;
+                continue;
+            }
             locked().campaign.count(&scenario, &verdict);
             if std::mem::replace(&mut marks, sites.marks()) < marks && verdict != Verdict::Illegal {
                 locked().campaign.vary(&scenario);
@@ -121,11 +129,13 @@ pub(super) fn search(
         Ok((worker.schedules, worker.failure))
     });
     let (schedules, failures): (Vec<u64>, Vec<_>) = ended.into_iter().collect::<Result<Vec<_>, Failure>>()?.into_iter().unzip();
-    let Shared { campaign, unsynchronized, .. } = campaign.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let Shared { campaign, unsynchronized, unjudged, .. } = campaign.into_inner().unwrap_or_else(PoisonError::into_inner);
     match failures.into_iter().flatten().next() {
         Some(failure) if campaign.findings.is_empty() => return Err(failure),
         failure => notes.extend(failure.map(|failure| format!("the search ended early: {}", failure.what))),
     }
+    let stuck = || format!("{} had no result: an execution hung, died or did not end", counted(unjudged, "scenario"));
+    notes.extend((unjudged > 0 && !(suite.stop)()).then(stuck));
     notes.extend((!unsynchronized.is_empty()).then(|| {
         let names = Vec::from_iter(unsynchronized).join(", ");
         format!("these functions have failing scenarios, but may not be meant to be thread-safe (--class reports them): {names}")

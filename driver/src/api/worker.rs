@@ -88,6 +88,8 @@ pub(super) struct Worker<'a> {
     pub(super) has_early_thread: bool,
     /// Whether the last concurrent scenario was explored completely.
     pub(super) was_complete: bool,
+    /// Whether executions of that scenario came to their end, none hung, and the process survived.
+    pub(super) was_judged: bool,
     /// Where its processes mark what they run.
     pub(super) sites: Option<Sites>,
     /// From then on no run starts.
@@ -120,6 +122,7 @@ impl<'a> Worker<'a> {
             races: options.races,
             spin_locks: suite::SpinLocks::default(),
             is_thorough: false,
+            was_judged: false,
             work: Duration::ZERO,
             has_early_thread: false,
             was_complete: false,
@@ -246,6 +249,9 @@ impl<'a> Worker<'a> {
         }
         if matches!(explored.ending, Ending::NeverBegan(_) | Ending::Broken(_)) && !(options.stop)() {
             self.failure = exploration::judge(&self.api.name, explored.clone()).err();
+        }
+        if matches!(mode, Mode::Concurrent) {
+            self.was_judged = exploration::has_ended(&explored) && explored.ending == Ending::Ended && !explored.has_hung();
         }
         self.has_early_thread |= explored.shows(Note::EarlyThread);
         let mut status = [0; STATUS_BYTES];

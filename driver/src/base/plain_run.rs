@@ -15,9 +15,10 @@ use super::{child, starts, stdin};
 /// The limit of the real run, which has just ended in the sandbox within a shorter one.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What is said of [`Left::Nothing`], and of [`Left::PassesOnlyOutside`].
+/// What is said of [`Left::Nothing`], [`Left::PassesOnlyOutside`] and [`Left::FailsOnlyOutside`].
 pub(crate) const NOT_WRITTEN: &str = "a plain run did not end in time, so the program's files were not written";
 pub(crate) const ONLY_OUTSIDE: &str = "it fails in the sandbox, but a plain run outside of it passes; try --no-sandbox";
+pub(crate) const FAILS_OUTSIDE: &str = "the plain run that wrote its files failed, though one in the sandbox had passed";
 
 #[derive(Clone, Debug)]
 pub(crate) struct PlainRun {
@@ -35,6 +36,8 @@ pub(crate) enum Left {
     Files,
     /// The same, and that run passed after it had failed in the sandbox.
     PassesOnlyOutside,
+    /// The other way round.
+    FailsOnlyOutside,
     /// The program does not end in time, and to kill it could leave a file half written.
     Nothing,
 }
@@ -92,6 +95,10 @@ impl PlainRun {
         let Some(inside) = self.status(limit, stop) else { return if stop() { Left::Files } else { Left::Nothing } };
         let real = Self { surroundings: self.surroundings.clone().real(), ..self.clone() };
         let passes = real.status(PATIENCE.max(limit.saturating_mul(2)), stop).is_some_and(|status| status.success());
-        if passes && !inside.success() { Left::PassesOnlyOutside } else { Left::Files }
+        match (inside.success(), passes) {
+            (false, true) => Left::PassesOnlyOutside,
+            (true, false) if !stop() => Left::FailsOnlyOutside,
+            _ => Left::Files,
+        }
     }
 }

@@ -59,7 +59,9 @@ pub(crate) fn replay_of(found: &FoundFailure, habits: Habits) -> Setup {
 pub(crate) fn judge(name: &str, explored: Explored) -> Result<Explored, Failure> {
     match &explored.ending {
         Ending::Ended => Ok(explored),
-        Ending::Died(_) | Ending::Stuck if !explored.found.failures.is_empty() || explored.timed_out => Ok(explored),
+        Ending::Stuck if !explored.found.failures.is_empty() || explored.timed_out => Ok(explored),
+        // An earlier execution that hit a limit does not explain it, and the others would count as a pass.
+        Ending::Died(_) if fails(&explored) || explored.has_hung() || explored.timed_out => Ok(explored),
         // A later execution of a program that crashes may overwrite the engine's memory.
         Ending::Broken(_) | Ending::Unable(_) if fails(&explored) => Ok(explored),
         Ending::NeverBegan(_) | Ending::Died(_) | Ending::Broken(_) if let Some(bytes) = getrlimit(Resource::As).current => {

@@ -102,7 +102,7 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
             build.result.notes.splice(..0, note);
         }
         if is_named && found.leaves_files {
-            isolation::leave_files(options, &mut build, observer);
+            isolation::leave_files(options, &mut build, observer)?;
         }
         checked.builds.push(build);
         let report = Report::new(checked.builds.iter().map(|build| build.result.clone()).collect());

@@ -12,12 +12,15 @@ mod neighborhood;
 mod program;
 
 mod doubts;
+mod polling;
 mod stored;
 
 mod aims;
 mod stalls;
 
 mod outcome;
+
+mod grounds;
 
 mod wording;
 

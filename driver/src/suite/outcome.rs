@@ -73,6 +73,9 @@ pub struct Outcome {
     /// Whether it may have threads that the race detector has not seen to their end.
     #[serde(skip)]
     pub(super) lacks_whole_run: bool,
+    /// Whether it has passed without a thread of its own, and nothing is known yet of its child processes.
+    #[serde(skip)]
+    pub(super) awaits_children: bool,
     /// Whether it has only run out of time, and nothing says that it would not end.
     #[serde(skip)]
     pub(super) is_only_slow: bool,
@@ -105,6 +108,7 @@ impl Outcome {
             case,
             is_overlap: false,
             lacks_whole_run: false,
+            awaits_children: false,
             is_only_slow: false,
             sampled: None,
         }

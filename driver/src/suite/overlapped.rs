@@ -6,6 +6,7 @@ use std::time::Duration;
 use model::overlap::Request;
 
 use super::discovery::Case;
+use super::grounds;
 use super::known::{Entry, Known};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
@@ -47,13 +48,8 @@ pub(super) fn explore(options: &Options, known: &Known, tests: &[(&Case, &Progra
         let explored = last.of(&program.subject).and_then(|code| session.explore((&test, &Vec::new), code, time, conclude));
         let outcome = explored.map(|(counts, time)| {
             left = left.saturating_sub(time);
-            let status = match () {
-                () if counts.clean > 0 && counts.undecided <= counts.pairs => Status::Passed,
-                () if counts.undecided + counts.cut > 0 => Status::Inconclusive,
-                () => Status::Skipped,
-            };
             let name = if witnesses == 0 { whole.name.clone() } else { format!("{} (other pairs)", case.name) };
-            Outcome { name, time, ..Outcome::new(whole, status, &counts.words()) }
+            Outcome { name, time, ..Outcome::new(whole, grounds::of_overlaps(&counts), &counts.words()) }
         });
         record(outcome.unwrap_or_else(|failure| Outcome::new(whole, Status::Inconclusive, &failure.what)));
     }

@@ -22,10 +22,10 @@ use super::outcome::{self, Outcome, Status, Tested};
 use super::pool::{self, Job};
 use super::program::Program;
 use super::trial::{Trial, Trials, Try};
-use super::{children, cluster, overlapped, reports, uncontrolled};
+use super::{children, cluster, grounds, overlapped, reports, uncontrolled};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
-use crate::base::plain_run::{Left, NOT_WRITTEN, ONLY_OUTSIDE};
+use crate::base::plain_run::{FAILS_OUTSIDE, Left, NOT_WRITTEN, ONLY_OUTSIDE};
 use crate::build::gated::Subject;
 use crate::check::budget::{Part, with_overtime};
 use crate::coverage::Meter;
@@ -162,7 +162,8 @@ fn run(
     let mut trials = Vec::new();
     for (index, case) in cases.iter().enumerate() {
         match (case.excluded, programs.get(&case.program)) {
-            (Some(why), _) => record(index, Outcome::new(case, Status::Skipped, why)),
+            (Some(why), _) => record(index, grounds::not_run(case, why)),
+            (None, _) if let Some(why) = &case.doubt => record(index, Outcome::new(case, Status::Inconclusive, why)),
             (None, _) if let Some(fixture) = prepared.lacks(case) => {
                 record(index, Outcome::new(case, Status::Inconclusive, &format!("its fixture {fixture} could not be set up")));
             }
@@ -171,7 +172,8 @@ fn run(
                 // A suite may have scripts among its tests.
                 let is_foreign =
                     failure.cause == Cause::Usage && capture::find::record_of(&case.program).is_none() && case.program.is_file();
-                record(index, Outcome::new(case, if is_foreign { Status::Skipped } else { Status::Inconclusive }, &failure.what));
+                let why = &failure.what;
+                record(index, if is_foreign { grounds::not_run(case, why) } else { Outcome::new(case, Status::Inconclusive, why) });
             }
             (None, _) => record(index, Outcome::new(case, Status::Inconclusive, "interrupted before it was built")),
         }
@@ -206,6 +208,7 @@ fn run(
         let warning = match left {
             Left::Nothing => NOT_WRITTEN,
             Left::PassesOnlyOutside if outcomes.get(&index).is_some_and(|outcome| outcome.status == Status::Inconclusive) => ONLY_OUTSIDE,
+            Left::FailsOnlyOutside if outcomes.get(&index).is_some_and(|outcome| outcome.status != Status::Failed) => FAILS_OUTSIDE,
             _ => continue,
         };
         observer(Event::Warning(&format!("{}: {warning}", cases[index].name)));

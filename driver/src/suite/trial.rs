@@ -32,7 +32,7 @@ use super::neighborhood::{Neighborhood, Ports, Resident};
 use super::options::Options;
 use super::outcome::{Outcome, Sampled, Status};
 use super::program::Program;
-use super::{stalls, stored, wording};
+use super::{grounds, polling, stalls, stored, wording};
 use crate::base::error::Failure;
 use crate::base::wording::unknown_runtime;
 use crate::build::sources::Sources;
@@ -94,6 +94,8 @@ pub(super) struct Trial<'a> {
     learned: Learned,
     /// Whether a run has slept, timed out or polled a clock beside another thread.
     is_timed: bool,
+    /// Whether its executions are long only because threads poll while a timer runs.
+    polls: bool,
     /// Whether a real server answers it. Its time limits are then for that server, and none is made to end early.
     has_real_peer: bool,
     /// Whether more time would add no schedules.
@@ -154,6 +156,7 @@ impl<'a> Trial<'a> {
             habits: Machine::from(options.max_stall).into(),
             learned: Learned::default(),
             is_timed: false,
+            polls: false,
             has_real_peer: false,
             is_over: false,
             misses_bound: false,
@@ -201,30 +204,30 @@ impl<'a> Trial<'a> {
         self.first_run = run.time;
         self.learn(&run);
 
-        let (status, why) = match first {
-            _ if run.shows(Sign::Skips) || first.is_some_and(|found| self.case.is_skipped_by(found)) => {
-                (Status::Skipped, "it skips itself".to_owned())
+        if let Some((status, why)) = grounds::of_first_run(self.case, &run) {
+            return Ok(Some(self.outcome(status, why, None)));
+        }
+        let why = match first {
+            _ if run.threads > 1 || run.has(Feature::Tasks) => {
+                if !self.case.has_clients() && polling::makes_it_long(&runner, &run)? {
+                    (self.polls, self.is_timed, self.length, self.weight) = (true, true, Length::Ordinary, 1.0);
+                }
+                return Ok(None);
             }
-            _ if run.threads > 1 || run.has(Feature::Tasks) => return Ok(None),
             Some(found) if is_seen(found.kind) => return self.judge(run, Origin::Search(self.first), time),
-            _ if run.shows(Note::EarlyThread) => {
-                (Status::Inconclusive, "its threads start before main, so atomfix cannot control them".to_owned())
-            }
+            _ if run.shows(Note::EarlyThread) => "its threads start before main, so atomfix cannot control them".to_owned(),
             Some(found) if is_failure(found) => {
                 self.never_passes = true;
-                let what = self.sources().resolve(&wording::told(found));
-                (Status::Inconclusive, format!("it fails before it starts a thread: {what}"))
+                format!("it fails before it starts a thread: {}", self.sources().resolve(&wording::told(found)))
             }
-            Some(found) => (Status::Inconclusive, format!("it started no thread: {}", found.message)),
-            None if self.first != First::Passed => return Ok(Some(self.too_slow("its first run ended"))),
-            None if exploration::has_unexplored_tasks(&run) => (Status::Skipped, unknown_runtime()),
-            None if run.shows(Note::Forks) => {
-                let skipped = self.outcome(Status::Skipped, "no threads; its child processes are not explored", None);
-                return Ok(Some(Outcome { lacks_whole_run: true, ..skipped }));
+            Some(found) => format!("it started no thread: {}", found.message),
+            None if !has_ended(&run) => return Ok(Some(self.too_slow("its first run ended"))),
+            None => {
+                let open = self.outcome(Status::Inconclusive, "it starts no thread itself, but its child processes may", None);
+                return Ok(Some(Outcome { lacks_whole_run: true, awaits_children: true, ..open }));
             }
-            None => (Status::Skipped, "no threads".to_owned()),
         };
-        Ok(Some(self.outcome(status, why, None)))
+        Ok(Some(self.outcome(Status::Inconclusive, why, None)))
     }
 
     /// Takes over what a run shows about later ones. Whether it has to be repeated for that.
@@ -243,7 +246,7 @@ impl<'a> Trial<'a> {
     /// The first of two searches. A test with timers gets it on a busy machine, where each failure is a bug. Those that need a long stall
     /// take much time to judge, and so wait until every test has been searched.
     pub(super) fn search_first(&mut self, time: Duration) -> Judged {
-        if !self.is_timed {
+        if !self.is_timed || self.polls {
             return match self.search(time, 0)? {
                 None if self.is_over => self.detect_and_finish(Part::Detector { leads: false }.of(time), 1),
                 judged => Ok(judged),
@@ -302,7 +305,8 @@ impl<'a> Trial<'a> {
         // Where timers end at any step, a polling loop is not left early, and an endless execution may only be an unfair one.
         let mut needs_busy = self.timing.is_some() || (self.has_real_peer && self.is_timed);
         if !needs_busy {
-            let explored = self.explore(Goal::Test, self.setup(round), if self.is_timed { Part::FreeTimers.of(left()) } else { left() })?;
+            let goal = if self.polls { Goal::PollingTest } else { Goal::Test };
+            let explored = self.explore(goal, self.setup(round), if self.is_timed { Part::FreeTimers.of(left()) } else { left() })?;
             if self.learn(&explored) {
                 return Ok(None);
             }
@@ -310,7 +314,7 @@ impl<'a> Trial<'a> {
                 // This search is the first to meet its timers, which must not give the peer up.
                 return self.search_busy(left(), time, round);
             }
-            needs_busy = self.is_timed && (explored.timed_out || explored.counts.cut > 0 || explored.shows(Note::LateTime));
+            needs_busy = self.is_timed && (self.polls || explored.timed_out || explored.counts.cut > 0 || explored.shows(Note::LateTime));
             let outcome = self.take(explored, time)?;
             if outcome.is_some() || self.habits != habits {
                 return Ok(outcome);
@@ -341,7 +345,7 @@ impl<'a> Trial<'a> {
             return self.search_and_list(setup, time);
         }
         let mut seen = Observations::new(goal, setup.clone(), self.options.memory_model);
-        seen.length = self.length;
+        seen.length = if self.polls && goal != Goal::PollingTest { Length::Unknown } else { self.length };
         let explored = search::resume(&self.runner(setup, time), &mut seen)?.into_result()?;
         if goal == Goal::Test {
             self.length = seen.length;
@@ -414,11 +418,11 @@ impl<'a> Trial<'a> {
         };
         let limit = searched.found.failures.first().map(|found| found.message.clone());
         let (checked, _) = self.describe(searched, Status::Inconclusive, None)?;
-        let (status, summary) =
+        let summary =
             wording::search(&checked, (self.length, self.is_over), limit, self.unfinished("a schedule ended"), self.options.time_option);
         let summary =
             if exploration::has_unexplored_tasks(&checked.explored) { format!("{summary}; {}", unknown_runtime()) } else { summary };
-        Ok(Some(self.outcome(status, summary, Some(checked))))
+        Ok(Some(self.outcome(grounds::of_search(&checked), summary, Some(checked))))
     }
 
     /// The verdict that a job of a cluster came to.

@@ -9,9 +9,10 @@ use std::time::{Duration, Instant};
 
 use model::report::FailureKind;
 
-use super::discovery::Case;
+use super::discovery::{Case, Ran};
 use super::findings::races::Race;
 use super::findings::sanitized::Log;
+use super::grounds;
 use super::known::{Entry, Known};
 use super::options::Options;
 use super::outcome::{Outcome, Status};
@@ -28,8 +29,9 @@ use crate::build::thread_sanitizer::{Sanitized, sanitized};
 const SLOWDOWN: u32 = 20;
 const MOST_MEBIBYTES: u64 = 64;
 const VARIABLE: &str = "TSAN_OPTIONS";
-/// They follow the user's own. A report must not change how the test ends.
-const OPTIONS: &str = " exitcode=0 halt_on_error=0 atexit_sleep_ms=0 die_after_fork=0 allocator_may_return_null=1";
+/// They follow the user's own. A report must not change how the test ends, and a crash must stay one.
+const OPTIONS: &str = " exitcode=0 halt_on_error=0 atexit_sleep_ms=0 die_after_fork=0 allocator_may_return_null=1 \
+                       handle_segv=0 handle_sigbus=0 handle_sigfpe=0";
 /// ThreadSanitizer ignores fences, on which Rust's `Arc` and channels rely.
 const FOR_FENCES: &str = " force_seq_cst_atomics=1";
 
@@ -40,17 +42,16 @@ pub(super) fn is_due(options: &Options, subject: &Subject, outcome: &Outcome) ->
 }
 
 /// Adds that run to a test's result. It gets this time, besides its build.
-pub(super) fn complete(options: &Options, known: &Known, subject: &Subject, mut outcome: Outcome, time: Duration) -> Outcome {
+pub(super) fn complete(options: &Options, known: &Known, subject: &Subject, outcome: Outcome, time: Duration) -> Outcome {
     let mut left = time;
-    let remark = match run(options, subject, &outcome, &mut left) {
+    let (outcome, remark) = match run(options, subject, &outcome, &mut left) {
         _ if (options.stop)() => return outcome,
         Ok((build, status, log)) => {
-            if outcome.status == Status::Skipped && !log.has_threads && status.is_some() {
+            let has_died = log.has_died && status.is_some();
+            let ran = if has_died { Ran::Failed } else { outcome.case.ran(status) };
+            let mut outcome = grounds::after_sanitizer(outcome, ran, log.has_threads, options.races);
+            if outcome.status == Status::Skipped {
                 return Outcome { time: outcome.time + time.saturating_sub(left), ..outcome };
-            }
-            if outcome.status == Status::Skipped && log.has_threads {
-                (outcome.status, outcome.summary) =
-                    (Status::Inconclusive, "its threads are in a child process, which is not explored".into());
             }
             let counted = log.races.iter().filter(|own| options.races && !build.has_unseen_order && !own.is_of_system);
             let counted = Vec::from_iter(counted.map(|own| &own.race));
@@ -62,13 +63,17 @@ pub(super) fn complete(options: &Options, known: &Known, subject: &Subject, mut 
                 }
             }
             let end = match status {
+                _ if has_died => "ThreadSanitizer itself failed; check TSAN_OPTIONS and its suppressions".to_owned(),
                 Some(status) if status.success() => "ran once under ThreadSanitizer".to_owned(),
                 Some(status) => format!("its run under ThreadSanitizer ended with {status}"),
                 None => "its run under ThreadSanitizer did not end in time".to_owned(),
             };
-            end + if has_doubt { ", which cannot see synchronization in prebuilt code, fences or assembly" } else { "" }
+            (outcome, end + if has_doubt { ", which cannot see synchronization in prebuilt code, fences or assembly" } else { "" })
         }
-        Err(failure) => format!("not run under ThreadSanitizer: {}", failure.what.lines().next().unwrap_or_default()),
+        Err(failure) => (
+            grounds::after_sanitizer(outcome, Ran::Unknown, false, options.races),
+            format!("not run under ThreadSanitizer: {}", failure.what.lines().next().unwrap_or_default()),
+        ),
     };
     Outcome { summary: format!("{}; {remark}", outcome.summary), time: outcome.time + time.saturating_sub(left), ..outcome }
 }

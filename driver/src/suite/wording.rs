@@ -44,7 +44,7 @@ pub(super) fn failure(ruling: Ruling, evidence: &Evidence, checked: &CheckedBuil
     }
 }
 
-/// The status and the line of a test without a failure. `limit` is the first limit that an execution hit, and `unfinished` says why no
+/// The line of a test without a failure. `limit` is the first limit that an execution hit, and `unfinished` says why no
 /// schedule ended otherwise. `is_over` if more time would not have added schedules.
 pub(super) fn search(
     checked: &CheckedBuild,
@@ -52,19 +52,19 @@ pub(super) fn search(
     limit: Option<String>,
     unfinished: String,
     time_option: &str,
-) -> (Status, String) {
+) -> String {
     let (ended, cut) = (checked.result.schedules - checked.result.cut, checked.result.cut);
     let schedules = counted(ended, "schedule");
-    let summary = match (checked.verdict(), length) {
-        (Verdict::Complete, _) => return (Status::Passed, format!("{schedules}, complete")),
+    match (checked.verdict(), length) {
+        (Verdict::Complete, _) => format!("{schedules}, complete"),
         (Verdict::Incomplete, _) => {
             let weak = match ended < FEW {
                 true if is_over && length.is_short() => "; more time would add no schedules, but -v says what is not covered",
                 true => "; weak search, so raise --timeout",
                 false => "",
             };
-            let cut = if cut > 0 { format!("; {cut} more hit a step or thread limit") } else { String::new() };
-            return (Status::Passed, format!("{schedules}{cut}{weak}"));
+            let cut = if cut > 0 { format!("; {cut} more hit a limit") } else { String::new() };
+            format!("{schedules}{cut}{weak}")
         }
         (Verdict::Hung, _) if ended > 0 && checked.explored.counts.cut > 0 => {
             format!("an execution does not end within its limits; {schedules} ended")
@@ -77,8 +77,7 @@ pub(super) fn search(
             )
         }
         _ => limit.unwrap_or(unfinished),
-    };
-    (Status::Inconclusive, summary)
+    }
 }
 
 /// A failure's message with the last line of its details, which is the program's last output.

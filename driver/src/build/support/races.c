@@ -1,5 +1,7 @@
 // Appends what ThreadSanitizer finds to the file that ATOMFIX_RACES names, for all processes of a test. Each line has fields between tabs:
 //
+//   start                                    ThreadSanitizer is ready in a process
+//   died                                     it has given a process up, which then exits with 0
 //   thread                                   a process has created its first thread
 //   race    VARIABLE                         two accesses follow, the later one first
 //   access  THREAD WRITES ATOMIC             its frames follow, the innermost first
@@ -21,7 +23,7 @@ static char path[4096], text[1 << 18], names[1 << 15];
 static size_t used;
 
 // The test may change its environment.
-__attribute__((constructor(101), no_builtin)) static void find_path(void) {
+__attribute__((no_builtin)) static void find_path(void) {
   const char *value = path[0] ? 0 : getenv("ATOMFIX_RACES");
   for (size_t n = 0; value && value[n] && n + 1 < sizeof path; n++)
     path[n] = value[n];
@@ -32,6 +34,13 @@ static void append(const char *bytes, size_t length) {
   long file = syscall(SYS_open, path, O_WRONLY | O_APPEND | O_CLOEXEC);
   syscall(SYS_write, file, bytes, length);
   syscall(SYS_close, file);
+}
+
+static void note_death(void) { append("died\n", 5); }
+
+__attribute__((constructor(101))) static void note_start(void) {
+  __sanitizer_set_death_callback(note_death);
+  append("start\n", 6);
 }
 
 // Returns the address behind the string.

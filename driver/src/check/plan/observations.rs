@@ -29,6 +29,8 @@ pub(crate) enum Goal {
     Test,
     /// The same where timers end on time but for short stalls.
     BusyTest,
+    /// `test`, if threads poll while a timer runs. Timers end at any step, and no search could try each number of polls.
+    PollingTest,
     /// `test`, if the executions are too long to have all their steps.
     SampledTest,
     /// One search of a test that no failure ends.

@@ -38,7 +38,8 @@ pub(crate) fn next(seen: &Observations, whole: &Budget) -> Option<Stage> {
         Goal::Supplements => weak_memory(seen, whole).filter(|_| seen.steps.is_empty()).or_else(|| running_clock(seen, whole)),
         Goal::Portfolio => program(seen, whole).or_else(|| running_clock(seen, whole)),
         Goal::Test => test(seen, whole),
-        Goal::BusyTest => busy_test(seen, whole),
+        Goal::BusyTest => samplers(seen, whole, Pace::Busy),
+        Goal::PollingTest => samplers(seen, whole, Pace::Free),
         Goal::SampledTest => sampled_test(seen, whole),
         Goal::PastFailures { is_timed: false } if seen.length.is_short() && !reuses_threads(seen) => portfolio(seen, whole),
         Goal::PastFailures { .. } if seen.steps.is_empty() => {
@@ -135,9 +136,9 @@ fn test(seen: &Observations, whole: &Budget) -> Option<Stage> {
     }
 }
 
-/// The systematic searches do not know that one step can make another thread's timer due, so this one samples.
-fn busy_test(seen: &Observations, whole: &Budget) -> Option<Stage> {
-    let by = |name| sampling(seen, name).at(Pace::Busy);
+/// The systematic searches do not know that one step can make another thread's timer due, and never leave a loop that counts its polls.
+fn samplers(seen: &Observations, whole: &Budget, pace: Pace) -> Option<Stage> {
+    let by = |name| sampling(seen, name).at(pace);
     let samplers: &[Name] = match seen.length {
         _ if seen.is(fails) => &[],
         // A test that waits for its timers is longer here.

@@ -37,8 +37,8 @@ impl Verdict {
         match () {
             () if !result.failures.is_empty() => Self::Failed,
             () if has_hung => Self::Hung,
-            () if result.complete => Self::Complete,
             () if result.schedules == result.cut => Self::NoResult,
+            () if result.complete => Self::Complete,
             () => Self::Incomplete,
         }
     }

@@ -2,10 +2,10 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
-use explorer::expectations::{ENV_TIME_LIMIT, PATIENCE_MS};
+use explorer::expectations::{ENV_MUST_PRINT, ENV_TIME_LIMIT, PATIENCE_MS};
 use explorer::target::detail::Exited;
 use explorer::target::found::FoundFailure;
 use explorer::target::message::{Message, messages};
@@ -33,6 +33,8 @@ pub(crate) struct Case {
     pub(crate) skip_status: i32,
     /// Why it is not to be run.
     pub(crate) excluded: Option<&'static str>,
+    /// For a script: how its one run has ended, unless it has passed.
+    pub(crate) doubt: Option<String>,
     pub(crate) fixtures: Fixtures,
     /// For a test that `cargo atomfix` built and replays: its target folder, which keeps the schedules.
     pub(crate) cargo_folder: Option<PathBuf>,
@@ -40,6 +42,16 @@ pub(crate) struct Case {
     pub(crate) has_run: bool,
     /// The test's own command, if this is a process of it that does not pass by itself.
     pub(crate) script: Option<Box<Self>>,
+}
+
+/// What the exit status of a plain run says of a test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Ran {
+    Passed,
+    Skipped,
+    Failed,
+    /// It did not start or did not end in time, or its status does not tell.
+    Unknown,
 }
 
 /// The names of the fixtures that a test has to do with.
@@ -57,6 +69,17 @@ impl Case {
     pub(crate) fn is_skipped_by(&self, found: &FoundFailure) -> bool {
         let skips = |Exited(status)| [self.skip_status, SKIP_STATUS].contains(&status);
         messages(&found.details).any(|message| matches!(message, Message::Exited(exited) if skips(exited)))
+    }
+
+    /// How a plain run with this status has ended. A test that is judged by its output may exit with any.
+    pub(crate) fn ran(&self, status: Option<ExitStatus>) -> Ran {
+        let Some(status) = status else { return Ran::Unknown };
+        match status.code() {
+            Some(0) => Ran::Passed,
+            Some(code) if [self.skip_status, SKIP_STATUS].contains(&code) => Ran::Skipped,
+            Some(_) if self.variable(ENV_MUST_PRINT).is_some() => Ran::Unknown,
+            _ => Ran::Failed,
+        }
     }
 
     /// The test that runs a command in a folder.

@@ -11,7 +11,7 @@ pub(super) mod scripts;
 pub(super) mod served;
 mod systems;
 
-pub(crate) use case::{Case, LISTING};
+pub(crate) use case::{Case, LISTING, Ran};
 pub(crate) use frameworks::Framework;
 pub(super) use neighbors::{neighbors, suite_of};
 pub(super) use systems::{commands, may_have_fixtures};

@@ -9,11 +9,12 @@ use std::fs;
 use std::io::Read;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 
 use capture::find::{real_file, record_of};
 
-use super::case::Case;
+use super::case::{Case, Ran};
 use super::served;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -40,14 +41,15 @@ pub(crate) fn expanded(options: &Options, commands: Vec<Case>, observer: Observe
     observer(Event::Testing { ended: 0, tests: commands.len() });
     let (begin, mut threadless) = (Instant::now(), Vec::new());
     let share = || options.timeout.saturating_sub(begin.elapsed()) / 2;
-    for script in commands {
+    for mut script in commands {
         if !is_due(&script) || (options.stop)() {
             cases.push(script);
             continue;
         }
         let (started, mut noting) = (Instant::now(), script.preloading(&library));
         noting.surroundings = noting.surroundings.keeping(notes.path());
-        let is_slow = passes(&noting, share(), options.stop).is_none();
+        let ended = status(&noting, share(), options.stop);
+        let is_slow = ended.is_none();
         if is_slow && !(options.stop)() {
             observer(Event::Warning(&format!(
                 "{}: its script did not end in time, so threads may be missed; raise --timeout",
@@ -58,7 +60,8 @@ pub(crate) fn expanded(options: &Options, commands: Vec<Case>, observer: Observe
         let limit = started.elapsed() * 2 + Duration::from_secs(1);
         let (mut own, mut dependent) = (processes(&script, notes.path()), BTreeSet::new());
         own.retain_mut(|case| {
-            case.script = (!passes(case, limit.min(share()), options.stop).unwrap_or(is_slow)).then(|| script.clone().into());
+            case.script =
+                (!status(case, limit.min(share()), options.stop).map_or(is_slow, |own| own.success())).then(|| script.clone().into());
             case.script.is_none() || dependent.insert(case.program.clone())
         });
         if !dependent.is_empty() {
@@ -66,12 +69,19 @@ pub(crate) fn expanded(options: &Options, commands: Vec<Case>, observer: Observe
             own.retain(|case| case.script.is_none() || servers.iter().all(|server| server.program != case.program));
             own.extend(servers);
         }
+        // The run of a server's script is judged with its recording.
+        script.doubt = match script.ran(ended) {
+            _ if own.iter().any(Case::has_clients) => None,
+            Ran::Failed => ended.map(|status| format!("its script ended with {status}, in the sandbox and before any fixture")),
+            Ran::Unknown if is_slow => Some("its script did not end in time; raise --timeout".to_owned()),
+            Ran::Passed | Ran::Skipped | Ran::Unknown => None,
+        };
         // One that depends on other tests may have to undo what their real runs do.
-        let stays = own.is_empty() || !script.fixtures.after.is_empty();
+        let stays = own.is_empty() || script.doubt.is_some() || !script.fixtures.after.is_empty();
         if stays || own.len() > 1 {
             (1..).zip(&mut own).for_each(|(number, case)| case.name = format!("{} #{number}", case.name));
         }
-        threadless.extend((own.is_empty() && !is_slow && script.fixtures.after.is_empty()).then_some(cases.len()));
+        threadless.extend((own.is_empty() && script.doubt.is_none() && script.fixtures.after.is_empty()).then_some(cases.len()));
         cases.extend(stays.then_some(script).into_iter().chain(own));
     }
     // Otherwise the project may be built with the wrong compiler, which is an error.
@@ -90,9 +100,9 @@ fn is_script(program: &Path, tree: &Path) -> bool {
 }
 
 /// `None` if it did not end in time.
-fn passes(case: &Case, limit: Duration, stop: fn() -> bool) -> Option<bool> {
+fn status(case: &Case, limit: Duration, stop: fn() -> bool) -> Option<ExitStatus> {
     let run = with_own_network(case.surroundings.clone()).enter(|| PlainRun::new(&case.program, &case.arguments));
-    run.status(limit, stop).map(|status| status.success())
+    run.status(limit, stop)
 }
 
 /// Takes the notes of `build/support/starts.c` out of their folder. Equal ones count once.

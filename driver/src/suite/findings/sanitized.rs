@@ -9,6 +9,8 @@ use crate::check::explanation::frames::Frame;
 #[derive(Default)]
 pub(crate) struct Log {
     pub(crate) has_threads: bool,
+    /// Whether ThreadSanitizer itself has failed, at its start or later.
+    pub(crate) has_died: bool,
     pub(crate) races: Vec<Reported>,
 }
 
@@ -31,7 +33,8 @@ impl Log {
             Some(Reported { is_of_system: earlier.1 || later.1, race: Race { variable, accesses: [earlier.0, later.0] } })
         };
         let races = lines.chunk_by(|_, next| next[0] != "race").filter_map(race).collect();
-        Self { has_threads: lines.iter().any(|line| line[0] == "thread"), races }
+        let has = |word| lines.iter().any(|line| line[0] == word);
+        Self { has_threads: has("thread"), has_died: has("died") || !has("start"), races }
     }
 }
 

@@ -83,6 +83,7 @@ impl Trial<'_> {
 
     /// Adds the races of a setup's schedules.
     fn detect(&mut self, setup: Setup, time: Duration) -> Judged {
+        let setup = if self.polls { setup.at(Pace::Free) } else { setup };
         let mut explored = self.run_briefly(&setup, time)?;
         if self.learn(&explored) {
             return Ok(None);

@@ -49,6 +49,17 @@ pub(super) fn units(section: &[u8]) -> Result<Vec<&[u8]>, String> {
     Ok(units)
 }
 
+/// Whether the assembly in some bitcode may have an `.incbin` or an `.include`, in either case.
+///
+/// LLVM writes module-level and inline assembly without an abbreviation. Each letter then takes two VBR6 groups, and starts at any bit.
+pub(super) fn may_read_files(bitcode: &[u8]) -> bool {
+    let packed = |text: &[u8]| text.iter().rfold(0, |bits, &letter| bits << 12 | u64::from(letter >> 5) << 6 | u64::from(32 | letter & 31));
+    let (lower, upper) = (packed(b".inc"), packed(b".INC"));
+    let mask = ((1 << 48) - 1) ^ lower ^ upper;
+    let mut words = bitcode.windows(8).filter_map(|bytes| Some(u64::from_le_bytes(bytes.try_into().ok()?)));
+    words.any(|word| (0..8).any(|shift| (word >> shift) & mask == upper))
+}
+
 /// Where the unit that starts at `start` ends.
 fn unit_end(section: &[u8], start: usize) -> Option<usize> {
     if !section[start..].starts_with(MAGIC) {

@@ -11,9 +11,9 @@ use std::process::{Command, Output};
 
 use rayon::prelude::*;
 
-use super::CaptureError;
 use super::cache::{Cache, Entry};
 use super::toolchain::{self, Tool};
+use super::{CaptureError, bitcode};
 
 /// What to leave out: an option alone, with the next argument, or by its beginning.
 const ALONE: &[&str] = &[
@@ -97,16 +97,21 @@ pub(super) fn folder(command: &[String]) -> Option<&Path> {
     command.iter().find_map(|argument| argument.strip_prefix("-fdebug-compilation-dir=")).map(Path::new).filter(|folder| folder.is_dir())
 }
 
+/// The call that compiles a unit's bitcode to `object`, but for its input.
+pub(super) fn back_end(clang: &Path, command: &[String], object: &Path) -> Command {
+    let mut call = toolchain::command(clang);
+    call.args(again(command)).arg("-o").arg(object).args(["-x", "ir"]);
+    if let Some(folder) = folder(command) {
+        call.current_dir(folder);
+    }
+    call
+}
+
 /// Compiles bitcode to `object`, whose folder exists.
 pub(super) fn compile(clang: &Path, command: &[String], bitcode: &[u8], origin: &str, object: &Path) -> Result<(), CaptureError> {
     let source = object.with_extension("bc");
     fs::write(&source, bitcode).map_err(|error| CaptureError::Write { path: source.clone(), source: error })?;
-    let mut clang_call = toolchain::command(clang);
-    clang_call.args(again(command)).arg("-o").arg(object).args(["-x", "ir"]).arg(&source);
-    if let Some(folder) = folder(command) {
-        clang_call.current_dir(folder);
-    }
-    run(&mut clang_call, "clang", origin)?;
+    run(back_end(clang, command, object).arg(&source), "clang", origin)?;
     // The object is what counts; what is left is removed with the folder.
     let _ = fs::remove_file(&source);
     Ok(())
@@ -120,7 +125,7 @@ pub(super) fn compile_cached(
     (origin, cache): (&str, Option<&Cache>),
     object: &Path,
 ) -> Result<(), CaptureError> {
-    let entry = cache.map(|cache| entry(cache, clang, command, bitcode));
+    let entry = cache.and_then(|cache| entry(cache, clang, command, bitcode));
     if let Some(content) = entry.as_ref().and_then(Entry::read) {
         return fs::write(object, content).map_err(|source| CaptureError::Write { path: object.to_owned(), source });
     }
@@ -146,10 +151,21 @@ pub(super) fn compile_parts(
     parts.par_iter().enumerate().map(compile).collect()
 }
 
-/// Where the cache has the object of this bitcode.
-pub(super) fn entry(cache: &Cache, clang: &Path, command: &[String], bitcode: &[u8]) -> Entry {
-    let compiler = format!("{:?}", fs::metadata(clang).and_then(|file| file.modified()).ok());
-    cache.entry(&[compiler.as_bytes(), again(command).join("\0").as_bytes(), bitcode])
+/// Where the cache has the object of this bitcode. `None` if its assembly reads files, since nothing lists those.
+pub(super) fn entry(cache: &Cache, clang: &Path, command: &[String], bitcode: &[u8]) -> Option<Entry> {
+    if bitcode::may_read_files(bitcode) {
+        return None;
+    }
+    let (arguments, folder) = (again(command), folder(command).unwrap_or(Path::new(".")));
+    // Any argument, or what follows an `=` in it, may name a profile, a list or a plugin. The source is not read.
+    let words = arguments.windows(2).filter(|two| two[0] != "-main-file-name").map(|two| &*two[1]);
+    let names = words.flat_map(|word| std::iter::successors(Some(word), |rest| Some(rest.split_once('=')?.1)));
+    let state = |path: PathBuf| {
+        let file = fs::metadata(&path).ok().filter(fs::Metadata::is_file)?;
+        Some(format!("{:?} {} {:?}\n", path.canonicalize().ok()?, file.len(), file.modified().ok()))
+    };
+    let files: String = names.map(|name| folder.join(name)).chain([clang.to_owned()]).filter_map(state).collect();
+    Some(cache.entry(&[files.as_bytes(), arguments.join("\0").as_bytes(), bitcode]))
 }
 
 /// Makes one object of several.

@@ -11,8 +11,8 @@ use std::process::Command;
 
 use object::{Object, ObjectSymbol};
 
-use super::CaptureError;
 use super::toolchain::{self, Tool};
+use super::{CaptureError, command};
 
 /// Ends the name of a local symbol that the parts of a Rust program share (`passes/src/llvm/linking.cpp`).
 const PROMOTED: &str = ".llvm.0";
@@ -21,7 +21,12 @@ const PROMOTED: &str = ".llvm.0";
 const PERSONALITY: &str = "DW.ref.";
 
 /// Why the bitcode does not stand for the object, if it does not.
-pub(super) fn gap(object: &object::File<'_>, bitcodes: &[&[u8]], origin: &str) -> Result<Option<&'static str>, CaptureError> {
+pub(super) fn gap(
+    object: &object::File<'_>,
+    bitcodes: &[&[u8]],
+    commands: &[Vec<String>],
+    origin: &str,
+) -> Result<Option<&'static str>, CaptureError> {
     if bitcodes.len() <= 1 && is_written_by_clang(object) {
         return Ok(None);
     }
@@ -34,8 +39,8 @@ pub(super) fn gap(object: &object::File<'_>, bitcodes: &[&[u8]], origin: &str) -
         .collect();
     let folder = tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })?;
     let mut in_bitcode = Symbols::default();
-    for bitcode in bitcodes {
-        in_bitcode.add(bitcode, &folder.path().join("unit.bc"), origin)?;
+    for (bitcode, command) in bitcodes.iter().zip(commands) {
+        in_bitcode.add((*bitcode, command.as_slice()), &folder.path().join("unit.bc"), origin)?;
     }
     if in_object.iter().any(|name| !in_bitcode.all.contains(name)) {
         return Ok(Some("parts of it were linked in without bitcode"));
@@ -62,10 +67,15 @@ struct Symbols {
 }
 
 impl Symbols {
-    fn add(&mut self, bitcode: &[u8], path: &Path, origin: &str) -> Result<(), CaptureError> {
+    fn add(&mut self, (bitcode, command): (&[u8], &[String]), path: &Path, origin: &str) -> Result<(), CaptureError> {
         fs::write(path, bitcode).map_err(|source| CaptureError::Write { path: path.to_owned(), source })?;
         let nm = toolchain::find(Tool::Nm)?;
-        let output = Command::new(&nm).args(["--defined-only", "--extern-only", "--format=posix", "--no-sort"]).arg(path).output();
+        let mut call = Command::new(&nm);
+        // It assembles the unit's module-level assembly, which may name files.
+        if let Some(folder) = command::folder(command) {
+            call.current_dir(folder);
+        }
+        let output = call.args(["--defined-only", "--extern-only", "--format=posix", "--no-sort"]).arg(path).output();
         let output = output.map_err(|source| CaptureError::ToolStart { tool: nm, source })?;
         if !output.status.success() {
             let stderr = String::from_utf8_lossy(&output.stderr).into_owned();

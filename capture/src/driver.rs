@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 
 use super::arguments::{self, Additions, Linker, Stage, unsanitized};
 use super::bitcode::{BITCODE_SECTION, CLANG_SECTION};
+use super::relink::embedded;
 use super::toolchain::{self, Tool};
 use super::{CaptureError, Language, own_header, response, section};
 
@@ -81,7 +82,7 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
         Stage::Objects(objects) => {
             let status = command.args(placed(arguments, &additions.after)).status().map_err(start)?;
             if status.success() {
-                objects.iter().for_each(|object| hide(object));
+                objects.iter().for_each(|object| finish(object));
             }
             return Ok(status);
         }
@@ -111,12 +112,20 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     command.status().map_err(start)
 }
 
-/// Gives the bitcode of an object its own section name. What is no object (`-o /dev/null`) stays as it is.
-pub(super) fn hide(object: &Path) {
-    if object.metadata().is_ok_and(|metadata| metadata.is_file())
-        && let Err(error) = section::rename(object, CLANG_SECTION, BITCODE_SECTION)
-    {
-        note_to_user(&format!("{}: the section {CLANG_SECTION} cannot be renamed: {error}", object.display()));
+/// Gives the bitcode of a new object its own section name, and notes what its assembly embeds. What is no object (`-o /dev/null`) stays as
+/// it is.
+pub(super) fn finish(object: &Path) {
+    if !object.is_file() {
+        return;
+    }
+    match section::rename(object, CLANG_SECTION, BITCODE_SECTION) {
+        Ok(false) => {}
+        Ok(true) => {
+            if let Err(error) = embedded::note(object) {
+                note_to_user(&format!("{}: a change of the files that it embeds will not be noticed: {error}", object.display()));
+            }
+        }
+        Err(error) => note_to_user(&format!("{}: the section {CLANG_SECTION} cannot be renamed: {error}", object.display())),
     }
 }
 

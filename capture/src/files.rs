@@ -49,3 +49,7 @@ pub(super) fn store(path: &Path, content: &[u8]) -> Result<(), CaptureError> {
 pub(super) fn archive(path: &Path, members: &[PathBuf], origin: &str) -> Result<(), CaptureError> {
     command::run(Command::new(toolchain::find(Tool::Ar)?).arg("qcs").arg(path).args(members), "llvm-ar", origin)
 }
+
+pub(super) fn temporary() -> Result<tempfile::TempDir, CaptureError> {
+    tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })
+}

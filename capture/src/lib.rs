@@ -4,7 +4,8 @@
 //! (`arguments` decides what it adds); clang calls `linker` in the place of its linker, which links and then appends a
 //! `record` of the link to the output as a section (`section`). Later `open` reads the record, checks that no input
 //! changed, and takes the bitcode (`bitcode`) out of objects and archives; `relink` compiles transformed modules
-//! (`command`), leads `calls` to the lock runtime, and links once more.
+//! (`command`), leads `calls` to the lock runtime, and links once more. The files that those steps read anew must be unchanged too
+//! (`relink::embedded`, `link_arguments::scripts`).
 //!
 //! `rust` brings a Rust program to `driver` as one module of bitcode.
 //!

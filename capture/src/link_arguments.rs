@@ -3,6 +3,8 @@
 //! The forms are those that GNU ld, gold, lld and mold share. An argument is an input if it is no option and no option's
 //! value. Not handled: inputs named inside linker scripts (the script itself is an input).
 
+pub(super) mod scripts;
+
 use std::path::{Path, PathBuf};
 
 use super::record::{InputKind, OutputKind};

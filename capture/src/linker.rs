@@ -12,8 +12,8 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 
-use super::driver::{CALL_VARIABLE, Call, hide, note_to_user};
-use super::link_arguments::{self, Link, Named};
+use super::driver::{CALL_VARIABLE, Call, finish, note_to_user};
+use super::link_arguments::{self, Link, Named, scripts};
 use super::record::{Giver, Input, InputKind, Kept, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
 use super::{CaptureError, bitcode, members, response, section, version_script};
 
@@ -43,7 +43,7 @@ pub fn run(program: &OsStr, arguments: &[OsString]) -> Result<ExitStatus, Captur
     };
     let folder = env::current_dir().map_err(|source| CaptureError::Read { path: ".".into(), source })?;
     let link = link_arguments::parse(&line, &folder);
-    hide_objects(&link, &call, &folder);
+    finish_objects(&link, &call, &folder);
     let Some(kind) = link.kind else {
         return Err(start(command.exec()));
     };
@@ -147,12 +147,12 @@ fn has_bitcode(kind: InputKind, content: &[u8]) -> bool {
         && object::File::parse(content).is_ok_and(|file| bitcode::units_of(&file).is_ok_and(|units| !units.is_empty()))
 }
 
-/// Renames the bitcode section of objects that clang made in this very call.
-fn hide_objects(link: &Link, call: &Call, folder: &Path) {
+/// Finishes the objects that clang made in this very call.
+fn finish_objects(link: &Link, call: &Call, folder: &Path) {
     let given = Given::of(call);
     for input in link.inputs.iter().filter(|input| !link.arguments[input.argument].starts_with('-')) {
         if given.names(&link.arguments[input.argument]) != Some(true) {
-            hide(&folder.join(&input.path));
+            finish(&folder.join(&input.path));
         }
     }
 }
@@ -207,10 +207,9 @@ fn write(output: &Path, record: &LinkRecord, objects: &[u8]) {
         return;
     }
     let text = serde_json::to_vec(record).expect("a record has a JSON form");
-    let mut sections: Vec<(&str, &[u8])> = vec![(LINK_SECTION, &text)];
-    if !objects.is_empty() {
-        sections.push((OBJECTS_SECTION, objects));
-    }
+    let scripts = scripts::noted(record);
+    let mut sections: Vec<(&str, &[u8])> = vec![(LINK_SECTION, &text), (OBJECTS_SECTION, objects), (scripts::SECTION, scripts.as_bytes())];
+    sections.retain(|(_, content)| !content.is_empty());
     if let Err(error) = section::append(output, &sections) {
         note_to_user(&format!("{}: the link cannot be recorded, so atomfix cannot work on it: {error}", output.display()));
     }

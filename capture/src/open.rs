@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 use model::program::{Gap, Uncovered};
 use object::{Object, ObjectSection, ObjectSymbol};
 
+use super::link_arguments::scripts;
 use super::moved::Move;
 use super::record::{Giver, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION, RECORD_VERSION};
 use super::{CaptureError, bitcode, command, coverage, find, members, section};
@@ -188,8 +189,13 @@ pub fn open_any(program: &Path) -> Result<Capture, CaptureError> {
     let data = |name: &str| file.section_by_name(name).or_else(|| file.section_by_name(&section::strippable(name)))?.data().ok();
     let text = data(LINK_SECTION).ok_or_else(|| CaptureError::NotRecorded { path: program.to_owned() })?;
     let record = record(program, text)?;
-    let build = record.hardened.as_ref().map_or_else(|| build(&record), |hardened| hardened.original_hash.clone());
+    let noted = data(scripts::SECTION).unwrap_or_default();
+    let build = record.hardened.as_ref().map_or_else(|| build(&record, noted), |hardened| hardened.original_hash.clone());
     let Located { record, contents, moved } = locate(program, record, data(OBJECTS_SECTION).unwrap_or_default())?;
+    let changed = scripts::changed(&record, noted);
+    if !changed.is_empty() {
+        return Err(CaptureError::Stale { path: program.to_owned(), changed, gone: Vec::new() });
+    }
     let linked = bitcode::units_of(&file).unwrap_or_default();
     let properties = data(PROPERTIES_SECTION).map(<[u8]>::to_vec);
     let data_ends = DataEnds::of(&file);
@@ -312,7 +318,7 @@ fn contents(program: &Path, record: &LinkRecord, objects: &[u8]) -> Result<Vec<V
     if changed.is_empty() && gone.is_empty() { Ok(contents) } else { Err(CaptureError::Stale { path: program.to_owned(), changed, gone }) }
 }
 
-fn build(record: &LinkRecord) -> String {
+fn build(record: &LinkRecord, scripts: &[u8]) -> String {
     let mut hasher = blake3::Hasher::new();
     for argument in &record.arguments {
         hasher.update(argument.as_bytes()).update(&[0]);
@@ -320,7 +326,7 @@ fn build(record: &LinkRecord) -> String {
     for input in record.inputs.iter().filter(|input| input.giver == Giver::User) {
         hasher.update(input.path.as_os_str().as_encoded_bytes()).update(&[0]).update(input.hash.as_deref().unwrap_or_default().as_bytes());
     }
-    hasher.finalize().to_hex().to_string()
+    hasher.update(scripts).finalize().to_hex().to_string()
 }
 
 /// Takes an input's units.
@@ -419,7 +425,7 @@ fn piece(capture: &mut Capture, origin: &str, name: String, content: Vec<u8>) ->
     if bitcodes.len() != commands.len() {
         return Err(damaged(format!("it has {} units of bitcode, but {} commands", bitcodes.len(), commands.len())));
     }
-    if let Some(why) = if bitcodes.is_empty() { Some(NO_BITCODE) } else { coverage::gap(&file, &bitcodes, origin)? } {
+    if let Some(why) = if bitcodes.is_empty() { Some(NO_BITCODE) } else { coverage::gap(&file, &bitcodes, &commands, origin)? } {
         return Ok(Piece { name, content, units: first..first, bare: Some(why) });
     }
     for (bitcode, command) in bitcodes.into_iter().zip(commands) {

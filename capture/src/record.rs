@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `.atomfix.link` | `LinkRecord` as JSON |
 //! | `.atomfix.objects` | the objects that the compiler deleted after the link, one after the other |
+//! | `.atomfix.scripts` | the hashes of the files that the linker's options name |
 //! | `.atomfix.hardened`, `.gnu.warning.__atomfix_hardened` | in a hardened program: the hash of its certificate |
 //! | `.atomfix.properties` | in a monitored program: `Capture::properties` |
 //!

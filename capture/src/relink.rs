@@ -14,6 +14,7 @@
 
 mod added;
 pub(super) mod ahead;
+pub(super) mod embedded;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -21,11 +22,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
-use tempfile::{NamedTempFile, TempDir};
+use tempfile::NamedTempFile;
 
 use super::bitcode::{self, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::cache::Cache;
-use super::files::{archive, fresh, read, store, unpack};
+use super::files::{archive, fresh, read, store, temporary, unpack};
 use super::open::{Capture, DataEnds, Part, Piece, Unit};
 use super::record::{
     Giver, HARDENED_SECTION, Hardened, InputKind, LASTING_SECTION, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION,
@@ -62,6 +63,8 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
     claim(&relink.out)?;
     let temporary = temporary()?;
     let clang = toolchain::find(Tool::Clang)?;
+    let mut rebuilt = capture.pieces().filter(|piece| relink.bitcode[piece.units.clone()].iter().any(Option::is_some));
+    rebuilt.try_for_each(|piece| embedded::check(piece, &capture.units[piece.units.clone()]))?;
     let objects = compile_units(capture, relink, cache, &clang, temporary.path())?;
     let mut extra = compile_extras(relink, &clang, temporary.path())?;
     extra.extend(objects[capture.recorded_units()..].iter().flatten().cloned());
@@ -118,10 +121,6 @@ pub fn bypasses(capture: &Capture, hardened: Option<&Path>) -> Result<Vec<Bypass
     let temporary = temporary()?;
     let kept = replacements(capture, &vec![None; capture.units.len()], temporary.path())?;
     calls::bypasses(&callers(capture, &kept).into_iter().flatten().collect::<Vec<_>>(), capture.record.output, hardened)
-}
-
-fn temporary() -> Result<TempDir, CaptureError> {
-    tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })
 }
 
 /// Fails if the output cannot be written: told before the work begins, and leaving nothing there while it goes on.
@@ -347,6 +346,6 @@ fn record(capture: &Capture, hardened: &Hardened, program: &Path) -> Result<(), 
         sections.push((OBJECTS_SECTION, &objects));
     }
     sections.extend(capture.properties.as_deref().map(|properties| (PROPERTIES_SECTION, properties)));
-    let private = [LINK_SECTION, PROPERTIES_SECTION, OBJECTS_SECTION, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION];
+    let private = [LINK_SECTION, PROPERTIES_SECTION, OBJECTS_SECTION, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION, embedded::SECTION];
     section::append_for_strip(program, &sections, &private).map_err(|source| CaptureError::Write { path: program.to_owned(), source })
 }

@@ -61,13 +61,13 @@ pub(super) fn append_for_strip(path: &Path, sections: &[(&str, &[u8])], private:
 }
 
 /// Gives a section of an object another name of the same length, in the file. An object without such a section, or with
-/// its name inside a longer one, stays as it is.
-pub(super) fn rename(path: &Path, from: &str, to: &str) -> io::Result<()> {
+/// its name inside a longer one, stays as it is. Returns whether it was renamed.
+pub(super) fn rename(path: &Path, from: &str, to: &str) -> io::Result<bool> {
     debug_assert_eq!(from.len(), to.len());
     let content = std::fs::read(path)?;
     match name_place(&content, from) {
-        Some(at) => OpenOptions::new().write(true).open(path)?.write_all_at(to.as_bytes(), at as u64),
-        None => Ok(()),
+        Some(at) => OpenOptions::new().write(true).open(path)?.write_all_at(to.as_bytes(), at as u64).map(|()| true),
+        None => Ok(false),
     }
 }
 

@@ -3,6 +3,7 @@
 mod bad_input;
 mod compile;
 mod doctor;
+mod inputs;
 mod link;
 mod projects;
 mod sandbox;

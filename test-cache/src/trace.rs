@@ -109,8 +109,8 @@ pub(crate) fn state(how: Use, name: &str, names: &Names) -> Option<String> {
         Use::Existence => "file".to_owned(),
         _ if !file.is_file() => return None,
         _ if INSTALLED.iter().any(|folder| name.starts_with(folder)) => format!("{} {} {}", file.len(), file.mtime(), file.mtime_nsec()),
-        // As clang's linker, atomfix runs only that crate. Its build ID would have every test compiled again after any edit.
-        Use::Code if names.own(name) == Some("atomfix") => env!("CAPTURE_SOURCES").to_owned(),
+        // As clang's linker, atomfix runs only what `build.rs` hashes. Its build ID would have every test compiled again after any edit.
+        Use::Code if names.own(name) == Some("atomfix") => env!("LINKER_SOURCES").to_owned(),
         // A script has none, and may do anything.
         Use::Code => hash(object::File::parse(&ReadCache::new(fs::File::open(name).ok()?)).ok()?.build_id().ok()??),
         _ => hash(&fs::read(name).ok()?),

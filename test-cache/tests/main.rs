@@ -36,6 +36,15 @@ fn a_header_counts_by_its_content_and_by_where_it_is_found() {
 }
 
 #[test]
+fn a_file_that_the_assembler_embeds_counts() {
+    check(
+        r#"printf '%s\n' '__asm__(".data; n: .incbin \"n\"; .text"); extern char n; int main(void) { return n - 48; }' > a.c
+           printf 1 > n; build; build; printf 2 > n; build"#,
+        "1 ran, 1 cached, 2 ran",
+    );
+}
+
+#[test]
 fn a_library_that_the_linker_finds_counts() {
     check(
         "echo 'extern int N;' > second/n.h

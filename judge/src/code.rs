@@ -14,6 +14,9 @@ use crate::selectors::selectors;
 /// An index into [`Code::functions`].
 pub(crate) type FunctionId = usize;
 
+/// A call by its function, its line and column, and its callee.
+pub(crate) type StreamCall = (FunctionId, [u32; 2], Rc<str>);
+
 /// A unit, and what it is linked into.
 #[derive(Clone, Copy)]
 pub struct Linked<'u> {
@@ -81,6 +84,8 @@ pub(crate) struct Code<'u> {
     pub(crate) targets: BTreeMap<(FunctionId, Register), Target>,
     /// The targets of virtual calls on members that their own class makes, by the offset in the virtual table.
     pub(crate) parts: BTreeMap<(Field, i64), Vec<FunctionId>>,
+    /// The calls on streams that a caller may have supplied, each with the number of that argument.
+    pub(crate) streams: BTreeMap<StreamCall, usize>,
     tables: Vec<Table>,
     /// For each unit and record, whether it is the project's.
     own_records: Vec<Vec<bool>>,
@@ -141,8 +146,19 @@ impl<'u> Code<'u> {
             symbols.entry(function.symbol.clone()).and_modify(|symbol| symbol.function = Some(id));
         }
         let own_records = units.iter().map(|linked| linked.unit.records.iter().map(|record| is_project(&record.file)).collect()).collect();
-        let (targets, parts) = Default::default();
-        Self { functions, initializers, targets, parts, symbols, units: units.to_vec(), lent: BTreeSet::new(), tables, own_records }
+        let (targets, parts, streams) = Default::default();
+        Self {
+            functions,
+            initializers,
+            targets,
+            parts,
+            streams,
+            symbols,
+            units: units.to_vec(),
+            lent: BTreeSet::new(),
+            tables,
+            own_records,
+        }
     }
 
     /// A symbol that a function names.

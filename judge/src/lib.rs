@@ -19,6 +19,8 @@ mod registers;
 
 mod targets;
 
+mod streams;
+
 mod parts;
 
 mod lent;

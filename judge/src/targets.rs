@@ -15,7 +15,7 @@ use crate::registers::Registers;
 
 /// A place that may hold the address of a function. All objects of a type share their fields.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum Slot {
+pub(crate) enum Slot {
     Global(Rc<str>, i64),
     Field(Field),
     Parameter(Rc<str>, Register),
@@ -121,7 +121,7 @@ impl Stores {
     }
 }
 
-fn slots(registers: &Registers<'_, '_>, address: Operand) -> impl Iterator<Item = Slot> {
+pub(crate) fn slots(registers: &Registers<'_, '_>, address: Operand) -> impl Iterator<Item = Slot> {
     let global = registers.global(address).and_then(|(global, offset)| Some(Slot::Global(global.clone(), offset?)));
     registers.field(address).map(Slot::Field).into_iter().chain(global)
 }

@@ -11,6 +11,7 @@ use crate::flow::pointer::{Pointer, Root};
 use crate::flow::site::{Act, Facts, Frame, Site};
 use crate::lent::lent;
 use crate::parts::virtual_functions;
+use crate::streams::supplied;
 use crate::targets::Stores;
 use crate::verdict::Line;
 use crate::witness::{Side, Spot};
@@ -33,6 +34,7 @@ impl<'u> Version<'u> {
         let mut code = Code::link(units, is_project);
         let stores = Stores::of(&code);
         (code.lent, code.targets, code.parts) = (lent(&code), stores.targets(&code), virtual_functions(&code, &stores));
+        code.streams = supplied(&code);
         let (facts, mut callers) = (analyze(&code), vec![Vec::new(); code.functions.len()]);
         let (mut entries, mut routines) = (BTreeSet::new(), BTreeSet::new());
         for ((id, function), own) in code.functions.iter().enumerate().zip(&facts) {

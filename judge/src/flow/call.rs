@@ -56,6 +56,9 @@ impl Run<'_, '_> {
             let root = if matches!(target, Some(Target::Allocator)) { Root::Fresh(result) } else { Root::Unknown(result) };
             return vec![(state, Value::of(Pointer::new(root)))];
         };
+        if let Some(&number) = self.frames.last().and_then(|frame| code.streams.get(&(frame.function, frame.position, symbol.clone()))) {
+            self.record(&state, Act::Foreign { kind: Foreign::Stream, through: arguments.get(number).and_then(Value::pointer).cloned() });
+        }
         let Some(id) = code.function(symbol) else { return self.external(state, symbol, arguments, result) };
         let (function, facts) = (&code.functions[id], self.known[id].as_ref());
         if locks_all(function) {

@@ -1,7 +1,7 @@
 //! Models the effects of templates from system headers on the project code that calls them. It recognizes the C++ library's by name.
 //!
 //! An indirect call in a library counts only if it can run code supplied by the project's users: invoking a function object, or destroying
-//! what a smart pointer owns. Internal indirect calls, as in streams and allocators, are ignored.
+//! what a smart pointer owns. Internal indirect calls, as in allocators, are ignored. For streams, see `streams`.
 
 use std::collections::BTreeSet;
 

@@ -35,6 +35,8 @@ pub(crate) enum Foreign {
     Destructor,
     /// The release of a `shared_ptr` to this type, which may be the last.
     Release(Option<Rc<str>>),
+    /// Input or output on a stream that a caller may have supplied.
+    Stream,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,4 +1,5 @@
-//! Foreign code: no callback, virtual call, destructor of a client's type, wait or join newly runs under a mutex, at any depth.
+//! Foreign code: no callback, virtual call, destructor of a client's type, use of its stream, wait or join newly runs under a mutex, at any
+//! depth.
 //!
 //! A client's code may call back in, block, or take a mutex of its own. The one exception is the bug in which a callback outlives its
 //! cancellation: there the callback may run under a recursive mutex of its own object.
@@ -12,6 +13,7 @@ use crate::compared::Compared;
 use crate::flow::pointer::{Name, Pointer, Root};
 use crate::flow::site::{Act, Foreign, Site};
 use crate::mutexes::{Under, is_process_wide};
+use crate::streams::is_standard;
 use crate::verdict::{Refusal, Rule};
 use crate::version::Version;
 use crate::witness::Side;
@@ -35,7 +37,8 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Refusal> {
     let fault = |under: &Under| {
         let (what, identity) = (described(compared, &polymorphic, under)?, identity(&after.version, under)?);
         // A hook of the whole process, such as an allocator, cannot call back in if it runs under some mutex already.
-        let is_hook = through(under).is_some_and(|at| matches!(at.root, Root::Global(_)) && at.hops.len() == 2 && !at.hops[0].is_computed);
+        let is_global = |at: &Pointer| matches!(at.root, Root::Global(_)) && at.hops.len() == 2 && !at.hops[0].is_computed;
+        let is_hook = through(under).is_some_and(is_global) && !matches!(under.reached.act, Act::Foreign { kind: Foreign::Stream, .. });
         let is_known = (is_hook && known.has(&identity))
             || known.excuse(&identity, under)
             || after.unchanged(under.reached.frame()).is_some_and(|line| waits.excuse(&line, under));
@@ -58,6 +61,9 @@ fn identity(version: &Version<'_>, under: &Under) -> Option<Identity> {
         Act::Wait(call) => within(call.to_string()),
         Act::Join => within(String::new()),
         Act::Foreign { kind: Foreign::Method(_), .. } => within("()".to_owned()),
+        Act::Foreign { kind: Foreign::Stream, through } => {
+            through.as_ref().and_then(|at| Some(Identity::Through(at.names().next_back()?, None))).or_else(|| within("a stream".to_owned()))
+        }
         Act::Foreign { kind, through } => {
             let slot = through.as_ref().filter(|_| *kind == Foreign::Callback).and_then(|at| at.hops.iter().rev().nth(1));
             let slot = slot.map(|hop| if hop.fields.is_empty() { hop.bytes } else { 0 });
@@ -88,6 +94,9 @@ fn described(compared: &Compared<'_>, polymorphic: &BTreeSet<&str>, under: &Unde
             code.symbols.get(call).map_or(&**call, |symbol| symbol.readable.split('(').next().unwrap_or_default())
         )),
         Act::Foreign { kind: Foreign::Callback, .. } => Some(format!("a callback or virtual call{called}")),
+        Act::Foreign { kind: Foreign::Stream, through } if !through.as_ref().is_some_and(is_holders_stream) => {
+            Some(format!("input or output on a stream{held} that the caller may have supplied, and that can run its code"))
+        }
         Act::Foreign { kind: Foreign::Method(ty), .. } if is_old(ty) => {
             Some("a call into a type that the caller passes as a template argument".to_owned())
         }
@@ -96,6 +105,14 @@ fn described(compared: &Compared<'_>, polymorphic: &BTreeSet<&str>, under: &Unde
             Some(format!("the destructor of a {ty}{held}"))
         }
         _ => None,
+    }
+}
+
+/// Whether the holder of the mutex passes down a standard stream, or a stream object of its own.
+fn is_holders_stream(stream: &Pointer) -> bool {
+    match &stream.root {
+        Root::Global(name) => stream.hops.len() == 1 || is_standard(name),
+        _ => stream.hops.len() == 1 && stream.is_private(),
     }
 }
 

@@ -35,6 +35,8 @@ pub struct Code<'a> {
     pub(super) summaries: OnceCell<Vec<Effects>>,
     /// What traces show of calls through pointers.
     pub(super) traced: RefCell<BTreeMap<Point, Effects>>,
+    /// For the calls of stdio that were asked about, whether a caller may have supplied the stream.
+    pub(super) supplied: RefCell<BTreeMap<Point, bool>>,
     /// For each function, those that it calls, and its calls that synchronize or block.
     calls: Vec<(BTreeSet<usize>, Vec<&'a Call>)>,
     /// For each function that gets no frame, whether it may call the user's code.
@@ -63,6 +65,7 @@ impl<'a> Code<'a> {
             by_name: program.functions.iter().map(Function::call_name).zip(0..).collect(),
             summaries: OnceCell::new(),
             traced: RefCell::default(),
+            supplied: RefCell::default(),
             by_file: BTreeMap::new(),
             calls: Vec::new(),
             calls_out: Vec::new(),

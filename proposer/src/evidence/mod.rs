@@ -4,6 +4,8 @@ pub(crate) mod effects;
 
 pub(crate) mod code;
 
+mod streams;
+
 pub(crate) mod statements;
 
 pub(crate) mod observed;

@@ -65,12 +65,14 @@ impl<'a> Code<'a> {
         self.is_guard_within(own, DEEPEST)
     }
 
-    /// Whether some statements may call a function pointer, a virtual method or a function object, at any depth of the project's code.
+    /// Whether some statements may call a function pointer, a virtual method or a function object, or use a caller's stream, at any
+    /// depth of the project's code.
     pub(crate) fn calls_foreign(&self, run: Run<'a>) -> bool {
         let points = self.points(run);
         let deeper = self.reached(&points).into_iter().filter(|&f| self.is_users[f]).flat_map(|f| self.nodes(f));
         let is_variable = |call: Item<'a>| call.field("function").is_some_and(|called| Variable::of(self.sources, called.bare()).is_some());
-        deeper.chain(points.iter().copied()).any(|point| self.is_callback(point)) || run.descendants().into_iter().any(is_variable)
+        deeper.chain(points.iter().copied()).any(|point| self.is_callback(point) || self.uses_supplied_stream(point))
+            || run.descendants().into_iter().any(is_variable)
     }
 
     fn is_guard_within(&self, own: &Type, depth: u32) -> bool {

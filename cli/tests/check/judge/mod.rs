@@ -7,6 +7,7 @@ mod diffs;
 mod overlaps;
 mod recorded;
 mod rules;
+mod streams;
 
 use super::sandbox::{Said, Sandbox};
 

@@ -59,7 +59,7 @@ pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Fai
     refuse_unwritable(&options.output)?;
     observer(Event::Reading);
     let root = input::root(&[]);
-    let (mut subject, diagnosed) = gather(options, &root, observer)?;
+    let (subject, diagnosed) = gather(options, &root, observer)?;
     let mut inputs = subject.sources.values().map(|source| root.join(&source.path)).chain(options.program.canonicalize());
     if options.output.canonicalize().is_ok_and(|output| inputs.any(|input| input == output)) {
         let what = format!("{}: the report would overwrite the program or its source", options.output.display());
@@ -68,32 +68,16 @@ pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Fai
     let text = match options.format {
         Format::Html => report::html_with(&subject, &diagnosed),
         Format::Sarif => report::sarif_with(&subject, &diagnosed),
-        Format::Patch if let Some(why) = cannot_verify(&options.program)? => {
-            observer(Event::Warning(why));
-            subject.plan.locks.retain(|lock| !diagnosed.precautions.contains(&lock.id));
-            let patch = report::patch(&subject);
-            input::write(&options.output, patch.diff.as_bytes())?;
-            return Ok(Reported { root, patch: Some(patch) });
-        }
         Format::Patch => return Ok(patch(&patch::Options::new(&options.program, &options.output), observer)?.into()),
     };
     input::write(&options.output, text.as_bytes())?;
     Ok(Reported { root, patch: None })
 }
 
-/// Whether [`report()`] would run this program to verify a patch. Otherwise it writes the plan's repairs as they are.
+/// Whether [`report()`] knows what to run to verify a patch of this program or library. Otherwise it writes none.
 #[must_use]
 pub fn verifies_patches(program: &Path) -> bool {
-    cannot_verify(program).is_ok_and(|why| why.is_none())
-}
-
-fn cannot_verify(program: &Path) -> Result<Option<&'static str>, Failure> {
-    let subject = Subject::open_any(program, &[], &|_| ())?;
-    if subject.own().is_library() {
-        return Ok(Some("a library cannot run by itself, so this patch is not verified; run this on a test program that uses it"));
-    }
-    let why = "the program's arguments are not known, so this patch is not verified; use `atomfix fix PROGRAM --patch FILE -- ARGS`";
-    Ok((!patch::knows_arguments(&subject)).then_some(why))
+    Subject::open_any(program, &[], &|_| ()).is_ok_and(|subject| patch::can_verify(&subject))
 }
 
 impl From<Diagnosed> for Reported {

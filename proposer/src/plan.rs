@@ -1,20 +1,11 @@
-//! A plan's locks as source text, for a program that cannot be run: no failure is known, and nothing is verified.
+//! What is left of writing a plan's locks as source text. An injected lock can be revoked and a mutex cannot, so such a patch could deadlock.
 
 use std::collections::BTreeMap;
 
 use model::program::Program;
 use model::repair::Lock;
 
-use crate::change::{SourceFile, unified};
-use crate::draft::{Case, Draft};
-use crate::evidence::code::Code;
-use crate::evidence::observed::Observed;
-use crate::evidence::suspect::{Region, Suspect};
-use crate::locks::cover::Extent;
-use crate::locks::new::{Origin, global};
-use crate::syntax::edits::Edits;
-use crate::syntax::file::Sources;
-use crate::syntax::render::render;
+use crate::change::SourceFile;
 
 /// A patch with a count of what it repairs.
 #[derive(Clone, Debug)]
@@ -27,29 +18,9 @@ pub struct Patch {
     pub left_out: Vec<String>,
 }
 
-/// Writes the plan's locks into the source as one mutex. The result is neither compiled nor explored.
+/// Leaves out every lock, since nothing here can verify a patch. Use `driver::patch`.
 #[must_use]
-pub fn of_plan<'l>(program: &Program, files: &BTreeMap<String, SourceFile>, locks: impl Iterator<Item = &'l Lock>) -> Patch {
-    let mut own = files.clone();
-    own.retain(|_, source| !source.path.starts_with('/'));
-    let (sources, observed) = (Sources::new(&own, &[]), Observed::default());
-    let code = Code::new(program, &sources, str::to_owned);
-    let (mut all, mut edits, mut patched, mut left_out) = (Suspect::default(), Edits::default(), 0, Vec::new());
-    for lock in locks {
-        let mut suspect = Suspect::of_lock(&code, lock);
-        let function = |key| program.functions.iter().position(|function| function.key == key);
-        suspect.regions.extend(lock.accesses.iter().filter_map(|access| Some(Region::at((function(access.function)?, access.node)))));
-        suspect.regions.extend(&all.regions);
-        let draft = if lock.order.is_empty() {
-            global(&Case::new(&code, &observed, suspect.clone()), Extent::Regions, Origin::Standard)
-        } else {
-            Err("an ordering constraint cannot be written as a mutex".to_owned())
-        };
-        match draft {
-            Ok(Draft { edits: more, .. }) => (all, edits, patched) = (suspect, more, patched + 1),
-            Err(why) => left_out.push(format!("{} ({}): {why}", lock.id, lock.variable)),
-        }
-    }
-    let diff = render(&edits).into_iter().flatten().map(|(file, new)| unified(&file.path, &file.text, &new)).collect();
-    Patch { diff, patched, left_out }
+pub fn of_plan<'l>(_: &Program, _: &BTreeMap<String, SourceFile>, locks: impl Iterator<Item = &'l Lock>) -> Patch {
+    let why = "a patch is written only once it is verified; use `driver::patch`";
+    Patch { diff: String::new(), patched: 0, left_out: locks.map(|lock| format!("{} ({}): {why}", lock.id, lock.variable)).collect() }
 }

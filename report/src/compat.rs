@@ -9,7 +9,7 @@ pub mod patch {
     pub use proposer::{Candidate, Code, Evidence, Observed, Preprocessed, Sources, reworded};
 }
 
-/// Writes the plan's locks into the source as one mutex. The result is neither compiled nor explored.
+/// Leaves out every lock, since nothing here can verify a patch. Use `driver::patch`.
 #[must_use]
 pub fn patch(subject: &Subject) -> Patch {
     proposer::of_plan(&subject.program, &subject.sources, subject.locks())

@@ -13,10 +13,6 @@ const SHOWN: usize = 60;
 
 pub(crate) fn show(options: &Options, reported: &Reported, detail: Detail) {
     match &reported.patch {
-        Some(patch) if !driver::report::verifies_patches(&options.program) => {
-            println!("{}: {} using one new mutex, not verified", options.output.display(), counted(patch.patched, "repair"));
-            patch.left_out.iter().for_each(|why| say(&format!("  not patched: {why}\n")));
-        }
         Some(_) => show_patch(&options.output, reported, detail),
         None => println!("wrote {}", options.output.display()),
     }

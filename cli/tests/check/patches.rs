@@ -388,13 +388,12 @@ int main(int count, char **words) {\n  if (count != 3) return !!fopen(\"misused\
   pthread_t t;\n  pthread_create(&t, 0, work, 0);\n  work(0);\n  pthread_join(t, 0);\n}\n";
 
 #[test]
-fn a_patch_is_verified_with_the_arguments_of_the_profile_and_is_the_plan_where_they_are_unknown() {
-    for (forget, said) in [("", "verified patches for 1 of 1 bug"), ("rm app.atomfix/arguments;", "arguments are not known")] {
-        let sandbox = compiled(NEEDS_ARGUMENT);
-        let script = "atomfix profile ./app --seed 1 --no-experiments -- '' 'a b'; atomfix harden ./app -o hard;";
-        sandbox
-            .shell(&format!("{script} {forget} atomfix report ./app --no-sandbox -o app.patch; patch -p1 <app.patch"))
-            .has(0, &[said, "patching file"]);
-        assert!(!sandbox.path("misused").exists(), "the program ran without its arguments");
-    }
+fn a_patch_is_verified_with_the_arguments_of_the_profile_and_not_written_where_they_are_unknown() {
+    let (sandbox, report) = (compiled(NEEDS_ARGUMENT), "atomfix report ./app --no-sandbox -o app.patch 2>&1");
+    let script = "atomfix profile ./app --seed 1 --no-experiments -- '' 'a b'; atomfix harden ./app -o hard; mv app.atomfix/arguments .";
+    sandbox.shell(&format!("{script}; {report}")).has(2, &["no patch was written", "atomfix fix ./app --patch FILE -- ARGS"]);
+    assert!(!sandbox.path("app.patch").exists());
+    let said = sandbox.shell(&format!("mv arguments app.atomfix; {report}; patch -p1 <app.patch"));
+    said.has(0, &["verified patches for 1 of 1 bug", "patching file"]);
+    assert!(!sandbox.path("misused").exists(), "the program ran without its arguments");
 }

@@ -69,7 +69,7 @@ fn a_repair_lies_in_the_library_and_reaches_its_other_users() {
     assert!(!sandbox.path("test.atomfix/constraints.toml").exists());
     sandbox.shell("atomfix check ./user").has(1, &["use-after-free"]);
     sandbox.shell("LD_LIBRARY_PATH=fixed.libs atomfix check ./user").has(0, &["1 failure"]);
-    sandbox.shell("atomfix report libslot.so -o slot.patch; cat slot.patch").has(0, &["not verified", "+++ b/slot.c"]);
+    sandbox.shell("atomfix report libslot.so -o slot.patch; cat slot.patch").has(0, &["verified patches for 1 of 1 bug", "+++ b/slot.c"]);
 }
 
 #[test]

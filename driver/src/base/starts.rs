@@ -44,3 +44,9 @@ pub(crate) fn new_variable(entry: &[u8]) -> Option<(OsString, OsString)> {
 pub(crate) fn recording(arguments: &[OsString]) -> Option<&Path> {
     Some(OsStr::from_bytes(arguments.last()?.as_bytes().strip_prefix(traffic::recording::ARGUMENT.as_bytes())?).as_ref())
 }
+
+/// A test's own arguments, without a request to overlap two of its calls.
+pub(crate) fn without_overlap(arguments: &[OsString]) -> &[OsString] {
+    let is_request = |last: &OsString| last.as_bytes().starts_with(model::overlap::ARGUMENT.as_bytes());
+    arguments.split_last().filter(|(last, _)| is_request(last)).map_or(arguments, |(_, own)| own)
+}

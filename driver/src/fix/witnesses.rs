@@ -24,6 +24,7 @@ use crate::overlap::stage::Findings;
 use crate::overlap::trial::{Bench, Searched, Shown};
 use crate::overlap::{Contract, Witness};
 use crate::project::Project;
+use crate::project::overlapped::OverlappedTest;
 use crate::project::witnesses::StoredWitness;
 use crate::suite::Case;
 
@@ -95,12 +96,28 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
                     known.extend(open.iter().map(|(_, entry)| entry.clone()));
                 })?;
             }
+            let tests = Vec::from_iter(open.iter().map(|(at, entry)| to_run_again(bench, &findings.found[*at], entry)));
+            parts.iter().try_for_each(|part| part.project.add_overlapped_tests(&tests))?;
             break;
         }
         open.retain(|(at, _)| !left.contains(at));
         open.extend(left.into_iter().flat_map(|at| fallbacks[at].next().into_iter().flatten().map(move |entry| (at, entry))));
     }
     Ok(done)
+}
+
+/// What a source patch for a witness is verified with.
+fn to_run_again(bench: &Bench, (witness, shown): &(Witness, Shown), stored: &StoredWitness) -> OverlappedTest {
+    let folder = bench.surroundings.folder.as_deref().unwrap_or(".".as_ref());
+    OverlappedTest {
+        witness: stored.clone(),
+        program: bench.subject.own().path.clone().into(),
+        arguments: [&bench.arguments[..], &[Request::Pair(shown.question.pair.clone()).to_string().into()]].concat(),
+        folder: std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned()).into(),
+        variables: bench.surroundings.variables.clone(),
+        kind: shown.explored.found.failures[0].kind.to_string(),
+        line: witness.calls[0].line.clone(),
+    }
 }
 
 /// Stores the schedule of a witness.

@@ -4,6 +4,7 @@ use explorer::target::setup::End;
 use model::report::Build;
 use report::bugs::{Bug, Verdict, Verified};
 
+use super::reading::Basis;
 use super::verify::{Verifier, Version};
 use super::workspace::Overlay;
 use crate::base::error::Failure;
@@ -21,7 +22,8 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<
     let &Verifier { workspace, conditions, author, .. } = verifier;
     let Some(found) = Trials::new(runner, Classes::new(), conditions.rounds).strengthen(|_| true)? else { return Ok(None) };
     let (failure, mut bug, mut patch) = (&found.before.found.failures[0], Bug::default(), Verified::default());
-    (bug.kind, bug.location) = (failure.kind.to_string(), Explanation::of(runner, &found.before, failure).location(&runner.sources()));
+    let explanation = Explanation::of(runner, &found.before, failure);
+    (bug.kind, bug.location) = (failure.kind.to_string(), explanation.location(&runner.sources()));
     let places = found.in_source();
     let summaries: Vec<String> = places.iter().map(|&(site, to)| summary(site, to)).collect();
     let unpatched = |mut bug: Bug, why: String| {
@@ -49,7 +51,8 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<
         bug.location,
         summaries.join(", and ")
     )];
-    // Only cargo can compile a crate again, so the evidence is the search in which the gate overrode the orders.
+    // Only cargo can compile a crate again, so the evidence is the search in which the gate overrode the orders. The judge has no
+    // patched build to read, but a stronger order takes no mutex and changes no declaration.
     if !rust.is_empty() {
         let Some(schedules) = found.passed.filter(|schedules| *schedules > 0) else {
             return unpatched(bug, format!("\"{}\" leaves a failure", patch.title));
@@ -64,10 +67,15 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<
     }
     (conditions.observer)(Event::Patching(&patch.title));
     let overlay: Overlay = patch.changes.iter().map(|change| (change.path.clone(), change.new.clone())).collect();
-    let patched = match workspace.compile(&overlay, author.warnings())? {
-        Ok(subject) => conditions.runner(subject, Build::Original)?,
+    let subject = match workspace.compile(&overlay, author.warnings())? {
+        Ok(subject) => subject,
         Err(why) => return unpatched(bug, format!("\"{}\" {why}", patch.title)),
     };
+    let basis = Basis::new(conditions.rounds, runner, &Overlay::new(), &found.before, &explanation)?;
+    if let Some(refusal) = verifier.reader.judge(&basis, &subject, &overlay, |judge| author.refusals(&mut judge.findings()))?.first() {
+        return unpatched(bug, format!("\"{}\" {refusal}", patch.title));
+    }
+    let patched = conditions.runner(subject, Build::Original)?;
     let weak = Trials::new(&patched, found.others.clone(), conditions.rounds).failures()?;
     let is_complete = found.others.is_empty() && conclusion::is_complete(&patched, &weak);
     // A complete search in the C11 model has covered the sequentially consistent schedules too.
@@ -91,7 +99,6 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<
     Ok(Some((bug, Some(version))))
 }
 
-/// A stronger order takes no mutex and changes no declaration, so the judge has nothing to ask.
 fn verified(bug: &mut Bug, patch: Verified) {
     let mut verdict = Verdict::default();
     (verdict.title, verdict.changes) = (patch.title.clone(), patch.changes.clone());

@@ -40,6 +40,8 @@ mod search;
 
 mod stage;
 
+mod remembered;
+
 mod tried;
 
 mod unverified;
@@ -47,8 +49,9 @@ mod unverified;
 mod compat;
 
 pub use compat::find_and_patch_in;
-pub(crate) use stage::knows_arguments;
-pub use stage::{Options, diagnosed, find_and_patch, find_and_patch_with, patch, refuse_output, remember, spare_output};
+pub(crate) use remembered::can_verify;
+pub use remembered::patch;
+pub use stage::{Options, diagnosed, find_and_patch, find_and_patch_with, refuse_output, remember, spare_output};
 pub(crate) use stored::known;
 pub use tried::{Judged, try_patch};
 #[doc(hidden)]

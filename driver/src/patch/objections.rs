@@ -16,6 +16,7 @@ use super::workspace::Overlay;
 use super::{generated, harm, others, races};
 use crate::base::error::Failure;
 use crate::base::event::Event;
+use crate::base::starts::without_overlap;
 use crate::base::wording::{counted, readable};
 use crate::check::budget::Budget;
 use crate::check::explanation::Explanation;
@@ -95,7 +96,8 @@ impl<'a> Verifier<'a> {
             return Ok(Some(refusal));
         }
         if !runner.has_clients()
-            && let Some(refusal) = overlaps.check([&basis.subject, &runner.subject], conditions.arguments, &Surroundings::current(), false)
+            && let Some(refusal) =
+                overlaps.check([&basis.subject, &runner.subject], without_overlap(conditions.arguments), &Surroundings::current(), false)
         {
             return Ok(Some(refusal));
         }

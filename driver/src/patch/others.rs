@@ -10,6 +10,7 @@ use std::time::Duration;
 use explorer::strategy::config::Name;
 use explorer::target::machine::{Machine, Pace};
 use explorer::target::setup::{End, Setup};
+use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Explored, Limits};
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
@@ -26,6 +27,7 @@ use super::workspace::{Overlay, Warnings, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::plain_run::PlainRun;
+use crate::base::starts::without_overlap;
 use crate::base::wording::counted;
 use crate::build::gated::{Subject, Temporary};
 use crate::check::budget::Budget;
@@ -60,7 +62,13 @@ pub(super) fn check(
     conditions: Conditions<'_>,
     results: (&mut Shown, &mut Lines, &mut Overlaps<'_>),
 ) -> Result<Option<Refusal>, Failure> {
-    let suite = Suite::around(&basis.0.subject.program, conditions.arguments, conditions.limits.stop);
+    let (program, arguments) = (&basis.0.subject.program, without_overlap(conditions.arguments));
+    let mut suite = Suite::around(program, arguments, conditions.limits.stop);
+    // An execution with overlapped calls ends soon after them, so the test as it is written has yet to run.
+    if arguments != conditions.arguments {
+        let whole = Case::of_program(program.display().to_string(), program.clone(), Surroundings::current());
+        suite.others.insert(0, Case { arguments: arguments.to_vec(), ..whole });
+    }
     let mut fixtures = suite.fixtures();
     let refusal = run_all((&suite, &mut fixtures), basis, patched, conditions, results);
     fixtures.clean_up(&suite.helpers, conditions.observer);

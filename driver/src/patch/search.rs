@@ -80,10 +80,8 @@ impl<'a> Verifier<'a> {
             let left = self.classes(&version)?;
             open.retain(|one| one.start.is_none() && one.classes.iter().any(|class| left.contains(class)));
         }
-        let mut patched: Vec<Bug> = patched.into_iter().map(|one| one.bug).collect();
-        let open: Vec<Bug> = open.into_iter().map(|one| with_lines_to_look_at(one.bug, one.is_late.then_some(OUT_OF_TIME))).collect();
-        let withheld = withhold_partial(&mut patched, &open).into_iter().map(|bug| with_lines_to_look_at(bug, None));
-        Ok(patched.into_iter().chain(withheld).chain(open).collect())
+        let open = open.into_iter().map(|one| with_lines_to_look_at(one.bug, one.is_late.then_some(OUT_OF_TIME)));
+        Ok(in_order(patched.into_iter().map(|one| one.bug).collect(), open.collect()))
     }
 
     /// The next failure of a version that edits remove. The bugs that have none are added to `open`.
@@ -156,6 +154,12 @@ impl<'a> Verifier<'a> {
         (patch.verification, patch.shown) = (verification(version), Some(version.shown.borrow().clone()));
         patch
     }
+}
+
+/// The bugs whose patches can be shown, and then the others.
+pub(super) fn in_order(mut patched: Vec<Bug>, open: Vec<Bug>) -> Vec<Bug> {
+    let withheld = withhold_partial(&mut patched, &open).into_iter().map(|bug| with_lines_to_look_at(bug, None));
+    patched.into_iter().chain(withheld).chain(open).collect()
 }
 
 /// Takes out the first patch for a function through which a bug without a patch also runs, since its reader would take that function for

@@ -16,7 +16,7 @@ use report::bugs::{Bug, Diagnosed};
 use super::memory_orders;
 use super::reading::Reader;
 use super::search::have_one_cause;
-use super::stored::{Stored, failing_arguments, known};
+use super::stored::{Stored, known};
 use super::verify::{Author, Verifier, Version, is_impatient};
 use super::workspace::{Overlay, Workspace};
 use crate::base::error::Failure;
@@ -45,11 +45,11 @@ const FIRST_ROUNDS: u64 = 6;
 /// So many bugs of `fix` are explained.
 const MOST_EXPLAINED: usize = 3;
 
-/// The options of [`patch()`].
+/// The options of [`patch()`](super::patch()).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Options {
-    /// The program, original or hardened.
+    /// The program or shared library, original or hardened.
     pub program: PathBuf,
     /// The file to write.
     pub output: PathBuf,
@@ -77,32 +77,7 @@ impl Options {
     }
 }
 
-/// Writes a verified source patch for each bug of a program. The arguments and the timeout are those of the last `fix`; without one, the
-/// arguments are those of the last failure that `check` found, or else those of the profile.
-pub fn patch(options: &Options, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
-    let named = open(options, observer)?;
-    if named.own().is_library() {
-        let what = format!("{}: a patch is verified by running it, and a library cannot run by itself", options.program.display());
-        return Err(Failure::usage(what, "name a test program that uses it; the patch will lie in the library"));
-    }
-    let profiled = || Stored::new(named.project.profiled_arguments().unwrap_or_default(), fix::Options::new("", "").timeout);
-    let mut stored = Stored::read(&named).unwrap_or_else(profiled);
-    if stored.bugs.is_empty() {
-        stored.arguments = failing_arguments(&named).unwrap_or(stored.arguments);
-    }
-    write(options, &named, options.settings.into_iter().fold(stored, Stored::searching), Failures::NotFound, observer)
-}
-
-/// Whether [`patch()`] knows how to run a program. A profile whose arguments are unknown suggests that it needs some.
-pub(crate) fn knows_arguments(subject: &Subject) -> bool {
-    let project = &subject.project;
-    !project.is_profiled()
-        || project.profiled_arguments().is_some()
-        || Stored::read(subject).is_some()
-        || failing_arguments(subject).is_some()
-}
-
-/// The same without an earlier `fix`, and without a hardened program: the arguments and the timeout are those of `test`.
+/// As [`patch()`](super::patch()) without an earlier `fix`, and without a hardened program: the arguments and the timeout are those of `test`.
 ///
 /// The program is profiled first if it has no profile, since a plan says where to look and which data races to count.
 pub fn find_and_patch(test: &fix::Options, output: &Path, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
@@ -143,7 +118,7 @@ pub(super) enum Failures {
     Unknown,
 }
 
-fn open(options: &Options, observer: Observer<'_>) -> Result<Subject, Failure> {
+pub(super) fn open(options: &Options, observer: Observer<'_>) -> Result<Subject, Failure> {
     refuse_output(&options.program, &options.output)?;
     Subject::open_any(&options.program, &[], observer)
 }
@@ -160,19 +135,29 @@ fn plan(test: &fix::Options, named: &Subject, seed: u64, observer: Observer<'_>)
 }
 
 /// Searches unless every stored bug has a patch that still applies, and writes the patches.
-fn write(options: &Options, named: &Subject, mut stored: Stored, failures: Failures, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
+pub(super) fn write(
+    options: &Options,
+    named: &Subject,
+    mut stored: Stored,
+    failures: Failures,
+    observer: Observer<'_>,
+) -> Result<Diagnosed, Failure> {
     if !stored.is_complete() {
         (stored.bugs, stored.judged_by) = (search(options, &stored, failures, observer)?, own_version());
         if !(options.stop)() {
             stored.write(named)?;
         }
     }
-    let files = edited_files(&stored.bugs);
+    write_bugs(options, stored.bugs, observer)
+}
+
+pub(super) fn write_bugs(options: &Options, bugs: Vec<Bug>, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
+    let files = edited_files(&bugs);
     for file in files.iter().filter(|file| fs::metadata(file).is_ok_and(|file| file.permissions().readonly())) {
         observer(Event::Warning(&format!("{}: read-only; make it writable before you apply the patch", file.display())));
     }
     let mut diagnosed = Diagnosed::default();
-    (diagnosed.root, diagnosed.bugs) = (root(&files), stored.bugs.clone());
+    (diagnosed.root, diagnosed.bugs) = (root(&files), bugs);
     input::write(&options.output, &proposer::change::encode(&diagnosed.patch_file()))?;
     Ok(diagnosed)
 }
@@ -191,7 +176,7 @@ pub fn diagnosed(program: &Path) -> Diagnosed {
     diagnosed
 }
 
-/// Stores the arguments of a `fix` and the causes of its failures, for [`patch()`] and for reports. An error is only a warning.
+/// Stores the arguments of a `fix` and the causes of its failures, for [`patch()`](super::patch()) and for reports. An error is only a warning.
 pub fn remember(options: &fix::Options, fixed: &Fixed, observer: Observer<'_>) {
     let remembered = || {
         let arguments = options.test_arguments()?;

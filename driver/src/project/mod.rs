@@ -12,6 +12,7 @@ mod implicated;
 pub(crate) mod invocations;
 pub(crate) mod linked;
 mod memory_orders;
+pub(crate) mod overlapped;
 pub(crate) mod profiles;
 pub(crate) mod promises;
 pub(crate) mod settings;

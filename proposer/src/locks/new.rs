@@ -226,7 +226,7 @@ pub(crate) fn globals<'a>(case: &Case<'a>, extent: Extent) -> Vec<Result<Draft<'
     origins(case).iter().map(|&origin| global(case, extent, origin)).collect()
 }
 
-pub(crate) fn global<'a>(case: &Case<'a>, extent: Extent, origin: Origin) -> Result<Draft<'a>, String> {
+fn global<'a>(case: &Case<'a>, extent: Extent, origin: Origin) -> Result<Draft<'a>, String> {
     let data = case.variables.iter().map(|(variable, _)| *variable).min_by_key(|variable| !variable.is_global());
     let tokens: Vec<Item<'a>> = case.suspect.regions.iter().filter_map(|region| case.code.token(region.head)).collect();
     let stem = data.map(|data| data.name).or_else(|| tokens.first()?.function_name()).map_or("state", Item::text);

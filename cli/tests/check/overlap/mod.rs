@@ -3,6 +3,7 @@
 mod contract;
 mod first_use;
 mod outputs;
+mod patches;
 mod repairs;
 mod siblings;
 mod witnesses;

@@ -1,0 +1,45 @@
+//! How to run each witness of a library or program again, which `witnesses.toml` does not say. It is a cache, which may be missing.
+
+use std::ffi::OsString;
+use std::fs;
+
+use serde::{Deserialize, Serialize};
+
+use super::Project;
+use super::witnesses::StoredWitness;
+use crate::base::error::Failure;
+
+const FILE: &str = "build/overlapped.json";
+
+/// A test that fails when two of its calls overlap.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct OverlappedTest {
+    pub(crate) witness: StoredWitness,
+    /// An absolute path.
+    pub(crate) program: OsString,
+    /// The test's own, and then the request for the overlap.
+    pub(crate) arguments: Vec<OsString>,
+    pub(crate) folder: OsString,
+    pub(crate) variables: Vec<(OsString, OsString)>,
+    /// The failure's kind, as reports name it.
+    pub(crate) kind: String,
+    /// The test's call, as `FILE:LINE`.
+    pub(crate) line: String,
+}
+
+impl Project {
+    pub(crate) fn overlapped_tests(&self) -> Vec<OverlappedTest> {
+        fs::read(self.folder.join(FILE)).ok().and_then(|list| serde_json::from_slice(&list).ok()).unwrap_or_default()
+    }
+
+    /// Each replaces an earlier test of the same witness.
+    pub(crate) fn add_overlapped_tests(&self, new: &[OverlappedTest]) -> Result<(), Failure> {
+        let mut all = self.overlapped_tests();
+        all.retain(|old| {
+            new.iter().all(|new| (&old.witness.parties, &old.witness.functions) != (&new.witness.parties, &new.witness.functions))
+        });
+        all.extend_from_slice(new);
+        self.subfolder("build")?;
+        self.store_text(FILE, &serde_json::to_string(&all).expect("witnesses have a JSON form")).map(drop)
+    }
+}

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use explorer::target::surroundings::Surroundings;
+use inference::overlap::Rules;
 use model::report::{Build, FailureKind};
 use report::bugs::Bug;
 

@@ -6,7 +6,7 @@
 
 use model::pair::Mode;
 
-use crate::budget::live;
+use crate::budget::{live, stalls};
 use crate::inspect::MOMENT;
 use crate::protocol::atomic::{Ordering, fence};
 use crate::protocol::enter::attempt;
@@ -19,7 +19,7 @@ use crate::protocol::wait::{self, Order, Patience, Stamp, Turn, Waiting};
 use crate::protocol::word::{FAIR, OFF, WAITERS};
 use crate::revoke::revoke;
 use crate::sys::clock::now;
-use crate::{deadlock, inspect, lobby, options, stalls};
+use crate::{deadlock, inspect, lobby, options};
 
 /// Rounds of spinning, at most: some microseconds in all.
 const SPIN_MOST: u32 = 24;

@@ -10,6 +10,7 @@ use core::sync::atomic::{Ordering, compiler_fence};
 use model::pair::Mode;
 
 use crate::block;
+use crate::budget::stalls;
 use crate::held;
 use crate::protocol::enter::{attempt, enter, join, reader_may_stay, take_open, upgrade_alone};
 use crate::protocol::glance::{Glance, glance};
@@ -19,7 +20,7 @@ use crate::protocol::lock::{Attempt, Cause, Lock, Me, Request, mine, tenure};
 use crate::protocol::thread::Thread;
 use crate::protocol::wait::Turn;
 use crate::protocol::word::{RESUMES, STEPS_BACK};
-use crate::{deadlock, hand_over, options, process, stalls, sys};
+use crate::{deadlock, hand_over, options, process, sys};
 
 /// `model::abi::LOCK_ACQUIRE`.
 ///

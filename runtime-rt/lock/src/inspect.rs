@@ -16,6 +16,7 @@
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
+use crate::budget::stalls;
 use crate::process::DOMAIN;
 use crate::protocol::entry::Blocker;
 use crate::protocol::graph::{Fate, fate};
@@ -25,7 +26,7 @@ use crate::protocol::scope::MAX_ENTRIES;
 use crate::protocol::thread::MAX_HOLDS;
 use crate::protocol::watch::{WATCHES, Watch};
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
-use crate::{options, stalls, sys};
+use crate::{options, sys};
 
 /// A parked waiter looks again after this long, whatever happens; and is overdue.
 pub(crate) const MOMENT: Nanoseconds = Nanoseconds::milliseconds(5);

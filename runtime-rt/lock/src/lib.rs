@@ -2,7 +2,7 @@
 //!
 //! `hooks` has the entry points for hardened code, and `interpose` wraps calls that block or exit nonlocally. Both act on `protocol`, the
 //! locks' state machine, with `block` (spin, park, inspect) and `revoke` beside it. `budget` pauses precautions, whose hooks are `metered`.
-//! `stalls` makes any lock step back where its holders keep others waiting in vain.
+//! It also makes any lock step back where its holders keep others waiting in vain.
 //! A *hold* is one acquisition, and a *tenure* all of one thread's holds on one lock. `docs/internals/locks.md` states the semantics.
 //!
 //! No std, no allocator, no formatting, nothing read or written unless `ATOMFIX_OPTIONS` asks for it.
@@ -51,8 +51,6 @@ pub mod owner;
 pub mod process;
 #[cfg(not(feature = "loom"))]
 pub mod revoke;
-#[cfg(not(feature = "loom"))]
-mod stalls;
 
 #[cfg(not(feature = "loom"))]
 pub mod fork;

@@ -8,9 +8,10 @@ use core::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 
 use model::order::Role;
 
+use crate::budget::stalls;
 use crate::protocol::lock::{Cause, Lock};
 use crate::protocol::word::OFF;
-use crate::{hooks, inspect, options, process, stalls, sys, table, tls};
+use crate::{hooks, inspect, options, process, sys, table, tls};
 
 /// Whether this process was forked from one with several threads, so that an event may be due from a thread that it does not have.
 static ORPHANED: AtomicBool = AtomicBool::new(false);

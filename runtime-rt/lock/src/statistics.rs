@@ -6,12 +6,12 @@
 use core::sync::atomic::Ordering::Relaxed;
 
 use crate::budget::live;
+use crate::budget::stalls::Pauses;
 use crate::engaged;
 use crate::events;
 use crate::log;
 use crate::options;
 use crate::protocol::lock::Lock;
-use crate::stalls::Pauses;
 use crate::table::{self, name};
 use crate::text::Line;
 use model::cause::Cause;

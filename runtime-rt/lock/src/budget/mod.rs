@@ -1,4 +1,5 @@
-//! Keeps the cost of precautions within a share of the wall time. Repairs are neither metered nor paused.
+//! Keeps the cost of precautions within a share of the wall time. Repairs are not metered. `stalls` keeps another budget, for
+//! all locks: the time in which threads wait in vain.
 //!
 //! `meter` is what is known of one precaution, `account` decides which ones pause and when they resume, and `live` feeds both with the
 //! times of this process. There is no thread and no signal: the program's threads do the work in passing.
@@ -8,4 +9,5 @@
 pub(crate) mod account;
 pub(crate) mod live;
 pub(crate) mod meter;
+pub(crate) mod stalls;
 pub(crate) mod summary;

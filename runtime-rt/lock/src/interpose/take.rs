@@ -14,7 +14,7 @@ use core::sync::atomic::Ordering;
 use model::abi::TAKE_UNPROVEN;
 
 use super::{begin_lock, end_lock};
-use crate::budget::live;
+use crate::budget::{live, stalls};
 use crate::held::{self, HEAD_START};
 use crate::inspect::MOMENT;
 use crate::protocol::entry::{Blocker, Entry};
@@ -28,7 +28,7 @@ use crate::scopes::wait::{Wait, spin};
 use crate::scopes::{reserve, stuck, takers};
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
 use crate::sys::mutex::Mutex;
-use crate::{events, inspect, options, process, stalls, sys};
+use crate::{events, inspect, options, process, sys};
 
 /// `model::abi::SCOPE_TAKE`.
 ///

@@ -16,7 +16,7 @@
 //! | 8 | `OFF` | switched off: hooks do nothing |
 //! | 9 | `RESUMES` | holds are taken again after a condition wait |
 //! | 10 | `PRECAUTION` | it gives way to repairs: in a cycle, and when a thread has no room for more holds |
-//! | 11 | `STEPS_BACK` | hooks skip some of its acquisitions (`stalls`); the protocol ignores it |
+//! | 11 | `STEPS_BACK` | hooks skip some of its acquisitions (`budget::stalls`); the protocol ignores it |
 //! | 16-31 | owner | slot of the thread that owns kind or bias, plus one |
 //! | 32-63 | ticket | of the owner's hold; 0 with `BIASED` |
 //!

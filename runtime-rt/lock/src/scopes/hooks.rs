@@ -4,8 +4,10 @@
 //! cases are `extern "C"` so that they are reached by a jump.
 
 use super::wait;
+use crate::budget::stalls;
 use crate::held::{self, Permits};
 use crate::hooks::dead_frames;
+use crate::process;
 use crate::protocol::atomic::Ordering;
 use crate::protocol::entry::Entry;
 use crate::protocol::hold::{Bits, Frame, Index, Origin};
@@ -13,7 +15,6 @@ use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::scope::State;
 use crate::protocol::thread::Thread;
 use crate::protocol::word::{OFF, STEPS_BACK};
-use crate::{process, stalls};
 
 const FIRST: Index = Index(0);
 

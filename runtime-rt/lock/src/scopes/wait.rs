@@ -4,7 +4,7 @@
 
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use crate::budget::live;
+use crate::budget::{live, stalls};
 use crate::held::{self, HEAD_START, Permits};
 use crate::inspect::MOMENT;
 use crate::protocol::entry::{Blocker, Entry};
@@ -13,7 +13,7 @@ use crate::protocol::keyed::objects::{Objects, Outcome, blockers};
 use crate::protocol::lock::{Cause, Me};
 use crate::revoke::revoke_entry;
 use crate::sys::clock::{Nanoseconds, now};
-use crate::{deadlock, inspect, options, stalls, sys};
+use crate::{deadlock, inspect, options, sys};
 
 /// How often a spinning thread looks, with one more pause each time: some microseconds in all.
 const LOOKS: u32 = 24;

@@ -78,19 +78,19 @@ fn a_server_may_have_an_environment_of_its_own() {
 
 #[test]
 fn datagrams_reach_a_peer_only_while_they_are_recorded() {
-    let sandbox = server();
-    let run = |quirk: &str, peer: &dyn std::fmt::Display| {
-        under(&sandbox, TEST, &format!("together ./app correct {quirk} {peer}")).has(0, &["PASS"]);
+    let (sandbox, reports) = (server(), "together ./app correct reports");
+    let run = |script: &str, peer: &dyn std::fmt::Display| {
+        under(&sandbox, TEST, &format!("{script} {peer}")).has(0, &["PASS"]);
     };
-    assert_eq!(with_udp_peer(|port| run("reports", &port)), 2 * WAYS);
-    assert_eq!(with_udp_peer(|port| run("asks", &port)), 2);
+    assert_eq!(with_udp_peer(|port| run(reports, &port)), 2 * WAYS);
+    assert_eq!(with_udp_peer(|port| run("one ./app correct asks", &port)), 1);
 
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("peer");
     let peer = UnixDatagram::bind(&path).unwrap();
     peer.set_read_timeout(Some(Duration::from_secs(300))).unwrap();
     let counter = std::thread::spawn(move || count(|byte| peer.recv(byte).unwrap(), drop));
-    run("reports", &path.display());
+    run(reports, &path.display());
     UnixDatagram::unbound().unwrap().send_to(b".", &path).unwrap();
     assert_eq!(counter.join().unwrap(), 2 * WAYS);
 }
@@ -110,7 +110,7 @@ fn no_command_succeeds_if_the_script_always_fails() {
 #[test]
 fn neither_a_repair_nor_another_test_makes_up_for_a_failing_script() {
     let sandbox = server();
-    under(&sandbox, PROFILE, "fails ./app lost none").has(4, &["  repair: ", "exit code 4: the command fails"]);
+    under(&sandbox, PROFILE, "fails ./app lost none").has(4, &["as if each came first", "exit code 4: the command fails"]);
     let test = |name: &str| format!("add_test({name} /usr/bin/python3 tickets.py {name} ./app correct none)\n");
     sandbox.write("CTestTestfile.cmake", test("together") + &test("fails"));
     sandbox.shell("atomfix test . --max-schedules 20 --timeout 30").has(4, &["PASS", "the script of fails fails in every run"]);
@@ -140,7 +140,7 @@ fn a_script_that_fails_once_or_never_ends_is_no_pass() {
 fn answers_that_the_script_has_not_judged_are_no_pass() {
     let sandbox = server();
     for (script, why) in [("random ./app correct none", "it has judged none"), ("strays ./app lost none", "gave no verdict on")] {
-        for command in [TEST, CHECK, &format!("{FIX} -o fixed")] {
+        for command in [TEST, CHECK, &format!("{FIX} --patch fix.patch")] {
             under(&sandbox, command, script).has(4, &[why]);
         }
     }

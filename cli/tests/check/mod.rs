@@ -58,7 +58,7 @@ mod races;
 mod random_numbers;
 mod released;
 mod released_overlap;
-mod released_repairs;
+pub(crate) mod released_repairs;
 mod released_servers;
 mod released_settings;
 mod released_traces;

@@ -14,15 +14,15 @@ pub(super) fn golden(name: &str) -> String {
 }
 
 /// The plan that a hardened file in the sandbox carries.
-pub(super) fn plan_in(sandbox: &Sandbox, file: &str) -> Hardening {
-    toml::from_str(&capture::open(&sandbox.path(file)).expect("a linked file").record.hardened.expect("a plan").plan).expect("a plan")
+pub(crate) fn plan_in(sandbox: &Sandbox, file: &str) -> Hardening {
+    toml::from_str(&capture::open_any(&sandbox.path(file)).expect("a linked file").record.hardened.expect("a plan").plan).expect("a plan")
 }
 
 /// A stored plan for a linked file in the sandbox, since the identity of a build depends on its paths.
 pub(super) fn plan_for(sandbox: &Sandbox, file: &str, name: &str) -> String {
     let plan = golden(name);
     let old = plan.parse::<toml::Table>().expect("TOML")["build"].as_str().expect("a build").to_owned();
-    plan.replace(&old, &capture::open(&sandbox.path(file)).expect("a linked file").build)
+    plan.replace(&old, &capture::open_any(&sandbox.path(file)).expect("a linked file").build)
 }
 
 #[test]

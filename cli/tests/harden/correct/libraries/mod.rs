@@ -8,9 +8,10 @@ mod generate;
 use std::fs;
 use std::path::Path;
 
-use model::hardening::{Class, Hardening};
+use model::hardening::Class;
 
 use self::generate::Library;
+use crate::check::released_repairs::plan_in;
 use crate::check::sandbox::Sandbox;
 
 /// The seconds after which a client counts as stalled. It needs a fraction of one, and over 100 if it waits for a revocation in each turn.
@@ -40,9 +41,7 @@ fn harms(seed: usize, library: &Library) -> Vec<String> {
     if hardened.code != 0 {
         return vec![format!("it was not hardened: {hardened:?}")];
     }
-    let record = capture::open(&sandbox.path("dist/libpart.so")).expect("a library").record;
-    let plan: Hardening = toml::from_str(&record.hardened.expect("a plan").plan).expect("a plan");
-    if plan.of_class(Class::Repair).next().is_none() {
+    if plan_in(&sandbox, "dist/libpart.so").of_class(Class::Repair).next().is_none() {
         return vec![format!("it got no repair, so its clients show nothing: {hardened:?}")];
     }
     let harm = |name: &String| {

@@ -14,7 +14,7 @@ use model::hardening::Hardening;
 use model::ids::SiteKey;
 use model::overlap::ORDER;
 use model::pass::{Hooks, SYMBOLS, Symbols, Transformed};
-use model::program::{Module, Node};
+use model::program::Module;
 
 use super::parts;
 use super::units::{self, ByOriginal, Whole, bitcode_of, cached, cached_in, exchange, extract, in_units, order, own_version};

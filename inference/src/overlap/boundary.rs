@@ -14,7 +14,7 @@ use model::site::is_system_header;
 
 /// Whose code a function is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
+pub enum Role {
     Test,
     /// Under test, in a source file of the executable itself.
     Program,

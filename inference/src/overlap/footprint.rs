@@ -26,7 +26,7 @@ pub struct Place {
 
 /// One critical section.
 #[derive(Clone, Debug)]
-pub(crate) struct Hold {
+pub struct Hold {
     pub(crate) mutex: u64,
     pub(crate) is_shared: bool,
     pub since: Time,
@@ -54,7 +54,7 @@ pub struct Access {
 
 /// A pointer that the call was given.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Argument {
+pub struct Argument {
     pub(crate) operand: u32,
     /// Its length is 0 if that is not known.
     pub(crate) memory: Range,
@@ -88,7 +88,7 @@ pub struct Call {
 
 /// What is collected while a call runs.
 #[derive(Debug, Default)]
-pub(crate) struct Deeds {
+pub struct Deeds {
     pub arguments: Vec<Argument>,
     pub accesses: Vec<Access>,
     /// The mutexes that were held just after each acquisition.

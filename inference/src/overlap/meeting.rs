@@ -13,20 +13,20 @@ use super::spans::Spans;
 
 /// An access that conflicts with one of the other call.
 #[derive(Clone, Copy)]
-pub(crate) struct Conflict<'c> {
+pub struct Conflict<'c> {
     pub access: &'c Access,
     pub(crate) is_unprotected: bool,
 }
 
 /// One call's part in a meeting.
-pub(crate) struct Side<'c> {
+pub struct Side<'c> {
     pub call: &'c Call,
     pub conflicts: Vec<Conflict<'c>>,
     /// Acquisitions that the other call nests in the opposite order.
     pub(crate) inverted: Vec<&'c Hold>,
 }
 
-pub struct Meeting<'c>(pub(crate) [Side<'c>; 2]);
+pub struct Meeting<'c>(pub [Side<'c>; 2]);
 
 impl<'c> Meeting<'c> {
     /// Of two calls in both serial orders. An access also conflicts with what the other call does in the other order: the check before a

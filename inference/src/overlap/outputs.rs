@@ -14,7 +14,7 @@ const MOST_OUTPUTS: usize = 64;
 
 /// An output, with the surveyed call and its write.
 #[derive(Clone, Copy)]
-pub(crate) struct Written<'s> {
+pub struct Written<'s> {
     pub output: Output,
     call: &'s Call,
     write: &'s Access,

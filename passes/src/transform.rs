@@ -270,7 +270,7 @@ fn transform_announcing(
     if mutexes == LibraryMutexes::Announced {
         done.operations += inject::announce_library_mutexes(module)?;
     }
-    let copying = copies.apply();
+    let copying = copies.apply(module);
     done.operations += copying.len() as u64;
     locking.extend(copying);
     leaves.realign(module);

@@ -13,7 +13,7 @@ use crate::harden::sandbox::run;
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Refused {
     No,
-    /// It takes bytes, types or the depth of the stack to see the fault.
+    /// It takes bytes or types to see the fault.
     ByPasses,
     ByBoth,
     ByChecker,
@@ -62,6 +62,7 @@ fn a_variable_that_each_call_writes_before_it_reads_is_copied() {
             "static char v[64]; strcpy(v, s); char *end = strrchr(v, '/'); if (end) *end = 0; return sprintf(s, \"<%s>\", v);",
             "static char v[64]; int k = sprintf(v, \"%d\", n); sprintf(v + k, \"%d\", k); return strlen(v);",
             "static int v[256]; memset(v, 0, sizeof v); while (*s) v[*s++ & 255]++; return v[n];",
+            "static char v[64]; snprintf(v, 64, s, n); long k = strlen(v); callback(); return n ? k + self(n - 1, s, callback) : k;",
             "static char v[8]; strncpy(v, s, 7); v[7] = 0; return strlen(v);",
             "static char v[16]; pthread_mutex_lock(&mutex); strcpy(v, s); n = strlen(v); pthread_mutex_unlock(&mutex); return n;",
         ],
@@ -126,13 +127,14 @@ fn each_byte_that_is_read_must_be_written() {
 }
 
 #[test]
-fn copies_take_little_of_the_stack() {
+fn a_format_may_call_back_and_a_large_variable_is_not_copied() {
     check(
         Refused::ByPasses,
         &[
+            "static int v; v = n; sprintf(s, \"%W\", n); return v;",
+            "static int v; v = n; sprintf(s, kept, n); return v;",
             "static char v[5000]; strcpy(v, s); return strlen(v);",
-            "static char v[64]; strcpy(v, s); long k = strlen(v); return n ? k + self(n - 1, s, callback) : k;",
-            "static char v[64]; strcpy(v, s); n = strlen(v); callback(); return n;",
+            "static _Alignas(65536) int v; v = n; return v;",
         ],
     );
 }

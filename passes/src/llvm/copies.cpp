@@ -1,22 +1,21 @@
-// Gives each call its own copy of a static variable, from the time that two calls overlap. Each variable has two flags for that:
+// Gives calls that overlap their own copies of static variables. A module has a table of slots, each with an owner and a copy of every variable.
+// A function claims a slot for its thread when it begins, and restores the former owner when it returns.
 //
-//   busy   a call is using the variable itself
-//   met    a call has found it busy. From then on the flags are only read, so threads share no cache line that changes.
-//
-// A copy lies on the stack of its call. So it takes nothing from other threads, and is safe in a signal handler. A call that does not return,
-// as after an exception or in the child of a `fork`, leaves `busy` set, which only makes later calls use copies.
+// The copies are static data, so they take nothing from any thread's stack or thread-local storage, and are safe in a signal handler.
+// To share a slot is always safe, since the original shares the variable. So a thread uses again a slot that it still owns, as after an
+// exception or in a recursion, and calls that find every slot taken share a spare one.
 
 #include "llvm-c/Core.h"
 #include "llvm/ADT/SetVector.h"
 #include "llvm/IR/IRBuilder.h"
-#include "llvm/IR/InstIterator.h"
 #include "llvm/IR/Module.h"
 #include "llvm/IR/ReplaceConstant.h"
-#include "llvm/Transforms/Utils/BasicBlockUtils.h"
 
 using namespace llvm;
 
 namespace {
+
+constexpr uint64_t SLOT_BITS = 8, SLOTS = 1 << SLOT_BITS, CACHE_LINE = 64;
 
 bool is_used_only_by_code(const Value *value) {
   return all_of(value->users(), [](const User *user) {
@@ -25,79 +24,94 @@ bool is_used_only_by_code(const Value *value) {
   });
 }
 
-GlobalVariable *flag(GlobalVariable &variable, StringRef suffix) {
-  Type *type = Type::getInt8Ty(variable.getContext());
-  return new GlobalVariable(*variable.getParent(), type, false, GlobalValue::PrivateLinkage, Constant::getNullValue(type), variable.getName() + suffix);
+Align slot_alignment(const GlobalVariable &variable) { return std::max(Align(CACHE_LINE), variable.getDataLayout().getPreferredAlign(&variable)); }
+
+/// No two slots share a cache line.
+uint64_t slot_bytes(const GlobalVariable &variable) {
+  return alignTo(variable.getDataLayout().getTypeAllocSize(variable.getValueType()), slot_alignment(variable));
 }
 
-/// Makes a function begin by choosing between the variable and a copy, and returns the chosen address.
-PHINode *choose(Function &function, GlobalVariable &variable, Value *busy, Value *met) {
+GlobalVariable *table(Module &module, const Twine &name, uint64_t bytes, Align alignment) {
+  Type *type = ArrayType::get(ArrayType::get(Type::getInt8Ty(module.getContext()), bytes), SLOTS + 1);
+  auto *made = new GlobalVariable(module, type, false, GlobalValue::InternalLinkage, Constant::getNullValue(type), name);
+  made->setAlignment(alignment);
+  return made;
+}
+
+Value *element(IRBuilder<> &builder, GlobalVariable *table, Value *slot) {
+  return builder.CreateInBoundsGEP(table->getValueType(), table, {builder.getInt64(0), slot});
+}
+
+/// Makes a function hold a slot. Returns its number, at the start of the function's own code.
+PHINode *hold_slot(Function &function, GlobalVariable *owners) {
   // Locals must stay in the first block.
   BasicBlock &entry = function.getEntryBlock();
   for (Instruction &instruction : make_early_inc_range(entry))
     if (auto *local = dyn_cast<AllocaInst>(&instruction); local && local->isStaticAlloca() && local != &entry.front())
       local->moveBefore(entry.begin());
   BasicBlock *body = entry.splitBasicBlock(entry.getFirstNonPHIOrDbgOrAlloca());
-  auto block = [&] { return BasicBlock::Create(function.getContext(), "", &function, body); };
-  BasicBlock *claim = block(), *meet = block(), *copy = block();
+  BasicBlock *probe = BasicBlock::Create(function.getContext(), "", &function, body), *next = BasicBlock::Create(function.getContext(), "", &function, body);
   entry.getTerminator()->eraseFromParent();
 
   IRBuilder<> builder(&entry);
-  LoadInst *has_met = builder.CreateAlignedLoad(builder.getInt8Ty(), met, Align(1));
-  has_met->setAtomic(AtomicOrdering::Monotonic);
-  builder.CreateCondBr(builder.CreateIsNull(has_met), claim, copy);
-  builder.SetInsertPoint(claim);
-  Value *was_busy = builder.CreateAtomicRMW(AtomicRMWInst::Xchg, busy, builder.getInt8(1), Align(1), AtomicOrdering::Acquire);
-  builder.CreateCondBr(builder.CreateIsNull(was_busy), body, meet);
-  builder.SetInsertPoint(meet);
-  builder.CreateAlignedStore(builder.getInt8(1), met, Align(1))->setAtomic(AtomicOrdering::Monotonic);
-  builder.CreateBr(copy);
-  // Outside the first block, a local takes room on the stack only if this path runs.
-  builder.SetInsertPoint(copy);
-  AllocaInst *own = builder.CreateAlloca(variable.getValueType());
-  own->setAlignment(function.getDataLayout().getPreferredAlign(&variable));
-  builder.CreateBr(body);
+  Type *word = builder.getInt64Ty();
+  Value *thread = builder.CreatePtrToInt(builder.CreateIntrinsic(builder.getPtrTy(), Intrinsic::thread_pointer, {}), word);
+  // Fibonacci hashing: the first slot that a thread tries is seldom that of another.
+  Value *first = builder.CreateLShr(builder.CreateMul(thread, builder.getInt64(0x9e3779b97f4a7c15)), 64 - SLOT_BITS);
+  builder.CreateBr(probe);
+
+  builder.SetInsertPoint(probe);
+  PHINode *tried = builder.CreatePHI(word, 2);
+  Value *claim = builder.CreateAtomicCmpXchg(element(builder, owners, tried), builder.getInt64(0), thread, Align(8), AtomicOrdering::Acquire,
+                                             AtomicOrdering::Acquire);
+  Value *owner = builder.CreateExtractValue(claim, 0);
+  builder.CreateCondBr(builder.CreateOr(builder.CreateExtractValue(claim, 1), builder.CreateICmpEQ(owner, thread)), body, next);
+
+  builder.SetInsertPoint(next);
+  Value *following = builder.CreateAnd(builder.CreateAdd(tried, builder.getInt64(1)), SLOTS - 1);
+  builder.CreateCondBr(builder.CreateICmpEQ(following, first), body, probe);
+  tried->addIncoming(first, &entry);
+  tried->addIncoming(following, next);
 
   builder.SetInsertPoint(body, body->begin());
-  PHINode *address = builder.CreatePHI(variable.getType(), 2);
-  variable.replaceUsesWithIf(address, [&](Use &use) { return cast<Instruction>(use.getUser())->getFunction() == &function; });
-  address->addIncoming(&variable, claim);
-  address->addIncoming(own, copy);
-  return address;
+  PHINode *slot = builder.CreatePHI(word, 2);
+  slot->addIncoming(tried, probe);
+  slot->addIncoming(builder.getInt64(SLOTS), next);
+  for (BasicBlock &block : function)
+    if (isa<ReturnInst>(block.getTerminator())) {
+      builder.SetInsertPoint(block.getTerminator());
+      builder.CreateAlignedStore(owner, element(builder, owners, slot), Align(8))->setAtomic(AtomicOrdering::Release);
+    }
+  return slot;
 }
 
 } // namespace
 
-/// 0 if it cannot be copied.
+/// The bytes of each copy, padding included. 0 if it cannot be copied.
 extern "C" uint64_t atomfix_copyable_bytes(LLVMValueRef value) {
   const auto *variable = dyn_cast<GlobalVariable>(unwrap(value));
   if (!variable || !variable->hasLocalLinkage() || variable->isThreadLocal() || variable->hasSection() || !is_used_only_by_code(variable))
     return 0;
-  return variable->getDataLayout().getTypeAllocSize(variable->getValueType());
+  return slot_bytes(*variable);
 }
 
-extern "C" void atomfix_copy_on_overlap(LLVMValueRef value) {
-  GlobalVariable &variable = *unwrap<GlobalVariable>(value);
-  convertUsersOfConstantsToInstructions({&variable});
-  variable.removeDeadConstantUsers();
-  SetVector<Function *> functions;
-  for (User *user : variable.users())
-    functions.insert(cast<Instruction>(user)->getFunction());
-  GlobalVariable *busy = flag(variable, ".busy"), *met = flag(variable, ".met");
-  for (Function *function : functions) {
-    SmallVector<Instruction *> exits;
-    for (Instruction &instruction : instructions(*function)) {
-      if (isa<ReturnInst>(instruction))
-        exits.push_back(&instruction);
-      // A tail call promises not to use its caller's stack.
-      if (auto *call = dyn_cast<CallInst>(&instruction); call && call->isTailCall())
-        call->setTailCall(false);
-    }
-    PHINode *address = choose(*function, variable, busy, met);
-    for (Instruction *exit : exits) {
-      IRBuilder<> builder(exit);
-      builder.SetInsertPoint(SplitBlockAndInsertIfThen(builder.CreateICmpEQ(address, &variable), exit->getIterator(), false));
-      builder.CreateAlignedStore(builder.getInt8(0), busy, Align(1))->setAtomic(AtomicOrdering::Release);
+extern "C" void atomfix_copy_for_calls(LLVMModuleRef of, const LLVMValueRef *variables, size_t count) {
+  Module &module = *unwrap(of);
+  GlobalVariable *owners = table(module, "copies.owners", CACHE_LINE, Align(CACHE_LINE));
+  DenseMap<Function *, PHINode *> slots;
+  for (LLVMValueRef value : ArrayRef(variables, count)) {
+    GlobalVariable &variable = *unwrap<GlobalVariable>(value);
+    GlobalVariable *copies = table(module, variable.getName() + ".copies", slot_bytes(variable), slot_alignment(variable));
+    convertUsersOfConstantsToInstructions({&variable});
+    variable.removeDeadConstantUsers();
+    SetVector<Function *> functions;
+    for (User *user : variable.users())
+      functions.insert(cast<Instruction>(user)->getFunction());
+    for (Function *function : functions) {
+      PHINode *&slot = slots[function];
+      slot = slot ? slot : hold_slot(*function, owners);
+      IRBuilder<> builder(slot->getNextNode());
+      variable.replaceUsesWithIf(element(builder, copies, slot), [&](Use &use) { return cast<Instruction>(use.getUser())->getFunction() == function; });
     }
   }
 }

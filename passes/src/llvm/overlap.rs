@@ -13,7 +13,7 @@ unsafe extern "C" {
     fn atomfix_mark_call(call: LLVMValueRef, key: u64);
     fn atomfix_wrap_marked_calls(module: LLVMModuleRef, most_operands: u32);
     fn atomfix_copyable_bytes(value: LLVMValueRef) -> u64;
-    fn atomfix_copy_on_overlap(variable: LLVMValueRef);
+    fn atomfix_copy_for_calls(module: LLVMModuleRef, variables: *const LLVMValueRef, count: usize);
 }
 
 impl Instruction<'_> {
@@ -29,17 +29,18 @@ impl Module<'_> {
         let most = u32::try_from(MOST_OPERANDS).expect("a small number");
         llvm!(atomfix_wrap_marked_calls(self.raw, most));
     }
+
+    /// Gives calls that overlap their own copies of these variables.
+    pub(crate) fn copy_for_calls(self, variables: &[Value<'_>]) {
+        assert!(variables.iter().all(|variable| variable.copyable_bytes().is_some()), "only static variables are copied");
+        let variables = Vec::from_iter(variables.iter().map(|variable| variable.raw));
+        llvm!(atomfix_copy_for_calls(self.raw, variables.as_ptr(), variables.len()));
+    }
 }
 
 impl Value<'_> {
-    /// Its size, if it is a static variable that only code refers to.
+    /// The size of one copy, if it is a static variable that only code refers to.
     pub(crate) fn copyable_bytes(self) -> Option<u64> {
         Some(llvm!(atomfix_copyable_bytes(self.raw))).filter(|&bytes| bytes > 0)
-    }
-
-    /// Each call gets a copy of such a variable on its stack, once two calls of the functions that use it have overlapped.
-    pub(crate) fn copy_on_overlap(self) {
-        assert!(self.copyable_bytes().is_some(), "only static variables are copied");
-        llvm!(atomfix_copy_on_overlap(self.raw));
     }
 }

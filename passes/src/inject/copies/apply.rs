@@ -8,7 +8,7 @@ use crate::PassError;
 use crate::extract::{Body, Places};
 use crate::llvm::{Function, Module, Value};
 
-/// Copies lie on the stack, which may be small. One page cannot reach past the stack's guard.
+/// Of one variable. A file reserves address space for a few hundred copies of it.
 const MOST_BYTES: u64 = 4096;
 
 /// The variables to copy, each with the functions that use it. All are proven to carry no value between calls.
@@ -27,8 +27,10 @@ impl<'m> Copies<'m> {
     }
 
     /// Comes after all hooks. Returns the changed functions.
-    pub(crate) fn apply(self) -> Vec<Function<'m>> {
-        self.0.iter().for_each(|(variable, _)| variable.copy_on_overlap());
+    pub(crate) fn apply(self, module: Module<'m>) -> Vec<Function<'m>> {
+        if !self.0.is_empty() {
+            module.copy_for_calls(&Vec::from_iter(self.0.iter().map(|(variable, _)| *variable)));
+        }
         self.0.into_iter().flat_map(|(_, functions)| functions).collect()
     }
 }
@@ -56,15 +58,17 @@ pub(in crate::inject) fn variables<'m>(
     if names.is_empty() || lock.by != Key::Type || plan.class(lock.id) != Class::Repair {
         return Err("that needs a repair with one global lock, which lists its variables as `copied`".to_owned());
     }
-    let (places, mut room, mut found) = (Places::new(module, source.clone()), MOST_BYTES, Vec::new());
+    let (places, mut found) = (Places::new(module, source.clone()), Vec::new());
     for name in names.iter().filter(|name| name.split_once('@').is_none_or(|(_, own)| own == source)) {
-        let (variable, bytes) = module
+        let (variable, ty) = module
             .globals()
             .find(|&global| places.symbol(global) == *name)
-            .and_then(|variable| Some((variable, variable.copyable_bytes()?)))
+            .and_then(|variable| Some((variable, variable.copyable_bytes().and(variable.content_type())?)))
             .ok_or_else(|| format!("{name} is not a static variable, or is referenced from data"))?;
-        room = room.checked_sub(bytes).ok_or_else(|| format!("its variables have more than {MOST_BYTES} bytes"))?;
-        found.push((variable, prove(module, bodies, variable, bytes).map_err(|why| format!("{name} {why}"))?));
+        if variable.copyable_bytes() > Some(MOST_BYTES) {
+            return Err(format!("{name} takes more than {MOST_BYTES} bytes"));
+        }
+        found.push((variable, prove(module, bodies, variable, module.store_size(ty)).map_err(|why| format!("{name} {why}"))?));
     }
     Ok(Copies(found))
 }

@@ -72,7 +72,7 @@ impl<'m> Pointers<'m> {
             _ => instruction.is_call() && !is_intrinsic(instruction) && self_contained(instruction).is_none(),
         };
         if !operands.iter().copied().any(is_pointer) {
-            return Ok(Vec::from_iter(synchronizes.then_some(Effect::Yield)));
+            return Ok(Vec::from_iter((synchronizes || may_convert_by_callback(instruction)).then_some(Effect::Yield)));
         }
         let size = |value: Value<'m>| Some(self.module.store_size(value.ty()));
         let is_null = |value: Value<'m>| value.kind() == ValueKind::LLVMConstantPointerNullValueKind;
@@ -109,7 +109,7 @@ impl<'m> Pointers<'m> {
             told.all(|own| pointer(first.saturating_add(own.index)).is_none() || (own.memory.is_some() && own.open.is_none()))
                 .then_some(())?;
         }
-        let mut effects = Vec::new();
+        let mut effects = Vec::from_iter(may_convert_by_callback(call).then_some(Effect::Yield));
         for (range, at) in ranges.iter().filter_map(|range| Some((range, pointer(range.argument)?))) {
             match (range.rw, range.length) {
                 (Rw::Read, Length::Argument(length)) => effects.push(self.read(at, constant(length))),
@@ -149,6 +149,21 @@ fn passes_on<'m>(instruction: Instruction<'m>, pointer: Value<'m>) -> bool {
     let returns = |effect: &PointerEffect| matches!(*effect, PointerEffect::Returns(n) if instruction.arguments().get(n) == Some(&pointer));
     matches!(instruction.opcode(), Opcode::LLVMPHI | Opcode::LLVMSelect)
         || self_contained(instruction).and_then(|name| external::pointer_effects(&name)).is_some_and(|effects| effects.iter().any(returns))
+}
+
+/// Whether a call has a format that may name a conversion which the program has registered, and so call the program's handler.
+fn may_convert_by_callback(call: Instruction<'_>) -> bool {
+    const MODIFIERS: &[u8] = b"0123456789.*$-+ #'hljztL";
+    const STANDARD: &[u8] = b"diouxXeEfFgGaAcspnm%";
+    let Some(format) = self_contained(call).and_then(|name| formatted::format(&name)) else { return false };
+    let Some(text) = call.argument(format.argument).and_then(constant_text) else { return true };
+    let mut rest = text.iter();
+    while rest.any(|&letter| letter == b'%') {
+        if !rest.find(|letter| !MODIFIERS.contains(letter)).is_some_and(|letter| STANDARD.contains(letter)) {
+            return true;
+        }
+    }
+    false
 }
 
 fn is_intrinsic(call: Instruction<'_>) -> bool {

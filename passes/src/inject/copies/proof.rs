@@ -6,8 +6,6 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use model::external::{self, PointerEffect};
-
 use super::effects::{Effect, Pointers};
 use crate::extract::Body;
 use crate::llvm::{Block, Function, Module, Value};
@@ -28,9 +26,9 @@ pub(super) fn prove<'m>(module: Module<'m>, bodies: &[Body<'m>], variable: Value
     let proven = |body: &Body<'m>| {
         let function = body.function;
         if body.refused.is_some() || function.is_coroutine() || function.calls_returning_twice() {
-            Err("is used by a function whose stack frame cannot be changed")
+            Err("is used by a coroutine, or by a function that cannot be changed")
         } else {
-            reads_own_writes(function, &pointers, bytes).and_then(|()| never_nests(function))
+            reads_own_writes(function, &pointers, bytes)
         }
     };
     users.map(|body| proven(body).map(|()| body.function).map_err(|why| format!("{why} (in {})", body.function.name()))).collect()
@@ -74,23 +72,4 @@ impl Written {
     fn common(&self, other: &Self) -> Self {
         Self { bytes: &self.bytes & &other.bytes, strings: &self.strings & &other.strings }
     }
-}
-
-/// Each level of a recursion would put a copy on the stack, where the program may have chosen a static variable to spare it.
-fn never_nests(function: Function<'_>) -> Result<(), &'static str> {
-    let calls_back = |name: &str| {
-        let is_callback = |effect: &PointerEffect| !matches!(effect, PointerEffect::Returns(_) | PointerEffect::Copies { .. });
-        !external::is_listed(name) || external::pointer_effects(name).is_some_and(|effects| effects.iter().any(is_callback))
-    };
-    let (mut work, mut seen) = (vec![function], HashSet::new());
-    while let Some(caller) = work.pop() {
-        for call in caller.instructions().filter(|instruction| instruction.is_call()) {
-            match call.called().as_function().filter(|&callee| callee != function) {
-                Some(callee) if callee.is_defined() => work.extend(seen.insert(callee).then_some(callee)),
-                Some(callee) if callee.is_intrinsic() || !calls_back(&callee.name()) => {}
-                _ => return Err("is used by a function that may call itself or unknown code"),
-            }
-        }
-    }
-    Ok(())
 }

@@ -79,6 +79,17 @@ fn a_misaligned_counter_gets_a_lock_which_as_a_precaution_pauses_under_load() {
     statistics(&sandbox, "flicker=1", "100000 any");
 }
 
+#[test]
+fn no_store_moves_above_a_volatile_one_that_a_signal_handler_may_read() {
+    let sandbox = Sandbox::new();
+    let update = "static _Thread_local volatile long noted; long old = totals.count; noted = old; totals.count = old + 1;";
+    fs::write(sandbox.path("counter.c"), PROGRAM.replace("PACKING", "").replace("totals.count++;", update)).expect("a writable folder");
+    sandbox.succeed("cc -g -O2 counter.c -o counter -pthread");
+    sandbox.succeed("profile ./counter --seed 1");
+    let said = sandbox.succeed("infer ./counter");
+    assert!(said.contains("protects totals.count") && !said.contains("by an atomic instruction"), "{said}");
+}
+
 /// A count of references that constant objects do not keep, and a cursor that wraps around.
 const SEQUENCES: &str = "#include <assert.h>
 #include <pthread.h>

@@ -14,6 +14,7 @@ struct Stock {
     long count = 0;
 };
 std::atomic<long> seen;
+long zero, *outside = &zero;
 static void work(Stock *stock, long rounds) {
     for (long round = 0; round < rounds; round++) {
         long count = stock->get();
@@ -56,4 +57,33 @@ fn an_atomic_operation_between_them_leaves_the_mutex_to_the_runtime() {
 #[test]
 fn so_does_a_call_of_a_library() {
     assert!(has_scopes("if (rand() < 0) continue;"));
+}
+
+#[test]
+fn so_does_memory_that_may_fault() {
+    assert!(has_scopes("count += *outside;"));
+}
+
+#[test]
+fn a_robust_mutex_whose_owner_died_is_still_poisoned_by_its_unlock() {
+    let source = "#include <errno.h>\n#include <pthread.h>
+static pthread_mutex_t mutex; static long count;
+static void *add(void *unused) {
+    pthread_mutex_lock(&mutex); long old = count; pthread_mutex_unlock(&mutex);
+    long error = pthread_mutex_lock(&mutex);
+    if (!error) count = old + 1, pthread_mutex_unlock(&mutex);
+    return (void *)error;
+}
+static void *die(void *unused) { pthread_mutex_lock(&mutex); return 0; }
+int main(int argc, char **argv) {
+    pthread_t t; pthread_mutexattr_t kind;
+    pthread_mutexattr_init(&kind), pthread_mutexattr_setrobust(&kind, argc > 1), pthread_mutex_init(&mutex, &kind);
+    if (argc > 1) return pthread_create(&t, 0, die, 0), pthread_join(t, 0), add(0) != (void *)ENOTRECOVERABLE;
+    return pthread_create(&t, 0, add, 0), add(0), pthread_join(t, 0), count != 2;
+}";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", source, &[]);
+    let hardening = "atomfix profile ./app --seed 1 && atomfix harden ./app --max-overhead 0 -o app.hard";
+    sandbox.shell(hardening).has(0, &["by keeping the program's mutex"]);
+    sandbox.shell("./app dies && ./app.hard dies && ! nm app.hard | grep __atomfix_scope_open").good();
 }

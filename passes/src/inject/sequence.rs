@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use model::ids::NodeId;
 
-use super::update::{address, is_pure, is_same, stored};
+use super::update::{address, is_pure, is_same, keeps_order, stored};
 use crate::extract::{Act, Body};
 use crate::llvm::{Builder, Instruction, Opcode, Value};
 
@@ -53,7 +53,10 @@ impl<'m> Sequence<'m> {
             _ => false,
         };
         let is_in_order = path.iter().map(|(instruction, _)| instruction).filter(|one| accesses.contains(one)).eq(&accesses[1..]);
-        if !is_in_order || (0..body.points.len()).any(is_foreign) || on_path.iter().any(|one| one.opcode() == Opcode::LLVMFence) {
+        if !is_in_order
+            || (0..body.points.len()).any(is_foreign)
+            || path.iter().any(|&(one, _)| keeps_order(one) && !accesses.contains(&one))
+        {
             return Err("a call, a fence or another access lies between the ends of a pair");
         }
         let accesses: Vec<_> = later.iter().chain([last]).copied().collect();

@@ -39,8 +39,8 @@ impl<'m> Pair<'m> {
             return Err("a pair may load and store different memory");
         }
         let between: Vec<_> = std::iter::successors(load.next(), |one| one.next()).take_while(|&one| one != store).collect();
-        if between.iter().any(|one| one.opcode() == Opcode::LLVMFence) {
-            return Err("there is a fence between a load and its store");
+        if between.iter().copied().any(keeps_order) {
+            return Err("a fence or a volatile access lies between a load and its store");
         }
         let (mut needed, mut steps) = (HashSet::from([stored(store)]), Vec::new());
         for (index, &instruction) in between.iter().enumerate().rev() {
@@ -147,6 +147,14 @@ fn is_reloaded<'m>(first: Instruction<'m>, second: Instruction<'m>) -> bool {
     is_local(from) && !first.is_volatile() && !from.may_be_captured() && behind.any(|one| one == second)
 }
 
+/// Whether no store may move above an instruction. A signal handler sees that order even in memory that only its thread knows.
+pub(super) fn keeps_order(instruction: Instruction<'_>) -> bool {
+    match instruction.opcode() {
+        Opcode::LLVMLoad | Opcode::LLVMStore => instruction.is_volatile() || instruction.is_atomic(),
+        opcode => matches!(opcode, Opcode::LLVMFence | Opcode::LLVMAtomicRMW | Opcode::LLVMAtomicCmpXchg),
+    }
+}
+
 pub(super) fn is_pure(instruction: Instruction<'_>) -> bool {
     use Opcode as O;
     match instruction.opcode() {
@@ -169,7 +177,7 @@ fn marks_another_lifetime<'m>(call: Instruction<'m>, memory: Value<'m>) -> bool 
     call.called().name().starts_with("llvm.lifetime.") && call.argument(0).is_some_and(|local| are_distinct_locals(local, memory))
 }
 
-fn is_local(address: Value<'_>) -> bool {
+pub(super) fn is_local(address: Value<'_>) -> bool {
     address.as_instruction().is_some_and(|one| one.opcode() == Opcode::LLVMAlloca)
 }
 

@@ -2,9 +2,14 @@
 //!
 //! Such a cancellation can unwind from any instruction. The C++ personality routine terminates if that instruction is not in the function's
 //! call-site table, and adding a cleanup gives a function such a table. The C routine continues unwinding. But LLVM does not inline across
-//! different personality routines, so C's is used only in programs that can enable asynchronous cancellation.
+//! different personality routines, so C's is used only in programs that can enable asynchronous cancellation. The host of a library may do
+//! that unseen, so a library uses it in each function that leads to no handler of its own.
+
+use std::collections::HashSet;
 
 use crate::llvm::{Function, Module};
+
+const C_ROUTINE: &str = "__gcc_personality_v0";
 
 /// Where the threads of a program may be cancelled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,8 +28,22 @@ impl Cancellation {
 
     /// Comes before a function gets cleanups. One that has its own keeps its routine.
     pub(crate) fn prepare<'m>(self, module: Module<'m>, function: Function<'m>) {
-        if self == Self::Asynchronous && !function.has("nounwind") {
-            function.default_to_personality(module, "__gcc_personality_v0");
+        let is_of_library = module.has_flag("PIC Level") && !module.has_flag("PIE Level");
+        if !function.has("nounwind") && (self == Self::Asynchronous || (is_of_library && !leads_to_handler(function))) {
+            function.default_to_personality(module, C_ROUTINE);
         }
     }
+}
+
+/// Whether a function or one of its callees in this module has the routine of another language than C.
+fn leads_to_handler(function: Function<'_>) -> bool {
+    let (mut work, mut seen) = (vec![function], HashSet::from([function]));
+    while let Some(caller) = work.pop() {
+        if caller.personality().is_some_and(|routine| routine.name() != C_ROUTINE) {
+            return true;
+        }
+        let callees = caller.instructions().filter(|one| one.is_call()).filter_map(|call| call.called().as_function());
+        work.extend(callees.filter(|&callee| seen.insert(callee)));
+    }
+    false
 }

@@ -123,9 +123,13 @@ impl<'m> Function<'m> {
         all.chunks(2).map(|pair| (Instruction::new(pair[0]), Value::new(pair[1]))).collect()
     }
 
+    pub(crate) fn personality(self) -> Option<Value<'m>> {
+        (llvm!(core::LLVMHasPersonalityFn(self.raw)) != 0).then(|| Value::new(llvm!(core::LLVMGetPersonalityFn(self.raw))))
+    }
+
     /// Gives it this personality routine, unless it has one.
     pub(crate) fn default_to_personality(self, module: Module<'m>, routine: &str) {
-        if llvm!(core::LLVMHasPersonalityFn(self.raw)) == 0 {
+        if self.personality().is_none() {
             let routine = Signature::declare_variadic(module, routine, module.integer(32), &[]);
             llvm!(core::LLVMSetPersonalityFn(self.raw, routine.function.raw));
         }

@@ -1,6 +1,6 @@
 //! What `profile` and `harden` make of a witness.
 
-use super::{ACCESSORS, BOX, COPIES, ECHO, HARDEN, OVERLAP, PROFILE, copied, is_repaired, library, with_boxes, written};
+use super::{ACCESSORS, BOX, BUILD, COPIES, ECHO, HARDEN, OVERLAP, PROFILE, Sandbox, copied, is_repaired, library, with_boxes, written};
 
 #[test]
 fn a_check_before_the_lock_takes_the_mutex() {
@@ -189,6 +189,23 @@ fn a_scratch_variable_is_copied_for_calls_that_overlap() {
     sandbox
         .shell(&format!("{edit}; {HARDEN} --plan edited.toml 2>&1"))
         .has(2, &["cannot use copies: other@lib.c is not a static variable"]);
+}
+
+#[test]
+fn the_host_of_a_library_may_cancel_a_thread_at_any_instruction() {
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "lib.cpp",
+        "static long lanes[8]; long search(int lane, long (*score)(long)) {
+long state = lanes[lane]; for (int i = 0; i < 9999; i++) state = (state ^ state >> 29) * 77UL + 1; return lanes[lane] = score(state); }",
+    );
+    let head = "#include <pthread.h>\n#include <unistd.h>\nlong search(int, long (*)(long)); static long same(long x) { return x; }";
+    sandbox.write("test.cpp", format!("{head}\nint main() {{ return search(0, same) == search(0, same); }}"));
+    let cancelling = "static void *work(void *) { pthread_setcanceltype(PTHREAD_CANCEL_ASYNCHRONOUS, 0); for (;;) search(1, same); }
+int main() { for (int i = 0; i < 3; i++) { pthread_t t; pthread_create(&t, 0, work, 0), usleep(5000), pthread_cancel(t), pthread_join(t, 0); } }";
+    sandbox.write("load.cpp", format!("{head}\n{cancelling}"));
+    sandbox.shell(&format!("FLAGS=; {BUILD}; {PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+    sandbox.shell("atomfix c++ -O2 -pthread load.cpp -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
 }
 
 fn remembering(library: &str) -> String {

@@ -11,6 +11,7 @@ use model::external::{self, Attribute, Length, PointerEffect, format, formatted}
 use model::pair::Rw;
 
 use crate::extract::{constant_text, touched};
+use crate::inject::update::keeps_order;
 use crate::llvm::{Instruction, Module, Opcode, Value, ValueKind};
 
 const ESCAPES: &str = "may be used through a pointer that leaves the function";
@@ -66,11 +67,8 @@ impl<'m> Pointers<'m> {
     pub(super) fn effects(&self, instruction: Instruction<'m>) -> Result<Vec<Effect>, &'static str> {
         let is_pointer = |value: Value<'m>| self.offsets.contains_key(&value);
         let operands = Vec::from_iter(instruction.operands());
-        let synchronizes = match instruction.opcode() {
-            Opcode::LLVMLoad | Opcode::LLVMStore => instruction.is_atomic() || instruction.is_volatile(),
-            Opcode::LLVMAtomicRMW | Opcode::LLVMAtomicCmpXchg | Opcode::LLVMFence => true,
-            _ => instruction.is_call() && !is_intrinsic(instruction) && self_contained(instruction).is_none(),
-        };
+        let synchronizes =
+            keeps_order(instruction) || (instruction.is_call() && !is_intrinsic(instruction) && self_contained(instruction).is_none());
         if !operands.iter().copied().any(is_pointer) {
             return Ok(Vec::from_iter((synchronizes || may_convert_by_callback(instruction)).then_some(Effect::Yield)));
         }

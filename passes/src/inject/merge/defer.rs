@@ -127,9 +127,19 @@ fn defer<'m>(module: Module<'m>, function: Function<'m>, gaps: &[Gap<'m>], (plan
         }
         for unlock in gaps().map(|gap| gap.unlock) {
             clear(Declared::new(module), builder, unlock, plan, (lock, Pending::Reservation));
-            let is_on = is_on(module, builder, lock);
-            builder.store(builder.select(is_on, unlock.argument(0).unwrap_or(null), null), kept);
-            unlock.only_if(unlock, builder.not(is_on), Odds::Rarely);
+            let mutex = unlock.argument(0).unwrap_or(null);
+            let (is_on, is_inconsistent) = (is_on(module, builder, lock), is_inconsistent(module, builder, mutex));
+            let defers = builder.and(is_on, builder.not(is_inconsistent));
+            builder.store(builder.select(defers, mutex, null), kept);
+            unlock.only_if(unlock, builder.not(defers), Odds::Rarely);
         }
     }
+}
+
+/// Builds the test for a robust mutex whose owner has died. Its unlock must happen, since that makes every later lock fail.
+fn is_inconsistent<'m>(module: Module<'m>, builder: &Builder<'m>, mutex: Value<'m>) -> Value<'m> {
+    // glibc's `__owner` and `PTHREAD_MUTEX_INCONSISTENT`.
+    const OWNER: u32 = 8;
+    const INCONSISTENT: u64 = 0x7fff_ffff;
+    builder.equals(builder.load(module.integer(32), builder.behind(mutex, OWNER)).into(), module.constant(module.integer(32), INCONSISTENT))
 }

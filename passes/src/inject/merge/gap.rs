@@ -4,6 +4,7 @@
 //! | a gap must not | because |
 //! |---|---|
 //! | call anything but hooks, or make an atomic or `volatile` access | it might wait for another thread |
+//! | access memory behind a pointer, other than the object with the mutex | a page fault might wait for a handler or a thread that needs the mutex |
 //! | loop, or lead back to its unlock | it might poll for another thread |
 //! | write shared memory on a path that does not lock again | another thread might take the write as permission to destroy the mutex |
 
@@ -14,6 +15,7 @@ use model::budget::{METERED, TABLE};
 use model::external::{SyncOp, is_of_libraries, lookup, mutex_operation};
 
 use super::scope::{Scopes, calls, following, reachable, reaching};
+use crate::inject::update::is_local;
 use crate::llvm::{Function, Instruction, Opcode, Value};
 
 pub(super) struct Gap<'m> {
@@ -38,7 +40,8 @@ impl<'m> Gap<'m> {
             all.iter().filter(|one| scopes.inside.contains(one)).partition(|&&one| is_relock(one));
         let leaving = reaching(&all, exits.clone(), onward);
         let loops = code.iter().any(|&one| one.is_terminator() && reachable(onward(one), onward).contains(&one));
-        let is_harmless = |&one: &Instruction<'m>| is_quiet(one) && !(leaving.contains(&one) && writes_shared(one));
+        let is_harmless =
+            |&one: &Instruction<'m>| is_quiet(one) && stays_near(one, unlock) && !(leaving.contains(&one) && writes_shared(one));
         let repeats = reachable(following(unlock), within).contains(&unlock);
         (!loops && !repeats && code.iter().all(is_harmless)).then_some(Self { unlock, relocks, exits })
     }
@@ -111,6 +114,18 @@ fn is_copy(call: Instruction<'_>) -> bool {
     ["llvm.memcpy.", "llvm.memmove.", "llvm.memset."].iter().any(|start| call.called().name().starts_with(start))
 }
 
+/// Whether it accesses only locals, globals and the object that has the unlocked mutex.
+fn stays_near<'m>(one: Instruction<'m>, unlock: Instruction<'m>) -> bool {
+    let addresses = match one.opcode() {
+        Opcode::LLVMLoad | Opcode::LLVMStore => Vec::from_iter(accessed(one)),
+        _ if one.is_call() && is_copy(one) => one.arguments().into_iter().filter(|argument| argument.ty().is_plain_pointer()).collect(),
+        _ => return true,
+    };
+    let around_mutex = unlock.argument(0).map(Value::underlying_objects).unwrap_or_default();
+    let is_near = |object: Value<'m>| is_local(object) || object.content_type().is_some() || around_mutex.contains(&object);
+    addresses.into_iter().flat_map(Value::underlying_objects).all(is_near)
+}
+
 fn writes_shared(one: Instruction<'_>) -> bool {
     (one.opcode() == Opcode::LLVMStore || (one.is_call() && is_copy(one))) && !accessed(one).is_some_and(is_private)
 }
@@ -122,6 +137,5 @@ fn accessed(one: Instruction<'_>) -> Option<Value<'_>> {
 
 /// Whether an address lies in the table of switches, or in a local that no other thread knows.
 fn is_private(address: Value<'_>) -> bool {
-    let is_local = |object: Value<'_>| object.as_instruction().is_some_and(|one| one.opcode() == Opcode::LLVMAlloca);
     address.underlying_objects().into_iter().all(|object| object.name() == TABLE || (is_local(object) && !object.may_be_captured()))
 }

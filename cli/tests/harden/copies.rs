@@ -26,10 +26,10 @@ extern pthread_mutex_t mutex; extern _Atomic int flag; extern char *kept; void u
 fn check(expected: Refused, bodies: &[&str]) {
     let folder = crate::fixture::folder();
     let define = |(n, body): (usize, &&str)| {
-        format!("long f{n}(int n, char *s, void (*callback)(void)) {{ {} }}\n", body.replace("self", &format!("f{n}")))
+        format!("char *f{n}(int n, char *s, void (*callback)(void)) {{ {} }}\n", body.replace("self", &format!("f{n}")))
     };
     fs::write(folder.path().join("lib.c"), HEAD.to_owned() + &String::from_iter(bodies.iter().enumerate().map(define))).expect("written");
-    run(folder.path(), "clang-22 -w -O2 -c -emit-llvm -Xclang -disable-llvm-passes lib.c -o lib.bc").good();
+    run(folder.path(), "clang-22 -w -Wno-int-conversion -O2 -c -emit-llvm -Xclang -disable-llvm-passes lib.c -o lib.bc").good();
     let bitcode = fs::read(folder.path().join("lib.bc")).expect("bitcode");
     let program = Program::link(vec![passes::extract::extract(&bitcode).expect("a module")]);
     for (n, body) in bodies.iter().enumerate() {
@@ -93,7 +93,7 @@ fn an_address_that_escapes_is_refused() {
     check(
         Refused::ByBoth,
         &[
-            "static char v[16]; strcpy(v, s); return (long)v;",
+            "static char v[16]; strcpy(v, s); return v;",
             "static char v[16]; kept = strcpy(v, s); return 0;",
             "static char v[16]; strcpy(v, s); kept = n ? s : strchr(v, 'a'); return 0;",
             "static char v[16]; strcpy(v, s); take(v + 1); return 0;",
@@ -121,6 +121,7 @@ fn each_byte_that_is_read_must_be_written() {
             "static char v[16]; strcpy(v, s); return sprintf(s, \"%ls\", (wchar_t *)v);",
             "static char v[16]; *(n ? v : s) = 1; v[1] = 1; return v[0];",
             "static char v[16]; strcpy(v, s); return sprintf(s, \"%p\", v);",
+            "static char v[16]; strcpy(v, s); return 3 * (long)v;",
             "static volatile int v; v = 0; while (!v) {} return 0;",
         ],
     );

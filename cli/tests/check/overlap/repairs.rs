@@ -199,6 +199,7 @@ fn the_host_of_a_library_may_cancel_a_thread_at_any_instruction() {
         "static long lanes[8]; long search(int lane, long (*score)(long)) {
 long state = lanes[lane]; for (int i = 0; i < 9999; i++) state = (state ^ state >> 29) * 77UL + 1; return lanes[lane] = score(state); }",
     );
+    sandbox.write("atomfix.toml", "[api]\nsearch = \"concurrent\"\n");
     let head = "#include <pthread.h>\n#include <unistd.h>\nlong search(int, long (*)(long)); static long same(long x) { return x; }";
     sandbox.write("test.cpp", format!("{head}\nint main() {{ return search(0, same) == search(0, same); }}"));
     let cancelling = "static void *work(void *) { pthread_setcanceltype(PTHREAD_CANCEL_ASYNCHRONOUS, 0); for (;;) search(1, same); }

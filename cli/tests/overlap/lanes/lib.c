@@ -1,5 +1,5 @@
 /* Each worker passes its own number, and so has a lane of its own. */
-static struct lane { _Alignas(128) long steps; long total; } lanes[16];
+static struct lane { _Alignas(128) long steps; long inputs, total; } lanes[16];
 void lane_run(int worker, long *value, long (*exchange)(long)) {
     struct lane *own = &lanes[worker];
 #ifdef CARRIES
@@ -7,7 +7,7 @@ void lane_run(int worker, long *value, long (*exchange)(long)) {
     *value = exchange(*value);
     own->total = before + *value;
 #else
-    own->steps++;
+    own->steps++, own->inputs += *value;
     *value = exchange(*value);
     own->total += *value;
 #endif

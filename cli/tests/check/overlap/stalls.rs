@@ -65,3 +65,23 @@ fn a_repair_that_has_to_span_a_callback_steps_back_however_the_host_waits_there(
     let said = sandbox.shell("ATOMFIX_OPTIONS=log=events LD_LIBRARY_PATH=dist ./load pipe; cat events").has(0, &["lock0 keeps stalling"]);
     assert!(said.err.is_empty() && !said.out.contains("skipped="), "{said:?}");
 }
+
+#[test]
+fn a_host_that_forbids_opening_files_survives_a_wait() {
+    let library = "static long total; long add(long (*fetch)(void)) { long old = total; return total = old + fetch(); }";
+    let sandbox = written(library, "long add(long (*)(void)); long one(void) { return 1; } int main(void) { return add(one) != 1; }");
+    sandbox.write("atomfix.toml", "[api]\nadd = \"concurrent\"\n");
+    let headers =
+        ["linux/filter", "linux/seccomp", "pthread", "sys/prctl", "sys/syscall", "unistd"].map(|name| format!("#include <{name}.h>\n"));
+    let host =
+        "long add(long (*)(void)); static long slow(void) { return usleep(20000), 1; } static void *work(void *_) { return add(slow), _; }
+int main(void) {
+    struct sock_filter rules[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_openat, 0, 1),
+                                  BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) || prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){4, rules})) return 2;
+    pthread_t other; pthread_create(&other, 0, work, 0), work(0), pthread_join(other, 0);
+}";
+    sandbox.write("load.c", headers.concat() + host);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+    sandbox.shell("cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
+}

@@ -1,7 +1,7 @@
 //! Thread and process IDs, and whether another thread is alive or asleep.
 
 use super::call::call;
-use super::sandbox::optional;
+use super::sandbox::{has_unseen_filter, optional};
 
 /// This thread's number in the kernel. glibc knows it without a system call, and encodes it in the id of the thread's clock.
 #[must_use]
@@ -32,6 +32,10 @@ pub fn lives(tid: u32) -> bool {
 /// `/proc` does not say.
 #[cold]
 pub(crate) fn sleeps(tid: u32) -> bool {
+    // Opening files is what a filter most often forbids.
+    if has_unseen_filter() {
+        return false;
+    }
     // The number takes the place of the last slashes.
     let mut path = *b"/proc/self/task////////////stat\0";
     let digits = core::iter::successors(Some(tid), |rest| Some(rest / 10).filter(|&rest| rest != 0));

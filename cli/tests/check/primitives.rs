@@ -12,7 +12,7 @@
 //! ```
 //!
 //! An outcome is what a passing execution printed, `pass` when that is nothing; or a kind of failure and, of an exit status, its
-//! number, of another failure, its message. With `none`, no execution can be judged.
+//! number, of another failure, its message. With `unjudged`, no execution can be judged.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -70,7 +70,7 @@ fn cases(text: &str) -> Vec<Case<'_>> {
             expected: line(text, &argument.map_or_else(|| "outcomes".to_owned(), |name| format!("case {name}")))
                 .expect("outcomes")
                 .split(" | ")
-                .filter(|outcome| *outcome != "none")
+                .filter(|outcome| *outcome != "unjudged")
                 .map(str::to_owned)
                 .collect(),
             options: line(text, &with("options", argument)).map(|words| words.split_whitespace().collect()).unwrap_or_default(),

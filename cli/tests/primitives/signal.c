@@ -51,7 +51,7 @@
 // covers alarm-waited: what is seen
 // case watchdog: deadlock-condition a thread waits for a notification that no other thread can send
 // covers watchdog: what is seen
-// case timer: none
+// case timer: unjudged
 // covers timer: what is seen
 // case none: 0
 // case gone: 3

@@ -1,5 +1,5 @@
 // A signal of one thread does not come to a descriptor: a thread that waits for it there is no deadlock, and no pass.
-// outcomes: none
+// outcomes: unjudged
 // note: the program uses signalfd; signals from its own threads are not delivered there
 // covers: what is seen
 #define _GNU_SOURCE

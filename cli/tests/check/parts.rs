@@ -214,6 +214,8 @@ fn an_interrupted_exploration_goes_on_where_it_was() {
 #[test]
 fn who_interrupts_hears_how_far_it_came_and_how_to_go_on() {
     let sandbox = increments(4);
+    // The build for exploration is cached, so that it does not use up the second before the interrupt.
+    sandbox.atomfix(&["check", "./app", "--max-schedules", "1"]).good();
     let options = ["check", "./app", "--strategy", "random", "--max-schedules", "1000000000"];
     let kept = sandbox.interrupted(&[&options[..], &["--checkpoint", "kept", "-j", "2"]].concat());
     assert_eq!(kept.code, 130, "{}{}", kept.out, kept.err);

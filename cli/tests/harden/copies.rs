@@ -94,6 +94,7 @@ fn an_address_that_escapes_is_refused() {
         Refused::ByBoth,
         &[
             "static char v[16]; strcpy(v, s); return v;",
+            "static char v[16]; strcpy(v, s); return 3 * (long)v;",
             "static char v[16]; kept = strcpy(v, s); return 0;",
             "static char v[16]; strcpy(v, s); kept = n ? s : strchr(v, 'a'); return 0;",
             "static char v[16]; strcpy(v, s); take(v + 1); return 0;",
@@ -121,7 +122,6 @@ fn each_byte_that_is_read_must_be_written() {
             "static char v[16]; strcpy(v, s); return sprintf(s, \"%ls\", (wchar_t *)v);",
             "static char v[16]; *(n ? v : s) = 1; v[1] = 1; return v[0];",
             "static char v[16]; strcpy(v, s); return sprintf(s, \"%p\", v);",
-            "static char v[16]; strcpy(v, s); return 3 * (long)v;",
             "static volatile int v; v = 0; while (!v) {} return 0;",
         ],
     );

@@ -2,7 +2,7 @@
 //!
 //! If the function never takes the lock, the region extends over later uses of the same objects, such as a signal, and of the pointers read
 //! from them. If it only reads, or has critical sections of its own, the region spans no unrelated call that is slower than those the
-//! program already makes under the lock. No region spans a callback that the program makes without a mutex.
+//! program already makes under the lock. No region spans a callback that the program makes without a mutex, unless that call is the faulty use.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,9 @@ use crate::policy::{HANDOVER_NS, LONGEST_REGION_NS};
 pub(super) fn extent(held: &Held<'_>, loops: &Loops, (function, uses): (FunctionId, &BTreeSet<Point>), fault: Fault) -> Vec<Region> {
     let context = held.holds.nesting.context;
     let within = context.code.functions().flat_map(|other| context.code.points(other)).filter(|&point| held.holds.has(held.guard, point));
-    let times = within.map(|point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
+    let within = Vec::from_iter(within);
+    let calls_back = within.iter().any(|&point| context.code.is_callback(point));
+    let times = within.into_iter().map(|point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
     let slowest = times.fold(HANDOVER_NS, f64::max);
     let is_quick = |point: Point| context.execution.at(point).time <= slowest;
     let mut points = uses.clone();
@@ -39,7 +41,8 @@ pub(super) fn extent(held: &Held<'_>, loops: &Loops, (function, uses): (Function
         };
         points.extend(later(held, function, uses).into_iter().filter(is_plain));
     }
-    points.retain(|&point| !is_open_call(held.holds, point));
+    // A virtual call may itself be the use that lacks the mutex, which other functions hold over such calls.
+    points.retain(|&point| !is_open_call(held.holds, point) || (calls_back && uses.contains(&point) && context.code.is_callback(point)));
     let is_alike = |point: Point| {
         let changes_order = fault == Fault::HoldsAnother && !held.holds.steps(point).is_empty();
         let is_step = is_whole && !only_reads;

@@ -8,7 +8,7 @@ use model::observation::{Observations, Outcome};
 use model::program::{Call, Program};
 use predictor::ordered::Gather;
 
-use crate::locate::{Locator, MutexCalls, NOWHERE, Target};
+use crate::locate::{MutexCalls, NOWHERE, Target};
 use crate::observed::code::{Code, Point};
 use crate::observed::execution::Execution;
 use crate::observed::foreign::foreign_waits;
@@ -18,13 +18,11 @@ use crate::observed::totals::Totals;
 use crate::options::Options;
 use crate::pointers::points_to::PointsTo;
 use crate::rules::Rule;
-use crate::witness::Witness;
 
 /// A program and its profile.
 pub(crate) struct Context<'a> {
     pub(crate) options: &'a Options,
-    pub(crate) locator: Locator<'a>,
-    pub(crate) mutex_calls: MutexCalls,
+    pub(crate) target: Target<'a>,
     pub(crate) code: Code<'a>,
     pub(crate) totals: Totals,
     pub(crate) execution: Execution,
@@ -36,8 +34,6 @@ pub(crate) struct Context<'a> {
     pub(crate) foreign_waits: BTreeSet<Point>,
     /// A variable for each of the options' constraints.
     pub(crate) constrained: Vec<VariableId>,
-    /// See [`Target::witnesses`].
-    pub(crate) witnesses: &'a [Witness],
     pub(crate) order: WeakOrder,
 }
 
@@ -65,7 +61,7 @@ impl<'a> Context<'a> {
         (program, points_to): (&'a Program, &PointsTo),
         observations: &Observations,
         options: &'a Options,
-        Target { locator, mutex_calls, witnesses, .. }: Target<'a>,
+        target: Target<'a>,
         order: WeakOrder,
     ) -> Self {
         let code = Code::of(program);
@@ -73,29 +69,15 @@ impl<'a> Context<'a> {
         let mut execution = Execution::of(&code, observations, &totals);
         let excluded = options.constraints.iter().filter(|one| !one.is_order()).flat_map(Constraint::sites);
         let mut concurrent = excluded.filter_map(|site| code.point(site));
-        execution.is_overlapped = !witnesses.is_empty() || concurrent.any(|point| !execution.at(point).threaded);
+        execution.is_overlapped = !target.witnesses.is_empty() || concurrent.any(|point| !execution.at(point).threaded);
         let operands = Operands::of(&code, &totals, points_to);
         let mut shared = Shared::of(&code, &totals, &execution, &operands, order);
         let points = |constraint: &Constraint| constraint.sites().into_iter().filter_map(|site| code.point(site)).gather();
         let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
-        let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).ran);
+        let ran = code.all_points().filter(|&point| execution.at(point).ran);
         let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));
         let foreign_waits = foreign_waits(&code, &execution, &shared);
-        Self {
-            options,
-            locator,
-            mutex_calls,
-            code,
-            totals,
-            execution,
-            operands,
-            shared,
-            callbacks,
-            foreign_waits,
-            constrained,
-            witnesses,
-            order,
-        }
+        Self { options, target, code, totals, execution, operands, shared, callbacks, foreign_waits, constrained, order }
     }
 
     /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.
@@ -106,7 +88,7 @@ impl<'a> Context<'a> {
         let library = library.reaching(|f| code.is_library(f) && code.points(f).any(is_meant));
         let leads =
             |&point: &Point| is_meant(point) || code.calls.from_node(point.0, point.1).iter().any(|&callee| library.contains(callee));
-        let ran = code.functions().flat_map(|f| code.points(f)).filter(|&point| self.execution.at(point).ran);
+        let ran = code.all_points().filter(|&point| self.execution.at(point).ran);
         self.execution.with_callers(ran.filter(leads))
     }
 }

@@ -12,24 +12,23 @@ use model::program::Program;
 use model::repair::{Repair, Risk};
 use predictor::ordered::{Gather, set_of};
 
-use crate::calls::program_lock::ProgramLocks;
 use crate::check::judge_hardening;
 use crate::context::Context;
 use crate::evidence;
 pub use crate::locate::{Locator, MutexCalls, NOWHERE, Sought, Target};
-#[doc(hidden)]
-pub use crate::locks::discipline::suspects::Suspect;
 use crate::locks::select::{Selection, select};
 use crate::observed::lock_callbacks::with_lock_callbacks;
 pub use crate::options::Options;
-use crate::pairs::candidate::Candidate;
-use crate::pairs::loops::Loops;
-use crate::pairs::{self, constrained, ruled, tentative};
 use crate::plan::{emit, orders};
 use crate::pointers::indirect::resolved;
 use crate::pointers::points_to::PointsTo;
 use crate::pointers::wrapper::unwrapped;
+use crate::regions::loops::Loops;
 use crate::rules::Rules;
+#[doc(hidden)]
+pub use crate::sources::discipline::suspects::Suspect;
+use crate::sources::pairs::candidate::Candidate;
+use crate::sources::pairs::{self, constrained, ruled, tentative};
 
 /// The result of [`infer`].
 #[derive(Clone, Debug)]
@@ -137,7 +136,7 @@ pub fn suspects(program: &Program, readable: fn(&str) -> String) -> Vec<Suspect>
 pub fn discipline(program: &Program, readable: fn(&str) -> String) -> (Vec<Suspect>, BTreeSet<SiteKey>) {
     let (program, points_to) = analyzed(program);
     let options = Options { rules: Rules { list: Vec::new(), readable }, ..Options::default() };
-    crate::locks::discipline::suspects::suspects(&Context::of(&program, &points_to, &Observations::default(), &options))
+    crate::sources::discipline::suspects::suspects(&Context::of(&program, &points_to, &Observations::default(), &options))
 }
 
 fn can_enforce(context: &Context<'_>, loops: &Loops, constraint: &Constraint) -> bool {
@@ -226,8 +225,6 @@ fn with_locks<T>(
     });
     let loops = Loops::of(&context);
     let mut candidates = pairs::candidates(&context, &loops);
-    tentative::mark(&context, target.tentative, &mut candidates);
-    let program_locks = ProgramLocks::of(context.code.program, &context.code.calls, &context.code.flows);
-    let locks = select(&context, &program_locks, &loops, &mut candidates);
+    let locks = select(&context, &loops, &mut candidates);
     report(&program, &context, &loops, &locks, &candidates)
 }

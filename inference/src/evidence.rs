@@ -2,6 +2,7 @@
 
 use model::evidence::Evidence;
 use model::hardening::Class;
+use model::repair::Risk;
 
 /// The strongest evidence decides. A lock with none is never made permanent.
 pub(crate) fn class(evidence: impl IntoIterator<Item = Evidence>) -> Class {
@@ -11,5 +12,14 @@ pub(crate) fn class(evidence: impl IntoIterator<Item = Evidence>) -> Class {
     match evidence.into_iter().min() {
         Some(Rule | Failure | Witness | ConfirmedBreak | CheapRace | PartOfRepair) => Class::Repair,
         Some(FirstUse | Break | OtherResult | HarmfulRace | Race | Pair) | None => Class::Precaution,
+    }
+}
+
+/// What a plan says of a region that is no pair of the profile.
+pub(crate) fn risk(evidence: Evidence) -> Risk {
+    match evidence {
+        Evidence::Witness => Risk::Implicated,
+        Evidence::FirstUse => Risk::Race,
+        _ => Risk::Opportunity,
     }
 }

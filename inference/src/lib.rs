@@ -1,7 +1,7 @@
 //! From a program and its profile to a plan: which pairs must be atomic, and which locks keep them so. Pure: no LLVM, files or clock.
 //!
-//! `decide` runs the phases: `observed` (what the profile says), `pairs` (what could be interleaved), `locks` (what protects it) and
-//! `plan` (the result), which `check` verifies. Each takes `&` of what it reads and returns what it makes.
+//! `decide` runs the phases: `sources` make claims, `evidence` gives each its class, a `mechanism` builds its lock, `locks` orders and
+//! places these, and `check` verifies the `plan`. Each takes `&` of what it reads and returns what it makes.
 //! A module imports only those declared before it.
 
 // Analyses of the code, which both engines use.
@@ -22,8 +22,6 @@ pub mod check;
 // The default engine.
 mod policy;
 
-mod evidence;
-
 mod rules;
 
 mod options;
@@ -37,7 +35,17 @@ mod locate;
 
 mod context;
 
-mod pairs;
+mod regions;
+
+mod held;
+
+mod claim;
+
+mod sources;
+
+mod evidence;
+
+mod mechanism;
 
 mod locks;
 

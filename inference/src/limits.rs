@@ -14,6 +14,8 @@ use model::plan::{Action, At};
 use model::program::{Call, Callee, Function, NodeKind, Place, Program};
 use model::repair::{Key, Lock, Tier};
 
+use crate::base::sets::closure;
+
 /// One reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Limit {
@@ -85,17 +87,6 @@ fn named(call: &Call) -> &[String] {
         Callee::OneOf(names) => names,
         Callee::Indirect(_) | Callee::Assembly => &[],
     }
-}
-
-/// What `next` leads to from these states, with them.
-fn closure<T: Copy + Ord, I: IntoIterator<Item = T>>(first: impl IntoIterator<Item = T>, mut next: impl FnMut(T) -> I) -> BTreeSet<T> {
-    let (mut seen, mut work) = (BTreeSet::new(), Vec::from_iter(first));
-    while let Some(state) = work.pop() {
-        if seen.insert(state) {
-            work.extend(next(state));
-        }
-    }
-    seen
 }
 
 /// The nodes from which a function may return or loop.

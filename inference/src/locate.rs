@@ -6,6 +6,7 @@ use model::constraint::Constraint;
 use model::ids::{FunctionKey, NodeId};
 use model::repair::Key;
 
+use crate::observed::code::Point;
 use crate::witness::Witness;
 
 /// An address at one node.
@@ -21,6 +22,9 @@ pub struct Sought {
     /// An access or a call.
     pub node: NodeId,
 }
+
+/// A [`Sought`] within one program.
+pub(crate) type Question<'a> = (Key, &'a Address, Point);
 
 /// Says for each whether it can be had. A missing answer is no.
 pub type Locator<'a> = &'a dyn Fn(&[Sought]) -> Vec<bool>;

@@ -18,9 +18,11 @@ use crate::decide::analyzed;
 use crate::observed::code::{Point, Site};
 use crate::observed::totals::Frontier;
 use crate::options::Options;
-use crate::pairs::candidate::{Candidate, Region, Unit};
-use crate::pairs::{self, loops::Loops};
 use crate::policy::MOST_IMPLICATED;
+use crate::regions::loops::Loops;
+use crate::regions::region::Region;
+use crate::sources::pairs;
+use crate::sources::pairs::candidate::{Candidate, Unit};
 
 /// A place for pauses.
 #[derive(Clone, Debug)]
@@ -58,7 +60,7 @@ pub fn places(program: &Program, observations: &Observations, options: &Options)
     }
     let mut pairs: BTreeMap<Point, Vec<Pair>> = BTreeMap::new();
     for (candidate, region) in regions {
-        let Some(frontier) = frontier(&context, candidate) else { continue };
+        let Some(frontier) = candidate.ends(&context) else { continue };
         let pair = Pair { frontier, is_harmful_race: candidate.is_harmful_race(&context) };
         after_head(region).filter(|point| firsts.contains_key(point)).for_each(|point| pairs.entry(point).or_default().push(pair));
     }
@@ -79,7 +81,7 @@ pub fn suspects(program: &Program, observations: &Observations, options: &Option
         (!one.is_harmful_race(&context), one.risk, !one.checks_then_acts(&context), length)
     });
     let mut seen = BTreeSet::new();
-    candidates.iter().filter_map(|one| frontier(&context, one)).filter(|sites| seen.insert(*sites)).collect()
+    candidates.iter().filter_map(|one| one.ends(&context)).filter(|sites| seen.insert(*sites)).collect()
 }
 
 impl Place {
@@ -114,11 +116,7 @@ fn can_be_forced(candidate: &Candidate) -> bool {
 }
 
 fn is_demonstrated(context: &Context<'_>, candidate: &Candidate) -> bool {
-    candidate.risk == Risk::Required || frontier(context, candidate).is_some_and(|sites| context.options.implicated.contains(&sites))
-}
-
-fn frontier(context: &Context<'_>, candidate: &Candidate) -> Option<[SiteKey; 2]> {
-    Some([context.code.node(candidate.head()).site?, context.code.node(candidate.tail()).site?])
+    candidate.risk == Risk::Required || candidate.ends(context).is_some_and(|sites| context.options.implicated.contains(&sites))
 }
 
 fn after_head(region: &Region) -> impl Iterator<Item = Point> + '_ {
@@ -129,7 +127,7 @@ fn after_head(region: &Region) -> impl Iterator<Item = Point> + '_ {
 /// The nodes of a region before which a thread pauses.
 fn within(context: &Context<'_>, candidate: &Candidate, region: &Region) -> Vec<Point> {
     let locking: Vec<Point> = after_head(region).filter(|&point| context.execution.at(point).sections > 0.0).collect();
-    let races = candidate.sites().any(|site| context.shared.conflicts(site).races);
+    let races = candidate.races(context);
     if locking.is_empty() || races { vec![candidate.tail()] } else { locking }
 }
 

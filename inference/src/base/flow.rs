@@ -33,11 +33,8 @@ impl Flow {
             }
         }
         let rank = rank(&successors);
-        let mut work = Vec::from_iter((0..successors.len()).map(NodeId::new).filter(|&node| function.node(node).kind == NodeKind::Return));
-        let mut returning: Set<NodeId> = work.iter().copied().collect();
-        while let Some(node) = work.pop() {
-            work.extend(predecessors[node.index()].iter().filter(|&&from| returning.insert(from)));
-        }
+        let returns = (0..successors.len()).map(NodeId::new).filter(|&node| function.node(node).kind == NodeKind::Return);
+        let returning = Set::closure(returns, |node| predecessors[node.index()].iter().copied());
         Self { successors, predecessors, rank, returning }
     }
 
@@ -155,6 +152,11 @@ impl Flow {
         nodes
     }
 
+    /// Whether control can get from a node to a return or to `back`, and does not only unwind or abort.
+    pub(crate) fn may_go_on(&self, node: NodeId, back: NodeId) -> bool {
+        self.returning.contains(node) || node == back || self.after(node, |_| true).contains(back)
+    }
+
     /// The nodes that `head` leads to through `open` ones, without itself.
     pub(crate) fn after(&self, head: NodeId, open: impl Fn(NodeId) -> bool) -> Set<NodeId> {
         walk(self.successors(head), |node| self.successors(node), |node| node != head && open(node))
@@ -163,14 +165,8 @@ impl Flow {
 
 /// The nodes reached from `starts`, going only through nodes that are `open`.
 fn walk<'a>(starts: &[NodeId], next: impl Fn(NodeId) -> &'a [NodeId], open: impl Fn(NodeId) -> bool) -> Set<NodeId> {
-    let mut found = Set::default();
-    let mut stack: Vec<NodeId> = starts.iter().copied().filter(|&node| open(node)).collect();
-    while let Some(node) = stack.pop() {
-        if found.insert(node) {
-            stack.extend(next(node).iter().copied().filter(|&to| open(to) && !found.contains(to)));
-        }
-    }
-    found
+    let is_open = |node: &NodeId| open(*node);
+    Set::closure(starts.iter().copied().filter(is_open), |node| next(node).iter().copied().filter(is_open))
 }
 
 /// Reverse postorder numbers from node 0, without recursion: functions of machine-made code are deep.

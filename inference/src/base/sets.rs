@@ -5,6 +5,7 @@
 use core::cmp::Ordering;
 use core::fmt;
 use core::marker::PhantomData;
+use std::collections::BTreeSet;
 
 use fixedbitset::{Block, FixedBitSet};
 use model::ids::{FunctionId, NodeId, VariableId};
@@ -50,6 +51,17 @@ impl<I> Default for Set<I> {
 }
 
 impl<I: Dense> Set<I> {
+    /// What `next` leads to from these ids, with them.
+    pub(crate) fn closure<N: IntoIterator<Item = I>>(first: impl IntoIterator<Item = I>, mut next: impl FnMut(I) -> N) -> Self {
+        let (mut seen, mut work) = (Self::default(), Vec::from_iter(first));
+        while let Some(id) = work.pop() {
+            if seen.insert(id) {
+                work.extend(next(id));
+            }
+        }
+        seen
+    }
+
     /// Puts `id` in; whether it is new.
     pub fn insert(&mut self, id: I) -> bool {
         self.bits.grow((id.position() + 1).next_multiple_of(GROWTH));
@@ -157,6 +169,20 @@ impl<I: Dense + fmt::Debug> fmt::Debug for Set<I> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_set().entries(self.iter()).finish()
     }
+}
+
+/// What `next` leads to from these states, with them.
+pub(crate) fn closure<T: Copy + Ord, I: IntoIterator<Item = T>>(
+    first: impl IntoIterator<Item = T>,
+    mut next: impl FnMut(T) -> I,
+) -> BTreeSet<T> {
+    let (mut seen, mut work) = (BTreeSet::new(), Vec::from_iter(first));
+    while let Some(state) = work.pop() {
+        if seen.insert(state) {
+            work.extend(next(state));
+        }
+    }
+    seen
 }
 
 #[cfg(test)]

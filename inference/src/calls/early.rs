@@ -38,31 +38,16 @@ impl Early {
             return nothing;
         }
         let is_entry = |f: FunctionId| f == main || constructors.contains(f);
-        let mut callers: Vec<Vec<(FunctionId, NodeId)>> = vec![Vec::new(); program.functions.len()];
-        for function in all() {
-            for (node, callees) in calls.of_function(function) {
-                callees.iter().for_each(|callee| callers[callee.index()].push((function, node)));
-            }
+        let before: Vec<Set<NodeId>> = all().map(|function| starts.before(function)).collect();
+        let callees = |function| calls.of_function(function).flat_map(|(_, callees)| callees).copied();
+        let called: Set<FunctionId> = all().flat_map(callees).collect();
+        let mut late = Vec::from_iter(all().filter(|&f| is_open(program, f) || !(called.contains(f) || is_entry(f))));
+        for f in all() {
+            late.extend(calls.of_function(f).filter(|(node, _)| !before[f.index()].contains(*node)).flat_map(|(_, callees)| callees));
         }
-        let mut nodes: Vec<Set<NodeId>> = all().map(|function| starts.before(function)).collect();
-        let mut late: Vec<FunctionId> = all()
-            .filter(|&f| {
-                let reached = &callers[f.index()];
-                let is_reached_late = reached.iter().any(|(by, node)| !nodes[by.index()].contains(*node));
-                is_open(program, f) || (reached.is_empty() && !is_entry(f)) || is_reached_late
-            })
-            .collect();
         // What a late function calls is late as well.
-        let mut known: Set<FunctionId> = late.iter().copied().collect();
-        while let Some(function) = late.pop() {
-            nodes[function.index()] = Set::default();
-            for &callee in calls.of_function(function).flat_map(|(_, callees)| callees) {
-                if known.insert(callee) {
-                    late.push(callee);
-                }
-            }
-        }
-        let clear = all().map(|f| nodes[f.index()].iter().filter(|&node| !starts.at(f, node)).collect());
+        let late = Set::closure(late, callees);
+        let clear = all().map(|f| before[f.index()].iter().filter(|&node| !late.contains(f) && !starts.at(f, node)).collect());
         Self { nodes: clear.collect() }
     }
 
@@ -145,14 +130,8 @@ impl<'a> Starts<'a> {
             return Set::default();
         }
         let all = || (0..body.nodes.len()).map(NodeId::new);
-        let mut after: Set<NodeId> = Set::default();
-        let mut work: Vec<NodeId> =
-            all().filter(|&node| self.at(function, node)).flat_map(|node| body.node(node).successors.iter().copied()).collect();
-        while let Some(node) = work.pop() {
-            if after.insert(node) {
-                work.extend(&body.node(node).successors);
-            }
-        }
+        let next = |node| body.node(node).successors.iter().copied();
+        let after = Set::closure(all().filter(|&node| self.at(function, node)).flat_map(next), next);
         all().filter(|&node| !after.contains(node)).collect()
     }
 }

@@ -102,7 +102,6 @@ fn of_function(program: &Program, calls: &Calls, function: FunctionId, all: &[Se
     };
     let leaves = |node: NodeId, call: &Call| throws.contains(function) && throws_at(calls, function, node, call, throws);
     let mut predecessors = vec![Vec::new(); body.nodes.len()];
-    let mut found = Set::default();
     let mut work = Vec::new();
     for (n, node) in body.nodes.iter().enumerate() {
         let at = NodeId::new(n);
@@ -118,10 +117,5 @@ fn of_function(program: &Program, calls: &Calls, function: FunctionId, all: &[Se
             work.push(at);
         }
     }
-    while let Some(node) = work.pop() {
-        if found.insert(node) {
-            work.extend(&predecessors[node.index()]);
-        }
-    }
-    found
+    Set::closure(work, |node| predecessors[node.index()].iter().copied())
 }

@@ -166,9 +166,7 @@ impl Calls {
             let members = &self.components[component.index()];
             let mut called = self.component_callees(component).iter().map(|callee| self.components[callee.index()][0]);
             if members.iter().any(|&member| own(member)) || called.any(|callee| found.contains(callee)) {
-                members.iter().for_each(|&member| {
-                    found.insert(member);
-                });
+                found.extend(members.iter().copied());
             }
         }
         found

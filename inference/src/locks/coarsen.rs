@@ -13,18 +13,18 @@ use model::ids::{FunctionId, NodeId};
 use model::repair::Key;
 use predictor::ordered::{Arrange, Gather};
 
-use super::cost::CONTENDED_NS;
-use super::group::Group;
-use super::nesting::Nesting;
 use super::place::exclusive_points;
 use crate::base::sets::Set;
+use crate::claim::Part;
 use crate::config::Optimization;
 use crate::context::Context;
+use crate::held::nesting::Nesting;
+use crate::mechanism::cost::CONTENDED_NS;
+use crate::mechanism::group::Group;
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
-use crate::pairs::candidate::Region;
-use crate::pairs::jobs::open_ended;
-use crate::pairs::region::measured;
+use crate::regions::region::{Region, measured};
+use crate::sources::pairs::jobs::open_ended;
 
 /// Adds the bridges of each lock that `is_wanted`.
 pub(super) fn coarsen(nesting: &Nesting<'_>, groups: &mut [Group], is_wanted: impl Fn(&Group) -> bool) {
@@ -38,7 +38,7 @@ pub(super) fn coarsen(nesting: &Nesting<'_>, groups: &mut [Group], is_wanted: im
     for n in wanted {
         let others = groups.iter().enumerate().filter(|&(other, _)| other != n).flat_map(|(_, group)| group.acquirers());
         let (group, foreign) = (&groups[n], nesting.with_callers(others));
-        let (held, exclusive) = (nesting.held_on_arrival(group), exclusive_points(nesting, group));
+        let (held, exclusive) = (group.held_on_arrival(context), exclusive_points(nesting, group));
         let is_end = |point: &Point| context.execution.at(*point).waits == 0.0 && !foreign.contains(point);
         let is_quiet = |point: &Point| {
             let is_known = context.code.call(*point).is_none() || context.execution.at(*point).ran;
@@ -48,19 +48,17 @@ pub(super) fn coarsen(nesting: &Nesting<'_>, groups: &mut [Group], is_wanted: im
         let mut bridges = Vec::new();
         for function in group.acquirers().filter(|&point| context.execution.at(point).ran).map(|point| point.0).gather::<BTreeSet<_>>() {
             let nodes = |test: &dyn Fn(&Point) -> bool| context.code.points(function).filter(test).map(|point| point.1).collect();
-            let acquires = |point: &Point| group.usage.get(point).is_some_and(|usage| usage.acquires);
             let body = Body {
                 context,
                 function,
-                sources: nodes(&|point| is_end(point) && (acquires(point) || held.contains(point))),
-                targets: nodes(&|point| is_end(point) && acquires(point) && !held.contains(point)),
+                sources: nodes(&|point| is_end(point) && (group.acquires(*point) || held.contains(point))),
+                targets: nodes(&|point| is_end(point) && group.acquires(*point) && !held.contains(point)),
                 quiet: nodes(&is_quiet),
             };
             bridges.extend(body.bridges(&body.writing(group, nodes(&|point| exclusive.contains(point)))));
         }
         for (bridge, is_exclusive) in bridges {
-            groups[n].add_region(context, &bridge, |_| is_exclusive);
-            groups[n].regions.push(bridge);
+            groups[n].cover(context, Part { regions: vec![bridge], is_exclusive, ..Part::default() });
         }
     }
 }
@@ -78,7 +76,7 @@ struct Body<'a> {
 impl Body<'_> {
     /// The nodes that may run under an exclusive hold: the `exclusive` ones, and those that never run without one close by.
     fn writing(&self, group: &Group, exclusive: Set<NodeId>) -> Set<NodeId> {
-        let (code, flow) = (&self.context.code, self.context.code.flow(self.function));
+        let flow = self.context.code.flow(self.function);
         let mut open: Vec<NodeId> = flow.nodes().filter(|&node| self.quiet.contains(node) || self.sources.contains(node)).collect();
         open.arrange_by_key(|&node| flow.rank(node));
         let all_in = |set: &Set<NodeId>, nodes: &[NodeId]| !nodes.is_empty() && nodes.iter().all(|&node| set.contains(node));
@@ -86,7 +84,7 @@ impl Body<'_> {
         for &node in open.iter().rev() {
             let mut onward = flow.successors(node).to_vec();
             if onward.iter().any(|&next| before.contains(next)) {
-                onward.retain(|&next| before.contains(next) || code.may_go_on((self.function, next), node));
+                onward.retain(|&next| before.contains(next) || flow.may_go_on(next, node));
             }
             before.extend(all_in(&before, &onward).then_some(node));
         }

@@ -2,21 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::external::Blocking;
+use model::evidence::Evidence;
 use model::ids::VariableId;
 use model::repair::Key;
-use predictor::ordered::{Arrange, set_of};
+use predictor::ordered::{Arrange, Gather, set_of};
 
-use super::group::{Allowance, Group, Price, Rivals};
 use crate::context::Context;
-use crate::observed::code::Point;
-use crate::pairs::candidate::{Candidate, Region};
+use crate::mechanism::group::{Allowance, Group, Price};
+use crate::regions::region::Region;
+use crate::sources::pairs::candidate::Candidate;
 
 /// The locks of one class so far.
 pub(super) struct Locks<'c> {
     context: &'c Context<'c>,
     candidates: &'c [Candidate],
     keys: &'c [Key],
+    evidence: Evidence,
     groups: Vec<Group>,
     /// The lock of each variable, apart for those that are keyed by mutex.
     of_variable: BTreeMap<(VariableId, bool), usize>,
@@ -31,8 +32,8 @@ struct Offer {
 }
 
 impl<'c> Locks<'c> {
-    pub(super) fn new(context: &'c Context<'c>, candidates: &'c [Candidate], keys: &'c [Key]) -> Self {
-        Self { context, candidates, keys, groups: Vec::new(), of_variable: BTreeMap::new() }
+    pub(super) fn new(context: &'c Context<'c>, candidates: &'c [Candidate], keys: &'c [Key], evidence: Evidence) -> Self {
+        Self { context, candidates, keys, evidence, groups: Vec::new(), of_variable: BTreeMap::new() }
     }
 
     pub(super) fn into_groups(self) -> Vec<Group> {
@@ -71,8 +72,8 @@ impl<'c> Locks<'c> {
         let lock = candidate.variables.first().and_then(|&id| self.of_variable.get(&(id, self.keys[n] == Key::Mutex)));
         let (Some(group), Ok(region)) = (lock.map(|&lock| &self.groups[lock]), &candidate.region) else { return };
         let offer = self.offer(n);
-        let contains = |outer: &Region| region.points().all(|point| outer.points().any(|own| own == point));
-        let has_rivals = offer.more.variables.iter().all(|(id, rivals)| group.variables.get(id) >= Some(rivals));
+        let contains = |outer: &Region| region.points().all(|point| outer.contains(point));
+        let has_rivals = offer.more.data.variables.iter().all(|(id, rivals)| group.data.variables.get(id) >= Some(rivals));
         let has_modes =
             offer.more.usage.iter().all(|(point, more)| group.usage.get(point).is_some_and(|own| own.exclusive >= more.exclusive));
         let is_covered =
@@ -83,39 +84,19 @@ impl<'c> Locks<'c> {
     }
 
     fn offer(&self, n: usize) -> Offer {
-        let (context, candidate, by_mutex) = (self.context, &self.candidates[n], self.keys[n] == Key::Mutex);
-        let mut more = Group { key: self.keys[n], candidates: vec![n], risks: set_of([candidate.risk]), ..Group::default() };
-        let rivals = if candidate.excludes_readers(context) { Rivals::All } else { Rivals::Writers };
-        let mut known = BTreeSet::new();
-        for &id in &candidate.variables {
-            let lock = self.of_variable.get(&(id, by_mutex)).copied();
-            known.extend(lock);
-            more.variables.insert(id, rivals);
-            if !by_mutex && lock.is_none_or(|lock| self.groups[lock].variables[&id] < rivals) {
-                let sites = context.shared.get(id).sites.iter().filter(|site| rivals == Rivals::All || site.effect.writes());
-                sites.filter(|site| !blocks(context, site.point)).for_each(|&site| more.add_access(context, site));
-            }
-        }
-        candidate.sites().filter(|site| !by_mutex || candidate.firsts.contains(site)).for_each(|site| more.add_access(context, site));
-        if let Ok(region) = &candidate.region {
-            more.regions.push(region.clone());
-            more.add_region(context, region, |point| by_mutex || rivals == Rivals::All || candidate.is_written_at(context, point));
-        }
+        let (context, candidate, key) = (self.context, &self.candidates[n], self.keys[n]);
+        let lock = |id| self.of_variable.get(&(id, key == Key::Mutex)).copied();
+        let has = |id, rivals| lock(id).is_some_and(|lock| self.groups[lock].data.variables[&id] >= rivals);
+        let claim = candidate.claim(context, key, self.evidence, has);
+        let more = Group { candidates: vec![n], risks: set_of([candidate.risk]), ..Group::of(context, &claim, key, claim.parts.clone()) };
+        let known: BTreeSet<usize> = candidate.variables.iter().copied().filter_map(lock).gather();
         let price = Price::of(context, &known.iter().map(|&lock| &self.groups[lock]).collect::<Vec<_>>(), &more);
         Offer { known, more, price }
     }
 
     fn accept(&mut self, Offer { known, more: mut group, .. }: Offer) {
         known.iter().for_each(|&lock| group.absorb(self.context, std::mem::take(&mut self.groups[lock])));
-        self.of_variable.extend(group.variables.keys().map(|&id| ((id, group.key == Key::Mutex), self.groups.len())));
+        self.of_variable.extend(group.data.variables.keys().map(|&id| ((id, group.key == Key::Mutex), self.groups.len())));
         self.groups.push(group);
     }
-}
-
-/// Whether a rival access is a call that waits, or input or output of unknown duration: a lock around it would stall the others.
-fn blocks(context: &Context<'_>, point: Point) -> bool {
-    let node = context.execution.at(point);
-    node.waits >= 0.5
-        || context.foreign_waits.contains(&point)
-        || (!node.ran && context.code.call(point).is_some_and(|call| matches!(call.blocking, Some(Blocking::Peer | Blocking::Descriptor))))
 }

@@ -15,13 +15,13 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 use predictor::ordered::{Arrange, Gather};
 
-use super::group::{Allowance, Group, Price};
-use super::nesting::Nesting;
 use crate::base::sets::Set;
+use crate::claim::Part;
+use crate::held::nesting::Nesting;
+use crate::mechanism::group::{Allowance, Group, Price};
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
-use crate::pairs::candidate::Region;
-use crate::pairs::region::measured;
+use crate::regions::region::{Region, measured};
 
 /// Merges and hoists until nothing changes. The result is in lock order, and comes before `inner`.
 pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group], allowance: Allowance) -> Vec<Group> {
@@ -66,7 +66,7 @@ fn graph(nesting: &Nesting<'_>, groups: &[Group]) -> DiGraph<(), ()> {
         group.usage.keys().for_each(|&point| holders[1].entry(point).or_default().push(vertex));
     }
     for (group, inner) in groups.iter().zip(graph.node_indices()) {
-        let points = nesting.acquisitions(group);
+        let points = nesting.acquisitions(group.acquirers(), &group.held_on_arrival(nesting.context));
         let outer = points.iter().zip(&holders).flat_map(|(points, holders)| points.iter().filter_map(|point| holders.get(point)));
         for outer in outer.flatten().gather::<BTreeSet<_>>() {
             graph.add_edge(*outer, inner, ());
@@ -94,11 +94,11 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
     let (context, code) = (nesting.context, &nesting.context.code);
     let writers = nesting.with_callers(group.usage.iter().filter(|(_, usage)| usage.exclusive).map(|(point, _)| *point));
     let mut known: BTreeSet<Frontier> = group.hoists.iter().map(|region| region.frontier).gather();
+    let part = |own: Region| Part { is_exclusive: { own.points().any(|at| writers.contains(&at)) }, hoists: vec![own], ..Part::default() };
     let mut more = Group::default();
     let acquirers = nesting.with_callers(group.acquirers());
     for &region in scopes.iter().filter(|region| region.points().any(|point| acquirers.contains(&point)) && known.insert(region.frontier)) {
-        more.add_region(context, region, |point| writers.contains(&point));
-        more.hoists.push(region.clone());
+        more.cover(context, part(region.clone()));
     }
     // A region contains those to the nodes within it, so the last nodes of a section come first.
     let mut covered = BTreeMap::<Point, Set<NodeId>>::new();
@@ -106,7 +106,7 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
         covered.entry((frontier.function, frontier.head)).or_default().unite(interior);
     }
     let mut tails = Vec::from_iter(acquirers.into_iter().filter(|&point| nesting.has_rivals(point)));
-    tails.retain(|&(function, _)| !code.is_library(function) && code.program.function(function).refused.is_none());
+    tails.retain(|&(function, _)| !code.is_library(function) && code.is_open(function));
     // Only functions that ran cost something, and may end the work early.
     let has_run = |function| context.execution.at((function, NodeId(0))).ran;
     tails.arrange_by_key(|&(function, tail)| (!has_run(function), function, Reverse(code.flow(function).rank(tail))));
@@ -123,8 +123,7 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
                 if !covered.contains(tail) && known.insert(frontier) {
                     let region = measured(context, frontier, code.flow(function).inside(head, tail, within));
                     covered.unite(&region.interior);
-                    more.add_region(context, &region, |point| writers.contains(&point));
-                    more.hoists.push(region);
+                    more.cover(context, part(region));
                 }
             }
         }

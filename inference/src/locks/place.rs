@@ -10,15 +10,15 @@ use model::pair::Mode;
 use model::repair::Key;
 use predictor::ordered::Gather;
 
-use super::group::Group;
-use super::nesting::Nesting;
 use crate::base::sets::Set;
 use crate::config::Optimization;
 use crate::context::Context;
+use crate::held::nesting::Nesting;
+use crate::mechanism::group::Group;
 use crate::observed::code::Point;
-use crate::pairs::candidate::Region;
 use crate::place::constraint::{Constraint, Constraints, Origin};
 use crate::place::operation::{BetweenWrites, Demand, Placement, place};
+use crate::regions::region::Region;
 
 /// Places one lock.
 pub(super) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {

@@ -7,17 +7,19 @@ use std::collections::BTreeSet;
 
 use model::evidence::Evidence;
 use model::repair::{Key, Risk};
-use predictor::ordered::{Gather, set_of};
+use predictor::ordered::Gather;
 
-use super::group::{Allowance, Group};
 use super::grow::Locks;
-use super::mechanism::crosses_mutex;
-use super::nesting::Nesting;
 use super::order::resolve;
 use super::repairs::Repairs;
-use crate::pairs::candidate::{Candidate, Refusal, Region};
-use crate::pairs::chains::Chain;
+use crate::held::nesting::Nesting;
+use crate::mechanism::group::{Allowance, Group};
+use crate::mechanism::injected::crosses_mutex;
 use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};
+use crate::regions::refusal::Refusal;
+use crate::regions::region::Region;
+use crate::sources::pairs::candidate::Candidate;
+use crate::sources::pairs::chains::Chain;
 
 /// The precautions in lock order. They come before the repairs. Candidates that are too hot are refused.
 pub(super) fn precautions(
@@ -69,15 +71,14 @@ fn locks_of(
     let least = UNNOTICED_NS / DEFAULT_OVERHEAD / execution.processes;
     let allowance = Allowance(context.options.max_overhead * (execution.cpu_ns / 100.0).max(least));
     loop {
-        let (mut locks, mut hot) = (Locks::new(context, candidates, keys), Vec::new());
+        let (mut locks, mut hot) = (Locks::new(context, candidates, keys, evidence), Vec::new());
         // Evidence of harm gets a lock however hot the code is.
         if evidence <= Evidence::HarmfulRace {
             locks.add(&(wanted & left), left.iter().copied());
         } else {
             hot = locks.add_within(&(wanted & left), allowance);
         }
-        let groups = locks.into_groups().into_iter().map(|group| Group { evidence: set_of([evidence]), ..group });
-        let groups = resolve(nesting, groups.collect(), inner, allowance);
+        let groups = resolve(nesting, locks.into_groups(), inner, allowance);
         // Any contention would leave these unprotected, because their lock could not be hoisted above their own mutex.
         let lacking = groups.iter().filter(|group| group.lacks_hoists).flat_map(|group| &group.candidates);
         let unhoisted: Vec<usize> = lacking.copied().filter(|&n| crosses_mutex(context, &candidates[n])).collect();

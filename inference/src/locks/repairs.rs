@@ -13,17 +13,17 @@ use model::ids::FunctionId;
 use model::repair::{Key, Risk};
 use predictor::ordered::Gather;
 
-use super::addressed::addressed;
 use super::coarsen::coarsen;
-use super::discipline::Holds;
-use super::group::{Allowance, Group};
 use super::grow::Locks;
-use super::mechanism::{is_atomic, is_free};
-use super::nesting::Nesting;
 use super::order::resolve;
-use super::sequences::sequences;
-use crate::pairs::candidate::{Candidate, Region};
-use crate::pairs::chains::Chain;
+use crate::held::holds::Holds;
+use crate::held::nesting::Nesting;
+use crate::mechanism::atomic::{is_atomic, is_free, sequences};
+use crate::mechanism::choose::addressed;
+use crate::mechanism::group::{Allowance, Group};
+use crate::regions::region::Region;
+use crate::sources::pairs::candidate::Candidate;
+use crate::sources::pairs::chains::Chain;
 
 /// The locks that are always on.
 #[derive(Default)]
@@ -35,22 +35,21 @@ pub(super) struct Repairs {
 }
 
 /// The repairs, in lock order.
-pub(super) fn repairs(nesting: &Nesting<'_>, holds: &Holds<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
-    let context = nesting.context;
-    let is_suspect = |one: &Candidate| one.region.is_ok() && (one.is_demonstrated() || one.is_harmful_race(context));
-    let suspects: BTreeSet<usize> = (0..candidates.len()).filter(|&n| is_suspect(&candidates[n])).gather();
+pub(super) fn repairs(holds: &Holds<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
+    let Holds { context, nesting, .. } = holds;
+    let suspects: BTreeSet<usize> = (0..candidates.len()).filter(|&n| candidates[n].is_harmful(context)).gather();
     if suspects.is_empty() {
         return Repairs::default();
     }
     let repairs_of = |wanted: &BTreeSet<usize>| {
-        let mut locks = Locks::new(context, candidates, keys);
+        let mut locks = Locks::new(context, candidates, keys, Evidence::PartOfRepair);
         locks.add(wanted, (0..candidates.len()).filter(|&n| candidates[n].region.is_ok()));
         let (atomic, others) = locks.into_groups().into_iter().partition(|group| is_atomic(context, group));
-        Repairs { atomic, locks: addressed(nesting, holds, candidates, others) }
+        Repairs { atomic, locks: addressed(holds, candidates, others) }
     };
 
     let of_all = repairs_of(&suspects);
-    let (by_mutex, none) = (of_all.by_mutex(), Locks::new(context, candidates, keys));
+    let (by_mutex, none) = (of_all.by_mutex(), Locks::new(context, candidates, keys, Evidence::PartOfRepair));
     let updates: BTreeSet<usize> = suspects.iter().copied().filter(|&n| is_atomic(context, &none.alone(n))).gather();
     let is_cheap = |n: &usize| suspects.contains(n) && (updates.contains(n) || by_mutex.contains(n));
     let own_evidence = |n: &usize| candidates[*n].demonstration().or(is_cheap(n).then_some(Evidence::CheapRace));
@@ -105,7 +104,7 @@ fn beside(nesting: &Nesting<'_>, candidates: &[Candidate], group: &Group) -> BTr
         |one: &Candidate| one.risk == Risk::Race && functions.contains(&one.frontier.function) && one.region.as_ref().is_ok_and(is_plain);
     let (mut left, mut found): (Vec<usize>, BTreeSet<usize>) =
         ((0..candidates.len()).filter(|&n| fits(&candidates[n])).collect(), BTreeSet::new());
-    let mut variables: BTreeSet<_> = group.variables.keys().copied().gather();
+    let mut variables: BTreeSet<_> = group.data.variables.keys().copied().gather();
     while let Some(at) = left.iter().position(|&n| !candidates[n].variables.is_disjoint(&variables)) {
         variables.extend(&candidates[left[at]].variables);
         found.insert(left.swap_remove(at));

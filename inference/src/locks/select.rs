@@ -1,31 +1,37 @@
-//! Divides the candidates into repairs and precautions, which never share a lock.
+//! Takes the claims of all sources to placed locks. Stronger sources come first, so that weaker ones claim only what is still open.
 //!
-//! A *repair* is always on. Every other pair is a *precaution*, which the running program pauses if it costs too much.
-//! Precautions come first in the lock order, so that a repair never widens for their sake.
+//! Repairs and precautions never share a lock. Precautions come first in the lock order, so that a repair never widens for their sake.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::hardening::{Class, Mechanism};
 use model::ids::FunctionId;
-use model::repair::Risk;
+use model::repair::{Key, Risk};
 
-use super::discipline::{Holds, gaps, inversions, unguarded, uses, witnessed};
-use super::group::{Allowance, Group};
-use super::mechanism::keys;
-use super::nesting::{Nesting, Paths};
 use super::order::resolve;
 use super::place::placements;
 use super::precautions::precautions;
 use super::repairs::{Repairs, repairs};
-use super::sequences::{cover, sequences};
-use super::updates::add_other_updates;
 use crate::calls::program_lock::ProgramLocks;
+use crate::claim::Data;
 use crate::context::Context;
+use crate::held::holds::Holds;
+use crate::held::inversions::inversions;
+use crate::held::nesting::{Nesting, Paths};
+use crate::mechanism::atomic::{add_other_updates, cover, sequences};
+use crate::mechanism::choose::{build, keys};
+use crate::mechanism::group::{Allowance, Group};
 use crate::observed::code::Point;
-use crate::pairs::candidate::{Candidate, Refusal};
-use crate::pairs::chains::chains;
-use crate::pairs::loops::Loops;
 use crate::place::operation::Placement;
+use crate::regions::loops::Loops;
+use crate::regions::refusal::Refusal;
+use crate::regions::region::Region;
+use crate::sources::discipline::guard::Guards;
+use crate::sources::discipline::uses::uses;
+use crate::sources::discipline::{gaps, unguarded};
+use crate::sources::pairs::candidate::Candidate;
+use crate::sources::pairs::chains::chains;
+use crate::sources::witnesses;
 
 /// One lock of the plan.
 pub(crate) struct Chosen {
@@ -42,31 +48,24 @@ pub(crate) struct Selection {
 }
 
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
-pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops: &Loops, candidates: &mut Vec<Candidate>) -> Selection {
+pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<Candidate>) -> Selection {
+    let program_locks = &ProgramLocks::of(context.code.program, &context.code.calls, &context.code.flows);
     let [possible, executed, named] =
         [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, loops, paths));
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let holds = Holds::of(&possible);
-    let mut repairs = repairs(&possible, &holds, candidates, &keys, &chains);
+    let mut repairs = repairs(&holds, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
-    let (named, uses) = (named.with_sections(|function| holds.sections(function)), uses(&holds));
-    let shown = witnessed(&holds, &uses, loops, candidates);
-    let known = Vec::from_iter(shown.iter().chain(&repairs.locks).cloned());
-    let mut deviations = unguarded(&holds, &uses, loops, candidates, &known.iter().chain(&repairs.atomic).collect::<Vec<_>>());
-    deviations.extend(gaps(&holds, candidates, &known));
-    deviations.extend(shown);
-    let (witnessed, suspects) = deviations.into_iter().partition(|group| group.class() == Class::Repair);
+    let named = named.with_sections(|function| holds.sections(function));
+    let (witnessed, suspects) = beyond_pairs(&holds, &repairs, candidates).into_iter().partition(|group| group.class() == Class::Repair);
     let witnessed = resolve(&named, witnessed, &repairs.locks, Allowance::UNLIMITED);
     let always_on = [&witnessed[..], &repairs.locks].concat();
     let mut suspects = resolve(&named, suspects, &always_on, Allowance::UNLIMITED);
     let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&suspects[..], &always_on].concat() };
     let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);
     if context.options.max_overhead <= 0.0 {
-        precautions
-            .drain(..)
-            .chain(suspects.drain(..))
-            .flat_map(|group| group.candidates)
-            .for_each(|n| candidates[n].region = Err(Refusal::NoBudget));
+        let unpaid = precautions.drain(..).chain(suspects.drain(..)).flat_map(|group| group.candidates);
+        unpaid.for_each(|n| candidates[n].region = Err(Refusal::NoBudget));
     }
 
     for sequence in repairs.locks.iter().filter_map(|group| sequences(context, group)).flatten() {
@@ -84,15 +83,47 @@ pub(crate) fn select(context: &Context<'_>, program_locks: &ProgramLocks, loops:
         chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(context, nesting, &group), group, mechanism }));
     }
     for n in 0..chosen.len() {
-        let lists_its_accesses = chosen[n].group.title.is_none() || chosen[n].group.risks.contains(&Risk::Implicated);
+        let lists_its_accesses = chosen[n].group.data.title.is_none() || chosen[n].group.risks.contains(&Risk::Implicated);
         if chosen[n].group.class() == Class::Repair && lists_its_accesses && is_one_swap(context, &chosen, n) {
             chosen[n].mechanism = Mechanism::Atomic;
-        } else if chosen[n].group.scratch.is_some() {
+        } else if chosen[n].group.key == Key::Type && chosen[n].group.data.scratch.is_some() {
             chosen[n].mechanism = Mechanism::Copies;
         }
     }
     let is_gated = |points: &[Point; 2]| always_on.iter().any(|group| points.iter().all(|point| group.usage.contains_key(point)));
     Selection { locks: chosen, inversions: inversions(&holds).into_iter().filter(|points| !is_gated(points)).collect() }
+}
+
+/// The locks of the witnesses and of the discipline.
+fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candidate>) -> Vec<Group> {
+    let (context, uses, guards) = (holds.context, uses(holds), Guards::of(holds));
+    let shown = Vec::from_iter(build(context, &witnesses::claims(holds, &uses), candidates).into_iter().map(|(_, group)| group));
+    let known = || shown.iter().chain(&repairs.locks);
+    // An injected lock excludes only the updates that take it.
+    let excludes = |group: &Group, updates: &[Point]| group.key == Key::Mutex || updates.iter().all(|at| group.usage.contains_key(at));
+    let is_locked = |at, updates: &[Point]| known().chain(&repairs.atomic).any(|own| own.usage.contains_key(&at) && excludes(own, updates));
+    let is_closed = |gap: &Region| known().any(|group| gap.points().all(|point| group.usage.contains_key(&point)));
+
+    // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.
+    let (mut taking, mut by_guard) = (Vec::new(), BTreeMap::<_, Group>::new());
+    for (claim, group) in build(context, &unguarded::claims((&guards, &uses), candidates, &is_locked), candidates) {
+        match claim.guard.as_ref().filter(|_| group.key == Key::Type) {
+            Some(guard) => by_guard.entry((guard.name, group.class())).or_default().absorb(context, group),
+            None => taking.push(group),
+        }
+    }
+    // A suspect excludes a repaired function only if that takes the precaution too.
+    for ((guard, _), repair) in by_guard.clone().into_iter().filter(|(key, _)| key.1 == Class::Repair) {
+        if let Some((_, precaution)) = by_guard.iter_mut().find(|(key, _)| key.0 == guard && key.1 == Class::Precaution) {
+            precaution.absorb(context, Group { candidates: Vec::new(), data: Data::default(), evidence: BTreeSet::new(), ..repair });
+        }
+    }
+    let mut by_function = BTreeMap::new();
+    for (_, gap @ Group { key, .. }) in build(context, &gaps::claims(holds, candidates, &is_closed), candidates) {
+        let alike = by_function.entry((gap.regions[0].frontier.function, gap.class(), key));
+        alike.or_insert(Group { key, ..Group::default() }).absorb(context, gap);
+    }
+    by_guard.into_values().chain(taking).chain(by_function.into_values()).chain(shown).collect()
 }
 
 /// Whether a lock has only sequences, and no other lock is acquired in the middle of one.

@@ -2,8 +2,9 @@
 //! for the user's call.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::{Effect, is_standard_library};
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
@@ -11,7 +12,7 @@ use model::rust;
 use model::site::Position;
 
 use crate::base::flow::Flow;
-use crate::base::sets::Set;
+use crate::base::sets::{Set, closure};
 use crate::calls::summary::Calls;
 
 /// A node of a function.
@@ -111,16 +112,9 @@ impl<'a> Code<'a> {
         around.min_by_key(|(_, body)| body.len()).map(|(header, body)| (*header, body))
     }
 
-    /// Whether control can get from a node to a return or to `back`, and does not only unwind or abort.
-    pub(crate) fn may_go_on(&self, (function, node): Point, back: NodeId) -> bool {
-        let (mut work, mut seen) = (vec![node], Set::<NodeId>::default());
-        while let Some(node) = work.pop() {
-            if node == back || self.node((function, node)).kind == NodeKind::Return {
-                return true;
-            }
-            work.extend(self.flow(function).successors(node).iter().filter(|&&next| seen.insert(next)));
-        }
-        false
+    /// Whether a node lies on a path that returns, and does not only unwind or abort.
+    pub(crate) fn may_return(&self, (function, node): Point) -> bool {
+        self.flow(function).may_go_on(node, NodeId(0))
     }
 
     pub(crate) fn is_library(&self, function: FunctionId) -> bool {
@@ -141,10 +135,35 @@ impl<'a> Code<'a> {
         self.flow(function).nodes().map(move |node| (function, node))
     }
 
+    /// The nodes of all [`Self::functions`].
+    pub(crate) fn all_points(&self) -> impl Iterator<Item = Point> + '_ {
+        self.functions().flat_map(|function| self.points(function))
+    }
+
+    /// The synchronization that a node calls.
+    pub(crate) fn sync(&self, point: Point) -> Option<SyncOp> {
+        Some(self.call(point)?.sync.as_ref()?.0)
+    }
+
+    /// Whether code can be inserted into a function.
+    pub(crate) fn is_open(&self, function: FunctionId) -> bool {
+        self.program.function(function).refused.is_none()
+    }
+
     /// `file:line (function)`.
     pub(crate) fn text(&self, (function, node): Point) -> String {
         self.program.function(function).place_of(node)
     }
+}
+
+/// Some nodes and the calls that lead to them. It goes on to the `callers` of a function only from a node that `passes`.
+pub(crate) fn climb<C: Iterator<Item = Point>>(
+    points: impl IntoIterator<Item = Point>,
+    callers: impl Fn(FunctionId) -> C,
+    passes: impl Fn(Point) -> bool,
+) -> BTreeSet<Point> {
+    let mut entered = Set::default();
+    closure(points, |point| (passes(point) && entered.insert(point.0)).then(|| callers(point.0)).into_iter().flatten())
 }
 
 /// A position in a function's own source, and not in what was inlined into it.

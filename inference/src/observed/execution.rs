@@ -14,7 +14,7 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::DiGraph;
 use predictor::ordered::Gather;
 
-use super::code::{Code, Point};
+use super::code::{Code, Point, climb};
 use super::totals::Totals;
 use crate::base::sets::Set;
 
@@ -56,6 +56,7 @@ struct Sum {
 }
 
 /// The program in an average run.
+#[derive(Default)]
 pub(crate) struct Execution {
     /// By function and node. Node 0 also stands for the entry.
     nodes: Vec<Vec<Behavior>>,
@@ -82,19 +83,7 @@ impl Execution {
         let nodes = code.flows.iter().map(|flow| vec![Behavior::default(); flow.size()]).collect();
         let seeds: BTreeSet<u64> = passing.iter().map(|observed| observed.run.seed).gather();
         let processes = passing.len().max(1) as f64 / seeds.len().max(1) as f64;
-        let (callers, from_outside) = (vec![Vec::new(); code.flows.len()], Set::default());
-        let mut execution = Self {
-            nodes,
-            callers,
-            from_outside,
-            is_open: false,
-            is_overlapped: false,
-            cpu_ns: 0.0,
-            wall_ns: 0.0,
-            events: 0.0,
-            sections: 0.0,
-            processes,
-        };
+        let mut execution = Self { nodes, callers: vec![Vec::new(); code.flows.len()], processes, ..Self::default() };
         let entries: BTreeMap<SiteKey, Point> =
             code.functions().filter_map(|f| Some((entry_of(code.program.function(f).key), code.points(f).next()?))).gather();
         let work = execution.count(code, &entries, &passing);
@@ -205,7 +194,7 @@ impl Execution {
             let direct =
                 code.calls.from_node(function, node).iter().filter(|_| code.call(call).is_some_and(|call| call.calls_back.is_empty()));
             for &callee in direct.filter(|&&callee| code.callee(call).is_some() && !code.is_library(callee)) {
-                if code.program.function(callee).refused.is_none() && !self.nodes[callee.index()].iter().any(|node| node.ran) {
+                if code.is_open(callee) && !self.nodes[callee.index()].iter().any(|node| node.ran) {
                     self.nodes[callee.index()].iter_mut().for_each(|node| node.ran = true);
                     work.extend(code.points(callee));
                 }
@@ -214,7 +203,7 @@ impl Execution {
     }
 
     fn time_nodes(&mut self, code: &Code<'_>, passing: &[&Observed], work: &BTreeMap<Point, f64>) {
-        let points: Vec<Point> = code.functions().flat_map(|f| code.points(f)).filter(|&point| self.at(point).count > 0.0).collect();
+        let points: Vec<Point> = code.all_points().filter(|&point| self.at(point).count > 0.0).collect();
         let weight = |point: &Point| work.get(point).map_or(1.0, |accesses| accesses.max(1.0));
         let busy = |point: &Point| {
             let may_block = code.call(*point).is_some_and(|call| matches!(call.blocking, Some(Blocking::Peer | Blocking::Descriptor)));
@@ -280,7 +269,7 @@ impl Execution {
         let taken =
             code.calls.functions().filter(|&f| is_exported(f) || code.program.taken.contains(&code.program.function(f).call_name()));
         let mut work: Vec<Point> = taken.filter_map(entry).filter(|&point| !self.at(point).ran).collect();
-        for point in code.functions().flat_map(|f| code.points(f)) {
+        for point in code.all_points() {
             work.extend(std::mem::take(&mut self.at_mut(point).threaded).then_some(point));
         }
         while let Some(point @ (function, node)) = work.pop() {
@@ -295,13 +284,6 @@ impl Execution {
 
     /// These nodes, and the calls that were seen to lead to their functions.
     pub(crate) fn with_callers(&self, points: impl IntoIterator<Item = Point>) -> BTreeSet<Point> {
-        let (mut work, mut entered): (Vec<Point>, Set<FunctionId>) = (points.into_iter().collect(), Set::default());
-        let mut found = BTreeSet::new();
-        while let Some(point) = work.pop() {
-            if found.insert(point) && entered.insert(point.0) {
-                work.extend(self.callers(point.0));
-            }
-        }
-        found
+        climb(points, |function| self.callers(function).iter().copied(), |_| true)
     }
 }

@@ -35,5 +35,5 @@ pub(crate) fn foreign_waits(code: &Code<'_>, execution: &Execution, shared: &Sha
             (call.spun || call.callees.keys().any(works)) && is_foreign(code, point)
         }
     };
-    execution.with_callers(code.functions().flat_map(|function| code.points(function)).filter(waits))
+    execution.with_callers(code.all_points().filter(waits))
 }

@@ -16,7 +16,7 @@ use crate::base::sets::Set;
 pub(crate) fn initializers(code: &Code<'_>, execution: &Execution) -> BTreeSet<Point> {
     let is_once = |name: &str| external::has(name, Attribute::Once);
     let mut found: BTreeSet<Point> = code.functions().flat_map(|function| guarded(code, function)).gather();
-    found.extend(code.functions().flat_map(|function| code.points(function)).filter(|&point| code.callee(point).is_some_and(is_once)));
+    found.extend(code.all_points().filter(|&point| code.callee(point).is_some_and(is_once)));
     let (mut work, mut entered): (Vec<Point>, Set<FunctionId>) = (found.iter().copied().collect(), Set::default());
     while let Some(call) = work.pop() {
         for &callee in execution.at(call).callees.keys() {

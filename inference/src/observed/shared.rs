@@ -179,8 +179,7 @@ impl Shared {
             operands.of_site(code, site).into_iter().for_each(|memory| ran.entry(memory).or_default().push(site));
         }
         let mut unrun: BTreeMap<Memory<'a>, Vec<Site>> = BTreeMap::new();
-        for point in code.functions().flat_map(|f| code.points(f)).filter(|&point| execution.at(point).threaded && !execution.at(point).ran)
-        {
+        for point in code.all_points().filter(|&point| execution.at(point).threaded && !execution.at(point).ran) {
             operands
                 .of_node(code, point)
                 .into_iter()

@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::observation::{Link, Observations, Observed, Outcome, Victim};
+use model::operation::Effect;
 use model::pair::Meeting;
 use model::profile::{LockName, PairKey, Run, SiteEvidence};
 
-use super::code::{Code, Site};
+use super::code::{Code, Point, Site};
 
 /// The frontier of a pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -123,6 +124,11 @@ impl Totals {
     /// Whether a site held some lock whenever it accessed shared memory.
     pub(crate) fn is_locked(&self, site: &Site) -> bool {
         self.sites.get(site).and_then(|seen| seen.locks.as_ref()).is_some_and(|locks| !locks.is_empty())
+    }
+
+    /// The accesses that were recorded at a node.
+    pub(crate) fn recorded(&self, point: Point) -> impl Iterator<Item = Site> {
+        Effect::ALL.into_iter().map(move |effect| Site { point, effect }).filter(|site| self.sites.contains_key(site))
     }
 
     fn add_run(&mut self, code: &Code<'_>, run: &Run) {

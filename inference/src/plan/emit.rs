@@ -11,11 +11,13 @@ use predictor::ordered::{Arrange, Gather};
 
 use super::orders::order;
 use crate::context::Context;
-use crate::locks::cost::INTERPOSED_NS;
 use crate::locks::select::{Chosen, Selection};
-use crate::pairs::candidate::{Candidate, Refusal, Region, Unit};
-use crate::pairs::verdict::unexplained_failures;
+use crate::mechanism::cost::INTERPOSED_NS;
 use crate::place::actions::{Labels, operations_of};
+use crate::regions::refusal::Refusal;
+use crate::regions::region::Region;
+use crate::sources::pairs::candidate::{Candidate, Unit};
+use crate::sources::pairs::verdict::unexplained_failures;
 
 /// A lock's name lists so many of its variables.
 const NAMED: usize = 4;
@@ -42,7 +44,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
         Lock {
             id: LockId::new(n),
             enabled: true,
-            variable: group.title.clone().unwrap_or_else(|| name(context, own.iter().flat_map(|(candidate, _)| &candidate.variables))),
+            variable: group.data.title.clone().unwrap_or_else(|| name(context, own.iter().flat_map(|(candidate, _)| &candidate.variables))),
             by: group.key,
             resumes: !group.hoists.is_empty(),
             cost: whole(group.load.acquisitions()),
@@ -70,7 +72,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
         (terms.class, terms.mechanism, terms.address) = (lock.group.class(), lock.mechanism, lock.group.address.clone());
         terms.evidence.clone_from(&lock.group.evidence);
         terms.copied =
-            lock.group.scratch.iter().flatten().filter(|_| lock.mechanism == model::hardening::Mechanism::Copies).cloned().collect();
+            lock.group.data.scratch.iter().flatten().filter(|_| lock.mechanism == model::hardening::Mechanism::Copies).cloned().collect();
     }
     for order in (locks.len()..plan.locks.len()).map(LockId::new) {
         plan.terms.entry(order).or_default().evidence.insert(Evidence::Failure);

@@ -10,7 +10,7 @@ use super::emit::{name, subject};
 use crate::context::Context;
 use crate::locks::select::Chosen;
 use crate::observed::code::{Point, Site};
-use crate::pairs::candidate::{Candidate, Unit};
+use crate::sources::pairs::candidate::{Candidate, Unit};
 
 /// Conflicting accesses that are listed.
 const RIVALS_SHOWN: usize = 5;

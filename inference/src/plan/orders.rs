@@ -25,7 +25,8 @@ pub(crate) fn order(code: &Code<'_>, constraint: &Constraint) -> Option<Lock> {
         Constraint::All { creations, uses, then } => {
             let uses: Vec<Point> = uses.iter().map(|&site| code.open_point(site)).collect::<Option<_>>()?;
             let last = *uses.iter().max().filter(|last| uses.iter().all(|other| other.0 == last.0))?;
-            let mut order = leaving(code, last.0, &reaching(code, &uses), Role::Finished);
+            let reaching = Set::closure(uses.iter().map(|point| point.1), |node| code.flow(last.0).predecessors(node).iter().copied());
+            let mut order = leaving(code, last.0, &reaching, Role::Finished);
             if order.is_empty() {
                 return None;
             }
@@ -50,15 +51,4 @@ fn point(code: &Code<'_>, function: FunctionId, at: At, role: Role) -> OrderPoin
 fn leaving(code: &Code<'_>, function: FunctionId, nodes: &Set<NodeId>, role: Role) -> Vec<OrderPoint> {
     let edges = nodes.iter().flat_map(|from| code.flow(function).successors(from).iter().map(move |&to| (from, to)));
     edges.filter(|&(_, to)| !nodes.contains(to)).map(|(from, to)| point(code, function, At::Edge(from, to), role)).collect()
-}
-
-/// The nodes from which one of these, which lie in one function, can be reached.
-fn reaching(code: &Code<'_>, targets: &[Point]) -> Set<NodeId> {
-    let (mut found, mut work) = (Set::default(), targets.to_vec());
-    while let Some((function, node)) = work.pop() {
-        if found.insert(node) {
-            work.extend(code.flow(function).predecessors(node).iter().map(|&from| (function, from)));
-        }
-    }
-    found
 }

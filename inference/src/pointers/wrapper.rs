@@ -18,11 +18,12 @@ use model::external::SyncOp;
 use model::ids::{FunctionKey, NodeId, PointerId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
-use predictor::ordered::{Gather, set_of};
+use predictor::ordered::Gather;
 
 use super::endless::{never_returning, returning};
 use super::origin::{Fillings, Origins, Root, Value};
 use super::together::{give_together, parts};
+use crate::base::sets::Set;
 
 /// Wrappers around wrappers are followed so far: a guard calls a mutex, which calls a function of the C library through another.
 const LEVELS: usize = 6;
@@ -185,15 +186,7 @@ fn wrapper(
 
 /// Whether control gets from one node to another.
 fn reaches(function: &Function, from: NodeId, to: NodeId) -> bool {
-    let mut seen = set_of([from]);
-    let mut work = vec![from];
-    while let Some(node) = work.pop() {
-        if node == to {
-            return true;
-        }
-        work.extend(function.node(node).successors.iter().copied().filter(|next| seen.insert(*next)));
-    }
-    false
+    Set::closure([from], |node| function.node(node).successors.iter().copied()).contains(to)
 }
 
 /// Arrays of locks whose elements are chosen by a computed index.

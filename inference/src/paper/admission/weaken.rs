@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Atomicity;
 
+use crate::base::sets::closure;
 use crate::calls::summary::Touching;
 use crate::paper::facts::{Facts, Place};
 
@@ -33,11 +34,7 @@ pub fn weakened(facts: &Facts<'_>, writing: &mut Touching<'_>, observed: &BTreeM
             found.insert(place);
         }
     }
-    let mut work: Vec<_> = begun.iter().copied().collect();
-    while let Some(at @ (variable, function, _)) = work.pop() {
-        let tails = next.get(&at).into_iter().flatten();
-        work.extend(tails.map(|&tail| (variable, function, tail)).filter(|&tail| begun.insert(tail)));
-    }
+    let begun = closure(begun, |at| next.get(&at).into_iter().flatten().map(move |&tail| (at.0, at.1, tail)));
     let goes_on = |&(variable, function, head, _): &Place| begun.contains(&(variable, function, head));
     found.retain(|place| !goes_on(place) || !facts.touches(writing, place.0, place.1, place.3));
     found

@@ -1,12 +1,13 @@
 //! The pairs that the profile holds for each correlated set.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use model::ids::SiteKey;
 use model::pair::Atomicity;
 use model::profile::{Evidence, PairEvidence, PairKey};
 
 use super::correlate::Correlated;
+use crate::base::sets::closure;
 use crate::variables::variable::Variables;
 
 /// A set, and the observed pairs of it that are to be admitted or not.
@@ -28,18 +29,13 @@ fn pairs_of<'a>(evidence: &'a Evidence, variables: &Variables, correlated: &Corr
     let pairs: Vec<_> = evidence.sets.get(&correlated.set).into_iter().flat_map(|seen| &seen.pairs).collect();
     let writes = |site: SiteKey| evidence.sites.get(&site).is_none_or(|seen| seen.rw.writes());
     let whole = || pairs.iter().filter(|(_, (evidence, _))| evidence.atomicity != Atomicity::None).map(|(key, _)| key);
-    // Where some pair begins that leads to a write.
-    let mut leading: BTreeSet<SiteKey> = BTreeSet::new();
-    let mut work: Vec<SiteKey> = whole().filter(|key| writes(key.second)).map(|key| key.head).collect();
     let mut before: BTreeMap<SiteKey, Vec<SiteKey>> = BTreeMap::new();
     for key in whole() {
         before.entry(key.tail).or_default().push(key.head);
     }
-    while let Some(head) = work.pop() {
-        if leading.insert(head) {
-            work.extend(before.get(&head).into_iter().flatten());
-        }
-    }
+    // Where some pair begins that leads to a write.
+    let writing = whole().filter(|key| writes(key.second)).map(|key| key.head);
+    let leading = closure(writing, |head| before.get(&head).into_iter().flatten().copied());
     let of_one = |key: &PairKey| match [key.first, key.second].map(|site| variables.only_of_site(site)) {
         [Some(first), Some(second)] => first == second,
         _ => false,

@@ -1,0 +1,461 @@
+//! Computes which mutexes a function holds at each control-flow node. Mutexes are identified by access path, such as `queue->lock`.
+//!
+//! A mutex that is held on some path counts as held. After `if (c) unlock(m);`, with no `else` and no other lock operation, `m` counts as
+//! released on both paths, since it was presumably locked under the same condition. A function that unlocks a mutex without locking it is
+//! assumed to hold it on entry.
+
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::address::Address;
+use model::external::{self, Attribute, SyncOp};
+use model::ids::{FunctionId, NodeId};
+use model::program::{Call, Callee, NodeKind};
+use petgraph::graph::{DiGraph, NodeIndex};
+use petgraph::visit::{DfsPostOrder, Walker};
+use predictor::ordered::{Arrange, Gather, map_of, set_of};
+
+use super::builders::{Builders, builders};
+use super::nesting::{Nesting, Sections};
+use super::paths::{Path, Paths, Root, lock_pointer, name, record_of};
+use super::stripes::Stripes;
+use crate::base::sets::Set;
+use crate::context::Context;
+use crate::observed::code::Point;
+use crate::observed::once::initializers;
+
+const ENTRY: NodeId = NodeId(0);
+
+/// What a node does to a mutex, itself or in a callee.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Operation {
+    Unlock,
+    /// It waits for it and does nothing before.
+    Lock,
+    /// It gets it otherwise: by trying, or after other work.
+    Get,
+    /// It gets it as a reader.
+    Share,
+    /// A callee returns with it on some paths and unlocks it on others. This counts if the caller unlocks it.
+    MayGet,
+    /// It initializes or destroys it.
+    Manage,
+}
+
+impl Operation {
+    /// Whether the node leaves its thread with the mutex, unless it tries and fails.
+    pub(crate) fn acquires(self) -> bool {
+        matches!(self, Self::Lock | Self::Get | Self::Share)
+    }
+}
+
+type Steps = Vec<(Operation, Path)>;
+
+/// One function.
+#[derive(Default)]
+struct Locking {
+    steps: BTreeMap<NodeId, Steps>,
+    /// Each acquisition with its node.
+    holds: Vec<(NodeId, Path)>,
+    /// Those on arrival at a node, by number.
+    arriving: BTreeMap<NodeId, BTreeSet<usize>>,
+    /// What a call of it does.
+    summary: Steps,
+}
+
+pub(crate) struct Holds<'a> {
+    pub(crate) context: &'a Context<'a>,
+    pub(crate) nesting: &'a Nesting<'a>,
+    /// The known calls in each function, with their callees.
+    calls: Vec<Vec<(Point, FunctionId)>>,
+    pub(crate) paths: Vec<Paths<'a>>,
+    functions: Vec<Locking>,
+    /// The records whose fields each module accesses.
+    records: BTreeSet<(&'a str, &'a str)>,
+    /// What these do to an object needs no lock, so what their callers hold says nothing.
+    pub(crate) builders: Builders<'a>,
+    /// The nodes that run only while the file is loaded, or in a one-time initializer.
+    once: BTreeSet<Point>,
+    stripes: Stripes,
+    /// For `callbacks`.
+    pub(crate) open_calls: OnceCell<BTreeSet<Point>>,
+}
+
+impl<'a> Holds<'a> {
+    pub(crate) fn of(nesting: &'a Nesting<'a>) -> Self {
+        let (context, all) = (nesting.context, &nesting.context.code.program.functions);
+        let mut records = BTreeSet::new();
+        for function in context.code.functions().map(|function| &all[function.index()]) {
+            let accessed = function.nodes.iter().flat_map(|node| node.accesses()).filter_map(|access| record_of(&access.place));
+            records.extend(accessed.map(|record| (function.module.as_str(), record)));
+        }
+        let functions = all.iter().map(|_| Locking::default()).collect();
+        let (code, order) = (&context.code, callees_first(context));
+        let paths = Paths::of_all(all, &order);
+        let mut once = initializers(code, &context.execution);
+        let mut early = Vec::from_iter(code.functions().filter(|&one| code.program.constructors.contains(&all[one.index()].call_name())));
+        while let Some(function) = early.pop() {
+            let called: Vec<FunctionId> =
+                code.points(function).filter(|&point| once.insert(point)).flat_map(|call| callees(context, call)).collect();
+            let is_early =
+                |callee: &FunctionId| all[callee.index()].local && nesting.known_callers(*callee).all(|call| once.contains(&call));
+            early.extend(called.into_iter().filter(is_early));
+        }
+        let mut calls = vec![Vec::new(); all.len()];
+        code.functions().for_each(|callee| nesting.known_callers(callee).for_each(|call| calls[call.0.index()].push((call, callee))));
+        let (builders, stripes, open_calls) = (builders(context, &paths), Stripes::of(code), OnceCell::new());
+        let mut holds = Self { context, nesting, calls, paths, functions, records, builders, once, stripes, open_calls };
+        for function in order {
+            holds.functions[function.index()] = holds.locking(function);
+        }
+        holds
+    }
+
+    fn locking(&self, function: FunctionId) -> Locking {
+        let code = &self.context.code;
+        let mut steps: BTreeMap<NodeId, Steps> = code.points(function).map(|point| (point.1, self.steps_of(point))).gather();
+        let unlocked: Vec<Path> = steps.values().flatten().filter(|step| step.0 == Operation::Unlock).map(|step| step.1.clone()).collect();
+        let is_unlocked = |mutex: &Path| unlocked.iter().any(|other| is_alike(mutex, other) || is_vague(other));
+        steps.retain(|_, own| {
+            own.retain(|(operation, mutex)| *operation != Operation::MayGet || is_unlocked(mutex));
+            !own.is_empty()
+        });
+        let mut locking = Locking { steps, ..Locking::default() };
+        if locking.steps.is_empty() {
+            return locking;
+        }
+        let inherited = locking.follow(self.context, function, Vec::new());
+        if !inherited.is_empty() {
+            locking.follow(self.context, function, inherited.clone());
+        }
+        let returns = code.points(function).filter(|&point| code.node(point).kind == NodeKind::Return);
+        let left: BTreeSet<usize> = returns.filter_map(|point| locking.arriving.get(&point.1)).flatten().copied().gather();
+        let left = || left.iter().map(|&n| &locking.holds[n]);
+        let is_first = |node: NodeId| straight(self, (function, ENTRY)).1.contains(node);
+        let mut summary = Steps::new();
+        for (node, mutex) in left().filter(|(_, mutex)| !inherited.iter().any(|other| is_alike(mutex, other))) {
+            let operation = match locking.steps[node][..] {
+                _ if is_unlocked(mutex) => Operation::MayGet,
+                [(Operation::Lock, _)] if is_first(*node) => Operation::Lock,
+                [(Operation::Share, _)] => Operation::Share,
+                _ => Operation::Get,
+            };
+            summary.push((operation, mutex.clone()));
+        }
+        // A function that waits for a condition may adopt the mutex in a guard, which it releases without unlocking.
+        let waits = code.points(function).any(|point| code.sync(point) == Some(SyncOp::Wait));
+        let released = inherited.iter().filter(|mutex| !waits && !left().any(|(_, other)| is_alike(mutex, other)));
+        summary.extend(released.map(|mutex| (Operation::Unlock, mutex.clone())));
+        let is_given = |mutex: &Path| matches!(mutex.root, Root::Parameter(_)) && mutex.offsets.len() == 1;
+        summary.extend(locking.steps.values().flatten().filter(|step| step.0 == Operation::Manage && is_given(&step.1)).cloned());
+        summary.retain(|(_, mutex)| !matches!(mutex.root, Root::Local(_)));
+        summary.arrange_by(Ord::cmp);
+        summary.dedup();
+        Locking { summary, ..locking }
+    }
+
+    fn steps_of(&self, point @ (function, _): Point) -> Steps {
+        let (context, paths) = (self.context, &self.paths[function.index()]);
+        let Some(call) = context.code.call(point) else { return Steps::new() };
+        let Some((operation, places)) = &call.sync else {
+            let arguments = paths.arguments(context.code.node(point).site);
+            let here = |mutex: &Path| match mutex.root {
+                Root::Parameter(n) => Some(self.joined(function, paths.path((*arguments.get(n)?)?), mutex)),
+                Root::Symbol(_) => Some(mutex.clone()),
+                _ => Some(Path::unknown(Some(mutex.name.clone()?))),
+            };
+            let all = callees(context, point).into_iter().flat_map(|callee| &self.functions[callee.index()].summary);
+            return Vec::from_iter(all.filter_map(|(operation, mutex)| Some((*operation, here(mutex)?))).gather::<BTreeSet<_>>());
+        };
+        let operation = match operation {
+            SyncOp::Lock => Operation::Lock,
+            SyncOp::TryLock => Operation::Get,
+            SyncOp::ReadLock | SyncOp::TryReadLock => Operation::Share,
+            SyncOp::Unlock => Operation::Unlock,
+            SyncOp::Manage => Operation::Manage,
+            SyncOp::Wait | SyncOp::Signal | SyncOp::Create | SyncOp::Join | SyncOp::Meet => return Steps::new(),
+        };
+        match (lock_pointer(context, point), &places[..]) {
+            (Some(pointer), [_]) => vec![(operation, self.through_wrapper(point, paths.path(pointer)))],
+            _ => places.iter().map(|place| (operation, Path::unknown(name(place)))).collect(),
+        }
+    }
+
+    fn joined(&self, function: FunctionId, argument: Path, inner: &Path) -> Path {
+        let module = self.context.code.program.function(function).module.as_str();
+        argument.then(inner, |record| self.records.contains(&(module, record)))
+    }
+
+    /// A wrapper that is given a whole object knows its record, which the caller's path does not show.
+    fn through_wrapper(&self, call: Point, mutex: Path) -> Path {
+        let context = self.context;
+        let record = |wrapper: FunctionId| {
+            let paths = &self.paths[wrapper.index()];
+            let mut given = context.code.points(wrapper).flat_map(|point| paths.arguments(context.code.node(point).site)).flatten();
+            given.find_map(|&pointer| match paths.path(pointer) {
+                Path { root: Root::Parameter(_), offsets, name: Some(Address::Field { record, .. }), .. } if offsets.len() == 1 => {
+                    Some(record)
+                }
+                _ => None,
+            })
+        };
+        let offset = mutex.offsets.last().and_then(|&offset| u64::try_from(offset).ok());
+        let found = callees(context, call).into_iter().filter(|&callee| !context.code.is_library(callee)).find_map(record).zip(offset);
+        self.joined(call.0, mutex, &Path::unknown(found.map(|(record, offset)| Address::Field { record, offset })))
+    }
+
+    pub(crate) fn steps(&self, (function, node): Point) -> &[(Operation, Path)] {
+        self.functions[function.index()].steps.get(&node).map_or(&[], Vec::as_slice)
+    }
+
+    /// The nodes of a function that do something to a mutex of this name, with what they do.
+    pub(crate) fn operations(&self, function: FunctionId, guard: &Address) -> impl Iterator<Item = (NodeId, Operation)> {
+        let all = self.functions[function.index()].steps.iter().flat_map(|(&node, steps)| steps.iter().map(move |step| (node, step)));
+        all.filter(move |(_, (_, mutex))| mutex.name.as_ref() == Some(guard)).map(|(node, step)| (node, step.0))
+    }
+
+    /// The names of the mutexes that the user's code locks, with repeats.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &Address> {
+        let holds = self.context.code.functions().flat_map(|function| &self.functions[function.index()].holds);
+        holds.filter_map(|(_, mutex)| mutex.name.as_ref())
+    }
+
+    /// The holds of a node's own function on arrival there, each with the node that took it.
+    pub(crate) fn at(&self, (function, node): Point) -> impl Iterator<Item = &(NodeId, Path)> {
+        let own = &self.functions[function.index()];
+        own.arriving.get(&node).into_iter().flatten().map(|&n| &own.holds[n])
+    }
+
+    /// The names of those.
+    pub(crate) fn names_at(&self, point: Point) -> impl Iterator<Item = &Address> {
+        self.at(point).filter_map(|(_, mutex)| mutex.name.as_ref())
+    }
+
+    /// The nodes that take a mutex of this name.
+    pub(crate) fn acquisitions(&self, guard: &Address) -> impl Iterator<Item = (Point, Operation)> {
+        let of = move |function| self.operations(function, guard).map(move |(node, operation)| ((function, node), operation));
+        self.context.code.functions().flat_map(of).filter(|(_, operation)| operation.acquires())
+    }
+
+    /// The addresses by which the runtime can take it: its name, and the pointers that its holders follow.
+    pub(crate) fn routes(&self, guard: &Address) -> Vec<Address> {
+        if !self.acquisitions(guard).any(|(point, _)| self.is_reservable(point)) {
+            return Vec::new();
+        }
+        let paths = self.acquisitions(guard).flat_map(|(at, _)| self.steps(at)).filter(|(_, mutex)| mutex.name.as_ref() == Some(guard));
+        let routes: BTreeSet<Address> = paths.filter_map(|(_, mutex)| mutex.route()).filter(|route| route != guard).gather();
+        [guard.clone()].into_iter().chain(routes).filter(|route| !self.stripes.has(route)).collect()
+    }
+
+    /// The critical sections that a function begins. A callee that may return with a mutex begins one only if the function unlocks it.
+    pub(crate) fn sections(&self, function: FunctionId) -> Sections {
+        let (own, mut all) = (&self.functions[function.index()], Sections::new());
+        for (&node, held) in &own.arriving {
+            let heads = held.iter().map(|&n| own.holds[n].0).filter(|&head| head != ENTRY && head != node);
+            heads.for_each(|head| _ = all.entry(head).or_default().insert(node));
+        }
+        for (&head, within) in &mut all {
+            *within = self.nesting.coverable((function, head), |node| within.contains(node) && !self.waits_unseen((function, node)));
+        }
+        all
+    }
+
+    /// Whether a node waits for a condition in another linked file. An injected lock would stay held there.
+    pub(crate) fn waits_unseen(&self, point: Point) -> bool {
+        let code = &self.context.code;
+        code.sync(point) == Some(SyncOp::Wait) && code.callee(point).and_then(external::lookup).is_none()
+    }
+
+    /// Whether a node that unlocks does nothing afterwards. A callee may unlock in order to run a callback.
+    pub(crate) fn ends_with_unlock(&self, point: Point, seen: &mut Set<FunctionId>) -> bool {
+        let context = self.context;
+        let returns = |(function, node): Point| {
+            straight(self, (function, node)).1.iter().any(|end| context.code.node((function, end)).kind == NodeKind::Return)
+        };
+        context.code.call(point).is_some_and(|call| call.sync.is_some())
+            || callees(context, point).into_iter().all(|callee| {
+                let unlocks = |point: &Point| self.steps(*point).iter().any(|step| step.0 == Operation::Unlock);
+                !seen.insert(callee)
+                    || context.code.points(callee).filter(unlocks).all(|own| returns(own) && self.ends_with_unlock(own, seen))
+            })
+    }
+
+    /// Whether there is only one mutex of this name.
+    pub(crate) fn is_global(&self, mutex: &Address) -> bool {
+        match mutex {
+            Address::Global { .. } => true,
+            Address::Behind { pointer, .. } => self.is_global(pointer) && !self.stripes.has(mutex),
+            _ => false,
+        }
+    }
+
+    /// Whether a node can run beside another thread's use of the same data.
+    pub(crate) fn has_rivals(&self, point: Point) -> bool {
+        self.context.execution.may_have_rivals(point) && !self.once.contains(&point)
+    }
+
+    /// Whether a node that locks or unlocks does so on a mutex of libc, in this file. The runtime can reserve no other lock.
+    pub(crate) fn is_reservable(&self, point: Point) -> bool {
+        let (context, mut work, mut seen, mut found) = (self.context, vec![point], Set::<FunctionId>::default(), false);
+        while let Some(point) = work.pop() {
+            let known = context.code.callee(point).and_then(external::lookup).and_then(|known| known.sync);
+            match (known, context.code.call(point)) {
+                (Some((SyncOp::Lock | SyncOp::TryLock | SyncOp::Unlock, _)), Some(call)) if !is_other_lock(call) => found = true,
+                (_, Some(call)) if is_other_lock(call) => return false,
+                _ => work
+                    .extend(callees(context, point).into_iter().filter(|&one| seen.insert(one)).flat_map(|one| context.code.points(one))),
+            }
+        }
+        found
+    }
+
+    /// Whether a function does anything to a mutex.
+    pub(crate) fn locks_any(&self, function: FunctionId) -> bool {
+        !self.functions[function.index()].steps.is_empty()
+    }
+
+    /// Whether a function unlocks what its caller has locked.
+    pub(crate) fn inherits(&self, function: FunctionId, guard: &Address) -> bool {
+        self.functions[function.index()].holds.iter().any(|(since, mutex)| *since == ENTRY && mutex.name.as_ref() == Some(guard))
+    }
+
+    pub(crate) fn has(&self, guard: &Address, point: Point) -> bool {
+        self.names_at(point).any(|name| name == guard)
+    }
+
+    /// Whether a node's function holds any lock there.
+    pub(crate) fn is_locked(&self, point: Point) -> bool {
+        self.at(point).next().is_some()
+    }
+
+    /// The functions that are called from a node that `is_held`, directly or not, by calls that pass the hold on.
+    pub(super) fn called_under(&self, is_held: impl Fn(Point) -> bool, passes: impl Fn(Point, FunctionId) -> bool) -> Set<FunctionId> {
+        let entered = |&(call, callee): &(Point, FunctionId)| passes(call, callee).then_some(callee);
+        let first = self.context.code.functions().flat_map(|function| &self.calls[function.index()]).filter(|(call, _)| is_held(*call));
+        Set::closure(first.filter_map(entered), |function| self.calls[function.index()].iter().filter_map(entered))
+    }
+
+    /// The mutexes that are held at some nodes, each with the functions that hold it there.
+    pub(crate) fn holders(&self, points: impl IntoIterator<Item = Point>) -> BTreeMap<&Address, BTreeSet<FunctionId>> {
+        let mut found = BTreeMap::<_, BTreeSet<_>>::new();
+        for point in points {
+            self.names_at(point).for_each(|guard| _ = found.entry(guard).or_default().insert(point.0));
+        }
+        found
+    }
+
+    /// The guards that are taken the fewest calls above some accesses, each with the functions that hold it there.
+    pub(crate) fn closest(&self, accesses: impl Iterator<Item = Point>) -> BTreeMap<&Address, BTreeSet<FunctionId>> {
+        let (mut level, mut entered) = (Vec::from_iter(accesses), Set::<FunctionId>::default());
+        loop {
+            level.retain(|&point| self.has_rivals(point));
+            let found = self.holders(level.iter().copied());
+            if !found.is_empty() || level.is_empty() {
+                return found;
+            }
+            level.retain(|point| !self.builders.contains_key(&point.0) && entered.insert(point.0));
+            level = level.iter().flat_map(|point| self.nesting.known_callers(point.0)).collect();
+        }
+    }
+}
+
+impl Locking {
+    /// Finds what is held where, given the holds at the entry. Returns the mutexes that it unlocks although no path has locked them.
+    fn follow(&mut self, context: &Context<'_>, function: FunctionId, inherited: Vec<Path>) -> Vec<Path> {
+        let (flow, steps) = (context.code.flow(function), &self.steps);
+        let all = || steps.iter().flat_map(|(&node, own)| own.iter().map(move |(operation, mutex)| (node, *operation, mutex)));
+        let taken = all().filter(|step| step.1.acquires() || step.1 == Operation::MayGet);
+        let holds: Vec<(NodeId, Path)> =
+            inherited.into_iter().map(|mutex| (ENTRY, mutex)).chain(taken.map(|(node, _, mutex)| (node, mutex.clone()))).collect();
+        let unlocks = || all().filter(|step| step.1 == Operation::Unlock);
+        let joins: Vec<(NodeId, &Path)> = unlocks()
+            .filter_map(|(node, _, mutex)| Some((flow.after_optional(node, |other| steps.contains_key(&other))?, mutex)))
+            .collect();
+        // The holds that an unlock ends: of the same path, or else the same name, or else of a mutex that only a guard knows.
+        let ended = |held: &BTreeSet<usize>, mutex: &Path| {
+            let tests: [&dyn Fn(&Path) -> bool; 3] =
+                [&|own| own.is(mutex), &|own| is_alike(own, mutex), &|own| is_vague(own) || is_vague(mutex)];
+            let mut found = tests.iter().map(|test| set_of(held.iter().copied().filter(|&n| test(&holds[n].1))));
+            found.find(|found| !found.is_empty()).unwrap_or_default()
+        };
+        let mut arriving = map_of([(ENTRY, BTreeSet::new())]);
+        let mut work = set_of([flow.rank(ENTRY)]);
+        while let Some((_, node)) = work.pop_first() {
+            let mut held = arriving[&node].clone();
+            for (_, mutex) in steps.get(&node).into_iter().flatten().filter(|step| step.0 == Operation::Unlock) {
+                held = &held - &ended(&held, mutex);
+            }
+            held.extend((0..holds.len()).filter(|&n| holds[n].0 == node));
+            for &next in flow.successors(node) {
+                let is_ended = |n: &usize| joins.iter().any(|&(join, mutex)| join == next && holds[*n].1.is(mutex));
+                let before = arriving.get(&next).map(BTreeSet::len);
+                let into = arriving.entry(next).or_default();
+                into.extend(held.iter().filter(|n| !is_ended(n)));
+                work.extend((before != Some(into.len())).then(|| flow.rank(next)));
+            }
+        }
+        let unmatched = unlocks().filter(|&(node, _, mutex)| arriving.get(&node).is_some_and(|held| ended(held, mutex).is_empty()));
+        let is_the_callers = |mutex: &&Path| !matches!(mutex.root, Root::Local(_));
+        // A later unlock of what the function locks itself is on a path that cannot be taken.
+        let is_locked_before =
+            |node: NodeId, mutex: &Path| holds.iter().any(|(since, own)| flow.rank(*since) < flow.rank(node) && is_alike(own, mutex));
+        let unmatched: BTreeSet<&Path> =
+            unmatched.filter(|step| !is_locked_before(step.0, step.2)).map(|step| step.2).filter(is_the_callers).gather();
+        let unmatched = unmatched.into_iter().cloned().collect();
+        arriving.retain(|_, held| !held.is_empty());
+        (self.holds, self.arriving) = (holds, arriving);
+        unmatched
+    }
+}
+
+/// Whether a path may be that of any mutex.
+fn is_vague(path: &Path) -> bool {
+    path.name.is_none() || matches!(path.root, Root::Local(_))
+}
+
+fn is_alike(one: &Path, other: &Path) -> bool {
+    one.is(other) || (one.name.is_some() && one.name == other.name)
+}
+
+/// All functions, with callees before their callers.
+fn callees_first(context: &Context<'_>) -> Vec<FunctionId> {
+    // One more vertex calls all functions, so that one search finds them.
+    let (top, functions) = (NodeIndex::new(context.code.flows.len()), || context.code.calls.functions());
+    let calls = functions().flat_map(|function| context.code.points(function));
+    let calls = calls.flat_map(|call| callees(context, call).into_iter().map(move |callee| (NodeIndex::new(call.0.index()), callee)));
+    let edges = calls.chain(functions().map(|function| (top, function))).map(|(from, to)| (from, NodeIndex::new(to.index())));
+    let graph = DiGraph::<(), ()>::from_edges(edges.chain([(top, top)]));
+    DfsPostOrder::new(&graph, top).iter(&graph).filter(|&vertex| vertex != top).map(|vertex| FunctionId::new(vertex.index())).collect()
+}
+
+/// The function that a node names, or those that it was seen to call through a pointer, or else the only one that it can.
+pub(crate) fn callees(context: &Context<'_>, point @ (function, node): Point) -> Vec<FunctionId> {
+    match context.code.callee(point) {
+        Some(name) if context.code.calls.is_defined(name) => context.code.calls.from_node(function, node).iter().take(1).copied().collect(),
+        Some(_) => Vec::new(),
+        None => match context.code.calls.from_node(function, node) {
+            [only] if !context.execution.at(point).ran => vec![*only],
+            _ => context.execution.at(point).callees.keys().copied().collect(),
+        },
+    }
+}
+
+/// The code after a node that has no loop, no atomic access and no call but of accessors, and the nodes at which that ends.
+pub(crate) fn straight(holds: &Holds<'_>, (function, from): Point) -> (Set<NodeId>, Set<NodeId>) {
+    let code = &holds.context.code;
+    let is_straight = |node: NodeId| match &code.node((function, node)).kind {
+        NodeKind::Access(access) => !access.atomic,
+        NodeKind::Call(call) => {
+            call.sync.is_none() && holds.steps((function, node)).is_empty() && holds.paths[function.index()].only_accesses(node)
+        }
+        kind => *kind == NodeKind::Block && !code.loops(function).contains_key(&node),
+    };
+    let next = |node| code.flow(function).successors(node).iter().copied();
+    let reached = Set::closure(next(from), |node| next(node).filter(move |_| is_straight(node)));
+    (reached.iter().filter(|&node| is_straight(node)).collect(), reached.iter().filter(|&node| !is_straight(node)).collect())
+}
+
+/// Whether a call is on a lock that has no reservations.
+pub(crate) fn is_other_lock(call: &Call) -> bool {
+    matches!(&call.callee, Callee::Direct(name) if external::has(name, Attribute::OtherLock))
+}

@@ -1,0 +1,66 @@
+//! Recognizes code that initializes or tears down mutex-protected data. It is not suspected of a missing lock, since the mutex may not
+//! exist at that point.
+
+use model::address::Address;
+use model::ids::FunctionId;
+
+use super::builders::starts_threads;
+use super::guard::Held;
+use super::holds::Operation;
+use super::paths::Root;
+use crate::base::sets::Set;
+use crate::observed::code::Point;
+
+/// Whether a node runs while the guard or its object is built or destroyed, or only once in a profiled program.
+pub(crate) fn is_set_up(held: &Held<'_>, point @ (function, _): Point) -> bool {
+    *held.builds[function.index()].get_or_init(|| manages(held, function) || builds(held, function, &mut Set::default()))
+        || (!held.holds.context.execution.is_open() && runs_once(held, point, &mut Set::default()))
+}
+
+/// Whether a function itself builds or destroys the guard or its object.
+pub(crate) fn is_builder(held: &Held<'_>, function: FunctionId) -> bool {
+    held.is_built_by(function) || manages(held, function)
+}
+
+/// Whether a node uses an object that a call has returned, and whose mutex its function does not hold.
+pub(crate) fn may_be_new(held: &Held<'_>, (function, node): Point) -> bool {
+    let paths = &held.holds.paths[function.index()];
+    let is_new = |root: Root| matches!(root, Root::Value(_)) && held.holds.at((function, node)).all(|(_, mutex)| mutex.root != root);
+    paths.used(node).any(|pointer| is_new(paths.path(pointer).root))
+}
+
+/// Whether `main` leads to a node by one chain of calls, through no loop.
+fn runs_once(held: &Held<'_>, (function, node): Point, seen: &mut Set<FunctionId>) -> bool {
+    let (nesting, code) = (held.holds.nesting, &held.holds.context.code);
+    let is_once = code.loop_around(function, node, node).is_none() && seen.insert(function);
+    is_once
+        && match Vec::from_iter(nesting.known_callers(function))[..] {
+            [] => code.program.function(function).name == "main",
+            [call] => code.callee(call).is_some() && runs_once(held, call, seen),
+            _ => false,
+        }
+}
+
+/// Whether a function builds or destroys the guard's object, or only such functions have called it. If it never ran, those must lie in
+/// its own module.
+fn builds(held: &Held<'_>, function: FunctionId, seen: &mut Set<FunctionId>) -> bool {
+    let (context, known) = (held.holds.context, Vec::from_iter(held.holds.nesting.known_callers(function)));
+    let module = |function: FunctionId| &context.code.program.function(function).module;
+    let callers = match context.execution.callers(function) {
+        [] if known.iter().all(|call| module(call.0) == module(function)) => &known,
+        ran => ran,
+    };
+    let is_inner = !callers.is_empty() && !context.execution.is_called_from_outside(function);
+    !seen.insert(function)
+        || held.is_built_by(function)
+        || (manages(held, function) && !starts_threads(context, function))
+        || (is_inner && callers.iter().all(|&(caller, _)| builds(held, caller, seen)))
+}
+
+/// Whether a function initializes or destroys the guard, or stores the pointer to it.
+fn manages(held: &Held<'_>, function: FunctionId) -> bool {
+    let code = &held.holds.context.code;
+    let mut written = code.points(function).flat_map(|point| code.node(point).accesses()).filter(|access| access.rw.writes());
+    held.holds.operations(function, held.guard).any(|(_, operation)| operation == Operation::Manage)
+        || matches!(held.guard, Address::Behind { pointer, .. } if written.any(|access| Address::of(&access.place).as_ref() == Some(pointer)))
+}

@@ -1,0 +1,76 @@
+//! Chooses between the program's own mutex, a lock for each object and one by type, in that order of preference.
+
+use std::collections::BTreeSet;
+
+use model::address::Address;
+use model::repair::Key;
+use predictor::ordered::{Gather, set_of};
+
+use super::forgotten::Forgotten;
+use super::group::Group;
+use super::injected::{by_type, crosses_mutex, has_one_address, one_object};
+use super::mutex::{self, can_reserve, splits_critical_section};
+use crate::claim::Claim;
+use crate::context::Context;
+use crate::evidence;
+use crate::held::holds::{Holds, is_other_lock};
+use crate::locate::{MutexCalls, Question, Sought};
+use crate::sources::pairs::candidate::{Candidate, Unit};
+use crate::sources::pairs::ruled;
+
+/// The key of each candidate's lock.
+pub(crate) fn keys(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Key> {
+    let other_locks = context.executed_calls(is_other_lock);
+    let can_reserve = context.target.mutex_calls == MutexCalls::Seen && can_reserve(context);
+    let key = |candidate: &Candidate| match candidate.unit {
+        Unit::Constraint => Key::Type,
+        _ if can_reserve && splits_critical_section(context, candidate, &other_locks) => Key::Mutex,
+        Unit::Address | Unit::Call if !crosses_mutex(context, candidate) && has_one_address(context, candidate) => Key::Object,
+        _ => Key::Type,
+    };
+    candidates.iter().map(key).collect()
+}
+
+/// Gives each lock the program's own mutex if that fits, or else makes one by object of a lock by type on the fields of one object.
+pub(crate) fn addressed(holds: &Holds<'_>, candidates: &[Candidate], groups: Vec<Group>) -> Vec<Group> {
+    let context = holds.context;
+    let ways: Vec<_> =
+        groups.iter().map(|group| (Forgotten::all(holds, candidates, group), one_object(context, candidates, group))).collect();
+    let mut wanted = BTreeSet::new();
+    for (group, (mutexes, object)) in groups.iter().zip(&ways) {
+        wanted.extend(mutexes.iter().flat_map(|way| way.places().into_iter().map(|point| (Key::Mutex, &way.address, point))));
+        wanted.extend(object.iter().flat_map(|address| group.accesses().map(move |point| (Key::Object, address, point))));
+    }
+    let found = locate(context, wanted);
+    let best = |(group, (mutexes, object)): (&Group, &(Vec<Forgotten<'_>>, Option<Address>))| {
+        let by_mutex = mutexes.iter().find_map(|way| way.lock(&|point| found.contains(&(Key::Mutex, &way.address, point))));
+        let object = object.clone().filter(|address| group.accesses().all(|point| found.contains(&(Key::Object, address, point))));
+        by_mutex.unwrap_or_else(|| Group { key: if object.is_some() { Key::Object } else { group.key }, address: object, ..group.clone() })
+    };
+    groups.iter().zip(&ways).map(best).collect()
+}
+
+/// The locks of claims that are no pairs of the profile, each with its claim. The regions that they list are added to the candidates.
+pub(crate) fn build<'c, 'a>(context: &Context<'_>, claims: &'c [Claim<'a>], all: &mut Vec<Candidate>) -> Vec<(&'c Claim<'a>, Group)> {
+    let located = (!claims.is_empty() && can_reserve(context)).then(|| locate(context, claims.iter().flat_map(mutex::questions).gather()));
+    let mut found = Vec::new();
+    for claim in claims {
+        let (by_mutex, risk) = (located.as_ref().and_then(|located| mutex::locks(context, claim, located)), evidence::risk(claim.evidence));
+        for mut group in by_mutex.unwrap_or_else(|| Vec::from_iter(by_type(context, claim))) {
+            for candidate in group.listed.drain(..).map(|region| ruled::listed(context, &region, &claim.data, risk)) {
+                group.candidates.extend(candidate.region.is_ok().then_some(all.len()));
+                all.push(candidate);
+            }
+            found.extend((!group.candidates.is_empty()).then(|| (claim, Group { risks: set_of([risk]), ..group })));
+        }
+    }
+    found
+}
+
+/// The addresses that can be computed. Only the passes see types and data flow. They read the code anew each time, so all is asked at once.
+fn locate<'a>(context: &Context<'_>, wanted: BTreeSet<Question<'a>>) -> BTreeSet<Question<'a>> {
+    let key = |function| context.code.program.function(function).key;
+    let sought = wanted.iter().map(|&(by, at, (function, node))| Sought { by, address: at.clone(), function: key(function), node });
+    let answers = if wanted.is_empty() { Vec::new() } else { (context.target.locator)(&Vec::from_iter(sought)) };
+    wanted.into_iter().zip(answers).filter_map(|(question, is_found)| is_found.then_some(question)).gather()
+}

@@ -1,0 +1,5 @@
+//! The code that one hold of a lock may cover.
+
+pub(crate) mod loops;
+pub(crate) mod refusal;
+pub(crate) mod region;

@@ -1,0 +1,142 @@
+//! Chooses the region over which a function gets its missing lock: from its first to its last use of data that the lock guards.
+//!
+//! If the function never takes the lock, the region extends over later uses of the same objects, such as a signal, and of the pointers read
+//! from them. If it only reads, or has critical sections of its own, the region spans no unrelated call that is slower than those the
+//! program already makes under the lock. No region spans a callback that the program makes without a mutex.
+
+use std::collections::BTreeSet;
+
+use model::ids::{FunctionId, NodeId, PointerId};
+use model::pointer::Flow;
+use predictor::ordered::{Arrange, Gather};
+
+use super::fault::Fault;
+use crate::base::sets::Set;
+use crate::claim::Part;
+use crate::held::callbacks::{is_open_call, is_open_use, without_open_calls};
+use crate::held::guard::Held;
+use crate::held::holds::{Holds, Operation};
+use crate::held::nesting::Nesting;
+use crate::held::paths::Root;
+use crate::observed::code::Point;
+use crate::observed::totals::Frontier;
+use crate::policy::{HANDOVER_NS, LONGEST_REGION_NS};
+use crate::regions::region::{Region, Span, measured, single};
+
+/// The regions of one function, around its `uses`.
+pub(super) fn extent(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>, fault: Fault) -> Vec<Region> {
+    let context = held.holds.context;
+    let within = context.code.all_points().filter(|&point| held.holds.has(held.guard, point));
+    let times = within.map(|point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
+    let slowest = times.fold(HANDOVER_NS, f64::max);
+    let is_quick = |point: Point| context.execution.at(point).time <= slowest;
+    let mut points: BTreeSet<Point> = uses.iter().copied().filter(|&point| !is_open_use(held, point)).gather();
+    let (only_reads, is_whole) = (fault == Fault::Accesses, !held.is_locked_by(function) && fault != Fault::HoldsAnother);
+    if is_whole {
+        let is_plain = |&point: &Point| {
+            held.holds.steps(point).is_empty() && !held.is_locked_at(point) && (context.code.is_callback(point) || is_quick(point))
+        };
+        points.extend(later(held, function, uses).into_iter().filter(is_plain).filter(|&point| !is_open_call(held.holds, point)));
+    }
+    let is_alike = |point: Point| {
+        let changes_order = fault == Fault::HoldsAnother && !held.holds.steps(point).is_empty();
+        let is_step = is_whole && !only_reads;
+        !held.holds.has(held.guard, point) && !changes_order && (points.contains(&point) || is_step || is_quick(point))
+    };
+    let mut regions = spanning(held.holds, &points, &is_alike);
+    if is_whole {
+        regions.extend(walks(held.holds, function, &points).filter_map(|region| without_open_calls(held.holds, region)));
+    }
+    regions
+}
+
+/// The ways back to the start of each loop that goes on with what was read before it, as an iteration over a container does.
+fn walks(holds: &Holds<'_>, function: FunctionId, points: &BTreeSet<Point>) -> impl Iterator<Item = Region> {
+    let Nesting { context, loops, .. } = holds.nesting;
+    let (code, mut nodes) = (&context.code, Vec::from_iter(points.iter().map(|point| point.1)));
+    nodes.arrange_by_key(|&node| code.flow(function).rank(node));
+    let mut ways = Vec::new();
+    for (&header, body) in code.loops(function).iter().filter(|(_, body)| nodes.first().is_some_and(|&first| !body.contains(first))) {
+        let polls = body.iter().any(|node| code.node((function, node)).accesses().iter().any(|access| access.atomic));
+        let own = || nodes.iter().copied().filter(|&node| body.contains(node) && !polls && !loops.work.contains(&(function, header)));
+        ways.extend(own().next().into_iter().flat_map(|tail| own().map(move |head| Frontier { function, head, tail })));
+    }
+    ways.into_iter().filter_map(|way| loops.region(context, way, Span::OwnLoop).ok()).filter(|region| region.length <= LONGEST_REGION_NS)
+}
+
+/// The nodes after `uses` that use the same objects, or what those point to.
+fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>) -> Vec<Point> {
+    let (code, paths) = (&held.holds.context.code, &held.holds.paths[function.index()]);
+    let pointers = &code.program.function(function).pointers;
+    let used = |point: Point| paths.used(point.1);
+    let mut derived: BTreeSet<PointerId> = uses.iter().flat_map(|&point| used(point)).map(|pointer| paths.object(pointer)).gather();
+    let mut before = 0;
+    while std::mem::replace(&mut before, derived.len()) != derived.len() {
+        for flow in &pointers.flows {
+            derived.extend(match flow {
+                Flow::Copy { to, from } | Flow::Step { to, from, .. } if derived.contains(from) => Some(*to),
+                // An iterator keeps its pointer in a local variable.
+                Flow::Store { at, value } if derived.contains(value) && matches!(paths.path(*at).root, Root::Local(_)) => {
+                    Some(paths.object(*at))
+                }
+                Flow::Load { to, from } if derived.contains(from) => Some(*to),
+                Flow::Call { arguments, result, .. } if arguments.iter().flatten().any(|one| derived.contains(one)) => *result,
+                _ => None,
+            });
+        }
+    }
+    let flow = code.flow(function);
+    let onward = |node| flow.successors(node).iter().copied().filter(move |&next| flow.rank(next) > flow.rank(node));
+    let after = Set::closure(uses.iter().flat_map(|point| onward(point.1)), onward);
+    let is_meant = |&point: &Point| used(point).any(|pointer| derived.contains(&pointer));
+    after.iter().map(|node| (function, node)).filter(is_meant).collect()
+}
+
+/// Where critical sections share a lock that stands in for their mutex: around their uses of its data.
+pub(crate) fn shared_by(holds: &Holds<'_>, uses: &BTreeSet<Point>) -> Part {
+    Part { regions: spanning(holds, uses, &|point| holds.is_locked(point)), ..Part::default() }
+}
+
+/// The critical sections of global mutexes around some nodes, each from its lock to one of its unlocks.
+pub(super) fn global_sections(holds: &Holds<'_>, points: &BTreeSet<Point>) -> Vec<Region> {
+    let context = holds.context;
+    let begins = |point: Point| {
+        let own =
+            holds.at(point).filter(|(since, mutex)| since.index() != 0 && mutex.name.as_ref().is_some_and(|name| holds.is_global(name)));
+        own.map(move |&(since, _)| (point.0, since))
+    };
+    let mut found = Vec::new();
+    for (function, head) in points.iter().copied().flat_map(begins).gather::<BTreeSet<Point>>() {
+        let within = holds.sections(function).remove(&head).unwrap_or_default();
+        let unlocks = within.iter().filter(|&node| holds.steps((function, node)).iter().any(|step| step.0 == Operation::Unlock));
+        let section = |tail| measured(context, Frontier { function, head, tail }, context.code.flow(function).inside(head, tail, &within));
+        found.extend(unlocks.map(section));
+    }
+    found
+}
+
+/// A region for each node that does not wait, and for each two of one function that only nodes of one kind lie between.
+fn spanning(holds: &Holds<'_>, points: &BTreeSet<Point>, is_alike: &dyn Fn(Point) -> bool) -> Vec<Region> {
+    let Nesting { context, loops, .. } = holds.nesting;
+    let mut points: Vec<Point> = points.iter().copied().filter(|&point| !loops.waits(context, point)).collect();
+    points.arrange_by_key(|&(function, node)| (function, context.code.flow(function).rank(node)));
+    let mut regions: Vec<Region> = points.iter().map(|&point| single(context, point)).collect();
+    for own in points.chunk_by(|a, b| a.0 == b.0) {
+        let between = |head: NodeId, tail: NodeId| {
+            let region = loops.region(context, Frontier { function: own[0].0, head, tail }, Span::OverLoops).ok()?;
+            without_open_calls(holds, region).filter(|region| region.points().all(is_alike))
+        };
+        for (n, &(_, tail)) in own.iter().enumerate() {
+            // A region contains those from the nodes within it.
+            let mut covered = Set::<NodeId>::default();
+            for &(_, head) in &own[..n] {
+                if let Some(region) = (!covered.contains(head)).then(|| between(head, tail)).flatten() {
+                    covered.unite(&region.interior);
+                    regions.push(region);
+                }
+            }
+        }
+    }
+    regions.retain(|region| region.length <= LONGEST_REGION_NS);
+    regions
+}

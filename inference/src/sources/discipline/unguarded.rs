@@ -1,0 +1,169 @@
+//! Claims the functions that access data without the mutex that its other users hold.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::address::Address;
+use model::evidence::Evidence;
+use model::ids::FunctionId;
+use predictor::ordered::Gather;
+
+use super::extent::{extent, global_sections, shared_by};
+use super::fault::{Fault, Lack, calls_in, lacks};
+use super::guard::{Guarded, Guards};
+use super::seen::Seen;
+use super::uses::Uses;
+use crate::claim::{Claim, Data, Entry, Guard, Part, Rivals, Taking};
+use crate::context::Context;
+use crate::held::guard::{Contexts, Held};
+use crate::held::holds::Holds;
+use crate::observed::code::Point;
+use crate::observed::operands::source_name;
+use crate::regions::region::Region;
+use crate::sources::pairs::candidate::Candidate;
+use crate::sources::pairs::ruled;
+
+/// One function that lacks one guard.
+struct Deviation<'a, 'h> {
+    held: &'a Held<'h>,
+    function: FunctionId,
+    fault: Fault,
+    is_sole: bool,
+    evidence: Option<Evidence>,
+    /// The memory that shows it best.
+    uses: &'a Uses<'a>,
+    /// Its nodes that show it.
+    faulty: BTreeSet<Point>,
+    /// Its nodes that use anything that the lock guards.
+    bare: BTreeSet<Point>,
+    /// The nodes that use the same under another lock, which may be the same mutex behind another pointer.
+    aliased: BTreeSet<Point>,
+}
+
+impl Deviation<'_, '_> {
+    /// To set a field without reading it is what initialization does.
+    fn may_initialize(&self) -> bool {
+        self.fault == Fault::Accesses && self.uses.writes().any(|point| self.faulty.contains(&point))
+    }
+}
+
+/// A claim for each deviation that has no lock yet. `is_locked` says whether a node has one that excludes some updates.
+pub(crate) fn claims<'a>(
+    (guards, uses): (&'a Guards<'_>, &'a [Uses<'a>]),
+    candidates: &[Candidate],
+    is_locked: &dyn Fn(Point, &[Point]) -> bool,
+) -> Vec<Claim<'a>> {
+    let Holds { context, nesting, .. } = guards.holds;
+    let is_covered = |one: &Deviation<'_, '_>| {
+        let updates = Vec::from_iter(one.uses.updates().filter(|&at| context.execution.at(at).ran && context.code.call(at).is_none()));
+        one.faulty.iter().all(|&point| nesting.is_within(point, |own| is_locked(own, &updates)))
+    };
+    let found = deviations(&Seen::of(context, candidates), &guards.guarded(uses)).into_iter();
+    found.filter(|one| context.code.is_open(one.function) && !is_covered(one)).filter_map(|one| claim(one, uses)).collect()
+}
+
+/// The likely ones, by guard and function.
+fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Deviation<'g, 'a>> {
+    let mut found = BTreeMap::new();
+    let all = guarded.iter().flat_map(|&data| lacks(data).into_iter().filter(|lack| lack.is_likely).map(move |lack| (data, lack)));
+    for (Guarded { uses, held, .. }, Lack { fault, function, points, is_sole, .. }) in all {
+        let evidence = seen.evidence(held, uses, &points);
+        let [faulty, bare, aliased] = Default::default();
+        let new = Deviation { held, function, fault, is_sole, evidence, uses, faulty, bare, aliased };
+        let deviation = found.entry((held.guard, function)).or_insert(new);
+        if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
+            (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
+        }
+        deviation.evidence = evidence.into_iter().chain(deviation.evidence).min();
+        deviation.faulty.extend(points);
+    }
+    for (&(guard, function), deviation) in &mut found {
+        for Guarded { uses, held, .. } in guarded.iter().filter(|data| data.held.guard == guard) {
+            let (holds, contexts) = (held.holds, held.contexts(uses.points()));
+            let mut own = nodes_of(holds, function, &contexts);
+            if deviation.faulty.iter().any(|&point| !held.is_bare(point)) {
+                own.extend(uses.points().filter(|&point| point.0 == function && !holds.is_locked(point)));
+            }
+            if deviation.fault == Fault::HoldsAnother && uses.points().any(|point| deviation.faulty.contains(&point)) {
+                own.extend(uses.points().filter(|&point| point.0 == function && held.is_bare(point)));
+            }
+            if !own.is_empty() {
+                deviation.bare.extend(own);
+                deviation.aliased.extend(contexts.bare.iter().filter(|&&other| holds.is_locked(other)));
+            }
+        }
+    }
+    found.into_values().collect()
+}
+
+/// The nodes of a function that lead to some accesses with no lock.
+fn nodes_of(holds: &Holds<'_>, function: FunctionId, contexts: &Contexts) -> Vec<Point> {
+    let bare = contexts.bare.iter().filter_map(|&point| calls_in(holds.nesting, function, point, &mut BTreeSet::new())).flatten();
+    bare.chain(contexts.exposed.iter().copied().filter(|point| point.0 == function)).filter(|&point| !holds.is_locked(point)).collect()
+}
+
+/// Where a function is to hold the lock, unless that would change nothing.
+fn regions(deviation @ Deviation { held, .. }: &Deviation<'_, '_>) -> Option<Vec<Region>> {
+    let context = held.holds.context;
+    let regions = extent(held, deviation.function, &deviation.bare, deviation.fault);
+    let is_getter = |point: Point| deviation.fault == Fault::Accesses && only_loads(context, point, &mut BTreeSet::new());
+    let is_access = |point: &Point| context.code.call(*point).is_none() || is_getter(*point);
+    // A lock around one access changes nothing. Only a run can show that the calls after that one are quick.
+    regions.iter().find(|region| !region.is_single() || !region.points().all(|point| is_access(&point)))?;
+    // Nor does one after a single read of a number: nothing is reached through that.
+    let reads_number = |(function, node): Point| {
+        deviation.fault == Fault::Accesses
+            && !deviation.may_initialize()
+            && context.code.call((function, node)).is_none()
+            && !held.holds.paths[function.index()].loads_pointer(node)
+    };
+    let is_needless = matches!(Vec::from_iter(&deviation.bare)[..], [only] if is_access(only) && (!context.execution.at(*only).ran || reads_number(*only)));
+    (!is_needless).then_some(regions)
+}
+
+/// Whether a call stays in the C++ library and has no loop, as `size` does, and a lookup or a copy does not.
+fn only_loads(context: &Context<'_>, (function, node): Point, seen: &mut BTreeSet<FunctionId>) -> bool {
+    let code = &context.code;
+    code.calls.from_node(function, node).first().is_some_and(|&callee| {
+        let mut calls = code.points(callee).filter(|&point| code.call(point).is_some() && code.may_return(point));
+        code.is_library(callee)
+            && code.loops(callee).is_empty()
+            && (!seen.insert(callee) || calls.all(|call| only_loads(context, call, seen)))
+    })
+}
+
+fn claim<'a>(one: Deviation<'a, '_>, all: &'a [Uses<'a>]) -> Option<Claim<'a>> {
+    let (context, regions) = (one.held.holds.context, regions(&one)?);
+    let variables = one.uses.all.iter().flat_map(|&site| context.shared.of_site(site)).map(|&id| (id, Rivals::All)).gather();
+    let title = Some(format!("{}, which is locked elsewhere", source_name(&context.code, one.uses.place)));
+    let data = Data { variables, title, scratch: None };
+    let listed = Vec::from_iter(regions.iter().filter(|region| region.is_single() && one.faulty.contains(&region.head())).cloned());
+    let evidence = listed.iter().find_map(|region| ruled::required(context, region, &data)).or(one.evidence)?;
+    // Each use takes the mutex, or comes after one that does.
+    let covered: BTreeSet<Point> = regions.iter().flat_map(Region::points).gather();
+    let heads = |point| regions.iter().filter(move |region| region.contains(point)).map(Region::head).filter(|at| one.bare.contains(at));
+    let nodes = Vec::from_iter(one.bare.intersection(&covered).map(|&point| heads(point).chain([point]).collect()));
+    let entry = if nodes.is_empty() { Entry::Impossible } else { Entry::Takes(Taking { nodes, ..Taking::default() }) };
+    // During initialization no pointer leads to the mutex yet.
+    let mut routes = one.held.routes(one.uses.record());
+    routes.retain(|route| !matches!(route, Address::Behind { .. }) || !one.may_initialize());
+    let guard = Some(Guard { name: Some(one.held.guard), routes, sections: Box::new(move || sections(&one, all, &covered)) });
+    Some(Claim { parts: vec![Part { regions, listed, is_exclusive: true, entry, ..Part::default() }], data, guard, evidence })
+}
+
+/// The critical sections that use the same data as the `covered` nodes, if the deviation is worth a lock that they all pay for.
+/// That of a function which they call would make them exclusive too.
+fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, all: &[Uses<'_>], covered: &BTreeSet<Point>) -> Option<Part> {
+    let is_global = held.holds.is_global(held.guard) && one.faulty.iter().all(|&point| held.is_bare(point));
+    if !(one.is_sole || is_global) || one.fault == Fault::HoldsAnother || one.may_initialize() {
+        return None;
+    }
+    let mut rivals = &one.aliased | &held.virtual_calls();
+    for contexts in all.iter().map(|uses| held.contexts(uses.points())) {
+        if nodes_of(held.holds, one.function, &contexts).iter().any(|point| covered.contains(point)) {
+            rivals.extend(contexts.holding);
+        }
+    }
+    rivals.retain(|point| held.holds.context.code.is_open(point.0));
+    // In place of a global mutex, the lock keeps no thread waiting that the mutex would not.
+    (!rivals.is_empty()).then(|| Part { hoists: global_sections(held.holds, &rivals), ..shared_by(held.holds, &rivals) })
+}

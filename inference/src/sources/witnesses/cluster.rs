@@ -1,0 +1,259 @@
+//! Makes one claim of all witnesses on the same data. A *party* is one function's use of that data, and is *at fault* unless one critical
+//! section contains it.
+//!
+//! A test exercises only one path. So a party's locked region covers all nodes of its function that lead to the same globals and fields,
+//! and other functions that use the data without its lock (`siblings`) become parties too. A region ends at a callback that the
+//! program makes without a mutex, unless a witness with a party in that function needs more.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::address::Address;
+use model::evidence::Evidence;
+use model::ids::{FunctionId, NodeId, SiteKey};
+use model::operation::Effect;
+use model::program::Place;
+use predictor::ordered::{Gather, set_of};
+
+use super::siblings::siblings;
+use crate::base::sets::Set;
+use crate::claim::{Claim, Data, Entry, Guard, Part, Taking};
+use crate::context::Context;
+use crate::held::callbacks::is_open_call;
+use crate::held::guard::Held;
+use crate::held::holds::{Holds, callees};
+use crate::held::nesting::Nesting;
+use crate::observed::code::{Point, Site, climb};
+use crate::observed::operands::source_name;
+use crate::observed::totals::Frontier;
+use crate::regions::loops::is_counted;
+use crate::regions::region::{Region, bounded, single};
+use crate::sources::discipline::extent::shared_by;
+use crate::sources::discipline::uses::Uses;
+use crate::witness::Witness;
+
+/// The parties of one kind in one function.
+#[derive(Default)]
+struct Member {
+    points: BTreeSet<Point>,
+    /// The stacks on which it was called.
+    callers: BTreeSet<Vec<Point>>,
+    writes: bool,
+    may_begin_unlocked: bool,
+    /// Whether no witness has it. Then it does not decide the mechanism.
+    is_sibling: bool,
+}
+
+/// The witnesses on the same data.
+struct Cluster<'a> {
+    holds: &'a Holds<'a>,
+    witnesses: Vec<&'a Witness>,
+    /// Their own nodes, and all other uses of the globals and fields that those use.
+    data: BTreeSet<Point>,
+    /// By function, and whether they are at fault.
+    members: BTreeMap<(FunctionId, bool), Member>,
+    /// The functions whose regions span callbacks.
+    wide: Set<FunctionId>,
+}
+
+pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &[Uses<'_>]) -> Vec<Claim<'a>> {
+    let (context, mut found) = (holds.context, Vec::<Cluster<'_>>::new());
+    for witness in context.target.witnesses {
+        let own = set_of(points(context, &witness.data));
+        // A witness has run all users of its scratch variables. Its other nodes are in helpers that are handed their addresses.
+        let others = uses.iter().filter(|uses| witness.scratch.is_empty() && !uses.is_generic && is_witnessed(context, uses, &own));
+        let data = others.flat_map(Uses::points).chain(own.iter().copied()).gather();
+        let mut joined = Cluster { holds, witnesses: vec![witness], data, members: BTreeMap::new(), wide: Set::default() };
+        for other in Vec::from_iter(found.extract_if(.., |other| !other.data.is_disjoint(&joined.data))) {
+            joined.witnesses.extend(other.witnesses);
+            joined.data.extend(other.data);
+        }
+        found.push(joined);
+    }
+    found.into_iter().map(|cluster| cluster.claim(uses)).collect()
+}
+
+fn points(context: &Context<'_>, sites: &[SiteKey]) -> Vec<Point> {
+    sites.iter().filter_map(|&site| context.code.open_point(site)).collect()
+}
+
+/// Whether a witness with these nodes may conflict on some data. The nodes include the calls that lead to its accesses, and a global that
+/// such a call is only given to read takes no part.
+fn is_witnessed(context: &Context<'_>, uses: &Uses<'_>, nodes: &BTreeSet<Point>) -> bool {
+    let mut sites = uses.all.iter().filter(|site| nodes.contains(&site.point));
+    sites.any(|site| uses.record().is_some() || site.effect.writes() || context.code.call(site.point).is_none())
+}
+
+fn stores(context: &Context<'_>, point: Point) -> bool {
+    context.code.node(point).accesses().iter().any(|access| access.rw.writes())
+}
+
+impl<'a> Cluster<'a> {
+    fn claim(mut self, uses: &[Uses<'_>]) -> Claim<'a> {
+        let (holds, context, witnesses) = (self.holds, self.holds.context, self.witnesses.clone());
+        let locks = witnesses.iter().flat_map(|witness| &witness.parties).map(|party| points(context, &party.lock));
+        let locks: BTreeSet<Vec<Point>> = locks.filter(|stack| !stack.is_empty()).gather();
+        let named = |stack: &Vec<Point>| stack.iter().flat_map(|&point| holds.steps(point)).find_map(|(_, mutex)| mutex.name.as_ref());
+        let names: BTreeSet<Option<&Address>> = locks.iter().map(named).gather();
+        let (guards, has_unnamed) = (Vec::from_iter(names.iter().flatten().map(|name| Held::of(holds, name))), names.contains(&None));
+        let own: BTreeSet<Point> = witnesses.iter().flat_map(|witness| points(context, &witness.data)).gather();
+        let used = Vec::from_iter(uses.iter().filter(|uses| is_witnessed(context, uses, &own)));
+
+        let mut leading = climb(self.data.clone(), |function| holds.nesting.known_callers(function), |_| true);
+        leading.retain(|&point| context.code.may_return(point));
+        self.add_parties(&leading);
+        // With several mutexes, or one without a name, nothing tells which of them a function lacks.
+        if guards.len() < 2 && !has_unnamed && witnesses.iter().any(|it| it.scratch.is_empty() && !it.is_first_use && !it.is_precaution) {
+            self.add_siblings(guards.first(), &used);
+        }
+        self.leave_out_callbacks(&leading);
+
+        let has_guard = !locks.is_empty() || self.members.keys().any(|(_, is_at_fault)| !is_at_fault);
+        let is_reservable = locks.iter().filter_map(|stack| stack.last()).all(|&lock| holds.is_reservable(lock));
+        let needs_lock = guards.len() > 1 || !is_reservable || witnesses.iter().any(|witness| witness.needs_lock);
+        let parts = Vec::from_iter(self.members.iter().map(|(&(function, is_at_fault), member)| {
+            // Critical sections share an injected lock, so a reader that lacks their mutex needs it exclusively.
+            let (regions, is_exclusive) = (self.regions(&member.points), is_at_fault && (member.writes || has_guard));
+            let site = |point| Site { point, effect: if is_exclusive && stores(context, point) { Effect::Write } else { Effect::Read } };
+            let accesses = member.points.iter().copied().filter(|&point| !holds.nesting.loops.waits(context, point)).map(site).collect();
+            let (listed, entry) = if is_at_fault { (regions.clone(), self.entry(function, member)) } else { (Vec::new(), Entry::Holds) };
+            Part { regions, listed, hoists: Vec::new(), is_exclusive, accesses, entry: if needs_lock { Entry::Impossible } else { entry } }
+        }));
+        let data = self.describe(&own, &used, &locks);
+        let evidence = if witnesses.iter().all(|witness| witness.is_precaution) { Evidence::FirstUse } else { Evidence::Witness };
+        let records: BTreeSet<Option<&str>> = used.iter().map(|uses| uses.record()).chain([None]).gather();
+        let routes = Vec::from_iter(set_of(guards.iter().flat_map(|held| records.iter().flat_map(|&record| held.routes(record)))));
+        let sections = Box::new(move || {
+            let named = guards.iter().flat_map(|held| held.contexts(self.data.iter().copied()).holding);
+            let inner = climb(self.data.clone(), |function| holds.nesting.known_callers(function), |point| !holds.is_locked(point));
+            let all = named.chain(inner.into_iter().filter(|&point| has_unnamed && holds.is_locked(point)));
+            Some(shared_by(holds, &all.filter(|point| context.code.is_open(point.0)).gather()))
+        });
+        Claim { parts, data, guard: has_guard.then_some(Guard { name: names.first().copied().flatten(), routes, sections }), evidence }
+    }
+
+    /// Names the data after what the parties at fault use at the witnesses' `own` nodes, or after a global if no party held a lock.
+    fn describe(&self, own: &BTreeSet<Point>, used: &[&Uses<'_>], locks: &BTreeSet<Vec<Point>>) -> Data {
+        let code = &self.holds.context.code;
+        let written = own.iter().flat_map(|&point| code.node(point).accesses()).filter(|access| access.rw.writes());
+        let global = written.map(|access| &access.place).find(|place| matches!(place, Place::Global { .. } | Place::GlobalElement { .. }));
+        let is_faulty = |point: Point| self.members.get(&(point.0, true)).is_some_and(|member| !member.is_sibling);
+        let faulty = used.iter().find(|uses| uses.points().any(|point| own.contains(&point) && is_faulty(point)));
+        let place = global.filter(|_| locks.is_empty()).or(faulty.or(used.first()).map(|uses| uses.place));
+        let subject = place.map_or_else(|| "shared data".to_owned(), |place| source_name(code, place));
+        let is_scratch = self.witnesses.iter().all(|witness| !witness.scratch.is_empty());
+        let scratch = is_scratch.then(|| self.witnesses.iter().flat_map(|witness| witness.scratch.clone()).gather());
+        Data { title: Some(format!("{subject}, which overlapped calls damage")), scratch, ..Data::default() }
+    }
+
+    /// How a member at fault gets the mutex.
+    fn entry(&self, function: FunctionId, member: &Member) -> Entry {
+        if !member.may_begin_unlocked {
+            return Entry::Keeps(self.data.clone());
+        }
+        // A caller that keeps the mutex covers it, at less cost than an injected lock.
+        let is_kept = |at: &Point| self.members.get(&(at.0, true)).is_some_and(|own| !own.may_begin_unlocked && own.points.contains(at));
+        let is_optional = member.is_sibling || self.holds.nesting.with_callers(member.points.iter().copied()).iter().any(is_kept);
+        let stacks = member.callers.iter().map(|stack| stack.iter().map(|&call| (call, !self.avoids(function, call))).collect()).collect();
+        Entry::Takes(Taking { nodes: self.firsts(&member.points).map(|first| vec![first]).collect(), stacks, is_optional })
+    }
+
+    /// Each party also gets those of the nodes `leading` to the data that lie in its function.
+    fn add_parties(&mut self, leading: &BTreeSet<Point>) {
+        let context = self.holds.context;
+        for (witness, party) in self.witnesses.iter().flat_map(|witness| witness.parties.iter().map(move |party| (witness, party))) {
+            for point in points(context, &party.sites) {
+                self.wide.extend((!witness.ends_at_callbacks).then_some(point.0));
+                let member = self.members.entry((point.0, party.is_at_fault)).or_default();
+                member.points.insert(point);
+                member.callers.insert(points(context, &party.callers));
+                member.writes |= party.writes;
+                member.may_begin_unlocked |= party.lock.is_empty();
+            }
+        }
+        for (&(function, is_at_fault), member) in &mut self.members {
+            for point in context.code.points(function).filter(|&at| leading.contains(&at) && (is_at_fault || self.holds.is_locked(at))) {
+                member.points.insert(point);
+                member.writes |= stores(context, point);
+            }
+        }
+    }
+
+    fn add_siblings(&mut self, guard: Option<&Held<'_>>, used: &[&Uses<'_>]) {
+        let at_fault = self.members.iter().filter(|((_, is_at_fault), _)| *is_at_fault);
+        let covered = at_fault.flat_map(|(_, member)| &member.points).copied().gather();
+        for (function, (points, writes)) in siblings(self.holds, guard, used, &covered) {
+            if self.witnesses.iter().all(|witness| witness.excluded.contains(&function)) {
+                continue;
+            }
+            let new = Member { points, callers: set_of([Vec::new()]), writes, may_begin_unlocked: true, is_sibling: true };
+            self.members.entry((function, true)).or_insert(new);
+        }
+    }
+
+    /// Whether the regions of a function end before this node.
+    fn avoids(&self, function: FunctionId, point: Point) -> bool {
+        !self.wide.contains(function) && is_open_call(self.holds, point)
+    }
+
+    /// Takes the calls that lead to callbacks out of the parties. What their callees do to the data without a mutex becomes a party.
+    fn leave_out_callbacks(&mut self, leading: &BTreeSet<Point>) {
+        let (context, code) = (self.holds.context, &self.holds.context.code);
+        let (mut pending, mut entered) = (Vec::from_iter(self.members.keys().copied()), BTreeSet::new());
+        while let Some(key @ (function, is_at_fault)) = pending.pop() {
+            let Some(mut member) = self.members.remove(&key) else { continue };
+            let calls = Vec::from_iter(member.points.extract_if(.., |&point| self.avoids(function, point)));
+            let (writes, is_sibling) = (member.writes, member.is_sibling);
+            self.members.extend((!member.points.is_empty()).then_some((key, member)));
+            for callee in calls.into_iter().flat_map(|call| callees(context, call)).filter(|&callee| entered.insert((callee, is_at_fault)))
+            {
+                let own = Vec::from_iter(code.points(callee).filter(|point| leading.contains(point)));
+                if !code.is_library(callee) && code.is_open(callee) && !own.iter().all(|&point| self.holds.is_locked(point)) {
+                    let inner = self.members.entry((callee, is_at_fault)).or_insert_with(|| Member { is_sibling, ..Member::default() });
+                    inner.points.extend(own);
+                    inner.callers.insert(Vec::new());
+                    (inner.writes, inner.may_begin_unlocked, inner.is_sibling) =
+                        (inner.writes || writes, true, inner.is_sibling && is_sibling);
+                    pending.push((callee, is_at_fault));
+                }
+            }
+        }
+    }
+
+    /// Those of a function's nodes that it can reach without passing another, or again after a hold has ended.
+    fn firsts(&self, points: &BTreeSet<Point>) -> impl Iterator<Item = Point> {
+        let others: Set<NodeId> = points.iter().map(|point| point.1).collect();
+        points.iter().copied().filter(move |&(function, node)| {
+            let mut starts = [NodeId(0)].into_iter().chain(Vec::from_iter(self.ends((function, node)).iter()));
+            starts.any(|start| self.holds.context.code.flow(function).between(start, node, &others).is_some())
+        })
+    }
+
+    /// Where a hold ends that covers this node: at a wait or a callback, and with each turn of a loop around it that may be polling.
+    fn ends(&self, (function, node): Point) -> Set<NodeId> {
+        let (Nesting { context, loops, .. }, code) = (self.holds.nesting, &self.holds.context.code);
+        let is_atomic = |at: Point| code.node(at).accesses().iter().any(|own| own.atomic);
+        let synchronizes = |at: Point| !self.holds.steps(at).is_empty() || context.execution.at(at).sections > 0.0 || is_atomic(at);
+        let around = code.loops(function).iter().filter(|(header, body)| body.contains(node) && !is_counted(context, (function, **header)));
+        let polling = around.filter(|(_, body)| body.iter().any(|at| synchronizes((function, at)))).map(|(header, _)| *header);
+        code.points(function).filter(|&at| loops.waits(context, at) || self.avoids(function, at)).map(|at| at.1).chain(polling).collect()
+    }
+
+    /// Regions that lie end to end over all paths between some nodes of one function.
+    fn regions(&self, points: &BTreeSet<Point>) -> Vec<Region> {
+        let Nesting { context, loops, .. } = self.holds.nesting;
+        let points = Vec::from_iter(points.iter().copied().filter(|&point| !loops.waits_unseen(context, point)));
+        let mut found: Vec<Region> = Vec::new();
+        for &(function, head) in &points {
+            let (flow, mut barred) = (context.code.flow(function), self.ends((function, head)));
+            barred.extend(points.iter().map(|point| point.1));
+            for (tail, interior) in points.iter().filter_map(|&(_, tail)| Some((tail, flow.between(head, tail, &barred)?))) {
+                found.push(bounded(context, Frontier { function, head, tail }, interior));
+            }
+        }
+        // A path may begin at a node that otherwise only ends a region.
+        let begins = |point: &Point| found.iter().any(|region| region.frontier.head == point.1);
+        let lone = Vec::from_iter(self.firsts(&points.iter().copied().gather()).filter(|point| !begins(point)));
+        found.extend(lone.into_iter().map(|point| single(context, point)));
+        found
+    }
+}

@@ -1,0 +1,6 @@
+//! Claims for *witnesses*: calls that failed when overlapped.
+
+mod cluster;
+mod siblings;
+
+pub(crate) use cluster::claims;

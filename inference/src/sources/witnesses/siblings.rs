@@ -1,0 +1,71 @@
+//! Given a witness (two calls that failed when overlapped), finds the other functions that use the same data without its lock. No test need
+//! call them, since the witness shows that threads share the data.
+//!
+//! If the program has a mutex for the data, only writers count, since a reader may skip it on purpose. Otherwise every user of a global
+//! counts, unless it only loads it once.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::FunctionId;
+use predictor::ordered::Gather;
+
+use crate::base::sets::Set;
+use crate::held::guard::Held;
+use crate::held::holds::Holds;
+use crate::held::paths::owner;
+use crate::held::set_up::{is_builder, is_set_up, may_be_new};
+use crate::observed::code::Point;
+use crate::sources::discipline::uses::Uses;
+
+/// By function: its nodes, and whether it writes. `covered` are the nodes of the parties at fault.
+pub(super) fn siblings(
+    holds: &Holds<'_>,
+    guard: Option<&Held<'_>>,
+    used: &[&Uses<'_>],
+    covered: &BTreeSet<Point>,
+) -> BTreeMap<FunctionId, (BTreeSet<Point>, bool)> {
+    let (nesting, code, mut found) = (holds.nesting, &holds.context.code, BTreeMap::<_, (BTreeSet<Point>, bool)>::new());
+    let is_plain = |point: &Point| code.call(*point).is_some() || code.node(*point).accesses().iter().any(|own| !own.atomic);
+    for uses in used.iter().filter(|uses| !uses.is_generic) {
+        let lacking = |points: Vec<Point>| match guard {
+            Some(held) => unlocked(held, uses, points),
+            None => points.into_iter().filter(|_| uses.record().is_none()).collect(),
+        };
+        let writes: BTreeSet<Point> = lacking(uses.writes().filter(is_plain).collect()).into_iter().gather();
+        for point in lacking(uses.points().filter(is_plain).collect()) {
+            let (points, is_writer) = found.entry(point.0).or_default();
+            points.insert(point);
+            *is_writer |= writes.contains(&point);
+        }
+    }
+    found.retain(|&function, (points, is_writer)| {
+        let is_reader = guard.is_none() && (points.len() > 1 || points.iter().any(|&point| code.call(point).is_some()));
+        let is_covered = |&point: &Point| nesting.is_within(point, |own| covered.contains(&own));
+        (*is_writer || is_reader) && code.is_open(function) && !points.iter().all(is_covered)
+    });
+    found
+}
+
+/// The nodes that lead to some accesses without the data's own mutex. A function that also sets the object up leaves it to its other callers,
+/// unless it locks another mutex, and so expects other threads.
+fn unlocked(held: &Held<'_>, uses: &Uses<'_>, accesses: Vec<Point>) -> Vec<Point> {
+    let nesting = held.holds.nesting;
+    let is_own = uses.record().is_none_or(|record| owner(held.guard) == Some(record)) || uses.attached.contains(held.guard);
+    let is_shared =
+        |point: &Point| is_own && (uses.record().is_none() || nesting.context.code.call(*point).is_some() || !may_be_new(held, *point));
+    let (mut pending, mut found) = (Vec::from_iter(held.contexts(accesses.into_iter().filter(is_shared)).bare), Vec::new());
+    let mut left = Set::<FunctionId>::default();
+    while let Some(point) = pending.pop() {
+        if is_builder(held, point.0) || held.holds.has(held.guard, point) {
+            continue;
+        }
+        if held.holds.is_locked(point) {
+            found.push(point);
+        } else if !nesting.known_callers(point.0).any(|call| is_builder(held, call.0)) {
+            found.extend((!is_set_up(held, point)).then_some(point));
+        } else if left.insert(point.0) {
+            pending.extend(nesting.known_callers(point.0));
+        }
+    }
+    found
+}

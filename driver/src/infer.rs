@@ -1,5 +1,7 @@
 //! From the profile to the plan, which people can read before anything is changed.
 
+mod load;
+
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -148,6 +150,8 @@ impl Decision {
     }
 }
 
+type Instead<'a> = &'a dyn Fn(Failure) -> Result<Observations, Failure>;
+
 /// A program, its profile, and what the user and `fix` want of its plan.
 pub(crate) struct Inputs {
     pub(crate) program: Program,
@@ -178,6 +182,17 @@ pub(crate) struct Inputs {
 
 impl Inputs {
     pub(crate) fn read(project: &Project, linked: &Linked, options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
+        Self::read_or(project, linked, options, observer, &Err)
+    }
+
+    /// `instead` gets the reason why there is no profile to use.
+    fn read_or(
+        project: &Project,
+        linked: &Linked,
+        options: &Options,
+        observer: Observer<'_>,
+        instead: Instead<'_>,
+    ) -> Result<Self, Failure> {
         let settings = Settings::find(options.config.as_deref(), &project.program)?;
         observer(Event::Reading);
         let mut program = extracted(project, std::slice::from_ref(linked), observer)?;
@@ -189,7 +204,7 @@ impl Inputs {
             ));
         }
         let witnesses = witnessed::applying(project, &options.profiles, (&program, linked), &settings)?;
-        let observations = project.profiles(&program, &options.profiles, &witnesses, observer)?;
+        let observations = project.profiles(&program, &options.profiles, &witnesses, observer).or_else(instead)?;
         if options.paper && observations.paper.runs.is_empty() {
             observer(Event::Warning("no run was profiled with --paper, so library calls and correlated variables get no locks"));
         }

@@ -56,6 +56,8 @@ mod experiments;
 
 pub mod fix;
 
+pub mod load;
+
 pub mod patch;
 
 pub mod report;

@@ -65,6 +65,9 @@ mod paper;
 #[doc(hidden)]
 pub mod overlap;
 
+#[doc(hidden)]
+pub mod load;
+
 pub mod remedy;
 
 pub mod schedules;

@@ -17,6 +17,8 @@ pub struct Witness {
     pub ends_at_callbacks: bool,
     /// Whether it covers only an initialization, and not the later uses of the data.
     pub is_first_use: bool,
+    /// Whether it comes from a load or a race report. It then names all its parties and their nodes itself.
+    pub is_of_load: bool,
     /// Whether its lock may pause.
     pub is_precaution: bool,
     /// Its data, if those are only static variables that carry nothing from one call to the next.
@@ -37,6 +39,25 @@ pub struct Party {
     pub writes: bool,
     /// False if one critical section contains it, which excludes the other parties that are not at fault.
     pub is_at_fault: bool,
+    /// Whether it only uses the same data, and was not seen beside another thread.
+    pub is_sibling: bool,
+    pub iterations: Iterations,
+}
+
+/// Whether one hold spans the iterations of a party's loops.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Iterations {
+    /// Unless the loop may be polling.
+    #[default]
+    ByCode,
+    /// Not those of a thread's own loops: the outermost ones, and those around all nodes of the party.
+    Apart,
+    Together,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 /// An entry of `witnesses.toml`. [`Witness`] explains the fields that it shares.
@@ -58,6 +79,8 @@ pub struct StoredWitness {
     pub is_first_use: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_precaution: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_of_load: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub scratch: Vec<String>,
     pub data: BTreeSet<SiteKey>,
@@ -68,7 +91,7 @@ pub struct StoredWitness {
     pub positions: BTreeMap<String, BTreeSet<SiteKey>>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct StoredParty {
     pub sites: BTreeSet<SiteKey>,
@@ -76,6 +99,10 @@ pub struct StoredParty {
     pub lock: Vec<SiteKey>,
     pub writes: bool,
     pub at_fault: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_sibling: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub iterations: Iterations,
 }
 
 impl StoredWitness {

@@ -38,6 +38,16 @@ paper() {
     harden_into paper --paper
 }
 
+# From the load alone. `fix` may find no repair, or be unsure of one.
+fixed() {
+    local out=$here/fixed folder status=0
+    rm -rf "$out" "$(realpath "$shipped").atomfix"
+    mkdir "$out"
+    folder=$(realpath "$(dirname "$shipped")")
+    LD_LIBRARY_PATH=$folder "$ATOMFIX" fix "$shipped" -o "$out/$name" -- "$package/load" >"$out/fix.log" 2>&1 || status=$?
+    [[ $status = [014] ]]
+}
+
 # For a server: a search under its clients; and, after `hardened`, whether a schedule that `profile` has stored fails again.
 checked() { "$ATOMFIX" check $recorded --timeout 20 --json "$here/checked.json" -- bash -e ../tests.sh; }
 replayed() {

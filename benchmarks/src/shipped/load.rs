@@ -52,6 +52,10 @@ impl Load {
         Self { selection: Some("SERIAL=1".to_owned()), ..self }
     }
 
+    pub(super) fn has_file(&self) -> bool {
+        self.file.exists()
+    }
+
     /// Runs it until `most.wrong` runs were wrong, or `most.runs` were made.
     pub(super) fn rate(&self, most: Rate) -> Result<Rate> {
         let mut rate = Rate::default();
@@ -69,7 +73,7 @@ impl Load {
 
     pub(super) fn run(&self) -> Result<Finished> {
         // Otherwise the loader would take the machine's own copy of a library.
-        ensure!(self.file.exists(), "{} is missing", self.file.display());
+        ensure!(self.has_file(), "{} is missing", self.file.display());
         let scratch = tempfile::tempdir_in("/dev/shm")?;
         // The peak memory of our own child begins at this process's, which is more than most loads need.
         let child = Child::new("env", self.limit).args(["-u", ENV_OPTIONS]).args(&self.selection);

@@ -1,4 +1,5 @@
-//! The command for real bugs: hardens each unmodified package once by its own tests, and gives both files the load.
+//! The command for real bugs: hardens each unmodified package once by its own tests, and once with `fix` under the load. Then each
+//! file gets the load.
 //!
 //! A bug that stays is a result. It is an error if atomfix fails, or if the load cannot tell: it fails serially, or never.
 
@@ -10,7 +11,7 @@ use model::hardening::{Class, Hardening};
 
 use super::load::{FEWEST_RUNS, Load, Rate};
 use super::real_catalog::{BUGS, Bug};
-use super::tree::Tree;
+use super::tree::{Tree, Variant};
 use super::trial::Flags;
 use crate::measure::{alternate, ratio};
 use crate::real::Environment;
@@ -22,7 +23,19 @@ const HANG: Duration = Duration::from_secs(20);
 /// The hardened file gets so many runs, unless a fifth of them have failed. A precaution can make a bug too rare for fewer to show it.
 const HARDENED_RUNS: u32 = 5 * FEWEST_RUNS;
 const TIMED_ROUNDS: usize = 5;
-const HEAD: [&str; 8] = ["package", "original fails", "hardened fails", "bug", "repairs", "profile+harden", "its CPU time", "serial load"];
+const HEAD: [&str; 11] = [
+    "package",
+    "original fails",
+    "hardened fails",
+    "bug",
+    "repairs",
+    "profile+harden",
+    "its CPU time",
+    "serial load",
+    "fixed fails",
+    "fix",
+    "its serial load",
+];
 
 /// The table of the named packages, or of all, and the errors. `progress` gets a line for each package.
 #[doc(hidden)]
@@ -58,6 +71,7 @@ fn row(environment: &Environment, Bug { fetch, package }: &Bug) -> Result<[Strin
 
     let after = hardened.rate(Rate { wrong: FEWEST_RUNS, runs: HARDENED_RUNS })?;
     let costs = alternate(TIMED_ROUNDS, &mut [&mut || serial[0].cost(), &mut || serial[1].cost()])?;
+    let [fixed, fix_time, fixed_cost] = hotfix(&tree, &variant, &serial[0])?;
     Ok([
         package.name.to_owned(),
         format!("{}/{}", before.wrong, before.runs),
@@ -67,5 +81,21 @@ fn row(environment: &Environment, Bug { fetch, package }: &Bug) -> Result<[Strin
         format!("{:.0} s", took.wall.as_secs_f64()),
         format!("{:.0} s", took.cpu.as_secs_f64()),
         format!("{:.2}", ratio(costs[1].cpu, costs[0].cpu)),
+        fixed,
+        fix_time,
+        fixed_cost,
     ])
+}
+
+/// The last three columns. `original` is its serial load.
+fn hotfix(tree: &Tree<'_>, variant: &Variant, original: &Load) -> Result<[String; 3]> {
+    let build = variant.folder.join("fixed");
+    let took = variant.step("fixed", LIMIT)?.succeeded().with_context(|| format!("fix failed; its log is in {}", build.display()))?;
+    let (load, time) = (Load::new(tree, &build, HANG), format!("{:.0} s", took.wall.as_secs_f64()));
+    if !load.has_file() {
+        return Ok(["no file".to_owned(), time, "-".to_owned()]);
+    }
+    let (after, serial) = (load.rate(Rate { wrong: FEWEST_RUNS, runs: HARDENED_RUNS })?, load.serial());
+    let costs = alternate(TIMED_ROUNDS, &mut [&mut || original.cost(), &mut || serial.cost()])?;
+    Ok([format!("{}/{}", after.wrong, after.runs), time, format!("{:.2}", ratio(costs[1].cpu, costs[0].cpu))])
 }

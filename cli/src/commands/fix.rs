@@ -7,11 +7,13 @@ use std::time::{Duration, Instant};
 
 use driver::check::Verdict;
 use driver::fix::Options;
+use driver::load::{Load, Start};
 use driver::report::Format;
-use driver::{Event, Failure, SearchSettings, servers};
+use driver::{Event, Failure, Observer, SearchSettings, servers};
 use report::bugs::Diagnosed;
 use report::suite;
 
+use super::race_reports::RaceReports;
 use super::shared::{Reports, Search};
 use crate::options::{Choices, write_json};
 use crate::render::{self, Detail};
@@ -22,19 +24,19 @@ const EXAMPLES: &str = "Examples:
   atomfix fix ./app -o app.fixed -- small.in             Repair the failures of ./app small.in
   atomfix fix ./app --patch app.patch                    Write the repair as a source patch
   atomfix fix ./app --try mine.patch                     Judge a patch that you wrote
-  atomfix fix libq.so -o libq.fixed.so -- ./test         Repair a library, and nothing else
+  atomfix fix libq.so -o libq.fixed.so -- ./load         Repair a library under a test or a stress load
   atomfix fix ./app -o app.fixed --schedule a.schedule   Start from a failure that `check` found";
 
 /// The command line of `fix`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_arg("paper", |paper| paper.hide(true)))]
-#[command(mut_arg("timeout", |own| own.help("Limit the repair, after profiling, to this time and keep the best result [default: 120]")))]
+#[command(mut_arg("timeout", |own| own.help("Limit the whole command to this time and keep the best result [default: 120]")))]
 #[command(mut_arg("jobs", |own| own.help("Compile and judge a patch on N threads [default: all cores]")))]
 #[command(mut_arg("max_schedules", |own| own.help("Run N schedules in each search [default: a few seconds' worth]")))]
 // Injected locks keep pairs of accesses atomic, and a data race need not have such a pair.
 #[command(mut_arg("races", |own| own.help("With --patch or --try: count data races as failures").conflicts_with("output")))]
 pub(crate) struct Arguments {
-    /// The program, built with `atomfix cc`; it is profiled first if it has no profile. For a shared library, ARGS is a test program that loads it
+    /// The program, built with `atomfix cc`. For a shared library, ARGS is a test or a stress load that uses it
     program: PathBuf,
     /// Write the repaired program to this file
     #[arg(short, long, value_name = "OUT", required_unless_present_any = ["patch", "tried"])]
@@ -43,7 +45,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE")]
     patch: Option<PathBuf>,
     /// Judge the unified diff in this file, and change nothing; exit with 0 if it is verified
-    #[arg(long = "try", value_name = "FILE", conflicts_with_all = ["output", "patch", "schedule", "sarif", "html"])]
+    #[arg(long = "try", value_name = "FILE", conflicts_with_all = ["output", "patch", "schedule", "sarif", "html", "race_report"])]
     tried: Option<PathBuf>,
     /// Repair a server under its own clients: the command after `--` starts both, and checks the responses
     #[arg(long, requires = "arguments", conflicts_with_all = ["schedule", "memory_model", "max_stall"])]
@@ -51,6 +53,8 @@ pub(crate) struct Arguments {
     /// Start from this failing schedule
     #[arg(long, value_name = "FILE")]
     schedule: Option<PathBuf>,
+    #[command(flatten)]
+    race_reports: RaceReports,
     #[command(flatten)]
     search: Search,
     /// The program's arguments
@@ -64,20 +68,35 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let Arguments { program, output, patch, tried, swap, schedule, search, arguments, reports, choices } = arguments;
+    let Arguments { program, output, patch, tried, swap, schedule, race_reports, search, arguments, reports, choices } = arguments;
     reports.refuse_unwritable()?;
     let (settings, timeout, started) = (search.settings(), search.timeout.unwrap_or(Options::new("", "").timeout), Instant::now());
     patch.iter().try_for_each(|patch| driver::patch::refuse_output(&program, patch))?;
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
-    let recorded =
-        || progress::shown(|observer| servers::busiest(servers::record(&program, &arguments, timeout, stop, observer)?, observer));
-    let arguments = if swap { recorded().map_err(interruption::explain)? } else { arguments };
+    race_reports.repair(&program, detail)?;
     let named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
+    let wishes = Wishes { tried, patch, wants_program, settings, json: reports.json.clone(), started };
+    let by_load = |start| hotfix(&named, start, &wishes, detail);
+    if swap && let Some(exit) = by_load(Start::ByCommand)? {
+        write_reports(&reports, &named.infer.program, exit, started.elapsed())?;
+        return Ok(exit.into());
+    }
+    let mut named = named.clone();
+    if swap {
+        let record =
+            |observer: Observer<'_>| servers::record(&named.infer.program, &named.arguments, wishes.time_left(timeout), stop, observer);
+        named.arguments = progress::shown(|observer| servers::busiest(record(observer)?, observer)).map_err(interruption::explain)?;
+    }
     let options = progress::shown(|observer| named.host(observer))?;
-    let wishes = Wishes { tried, patch, wants_program, settings, json: reports.json.clone() };
-    let exit = driver::fix::as_its_test(&options, &progress::warn, || repair(named, &options, wishes, detail))??;
+    let exit = driver::fix::as_its_test(&options, &progress::warn, || match if swap { None } else { by_load(Start::Direct)? } {
+        Some(exit) => Ok(exit),
+        None => {
+            let timeout = wishes.time_left(timeout);
+            repair(Options { timeout, ..named }, &Options { timeout, ..options.clone() }, wishes.clone(), detail)
+        }
+    })??;
     let exit = exit.unless(servers::doubt_after_repair(&options.arguments).as_deref());
     write_reports(&reports, &options.infer.program, exit, started.elapsed())?;
     Ok(exit.into())
@@ -101,17 +120,50 @@ fn write_reports(reports: &Reports, program: &Path, exit: Exit, time: Duration) 
 }
 
 /// What the user wants of the repair.
+#[derive(Clone)]
 struct Wishes {
     tried: Option<PathBuf>,
     patch: Option<PathBuf>,
     wants_program: bool,
     settings: SearchSettings,
     json: Option<PathBuf>,
+    started: Instant,
+}
+
+impl Wishes {
+    fn time_left(&self, timeout: Duration) -> Duration {
+        timeout.saturating_sub(self.started.elapsed())
+    }
+}
+
+/// Repairs a stress load. `None` if the test is no such load.
+fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> anyhow::Result<Option<Exit>> {
+    if wishes.tried.is_some() || wishes.patch.is_some() {
+        return Ok(None);
+    }
+    let repaired = progress::shown(|observer| {
+        let observer = &|event: Event<'_>| Some(event).filter(|event| is_shown(event, detail)).map_or((), observer);
+        let load = Load::recognize(options, start, wishes.settings, observer)?;
+        load.map(|mut load| driver::load::repair(&mut load, observer)).transpose()
+    });
+    let Some(hotfix) = repaired.map_err(interruption::explain)? else { return Ok(None) };
+    render::load::show(options, &hotfix, detail)?;
+    write_json(wishes.json.as_deref(), || render::load::json(options, &hotfix))?;
+    Ok(Some(match hotfix.verdict() {
+        _ if interruption::requested() => Exit::Interrupted,
+        driver::load::Verdict::Repaired => Exit::Clean,
+        driver::load::Verdict::Left => Exit::Found,
+        _ => Exit::Incomplete,
+    }))
+}
+
+fn is_shown(event: &Event<'_>, detail: Detail) -> bool {
+    detail == Detail::Full || !matches!(event, Event::Trying { .. })
 }
 
 /// `named` has the program or library that the user named, and `options` the program that runs.
 fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail) -> anyhow::Result<Exit> {
-    let (Wishes { tried, patch, wants_program, settings, json }, timeout) = (wishes, named.timeout);
+    let (Wishes { tried, patch, wants_program, settings, json, .. }, timeout) = (wishes, named.timeout);
     if let Some(file) = tried {
         let judged =
             progress::shown(|observer| driver::patch::try_patch(options, settings, &file, observer)).map_err(interruption::explain)?;
@@ -137,7 +189,7 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
     if patch.is_some() {
         named.timeout /= 2;
     }
-    let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
+    let is_shown = |event: &Event<'_>| is_shown(event, detail);
     let fixed =
         progress::shown(|observer| driver::fix::fix_with(&named, settings, &|event| Some(event).filter(is_shown).map_or((), observer)));
     let fixed = fixed.map_err(interruption::explain)?;
@@ -149,7 +201,7 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
     fixed.finished.clone()?;
     let mut is_patched = None;
     if !interruption::requested() {
-        let left = timeout.saturating_sub(started.elapsed()).max(timeout / 2);
+        let left = timeout.saturating_sub(started.elapsed());
         progress::shown(|observer| driver::patch::remember(options, &fixed, observer));
         is_patched = patch.map(|patch| write_patch(options, settings, &patch, left, detail)).transpose()?;
     }

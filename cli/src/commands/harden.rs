@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use driver::harden::Options;
 use driver::measure::Workload;
 
+use super::race_reports::RaceReports;
 use super::stored::Stored;
 use crate::options::{Choices, Json};
 use crate::render::{self, Detail};
@@ -28,8 +29,10 @@ pub(crate) struct Arguments {
     #[arg(short, long, value_name = "OUT")]
     output: PathBuf,
     /// Use this plan instead of inferring one
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", conflicts_with = "race_report")]
     plan: Option<PathBuf>,
+    #[command(flatten)]
+    races: RaceReports,
     #[command(flatten)]
     stored: Stored,
     #[command(flatten)]
@@ -54,6 +57,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let measure = interrupt.map(|interrupt| Workload { arguments: arguments.workload, swap: arguments.swap, interrupt });
     let options = Options { infer: arguments.choices.options(arguments.program), output: arguments.output, plan: arguments.plan, measure };
     if options.plan.is_none() {
+        arguments.races.repair(&options.infer.program, detail)?;
         arguments.stored.repair(&options.infer)?;
     }
     let (hardened, tried) = progress::shown(|observer| match arguments.stored.no_experiments {

@@ -19,6 +19,7 @@ mod infer;
 mod manuals;
 mod migrate;
 mod profile;
+mod race_reports;
 mod replay;
 mod report;
 mod same_link;

@@ -158,7 +158,7 @@ fn overhead(plan: &Hardening) -> Option<String> {
     (plan.baseline_ns > 0 && !plan.locks.is_empty()).then(|| format!("predicted overhead: {costs}{caveat}"))
 }
 
-fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
+pub(super) fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
     if !lock.order.is_empty() {
         return format!("{} orders {}", lock.id, lock.variable);
     }

@@ -14,6 +14,7 @@ pub(crate) mod harden;
 mod hardened_run;
 pub(crate) mod infer;
 pub(crate) mod json;
+pub(crate) mod load;
 pub(crate) mod migrate;
 mod overlapped;
 pub(crate) mod paths;

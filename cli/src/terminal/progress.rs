@@ -42,6 +42,8 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
         Event::Inferring => spinner.set_message("inferring locks"),
         Event::Measuring => spinner.set_message("timing both builds"),
         Event::Running => spinner.set_message("trying the hardened file"),
+        Event::RecordingLoad => spinner.set_message("recording the load"),
+        Event::RunningLoad { build, run, .. } => spinner.set_message(format!("run {run} with {build}")),
         Event::Building => spinner.set_message("building"),
         Event::Compiling { done, units, .. } => spinner.set_message(format!("building: {done} of {} compiled", counted(units, "unit"))),
         Event::Profiling { runs, passed, failed } => spinner.set_message(format!("run {} of {runs}, {failed} failed", passed + failed + 1)),

@@ -38,6 +38,7 @@ mod judge;
 mod kernel_patches;
 mod libraries;
 mod litmus;
+mod loads;
 mod long_runs;
 mod machine;
 mod mechanisms;

@@ -62,6 +62,16 @@ pub enum Event<'a> {
     },
     /// The hardened file runs under the profiled command.
     Running,
+    /// A load is being recorded.
+    RecordingLoad,
+    /// A load is about to run on real threads.
+    #[non_exhaustive]
+    RunningLoad {
+        /// With what, for people.
+        build: &'a str,
+        /// Counted from 1 for each build.
+        run: usize,
+    },
     /// The units of an instrumented build are being compiled.
     #[non_exhaustive]
     Compiling {

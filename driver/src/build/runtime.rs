@@ -5,6 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::base::error::Failure;
+use crate::project::linked::Linked;
 
 /// One archive to link into a program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,6 +23,10 @@ pub(crate) enum Runtime {
 }
 
 impl Runtime {
+    pub(super) fn of_locks(linked: &Linked) -> Self {
+        if linked.is_library() { Self::HiddenLock } else { Self::Lock }
+    }
+
     fn archive(self) -> archives::Archive {
         match self {
             Self::Record => archives::RECORD,

@@ -46,6 +46,12 @@ pub(super) fn openmp(scratch: &Path) -> Result<Vec<String>, Failure> {
     )
 }
 
+/// Those with which threads pause after they release an injected lock.
+pub(super) fn pauses(scratch: &Path) -> Result<Vec<String>, Failure> {
+    let wraps = [model::abi::LOCK_RELEASE, model::abi::SCOPE_CLOSE].map(|hook| format!("-Wl,--wrap={}", hook.name));
+    Ok([&wraps[..], &linked(include_str!("support/pauses.c"), &[], &scratch.join("pauses.o"))?].concat())
+}
+
 /// Those that add ThreadSanitizer's `runtime`, and have it write its races to a file.
 pub(super) fn thread_sanitizer(runtime: &Path, scratch: &Path) -> Result<Vec<String>, Failure> {
     let mut arguments = linked(include_str!("support/races.c"), &[], &scratch.join("races.o"))?;

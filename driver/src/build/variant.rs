@@ -73,7 +73,7 @@ pub(crate) fn monitored(linked: &Linked, plan: Option<&Hardening>, woven: Woven<
 /// The link that adds a plan's locks, and how many operations were inserted.
 fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, out: &Path) -> Result<(Relink, u64), Failure> {
     let capture = &linked.capture;
-    let runtime = if linked.is_library() { Runtime::HiddenLock } else { Runtime::Lock };
+    let runtime = Runtime::of_locks(linked);
     let (transformed, table) = units::harden(&planned_units(capture, plan, cache)?, &announcing_units(capture, plan, cache)?, plan)?;
     // A unit in which nothing was inserted keeps the object that the user's build made.
     let changed = capture.units.iter().map(|unit| transformed.get(&*unit.bitcode).filter(|done| done.operations > 0));
@@ -184,6 +184,10 @@ impl Instrumented<'_> {
                 hardened: None,
                 out: out.clone(),
             };
+            if self.has_real_locks() {
+                request.archives = vec![Runtime::of_locks(linked).unpack(scratch.path())?];
+                request.link_args.extend(support::pauses(scratch.path())?);
+            }
             // Without a plan it is the original that is built.
             if let Some(monitors) = Monitors::of(linked)?.filter(|_| self.plan.is_some()) {
                 monitors.weave(linked, self.plan, Some(self.hooks), &units::distinct(self.linked))?.add_to(&mut request, scratch.path())?;
@@ -196,6 +200,11 @@ impl Instrumented<'_> {
         in_parallel(&programs, processors(), link).into_iter().collect::<Result<(), _>>()?;
         let refused: BTreeSet<(String, String)> = transformed.into_values().flat_map(|unit| unit.refused).collect();
         Ok(refused.into_iter().map(|(what, why)| Uncovered { what, why, gap: Gap::Function }).collect())
+    }
+
+    /// The gate models a plan's locks. A recording build has their runtime instead of its own, which has to be preloaded.
+    fn has_real_locks(&self) -> bool {
+        self.plan.is_some() && self.hooks != Hooks::Gate
     }
 
     /// The libraries, each with the file that stands in for it.
@@ -211,7 +220,7 @@ impl Instrumented<'_> {
                 vec!["-Wl,-z,now".to_owned()]
             }
             (false, Hooks::Gate) => vec!["-Wl,--export-dynamic,-z,now".to_owned()],
-            (true, _) if self.in_place => {
+            (is_library, _) if self.in_place && (is_library || self.has_real_locks()) => {
                 let fallback = support::no_recorder(out.parent().unwrap_or(scratch))?;
                 vec!["-Wl,--push-state,--no-as-needed".to_owned(), fallback.display().to_string(), "--pop-state".to_owned()]
             }

@@ -44,6 +44,8 @@ pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'
             lock: party.lock.iter().flat_map(find).collect(),
             writes: party.writes,
             is_at_fault: party.at_fault,
+            is_sibling: party.is_sibling,
+            iterations: party.iterations,
         });
         let parties: Vec<Party> = parties.filter(|party| !party.sites.is_empty()).collect();
         let data = stored.data.iter().flat_map(find).collect();
@@ -62,6 +64,7 @@ pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'
             ends_at_callbacks,
             is_first_use,
             is_precaution,
+            is_of_load: stored.is_of_load,
             scratch,
             excluded: Vec::new(),
         })

@@ -39,11 +39,11 @@ impl Options {
         let program = Path::new(program);
         let host = open(program).ok().filter(|host| !host.is_library()).ok_or_else(|| {
             let what =
-                format!("{}: not a program built with `atomfix cc`, so no repaired library can be confirmed in it", program.display());
+                format!("{}: not a program built with `atomfix cc`, and it did not fail, so no repaired library can be confirmed in it", program.display());
             Failure::usage(
                 what,
                 format!(
-                    "name such a program, ask only for --patch, or run `atomfix profile {name} -- COMMAND` and `atomfix harden {name}`"
+                    "give a load that fails, name such a program, ask only for --patch, or run `atomfix profile {name} -- COMMAND` and `atomfix harden {name}`"
                 ),
             )
         })?;

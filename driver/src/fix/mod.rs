@@ -13,4 +13,5 @@ mod compat;
 pub use compat::*;
 pub use options::Options;
 pub use session::as_its_test;
+pub(crate) use stage::write_files;
 pub use stage::{Fixed, fix, fix_with};

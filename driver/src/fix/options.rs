@@ -19,7 +19,7 @@ pub struct Options {
     pub arguments: Vec<OsString>,
     /// A failing schedule to start from. Its arguments apply if there are no others.
     pub schedule: Option<PathBuf>,
-    /// A safety limit for all searches and the builds between them. Each search is bounded by executions.
+    /// A safety limit for profiling, the searches and the builds between them. Each search is bounded by executions.
     pub timeout: Duration,
     /// Ends profiling.
     pub interrupt: Interrupt,

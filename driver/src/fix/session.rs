@@ -55,7 +55,7 @@ impl Options {
         }
         let (arguments, interrupt) = (arguments.to_vec(), self.interrupt.clone());
         let runs = profile::Options { arguments, interrupt, seed: Some(seed), ..profile::Options::new(&test.program) };
-        profile::profile_for_repair(&runs, observer).map(drop)
+        profile::profile_for_repair(&runs, self.timeout / 2, observer).map(drop)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::path::Path;
+use std::time::Instant;
 
 use explorer::target::habits::Feature;
 use explorer::target::notes::Sign;
@@ -67,15 +68,13 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
 
 /// The same with further settings.
 pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Fixed, Failure> {
-    let model = settings.memory_model;
+    let (model, started) = (settings.memory_model, Instant::now());
     let (library, host) = options.library(observer)?.unzip();
     let options = host.as_ref().unwrap_or(options);
     let given = options.schedule.as_deref().map(|path| replay::read(path).map(|schedule| (path, schedule))).transpose()?;
     let arguments = options.test_arguments()?;
     let (subject, parts) = open(options, library.as_ref(), (&arguments, settings.seed), observer)?;
-    // The first build does not count toward the time.
-    subject.gated(Build::Original, observer)?;
-    let rounds = &Rounds::new(settings, options.timeout, observer);
+    let rounds = &Rounds::new(settings, options.timeout, observer).since(started);
     let conditions = Conditions { arguments: &arguments, limits: rounds.limits(options.timeout, options.stop), rounds, observer };
     let original = conditions.runner(subject, Build::Original)?;
     let given = given.map(|(path, schedule)| reproduce(path, &schedule, &original.subject, conditions)).transpose()?;
@@ -125,7 +124,12 @@ pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<
     Ok(Fixed {
         left: best.build.failures().map(|found| search.reason(found)).collect(),
         added: best.added.into_iter().map(|added| added.entry.into()).collect(),
-        hardened: write(&parts, best.build.decisions, &options.output, observer)?,
+        hardened: write_files(
+            &Vec::from_iter(parts.iter().map(|part| (&part.project, &part.linked))),
+            best.build.decisions,
+            &options.output,
+            observer,
+        )?,
         given: given.map(|(_, replayed)| search.reason(&replayed.found.failures[0])),
         after: rounds.conclude(&best.build.runner, best.build.explored)?,
         before: weak
@@ -157,24 +161,29 @@ fn add_precautions<'a>(
 }
 
 /// Writes the program, and into a folder beside it each library that got a lock.
-fn write(parts: &[Part], mut decisions: Vec<Decision>, output: &Path, observer: Observer<'_>) -> Result<Hardened, Failure> {
-    let (program, own) = parts.last().zip(decisions.pop()).expect("the program is the last part");
+pub(crate) fn write_files(
+    files: &[(&Project, &Linked)],
+    mut decisions: Vec<Decision>,
+    output: &Path,
+    observer: Observer<'_>,
+) -> Result<Hardened, Failure> {
+    let (program, own) = files.last().zip(decisions.pop()).expect("the program is the last file");
     let folder = output.with_added_extension("libs");
-    for (library, decision) in
-        parts.iter().zip(decisions).filter(|(_, decision)| !decision.plan.locks.is_empty() || !decision.plan.memory_orders.is_empty())
+    for ((project, library), decision) in
+        files.iter().zip(decisions).filter(|(_, decision)| !decision.plan.locks.is_empty() || !decision.plan.memory_orders.is_empty())
     {
-        let path = folder.join(library.linked.name());
+        let path = folder.join(library.name());
         std::fs::create_dir_all(&folder)
             .map_err(|error| Failure::usage(format!("{}: {error}", folder.display()), input::help_to_write(&error)))?;
-        harden::refuse_output(&library.project, &path)?;
-        harden::apply(&library.project, &library.linked, decision, &path, observer)?;
+        harden::refuse_output(project, &path)?;
+        harden::apply(project, library, decision, &path, observer)?;
         observer(Event::Warning(&format!(
             "some locks lie in a library, which is hardened as {}\n  help: ship that file, or run with LD_LIBRARY_PATH={}",
             path.display(),
             pasted(&folder)
         )));
     }
-    harden::apply(&program.project, &program.linked, own, output, observer)
+    harden::apply(program.0, program.1, own, output, observer)
 }
 
 /// The program and its libraries with their profiles, which are made if there are none. With a `library`, that is the only part.

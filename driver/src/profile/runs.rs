@@ -31,6 +31,7 @@ use super::target::{Shape, Target};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::stdin;
+use crate::project::load::add_new;
 
 /// A command that has failed so often is given up.
 const MOST_FAILING: u32 = 10;
@@ -62,8 +63,8 @@ pub(super) struct Task<'a> {
 pub(super) enum Purpose {
     /// The user has asked for these runs.
     Asked,
-    /// A repair needs a profile first.
-    Repair,
+    /// A repair needs a profile first, and has this time for it.
+    Repair(Duration),
     /// Interleavings are forced after the runs that the user has asked for.
     Experiment,
 }
@@ -94,8 +95,8 @@ impl Task<'_> {
         is_default && tally.passed > 0 && started.elapsed() > LONGEST_ROUND && !tally.has_threads()
     }
 
-    fn is_given_up(&self, tally: &Tally) -> bool {
-        self.purpose == Purpose::Repair && hangs(tally)
+    fn is_given_up(&self, tally: &Tally, started: Instant) -> bool {
+        matches!(self.purpose, Purpose::Repair(time) if hangs(tally) || started.elapsed() > if tally.passed > 0 { time / 2 } else { time })
     }
 
     /// Only the runs that the user has asked for are real, and none that makes generated calls.
@@ -124,9 +125,10 @@ pub(crate) fn statuses(program: &Program, by_command: bool) -> Statuses {
     if !by_command && mains.any(|main| main.signature.starts_with("void")) { Statuses::Undefined } else { Statuses::Judged }
 }
 
-pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally, Failure> {
+/// Also returns what the failing runs have recorded, as far as none had passed by then.
+pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<(Tally, Observations), Failure> {
     let runs = steps.counting + steps.watching;
-    let mut tally = Tally::default();
+    let (mut tally, mut load) = (Tally::default(), Observations::default());
     let mut adaptation = Adaptation::default();
     let mut patience = Patience::default();
     let mut watching = Watching::Nothing;
@@ -137,7 +139,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
     let started = Instant::now();
     for number in 0.. {
         if task.options.interrupt.requested()
-            || task.is_given_up(&tally)
+            || task.is_given_up(&tally, started)
             || task.is_repetition(&tally, started)
             || (number >= runs && !task.needs_a_pass(&tally, &adaptation, number, started))
         {
@@ -163,8 +165,11 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         let Timed { finished, time, deadlocked, shut_down } = run_once(task, setting, patience)?;
         let passing = if delays == Delays::None && orders.is_empty() { Outcome::Undisturbed } else { Outcome::Perturbed };
         let has_passed = finished.ending == Ending::Passed;
+        let is_of_load = !has_passed && tally.passed == 0;
         let mut observed = |outcome| {
             let processes = observe(task.recordings, task.symbols, task.frees, outcome)?;
+            let failed = processes.iter().filter(|process| is_of_load && !process.succeeded);
+            add_new(&mut load, Observations { runs: failed.map(|own| (own.id, own.observed.clone())).collect(), ..Default::default() });
             starts.iter_mut().try_for_each(|starts| starts.add(&processes)).map(|()| processes)
         };
         let ending = match (task.options.paper, has_passed) {
@@ -187,11 +192,11 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<Tally
         collect::discard(task.recordings)?;
     }
     starts.map(Starts::store).transpose()?;
-    if tally.shut_down == 0 && !task.is_given_up(&tally) && !task.options.interrupt.requested() {
+    if tally.shut_down == 0 && !task.is_given_up(&tally, started) && !task.options.interrupt.requested() {
         tally.set_baseline(baseline(task, runs, patience)?);
     }
     stdin::unread().into_iter().for_each(|warning| (task.observer)(Event::Warning(warning)));
-    Ok(tally)
+    Ok((tally, load))
 }
 
 /// Whether further runs would mostly cost their whole time limit. A deadlock is seen at once, and so does not count.
@@ -200,7 +205,7 @@ fn hangs(tally: &Tally) -> bool {
 }
 
 /// The sites at which the program's own code deallocates.
-pub(super) fn frees(program: &Program) -> BTreeSet<SiteKey> {
+pub(crate) fn frees(program: &Program) -> BTreeSet<SiteKey> {
     let nodes = program.functions.iter().flat_map(|function| &function.nodes);
     let frees = nodes.filter(|node| matches!(&node.kind, NodeKind::Call(call) if call.gives_back()));
     frees.filter_map(|node| Some(Effect::Free.of(node.site?))).collect()
@@ -273,6 +278,9 @@ fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Ti
         environment: &environment,
         ..execution(task.options, (task.target.shape, patience), task.statuses(), task.scratch, program)
     };
+    if let Purpose::Repair(time) = task.purpose {
+        execution.limit = Some(execution.limit.unwrap_or(time).min(time));
+    }
     let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.target.shape != Shape::Direct) else {
         return Ok(run(&execution)?);
     };

@@ -1,7 +1,7 @@
 //! Profiling from start to end: build, run, merge, store.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use model::observation::Observations;
@@ -22,7 +22,7 @@ use super::target::{Shape, Target};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
-use crate::base::wording::counted;
+use crate::base::wording::{counted, pasted};
 use crate::build::extracted::extracted;
 use crate::build::{recorded, support};
 use crate::project::linked::{self, Linked};
@@ -58,8 +58,8 @@ pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Fa
 }
 
 /// The same for a repair, which does not wait for one hanging run after the other.
-pub(crate) fn profile_for_repair(options: &Options, observer: Observer<'_>) -> Result<(), Failure> {
-    profile_then(options, Purpose::Repair, observer, |_, _, _| ())?.0.stored.map(drop)
+pub(crate) fn profile_for_repair(options: &Options, time: Duration, observer: Observer<'_>) -> Result<(), Failure> {
+    profile_then(options, Purpose::Repair(time), observer, |_, _, _| ())?.0.stored.map(drop)
 }
 
 /// The same, and if a command runs the program, then pauses its threads in further runs. Pairs whose interleaving fails it become repairs.
@@ -139,7 +139,7 @@ fn profile_then<T>(
     };
     let (steps, statuses) = (task.steps(), task.statuses());
     let started = Instant::now();
-    let mut tally = run_all(&task, seed, steps)?;
+    let (mut tally, load) = run_all(&task, seed, steps)?;
     let time = started.elapsed() / tally.runs().max(1);
     let fuzzed = options.fuzzing.map(|limits| fuzz::run_all(&task, limits, started, &mut tally)).transpose()?.unwrap_or_default();
     if options.interrupt.requested() && tally.observations.passing().next().is_none() {
@@ -149,7 +149,17 @@ fn profile_then<T>(
         warn_of_latecomers(&target, observer);
     }
     tally.observations.functions = profiles::sharing(&tally.observations, &program, &tally.conflicting);
-    let stored = store(&target, &tally, observer).and_then(|processes| match shape {
+    let mut stored = store(&target, &tally, observer);
+    // The recorder may be what fails a program whose plain run passes.
+    let is_load = purpose == Purpose::Asked && tally.baseline.is_none() && tally.passed * 2 < tally.runs();
+    if let Some(file) = is_load.then(|| target.store_load(&load, observer)).flatten() {
+        let next = format!("if this load shows a bug, repair that; its recordings are kept: {}", fix_command(options, &file));
+        match &mut stored {
+            Ok(_) => observer(Event::Warning(&next)),
+            Err(failure) => failure.next = format!("{}\n  help: {next}", failure.next),
+        }
+    }
+    let stored = stored.and_then(|processes| match shape {
         Shape::Direct => project.store_arguments(&options.arguments).map(|()| processes),
         _ => Ok(processes),
     });
@@ -157,6 +167,15 @@ fn profile_then<T>(
     let more = stored.is_ok().then(|| then(&task, &tally, time));
     let libraries = linked.iter().filter(|linked| linked.is_library()).map(|linked| linked.path.clone()).collect();
     Ok((Profiled { seed, statuses, steps, tally, fuzzed, program, libraries, path: project.profile_path(), stored }, more))
+}
+
+/// `conflicting` is the file to name for a build tree.
+fn fix_command(options: &Options, conflicting: &Path) -> String {
+    let file = if options.tree { conflicting } else { &options.program };
+    let swap = if (options.swap || options.tree) && !capture::find::is_library(file) { " --swap" } else { "" };
+    let arguments: String = options.arguments.iter().map(|word| format!(" {}", pasted(word.as_ref()))).collect();
+    let separator = if arguments.is_empty() { "" } else { " --" };
+    format!("atomfix fix {} -o {}{swap}{separator}{arguments}", pasted(file), pasted(&file.with_added_extension("fixed")))
 }
 
 /// `make check` builds its tests as it goes.

@@ -8,8 +8,6 @@ use std::time::Duration;
 use model::ids::SiteKey;
 use model::observation::Observations;
 use model::program::Program;
-use profiler::guardian::Guardian;
-use profiler::swap::{self, Recovery};
 
 use super::options::Options;
 use crate::base::error::Failure;
@@ -18,7 +16,8 @@ use crate::base::wording::pasted;
 use crate::build::extracted::extracted;
 use crate::project::command::ProfiledCommand;
 use crate::project::linked::{self, Linked};
-use crate::project::{Project, profiles};
+use crate::project::load::has_conflicts;
+use crate::project::{Project, profiles, swapped};
 
 /// How the recording builds get to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,28 +88,20 @@ impl Target {
         observer: Observer<'_>,
         run: impl FnOnce() -> T,
     ) -> Result<T, Failure> {
-        let places: Vec<(Project, &PathBuf)> = match self.is_in_place() {
-            true => self.linked.iter().map(|linked| Project::of(&linked.path)).zip(builds).collect(),
-            false => [self.project.clone()].into_iter().zip(builds.last()).collect(),
-        };
-        let guarded = places.iter().map(|(place, build)| [&*place.program, build, &place.folder]);
-        let _guardian = self.is_in_place().then(|| Guardian::of(guarded)).transpose()?;
-        let mut swaps = Vec::new();
-        let placed = places.iter().try_for_each(|(place, build)| {
-            swaps.push((place, swap::swap(&place.program, build, &place.subfolder("")?, setting)?));
-            Ok::<(), Failure>(())
-        });
-        let mut result = placed.map(|()| run());
-        for (place, swap) in swaps {
-            match swap.undo() {
-                Ok(Recovery::Replaced) => {
-                    observer(Event::Warning(&format!("{} was rebuilt while the command ran; the new one stays", place.name())));
-                }
-                Ok(_) => {}
-                Err(error) => result = Err(error.into()),
-            }
+        if self.is_in_place() {
+            let places = Vec::from_iter(self.linked.iter().map(|linked| Project::of(&linked.path)).zip(builds.iter().cloned()));
+            return swapped::swapped(&places, setting, observer, run);
         }
-        result
+        swapped::unguarded(&Vec::from_iter(builds.last().map(|build| (self.project.clone(), build.clone()))), setting, observer, run)
+    }
+
+    /// Keeps the conflicts of failing runs for `fix`, beside the file that has them. Returns the first such file.
+    pub(super) fn store_load(&self, runs: &Observations, observer: Observer<'_>) -> Option<PathBuf> {
+        let stored = self.linked.iter().filter(|_| has_conflicts(runs)).filter_map(|linked| {
+            let own = profiles::about(runs.clone(), &self.part(linked, observer).ok()?.1);
+            (has_conflicts(&own) && Project::of(&linked.path).add_to_load(own).is_ok()).then(|| linked.path.clone())
+        });
+        Vec::from_iter(stored).into_iter().next()
     }
 
     /// The frontiers that failures have implicated.

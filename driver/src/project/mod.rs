@@ -11,11 +11,13 @@ mod folder;
 mod implicated;
 pub(crate) mod invocations;
 pub(crate) mod linked;
+pub(crate) mod load;
 mod memory_orders;
 pub(crate) mod overlapped;
 pub(crate) mod profiles;
 pub(crate) mod promises;
 pub(crate) mod settings;
+pub(crate) mod swapped;
 pub(crate) mod unrepaired;
 pub(crate) mod witnesses;
 

@@ -11,6 +11,7 @@ use model::program::{Function, Program};
 use profiler::stored;
 
 use super::Project;
+use super::load::{as_passing, has_conflicts};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::{counted, pasted, readable};
@@ -29,7 +30,7 @@ impl Project {
 
     /// Whether its own profile shows two accesses that conflict.
     pub(crate) fn has_conflicts(&self) -> bool {
-        read(&self.profile_path()).is_ok_and(|profile| profile.runs.values().any(|observed| !observed.run.met.is_empty()))
+        read(&self.profile_path()).is_ok_and(|profile| has_conflicts(&profile))
     }
 
     /// The nearest folder around the program that `profile --project` has recorded.
@@ -80,7 +81,11 @@ impl Project {
         let mut all = self.own_profile(program, observer)?;
         let mut paths: Vec<PathBuf> = named.iter().map(|place| profile_in(place)).collect::<Result<_, _>>()?;
         paths.extend(self.tree_profile().filter(|_| named.is_empty()));
-        if paths.is_empty() && !self.profile_path().exists() {
+        if witnesses.iter().any(|witness| witness.is_of_load) {
+            for owner in owners(self, named).iter().chain([self]) {
+                all.merge(as_passing(about(owner.load()?, program)));
+            }
+        } else if paths.is_empty() && !self.profile_path().exists() {
             return Err(self.no_profile());
         }
         for path in paths {
@@ -132,7 +137,7 @@ fn profile_in(place: &Path) -> Result<PathBuf, Failure> {
     })
 }
 
-fn read(path: &Path) -> Result<Observations, Failure> {
+pub(super) fn read(path: &Path) -> Result<Observations, Failure> {
     let bytes = crate::base::input::read_framed(path).map_err(|error| {
         let next = format!("make it readable, or move it away and profile again; see `ls -ld {}`", pasted(path.parent().unwrap_or(path)));
         Failure::usage(format!("{}: cannot read: {error}", path.display()), next)

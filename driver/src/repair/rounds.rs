@@ -84,6 +84,12 @@ impl<'a> Rounds<'a> {
         Self { end: Instant::now().checked_add(timeout), ..Self::new(settings, timeout - timeout / 4, observer) }
     }
 
+    /// The same, if its time began earlier.
+    pub(crate) fn since(self, started: Instant) -> Self {
+        let earlier = |limit: Instant| limit.checked_sub(started.elapsed()).unwrap_or(started);
+        Self { deadline: earlier(self.deadline), end: self.end.map(earlier), ..self }
+    }
+
     /// Whether runs may have been cut off, so that their results mean nothing.
     pub(crate) fn has_ended(&self) -> bool {
         self.end.is_some_and(|end| end <= Instant::now())

@@ -52,6 +52,7 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
     let program_locks = &ProgramLocks::of(context.code.program, &context.code.calls, &context.code.flows);
     let [possible, executed, named] =
         [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, loops, paths));
+    witnesses::leave_to_loads(context, candidates);
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let holds = Holds::of(&possible);
     let mut repairs = repairs(&holds, candidates, &keys, &chains);

@@ -71,7 +71,7 @@ impl Boundary {
         Self { calls, ..found }
     }
 
-    pub(crate) fn having(&self, role: Role) -> impl Iterator<Item = usize> {
+    pub fn having(&self, role: Role) -> impl Iterator<Item = usize> {
         (0..self.roles.len()).filter(move |&function| self.roles[function] == role)
     }
 

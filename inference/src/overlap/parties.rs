@@ -130,7 +130,7 @@ fn entry(
             callers: Vec::new(),
             lock: suspect.locks.first().copied().into_iter().collect(),
             writes: true,
-            at_fault: false,
+            ..StoredParty::default()
         }));
     }
     let sites: BTreeSet<_> =
@@ -278,5 +278,6 @@ fn add_party(entry: &mut StoredWitness, stacks: &[Vec<&Place>], depth: usize, ho
         lock: hold.and_then(|hold| hold.place.as_ref()).iter().flat_map(|place| place.stack()).map(|place| place.site).collect(),
         writes,
         at_fault,
+        ..StoredParty::default()
     });
 }

@@ -29,7 +29,8 @@ use crate::regions::loops::is_counted;
 use crate::regions::region::{Region, bounded, single};
 use crate::sources::discipline::extent::shared_by;
 use crate::sources::discipline::uses::Uses;
-use crate::witness::Witness;
+use crate::sources::pairs::candidate::Candidate;
+use crate::witness::{Iterations, Witness};
 
 /// The parties of one kind in one function.
 #[derive(Default)]
@@ -41,6 +42,9 @@ struct Member {
     may_begin_unlocked: bool,
     /// Whether no witness has it. Then it does not decide the mechanism.
     is_sibling: bool,
+    iterations: Iterations,
+    /// Whether its witnesses have named all its nodes.
+    is_whole: bool,
 }
 
 /// The witnesses on the same data.
@@ -70,6 +74,13 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &[Uses<'_>]) -> Vec<Claim<'
         found.push(joined);
     }
     found.into_iter().map(|cluster| cluster.claim(uses)).collect()
+}
+
+/// Drops the pairs on data that has the repair of a load, unless a failure or a rule asks for them. They would lock it a second time.
+pub(crate) fn leave_to_loads(context: &Context<'_>, candidates: &mut Vec<Candidate>) {
+    let of_loads = context.target.witnesses.iter().filter(|witness| witness.is_of_load);
+    let data: BTreeSet<Point> = of_loads.flat_map(|witness| points(context, &witness.data)).gather();
+    candidates.retain(|pair| pair.risk.ignores_budget() || !pair.sites().any(|site| data.contains(&site.point)));
 }
 
 fn points(context: &Context<'_>, sites: &[SiteKey]) -> Vec<Point> {
@@ -102,7 +113,10 @@ impl<'a> Cluster<'a> {
         leading.retain(|&point| context.code.may_return(point));
         self.add_parties(&leading);
         // With several mutexes, or one without a name, nothing tells which of them a function lacks.
-        if guards.len() < 2 && !has_unnamed && witnesses.iter().any(|it| it.scratch.is_empty() && !it.is_first_use && !it.is_precaution) {
+        if guards.len() < 2
+            && !has_unnamed
+            && witnesses.iter().any(|it| it.scratch.is_empty() && !it.is_first_use && !it.is_precaution && !it.is_of_load)
+        {
             self.add_siblings(guards.first(), &used);
         }
         self.leave_out_callbacks(&leading);
@@ -142,7 +156,12 @@ impl<'a> Cluster<'a> {
         let subject = place.map_or_else(|| "shared data".to_owned(), |place| source_name(code, place));
         let is_scratch = self.witnesses.iter().all(|witness| !witness.scratch.is_empty());
         let scratch = is_scratch.then(|| self.witnesses.iter().flat_map(|witness| witness.scratch.clone()).gather());
-        Data { title: Some(format!("{subject}, which overlapped calls damage")), scratch, ..Data::default() }
+        let is_of_load = self.witnesses.iter().any(|witness| witness.is_of_load);
+        Data {
+            title: Some(if is_of_load { subject } else { format!("{subject}, which overlapped calls damage") }),
+            scratch,
+            ..Data::default()
+        }
     }
 
     /// How a member at fault gets the mutex.
@@ -159,18 +178,20 @@ impl<'a> Cluster<'a> {
 
     /// Each party also gets those of the nodes `leading` to the data that lie in its function.
     fn add_parties(&mut self, leading: &BTreeSet<Point>) {
-        let context = self.holds.context;
+        let (context, new) = (self.holds.context, || Member { is_sibling: true, is_whole: true, ..Member::default() });
         for (witness, party) in self.witnesses.iter().flat_map(|witness| witness.parties.iter().map(move |party| (witness, party))) {
             for point in points(context, &party.sites) {
                 self.wide.extend((!witness.ends_at_callbacks).then_some(point.0));
-                let member = self.members.entry((point.0, party.is_at_fault)).or_default();
+                let member = self.members.entry((point.0, party.is_at_fault)).or_insert_with(new);
+                (member.is_sibling, member.is_whole) = (member.is_sibling && party.is_sibling, member.is_whole && witness.is_of_load);
+                member.iterations = member.iterations.max(party.iterations);
                 member.points.insert(point);
                 member.callers.insert(points(context, &party.callers));
                 member.writes |= party.writes;
                 member.may_begin_unlocked |= party.lock.is_empty();
             }
         }
-        for (&(function, is_at_fault), member) in &mut self.members {
+        for (&(function, is_at_fault), member) in self.members.iter_mut().filter(|(_, member)| !member.is_whole) {
             for point in context.code.points(function).filter(|&at| leading.contains(&at) && (is_at_fault || self.holds.is_locked(at))) {
                 member.points.insert(point);
                 member.writes |= stores(context, point);
@@ -185,7 +206,8 @@ impl<'a> Cluster<'a> {
             if self.witnesses.iter().all(|witness| witness.excluded.contains(&function)) {
                 continue;
             }
-            let new = Member { points, callers: set_of([Vec::new()]), writes, may_begin_unlocked: true, is_sibling: true };
+            let new =
+                Member { points, callers: set_of([Vec::new()]), writes, may_begin_unlocked: true, is_sibling: true, ..Member::default() };
             self.members.entry((function, true)).or_insert(new);
         }
     }
@@ -233,8 +255,17 @@ impl<'a> Cluster<'a> {
         let (Nesting { context, loops, .. }, code) = (self.holds.nesting, &self.holds.context.code);
         let is_atomic = |at: Point| code.node(at).accesses().iter().any(|own| own.atomic);
         let synchronizes = |at: Point| !self.holds.steps(at).is_empty() || context.execution.at(at).sections > 0.0 || is_atomic(at);
-        let around = code.loops(function).iter().filter(|(header, body)| body.contains(node) && !is_counted(context, (function, **header)));
-        let polling = around.filter(|(_, body)| body.iter().any(|at| synchronizes((function, at)))).map(|(header, _)| *header);
+        let around = || code.loops(function).iter().filter(|(_, body)| body.contains(node));
+        let ends_hold = |&(&header, body): &(&NodeId, &Set<NodeId>)| match self.members.get(&(function, true)) {
+            Some(Member { iterations: Iterations::Together, .. }) => false,
+            Some(Member { iterations: Iterations::Apart, points, .. })
+                if points.iter().all(|own| body.contains(own.1)) || around().all(|(inner, _)| body.contains(*inner)) =>
+            {
+                true
+            }
+            _ => !is_counted(context, (function, header)) && body.iter().any(|at| synchronizes((function, at))),
+        };
+        let polling = around().filter(ends_hold).map(|(header, _)| *header);
         code.points(function).filter(|&at| loops.waits(context, at) || self.avoids(function, at)).map(|at| at.1).chain(polling).collect()
     }
 

@@ -3,4 +3,4 @@
 mod cluster;
 mod siblings;
 
-pub(crate) use cluster::claims;
+pub(crate) use cluster::{claims, leave_to_loads};

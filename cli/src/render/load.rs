@@ -1,0 +1,85 @@
+//! The output of `atomfix fix` under a stress load: the locks, the runs before and after, and what these show.
+
+use driver::Failure;
+use driver::fix::Options;
+use driver::load::{Attempt, Hotfix, Reported, Runs, Verdict};
+use driver::wording::{counted, readable};
+use serde_json::{Value, json};
+
+use super::Detail;
+use super::check::{say, show_rest};
+use super::gains::limit_lines;
+use super::infer::lock_text;
+
+const SHOWN: usize = 4;
+
+pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result<(), Failure> {
+    if hotfix.written.is_some() {
+        let mut plan = driver::infer::plan_in(&options.output)?;
+        // The time was measured, so no prediction is shown.
+        plan.baseline_ns = 0;
+        plan.locks.iter().take(detail.room(SHOWN)).for_each(|lock| say(&(readable(&lock_text(&plan, lock, detail)) + "\n")));
+        show_rest(plan.locks.len().saturating_sub(detail.room(SHOWN)), "more lock");
+        limit_lines(&plan, &driver::harden::limits(&options.infer.program, &plan, None)?)
+            .iter()
+            .for_each(|line| say(&(readable(line) + "\n")));
+    }
+    let shown = detail.room(if hotfix.written.is_some() { 0 } else { SHOWN });
+    for Attempt { title, runs, verdict, .. } in hotfix.others.iter().rev().take(shown).rev() {
+        say(&format!("tried {title}: {}{}\n", line(runs), if *verdict == Verdict::Hidden { "; fails with pauses" } else { "" }));
+    }
+    println!("\nbefore: {}", line(&hotfix.original));
+    hotfix.written.iter().for_each(|(attempt, _)| println!("after:  {}", line(&attempt.runs)));
+    let (output, tried) = (options.output.display(), counted(hotfix.others.len(), "repair"));
+    match hotfix.verdict() {
+        Verdict::Repaired => println!("{output}: repaired. Its locks are always on, and `atomfix harden` keeps them from now on."),
+        Verdict::TooFewRuns => println!(
+            "{output}: too little evidence: so few runs can pass by chance\n  help: raise --timeout, or make the load fail more often"
+        ),
+        Verdict::Hidden => println!(
+            "{output}: not confirmed: the load fails again if threads pause after releasing these locks, so they may only make the bug rare"
+        ),
+        _ if hotfix.written.is_some() => println!(
+            "{output}: not repaired: the load still fails, with this file and with {}",
+            counted(hotfix.others.len(), "other repair")
+        ),
+        _ if hotfix.was_stopped => println!("{output}: not written: stopped after {tried} had failed"),
+        _ if hotfix.others.is_empty() => {
+            println!("{output}: not written: the load showed no conflict in this file that a lock could exclude")
+        }
+        _ => println!("{output}: not written: {tried} failed, so the bug may lie in the callers, or need more than a lock"),
+    }
+    if hotfix.verdict() == Verdict::Left {
+        let last = hotfix.written.as_ref().map(|(attempt, _)| attempt).or(hotfix.others.last()).map_or(&hotfix.original, |own| &own.runs);
+        last.complaint.lines().last().into_iter().for_each(|text| println!("  the load wrote: {}", text.replace(char::is_control, " ")));
+        if hotfix.was_stopped {
+            println!("  help: raise --timeout, or shorten the load");
+        }
+    }
+    Ok(())
+}
+
+pub(crate) fn show_reported(Reported { races, repaired, reasons, .. }: &Reported, detail: Detail) {
+    println!("{repaired} of {} got a repair, which only a load that fails can confirm", counted(*races, "reported race"));
+    reasons.iter().take(detail.room(SHOWN)).for_each(|reason| println!("  no repair: {reason}"));
+    show_rest(reasons.len().saturating_sub(detail.room(SHOWN)), "more place");
+}
+
+fn line(runs: &Runs) -> String {
+    let how = runs.failure().map(|ending| format!(" ({ending})")).unwrap_or_default();
+    format!("{} of {} failed{how}, median {:.2} s", runs.failed(), counted(runs.count(), "run"), runs.time().as_secs_f64())
+}
+
+/// `docs/schemas/fix.json` describes it.
+pub(crate) fn json(options: &Options, hotfix: &Hotfix) -> Value {
+    let runs = |runs: &Runs| json!({ "runs": runs.count(), "failed": runs.failed(), "seconds": runs.time().as_secs_f64() });
+    let verdict = match hotfix.verdict() {
+        Verdict::Repaired => "repaired",
+        Verdict::TooFewRuns => "too-few-runs",
+        Verdict::Hidden => "fails-with-pauses",
+        _ => "left",
+    };
+    let after = hotfix.written.as_ref().map(|(attempt, _)| runs(&attempt.runs));
+    let load = json!({ "verdict": verdict, "before": runs(&hotfix.original), "after": after, "stopped": hotfix.was_stopped });
+    json!({ "program": options.infer.program.to_string_lossy(), "bugs": [], "load": load })
+}

@@ -1,0 +1,174 @@
+//! `fix` with a stress load, and repairs from the logs of ThreadSanitizer.
+//!
+//! Each library spends nearly all its time inside its bug, so that its load also fails where the threads share one processor.
+
+use super::sandbox::{Said, Sandbox};
+
+const HEAD: &str = "#include <pthread.h>
+#include <stdlib.h>
+#define WORK for (volatile int turn = 0; turn < 3000; turn++) {}
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+#define LOCKED(code) pthread_mutex_lock(&mutex); code; pthread_mutex_unlock(&mutex)
+";
+/// Its threads draw numbers, first with `FIRST` and then with `SECOND`. Each must come once.
+const LOAD: &str = "#include <pthread.h>
+#include <unistd.h>
+long FIRST(void), SECOND(void);
+static _Atomic char drawn[2][1 << 17];
+static void *draw(void *phase) {
+  for (int i = 0; i < 10000; i++)
+    if (drawn[(long)phase][phase ? SECOND() : FIRST()]++) _exit(1);
+  return 0;
+}
+int main(void) {
+  for (long phase = 0; phase < 1 + (FIRST != SECOND); phase++) {
+    pthread_t threads[3];
+    for (int i = 0; i < 3; i++) pthread_create(&threads[i], 0, draw, (void *)phase);
+    for (int i = 0; i < 3; i++) pthread_join(threads[i], 0);
+  }
+}
+";
+const UNLOCKED: &str = "static long next;
+static long after(long number) { WORK return number + 1; }
+long take(void) {
+  long own = next;
+  next = after(own);
+  return own;
+}
+long take_two(void) { long own = next; next = after(own) + 1; return own; }
+";
+const FIX: &str = "atomfix fix libn.so -o dist/libn.so --timeout 250";
+
+/// The library `libn.so`, and `load`, which calls `take`.
+fn library(code: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.write("n.c", format!("{HEAD}{code}"));
+    sandbox.write("load.c", LOAD);
+    sandbox.shell("mkdir dist; atomfix cc -w -g -O2 -pthread -fPIC -shared n.c -o libn.so").good();
+    client(&sandbox, "load", ["take"; 2]);
+    sandbox
+}
+
+/// It is built without atomfix.
+fn client(sandbox: &Sandbox, name: &str, [first, second]: [&str; 2]) {
+    let link = "-L. -ln -Wl,--enable-new-dtags,-rpath,$PWD";
+    sandbox.shell(&format!("gcc -O2 -pthread -DFIRST={first} -DSECOND={second} load.c -o {name} {link}")).good();
+}
+
+#[track_caller]
+fn passes(sandbox: &Sandbox, client: &str) {
+    sandbox.shell(&format!("for _ in 1 2 3; do ATOMFIX_OPTIONS=max_overhead=0 LD_LIBRARY_PATH=dist ./{client}; done")).good();
+}
+
+#[track_caller]
+fn repaired(sandbox: &Sandbox) -> Said {
+    let said = sandbox.shell(&format!("cp libn.so before; {FIX} -v --json fix.json -- ./load; cmp libn.so before"));
+    let said = said.has(0, &["before: ", "after:  0 of ", "dist/libn.so: repaired"]);
+    passes(sandbox, "load");
+    said
+}
+
+#[test]
+fn a_load_that_never_passes_repairs_all_users_of_its_data_and_harden_keeps_that() {
+    let sandbox = library(UNLOCKED);
+    repaired(&sandbox).has(0, &["protects next"]);
+    let json: serde_json::Value = serde_json::from_str(&sandbox.read("fix.json")).expect("JSON");
+    assert_eq!((&json["results"][0]["load"]["verdict"], &json["results"][0]["load"]["after"]["failed"]), (&"repaired".into(), &0.into()));
+    client(&sandbox, "other", ["take_two"; 2]);
+    passes(&sandbox, "other");
+    sandbox.shell("rm dist/libn.so; atomfix harden libn.so -o dist/libn.so").has(0, &["1 repair, always on"]);
+    passes(&sandbox, "load");
+}
+
+#[test]
+fn a_forgotten_mutex_is_taken() {
+    let sandbox = library(&format!("{UNLOCKED}void skip(void) {{ LOCKED(next++); }}\n"));
+    repaired(&sandbox).has(0, &["by taking the program's mutex"]);
+}
+
+#[test]
+fn a_bug_without_a_data_race_is_repaired() {
+    let code = "static long next;\nlong take(void) { LOCKED(long own = next); WORK LOCKED(next = own + 1); return own; }\n";
+    repaired(&library(code)).has(0, &["by keeping the program's mutex"]);
+}
+
+#[test]
+fn a_lock_that_only_makes_the_failure_rare_is_widened() {
+    let code = "static long next;
+static void advance(void) { long own = next; WORK next = own + rand() * 0 + 1; }
+static long last(void) { return next; }
+long take(void) { advance(); return last(); }
+";
+    repaired(&library(code)).has(0, &["tried ", "(take)"]);
+}
+
+#[test]
+fn the_bug_behind_the_first_is_repaired_too() {
+    let sandbox = library(&format!("{UNLOCKED}static long seat;\nlong book(void) {{ long own = seat; seat = after(own); return own; }}\n"));
+    client(&sandbox, "load", ["take", "book"]);
+    repaired(&sandbox).has(0, &["protects next", "protects seat"]);
+}
+
+#[test]
+fn a_program_is_repaired_under_a_command_and_its_threads_still_take_turns() {
+    let sandbox = Sandbox::new();
+    let code = "#include <stdio.h>
+static long total;
+static long after(long number) { WORK return number + 1; }
+static void *count(void *skips) {
+  for (long i = 0, last = -1; i < 20000; i++) {
+    long own = total;
+    total = after(own);
+    *(long *)skips += i && own != last + 1, last = own;
+  }
+  return 0;
+}
+int main(void) {
+  pthread_t other;
+  long skips[2] = {0};
+  pthread_create(&other, 0, count, skips), count(skips + 1), pthread_join(other, 0);
+  printf(\"%ld %d\\n\", total, skips[0] + skips[1] > 0);
+}
+";
+    sandbox.compile("app.c", &format!("{HEAD}{code}"), &["-w"]);
+    sandbox.shell("atomfix fix ./app -o app.fixed --timeout 250 --swap -- sh -c './app | grep ^40000'").has(0, &["app.fixed: repaired"]);
+    let counts = sandbox.shell("for _ in 1 2 3 4 5; do ./app.fixed; done").has(0, &["40000 1"]).out;
+    assert_eq!(counts.matches("40000 ").count(), 5, "{counts}");
+}
+
+#[test]
+fn a_failure_that_no_lock_removes_leaves_no_file_and_no_repair() {
+    let sandbox = library(UNLOCKED);
+    sandbox.shell(&format!("{FIX} -- sh -c './load; echo broken >&2; exit 3'")).has(1, &["not written", "exit status 3", "wrote: broken"]);
+    assert!(!sandbox.path("dist/libn.so").exists() && !sandbox.path("libn.so.atomfix/witnesses.toml").exists());
+    sandbox.shell(&format!("{FIX} -- false")).refused("none ran this file's code");
+    sandbox.shell(&format!("{FIX} -- true")).refused("it did not fail");
+}
+
+#[test]
+fn profile_keeps_what_a_failing_load_shows_and_names_the_next_command() {
+    let sandbox = library(UNLOCKED);
+    let next = "atomfix fix libn.so -o libn.so.fixed -- ./load";
+    sandbox.shell("atomfix profile libn.so --runs 1 -- ./load").refused(next);
+    assert!(sandbox.path("libn.so.atomfix/load").exists());
+    sandbox.shell(next).has(0, &["libn.so.fixed: repaired"]);
+}
+
+#[test]
+fn a_race_report_from_another_folder_is_enough_for_a_repair() {
+    let sandbox = library(UNLOCKED);
+    let sanitized = "clang-22 -w -g -O1 -fsanitize=thread -DFIRST=take -DSECOND=take n.c ../load.c -o app";
+    sandbox
+        .shell(&format!("mkdir ci; cp n.c ci; cd ci; {sanitized}; TSAN_OPTIONS=color=always ./app 2>&1 | sed 's/^/12: /' >../log"))
+        .good();
+    sandbox.shell("atomfix harden libn.so -o dist/libn.so --race-report log").has(0, &["got a repair", "1 repair, always on"]);
+    client(&sandbox, "other", ["take", "take_two"]);
+    passes(&sandbox, "other");
+
+    let harden = |edit: &str| sandbox.shell(&format!("{edit} >edited; atomfix harden libn.so -o dist/libn.so --race-report edited"));
+    harden("sed 's/n.c:/m.c:/' log").refused("is not in this file");
+    harden("sed 's/n.c:/n.c:9/' log").refused("has no access in this build");
+    harden("sed -E 's/[^ ]+:[0-9:]+ /<null> /' log").refused("no source lines");
+    harden("echo passed").refused("no report of a data race");
+    harden("truncate -s 65M edited").refused("limit of 64 MiB");
+}

@@ -1,0 +1,49 @@
+//! Inference for a failing load. It needs no profile, and gives no precautions, since only what is always on counts there.
+
+use std::collections::BTreeSet;
+
+use inference::load::{Repair, Subject, repairs};
+use inference::witness::StoredWitness;
+use model::ids::FunctionKey;
+use model::observation::Observations;
+
+use super::{Decision, Inputs, Options};
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::build::names::plain_name;
+use crate::build::witnessed::located;
+use crate::project::Project;
+use crate::project::linked::Linked;
+use crate::project::load::as_passing;
+
+impl Inputs {
+    pub(crate) fn for_load(project: &Project, linked: &Linked, options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
+        let instead = |failure: Failure| {
+            if !options.profiles.is_empty() {
+                return Err(failure);
+            }
+            if project.is_profiled() {
+                observer(Event::Warning(&format!("the profile is not used: {}", failure.what)));
+            }
+            Ok(Observations::default())
+        };
+        Ok(Self { max_overhead: 0.0, paper: false, ..Self::read_or(project, linked, options, observer, &instead)? })
+    }
+
+    pub(crate) fn repairs_of_load(&self, seen: &Observations, tests: &BTreeSet<FunctionKey>) -> Vec<Repair> {
+        repairs(Subject { program: &self.program, seen: &as_passing(seen.clone()), tests, plain_name })
+    }
+
+    /// The plan with further witnesses.
+    pub(crate) fn infer_for_load(&mut self, seen: &Observations, more: &[StoredWitness]) -> Result<Decision, Failure> {
+        let (stored, profile) = (self.witnesses.len(), self.observations.clone());
+        self.witnesses.extend(located(&self.program, more));
+        if !more.is_empty() {
+            self.observations.merge(as_passing(seen.clone()));
+        }
+        let decision = self.infer();
+        self.witnesses.truncate(stored);
+        self.observations = profile;
+        decision
+    }
+}

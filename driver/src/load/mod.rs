@@ -1,0 +1,24 @@
+//! `fix` with a stress load, which fails on real threads and is too long to explore. Recordings of the load say where threads conflict,
+//! `inference::load` makes ever wider repairs of that, and the load itself judges each.
+
+mod tally;
+
+pub(crate) mod runner;
+
+mod recorder;
+
+mod recognized;
+
+mod candidate;
+
+mod outcome;
+
+mod search;
+
+mod reports;
+
+pub use outcome::{Attempt, Hotfix, Verdict};
+pub use recognized::{Load, Start};
+pub use reports::{Reported, read_race_reports};
+pub use search::repair;
+pub use tally::Runs;

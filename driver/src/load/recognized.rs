@@ -1,0 +1,161 @@
+//! Tells a stress load from a test by running it. A test is explored, which shows more; a load fails by itself, and is too long for that.
+
+use std::cell::Cell;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use model::delays::Delays;
+use profiler::perturb::Seed;
+use profiler::run::Ending;
+
+use super::recorder::{File, Recorder, Recording};
+use super::runner::Runner;
+use super::tally::Runs;
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer, without_warnings};
+use crate::base::settings::SearchSettings;
+use crate::base::wording::counted;
+use crate::build::extracted::extracted;
+use crate::build::recorded::recordings;
+use crate::fix::Options;
+use crate::project::Project;
+use crate::project::linked::{self, Linked};
+use crate::project::load::has_conflicts;
+use crate::project::profiles::about;
+use crate::{harden, profile};
+
+/// One step may take this part of the command's time.
+const SHARES: u32 = 8;
+/// The original runs so often at first, and the most often if only a failure on real threads can be repaired.
+const FIRST_RUNS: usize = 5;
+const MOST_FIRST_RUNS: usize = 50;
+/// A run with more accesses and basic blocks is too long for a search that would miss little.
+const MOST_EXPLORED: u64 = 50_000;
+/// A recorded run gets this long, beyond the time of a plain one.
+pub(super) const RECORDED: Duration = Duration::from_secs(1);
+const MOST_RECORDINGS: u32 = 8;
+
+/// What the arguments of `fix` are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Start {
+    /// Those of the program; for a library, a command that loads it.
+    Direct,
+    /// A command that starts the program.
+    ByCommand,
+}
+
+/// A load that has failed on real threads, with its recordings.
+pub struct Load {
+    pub(crate) options: Options,
+    pub(crate) settings: SearchSettings,
+    /// The named file comes last.
+    pub(crate) files: Vec<File>,
+    pub(crate) runner: Runner,
+    pub(crate) original: Runs,
+    /// Whether `fix` can also explore it with the same options.
+    pub(super) is_explorable: bool,
+}
+
+impl Load {
+    /// Runs the test of these options. `None` if it is to be explored instead. Their timeout starts now.
+    pub fn recognize(options: &Options, start: Start, settings: SearchSettings, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
+        let Some(mut load) = Self::open(options, start, settings, &without_warnings(observer))? else { return Ok(None) };
+        let has_other_way = load.is_explorable || start == Start::ByCommand;
+        load.run_original(if has_other_way { FIRST_RUNS } else { MOST_FIRST_RUNS }, observer)?;
+        if load.original.failed() == 0 {
+            return Ok(None);
+        }
+        let Recording { has_passed, events, .. } = load.record(observer)?;
+        let can_pass = has_passed || load.original.passed() > 0 || load.named().project.is_profiled();
+        let is_shared = load.files.iter().any(|file| has_conflicts(&file.seen));
+        if has_other_way && events <= MOST_EXPLORED && (can_pass || !is_shared) && !load.runner.is_over() {
+            return Ok(None);
+        }
+        if events == 0 && !load.runner.is_over() {
+            let (name, runs) = (load.named().project.name(), counted(load.original.failed(), "run"));
+            let what = format!("{name}: {runs} of the command failed, but none ran this file's code\n  {}", load.original.complaint);
+            return Err(Failure::usage(what.trim_end(), "check that the command loads this file, and not a copy of it"));
+        }
+        Ok(Some(load))
+    }
+
+    pub(crate) fn named(&self) -> &File {
+        self.files.last().expect("a load has a file")
+    }
+
+    /// `None` for options that ask for a search, or that `fix` refuses.
+    fn open(options: &Options, start: Start, settings: SearchSettings, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
+        if options.schedule.is_some() || options.infer.paper || settings.races || settings.max_schedules.is_some() {
+            return Ok(None);
+        }
+        let deadline = Cell::new(Instant::now() + options.timeout);
+        observer(Event::Reading);
+        let project = Project::open(&options.infer.program, observer)?;
+        let named = Linked::open(&project.program)?;
+        let is_direct = start == Start::Direct && !named.is_library();
+        let program = is_direct.then(|| Path::new(".").join(&options.infer.program).into());
+        let command = Vec::from_iter(program.into_iter().chain(options.arguments.clone()));
+        let is_original = |linked: &Linked| linked.capture.record.hardened.is_none();
+        let Some(host) = command.first().filter(|_| is_original(&named)) else { return Ok(None) };
+        harden::refuse_output(&project, &options.output)?;
+        let is_explorable = start == Start::Direct && capture::find::record_of(&capture::find::real_file(host.as_ref())).is_some();
+
+        let all = if named.is_library() { vec![named] } else { linked::with_libraries(named, &options.arguments, observer) };
+        let mut files = Vec::new();
+        for linked in all.into_iter().filter(is_original) {
+            let (own, program) = (Project::of(&linked.path), extracted(&project, std::slice::from_ref(&linked), observer)?);
+            // An installed library's folder may not be ours to write.
+            if own.subfolder("").is_ok() {
+                files.push(File { seen: about(own.load()?, &program), project: own, linked, program });
+            }
+        }
+        let (scratch, interrupt) = (recordings(&project)?, options.interrupt.clone());
+        let Some(statuses) = files.last().map(|file| profile::statuses(&file.program, !is_direct)) else { return Ok(None) };
+        let runner = Runner { command, statuses, interrupt, scratch, share: options.timeout / SHARES, deadline };
+        Ok(Some(Self { options: options.clone(), settings, files, runner, original: Runs::default(), is_explorable }))
+    }
+
+    /// A run that is merely long has not failed, as long as nothing shows how long one should take.
+    fn run_original(&mut self, most: usize, observer: Observer<'_>) -> Result<(), Failure> {
+        let (started, Self { runner, original, .. }) = (Instant::now(), self);
+        while original.count() < if original.failed() > 0 { FIRST_RUNS } else { most } && started.elapsed() < runner.share {
+            observer(Event::RunningLoad { build: "the original", run: original.count() + 1 });
+            let limit = if original.failed() > 0 { runner.share.saturating_sub(started.elapsed()) } else { runner.share * 2 };
+            let Some(run) = runner.once(&[], None, limit, observer)? else { break };
+            let hangs = (run.deadlocked && original.failed() == 0)
+                || (original.passed() > 0 && limit > super::runner::patience(original.longest()));
+            if run.finished.ending == Ending::TimedOut && !hangs {
+                if original.count() == 0 {
+                    let seconds = limit.as_secs_f64();
+                    observer(Event::Warning(&format!("a plain run did not end in {seconds} s; if it is a stress load, raise --timeout")));
+                }
+                break;
+            }
+            original.add(&run);
+        }
+        Ok(())
+    }
+
+    /// Records until a run shows nothing new. A load may fail at once, and then only a serial run shows how long it is.
+    fn record(&mut self, observer: Observer<'_>) -> Result<Recording, Failure> {
+        let builds = self.files.iter().map(|file| file.instrumented(None, observer)).collect::<Result<Vec<_>, _>>()?;
+        let recorder = Recorder::new(&self.runner, &builds, self.files.iter())?;
+        let (started, limit, mut all) =
+            (Instant::now(), (RECORDED + self.original.time()).min(self.runner.share / 3), Recording::default());
+        for number in 0..MOST_RECORDINGS {
+            let delays = match number {
+                0 => Delays::None,
+                2 if all.events <= MOST_EXPLORED => Delays::Staggered,
+                _ => Delays::Full,
+            };
+            let one = recorder.record(&mut self.files, (delays, Seed(self.settings.seed).of_run(number)), limit, observer)?;
+            (all.has_passed, all.events) = (all.has_passed || one.has_passed, all.events.max(one.events));
+            let is_measured = number >= if all.events > MOST_EXPLORED { 1 } else { 2 };
+            if is_measured && (!one.has_news || started.elapsed() > self.runner.share / 3) {
+                break;
+            }
+        }
+        Ok(all)
+    }
+}

@@ -1,0 +1,116 @@
+//! Records the beginning of a load. A run need not end, or pass: it only has to show which accesses conflict.
+
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use model::delays::Delays;
+use model::hardening::Hardening;
+use model::observation::{Observations, Outcome};
+use model::pass::Hooks;
+use model::program::Program;
+use profiler::observe::observe;
+use profiler::perturb::{Seed, Watching, record_setting};
+use profiler::run::Ending;
+use profiler::symbols::Symbols;
+use profiler::{ProfileError, collect};
+
+use super::runner::{Recorded, Replaced, Runner};
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::input;
+use crate::build::variant::Instrumented;
+use crate::build::{recorded, support};
+use crate::profile::frees;
+use crate::project::Project;
+use crate::project::linked::Linked;
+use crate::project::load::add_new;
+use crate::project::profiles::about;
+
+/// A program or library that may get locks.
+pub(crate) struct File {
+    pub(crate) project: Project,
+    pub(crate) linked: Linked,
+    pub(crate) program: Program,
+    /// What loads have shown of it.
+    pub(crate) seen: Observations,
+}
+
+impl File {
+    /// Its recording build. With a plan's locks, threads pause after releasing them, and it records only if the recorder is preloaded.
+    pub(super) fn instrumented(
+        &self,
+        locked: Option<(&Hardening, PathBuf)>,
+        observer: Observer<'_>,
+    ) -> Result<(Project, PathBuf), Failure> {
+        observer(Event::Building);
+        let (linked, hooks) = (std::slice::from_ref(&self.linked), Hooks::RecordInline);
+        let build = match locked {
+            None => recorded::recorded(&self.project, linked, hooks, true, observer)?.remove(0),
+            Some((plan, out)) => {
+                let outs = std::slice::from_ref(&out);
+                Instrumented { linked, outs, plan: Some(plan), hooks, in_place: true }.build(&self.project.cache(), observer)?;
+                out
+            }
+        };
+        Ok((self.project.clone(), build))
+    }
+}
+
+/// What one recorded run has shown.
+#[derive(Default)]
+pub(super) struct Recording {
+    pub(super) has_passed: bool,
+    /// Whether it has shown code or conflicts that no earlier one has.
+    pub(super) has_news: bool,
+    /// The accesses and basic blocks that it ran, roughly.
+    pub(super) events: u64,
+}
+
+/// The recording builds of all files.
+pub(super) struct Recorder<'a> {
+    runner: &'a Runner,
+    builds: &'a Replaced,
+    /// Not in the project's folder: LD_PRELOAD cannot name a path with a blank.
+    preload: Option<(PathBuf, tempfile::TempDir)>,
+}
+
+impl<'a> Recorder<'a> {
+    /// `unlocked` are the files whose builds have no injected locks.
+    pub(super) fn new<'f>(runner: &'a Runner, builds: &'a Replaced, mut unlocked: impl Iterator<Item = &'f File>) -> Result<Self, Failure> {
+        let folder = unlocked.all(|file| file.linked.is_library()).then(input::scratch).transpose()?;
+        let preload = folder.map(|folder| support::preloaded_recorder(folder.path()).map(|library| (library, folder))).transpose()?;
+        Ok(Self { runner, builds, preload })
+    }
+
+    /// Adds a run of at most this length to what is known of the files. Staggered threads run one after another, as far as they can.
+    pub(super) fn record(
+        &self,
+        files: &mut [File],
+        (delays, seed): (Delays, Seed),
+        limit: Duration,
+        observer: Observer<'_>,
+    ) -> Result<Recording, Failure> {
+        observer(Event::RecordingLoad);
+        let folder = self.runner.scratch.path().join("recordings");
+        fs::create_dir_all(&folder).map_err(|error| ProfileError::Write { path: folder.clone(), error })?;
+        let mut setting = record_setting(&folder, seed, Watching::Nothing, &[]);
+        setting.push(format!(":operations=1:delay={}:serial={}", delays as u64, u8::from(delays == Delays::Staggered)));
+        let recorded = Recorded { setting: &setting, preload: self.preload.as_ref().map(|(library, _)| &**library) };
+        let run = self.runner.once(self.builds, Some(recorded), limit, observer)?;
+        let frees = files.iter().flat_map(|file| frees(&file.program)).collect();
+        let processes = observe(&folder, &Symbols::default(), &frees, Outcome::Failed)?;
+        collect::discard(&folder)?;
+
+        let new =
+            Observations { runs: processes.into_iter().map(|process| (process.id, process.observed)).collect(), ..Default::default() };
+        let accesses = new.runs.values().flat_map(|process| process.run.sites.values()).map(|site| site.seen);
+        let skipped = new.runs.values().flat_map(|process| process.activity.values()).map(|activity| activity.skipped);
+        let has_passed = run.is_some_and(|run| run.finished.ending == Ending::Passed);
+        let mut recording = Recording { has_passed, has_news: false, events: accesses.chain(skipped).sum() };
+        for file in files {
+            recording.has_news |= add_new(&mut file.seen, about(new.clone(), &file.program));
+        }
+        Ok(recording)
+    }
+}

@@ -1,0 +1,114 @@
+//! Makes repairs of the races in logs of ThreadSanitizer, and stores them as those of a load.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use inference::load::report::{Frame, Race, races};
+use inference::load::reported::{Fitted, Lines, Misfit};
+use inference::load::{Subject, unjudged};
+use model::ids::{RunId, fnv1a};
+use model::observation::Observations;
+use model::operation::Effect;
+
+use super::candidate::test_functions;
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::input;
+use crate::base::wording::counted;
+use crate::build::extracted::extracted;
+use crate::build::names::plain_name;
+use crate::project::Project;
+use crate::project::linked::Linked;
+use crate::project::load::as_passing;
+
+const MOST_MEBIBYTES: u64 = 64;
+const MOST_RACES: usize = 10_000;
+
+/// The result of [`read_race_reports`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Reported {
+    /// The different reports in all logs.
+    pub races: usize,
+    /// Those that got a repair.
+    pub repaired: usize,
+    /// Why the others got none.
+    pub reasons: BTreeSet<String>,
+    /// The functions on the two stacks of each race.
+    pub(crate) stacks: BTreeSet<[Vec<String>; 2]>,
+}
+
+/// Stores a repair for the races of these logs that lie in a program or library. It is an error if a log has none.
+pub fn read_race_reports(program: &Path, logs: &[PathBuf], observer: Observer<'_>) -> Result<Reported, Failure> {
+    let read = logs.iter().map(|log| read(log)).collect::<Result<Vec<_>, _>>()?;
+    observer(Event::Reading);
+    let project = Project::open(program, observer)?;
+    let linked = [Linked::open(&project.program)?];
+    let program = extracted(&project, &linked, observer)?;
+    let (lines, mut done, mut fitted) = (Lines::of(&program), Reported::default(), Vec::new());
+    for (log, races) in logs.iter().zip(&read) {
+        let (before, mut reasons) = (fitted.len(), BTreeSet::new());
+        for race in races {
+            match lines.fit(race) {
+                Ok(found) => fitted.push((race, found)),
+                Err(Misfit::Elsewhere) => _ = reasons.insert(format!("{} is not in this file", place(race))),
+                Err(Misfit::OtherVersion(frame)) => _ = reasons.insert(format!("{} has no access in this build", line(frame))),
+            }
+        }
+        if let Some(reason) = reasons.first().filter(|_| fitted.len() == before) {
+            let what = format!("{}: no report of its {} fits {}: {reason}", log.display(), races.len(), project.name());
+            return Err(Failure::usage(what, "name the program or library that has this code, built from the same sources as for the log"));
+        }
+        done.races += races.len();
+        done.reasons.extend(reasons);
+    }
+
+    observer(Event::Inferring);
+    let id = |race: &Race| RunId(fnv1a(format!("{race:?}{}", linked[0].capture.build).as_bytes()).into());
+    let seen = Observations { runs: fitted.iter().map(|(race, own)| (id(race), own.observed.clone())).collect(), ..Default::default() };
+    let tests = &test_functions(&project, &linked, observer)?;
+    let mut witnesses = unjudged(Subject { program: &program, seen: &as_passing(seen.clone()), tests, plain_name });
+    witnesses.iter_mut().for_each(|witness| witness.failure = "ThreadSanitizer reports a data race".to_owned());
+    let covered = witnesses.iter().flat_map(|witness| witness.parties.iter().flat_map(|party| &party.sites).chain(&witness.data));
+    let covered = BTreeSet::from_iter(covered.flat_map(|&site| Effect::ALL.map(|effect| effect.of(site))));
+    for (race, Fitted { observed, stacks }) in fitted {
+        match observed.run.met.keys().any(|(one, other)| covered.contains(one) && covered.contains(other)) {
+            true => done.repaired += 1,
+            false => _ = done.reasons.insert(format!("{} only uses, sets or frees memory, so a lock there would not help", place(race))),
+        }
+        done.stacks.insert(stacks.map(|stack| stack.into_iter().map(|function| plain_name(&function.name)).collect()));
+    }
+    project.add_to_load(seen)?;
+    project.change_witnesses(|known| {
+        known.retain(|old| !witnesses.contains(old));
+        known.extend(witnesses);
+    })?;
+    Ok(done)
+}
+
+fn read(log: &Path) -> Result<Vec<Race>, Failure> {
+    let refused = |why: String, next| Failure::usage(format!("{}: {why}", log.display()), next);
+    let bytes =
+        input::read_at_most(log, MOST_MEBIBYTES).map_err(|error| refused(error.to_string(), "name a text file with only the reports"))?;
+    let found = races(&String::from_utf8_lossy(&input::normalized(bytes)));
+    match found.len() {
+        0 => Err(refused("it has no report of a data race".to_owned(), "give the output of ThreadSanitizer, with both stacks of a report")),
+        many if many > MOST_RACES => Err(refused(format!("{}, and the limit is {MOST_RACES}", counted(many, "report")), "shorten it")),
+        _ if found.iter().all(|race| first_line(race).is_none()) => {
+            Err(refused("its stacks have no source lines".to_owned(), "make the log again, with -g and with llvm-symbolizer on PATH"))
+        }
+        _ => Ok(found),
+    }
+}
+
+fn first_line(race: &Race) -> Option<&Frame> {
+    race.iter().flat_map(|access| &access.stack).find(|frame| frame.line > 0 && !report::is_system_header(&frame.file))
+}
+
+fn place(race: &Race) -> String {
+    first_line(race).map_or_else(|| "an access without a source line".to_owned(), line)
+}
+
+fn line(frame: &Frame) -> String {
+    format!("{}:{}", frame.file, frame.line).replace(char::is_control, " ")
+}

@@ -1,0 +1,116 @@
+//! Runs a load on real threads, in the sandbox, with other builds in the places of its files.
+
+use std::cell::Cell;
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use explorer::target::surroundings::Surroundings;
+use model::abi::{ENV_OPTIONS, ENV_RECORD};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared};
+use profiler::signals::Interrupt;
+
+use super::tally::Runs;
+use crate::base::error::Failure;
+use crate::base::event::{Event, Observer};
+use crate::base::stdin;
+use crate::project::Project;
+use crate::project::swapped::swapped;
+
+/// A repair gets so many runs, unless they take longer than a share of the time, and the most while its success may be chance.
+const USUAL_RUNS: usize = 20;
+const MOST_RUNS: usize = 200;
+
+/// Files, each with the build that takes its place.
+pub(crate) type Replaced = [(Project, PathBuf)];
+
+pub(crate) struct Runner {
+    /// The program and its arguments.
+    pub(super) command: Vec<OsString>,
+    pub(super) statuses: Statuses,
+    pub(super) interrupt: Interrupt,
+    /// For builds, recordings and the output of runs.
+    pub(crate) scratch: tempfile::TempDir,
+    /// The time that one step of the command may take.
+    pub(crate) share: Duration,
+    /// No run lasts beyond it.
+    pub(crate) deadline: Cell<Instant>,
+}
+
+/// How a run is recorded.
+pub(super) struct Recorded<'a> {
+    pub(super) setting: &'a OsStr,
+    /// The recorder as a library, if no program has it.
+    pub(super) preload: Option<&'a Path>,
+}
+
+/// The time after which a run hangs, if one that passes takes this long.
+pub(super) fn patience(passing: Duration) -> Duration {
+    passing * 4 + Duration::from_secs(2)
+}
+
+impl Runner {
+    pub(crate) fn time_left(&self) -> Duration {
+        if self.interrupt.requested() { Duration::ZERO } else { self.deadline.get().saturating_duration_since(Instant::now()) }
+    }
+
+    pub(crate) fn is_over(&self) -> bool {
+        self.time_left().is_zero()
+    }
+
+    /// `None` if the command's time ended first, so that the run shows nothing.
+    pub(super) fn once(
+        &self,
+        replaced: &Replaced,
+        recorded: Option<Recorded<'_>>,
+        limit: Duration,
+        observer: Observer<'_>,
+    ) -> Result<Option<Timed>, Failure> {
+        if self.is_over() {
+            return Ok(None);
+        }
+        // Only what is always on may count, and that as it ships.
+        let mut environment = vec![(ENV_OPTIONS, OsString::from("max_overhead=0"))];
+        environment.extend(recorded.as_ref().map(|recorded| (ENV_RECORD, recorded.setting.to_owned())));
+        if let Some(recorder) = recorded.as_ref().and_then(|recorded| recorded.preload) {
+            environment.push(("LD_PRELOAD", [recorder.into(), std::env::var_os("LD_PRELOAD").unwrap_or_default()].join(" ".as_ref())));
+        }
+        let execution = Execution {
+            program: self.command[0].as_ref(),
+            arguments: &self.command[1..],
+            environment: &environment,
+            limit: Some(limit.min(self.time_left())),
+            statuses: self.statuses,
+            output: Output::Keep { folder: self.scratch.path(), expected: None },
+            interrupt: &self.interrupt,
+        };
+        let (input, surroundings) = (stdin::for_run()?, Surroundings::current().keeping(self.scratch.path()));
+        let setting = recorded.map(|recorded| recorded.setting).unwrap_or_default();
+        let run = || execute_prepared(&execution, input, Stop::Kill, |command| surroundings.prepare(command));
+        let run = swapped(replaced, setting, observer, run)??;
+        // The watchdog takes any wait beyond the limit for a deadlock.
+        let was_cut = run.finished.ending == Ending::TimedOut && execution.limit < Some(limit);
+        Ok((!was_cut && !self.interrupt.requested()).then_some(run))
+    }
+
+    /// Adds one run to the `runs` of a build. Returns whether it passed. The `limit` holds until one has.
+    pub(crate) fn passes(&self, replaced: &Replaced, runs: &mut Runs, limit: Duration, observer: Observer<'_>) -> Result<bool, Failure> {
+        observer(Event::RunningLoad { build: if replaced.is_empty() { "the original" } else { "the repair" }, run: runs.count() + 1 });
+        let limit = if runs.passed() > 0 { limit.max(patience(runs.longest())) } else { limit };
+        let run = self.once(replaced, None, limit, observer)?.inspect(|run| runs.add(run));
+        Ok(run.is_some_and(|run| run.finished.ending == Ending::Passed))
+    }
+
+    /// Runs a repaired build until it fails or has passed often enough. While that may be chance, the original runs in turn with it.
+    pub(crate) fn confirm(&self, replaced: &Replaced, [original, runs]: [&mut Runs; 2], observer: Observer<'_>) -> Result<(), Failure> {
+        let started = Instant::now();
+        while runs.count() < MOST_RUNS && self.passes(replaced, runs, self.share, observer)? {
+            if !runs.show_repair_of(original) {
+                self.passes(&[], original, patience(runs.longest()), observer)?;
+            } else if runs.count() >= USUAL_RUNS || started.elapsed() > self.share {
+                break;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,110 @@
+//! Reads the reports of ThreadSanitizer out of a log, in which lines may have prefixes and colors, and other output lies between them.
+
+/// One line of a stack.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Frame {
+    /// As it was printed, with any parameters.
+    pub function: String,
+    pub file: String,
+    /// 0 if it is unknown; so is the column.
+    pub line: u32,
+    pub(super) column: u32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Access {
+    pub(super) writes: bool,
+    /// The innermost first. Empty if it could not be restored.
+    pub stack: Vec<Frame>,
+}
+
+/// The two accesses of a data race or of a use after free.
+pub type Race = [Access; 2];
+
+/// Without repeats.
+pub fn races(log: &str) -> Vec<Race> {
+    let (mut accesses, mut is_in_stack) = (Vec::<(bool, Access)>::new(), false);
+    for line in log.lines().map(without_colors) {
+        if let Some((is_previous, writes)) = heading(&line) {
+            accesses.push((is_previous, Access { writes, stack: Vec::new() }));
+            is_in_stack = true;
+        } else if let Some((_, Access { stack, .. })) = accesses.last_mut().filter(|_| is_in_stack) {
+            match line.rsplit_once(&format!("#{} ", stack.len())).and_then(|(_, rest)| frame(rest)) {
+                Some(frame) => stack.push(frame),
+                // The next stack is that of an allocation, a mutex or a thread.
+                None => is_in_stack = !line.trim_end().ends_with(':'),
+            }
+        }
+    }
+    let pairs = accesses.windows(2).filter(|pair| !pair[0].0 && pair[1].0).map(|pair| [pair[0].1.clone(), pair[1].1.clone()]);
+    let mut seen = std::collections::BTreeSet::new();
+    pairs.filter(|race| seen.insert(race.clone())).collect()
+}
+
+fn without_colors(line: &str) -> String {
+    let mut parts = line.split("\x1b[");
+    let first = parts.next().unwrap_or_default();
+    [first].into_iter().chain(parts.map(|part| part.split_once(char::is_alphabetic).map_or("", |(_, text)| text))).collect()
+}
+
+/// For `Previous atomic write of size 4 at 0x…`: whether it is the earlier access, and whether it writes.
+fn heading(line: &str) -> Option<(bool, bool)> {
+    let before = line.split_once(" of size ").filter(|(_, after)| after.contains(" at 0x") && after.contains(" by "))?.0.to_lowercase();
+    let (rest, writes) = before.strip_suffix("write").zip(Some(true)).or(before.strip_suffix("read").zip(Some(false)))?;
+    Some((rest.trim_end_matches("atomic ").ends_with("previous "), writes))
+}
+
+/// `FUNCTION FILE:LINE:COLUMN (MODULE+OFFSET) (BuildId: …)`, of which all after the file may be missing.
+fn frame(text: &str) -> Option<Frame> {
+    let mut text = text.trim();
+    while let Some((before, _)) = text.rsplit_once(" (").filter(|_| text.ends_with(')')) {
+        text = before.trim_end();
+    }
+    let (function, mut file) = text.rsplit_once(' ').filter(|_| !text.ends_with(':'))?;
+    let mut numbers = [0; 2];
+    while let Some((before, number)) = file.rsplit_once(':').and_then(|(before, last)| Some((before, last.parse().ok()?))) {
+        (file, numbers) = (before, [number, numbers[0]]);
+    }
+    Some(Frame { function: function.to_owned(), file: file.to_owned(), line: numbers[0], column: numbers[1] })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LOG: &str = "WARNING: ThreadSanitizer: data race (pid=7)
+  Atomic write of size 4 at 0x55 by thread T2 (mutexes: write M0):
+    #0 Bag<int>::put(int (*)(int)) const /ci/bag.h:12:7 (app+0x11) (BuildId: 9f)
+a line of the test
+    #1 main::{lambda()#2}::operator()() ../main.cpp:30 (app+0x22)
+
+  Previous read of size 4 at 0x55 by main thread:
+    [failed to restore the stack]
+
+  Location is heap block of size 8 at 0x55 allocated by main thread:
+    #0 malloc <null> (app+0x33)
+";
+
+    #[test]
+    fn a_report_has_its_two_stacks_only() {
+        let frame = |function: &str, file: &str, line, column| Frame { function: function.into(), file: file.into(), line, column };
+        let stack = vec![
+            frame("Bag<int>::put(int (*)(int)) const", "/ci/bag.h", 12, 7),
+            frame("main::{lambda()#2}::operator()()", "../main.cpp", 30, 0),
+        ];
+        assert_eq!(races(LOG), [[Access { writes: true, stack }, Access { writes: false, stack: Vec::new() }]]);
+    }
+
+    #[test]
+    fn prefixes_colors_and_repeats_change_nothing() {
+        for (before, after) in [("2026-05-01T10:00:00.1Z 12: ", ""), ("> ", "  \r"), ("\x1b[1m\x1b[34m", "\x1b[0m"), ("#14 3.5 ", "\n")] {
+            let log: String = LOG.lines().map(|line| format!("{before}{line}{after}\n")).collect();
+            assert_eq!(races(&log.repeat(2)), races(LOG), "{before}");
+        }
+    }
+
+    #[test]
+    fn a_report_that_is_cut_off_does_not_join_the_next() {
+        assert_eq!(races(&format!("  Read of size 1 at 0x1 by thread T1:\n    #0 f a.c:1\n{LOG}")), races(LOG));
+    }
+}

@@ -158,7 +158,8 @@ fn overhead(plan: &Hardening) -> Option<String> {
     (plan.baseline_ns > 0 && !plan.locks.is_empty()).then(|| format!("predicted overhead: {costs}{caveat}"))
 }
 
-pub(super) fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
+/// What a lock protects, and how.
+pub(super) fn lock_title(plan: &Hardening, lock: &Lock) -> String {
     if !lock.order.is_empty() {
         return format!("{} orders {}", lock.id, lock.variable);
     }
@@ -170,9 +171,16 @@ pub(super) fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String
         Key::Mutex if plan.address(lock.id).is_some() => ", by taking the program's mutex",
         Key::Mutex => ", by keeping the program's mutex",
     };
+    format!("{} protects {}{by}", lock.id, lock.variable)
+}
+
+fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
+    if !lock.order.is_empty() {
+        return lock_title(plan, lock);
+    }
     let cost = if plan.baseline_ns > 0 { format!("; costs {}", cost(plan, lock.predicted_ns)) } else { String::new() };
     let regions = one_per_region(&lock.pairs, |pair| ([&pair.from, &pair.to], pair.risk));
-    let mut lines = vec![format!("{} protects {}{by}{cost}", lock.id, lock.variable)];
+    let mut lines = vec![lock_title(plan, lock) + &cost];
     lines.extend(listed(regions.into_iter().map(|pair| pair_line(pair, lock, plan.class(lock.id), detail)), "    ", "more region", detail));
     lines.extend(plan.evidence(lock.id).next().map(|strongest| format!("    evidence: {strongest}")));
     lines.join("\n")
@@ -201,7 +209,7 @@ fn refusal_line(pair: &RefusedPair) -> String {
 }
 
 /// The first few entries of a list and how many more there are; all of them with `-v`.
-fn listed(entries: impl ExactSizeIterator<Item = String>, indent: &str, more: &str, detail: Detail) -> Vec<String> {
+pub(super) fn listed(entries: impl ExactSizeIterator<Item = String>, indent: &str, more: &str, detail: Detail) -> Vec<String> {
     let shown = if detail == Detail::Full || entries.len() <= SHOWN + 1 { entries.len() } else { SHOWN };
     let rest = (entries.len() > shown).then(|| format!("… and {} (-v)", counted(entries.len() - shown, more)));
     entries.take(shown).chain(rest).map(|line| format!("{indent}{line}")).collect()

@@ -1,5 +1,7 @@
 //! The output of `atomfix fix` under a stress load: the locks, the runs before and after, and what these show.
 
+use std::collections::BTreeSet;
+
 use driver::Failure;
 use driver::fix::Options;
 use driver::load::{Attempt, Hotfix, Reported, Runs, Verdict};
@@ -9,16 +11,24 @@ use serde_json::{Value, json};
 use super::Detail;
 use super::check::{say, show_rest};
 use super::gains::limit_lines;
-use super::infer::lock_text;
+use super::infer::{listed, lock_title};
 
 const SHOWN: usize = 4;
 
 pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result<(), Failure> {
     if hotfix.written.is_some() {
-        let mut plan = driver::infer::plan_in(&options.output)?;
-        // The time was measured, so no prediction is shown.
-        plan.baseline_ns = 0;
-        plan.locks.iter().take(detail.room(SHOWN)).for_each(|lock| say(&(readable(&lock_text(&plan, lock, detail)) + "\n")));
+        let plan = driver::infer::plan_in(&options.output)?;
+        for lock in plan.locks.iter().take(detail.room(SHOWN)) {
+            let starts = lock
+                .pairs
+                .iter()
+                .map(|pair| (pair.function, &pair.from))
+                .chain(lock.operations.iter().map(|own| (own.function, &own.source)));
+            let mut seen = BTreeSet::new();
+            let places = Vec::from_iter(starts.filter(|(function, _)| seen.insert(*function)).map(|(_, place)| format!("from {place}")));
+            let lines = [lock_title(&plan, lock)].into_iter().chain(listed(places.into_iter(), "    ", "more function", detail));
+            lines.for_each(|line| say(&(readable(&line) + "\n")));
+        }
         show_rest(plan.locks.len().saturating_sub(detail.room(SHOWN)), "more lock");
         limit_lines(&plan, &driver::harden::limits(&options.infer.program, &plan, None)?)
             .iter()

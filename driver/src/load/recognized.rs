@@ -9,7 +9,7 @@ use profiler::perturb::Seed;
 use profiler::run::Ending;
 
 use super::recorder::{File, Recorder, Recording};
-use super::runner::Runner;
+use super::runner::{Runner, patience};
 use super::tally::Runs;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
@@ -20,7 +20,7 @@ use crate::build::recorded::recordings;
 use crate::fix::Options;
 use crate::project::Project;
 use crate::project::linked::{self, Linked};
-use crate::project::load::has_conflicts;
+use crate::project::load::{has_conflicts, has_races};
 use crate::project::profiles::about;
 use crate::{harden, profile};
 
@@ -63,10 +63,15 @@ impl Load {
         let Some(mut load) = Self::open(options, start, settings, &without_warnings(observer))? else { return Ok(None) };
         let has_other_way = load.is_explorable || start == Start::ByCommand;
         load.run_original(if has_other_way { FIRST_RUNS } else { MOST_FIRST_RUNS }, observer)?;
-        if load.original.failed() == 0 {
+        if load.original.failed() == 0 && (load.original.count() > 0 || load.runner.is_over()) {
             return Ok(None);
         }
-        let Recording { has_passed, events, .. } = load.record(observer)?;
+        let Recording { has_passed, has_failed, events, .. } = load.record(observer)?;
+        // It hangs if a repair lets it end soon. Without a race, a search is more likely to find that repair.
+        if load.original.count() == 0 && !has_failed && (has_passed || !load.files.iter().any(|file| has_races(&file.seen))) {
+            observer(Event::Warning("no plain run has ended in its share of the time; if this is a stress load, raise --timeout"));
+            return Ok(None);
+        }
         let can_pass = has_passed || load.original.passed() > 0 || load.named().project.is_profiled();
         let is_shared = load.files.iter().any(|file| has_conflicts(&file.seen));
         if has_other_way && events <= MOST_EXPLORED && (can_pass || !is_shared) && !load.runner.is_over() {
@@ -116,23 +121,18 @@ impl Load {
         Ok(Some(Self { options: options.clone(), settings, files, runner, original: Runs::default(), is_explorable }))
     }
 
-    /// A run that is merely long has not failed, as long as nothing shows how long one should take.
+    /// A run that is cut short has not failed, as long as nothing shows how long one should take. The next one gets twice its time.
     fn run_original(&mut self, most: usize, observer: Observer<'_>) -> Result<(), Failure> {
-        let (started, Self { runner, original, .. }) = (Instant::now(), self);
+        let (started, mut limit, Self { runner, original, .. }) = (Instant::now(), self.runner.share / 4, self);
         while original.count() < if original.failed() > 0 { FIRST_RUNS } else { most } && started.elapsed() < runner.share {
             observer(Event::RunningLoad { build: "the original", run: original.count() + 1 });
-            let limit = if original.failed() > 0 { runner.share.saturating_sub(started.elapsed()) } else { runner.share * 2 };
             let Some(run) = runner.once(&[], None, limit, observer)? else { break };
-            let hangs = (run.deadlocked && original.failed() == 0)
-                || (original.passed() > 0 && limit > super::runner::patience(original.longest()));
-            if run.finished.ending == Ending::TimedOut && !hangs {
-                if original.count() == 0 {
-                    let seconds = limit.as_secs_f64();
-                    observer(Event::Warning(&format!("a plain run did not end in {seconds} s; if it is a stress load, raise --timeout")));
-                }
-                break;
+            match run.finished.ending {
+                Ending::TimedOut if run.deadlocked || (original.passed() > 0 && limit > patience(original.longest())) => original.add(&run),
+                Ending::TimedOut if original.failed() > 0 => break,
+                Ending::TimedOut => limit *= 2,
+                _ => original.add(&run),
             }
-            original.add(&run);
         }
         Ok(())
     }
@@ -151,6 +151,7 @@ impl Load {
             };
             let one = recorder.record(&mut self.files, (delays, Seed(self.settings.seed).of_run(number)), limit, observer)?;
             (all.has_passed, all.events) = (all.has_passed || one.has_passed, all.events.max(one.events));
+            all.has_failed |= one.has_failed;
             let is_measured = number >= if all.events > MOST_EXPLORED { 1 } else { 2 };
             if is_measured && (!one.has_news || started.elapsed() > self.runner.share / 3) {
                 break;

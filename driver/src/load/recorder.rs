@@ -61,6 +61,8 @@ impl File {
 #[derive(Default)]
 pub(super) struct Recording {
     pub(super) has_passed: bool,
+    /// Neither holds for a run that was cut short.
+    pub(super) has_failed: bool,
     /// Whether it has shown code or conflicts that no earlier one has.
     pub(super) has_news: bool,
     /// The accesses and basic blocks that it ran, roughly.
@@ -106,8 +108,10 @@ impl<'a> Recorder<'a> {
             Observations { runs: processes.into_iter().map(|process| (process.id, process.observed)).collect(), ..Default::default() };
         let accesses = new.runs.values().flat_map(|process| process.run.sites.values()).map(|site| site.seen);
         let skipped = new.runs.values().flat_map(|process| process.activity.values()).map(|activity| activity.skipped);
-        let has_passed = run.is_some_and(|run| run.finished.ending == Ending::Passed);
-        let mut recording = Recording { has_passed, has_news: false, events: accesses.chain(skipped).sum() };
+        let verdict =
+            run.map(|run| run.finished.ending).filter(|&ending| ending != Ending::TimedOut).map(|ending| ending == Ending::Passed);
+        let [has_passed, has_failed] = [true, false].map(|passed| verdict == Some(passed));
+        let mut recording = Recording { has_passed, has_failed, has_news: false, events: accesses.chain(skipped).sum() };
         for file in files {
             recording.has_news |= add_new(&mut file.seen, about(new.clone(), &file.program));
         }

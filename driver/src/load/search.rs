@@ -39,8 +39,13 @@ struct Search<'a> {
 pub fn repair(load: &mut Load, observer: Observer<'_>) -> Result<Hotfix, Failure> {
     let (workshop, recorded_until) = (Workshop::open(load, observer)?, load.original.time());
     let mut search = Search { load, workshop, proposed: Vec::new(), candidates: Vec::new(), recorded_until, observer };
-    // The signal that asks us to stop also ends the compiler.
-    search.run().or_else(|failure| if search.load.options.interrupt.requested() { Ok(()) } else { Err(failure) })?;
+    match search.run() {
+        Ok(()) => {}
+        // The signal that asks us to stop also ends the compiler.
+        Err(_) if search.load.options.interrupt.requested() => {}
+        Err(failure) if search.best().is_some() => observer(Event::Warning(&format!("the search ended early: {}", failure.what))),
+        Err(failure) => return Err(failure),
+    }
     let (was_stopped, best) = (search.load.runner.is_over(), search.best());
     let mut others = Vec::from_iter((0..search.candidates.len()).map(|n| search.attempt(n)));
     let written = best.map(|best| search.write(best).map(|hardened| (others.remove(best), hardened))).transpose()?;

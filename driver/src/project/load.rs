@@ -34,6 +34,11 @@ pub(crate) fn has_conflicts(seen: &Observations) -> bool {
     seen.runs.values().any(|process| !process.run.met.is_empty())
 }
 
+/// Whether some conflict had no common lock.
+pub(crate) fn has_races(seen: &Observations) -> bool {
+    seen.runs.values().any(|process| process.run.met.values().any(|&meeting| meeting == Meeting::Unordered))
+}
+
 /// The sites that ran in a process, and those that conflicted, with how.
 fn facts(process: &Observed) -> impl Iterator<Item = (SiteKey, Option<Meeting>)> {
     let ran = process.run.sites.keys().chain(process.activity.keys()).map(|&site| (site, None));

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
 use model::repair::Key;
@@ -43,7 +44,13 @@ pub(super) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &G
     for (point, _) in group.usage.iter().filter(|(_, usage)| usage.accesses && !group.only_keeps()) {
         functions.entry(point.0).or_default().1.insert(point.1, mode(point));
     }
-    functions.into_iter().map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses))).gather()
+    // The few recordings of a load do not show which input or output waits.
+    let is_of_load = group.evidence.contains(&Evidence::Witness) && context.target.witnesses.iter().any(|witness| witness.is_of_load);
+    let blocking = if is_of_load { context.executed_calls(|call| call.blocking.is_some()) } else { BTreeSet::new() };
+    functions
+        .into_iter()
+        .map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses, &blocking)))
+        .gather()
 }
 
 /// Begins a hold that lasts through a loop before that loop, so that no iteration has to acquire. The lock order stays as it is.
@@ -74,9 +81,15 @@ pub(super) fn exclusive_points(nesting: &Nesting<'_>, group: &Group) -> BTreeSet
     }
 }
 
-fn in_function(context: &Context<'_>, function: FunctionId, mut list: Vec<Constraint>, accesses: &BTreeMap<NodeId, Mode>) -> Placement {
+fn in_function(
+    context: &Context<'_>,
+    function: FunctionId,
+    mut list: Vec<Constraint>,
+    accesses: &BTreeMap<NodeId, Mode>,
+    blocking: &BTreeSet<Point>,
+) -> Placement {
     let mut optimizations = context.options.config.optimizations;
-    let waits = |node: NodeId| context.execution.at((function, node)).waits > 0.0;
+    let waits = |node: NodeId| context.execution.at((function, node)).waits > 0.0 || blocking.contains(&(function, node));
     // A wait ends the hold, so where one was observed every later access and head acquires again.
     if list.iter().any(|constraint| waits(constraint.head) || waits(constraint.tail) || constraint.interior.iter().any(waits)) {
         optimizations = optimizations.without([Optimization::Acquisitions]);

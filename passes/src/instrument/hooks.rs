@@ -5,7 +5,7 @@ use model::abi::{Hook, Type as AbiType};
 use crate::llvm::{Function, Module, Signature, Type, Value};
 
 /// Whether a module may go into a shared library, while the runtime of its hooks is in the executable.
-pub(super) fn may_be_shared(module: Module<'_>) -> bool {
+fn may_be_shared(module: Module<'_>) -> bool {
     module.has_flag("PIC Level") && !module.has_flag("PIE Level")
 }
 

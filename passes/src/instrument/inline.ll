@@ -2,10 +2,12 @@
 ;
 ; While `__atomfix_record_window` is odd the process records, and every hook takes the slow way. An even number is a pause: `%met` is the
 ; number of the last pause in which the slow way found this place to be nothing new. All that is left then is to compare the two.
+;
+; The recorder may lie in another linked file; where it does not, the linker shortens these references. Lazy binding would not preserve all registers.
 
-@__atomfix_record_window = external dso_local global i32
-@__atomfix_record_entries = external thread_local(localexec) global i16
-@__atomfix_record_caller = external thread_local(localexec) global i64
+@__atomfix_record_window = external global i32
+@__atomfix_record_entries = external thread_local(initialexec) global i16
+@__atomfix_record_caller = external thread_local(initialexec) global i64
 
 declare preserve_mostcc void @__atomfix_slow_enter(ptr, i64, ptr) #1
 declare preserve_mostcc void @__atomfix_slow_leave(ptr) #1
@@ -107,4 +109,4 @@ done:
 declare ptr @llvm.threadlocal.address.p0(ptr)
 
 attributes #0 = { alwaysinline nounwind }
-attributes #1 = { cold nounwind }
+attributes #1 = { cold nounwind nonlazybind }

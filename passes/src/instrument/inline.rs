@@ -8,7 +8,6 @@ use std::collections::{HashMap, HashSet};
 
 use model::abi;
 
-use super::hooks::may_be_shared;
 use crate::PassError;
 use crate::llvm::{Builder, Function, Instruction, Module, Signature, Value};
 
@@ -34,13 +33,7 @@ pub(crate) fn inline_hooks(module: Module<'_>) -> Result<(), PassError> {
     if HOOKS.iter().all(|(hook, _)| module.function(hook.name).is_none()) {
         return Ok(());
     }
-    if may_be_shared(module) {
-        // Lazy binding would not preserve all registers.
-        let text = SHORT_WAYS.replace("external dso_local", "external").replace("localexec", "initialexec");
-        module.link_text(&text.replace("cold nounwind", "cold nounwind nonlazybind"))?;
-    } else {
-        module.link_text(SHORT_WAYS)?;
-    }
+    module.link_text(SHORT_WAYS)?;
     let mut ways = HashMap::new();
     for (hook, short) in HOOKS {
         let way = module.function(short).ok_or_else(|| PassError::Internal { what: format!("inline.ll lacks {short}") })?;

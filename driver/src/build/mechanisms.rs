@@ -61,7 +61,7 @@ pub(crate) fn locate(linked: &Linked, sought: &[Sought], cache: &Cache) -> Resul
         plan.locks.push(Lock { accesses, ..Lock::empty(id, one.by) });
         plan.terms.entry(id).or_default().address = Some(one.address.clone());
     }
-    let failed = unlowered(linked, &plan, cache, |_| true)?;
+    let failed = unlowered(linked, &plan, cache)?;
     Ok(plan.locks.iter().map(|lock| !failed.contains_key(&lock.id)).collect())
 }
 
@@ -86,18 +86,15 @@ fn unproven(
     cache: &Cache,
     is_meant: impl Fn(LockId) -> bool,
 ) -> Result<Unlowered, Failure> {
-    let mut found = inference::check::unproven(program, plan);
-    found.retain(|&lock, _| is_meant(lock));
-    found.extend(unlowered(linked, plan, cache, is_meant)?);
-    Ok(found)
-}
-
-fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache, is_meant: impl Fn(LockId) -> bool) -> Result<Unlowered, Failure> {
     let mut meant = plan.clone();
     meant.locks.retain(|lock| lock.enabled && is_meant(lock.id));
-    if meant.locks.is_empty() {
+    (meant.blocking, meant.endings) = Default::default();
+    Ok(inference::check::unproven(program, &meant).into_iter().chain(unlowered(linked, &meant, cache)?).collect())
+}
+
+fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache) -> Result<Unlowered, Failure> {
+    if plan.locks.is_empty() {
         return Ok(Unlowered::new());
     }
-    (meant.blocking, meant.endings) = Default::default();
-    units::unlowered(&variant::planned_units(&linked.capture, &meant, cache)?, &meant)
+    units::unlowered(&variant::planned_units(&linked.capture, plan, cache)?, plan)
 }

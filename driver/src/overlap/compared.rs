@@ -6,6 +6,7 @@ use std::time::Duration;
 use inference::overlap::candidates::{Candidate, candidate, candidates, path};
 use inference::overlap::code::{Callers, Code};
 use inference::overlap::contract::Contract;
+use inference::overlap::controls::Pass;
 use judge::Concerned;
 use model::ids::FunctionId;
 use model::report::FailureKind;
@@ -106,11 +107,11 @@ impl<'a> Comparison<'a> {
             .flat_map(|batch| batch.iter().zip(in_parallel(batch, jobs, |own| bench.answer(code, survey, own, Unknown::Run))));
         for (pair, answer) in answered {
             match answer {
-                Ok(Answer::Clean | Answer::Tolerated) => self.clean += 1,
+                Ok(Answer::Passed(_)) => self.clean += 1,
                 Ok(Answer::Shown(shown)) => {
                     let (witness, kind) = (Witness::of(code, pair, shown.contract), shown.explored.found.failures[0].kind);
                     match before.as_ref().map_err(Clone::clone).and_then(|before| without_patch(before, pair)) {
-                        Ok(Answer::Clean) => return Ok(Some(Broken { witness, kind, was_clean: true })),
+                        Ok(Answer::Passed(Pass::Clean)) => return Ok(Some(Broken { witness, kind, was_clean: true })),
                         _ if shown.contract == Contract::Unknown => {}
                         Ok(Answer::Undecided) | Err(_) => return Ok(Some(Broken { witness, kind, was_clean: false })),
                         _ => drop(

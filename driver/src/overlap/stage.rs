@@ -186,7 +186,7 @@ impl Session {
                     Ok(Answer::Unrepeatable) => counts.unrepeatable += 1,
                     // A repeated call may overwrite the engine's own memory.
                     Ok(Answer::Undecided) | Err(_) => counts.undecided += 1,
-                    Ok(Answer::Clean | Answer::Tolerated) => {
+                    Ok(Answer::Passed(_)) => {
                         (counts.pairs, counts.clean) = (counts.pairs + 1, counts.clean + 1);
                         *self.clean.entry(candidate.signature).or_default() += 1;
                     }

@@ -14,10 +14,9 @@ use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Explored, Limits};
 use inference::overlap::candidates::{Candidate, MOST_BLOCKS};
 use inference::overlap::code::Code;
-use inference::overlap::contract::{self, Contract};
-use inference::overlap::first_use::FirstUse;
+use inference::overlap::contract::Contract;
+use inference::overlap::controls::{Criteria, Pass};
 use inference::overlap::footprint::Call;
-use inference::overlap::meeting::{Meeting, harmful, have_racing_callbacks};
 use inference::overlap::survey::Survey;
 use inference::overlap::trace::Run;
 use model::ids::{SiteKey, ThreadId};
@@ -77,15 +76,9 @@ struct Serial {
 #[derive(Clone)]
 pub(crate) struct Question {
     pub(crate) pair: Pair,
-    /// The sites at which a data race is harmful.
-    harmful: BTreeSet<SiteKey>,
-    /// The sites of the conflicting writes. A site of `harmful`, such as a copy, may also race on other memory.
-    writers: BTreeSet<SiteKey>,
-    /// Whether only those count, since a failure may come from the test's callbacks or from an object that must not be shared.
-    is_races_only: bool,
+    criteria: Criteria,
     /// The limit of an execution.
     steps: u64,
-    is_long: bool,
 }
 
 /// An interleaving that goes wrong, and that replays.
@@ -96,7 +89,7 @@ pub(crate) struct Shown {
     pub(crate) explored: Explored,
     /// The two calls, in each serial order.
     pub(crate) controls: [[Call; 2]; 2],
-    /// Whether it is of an initialization of static data that need not be a bug: nothing allows the overlap, or a race is all that it has shown.
+    /// See [`Criteria::is_precaution`].
     pub(crate) is_precaution: bool,
 }
 
@@ -107,9 +100,7 @@ pub(crate) enum Answer {
     Undecided,
     /// The calls were tried only as an initialization, and are none.
     NotAllowed,
-    Clean,
-    /// No witness was found, but the calls race, or their results were not compared. A similar build may have one.
-    Tolerated,
+    Passed(Pass),
     Shown(Box<Shown>),
 }
 
@@ -168,52 +159,27 @@ impl Bench {
                 break (pair, serial);
             }
         };
-        let orders = Meeting::of_orders(&controls).map(|meeting| candidate.part_of(survey, meeting));
-        let observed = orders.iter().filter(|meeting| meeting.can_interleave());
-        let Some(observed) =
-            observed.map(|meeting| contract::observed(code, survey, candidate.calls, candidate.shares_object, meeting)).max()
-        else {
-            return Ok(Answer::Clean);
+        let criteria = match Criteria::of(code, survey, candidate, &controls) {
+            Ok(criteria) => criteria,
+            Err(pass) => return Ok(Answer::Passed(pass)),
         };
-        if candidate.is_static_only && orders.iter().flat_map(Meeting::unprotected).all(|access| survey.constant.overlaps(access.range)) {
-            return Ok(Answer::Tolerated);
-        }
-        let first_use = FirstUse::of(survey, &orders);
-        let contract = if candidate.contract == Contract::Declared || candidate.is_first_use_only { candidate.contract } else { observed };
-        let initialization = first_use.as_ref().filter(|own| own.is_static && (contract == Contract::Unknown || !own.recurs));
-        if candidate.is_first_use_only && initialization.is_none() && unknown == Unknown::Counted {
+        if candidate.is_first_use_only && !criteria.is_initialization && unknown == Unknown::Counted {
             return Ok(Answer::NotAllowed);
         }
         // The test's own checks may reject the extra call. It runs only as far as it does in both serial orders.
         let later = outcomes[0].len().min(outcomes[1].len()) - 1;
-        // Both calls may get as far as the first of each order, as when both miss a cache. A mock that counts would reject that.
-        let compares = candidate.compares_results
-            && !have_racing_callbacks([&controls[0][0], &controls[1][1]])
-            && !orders.iter().flat_map(|meeting| &meeting.0).any(|side| side.call.did.sees_threads || side.is_stepwise());
         let pair = match u32::try_from(later) {
-            Ok(calls) if compares => Pair { later: calls, outcomes: outcomes.iter().map(|all| all[later]).collect(), ..pair },
+            Ok(calls) if criteria.compares => Pair { later: calls, outcomes: outcomes.iter().map(|all| all[later]).collect(), ..pair },
             _ => Pair { later: 0, ..pair },
         };
-        let is_races_only = candidate.is_static_only || controls.iter().any(|calls| have_racing_callbacks(calls.each_ref()));
-        let accesses = orders.iter().flat_map(|meeting| &meeting.0).flat_map(|side| side.accesses());
-        let writers = accesses.filter(|access| access.writes).map(|access| access.site).collect();
-        let is_long = orders.iter().flat_map(|meeting| &meeting.0).any(|side| side.conflicts.len() > LONG_CALL);
-        let mut harmful = harmful(&orders, &survey.constant);
-        let is_race_enough = !harmful.is_empty();
-        harmful.extend(first_use.iter().flat_map(|own| own.harmful(&orders)));
         // Only a fork spares the race detector the way to the pair.
-        let pair = Pair { forks: pair.forks || !harmful.is_empty(), ..pair };
-        let question = Question { pair, writers, harmful, is_races_only, steps, is_long };
-        let is_strict =
-            compares == candidate.compares_results && !is_races_only && orders.iter().flat_map(Meeting::unprotected).next().is_none();
-        drop(orders);
-        Ok(match self.search(&question, (!question.harmful.is_empty()).then_some(BESIDE_RACE))? {
+        let (has_race, contract) = (!criteria.harmful.is_empty(), criteria.contract);
+        let question = Question { pair: Pair { forks: pair.forks || has_race, ..pair }, criteria, steps };
+        Ok(match self.search(&question, has_race.then_some(BESIDE_RACE))? {
             Searched::Undecided => Answer::Undecided,
-            Searched::Clean if is_strict => Answer::Clean,
-            Searched::Clean => Answer::Tolerated,
+            Searched::Clean => Answer::Passed(question.criteria.pass),
             Searched::Failed(explored) => {
-                let is_weak = explored.found.failures[0].kind == FailureKind::DataRace && !is_race_enough;
-                let is_precaution = initialization.is_some() && (candidate.is_first_use_only || (is_weak && contract != Contract::Unknown));
+                let is_precaution = question.criteria.is_precaution(candidate, explored.found.failures[0].kind);
                 Answer::Shown(Shown { question, contract, explored: *explored, controls, is_precaution }.into())
             }
         })
@@ -225,14 +191,14 @@ impl Bench {
     }
 
     /// Looks for a failure, at most for a `brief` time if there is one, and then for a harmful race.
-    fn search(&self, question: &Question, brief: Option<Duration>) -> Result<Searched, Failure> {
+    fn search(&self, question @ Question { criteria, .. }: &Question, brief: Option<Duration>) -> Result<Searched, Failure> {
         self.run(&Request::Pair(question.pair.clone()), |runner| {
             let setup = |(name, executions): (Name, u64)| runner.setup().by(name).times(executions).cut_at(question.steps).unsimplified();
             let (time, mut is_decided, mut has_doubt) = (brief.or(runner.limits.whole), false, false);
             // The gate revokes a hold of very many steps, and their schedule is slow to explain. A coarse one has few.
-            let is_coarse = question.is_long && !question.harmful.is_empty();
+            let is_coarse = criteria.conflicts > LONG_CALL && !criteria.harmful.is_empty();
             let detecting = Setup { races: true, ..if is_coarse { setup(RACE_SEARCH).with(Feature::Coarse) } else { setup(RACE_SEARCH) } };
-            for search in SEARCHES.into_iter().filter(|_| !question.is_races_only && !is_coarse) {
+            for search in SEARCHES.into_iter().filter(|_| !criteria.is_races_only && !is_coarse) {
                 let explored = runner.clone().lasting(time).search(&setup(search).until(End::FirstFailure))?;
                 if let Some(found) = explored.found.failures.iter().find(|found| is_failure(found)) {
                     match replayed(runner, found.clone(), explored)? {
@@ -247,13 +213,13 @@ impl Bench {
                 }
             }
             // Each race comes with a schedule, which is dear for long calls. Mostly the first one will do.
-            for end in [End::FirstFailure, End::Strategy].into_iter().filter(|_| !question.harmful.is_empty()) {
+            for end in [End::FirstFailure, End::Strategy].into_iter().filter(|_| !criteria.harmful.is_empty()) {
                 let explored = runner.search(&detecting.clone().until(end))?;
                 let names = |found: &FoundFailure, sites: &BTreeSet<SiteKey>| {
                     messages(&found.details).any(|message| matches!(message, Message::Access(access) if sites.contains(&access.site)))
                 };
                 let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace);
-                if let Some(found) = races.find(|found| names(found, &question.harmful) && names(found, &question.writers)) {
+                if let Some(found) = races.find(|found| names(found, &criteria.harmful) && names(found, &criteria.writers)) {
                     return replayed(runner, found.clone(), explored);
                 }
                 is_decided = has_ended(&explored);

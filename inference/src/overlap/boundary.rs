@@ -12,6 +12,8 @@ use model::operation::is_standard_library;
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 use model::site::is_system_header;
 
+use crate::base::sets::closure;
+
 /// Whose code a function is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
@@ -77,13 +79,7 @@ impl Boundary {
 
     /// These functions, and those that their direct calls lead to.
     pub(crate) fn reached(&self, from: impl IntoIterator<Item = usize>, enters: impl Fn(Role) -> bool) -> BTreeSet<usize> {
-        let (mut found, mut pending) = (BTreeSet::new(), Vec::from_iter(from));
-        while let Some(function) = pending.pop() {
-            if found.insert(function) {
-                pending.extend(self.callees[function].iter().filter(|&&callee| enters(self.roles[callee])));
-            }
-        }
-        found
+        closure(from, |function| self.callees[function].iter().copied().filter(|&callee| enters(self.roles[callee])))
     }
 
     /// The functions that a created thread may reach, since one whose address is taken leads there.

@@ -33,7 +33,7 @@ pub struct Candidate<'s> {
     pub(super) copied: Vec<Range>,
     /// By the survey. The serial orders decide.
     pub contract: Contract,
-    pub shares_object: bool,
+    pub(crate) shares_object: bool,
     pub compares_results: bool,
     /// For each call that may be at fault: its function, and the sites of its conflicts.
     pub suspects: BTreeSet<(FunctionId, SiteKey)>,
@@ -60,21 +60,15 @@ impl<'s> Candidate<'s> {
     }
 
     /// What counts of a meeting between its calls.
-    pub fn part_of<'c>(&self, survey: &Survey, meeting: Meeting<'c>) -> Meeting<'c> {
+    pub(crate) fn part_of<'c>(&self, survey: &Survey, meeting: Meeting<'c>) -> Meeting<'c> {
         meeting.within(|access| !self.is_static_only || survey.is_hidden(self.calls[0], access))
     }
 }
 
 /// The pairs, the most promising first. Any two functions get their first try before others get a second.
 pub fn candidates<'s>(code: &Code, survey: &'s Survey, rules: &dyn Rules, callers: Callers) -> Vec<Candidate<'s>> {
-    let names: BTreeMap<FunctionId, String> = survey
-        .calls
-        .iter()
-        .map(|call| call.function)
-        .collect::<BTreeSet<_>>()
-        .into_iter()
-        .map(|function| (function, code.name(function)))
-        .collect();
+    let functions = BTreeSet::from_iter(survey.calls.iter().map(|call| call.function));
+    let names = BTreeMap::from_iter(functions.into_iter().map(|function| (function, code.name(function))));
     let is_closed = |function| code.is_closed(function, callers, survey.has_threads);
     let is_open = |function: FunctionId| !is_closed(function) || survey.solitary.contains(&function);
     let mut latest: BTreeMap<FunctionId, Vec<(u64, &Call)>> = BTreeMap::new();

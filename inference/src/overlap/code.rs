@@ -1,7 +1,7 @@
 //! The test program's code, indexed by site.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 
 use model::external::SyncOp;
 use model::external::kept::{Kept, kept};
@@ -11,6 +11,7 @@ use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 
 use super::boundary::{Boundary, Objects, Role, file, is_installed};
 use super::footprint::Place;
+use crate::base::sets::closure;
 use crate::decide::{Suspect, discipline};
 
 /// Whom the functions in an executable are written for.
@@ -41,7 +42,7 @@ pub struct Code {
     /// The accesses to `errno`. The gate has that of every thread at one address.
     pub(super) errno: BTreeSet<SiteKey>,
     /// Tests of the same code share this analysis.
-    analyzed: Arc<OnceLock<(Vec<Suspect>, BTreeSet<SiteKey>)>>,
+    analyzed: OnceLock<(Vec<Suspect>, BTreeSet<SiteKey>)>,
     suspects: OnceLock<BTreeMap<FunctionId, Vec<Suspect>>>,
 }
 
@@ -56,7 +57,7 @@ impl Code {
             boundary: Boundary::of(&program, objects),
             sites: program.sites().into_iter().collect(),
             errno: program.functions.iter().flat_map(uses_of_errno).collect(),
-            analyzed: Arc::default(),
+            analyzed: OnceLock::new(),
             suspects: OnceLock::new(),
             program,
         }
@@ -104,15 +105,10 @@ impl Code {
     /// The functions with these linkage names, and all that call them.
     pub fn leading_to(&self, names: &BTreeSet<String>) -> BTreeSet<FunctionId> {
         let names: BTreeSet<&str> = names.iter().filter_map(|name| name.split('@').next()).collect();
-        let mut found = Vec::from_iter(self.program.functions.iter().map(|function| names.contains(&*function.name)));
-        loop {
-            let callers =
-                self.boundary.callees.iter().zip(&found).map(|(callees, &own)| own || callees.iter().any(|&callee| found[callee]));
-            let wider = Vec::from_iter(callers);
-            if std::mem::replace(&mut found, wider) == found {
-                return (0..found.len()).filter(|&function| found[function]).map(FunctionId::new).collect();
-            }
-        }
+        let mut callers = vec![Vec::new(); self.program.functions.len()];
+        self.boundary.callees.iter().enumerate().for_each(|(caller, all)| all.iter().for_each(|&callee| callers[callee].push(caller)));
+        let named = (0..callers.len()).filter(|&function| names.contains(&*self.program.functions[function].name));
+        closure(named, |function| callers[function].iter().copied()).into_iter().map(FunctionId::new).collect()
     }
 
     /// Whether a function, or the one that has a site, breaks the locking discipline.

@@ -10,19 +10,19 @@ use super::spans::Spans;
 use super::survey::Survey;
 
 /// The writes that either call makes if it comes first, and neither if it comes second.
-pub struct FirstUse {
+pub(crate) struct FirstUse {
     memory: Spans,
     /// Whether the first call also keeps more blocks, or sets up more mutexes. If both calls do that, what one has made is lost.
     makes_something: bool,
     /// Whether they are all to static memory.
-    pub is_static: bool,
+    pub(crate) is_static: bool,
     /// Whether several calls of the test make them, as with new keys of a cache.
-    pub recurs: bool,
+    pub(crate) recurs: bool,
 }
 
 impl FirstUse {
     /// `orders` are the meetings of both serial orders. In each, the side with that order's index comes first.
-    pub fn of(survey: &Survey, orders: &[Meeting<'_>; 2]) -> Option<Self> {
+    pub(crate) fn of(survey: &Survey, orders: &[Meeting<'_>; 2]) -> Option<Self> {
         let [writes, rivals] = [0, 1].map(|side| {
             let repeated: BTreeSet<SiteKey> = orders[1 - side].0[side].call.did.accesses.iter().map(|access| access.site).collect();
             let is_own = |own: &&Access| own.writes && !own.is_atomic && !own.is_in_test && !orders[side].is_transient(own.range);
@@ -46,7 +46,7 @@ impl FirstUse {
     }
 
     /// The sites at which a data race does harm. None does if doing it twice only stores the same numbers again.
-    pub fn harmful<'m>(&'m self, orders: &'m [Meeting<'_>; 2]) -> impl Iterator<Item = SiteKey> {
+    pub(crate) fn harmful<'m>(&'m self, orders: &'m [Meeting<'_>; 2]) -> impl Iterator<Item = SiteKey> {
         let racing = orders.iter().flat_map(Meeting::unprotected);
         racing.filter(|own| self.makes_something && !own.is_in_test && self.memory.overlaps(own.range)).map(|own| own.site)
     }

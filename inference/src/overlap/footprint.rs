@@ -17,8 +17,8 @@ pub(crate) type Time = usize;
 
 /// A site in one activation of a function under test.
 #[derive(Debug)]
-pub struct Place {
-    pub site: SiteKey,
+pub(crate) struct Place {
+    pub(crate) site: SiteKey,
     /// When the activation began.
     pub(crate) activation: Time,
     pub(crate) caller: Option<Arc<Self>>,
@@ -26,35 +26,35 @@ pub struct Place {
 
 /// One critical section.
 #[derive(Clone, Debug)]
-pub struct Hold {
+pub(crate) struct Hold {
     pub(crate) mutex: u64,
     pub(crate) is_shared: bool,
-    pub since: Time,
+    pub(crate) since: Time,
     /// Where the mutex was taken, if that was in a traced call.
-    pub place: Option<Arc<Place>>,
+    pub(crate) place: Option<Arc<Place>>,
 }
 
 #[derive(Clone, Debug)]
 pub struct Access {
-    pub range: Range,
+    pub(crate) range: Range,
     pub(super) time: Time,
     pub(crate) reads: bool,
-    pub writes: bool,
+    pub(crate) writes: bool,
     /// The value, if it is the store of a scalar.
     pub(super) stored: Option<u64>,
     pub(crate) is_atomic: bool,
     /// Whether a callback of the test makes it.
     pub(crate) is_in_test: bool,
     /// Its own site, which may lie in the standard library.
-    pub site: SiteKey,
-    pub place: Arc<Place>,
+    pub(crate) site: SiteKey,
+    pub(crate) place: Arc<Place>,
     /// The outermost first.
     pub(crate) held: Arc<[Hold]>,
 }
 
 /// A pointer that the call was given.
 #[derive(Clone, Copy, Debug)]
-pub struct Argument {
+pub(crate) struct Argument {
     pub(crate) operand: u32,
     /// Its length is 0 if that is not known.
     pub(crate) memory: Range,
@@ -89,7 +89,7 @@ pub struct Call {
 /// What is collected while a call runs.
 #[derive(Debug, Default)]
 pub struct Deeds {
-    pub arguments: Vec<Argument>,
+    pub(crate) arguments: Vec<Argument>,
     pub accesses: Vec<Access>,
     /// The mutexes that were held just after each acquisition.
     pub(crate) acquisitions: Vec<Arc<[Hold]>>,
@@ -111,7 +111,7 @@ pub struct Deeds {
     /// Whether it began or ended with a mutex held.
     pub(super) is_under_lock: bool,
     /// Whether it may tell by design that another thread is busy: it may only try a lock, or another thread runs before it returns.
-    pub sees_threads: bool,
+    pub(crate) sees_threads: bool,
 }
 
 impl Place {

@@ -13,25 +13,25 @@ use super::spans::Spans;
 
 /// An access that conflicts with one of the other call.
 #[derive(Clone, Copy)]
-pub struct Conflict<'c> {
-    pub access: &'c Access,
+pub(crate) struct Conflict<'c> {
+    pub(crate) access: &'c Access,
     pub(crate) is_unprotected: bool,
 }
 
 /// One call's part in a meeting.
-pub struct Side<'c> {
-    pub call: &'c Call,
-    pub conflicts: Vec<Conflict<'c>>,
+pub(crate) struct Side<'c> {
+    pub(crate) call: &'c Call,
+    pub(crate) conflicts: Vec<Conflict<'c>>,
     /// Acquisitions that the other call nests in the opposite order.
     pub(crate) inverted: Vec<&'c Hold>,
 }
 
-pub struct Meeting<'c>(pub [Side<'c>; 2]);
+pub(crate) struct Meeting<'c>(pub(crate) [Side<'c>; 2]);
 
 impl<'c> Meeting<'c> {
     /// Of two calls in both serial orders. An access also conflicts with what the other call does in the other order: the check before a
     /// write meets the same write, though the call that comes second never gets there.
-    pub fn of_orders(controls: &'c [[Call; 2]; 2]) -> [Self; 2] {
+    pub(crate) fn of_orders(controls: &'c [[Call; 2]; 2]) -> [Self; 2] {
         let side = |order: usize, own: usize| {
             let (call, other, swapped) = (&controls[order][own], &controls[order][1 - own], &controls[1 - order][1 - own]);
             // The blocks that calls allocate have other addresses in the other order.
@@ -69,7 +69,7 @@ impl<'c> Meeting<'c> {
     }
 
     /// Whether an overlap could differ from both serial orders.
-    pub fn can_interleave(&self) -> bool {
+    pub(crate) fn can_interleave(&self) -> bool {
         let [one, other] = &self.0;
         let is_excluded = one.sections().any(|own| other.sections().any(|theirs| own.excludes(theirs)));
         let is_scalar = |access: &Access| access.is_atomic || access.stored.is_some() || (access.range.length <= 8 && !access.writes);
@@ -92,11 +92,11 @@ impl<'c> Meeting<'c> {
     }
 
     /// The sides that may be at fault: those that no critical section contains, or else both.
-    pub fn suspects(&self) -> impl Iterator<Item = &Side<'c>> {
+    pub(crate) fn suspects(&self) -> impl Iterator<Item = &Side<'c>> {
         self.0.iter().filter(|side| !side.is_locked() || self.0.iter().all(Side::is_locked))
     }
 
-    pub fn unprotected(&self) -> impl Iterator<Item = &'c Access> {
+    pub(crate) fn unprotected(&self) -> impl Iterator<Item = &'c Access> {
         self.0.iter().flat_map(Side::unprotected)
     }
 
@@ -114,7 +114,7 @@ impl<'c> Side<'c> {
     }
 
     /// The critical sections that contain all its conflicts.
-    pub fn sections(&self) -> impl Iterator<Item = &'c Hold> {
+    pub(crate) fn sections(&self) -> impl Iterator<Item = &'c Hold> {
         let [first, last] = [self.conflicts.first(), self.conflicts.last()].map(|end| end.map_or(&[][..], |end| &end.access.held));
         first.iter().filter(|hold| last.iter().any(|later| later.since == hold.since))
     }
@@ -126,7 +126,7 @@ impl<'c> Side<'c> {
 
     /// Whether its critical sections are apart by design, so that results may show the state between them. It only reads, under different
     /// mutexes, as a sum over shards does. Or the first and the last write the same memory, as with a count of running jobs.
-    pub fn is_stepwise(&self) -> bool {
+    pub(crate) fn is_stepwise(&self) -> bool {
         let section = |access: &Access| access.held.first().map(|hold| (hold.since, hold.mutex));
         let Some((first, last)) = self.accesses().next().and_then(section).zip(self.accesses().last().and_then(section)) else {
             return false;
@@ -136,15 +136,15 @@ impl<'c> Side<'c> {
         first != last && ((!self.writes() && first.1 != last.1) || written(first).meets(&written(last)))
     }
 
-    pub fn writes(&self) -> bool {
+    pub(crate) fn writes(&self) -> bool {
         self.accesses().any(|access| access.writes)
     }
 
-    pub fn accesses(&self) -> impl Iterator<Item = &'c Access> {
+    pub(crate) fn accesses(&self) -> impl Iterator<Item = &'c Access> {
         self.conflicts.iter().map(|conflict| conflict.access)
     }
 
-    pub fn unprotected(&self) -> impl Iterator<Item = &'c Access> {
+    pub(crate) fn unprotected(&self) -> impl Iterator<Item = &'c Access> {
         self.conflicts.iter().filter(|conflict| conflict.is_unprotected).map(|conflict| conflict.access)
     }
 }
@@ -156,7 +156,7 @@ fn meets(access: &Access, other: &Call) -> Option<bool> {
 }
 
 /// Whether the test's callbacks within two calls race with each other.
-pub fn have_racing_callbacks(calls: [&Call; 2]) -> bool {
+pub(crate) fn have_racing_callbacks(calls: [&Call; 2]) -> bool {
     let [mut one, other] = calls.map(|call| call.classes.iter().filter(|class| class.sample.is_in_test));
     let race = |own: &Class, theirs: &Class| {
         (own.sample.writes || theirs.sample.writes) && is_unprotected(&own.sample, &theirs.sample) && own.memory.meets(&theirs.memory)
@@ -192,7 +192,7 @@ fn inverted<'c>(call: &'c Call, other: &Call) -> Vec<&'c Hold> {
 ///
 /// Either both calls write the memory and one reads it, as with a counter or a scratch buffer. Or one reads several locations without the mutex
 /// under which the other changes them. A write that only the first call makes may be a lazy initialization, and does not count. Nor does `constant` memory.
-pub fn harmful(orders: &[Meeting<'_>; 2], constant: &Spans) -> BTreeSet<SiteKey> {
+pub(crate) fn harmful(orders: &[Meeting<'_>; 2], constant: &Spans) -> BTreeSet<SiteKey> {
     let mut found = BTreeSet::new();
     for (meeting, swapped) in [(&orders[0], &orders[1]), (&orders[1], &orders[0])] {
         let counts = |access: &&Access| !access.is_in_test && !constant.overlaps(access.range) && !meeting.is_transient(access.range);

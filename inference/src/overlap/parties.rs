@@ -161,9 +161,9 @@ fn add_other_writers(
             && memory.overlaps(own.range)
             && !own.place.outward().any(|place| sites.contains(&place.site))
     };
-    let mut paths = BTreeSet::new();
+    let (mut paths, rivals) = (BTreeSet::new(), &shown.calls[usize::from(std::ptr::eq(shown.calls[0], shown.calls[1]))..]);
     for call in survey.calls.iter().filter(|call| call.did.accesses.iter().any(is_open_write) && paths.insert(path(call))) {
-        for rival in shown.calls.into_iter().filter(|rival| !rules.forbid([&code.name(call.function), &code.name(rival.function)])) {
+        for rival in rivals.iter().filter(|rival| !rules.forbid([&code.name(call.function), &code.name(rival.function)])) {
             let meeting = Meeting::expected(rival, call, &[]).within(|own| memory.overlaps(own.range));
             add(entry, code, survey, &meeting, &|side| std::ptr::eq(side.call, call) && side.writes());
         }

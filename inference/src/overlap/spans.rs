@@ -4,7 +4,7 @@ use model::event::Range;
 
 /// invariant: sorted, and no two touch.
 #[derive(Clone, Debug, Default)]
-pub struct Spans(Vec<(u64, u64)>);
+pub(crate) struct Spans(Vec<(u64, u64)>);
 
 impl FromIterator<Range> for Spans {
     fn from_iter<I: IntoIterator<Item = Range>>(ranges: I) -> Self {
@@ -16,7 +16,7 @@ impl FromIterator<Range> for Spans {
 }
 
 impl Spans {
-    pub fn overlaps(&self, range: Range) -> bool {
+    pub(crate) fn overlaps(&self, range: Range) -> bool {
         self.has_any(bounds(range))
     }
 

@@ -37,7 +37,7 @@ pub struct Survey {
     pub(super) inherited: Vec<Access>,
     pub(super) carried: Spans,
     /// The static memory that they only ever fill with the same value.
-    pub constant: Spans,
+    pub(crate) constant: Spans,
     /// When the first of them began that takes a mutex.
     pub(super) first_lock: Option<Time>,
     /// The mutexes that the library's own threads take.

@@ -15,8 +15,7 @@ use model::program::{Callee, NodeKind};
 use model::trace::{Operation, Record};
 
 use super::boundary::Role;
-use super::code::Code;
-use super::code::returns_static;
+use super::code::{Code, returns_static};
 use super::footprint::{Access, Argument, Call, Deeds, Hold, Place, Time, classes, is_in_frames};
 use super::memory::Memory;
 use super::spin_locks;
@@ -206,23 +205,11 @@ impl Run {
                 let (reads, writes) =
                     (rw != Rw::Write || (is_opaque && !code.node(site).is_some_and(returns_static)), rw.writes() && !only_loads);
                 // Prebuilt code that synchronizes itself, as `printf` does, is no state of the code under test.
-                let atomic = atomic && !(is_opaque && code.continues_earlier_call(site));
-                if !(atomic && is_opaque) {
-                    let is_store =
-                        !reads && range.length <= 8 && code.node(site).is_some_and(|node| matches!(node.kind, NodeKind::Access(_)));
-                    let stored = is_store.then_some(operation.operand);
-                    open.did.accesses.push(Access {
-                        range,
-                        time: now,
-                        stored,
-                        reads,
-                        writes,
-                        is_atomic: atomic,
-                        is_in_test,
-                        site,
-                        place,
-                        held,
-                    });
+                let is_atomic = atomic && !(is_opaque && code.continues_earlier_call(site));
+                let is_store = !reads && range.length <= 8 && code.node(site).is_some_and(|node| matches!(node.kind, NodeKind::Access(_)));
+                let stored = is_store.then_some(operation.operand);
+                if !(is_atomic && is_opaque) {
+                    open.did.accesses.push(Access { range, time: now, stored, reads, writes, is_atomic, is_in_test, site, place, held });
                 }
             }
             (kind, Some(Locking::Acquire { lock: LockKind::Mutex, shared, waits }), open) => {

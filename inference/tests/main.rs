@@ -11,6 +11,7 @@ mod endings;
 mod exposure;
 mod given_back;
 mod optimize;
+mod overlap;
 mod paper;
 mod points_to;
 mod random;

@@ -17,7 +17,7 @@
 //! ```
 //! Places: `x` a global, `x+8` a field of it, `x[]` an element, `T.8` a field, `*p` a pointer. Nodes: `read` `write` `update` `atomic` P,
 //! `wide` P BYTES (one store), `fill` P BYTES (a call), `copy` P Q, `free` P, `call` F,
-//! `icall` TYPE, `lock` `unlock` M... (all at once), `rdlock` M, `wait` C M, `input` P, `join`, `sleep`, `-` (nothing), `return`, `stop` (unwinding).
+//! `icall` TYPE, `lock` `unlock` M... (all at once), `rdlock` `init` M, `wait` C M, `input` P, `join`, `sleep`, `-` (nothing), `return`, `stop` (unwinding).
 
 pub(crate) mod explore;
 pub(crate) mod observed;
@@ -104,6 +104,7 @@ fn kind(words: &[&str]) -> NodeKind {
         ["lock", ref all @ ..] => sync("pthread_mutex_lock", SyncOp::Lock, all),
         ["unlock", ref all @ ..] => sync("pthread_mutex_unlock", SyncOp::Unlock, all),
         ["rdlock", m] => sync("pthread_rwlock_rdlock", SyncOp::ReadLock, &[m]),
+        ["init", m] => sync("pthread_mutex_init", SyncOp::Manage, &[m]),
         ["wait", c, m] => sync("pthread_cond_wait", SyncOp::Wait, &[c, m]),
         ["join"] => sync("pthread_join", SyncOp::Join, &[]),
         ["input", p] => {

@@ -1,4 +1,6 @@
 //! Overlapped calls: `test --overlap` finds bugs with tests that use one thread, and `profile` with `harden` repairs them.
+//!
+//! The modules named `whole` are long tests. `inference/tests/overlap` tests their rules on traces, without a compiler.
 
 mod contract;
 mod first_use;
@@ -39,15 +41,13 @@ fn written(library: &str, test: &str) -> Sandbox {
     sandbox
 }
 
-/// The bug is repaired by this mechanism and stays away under load, and the fixed library gets no repair.
+/// The bug is repaired by this mechanism and stays away under load.
 fn is_repaired(name: &str, function: &str, mechanism: &str) {
     let sandbox = library(name, "");
     sandbox.shell(PROFILE).has(0, &["  repair: ", &format!("{function} (")]);
     sandbox.shell(HARDEN).has(0, &["1 repair, always on", mechanism]);
     let compiler = if sandbox.path("lib.cpp").exists() { "c++" } else { "cc" };
     sandbox.shell(&format!("atomfix {compiler} -O2 -pthread load.c* -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load")).has(0, &[]);
-    let fixed = library(name, "-DFIXED").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["overlapped calls: "]);
-    assert!(!fixed.out.contains("always on") && !fixed.out.contains(" beside "), "{}", fixed.out);
 }
 
 const ACCESSORS: &str = "static pthread_mutex_t m; static int total;

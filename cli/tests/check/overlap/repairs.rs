@@ -13,11 +13,6 @@ fn a_hidden_counter_becomes_atomic() {
 }
 
 #[test]
-fn an_inner_mutex_does_not_hide_the_forgotten_one() {
-    is_repaired("sums", "sums_debit", "by taking the program's mutex");
-}
-
-#[test]
 fn a_virtual_hook_takes_the_mutex_of_its_base() {
     is_repaired("outlet", "Outlet::drain", "by taking the program's mutex");
 }
@@ -44,19 +39,6 @@ fn a_rule_against_an_overlap_removes_its_failure_and_its_stored_repair() {
 }
 
 #[test]
-fn an_overlap_that_nothing_allows_is_only_listed_until_a_rule_does() {
-    let library = "int *make(void) { return calloc(1, 4); } int next(int *n) { return ++*n; }";
-    let sandbox = written(library, "int *make(void), next(int *); int main(void) { return next(make()) != 1; }");
-    let listed = sandbox.shell(OVERLAP).has(4, &["INCONCLUSIVE", "\"next\" = \"concurrent\"", "0 distinct bugs"]);
-    assert!(!listed.out.contains("threaded test"), "{}", listed.out);
-    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 pair not known to be allowed", "not known to be allowed: next"]);
-    assert!(!said.out.contains("always on"));
-    sandbox.write("atomfix.toml", "[api]\nnext = \"concurrent\"\n");
-    sandbox.shell(OVERLAP).has(1, &["atomfix.toml says that they may overlap"]);
-    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
-}
-
-#[test]
 fn a_later_call_shows_a_lost_update_and_the_repeated_calls_leave_no_file_changed() {
     let test = "void add(void); int get(void);
 int main(void) { FILE *log = fopen(\"log\", \"a\"); fputs(\"run\\n\", log), fflush(log), add(); return get() != 1; }";
@@ -80,33 +62,6 @@ fn calls_of_two_cases_meet_on_the_object_of_the_later_one() {
     let sandbox = with_boxes("peek(b); drop(b); b = make(); clear(b);");
     sandbox.shell(OVERLAP).has(1, &["clear (", "beside peek (", "1 distinct bug"]);
     sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", "by taking the program's mutex"]);
-}
-
-#[test]
-fn a_spin_lock_shows_that_calls_may_overlap() {
-    let lock = "#define pthread_mutex_lock(m) while (__atomic_exchange_n((int *)m, 1, __ATOMIC_ACQUIRE)) {}
-#define pthread_mutex_unlock(m) __atomic_store_n((int *)m, 0, __ATOMIC_RELEASE)";
-    let test =
-        "void *make(void), clear(void *); int peek(void *), use(void *); int main(void) { void *b = make(); use(b), peek(b), clear(b); }";
-    let said =
-        written(&format!("{lock}\n{BOX}"), test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside peek (", "1 repair, always on"]);
-    assert!(!said.out.contains("beside use ("), "{}", said.out);
-}
-
-#[test]
-fn a_repair_covers_a_callee_whose_own_section_is_split() {
-    let library = format!("{ACCESSORS}\nint next(void) {{ add(); return get(); }}");
-    let sandbox = written(&library, "int next(void); int main(void) { return next() != 1; }");
-    sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(next): implicated", "(add): implicated"]);
-}
-
-#[test]
-fn the_mutex_is_taken_in_the_caller_that_forgot_it_and_not_in_a_shared_helper() {
-    let library = format!("{BOX}\nint forgetful(struct box *b) {{ return count(b); }}");
-    let test = "void *make(void); int use(void *), forgetful(void *); int main(void) { void *b = make(); use(b), forgetful(b); }";
-    let said =
-        written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(forgetful): implicated"]);
-    assert!(!said.out.contains("(count): implicated"), "{}", said.out);
 }
 
 #[test]
@@ -165,15 +120,6 @@ int extract(int key) { int *at = find(key); if (at) erase(at); return !!at; }";
     written(library, test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", "by keeping the program's mutex"]);
 }
 
-#[test]
-fn a_repair_covers_an_exported_callee_that_makes_all_the_writes() {
-    let library = format!(
-        "{BOX}\nint bump(struct box *b) {{ return ++b->uses; }} int bump_low(struct box *b) {{ return b->uses < 9 ? bump(b) : 0; }}"
-    );
-    let test = "void *make(void); int use(void *), bump_low(void *); int main(void) { void *b = make(); use(b), bump_low(b); }";
-    written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): implicated", "(bump): implicated"]);
-}
-
 const ECHOING: &str = "#include <assert.h>\n#include <pthread.h>\nint echo(int);
 static void *work(void *own) { for (int i = 0; i < 300000; i++) assert(echo((long)own) == (long)own); return 0; }
 int main(void) { pthread_t t; pthread_create(&t, 0, work, (void *)222), work((void *)3333), pthread_join(t, 0); LAST }";
@@ -223,48 +169,10 @@ fn a_value_that_is_carried_on_an_untested_path_reaches_other_threads() {
 }
 
 #[test]
-fn a_variable_that_may_carry_a_value_or_is_large_gets_a_lock() {
-    let library = format!("{ECHO}\nvoid fill(int *out, int n) {{ *out = echo(n); }}");
-    let others = ["int last(void) { return atoi(digits); }", "char *exported = digits;"].map(|more| (format!("{library}\n{more}"), ""));
-    for (library, more) in [(library.replace("[12]", "[5000]"), ""), (remembering(&library), "fill(&n, -1);")].into_iter().chain(others) {
-        let sandbox = written(&library, &format!("void fill(int *, int); int main(void) {{ int n; fill(&n, 7); {more} }}"));
-        assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES), "{library}");
-    }
-}
-
-#[test]
-fn a_buffer_whose_tail_carries_a_value_gets_no_copies() {
-    let library = "static union { char head[8]; long whole; } kept;
-long stamp(long *out, int n) { if (n < 0) kept.whole = 1L << 40; kept.head[0] = n; return *out = kept.whole; }";
-    let sandbox = written(library, "long stamp(long *, int); int main(void) { long n; stamp(&n, -1), stamp(&n, 1); }");
-    assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES));
-}
-
-#[test]
-fn the_repair_of_a_lazy_initialization_leaves_the_later_uses_alone() {
-    let library = "static int ready, table[2]; static void prepare(void) { if (!ready) ready = 1, table[0] = 3, table[1] = 4; }
-int look_up(int *out) { prepare(); return *out = table[0] + table[1]; }";
-    let sandbox = written(library, "int look_up(int *); int main(void) { int n; return look_up(&n) != 7; }");
-    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(prepare): implicated"]);
-    assert!(!said.out.contains("(look_up): implicated"), "{}", said.out);
-}
-
-#[test]
 fn each_thread_has_its_own_errno() {
     let library =
         format!("#include <errno.h>\n{}", ECHO.replace("sprintf", "if (errno = 0, !strtol(\"1\", 0, n) || errno) return 0; sprintf"));
     written(&library, "int echo(int); int main(void) { return echo(7) != 7; }").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[COPIES]);
-}
-
-#[test]
-fn a_test_is_told_from_its_library_whatever_its_files_are_called() {
-    for (start, name) in [("", "lib.c"), ("#line 1 \"cases.template\"", "test.c")] {
-        let sandbox = library("trip", "");
-        let build = format!(
-            "mkdir tool; cd tool; (echo '{start}'; cat ../test.c) > {name}; atomfix cc -g -O2 {name} -o ../build/test -L../build -lpart -Wl,-rpath,$PWD/../build"
-        );
-        sandbox.shell(&format!("({build}); {PROFILE}; {HARDEN}")).has(0, &["beside trip_advance (", "1 repair, always on"]);
-    }
 }
 
 #[test]
@@ -291,18 +199,124 @@ int main(void) { pthread_t t; use(lock), pthread_create(&t, 0, other, 0), down()
 }
 
 #[test]
-fn a_scratch_variable_gets_copies_though_the_same_call_needs_a_lock_for_other_data() {
-    let library = format!(
-        "{ECHO}\nstatic int *last; static void remember(int n) {{ free(last), last = malloc(4), *last = n; }}
-void fill(int *out, int n) {{ remember(n), *out = echo(n); }}"
-    );
-    let sandbox = written(&library, "void fill(int *, int); int main(void) { int n; fill(&n, 7), fill(&n, 8); }");
-    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["2 repairs, always on", COPIES, "(remember): implicated"]);
-    assert!(!said.out.contains("(fill): implicated"), "{}", said.out);
-}
-
-#[test]
 fn a_long_suite_without_threads_is_run_once() {
     let sandbox = library("label", "");
     sandbox.shell("atomfix profile --project build -- sh -c 'build/test && sleep 31'").has(0, &["1 run passed", "  repair: "]);
+}
+
+mod whole {
+    use super::*;
+
+    #[test]
+    fn an_inner_mutex_does_not_hide_the_forgotten_one() {
+        is_repaired("sums", "sums_debit", "by taking the program's mutex");
+    }
+
+    #[test]
+    fn an_overlap_that_nothing_allows_is_only_listed_until_a_rule_does() {
+        let library = "int *make(void) { return calloc(1, 4); } int next(int *n) { return ++*n; }";
+        let sandbox = written(library, "int *make(void), next(int *); int main(void) { return next(make()) != 1; }");
+        let listed = sandbox.shell(OVERLAP).has(4, &["INCONCLUSIVE", "\"next\" = \"concurrent\"", "0 distinct bugs"]);
+        assert!(!listed.out.contains("threaded test"), "{}", listed.out);
+        let said =
+            sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 pair not known to be allowed", "not known to be allowed: next"]);
+        assert!(!said.out.contains("always on"));
+        sandbox.write("atomfix.toml", "[api]\nnext = \"concurrent\"\n");
+        sandbox.shell(OVERLAP).has(1, &["atomfix.toml says that they may overlap"]);
+        sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+    }
+
+    #[test]
+    fn a_spin_lock_shows_that_calls_may_overlap() {
+        let lock = "#define pthread_mutex_lock(m) while (__atomic_exchange_n((int *)m, 1, __ATOMIC_ACQUIRE)) {}
+#define pthread_mutex_unlock(m) __atomic_store_n((int *)m, 0, __ATOMIC_RELEASE)";
+        let test = "void *make(void), clear(void *); int peek(void *), use(void *); int main(void) { void *b = make(); use(b), peek(b), clear(b); }";
+        let said = written(&format!("{lock}\n{BOX}"), test)
+            .shell(&format!("{PROFILE}; {HARDEN}"))
+            .has(0, &["beside peek (", "1 repair, always on"]);
+        assert!(!said.out.contains("beside use ("), "{}", said.out);
+    }
+
+    #[test]
+    fn a_repair_covers_a_callee_whose_own_section_is_split() {
+        let library = format!("{ACCESSORS}\nint next(void) {{ add(); return get(); }}");
+        let sandbox = written(&library, "int next(void); int main(void) { return next() != 1; }");
+        sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(next): implicated", "(add): implicated"]);
+    }
+
+    #[test]
+    fn the_mutex_is_taken_in_the_caller_that_forgot_it_and_not_in_a_shared_helper() {
+        let library = format!("{BOX}\nint forgetful(struct box *b) {{ return count(b); }}");
+        let test = "void *make(void); int use(void *), forgetful(void *); int main(void) { void *b = make(); use(b), forgetful(b); }";
+        let said =
+            written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(forgetful): implicated"]);
+        assert!(!said.out.contains("(count): implicated"), "{}", said.out);
+    }
+
+    #[test]
+    fn a_repair_covers_an_exported_callee_that_makes_all_the_writes() {
+        let library = format!(
+            "{BOX}\nint bump(struct box *b) {{ return ++b->uses; }} int bump_low(struct box *b) {{ return b->uses < 9 ? bump(b) : 0; }}"
+        );
+        let test = "void *make(void); int use(void *), bump_low(void *); int main(void) { void *b = make(); use(b), bump_low(b); }";
+        written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): implicated", "(bump): implicated"]);
+    }
+
+    #[test]
+    fn a_variable_that_may_carry_a_value_or_is_large_gets_a_lock() {
+        let library = format!("{ECHO}\nvoid fill(int *out, int n) {{ *out = echo(n); }}");
+        let others = ["int last(void) { return atoi(digits); }", "char *exported = digits;"].map(|more| (format!("{library}\n{more}"), ""));
+        for (library, more) in [(library.replace("[12]", "[5000]"), ""), (remembering(&library), "fill(&n, -1);")].into_iter().chain(others)
+        {
+            let sandbox = written(&library, &format!("void fill(int *, int); int main(void) {{ int n; fill(&n, 7); {more} }}"));
+            assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES), "{library}");
+        }
+    }
+
+    #[test]
+    fn a_buffer_whose_tail_carries_a_value_gets_no_copies() {
+        let library = "static union { char head[8]; long whole; } kept;
+long stamp(long *out, int n) { if (n < 0) kept.whole = 1L << 40; kept.head[0] = n; return *out = kept.whole; }";
+        let sandbox = written(library, "long stamp(long *, int); int main(void) { long n; stamp(&n, -1), stamp(&n, 1); }");
+        assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES));
+    }
+
+    #[test]
+    fn the_repair_of_a_lazy_initialization_leaves_the_later_uses_alone() {
+        let library = "static int ready, table[2]; static void prepare(void) { if (!ready) ready = 1, table[0] = 3, table[1] = 4; }
+int look_up(int *out) { prepare(); return *out = table[0] + table[1]; }";
+        let sandbox = written(library, "int look_up(int *); int main(void) { int n; return look_up(&n) != 7; }");
+        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(prepare): implicated"]);
+        assert!(!said.out.contains("(look_up): implicated"), "{}", said.out);
+    }
+
+    #[test]
+    fn a_test_is_told_from_its_library_whatever_its_files_are_called() {
+        for (start, name) in [("", "lib.c"), ("#line 1 \"cases.template\"", "test.c")] {
+            let sandbox = library("trip", "");
+            let build = format!(
+                "mkdir tool; cd tool; (echo '{start}'; cat ../test.c) > {name}; atomfix cc -g -O2 {name} -o ../build/test -L../build -lpart -Wl,-rpath,$PWD/../build"
+            );
+            sandbox.shell(&format!("({build}); {PROFILE}; {HARDEN}")).has(0, &["beside trip_advance (", "1 repair, always on"]);
+        }
+    }
+
+    #[test]
+    fn a_scratch_variable_gets_copies_though_the_same_call_needs_a_lock_for_other_data() {
+        let library = format!(
+            "{ECHO}\nstatic int *last; static void remember(int n) {{ free(last), last = malloc(4), *last = n; }}
+void fill(int *out, int n) {{ remember(n), *out = echo(n); }}"
+        );
+        let sandbox = written(&library, "void fill(int *, int); int main(void) { int n; fill(&n, 7), fill(&n, 8); }");
+        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["2 repairs, always on", COPIES, "(remember): implicated"]);
+        assert!(!said.out.contains("(fill): implicated"), "{}", said.out);
+    }
+
+    #[test]
+    fn a_fixed_library_gets_no_repair() {
+        for name in ["trip", "label", "sums", "outlet"] {
+            let fixed = library(name, "-DFIXED").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["overlapped calls: "]);
+            assert!(!fixed.out.contains("always on") && !fixed.out.contains(" beside "), "{}", fixed.out);
+        }
+    }
 }

@@ -14,28 +14,11 @@ fn never_stalls(sandbox: &Sandbox, arguments: &str) {
 }
 
 #[test]
-fn neither_the_repair_of_a_peek_nor_its_sibling_spans_the_callbacks_after_it() {
-    for flags in ["", "-DHELPER"] {
-        let sandbox = library("board", flags);
-        sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(board_work): implicated", "(board_work_one): implicated"]);
-        never_stalls(&sandbox, "");
-    }
-}
-
-#[test]
 fn a_precaution_of_the_discipline_ends_at_a_callback() {
     let sandbox = library("board", "");
     let said = sandbox.shell(&format!("atomfix profile --project build --no-experiments -- build/test; {HARDEN} -v"));
     said.has(0, &["which is locked elsewhere", "(board_work_one)"]);
     never_stalls(&sandbox, "");
-}
-
-#[test]
-fn updates_on_both_sides_of_a_callback_are_locked_one_by_one() {
-    let sandbox = library("lanes", "");
-    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
-    assert!(!said.out.contains(COVERS), "{}", said.out);
-    never_stalls(&sandbox, "barrier");
 }
 
 #[test]
@@ -84,4 +67,25 @@ int main(void) {
     sandbox.write("load.c", headers.concat() + host);
     sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
     sandbox.shell("cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
+}
+
+mod whole {
+    use super::*;
+
+    #[test]
+    fn neither_the_repair_of_a_peek_nor_its_sibling_spans_the_callbacks_after_it() {
+        for flags in ["", "-DHELPER"] {
+            let sandbox = library("board", flags);
+            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(board_work): implicated", "(board_work_one): implicated"]);
+            never_stalls(&sandbox, "");
+        }
+    }
+
+    #[test]
+    fn updates_on_both_sides_of_a_callback_are_locked_one_by_one() {
+        let sandbox = library("lanes", "");
+        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+        assert!(!said.out.contains(COVERS), "{}", said.out);
+        never_stalls(&sandbox, "barrier");
+    }
 }

@@ -5,8 +5,6 @@
 use std::collections::BTreeSet;
 
 use model::address::Address;
-use model::ids::PointerId;
-use model::pointer::{Flow, Pointers};
 use model::program::{NodeKind, Place};
 use model::repair::Key;
 use predictor::ordered::Gather;
@@ -17,6 +15,7 @@ use crate::claim::Claim;
 use crate::context::Context;
 use crate::held::paths::record_of;
 use crate::observed::code::{Point, Site};
+use crate::observed::mutation::field;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::{Candidate, Unit};
 
@@ -74,17 +73,7 @@ pub(super) fn one_object(context: &Context<'_>, candidates: &[Candidate], group:
 fn has_one_object(context: &Context<'_>, candidate: &Candidate, record: &str) -> bool {
     let (function, pointers) = (candidate.frontier.function, &context.code.program.function(candidate.frontier.function).pointers);
     let fields = pointers.behind.iter().filter(|(place, _)| record_of(place) == Some(record));
-    let roots: BTreeSet<_> = fields.map(|&(_, field)| within(pointers, field).unwrap_or(field)).gather();
+    let root = |pointer| if let (object, 0..) = field(&pointers.flows, pointer) { object } else { pointer };
+    let roots: BTreeSet<_> = fields.map(|&(_, pointer)| root(pointer)).gather();
     roots.len() == 1 && candidate.sites().all(|site| site.point.0 == function)
-}
-
-/// The object that a pointer is a field of.
-fn within(pointers: &Pointers, field: PointerId) -> Option<PointerId> {
-    let step = |&(pointer, offset): &(PointerId, i64)| {
-        let back =
-            |flow: &Flow| if let Flow::Step { to, from, bytes } = *flow { (to == pointer).then_some((from, offset + bytes)) } else { None };
-        pointers.flows.iter().find_map(back)
-    };
-    let (base, offset) = std::iter::successors(step(&(field, 0)), step).take(pointers.flows.len()).last()?;
-    (offset >= 0).then_some(base)
 }

@@ -149,22 +149,25 @@ impl<'a> Mutation<'a> {
 /// The values that a function loads from the very field in which it has stored a pointer into the object.
 fn reloaded(function: &Function, leads: &BTreeSet<(PointerId, Reach)>) -> Vec<(PointerId, Reach)> {
     let flows = &function.pointers.flows;
-    let field = |pointer: PointerId| {
-        let back = |&(pointer, offset): &(PointerId, i64)| {
-            flows.iter().find_map(|flow| match *flow {
-                Flow::Step { to, from, bytes } if to == pointer => Some((from, offset.wrapping_add(bytes))),
-                _ => None,
-            })
-        };
-        std::iter::successors(Some((pointer, 0)), back).take(flows.len()).last()
-    };
     let is_stored = |value: PointerId| leads.contains(&(value, Reach::Direct));
-    let stored =
-        flows.iter().filter_map(|flow| if let Flow::Store { at, value } = *flow { field(is_stored(value).then_some(at)?) } else { None });
+    let stored = flows
+        .iter()
+        .filter_map(|flow| if let Flow::Store { at, value } = *flow { is_stored(value).then(|| field(flows, at)) } else { None });
     let stored: BTreeSet<(PointerId, i64)> = stored.gather();
     let loaded = flows.iter().filter(|_| !stored.is_empty()).filter_map(|flow| match *flow {
-        Flow::Load { to, from } if stored.contains(&field(from)?) => Some((to, Reach::Direct)),
+        Flow::Load { to, from } if stored.contains(&field(flows, from)) => Some((to, Reach::Direct)),
         _ => None,
     });
     loaded.collect()
+}
+
+/// The object that a pointer lies in, and its offset there.
+pub(crate) fn field(flows: &[Flow], pointer: PointerId) -> (PointerId, i64) {
+    let back = |&(pointer, offset): &(PointerId, i64)| {
+        flows.iter().find_map(|flow| match *flow {
+            Flow::Step { to, from, bytes } if to == pointer => Some((from, offset.wrapping_add(bytes))),
+            _ => None,
+        })
+    };
+    std::iter::successors(back(&(pointer, 0)), back).take(flows.len()).last().unwrap_or((pointer, 0))
 }

@@ -16,6 +16,7 @@ use crate::calls::graph::Calls;
 use crate::calls::program_lock::ProgramLocks;
 use crate::calls::summary::summaries;
 use crate::check::{check, judge};
+use crate::decide::analyzed;
 use crate::paper::admission::admit::admit;
 use crate::paper::admission::pair::Admission;
 use crate::paper::admission::{budget, joint};
@@ -27,9 +28,7 @@ use crate::paper::output::emit;
 use crate::paper::output::statistics::Statistics;
 use crate::paper::placement::Placements;
 use crate::paper::resolve::resolve;
-use crate::pointers::indirect::resolved;
 use crate::pointers::points_to::PointsTo;
-use crate::pointers::wrapper::unwrapped;
 use crate::variables::access::Accesses;
 use crate::variables::explain::explain;
 use crate::variables::variable::Variables;
@@ -69,9 +68,7 @@ impl Inferred {
 /// Infers a plan for `build` of `program` from `evidence`.
 #[must_use]
 pub fn infer(program: &Program, evidence: &Evidence, build: &str, config: &Config) -> Inferred {
-    let program = &unwrapped(program);
-    let points_to = PointsTo::of(program);
-    let program = &resolved(program, &points_to);
+    let (ref program, points_to) = analyzed(program);
     let mut variables = Variables::of(program, evidence, &points_to);
     let correlated = correlate::join(program, &mut variables, evidence, &config.correlation);
     let accesses = Accesses::of(program, &variables);
@@ -144,9 +141,7 @@ fn certify(program: &Program, plan: &mut Plan, protects: &[BTreeSet<Place>]) -> 
 /// Checks a plan that people have edited. A lock is known by the name of its variable.
 #[must_use]
 pub fn check_plan(program: &Program, evidence: &Evidence, plan: &Plan) -> Certificate {
-    let program = &unwrapped(program);
-    let points_to = PointsTo::of(program);
-    let program = &resolved(program, &points_to);
+    let (ref program, points_to) = analyzed(program);
     let mut variables = Variables::of(program, evidence, &points_to);
     correlate::unite_all(&mut variables, evidence);
     let mut by_name: BTreeMap<String, &BTreeSet<Place>> = BTreeMap::new();

@@ -3,6 +3,5 @@
 pub mod access;
 mod blocks;
 pub mod explain;
-mod site_table;
 mod union;
 pub mod variable;

@@ -3,9 +3,11 @@
 //!
 //! Places are slow to compare and numerous, so they are interned in a hash table, which is never iterated.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
-use model::program::Place;
+use model::ids::SiteKey;
+use model::program::{Node, Place, Program};
+use predictor::ordered::{Gather, set_of};
 
 /// The number of a place: an index into `Places`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -69,7 +71,15 @@ pub(crate) struct Union {
 }
 
 impl Union {
-    pub(crate) fn index(&mut self, place: &Place) -> PlaceId {
+    /// The places of each site that accesses memory, numbered in the order of sites. Where two nodes have one site, the later one counts.
+    pub(crate) fn index_sites(&mut self, program: &Program) -> BTreeMap<SiteKey, Vec<PlaceId>> {
+        let nodes = program.functions.iter().flat_map(|function| &function.nodes).filter(|node| !node.accesses().is_empty());
+        let nodes: BTreeMap<SiteKey, &Node> = nodes.filter_map(|node| Some((node.site?, node))).gather();
+        let places = nodes.into_iter().map(|(site, node)| (site, set_of(node.accesses().iter().flat_map(|access| access.places()))));
+        places.map(|(site, own)| (site, own.into_iter().map(|place| self.index(place)).collect())).gather()
+    }
+
+    fn index(&mut self, place: &Place) -> PlaceId {
         let id = self.places.number(place);
         if id.index() == self.parents.len() {
             self.parents.push(id);

@@ -28,7 +28,6 @@ use model::program::{Place, Program};
 use predictor::ordered::{Arrange, Gather, set_of};
 
 use super::blocks::{Blocks, MOST_JOINED};
-use super::site_table::SiteTable;
 use super::union::{PlaceId, Places, Union};
 use crate::base::name::{named, source_name, told_apart};
 use crate::pointers::points_to::{Class, PointsTo};
@@ -41,7 +40,7 @@ pub struct Variables {
     places: Places,
     /// By `PlaceId`; each sorted.
     of_place: Vec<Vec<VariableId>>,
-    sites: SiteTable,
+    sites: BTreeMap<SiteKey, Vec<PlaceId>>,
     /// Places whose class has too many variables to join.
     ambiguous: BTreeSet<Place>,
     /// Places of blocks that are given back.
@@ -87,8 +86,8 @@ impl Variables {
     #[must_use]
     pub fn of(program: &Program, evidence: &Evidence, points_to: &PointsTo) -> Self {
         let mut grouping = Grouping { ranges: ranges(program), blocks: Blocks::of(program), ..Grouping::default() };
-        let sites = SiteTable::of(program, &mut grouping.union);
-        let places = |site: &SiteKey| sites.of_site(*site).unwrap_or_default();
+        let sites = grouping.union.index_sites(program);
+        let places = |site: &SiteKey| sites.get(site).map_or(&[][..], Vec::as_slice);
         let shared = evidence.pairs.iter().filter(|(_, (pair, _))| pair.shared > 0).map(|(pair, _)| (pair.first, pair.second));
         let in_turn: BTreeSet<(SiteKey, SiteKey)> = shared.gather();
         let edges: BTreeSet<(SiteKey, SiteKey)> = evidence.together.union(&in_turn).copied().filter(|(a, b)| a != b).gather();
@@ -126,7 +125,7 @@ impl Variables {
     /// Whether a site gives a block back.
     #[must_use]
     pub fn gives_back(&self, site: SiteKey) -> bool {
-        self.sites.of_site(site).is_some_and(|places| places.iter().any(|place| self.blocks.contains(place)))
+        self.sites.get(&site).is_some_and(|places| places.iter().any(|place| self.blocks.contains(place)))
     }
 
     /// The places that a variable unites, but for those of blocks that are given back with it.
@@ -142,7 +141,7 @@ impl Variables {
     /// The variables that a site accesses, sorted, each once: two for a copy, none for a call into the program.
     #[must_use]
     pub fn of_site(&self, site: SiteKey) -> Cow<'_, [VariableId]> {
-        match self.sites.of_site(site) {
+        match self.sites.get(&site).map(Vec::as_slice) {
             None | Some([]) => Cow::Borrowed(&[]),
             Some([place]) => Cow::Borrowed(&self.of_place[place.index()]),
             Some(places) => {
@@ -220,7 +219,7 @@ impl Variables {
     /// The places that a site accesses; `None` for one that accesses nothing.
     #[must_use]
     pub fn places_of(&self, site: SiteKey) -> Option<Vec<&Place>> {
-        self.sites.of_site(site).map(|places| places.iter().map(|&place| self.places.get(place)).collect())
+        self.sites.get(&site).map(|places| places.iter().map(|&place| self.places.get(place)).collect())
     }
 }
 
@@ -416,7 +415,7 @@ impl Grouping {
         }
     }
 
-    fn finish(self, sites: SiteTable) -> Variables {
+    fn finish(self, sites: BTreeMap<SiteKey, Vec<PlaceId>>) -> Variables {
         let mut members: BTreeMap<PlaceId, BTreeSet<Place>> = BTreeMap::new();
         for (id, place) in self.union.places.iter() {
             members.entry(self.union.root(id)).or_default().insert(place.clone());

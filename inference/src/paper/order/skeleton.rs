@@ -9,8 +9,7 @@ use std::collections::BinaryHeap;
 
 use model::ids::{FunctionId, VariableId};
 use petgraph::algo::kosaraju_scc;
-use petgraph::graph::{DiGraph, EdgeReference, NodeIndex};
-use petgraph::visit::EdgeRef;
+use petgraph::graph::{DiGraph, NodeIndex};
 
 use super::graph::{LockKey, Rank};
 use super::state::Order;
@@ -147,24 +146,10 @@ fn sorted(graph: &DiGraph<(), ()>, vertices: &Vertices) -> Vec<Tangle> {
             of_vertex[vertex.index()] = c;
         }
     }
-    let between = |edge: EdgeReference<'_, ()>| (of_vertex[edge.source().index()], of_vertex[edge.target().index()]);
-    let across = || graph.edge_references().map(between).filter(|(from, to)| from != to);
-    // One row for all, as often as the order is asked for.
-    let mut ends = vec![0_usize; components.len() + 1];
+    let of_vertex = &of_vertex;
+    let next = |c: usize| components[c].iter().flat_map(|&v| graph.neighbors(v)).map(|v| of_vertex[v.index()]).filter(move |&to| to != c);
     let mut waiting = vec![0_usize; components.len()];
-    for (from, to) in across() {
-        ends[from + 1] += 1;
-        waiting[to] += 1;
-    }
-    for c in 0..components.len() {
-        ends[c + 1] += ends[c];
-    }
-    let mut next = vec![0_usize; ends[components.len()]];
-    let mut free = ends.clone();
-    for (from, to) in across() {
-        next[free[from]] = to;
-        free[from] += 1;
-    }
+    (0..components.len()).flat_map(next).for_each(|to| waiting[to] += 1);
     let tangles: Vec<Tangle> = components
         .iter()
         .map(|component| {
@@ -178,7 +163,7 @@ fn sorted(graph: &DiGraph<(), ()>, vertices: &Vertices) -> Vec<Tangle> {
     let mut ready: BinaryHeap<_> = (0..components.len()).filter(|&c| waiting[c] == 0).map(key).collect();
     let mut order = Vec::new();
     while let Some(Reverse((_, c))) = ready.pop() {
-        for &to in &next[ends[c]..ends[c + 1]] {
+        for to in next(c) {
             waiting[to] -= 1;
             if waiting[to] == 0 {
                 ready.push(key(to));

@@ -204,6 +204,7 @@ impl Inputs {
             ));
         }
         let witnesses = witnessed::applying(project, &options.profiles, (&program, linked), &settings)?;
+        load::warn_of_changes(project, &program, observer)?;
         let observations = project.profiles(&program, &options.profiles, &witnesses, observer).or_else(instead)?;
         if options.paper && observations.paper.runs.is_empty() {
             observer(Event::Warning("no run was profiled with --paper, so library calls and correlated variables get no locks"));

@@ -75,8 +75,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
-    race_reports.repair(&program, detail)?;
     let named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
+    race_reports.repair(&named.infer, Some(timeout / 4), detail)?;
+    let named = Options { timeout: timeout.saturating_sub(started.elapsed()), ..named };
     let wishes = Wishes { tried, patch, wants_program, settings, json: reports.json.clone(), started };
     let by_load = |start| hotfix(&named, start, &wishes, detail);
     if swap && let Some(exit) = by_load(Start::ByCommand)? {

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use driver::harden::Options;
 use driver::measure::Workload;
 
-use super::race_reports::RaceReports;
+use super::race_reports::{OVERLAPPING, RaceReports};
 use super::stored::Stored;
 use crate::options::{Choices, Json};
 use crate::render::{self, Detail};
@@ -57,7 +57,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let measure = interrupt.map(|interrupt| Workload { arguments: arguments.workload, swap: arguments.swap, interrupt });
     let options = Options { infer: arguments.choices.options(arguments.program), output: arguments.output, plan: arguments.plan, measure };
     if options.plan.is_none() {
-        arguments.races.repair(&options.infer.program, detail)?;
+        arguments.races.repair(&options.infer, (!arguments.stored.no_experiments).then_some(OVERLAPPING), detail)?;
         arguments.stored.repair(&options.infer)?;
     }
     let (hardened, tried) = progress::shown(|observer| match arguments.stored.no_experiments {

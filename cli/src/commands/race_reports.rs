@@ -1,9 +1,13 @@
 //! The step before `harden` and `fix`: the races that ThreadSanitizer has reported become repairs.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use std::time::Duration;
 
 use crate::render::{self, Detail};
-use crate::terminal::progress;
+use crate::terminal::{interruption, progress};
+
+/// How long `harden` overlaps the reported calls.
+pub(super) const OVERLAPPING: Duration = Duration::from_secs(30);
 
 /// The option that names the logs.
 #[derive(clap::Args)]
@@ -14,11 +18,12 @@ pub(crate) struct RaceReports {
 }
 
 impl RaceReports {
-    /// Stores the repairs, and says which races got none.
-    pub(super) fn repair(&self, program: &Path, detail: Detail) -> anyhow::Result<()> {
+    /// Stores the repairs, and says which races got none. With a `time`, the tests also overlap the reported calls.
+    pub(super) fn repair(&self, options: &driver::infer::Options, time: Option<Duration>, detail: Detail) -> anyhow::Result<()> {
         if !self.race_report.is_empty() {
-            let reported = progress::shown(|observer| driver::load::read_race_reports(program, &self.race_report, observer))?;
-            render::load::show_reported(&reported, detail);
+            let reported = progress::shown(|observer| driver::load::read_race_reports(&options.program, &self.race_report, observer))?;
+            let overlap = |time| progress::shown(|observer| reported.overlap(options, time, interruption::requested, observer));
+            render::load::show_reported(&reported, &time.map(overlap).transpose()?.unwrap_or_default(), detail);
         }
         Ok(())
     }

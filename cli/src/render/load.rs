@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use driver::Failure;
-use driver::fix::Options;
+use driver::fix::{Finding, Options};
 use driver::load::{Attempt, Hotfix, Reported, Runs, Verdict};
 use driver::wording::{counted, readable};
 use serde_json::{Value, json};
@@ -69,10 +69,18 @@ pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result
     Ok(())
 }
 
-pub(crate) fn show_reported(Reported { races, repaired, reasons, .. }: &Reported, detail: Detail) {
+pub(crate) fn show_reported(Reported { races, repaired, reasons, .. }: &Reported, overlapped: &[Finding], detail: Detail) {
     println!("{repaired} of {} got a repair, which only a load that fails can confirm", counted(*races, "reported race"));
     reasons.iter().take(detail.room(SHOWN)).for_each(|reason| println!("  no repair: {reason}"));
     show_rest(reasons.len().saturating_sub(detail.room(SHOWN)), "more place");
+    for finding in overlapped.iter().take(detail.room(SHOWN)) {
+        println!(
+            "  {} by overlapping a test's calls: {}",
+            if finding.is_repaired { "found and repaired" } else { "found, but not repaired," },
+            finding.title()
+        );
+    }
+    show_rest(overlapped.len().saturating_sub(detail.room(SHOWN)), "more failure");
 }
 
 fn line(runs: &Runs) -> String {

@@ -78,6 +78,8 @@ fn a_load_that_never_passes_repairs_all_users_of_its_data_and_harden_keeps_that(
     passes(&sandbox, "other");
     sandbox.shell("rm dist/libn.so; atomfix harden libn.so -o dist/libn.so").has(0, &["1 repair, always on"]);
     passes(&sandbox, "load");
+    let rebuild = "sed -i 's/+ 1; return own/+ 2; return own/' n.c; atomfix cc -w -g -O2 -pthread -fPIC -shared n.c -o libn.so";
+    sandbox.shell(&format!("{rebuild}; atomfix infer libn.so")).has(0, &["has changed and lost protection"]);
 }
 
 #[test]
@@ -107,6 +109,16 @@ fn the_bug_behind_the_first_is_repaired_too() {
     let sandbox = library(&format!("{UNLOCKED}static long seat;\nlong book(void) {{ long own = seat; seat = after(own); return own; }}\n"));
     client(&sandbox, "load", ["take", "book"]);
     repaired(&sandbox).has(0, &["protects next", "protects seat"]);
+}
+
+#[test]
+fn the_parts_of_a_message_stay_together() {
+    let code = r#"#include <stdio.h>
+static void say(long number) { fputs("drew ", stdout); WORK printf("%ld\n", number); }
+long take(void) { static _Atomic long next; long own = next++; say(own); return own; }
+"#;
+    let said = library(code).shell(&format!("{FIX} -- sh -c './load >out && ! grep -qv \"^drew [0-9]*$\" out'")).has(0, &["(say)"]);
+    assert!(!said.out.contains("(take)"), "{}", said.out);
 }
 
 #[test]
@@ -171,4 +183,24 @@ fn a_race_report_from_another_folder_is_enough_for_a_repair() {
     harden("sed -E 's/[^ ]+:[0-9:]+ /<null> /' log").refused("no source lines");
     harden("echo passed").refused("no report of a data race");
     harden("truncate -s 65M edited").refused("limit of 64 MiB");
+}
+
+#[test]
+fn a_test_that_makes_the_reported_calls_widens_their_repair() {
+    let sandbox = library(
+        "struct till { long sales, cash; };
+struct till *open_till(void) { return calloc(1, sizeof(struct till)); }
+static void count(struct till *till) { till->sales++; }
+static void pay(struct till *till) { till->cash += 5; }
+void sell(struct till *till) { count(till), pay(till); }
+long take(void) { return 0; }
+",
+    );
+    sandbox.write("test.c", "void *open_till(void), sell(void *);\nint main(void) { void *till = open_till(); sell(till), sell(till); }\n");
+    let access = "write of size 8 at 0x10 by thread T1:\n #0 count /ci/n.c:8\n #1 sell /ci/n.c:10\n";
+    sandbox.write("log", format!("{access}Previous {access}"));
+    sandbox.shell("atomfix cc -g test.c -o test -L. -ln -Wl,-rpath,$PWD; atomfix profile --project . -- ./test").good();
+    let harden = |options: &str| sandbox.shell(&format!("atomfix harden -v libn.so -o dist/libn.so --race-report log {options}"));
+    assert!(!harden("--no-experiments").has(0, &["(count)"]).out.contains("(sell)"));
+    harden("").has(0, &["found and repaired by overlapping", "(sell)"]);
 }

@@ -72,6 +72,11 @@ pub(crate) fn located<'w>(program: &Program, stored: impl IntoIterator<Item = &'
     stored.into_iter().filter_map(locate).collect()
 }
 
+/// Whether it is that of a load, and one of its parties is not in this program.
+pub(crate) fn is_outdated(program: &Program, witness: &StoredWitness) -> bool {
+    witness.is_of_load && located(program, [witness]).first().is_none_or(|found| found.parties.len() < witness.parties.len())
+}
+
 /// The functions that access a global or take its address.
 pub(super) fn users<'p>(program: &'p Program, wanted: &'p String) -> impl Iterator<Item = &'p Function> {
     program.functions.iter().filter(move |function| {

@@ -21,6 +21,7 @@ use crate::build::gated::Subject;
 use crate::check::exploration::without_preemption;
 use crate::check::runner::Runner;
 use crate::overlap::code::LastCode;
+use crate::overlap::reported::Stacks;
 use crate::overlap::stage::{Findings, Session};
 use crate::overlap::surveyed::{Test, share};
 use crate::overlap::trial::Unknown;
@@ -70,8 +71,44 @@ pub fn overlap_calls(
         known.retain(|witness| witness.faults().any(|site| sites.contains_key(&site)));
     })?;
     let callers = if options.tree { Callers::Any } else { Callers::ThisProgram };
-    let (mut session, mut left) = (Session::new(callers, Unknown::Counted, 0, stop), time);
-    let mut last = LastCode::default();
+    let is_useful = |test: &Test, code: &Code| has_use(test, code, callers, &profiled.tally, stop);
+    overlap((&project, tests), Session::new(callers, Unknown::Counted, 0, stop), (time, &is_useful), &mut done, observer);
+    Ok((done.counts != Counts::default() || !done.skipped.is_empty()).then_some(done))
+}
+
+/// Overlaps the calls of some reported races, where the tests of a project's last profile make them.
+pub(crate) fn overlap_reported(
+    project: &Project,
+    stacks: &Stacks,
+    (time, stop): (Duration, fn() -> bool),
+    observer: Observer<'_>,
+) -> Overlapped {
+    let mut done = Overlapped::default();
+    let Some(command) = project.profiled_command().filter(|command| !command.words.is_empty()) else { return done };
+    let first = Path::new(&command.folder).join(&command.words[0]);
+    let swap = first.canonicalize().ok() != project.program.canonicalize().ok();
+    let options = Options { swap, arguments: command.words[1..].to_vec(), ..Options::new(&project.program) };
+    let (tests, mut session) = (tests(&options, project, &mut done.skipped), Session::new(Callers::Any, Unknown::Counted, 0, stop));
+    session.reported.clone_from(stacks);
+    let is_reported = |name: String| stacks.iter().flatten().any(|stack| stack.contains(&name));
+    let is_useful = |_: &Test, code: &Code| {
+        code.boundary.calls.values().any(|callee| callee.is_none_or(|own| is_reported(code.name(FunctionId::new(own)))))
+    };
+    overlap((project, tests), session, (time, &is_useful), &mut done, observer);
+    done
+}
+
+/// Whether a test is worth a build.
+type IsUseful<'a> = &'a dyn Fn(&Test, &Code) -> bool;
+
+fn overlap(
+    (project, tests): (&Project, Vec<Case>),
+    mut session: Session,
+    (mut left, is_useful): (Duration, IsUseful<'_>),
+    done: &mut Overlapped,
+    observer: Observer<'_>,
+) {
+    let (mut last, stop) = (LastCode::default(), session.stop);
     let (total, jobs) = (tests.len(), processors());
     for (ended, Case { name, program, arguments, surroundings, .. }) in tests.into_iter().enumerate().take_while(|_| !stop()) {
         if left.is_zero() {
@@ -80,10 +117,10 @@ pub fn overlap_calls(
         }
         let explore = || {
             let mut subject = surroundings.enter(|| Subject::open(&program, &arguments, &|_| ()))?;
-            subject.project.shared = options.tree.then(|| project.cache());
+            subject.project.shared = project.program.is_dir().then(|| project.cache());
             let test = Test { subject, arguments, surroundings, jobs };
             let code = last.of(&test.subject)?;
-            if test.subject.plan.is_some() || !has_use(&test, code, callers, &profiled.tally, stop) {
+            if test.subject.plan.is_some() || !is_useful(&test, code) {
                 return Ok(());
             }
             if code.boundary.calls.is_empty() {
@@ -91,7 +128,7 @@ pub fn overlap_calls(
             }
             observer(Event::Testing { ended, tests: total });
             let time = share(left, total - ended);
-            let conclude = &mut |findings: &Findings<'_>| repair(&project, findings).map(|repaired| done.findings.extend(repaired));
+            let conclude = &mut |findings: &Findings<'_>| repair(project, findings).map(|repaired| done.findings.extend(repaired));
             let (counts, spent) = session.explore((&test, &|| cases(&test, stop)), code, time, conclude)?;
             left = left.saturating_sub(spent);
             done.counts.add(counts);
@@ -104,7 +141,6 @@ pub fn overlap_calls(
     done.not_allowed = session.not_allowed();
     done.left =
         done.findings.iter().filter(|own| !own.is_repaired && own.witness.contract != Contract::Unknown).map(Finding::title).collect();
-    Ok((done.counts != Counts::default() || !done.skipped.is_empty()).then_some(done))
 }
 
 fn cases(test: &Test, stop: fn() -> bool) -> Vec<Vec<OsString>> {
@@ -128,7 +164,7 @@ fn tests(options: &Options, project: &Project, skipped: &mut BTreeMap<String, Ve
         return vec![Case { arguments: options.arguments.clone(), ..case }];
     }
     let mut found = Vec::new();
-    for test in project.take_tests() {
+    for test in project.tests() {
         let why = match test.starts.first() {
             _ if !is_ours(test.program.as_ref()) => "the program was not built with `atomfix cc`, or is gone",
             None => "the input could not be copied",

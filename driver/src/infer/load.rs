@@ -6,15 +6,27 @@ use inference::load::{Repair, Subject, repairs};
 use inference::witness::StoredWitness;
 use model::ids::FunctionKey;
 use model::observation::Observations;
+use model::program::Program;
 
 use super::{Decision, Inputs, Options};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::build::names::plain_name;
-use crate::build::witnessed::located;
+use crate::build::witnessed::{is_outdated, located};
 use crate::project::Project;
 use crate::project::linked::Linked;
 use crate::project::load::as_passing;
+
+/// The repair of a load names its code by keys, which an edit of that function changes.
+pub(super) fn warn_of_changes(project: &Project, program: &Program, observer: Observer<'_>) -> Result<(), Failure> {
+    for witness in project.witnesses()?.iter().filter(|witness| is_outdated(program, witness)) {
+        let functions = Vec::from_iter(BTreeSet::from(witness.functions.clone())).join(" and ");
+        observer(Event::Warning(&format!(
+            "code under the repair of {functions} has changed and lost protection; give the load or the race report again"
+        )));
+    }
+    Ok(())
+}
 
 impl Inputs {
     pub(crate) fn for_load(project: &Project, linked: &Linked, options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {

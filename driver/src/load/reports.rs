@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use inference::load::report::{Frame, Race, races};
 use inference::load::reported::{Fitted, Lines, Misfit};
@@ -17,9 +18,15 @@ use crate::base::input;
 use crate::base::wording::counted;
 use crate::build::extracted::extracted;
 use crate::build::names::plain_name;
+use crate::build::witnessed::is_outdated;
+use crate::experiments::overlapped::overlap_reported;
+use crate::experiments::witnesses::Finding;
+use crate::infer;
+use crate::overlap::reported::Stacks;
 use crate::project::Project;
 use crate::project::linked::Linked;
 use crate::project::load::as_passing;
+use crate::project::profiles::owners;
 
 const MOST_MEBIBYTES: u64 = 64;
 const MOST_RACES: usize = 10_000;
@@ -34,8 +41,23 @@ pub struct Reported {
     pub repaired: usize,
     /// Why the others got none.
     pub reasons: BTreeSet<String>,
-    /// The functions on the two stacks of each race.
-    pub(crate) stacks: BTreeSet<[Vec<String>; 2]>,
+    stacks: Stacks,
+}
+
+impl Reported {
+    /// Overlaps the reported calls for this time, where profiled tests make them. A failure that the repair leaves widens it.
+    pub fn overlap(
+        &self,
+        options: &infer::Options,
+        time: Duration,
+        stop: fn() -> bool,
+        observer: Observer<'_>,
+    ) -> Result<Vec<Finding>, Failure> {
+        let own = Project::open(&options.program, observer)?;
+        let profiled = Vec::from_iter(owners(&own, &options.profiles).into_iter().chain([own]).filter(|own| own.profile_path().exists()));
+        let time = time.div_f64(profiled.len().max(1) as f64);
+        Ok(profiled.iter().flat_map(|project| overlap_reported(project, &self.stacks, (time, stop), observer).findings).collect())
+    }
 }
 
 /// Stores a repair for the races of these logs that lie in a program or library. It is an error if a log has none.
@@ -74,13 +96,13 @@ pub fn read_race_reports(program: &Path, logs: &[PathBuf], observer: Observer<'_
     for (race, Fitted { observed, stacks }) in fitted {
         match observed.run.met.keys().any(|(one, other)| covered.contains(one) && covered.contains(other)) {
             true => done.repaired += 1,
-            false => _ = done.reasons.insert(format!("{} only uses, sets or frees memory, so a lock there would not help", place(race))),
+            false => _ = done.reasons.insert(format!("{} is part of no pair of accesses that a lock could keep together", place(race))),
         }
         done.stacks.insert(stacks.map(|stack| stack.into_iter().map(|function| plain_name(&function.name)).collect()));
     }
     project.add_to_load(seen)?;
     project.change_witnesses(|known| {
-        known.retain(|old| !witnesses.contains(old));
+        known.retain(|old| !witnesses.contains(old) && !is_outdated(&program, old));
         known.extend(witnesses);
     })?;
     Ok(done)

@@ -15,6 +15,7 @@ use super::recorder::Recorder;
 use super::runner::patience;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
+use crate::build::witnessed::is_outdated;
 use crate::fix;
 use crate::harden::Hardened;
 
@@ -222,7 +223,10 @@ impl Search<'_> {
             let new =
                 repair.witnesses.iter().map(|witness| inference::witness::StoredWitness { failure: failure.clone(), ..witness.clone() });
             file.project.add_to_load(file.seen.clone())?;
-            file.project.change_witnesses(|known| known.extend(new))?;
+            file.project.change_witnesses(|known| {
+                known.retain(|old| repair.witnesses.is_empty() || !is_outdated(&file.program, old));
+                known.extend(new);
+            })?;
         }
         Ok(hardened)
     }

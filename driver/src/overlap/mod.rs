@@ -8,6 +8,8 @@ pub(crate) mod trial;
 
 pub(crate) mod surveyed;
 
+pub(crate) mod reported;
+
 pub(crate) mod stage;
 
 pub(crate) mod compared;

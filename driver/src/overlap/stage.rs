@@ -11,6 +11,7 @@ use inference::overlap::survey::Survey;
 use model::ids::{FunctionId, FunctionKey, SiteKey, fnv1a};
 use model::overlap::Request;
 
+use super::reported::{Reported, Stacks};
 use super::surveyed::{Processes, Split, Surveyed, Test};
 use super::trial::{Answer, Bench, LONG_CALL, Shown, Unknown};
 use crate::base::error::Failure;
@@ -70,9 +71,10 @@ pub struct Witness {
 /// What the tests of one command share.
 pub(crate) struct Session {
     callers: Callers,
+    pub(crate) reported: Stacks,
     unknown: Unknown,
     seed: u64,
-    stop: fn() -> bool,
+    pub(crate) stop: fn() -> bool,
     /// The suspects that have a witness, and whether its contract is unknown.
     witnessed: BTreeSet<(FunctionKey, SiteKey, bool)>,
     /// How many pairs with each signature were clean.
@@ -98,6 +100,7 @@ impl Session {
     pub(crate) fn new(callers: Callers, unknown: Unknown, seed: u64, stop: fn() -> bool) -> Self {
         Self {
             callers,
+            reported: Stacks::new(),
             unknown,
             seed,
             stop,
@@ -137,7 +140,7 @@ impl Session {
                 };
             all.failed |= usize::from(*has_failed);
             let choosing = Instant::now();
-            let candidates = &candidates(code, survey, promises, self.callers);
+            let candidates = &candidates(code, survey, &Reported(promises, &self.reported), self.callers);
             let ordered = self.ordered(code, candidates);
             // The analysis of a large library would leave its pairs no time.
             let analysis = choosing.elapsed();

@@ -62,10 +62,17 @@ impl Project {
         self.take_list(TESTS)
     }
 
+    pub(crate) fn tests(&self) -> Vec<Invocation> {
+        self.list(TESTS)
+    }
+
+    fn list(&self, name: &str) -> Vec<Invocation> {
+        fs::read(self.folder.join(name)).ok().and_then(|list| serde_json::from_slice(&list).ok()).unwrap_or_default()
+    }
+
     fn take_list(&self, name: &str) -> Vec<Invocation> {
-        let path = self.folder.join(name);
-        let list = fs::read(&path).ok().and_then(|list| serde_json::from_slice(&list).ok());
-        let _ = fs::remove_file(path);
-        list.unwrap_or_default()
+        let list = self.list(name);
+        let _ = fs::remove_file(self.folder.join(name));
+        list
     }
 }

@@ -19,6 +19,8 @@ const MOST_CALLERS: usize = 3;
 pub(super) enum Data {
     Racing,
     Conflicting,
+    /// Racing data, and all input and output.
+    Streams,
 }
 
 /// A function holds the lock from its first use of the data to its last, in callees too.
@@ -57,7 +59,11 @@ struct Builder<'a> {
 
 /// Each with whether its data is in a race.
 pub(super) fn witnesses(scope: &Scope<'_>, all: &[Datum], step: Step) -> Vec<(StoredWitness, bool)> {
-    let chosen = Vec::from_iter(all.iter().filter(|datum| step.0 == Data::Conflicting || datum.sharing == Sharing::Racing));
+    let chosen = Vec::from_iter(all.iter().filter(|datum| match datum.sharing {
+        Sharing::Racing => true,
+        Sharing::Published | Sharing::Synchronized => step.0 == Data::Conflicting,
+        Sharing::Stream => step.0 == Data::Streams,
+    }));
     let mut builder = Builder::new(scope, &chosen, all, step);
     let mut holders = builder.users(&chosen);
     builder.add_callers(&mut holders);
@@ -222,7 +228,7 @@ impl<'a> Builder<'a> {
     /// `None` if the load ran no code that this would change.
     fn finish(&self, mut witness: StoredWitness, data: &[&Datum]) -> Option<(StoredWitness, bool)> {
         let code = &self.scope.context.code;
-        let races = data.iter().any(|datum| datum.sharing != Sharing::Synchronized);
+        let races = data.iter().any(|datum| matches!(datum.sharing, Sharing::Racing | Sharing::Published));
         let is_open = |party: &StoredParty| races || party.sites.len() > 1 || party.iterations == Iterations::Together;
         witness.parties.iter().find(|party| party.at_fault && !party.is_sibling && is_open(party))?;
         witness.data = self.sites(data.iter().flat_map(|datum| self.points(datum))).gather();

@@ -24,7 +24,7 @@ pub type Race = [Access; 2];
 /// Without repeats.
 pub fn races(log: &str) -> Vec<Race> {
     let (mut accesses, mut is_in_stack) = (Vec::<(bool, Access)>::new(), false);
-    for line in log.lines().map(without_colors) {
+    for line in log.lines().map(|line| without_colors(line).replace(char::is_whitespace, " ")) {
         if let Some((is_previous, writes)) = heading(&line) {
             accesses.push((is_previous, Access { writes, stack: Vec::new() }));
             is_in_stack = true;
@@ -101,6 +101,11 @@ a line of the test
             let log: String = LOG.lines().map(|line| format!("{before}{line}{after}\n")).collect();
             assert_eq!(races(&log.repeat(2)), races(LOG), "{before}");
         }
+    }
+
+    #[test]
+    fn a_copy_from_a_web_page_may_have_other_spaces() {
+        assert_eq!(races(&LOG.replace(' ', "\u{a0}")), races(LOG));
     }
 
     #[test]

@@ -115,6 +115,9 @@ impl<'a> Lines<'a> {
     pub fn fit<'r>(&self, race: &'r Race) -> Result<Fitted<'a>, Misfit<'r>> {
         let mut sides = vec![(self.stack(&race[0])?, race[0].writes), (self.stack(&race[1])?, race[1].writes)];
         sides.retain(|(stack, _)| !stack.is_empty());
+        if let [(_, writes)] = &mut sides[..] {
+            *writes = true;
+        }
         let common = sides.iter().map(|(stack, _)| places(&stack[0])).reduce(|one, other| &one & &other).ok_or(Misfit::Elsewhere)?;
         let (mut observed, mut sites) = (Observed::default(), Vec::new());
         let ran = Activity { ran: 1, threaded: true, ..Activity::default() };

@@ -9,7 +9,7 @@ use predictor::ordered::Gather;
 
 use super::calls::Scope;
 use super::data::data;
-use super::parties::Data::{Conflicting, Racing};
+use super::parties::Data::{Conflicting, Racing, Streams};
 use super::parties::Extent::{Calls, Levels, Operations, Reported};
 use super::parties::Guard::{Cheapest, New};
 use super::parties::{Step, witnesses};
@@ -24,14 +24,16 @@ use crate::regions::loops::Loops;
 use crate::sources::discipline::uses::uses;
 use crate::witness::StoredWitness;
 
-const STEPS: [Step; 11] = [
+const STEPS: [Step; 13] = [
     (Racing, Levels(0), Cheapest),
     (Racing, Levels(0), New),
+    (Streams, Levels(0), New),
     (Racing, Levels(1), Cheapest),
     (Conflicting, Levels(0), Cheapest),
     (Racing, Levels(1), New),
     (Conflicting, Levels(1), Cheapest),
     (Conflicting, Levels(1), New),
+    (Streams, Levels(1), New),
     (Racing, Operations, New),
     (Conflicting, Operations, Cheapest),
     (Conflicting, Operations, New),
@@ -88,7 +90,7 @@ pub fn repairs(subject: Subject<'_>) -> Vec<Repair> {
 
 /// The one for reported races, which no load judges. A race between critical sections needs a new lock.
 pub fn unjudged(subject: Subject<'_>) -> Vec<StoredWitness> {
-    let (steps, mut found) = ([(Racing, Reported, Cheapest), (Racing, Reported, New)], Vec::<StoredWitness>::new());
+    let (steps, mut found) = ([(Conflicting, Reported, Cheapest), (Conflicting, Reported, New)], Vec::<StoredWitness>::new());
     for witness in by_steps(subject, [&steps; 2]).into_iter().flat_map(|repair| repair.witnesses) {
         found.extend(found.iter().all(|known| known.data.is_disjoint(&witness.data)).then_some(witness));
     }

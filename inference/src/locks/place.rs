@@ -46,7 +46,8 @@ pub(super) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &G
     }
     // The few recordings of a load do not show which input or output waits.
     let is_of_load = group.evidence.contains(&Evidence::Witness) && context.target.witnesses.iter().any(|witness| witness.is_of_load);
-    let blocking = if is_of_load { context.executed_calls(|call| call.blocking.is_some()) } else { BTreeSet::new() };
+    let points = context.code.functions().filter(|_| is_of_load).flat_map(|function| context.code.points(function));
+    let blocking = context.execution.with_callers(points.filter(|&at| context.execution.at(at).ran && context.code.is_input_or_output(at)));
     functions
         .into_iter()
         .map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses, &blocking)))

@@ -5,6 +5,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::SyncOp;
+use model::external::{self, Attribute, Blocking, handed};
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::{Effect, is_standard_library};
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
@@ -86,6 +87,13 @@ impl<'a> Code<'a> {
             is_standard_library(name) && name.contains("EclE") && (name.contains("function") || name.contains("packaged_task"))
         };
         self.call(point).is_some_and(|call| call.sync.is_none() && self.callee(point).is_none_or(is_wrapper))
+    }
+
+    /// Whether a node calls the C or C++ library on a stream or a descriptor.
+    pub(crate) fn is_input_or_output(&self, point: Point) -> bool {
+        let has_stream =
+            |name| handed::standard(name).is_some() || handed::stream(name).is_some() || external::has(name, Attribute::MayBlock);
+        self.call(point).is_some_and(|call| call.blocking == Some(Blocking::Descriptor)) || self.callee(point).is_some_and(has_stream)
     }
 
     /// Whether a site is the use count of a `shared_ptr`: an atomic access by a library call that is not on an atomic of the user's.

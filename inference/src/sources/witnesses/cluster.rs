@@ -153,10 +153,13 @@ impl<'a> Cluster<'a> {
         let is_faulty = |point: Point| self.members.get(&(point.0, true)).is_some_and(|member| !member.is_sibling);
         let faulty = used.iter().find(|uses| uses.points().any(|point| own.contains(&point) && is_faulty(point)));
         let place = global.filter(|_| locks.is_empty()).or(faulty.or(used.first()).map(|uses| uses.place));
-        let subject = place.map_or_else(|| "shared data".to_owned(), |place| source_name(code, place));
+        let is_of_load = self.witnesses.iter().any(|witness| witness.is_of_load);
+        let unnamed = || {
+            own.first().filter(|_| is_of_load).map_or_else(|| "shared data".to_owned(), |&at| format!("what {} uses", code.node(at).source))
+        };
+        let subject = place.map_or_else(unnamed, |place| source_name(code, place));
         let is_scratch = self.witnesses.iter().all(|witness| !witness.scratch.is_empty());
         let scratch = is_scratch.then(|| self.witnesses.iter().flat_map(|witness| witness.scratch.clone()).gather());
-        let is_of_load = self.witnesses.iter().any(|witness| witness.is_of_load);
         Data {
             title: Some(if is_of_load { subject } else { format!("{subject}, which overlapped calls damage") }),
             scratch,
@@ -181,7 +184,7 @@ impl<'a> Cluster<'a> {
         let (context, new) = (self.holds.context, || Member { is_sibling: true, is_whole: true, ..Member::default() });
         for (witness, party) in self.witnesses.iter().flat_map(|witness| witness.parties.iter().map(move |party| (witness, party))) {
             for point in points(context, &party.sites) {
-                self.wide.extend((!witness.ends_at_callbacks).then_some(point.0));
+                self.wide.extend((!witness.ends_at_callbacks && !party.is_sibling).then_some(point.0));
                 let member = self.members.entry((point.0, party.is_at_fault)).or_insert_with(new);
                 (member.is_sibling, member.is_whole) = (member.is_sibling && party.is_sibling, member.is_whole && witness.is_of_load);
                 member.iterations = member.iterations.max(party.iterations);

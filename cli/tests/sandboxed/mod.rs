@@ -3,6 +3,7 @@
 mod files;
 mod generated;
 mod machine;
+mod peers;
 mod recorded;
 
 use crate::check::sandbox::{Said, Sandbox};

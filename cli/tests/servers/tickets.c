@@ -13,6 +13,7 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -108,6 +109,12 @@ int main(int count, char **arguments) {
   words = arguments;
   if (count > 3 && atoi(words[3])) peer.port = local(atoi(words[3]));
   else if (count > 3) peer.any.sa_family = AF_UNIX, strcpy(peer.file.sun_path, words[3]);
+  if (HAS("call")) {
+    int line = syscall(SYS_socket, AF_UNIX, SOCK_STREAM, 0);
+    return syscall(SYS_connect, line, &peer, sizeof peer.file) || write(line, "child ", 6) < 0;
+  }
+  if (HAS("child") && !fork()) execl("./caller", "caller", "", "call", words[3], (char *)NULL), _exit(9);
+  if (HAS("child")) wait(NULL);
   if (HAS("alone") && getenv("OUTER")) return 2;
   if (HAS("clearenv")) clearenv(), execl(words[0], words[0], words[1], "alone", (char *)NULL);
   if (HAS("raw_close")) syscall(SYS_close_range, 3, ~0U, 0);

@@ -50,6 +50,13 @@ def local():
         assert client.recv(1) == b"1"
 
 
+def calls():
+    with socket.socket(socket.AF_UNIX) as peer:
+        if not peer.connect_ex(command[-1]):
+            peer.send(b"test ")
+    one()
+
+
 def hangs():
     together()
     signal.pause()

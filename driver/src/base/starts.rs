@@ -30,6 +30,12 @@ pub(crate) fn with_own_network(mut surroundings: Surroundings) -> Surroundings {
     surroundings
 }
 
+/// The same without the machine's Unix sockets either.
+pub(crate) fn without_peers(mut surroundings: Surroundings) -> Surroundings {
+    surroundings.sandbox.iter_mut().for_each(|sandbox| sandbox.hides_sockets = true);
+    with_own_network(surroundings)
+}
+
 /// What the processes of a script do not pass on: our library, the shell's own variables, and what a suite expects of the script's output.
 const NOT_INHERITED: [&str; 10] =
     ["LD_PRELOAD", sandbox::protocol::ENV_INSIDE, "_", "SHLVL", "PWD", "OLDPWD", ENV_MUST_PRINT, ENV_MUST_NOT_PRINT, ENV_SKIPS_BY, ENV_TAP];

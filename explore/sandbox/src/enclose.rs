@@ -11,7 +11,7 @@ use std::sync::Arc;
 use rustix::thread::UnshareFlags;
 
 use crate::keeper::{self, Files, Plan};
-use crate::layout::{Rights, layout};
+use crate::layout::{Rights, Sockets, layout};
 use crate::protocol::{ENV_INSIDE, ENV_SIZE};
 use crate::report::{Findings, Report};
 use crate::sys;
@@ -35,6 +35,9 @@ pub enum Network {
 pub struct Sandbox {
     /// Its network.
     pub network: Network,
+    /// Whether the machine's Unix sockets are out of reach, but for those in `kept`. Abstract ones belong to the network.
+    #[doc(hidden)]
+    pub hides_sockets: bool,
     /// Files and folders of atomfix's own, which it really writes.
     pub kept: Vec<PathBuf>,
     /// Whether [`Enclosed::digest`] will be asked for.
@@ -59,7 +62,8 @@ impl Sandbox {
         let folder = command.get_current_dir().unwrap_or(".".as_ref()).canonicalize()?;
         let inherited: Vec<OsString> = std::env::vars_os().map(|(_, value)| value).collect();
         let values = command.get_envs().filter_map(|(_, value)| value).chain(inherited.iter().map(OsString::as_os_str));
-        let files = Files::new(layout(rights, &folder, command.get_args().chain(values), &self.kept), rights, &size()?)?;
+        let sockets = if self.hides_sockets { Sockets::Hidden } else { Sockets::Shown };
+        let files = Files::new(layout(rights, sockets, &folder, command.get_args().chain(values), &self.kept), rights, &size()?)?;
         let mut namespaces = UnshareFlags::empty();
         namespaces.set(UnshareFlags::NEWUSER, rights == Rights::User);
         namespaces.set(UnshareFlags::NEWNET, self.network == Network::Own);

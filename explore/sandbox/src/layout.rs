@@ -3,6 +3,8 @@
 //! Root gets one for each writable file system, and for each folder of `/`. The kernel limits an ordinary user in two ways: an overlay
 //! cannot cover a folder with a mount below it, and files with another owner or group cannot be changed through it, except for its top
 //! folder. So that user gets overlays on the topmost writable folders, and on those of paths in the command line and the environment.
+//!
+//! A connection needs a socket's own inode, which an overlay hides. So sockets are shown one by one, or else all folders get an overlay.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -47,28 +49,46 @@ pub(crate) enum Kind {
     Shown,
     /// The real thing, writable.
     Kept,
+    /// A read-only overlay, which only hides sockets.
+    Sealed,
+    /// `/dev/null` in place of a socket, unless a writable folder around it decides.
+    Hidden,
+}
+
+/// Whether a program can reach the machine's Unix sockets.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Sockets {
+    Shown,
+    Hidden,
 }
 
 /// By path, so that a folder comes before all that is in it.
 pub(crate) type Layout = BTreeMap<PathBuf, Kind>;
 
 /// The mounts for a program that starts with these `words` in `folder`.
-pub(crate) fn layout<'a>(rights: Rights, folder: &'a Path, words: impl Iterator<Item = &'a OsStr>, kept: &[PathBuf]) -> Layout {
+pub(crate) fn layout<'a>(
+    rights: Rights,
+    sockets: Sockets,
+    folder: &'a Path,
+    words: impl Iterator<Item = &'a OsStr>,
+    kept: &[PathBuf],
+) -> Layout {
     let named = words.map(Path::new).chain(["/var/tmp", "/run/lock"].map(Path::new)).chain([folder]);
     let named = named.filter(|path| rights != Rights::Root && path.as_os_str().as_encoded_bytes().contains(&b'/'));
     // Before the mounts are read, since looking at a folder may mount it.
     let named: Vec<PathBuf> = named.filter_map(|path| writable_folder(&folder.join(path))).collect();
     let mounts = mounts(&fs::read("/proc/self/mountinfo").unwrap_or_default());
-    let mut planner = Planner { rights, mounts: &mounts, layout: Layout::new() };
-    for (point, _) in mounts.iter().filter(|&(_, &is_writable)| is_writable) {
+    let mut planner = Planner { rights, sockets, mounts: &mounts, layout: Layout::new() };
+    for (point, _) in mounts.iter().filter(|(_, own)| own.is_some_and(|is_writable| is_writable || sockets == Sockets::Hidden)) {
         planner.cover(point);
     }
     for folder in &named {
         planner.cover(planner.top(folder));
     }
     let mut layout = planner.layout;
-    // A connection needs the socket's own inode.
-    for path in mounts.into_keys().chain(sockets()) {
+    let bound = Vec::from_iter(bound());
+    layout.extend(bound.iter().filter(|_| sockets == Sockets::Hidden).map(|path| (path.clone(), Kind::Hidden)));
+    for path in mounts.into_keys().chain(bound) {
         if path.ancestors().skip(1).any(|folder| layout.contains_key(folder)) {
             layout.entry(path).or_insert(Kind::Shown);
         }
@@ -79,23 +99,26 @@ pub(crate) fn layout<'a>(rights: Rights, folder: &'a Path, words: impl Iterator<
 
 struct Planner<'a> {
     rights: Rights,
-    /// Whether each can be written.
-    mounts: &'a BTreeMap<PathBuf, bool>,
+    sockets: Sockets,
+    mounts: &'a BTreeMap<PathBuf, Option<bool>>,
     layout: Layout,
 }
 
 impl Planner<'_> {
     /// Gives a folder an overlay, or else the folders in it.
     fn cover(&mut self, folder: &Path) {
+        let hides = self.sockets == Sockets::Hidden;
+        self.layout.extend((hides && is_socket(folder)).then(|| (folder.to_owned(), Kind::Hidden)));
         if is_of_kernel(folder) {
             return;
         }
         if self.can_cover(folder) {
-            self.layout.extend((is_writable(folder) && folder.is_dir()).then(|| (folder.to_owned(), Kind::Overlay)));
+            let kind = if is_writable(folder) { Some(Kind::Overlay) } else { hides.then_some(Kind::Sealed) };
+            self.layout.extend(kind.filter(|_| folder.is_dir()).map(|kind| (folder.to_owned(), kind)));
             return;
         }
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-            if entry.file_type().is_ok_and(|kind| kind.is_dir()) && !self.mounts.contains_key(&entry.path()) {
+            if entry.file_type().is_ok_and(|kind| kind.is_dir() || kind.is_socket()) && !self.mounts.contains_key(&entry.path()) {
                 self.cover(&entry.path());
             }
         }
@@ -120,6 +143,10 @@ fn is_of_kernel(path: &Path) -> bool {
     ["/proc", "/sys", "/dev"].iter().any(|top| path.starts_with(top)) && !path.starts_with("/dev/shm")
 }
 
+fn is_socket(path: &Path) -> bool {
+    fs::metadata(path).is_ok_and(|file| file.file_type().is_socket())
+}
+
 fn is_writable(path: &Path) -> bool {
     access(path, Access::WRITE_OK).is_ok()
 }
@@ -142,13 +169,13 @@ pub(crate) fn foreign_entry(folder: &Path) -> Option<PathBuf> {
     entries.map(|entry| entry.path()).find(|path| !is_own(path) && is_writable(path) && !is_of_kernel(path) && folder.parent().is_some())
 }
 
-/// The mount points, and whether the last mount at each can be written.
-fn mounts(mountinfo: &[u8]) -> BTreeMap<PathBuf, bool> {
+/// The mount points, and whether the last mount at each can be written. `None` for an automounter's.
+fn mounts(mountinfo: &[u8]) -> BTreeMap<PathBuf, Option<bool>> {
     let mount = |line: &[u8]| {
         let mut fields = line.split(|&byte| byte == b' ').skip(4);
         let (point, options) = (unescaped(fields.next()?), fields.next()?);
         // To look into an automounter's folder would mount all that it offers.
-        Some((point, options.starts_with(b"rw") && fields.skip_while(|field| field != b"-").nth(1)? != b"autofs"))
+        Some((point, (fields.skip_while(|field| field != b"-").nth(1)? != b"autofs").then(|| options.starts_with(b"rw"))))
     };
     mountinfo.split(|&byte| byte == b'\n').filter_map(mount).collect()
 }
@@ -165,10 +192,10 @@ fn unescaped(field: &[u8]) -> PathBuf {
 }
 
 /// The sockets that servers have bound to an absolute path.
-fn sockets() -> impl Iterator<Item = PathBuf> {
+fn bound() -> impl Iterator<Item = PathBuf> {
     let table = String::from_utf8_lossy(&fs::read("/proc/net/unix").unwrap_or_default()).into_owned();
     let paths: std::collections::BTreeSet<PathBuf> = table.lines().filter_map(|line| Some(line[line.find(" /")? + 1..].into())).collect();
-    paths.into_iter().filter(|path| fs::metadata(path).is_ok_and(|file| file.file_type().is_socket())).flat_map(|path| path.canonicalize())
+    paths.into_iter().filter(|path| is_socket(path)).flat_map(|path| path.canonicalize())
 }
 
 #[cfg(test)]
@@ -182,7 +209,7 @@ mod tests {
                      3 1 0:3 / /media rw - tmpfs none rw\n\
                      4 3 0:4 / /media ro - tmpfs none ro\n\
                      5 1 0:5 / /net rw shared:2 - autofs none rw\n";
-        let expected = [("/", true), ("/my disk\\", true), ("/media", false), ("/net", false)];
+        let expected = [("/", Some(true)), ("/my disk\\", Some(true)), ("/media", Some(false)), ("/net", None)];
         assert_eq!(mounts(text), expected.map(|(point, is_writable)| (point.into(), is_writable)).into());
     }
 }

@@ -99,7 +99,7 @@ impl Files {
 
     /// A folder that takes no overlay stays read-only, and so does what has vanished since it was listed.
     fn mount_first(&mut self, store: &OwnedFd, at: usize) -> io::Result<()> {
-        if self.mount(store, at).is_err() && self.mounts[at].kind == Kind::Overlay {
+        if self.mount(store, at).is_err() && matches!(self.mounts[at].kind, Kind::Overlay | Kind::Sealed) {
             self.mounts[at].kind = Kind::Shown;
             return self.mount(store, at);
         }
@@ -107,12 +107,22 @@ impl Files {
     }
 
     fn mount(&mut self, store: &OwnedFd, at: usize) -> io::Result<()> {
+        if self.mounts[at].kind == Kind::Hidden && self.covers(&self.mounts[at].path) {
+            return Ok(());
+        }
         let own = &mut self.mounts[at];
         let Some(real) = &own.real else { return Ok(()) };
         let source = Text::new(format_args!("/proc/self/fd/{}", real.as_raw_fd()));
         match own.kind {
             Kind::Shown => _ = mount_bind(&*source, &*own.path),
             Kind::Kept => mount_bind(&*source, &*own.path).map_err(io::Error::from).and_then(|()| sys::thaw_mount(&own.path))?,
+            Kind::Hidden => _ = mount_bind(c"/dev/null", &*own.path),
+            Kind::Sealed => {
+                // Without an upper layer, an overlay needs two lower ones.
+                let _ = mkdirat(store, c"empty", Mode::RWXU);
+                let options = Text::new(format_args!("lowerdir={}:empty,xino=off", source.to_str().unwrap_or_default()));
+                mount(c"atomfix", &*own.path, c"overlay", MountFlags::RDONLY, &*options)?;
+            }
             Kind::Overlay => {
                 self.layers += 1;
                 let like = own.base.map_or_else(|| fstat(real), |base| statat(store, &*name(base, ""), AtFlags::empty()))?;
@@ -133,7 +143,8 @@ impl Files {
         let holds = |mount: &&Mount| {
             folder.to_bytes().strip_prefix(mount.path.to_bytes()).is_some_and(|rest| rest.is_empty() || rest.starts_with(b"/"))
         };
-        self.mounts.iter().rfind(holds).is_some_and(|mount| mount.kind != Kind::Shown)
+        let mut folders = self.mounts.iter().filter(|mount| mount.kind != Kind::Hidden);
+        folders.rfind(holds).is_some_and(|mount| matches!(mount.kind, Kind::Overlay | Kind::Kept))
     }
 
     /// Whether the program's changes so far would be there after a plain run.

@@ -1,6 +1,6 @@
 // While the test judges, no socket of the server is connected to a peer. So it does not matter which call writes to one.
 //
-// The sandbox has a network of its own then, but Unix sockets are reached through files. A filter refuses those that this library does not
+// The sandbox hides the machine's peers, but not those that the test starts. A filter refuses the Unix sockets that this library does not
 // make, such as that of `syslog` or of a child process.
 
 // Datagram sockets that drop all they get, by family.

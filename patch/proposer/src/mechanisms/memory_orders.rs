@@ -2,6 +2,8 @@
 //!
 //! The orders are the last arguments of the call at the atomic operation's source position. If a macro makes the call, it is followed to
 //! its definition. If the order is a parameter of the enclosing function, the callers' arguments are edited.
+//!
+//! invariant: in Rust, where no judge reads the result, an edit only replaces the name of an order by that of one at least as strong.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -46,7 +48,7 @@ pub fn reworded(files: &BTreeMap<String, SourceFile>, changes: &[(OrderSite, Ord
     for ((path, _), (Word { file, bytes, prefix }, order)) in words.into_iter().rev() {
         let change = edited.entry(path).or_insert_with(|| Change { path: path.to_owned(), old: file.text.clone(), new: file.text.clone() });
         let word = match prefix {
-            _ if rust::is_source(path) => in_rust(order),
+            _ if rust::is_source(path) => in_rust(of_rust(&file.text[bytes.clone()]).map_or(Order::SeqCst, |old| old.join(order))),
             "__ATOMIC_" => order.word().to_uppercase(),
             _ => order.word().to_owned(),
         };
@@ -180,10 +182,15 @@ fn in_rust(order: Order) -> String {
     order.word().split('_').map(|part| part[..1].to_uppercase() + &part[1..]).collect()
 }
 
+/// The order with this name, if there is a stronger one.
+fn of_rust(name: &str) -> Option<Order> {
+    [Order::Relaxed, Order::Acquire, Order::Release, Order::AcqRel].into_iter().find(|&order| in_rust(order) == name)
+}
+
 /// The last part of a path such as `Ordering::Relaxed`. In place of a bare name stands a whole path, unless all orders are imported.
 fn rust_word(file: &SourceFile, argument: Range<usize>) -> Option<Word<'_>> {
-    let (text, orders) = (&file.text[argument.clone()], [Order::Relaxed, Order::Acquire, Order::Release, Order::AcqRel]);
-    let name = text.rsplit("::").next().filter(|name| orders.map(in_rust).iter().any(|order| order == name))?;
+    let text = &file.text[argument.clone()];
+    let name = text.rsplit("::").next().filter(|name| of_rust(name).is_some())?;
     let prefix = if name != text || file.text.contains("Ordering::*") { "" } else { "core::sync::atomic::Ordering::" };
     Some(Word { file, bytes: argument.end - name.len()..argument.end, prefix })
 }
@@ -236,6 +243,10 @@ mod tests {
 
     /// `@` marks the position of a relaxed operation in the last line, which is to become `seq_cst`. An upper-case file name stands for C++.
     fn check(name: &str, operation: Operation, marked: &str, expected: Option<&str>) {
+        assert_eq!(edited(name, operation, marked, Order::SeqCst).as_deref(), expected);
+    }
+
+    fn edited(name: &str, operation: Operation, marked: &str, to: Order) -> Option<String> {
         let (before, _) = marked.split_once('@').expect("a mark");
         let [line, column] =
             [before.split('\n').count(), before.rsplit('\n').next().map_or(0, str::len) + 1].map(|n| u32::try_from(n).expect("small"));
@@ -249,8 +260,17 @@ mod tests {
             position,
         };
         let files = [(name.to_owned(), SourceFile { path: format!("/{name}"), text: marked.replace('@', "") })].into();
-        let edited = reworded(&files, &[(site, Orders::single(Order::SeqCst))]).ok().map(|mut changes| changes.remove(0).new);
-        assert_eq!(edited.as_deref(), expected);
+        reworded(&files, &[(site, Orders::single(to))]).ok().map(|mut changes| changes.remove(0).new)
+    }
+
+    #[test]
+    fn in_rust_an_order_only_gets_stronger_whatever_is_asked_and_nothing_else_changes() {
+        let orders = [Order::Relaxed, Order::Acquire, Order::Release, Order::AcqRel, Order::SeqCst];
+        let text = |order| format!("x.@swap(*m.lock(), Ordering::{}); y.load(Ordering::Relaxed)", in_rust(order));
+        for (old, asked) in orders.into_iter().flat_map(|old| orders[1..].iter().map(move |&asked| (old, asked))) {
+            let expected = (old != Order::SeqCst).then(|| text(old.join(asked)).replace('@', ""));
+            assert_eq!(edited("a.rs", Operation::Update, &text(old), asked), expected);
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! A pass needs a run that ended and was judged, and a correct test is not blamed for what atomfix does to it.
 
+use crate::check::generated::api;
 use crate::check::sandbox::{Sandbox, compiled};
 use crate::check::suites::statuses;
 use crate::tidy::{check, sources};
@@ -8,6 +9,8 @@ const THREADED: &str = "#include <assert.h>\n#include <fcntl.h>\n#include <pthre
 #include <sys/signalfd.h>\n#include <sys/wait.h>\n#include <unistd.h>
 static void *idle(void *no) { return no; }
 static void threads(void) { pthread_t t; pthread_create(&t, 0, idle, 0), pthread_join(t, 0); }\n";
+
+const COUNTER: &str = "#include <pthread.h>\nstatic pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;\nstatic int calls;\n";
 
 fn with_main(body: &str) -> Sandbox {
     compiled(&format!("{THREADED}int main(int count, char **words) {{ {body} }}\n"))
@@ -50,6 +53,33 @@ fn a_child_that_hangs_is_no_pass() {
     compiled(include_str!("grounds/runner.c"))
         .shell("atomfix test ./app --max-schedules 6 --step-timeout 0.3 -- hangs-loses")
         .has(4, &["INCONCLUSIVE", "hung"]);
+}
+
+#[test]
+fn a_runner_whose_later_forks_were_not_tried_is_no_pass() {
+    compiled(include_str!("grounds/runner.c")).test("./app -- late").has(4, &["INCONCLUSIVE", "later forks were not tried"]);
+}
+
+#[test]
+fn clean_overlaps_of_a_failing_test_are_no_pass() {
+    let sandbox = Sandbox::new();
+    let body = "for (int n = 0; n < 2; n++) pthread_mutex_lock(&mutex), calls++, pthread_mutex_unlock(&mutex);";
+    sandbox.write("lib.c", format!("{COUNTER}void count(void) {{ {body} }}"));
+    sandbox.write("test.c", "void count(void); int main(int words, char **all) { count(); count(); return words > 1; }");
+    sandbox.shell("atomfix cc -g -fPIC -shared lib.c -o libpart.so; atomfix cc -g test.c -o app -L. -lpart -Wl,-rpath,$PWD").good();
+    for (arguments, expected) in [("", "(overlapped) passed"), ("fails", "(overlapped) inconclusive")] {
+        let said = sandbox.shell(&format!("atomfix test --overlap ./app --timeout 250 --json out.json -- {arguments}"));
+        assert!(statuses(&sandbox).iter().any(|status| status.ends_with(expected)), "{said:?}");
+    }
+}
+
+#[test]
+fn scenarios_that_hang_are_no_pass() {
+    let sandbox = Sandbox::new();
+    sandbox.write("lib.h", "void count(void);");
+    let body = "if (pthread_mutex_trylock(&mutex)) for (;;) __asm__ volatile(\"\"); calls++, pthread_mutex_unlock(&mutex);";
+    sandbox.write("lib.c", format!("{COUNTER}void count(void) {{ {body} }}"));
+    api(&sandbox, 1, "--step-timeout 0.3 lib.h -- lib.c").has(4, &["INCONCLUSIVE", "1 scenario had no result"]);
 }
 
 #[test]

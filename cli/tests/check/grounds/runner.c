@@ -43,6 +43,8 @@ int main(int count, char **words) {
     }
     close(line[1]);
     if (read(line[0], &report, 1) < 0 || wait(&status) < 0) return 2;
+    // Only the run that looks for a fourth fork fails.
+    if (strstr(is, "late") && test == 3 && getenv("ATOMFIX_CHILD") && atoi(getenv("ATOMFIX_CHILD")) == 4) return 1;
     if (strstr(is, "pipe") && report != '+') return 1;
     if (strstr(is, "memory") && *shared) return 1;
     if (strstr(is, "dies") && test == 2 && WTERMSIG(status) != SIGABRT) return 1;

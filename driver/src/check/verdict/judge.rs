@@ -262,6 +262,18 @@ mod tests {
     }
 
     #[test]
+    fn a_complete_search_in_which_no_schedule_ended_has_no_result() {
+        let of = |schedules: u64, cut: u64| {
+            let result = serde_json::json!({
+                "program": "app", "build": model::report::Build::Original, "strategy": "dpor", "schedules": schedules, "cut": cut,
+                "complete": true, "coverage": model::report::Coverage::All, "failures": [], "seconds": 1, "schedules_per_second": 1,
+            });
+            Verdict::of(&serde_json::from_value(result).expect("a result"), false)
+        };
+        assert_eq!([of(0, 0), of(3, 3), of(1, 0)], [Verdict::NoResult, Verdict::NoResult, Verdict::Complete]);
+    }
+
+    #[test]
     fn a_long_stall_excuses_all_but_fatal_failures_at_timers_of_the_code_under_test() {
         check(&Evidence::of(Assert), Ruling::Bug);
         check(&stalled(Assert, Owner::CodeUnderTest), Ruling::Timing);

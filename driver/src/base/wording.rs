@@ -155,7 +155,7 @@ fn without_long_arguments(name: &str) -> String {
 }
 
 /// Where the arguments that a text begins with end: behind the bracket that closes the first one, or the text's end.
-fn closing(text: &str) -> usize {
+pub(crate) fn closing(text: &str) -> usize {
     let mut depth = 0_usize;
     let mut before = ' ';
     for (at, letter) in text.char_indices() {

@@ -10,15 +10,10 @@ pub(crate) fn source_name(symbol: &str) -> String {
 
 /// The name in the source without the arguments of templates.
 pub(crate) fn plain_name(symbol: &str) -> String {
-    let mut depth = 0;
-    let is_outside = |letter: &char| {
-        depth += i32::from(*letter == '<') - i32::from(*letter == '>');
-        depth == 0 && *letter != '>'
-    };
     // The angle brackets of an operator's own name enclose nothing.
     let name = readable(&source_name(symbol));
     let operator = ["operator<", "operator>", "operator->"].iter().filter_map(|word| name.rfind(word)).max().unwrap_or(name.len());
-    name[..operator].chars().filter(is_outside).chain(name[operator..].chars().take_while(|&letter| letter != ' ')).collect()
+    outline::without_arguments(&name[..operator]) + name[operator..].split(' ').next().unwrap_or_default()
 }
 
 #[cfg(test)]

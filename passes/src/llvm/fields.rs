@@ -43,7 +43,8 @@ impl<'m> Records<'m> {
     /// What follows the name of a record (as LLVM's type has it, without prefix) for the field at `offset` bytes: `.head`,
     /// `.slots[].next`. `None` when nothing is known of it.
     pub(crate) fn field(&self, record: &str, offset: u64) -> Option<String> {
-        let record = without_arguments(record);
+        // LLVM's types keep the template arguments of the classes that they are nested in.
+        let record = outline::without_arguments(record);
         owned(llvm!(atomfix_field_path(self.raw.as_ptr(), record.as_ptr().cast(), record.len(), offset)))
     }
 
@@ -52,17 +53,6 @@ impl<'m> Records<'m> {
         let global = Value::maybe(llvm!(core::LLVMGetNamedGlobalWithLength(self.module.raw, name.as_ptr().cast(), name.len())))?;
         owned(llvm!(atomfix_global_path(global.raw, offset)))
     }
-}
-
-/// `List::Node` for `List<int>::Node`. LLVM's types keep the template arguments of the classes that they are nested in.
-fn without_arguments(record: &str) -> String {
-    let mut depth = 0_usize;
-    let is_outside = |&letter: &char| {
-        let before = depth;
-        depth = (depth + usize::from(letter == '<')).saturating_sub(usize::from(letter == '>'));
-        before == 0 && depth == 0
-    };
-    record.chars().filter(is_outside).collect()
 }
 
 impl Drop for Records<'_> {

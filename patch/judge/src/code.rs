@@ -303,13 +303,7 @@ fn is_standard_scope(name: &str) -> bool {
 
 /// A name without template arguments, as [`outline::Field::record`] has it.
 pub(crate) fn plain(name: &str) -> String {
-    let mut depth = 0_usize;
-    let is_outside = |&letter: &char| {
-        let before = depth;
-        depth = (depth + usize::from(letter == '<')).saturating_sub(usize::from(letter == '>'));
-        before == 0 && depth == 0
-    };
-    name.chars().filter(is_outside).collect::<String>().replace("(anonymous namespace)::", "")
+    outline::without_arguments(name).replace("(anonymous namespace)::", "")
 }
 
 /// `int` for `std::shared_ptr<int, Policy>`.

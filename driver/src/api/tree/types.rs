@@ -15,6 +15,7 @@ use crate::api::target::{Library, Target, Test, choices, is_likely};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
+use crate::base::wording::closing;
 
 /// So many of a template's uses are tried.
 const MOST_USES: usize = 8;
@@ -144,14 +145,7 @@ fn function_names(read: &[Outline<'_>]) -> Vec<String> {
 /// How these functions instantiate a template. Those with the plainest arguments come first, since tests must make values of them.
 pub(in crate::api) fn uses(template: &str, functions: &[String]) -> Vec<String> {
     let start = format!("{template}<");
-    let instance = |function: &String| {
-        let mut depth = 0;
-        let mut closes = |letter: char| {
-            depth += i32::from(letter == '<') - i32::from(letter == '>');
-            letter == '>' && depth == 0
-        };
-        Some(function[..=function.starts_with(&start).then(|| function.find(&mut closes))??].to_owned())
-    };
+    let instance = |name: &String| name.starts_with(&start).then(|| name[..template.len() + closing(&name[template.len()..])].to_owned());
     let mut uses: Vec<String> = functions.iter().filter_map(instance).collect::<BTreeSet<_>>().into_iter().collect();
     uses.sort_by_key(|spelling| (!spelling.contains("int"), spelling.len()));
     uses.truncate(MOST_USES);

@@ -295,3 +295,16 @@ impl Operation {
         }
     }
 }
+
+/// `List::Node` for `List<int>::Node`, as [`Field::record`] has it.
+#[doc(hidden)]
+#[must_use]
+pub fn without_arguments(name: &str) -> String {
+    let mut depth = 0_usize;
+    let is_outside = |&letter: &char| {
+        let before = depth;
+        depth = (depth + usize::from(letter == '<')).saturating_sub(usize::from(letter == '>'));
+        before == 0 && depth == 0
+    };
+    name.chars().filter(is_outside).collect()
+}

@@ -100,7 +100,7 @@ impl<'c, 'a> Uses<'c, 'a> {
         let mut open: Vec<Item<'a>> = self.all.iter().copied().chain(compiled).filter(is_open).collect();
         let mut siblings: Vec<Item<'a>> = open.iter().copied().filter(is_apart).filter_map(Item::function).collect();
         siblings.dedup();
-        open.extend(self.related(sections, &siblings));
+        open.extend(if siblings.is_empty() { Vec::new() } else { self.related(sections, &siblings) });
         open.sort_by_key(|named| (&named.file.path, named.start()));
         open.dedup();
         let nested = self.nested_operations(sections);

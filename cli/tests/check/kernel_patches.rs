@@ -11,7 +11,10 @@ use crate::check::sandbox::Sandbox;
 fn check(name: &str, patcher: Patcher) {
     let (sandbox, kernel) = (Sandbox::new(), expect::named(&[name.to_owned()]).expect("a well-formed kernel").remove(0));
     let name = format!("{name}.{}", kernel.source.extension().expect("a suffix").display());
-    sandbox.write(&name, std::fs::read(&kernel.source).expect("a source"));
+    let source = std::fs::read_to_string(&kernel.source).expect("a source");
+    // Together with a kernel's own fix, a right patch may lock twice. The demo patches its kernel as it is.
+    let unfixed = source.replace("#ifdef FIXED", "#if 0").replace("#ifndef FIXED", "#if 1");
+    sandbox.write(&name, if kernel.name == "log_rotation" { source } else { unfixed });
     let patch = repaired_whatever_the_names(&sandbox, &[&name], &kernel.expectation.arguments.check.join(" "), patcher);
     assert!(patch.lines().filter(|line| line.starts_with('+') && !line.starts_with("+++")).count() <= 15, "{patch}");
 }

@@ -48,7 +48,7 @@ fn directive(line: &str) -> Vec<&str> {
     line.trim_start().strip_prefix('#').map(|rest| words(rest.split('/').next().unwrap_or(rest)).collect()).unwrap_or_default()
 }
 
-fn words(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|letter: char| !letter.is_alphanumeric() && letter != '_').filter(|word| word.starts_with(|first: char| !first.is_numeric()))
 }
 

@@ -1,5 +1,9 @@
 //! The checks that can still reject a patch after exploration no longer finds its failure. The cheapest runs first.
 
+mod conditionals;
+
+mod other_builds;
+
 use explorer::target::setup::End;
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
@@ -58,7 +62,9 @@ impl<'a> Verifier<'a> {
         (shown, lines): (&mut Shown, &mut Lines),
     ) -> Result<Option<Refusal>, Failure> {
         let (conditions, Version { runner, overlay, .. }) = (self.conditions, version);
-        let unemitted = judge.unemitted().map(|templates| self.reader.unemitted(basis, &runner.subject, overlay, templates));
+        let (texts, paths) = ([&basis.overlay, overlay], Vec::from_iter(overlay.keys()));
+        let unemitted =
+            judge.unemitted().map(|templates| self.reader.unemitted(basis, (&runner.subject, overlay), texts, &paths, templates));
         let mut findings = unemitted.transpose()?.flatten().unwrap_or_else(|| judge.findings());
         let fault = self.author.refusals(&mut findings).into_iter().next();
         // These would be bugs, and a client that runs their lines can show them.
@@ -78,6 +84,11 @@ impl<'a> Verifier<'a> {
         (conditions.observer)(Event::Judging);
         if let Some(why) = self.workspace.broken_branch(overlay)? {
             return Ok(Some(Refusal::new(Rule::Declarations, why)));
+        }
+        if self.author == Author::Atomfix
+            && let Some(refusal) = other_builds::check(self, judge, basis, version)?
+        {
+            return Ok(Some(refusal));
         }
         let seeds = (0..MOST_TRACED).take_while(|&number| number == 0 || !conditions.is_over());
         let mut traces = seeds.filter_map(|number| sample(runner, &explored, conditions.rounds.seed.wrapping_add(number)).ok()?);

@@ -102,28 +102,26 @@ impl<'w> Reader<'w> {
         overlay: &Overlay,
         ask: impl FnOnce(&Judge<'_>) -> R,
     ) -> Result<R, Failure> {
-        self.compare(basis, [&self.workspace.described(&basis.subject, overlay)?, patched], overlay, ask)
+        self.compare(basis, [&self.workspace.described(&basis.subject, overlay)?, patched], [&basis.overlay, overlay], ask)
     }
 
     /// The findings with the functions that nothing calls, and that the compiler therefore left out. Some members of a template may not compile
-    /// with these arguments, and then all stay out.
+    /// with these arguments, and then all stay out. The users of `paths` are compiled from `texts`, which stand for the two versions' own.
     pub(super) fn unemitted(
         &self,
         basis: &Basis,
-        patched: &Subject,
-        overlay: &Overlay,
+        (patched, overlay): (&Subject, &Overlay),
+        texts: [&Overlay; 2],
+        paths: &[&String],
         templates: &BTreeSet<String>,
     ) -> Result<Option<Findings>, Failure> {
         for templates in [templates, &BTreeSet::new()].into_iter().take(1 + usize::from(!templates.is_empty())) {
             let described = self.workspace.described(&basis.subject, overlay)?;
-            let Some(before) = self.workspace.unabridged(&described, [&basis.overlay, overlay], templates)? else { continue };
-            return match self.workspace.unabridged(patched, [overlay; 2], templates)? {
-                Some(after) => self.compare(basis, [&before, &after], overlay, |judge| Some(judge.findings())),
+            let Some(before) = self.workspace.unabridged(&described, texts[0], (overlay, paths), templates)? else { continue };
+            return match self.workspace.unabridged(patched, texts[1], (overlay, paths), templates)? {
+                Some(after) => self.compare(basis, [&before, &after], texts, |judge| Some(judge.findings())),
                 None => {
-                    let fault = Refusal::new(
-                        Rule::Declarations,
-                        "causes a compile error in an inline function or template that this program does not use",
-                    );
+                    let fault = Refusal::new(Rule::Declarations, "causes a compile error in code that this program does not use");
                     Ok(Some(Findings { faults: vec![fault], ..Findings::default() }))
                 }
             };
@@ -135,7 +133,7 @@ impl<'w> Reader<'w> {
         &self,
         basis: &Basis,
         [before, patched]: [&Subject; 2],
-        overlay: &Overlay,
+        overlays: [&Overlay; 2],
         ask: impl FnOnce(&Judge<'_>) -> R,
     ) -> Result<R, Failure> {
         let before = self.outlines(before)?;
@@ -144,10 +142,10 @@ impl<'w> Reader<'w> {
         // No later patch starts from most of these.
         self.known.replace(known);
         let edits = self.workspace.files().iter().filter_map(|(name, file)| {
-            let [old, new] = [&basis.overlay, overlay].map(|overlay| overlay.get(&file.path).unwrap_or(&file.text));
+            let [old, new] = overlays.map(|overlay| overlay.get(&file.path).unwrap_or(&file.text));
             (old != new).then_some(Edit { file: name, old, new })
         });
-        let added = self.workspace.new_files(overlay)?;
+        let added = self.workspace.new_files(overlays[1])?;
         let edits = edits.chain(added.iter().map(|(name, file)| Edit { file: name, old: "", new: &file.text }));
         Ok(ask(&Judge::new([&linked(&before), &linked(&after)], &is_project, &edits.collect::<Vec<_>>(), &basis.witness)))
     }

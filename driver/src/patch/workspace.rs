@@ -142,15 +142,20 @@ impl Workspace {
 
     /// The sources with some edits.
     pub(super) fn sources(&self, overlay: &Overlay) -> Result<Sources, Failure> {
-        let (mut files, (_copies, remaps)) = (self.files.clone(), remapped(overlay, &self.links)?);
+        let mut files = self.files.clone();
         for file in files.values_mut() {
             overlay.get(&file.path).into_iter().for_each(|text| file.text.clone_from(text));
         }
         files.extend(self.new_files(overlay)?);
+        Ok(Sources::new(&files, &self.preprocessed(overlay)?))
+    }
+
+    pub(super) fn preprocessed(&self, overlay: &Overlay) -> Result<Vec<Preprocessed>, Failure> {
+        let (_copies, remaps) = remapped(overlay, &self.links)?;
         let units = in_parallel(&self.parts, self.jobs, |part| {
             if self.is_edited(part, overlay) { part.preprocess(&remaps) } else { part.preprocessed.clone() }
         });
-        Ok(Sources::new(&files, &units.into_iter().flatten().collect::<Vec<_>>()))
+        Ok(units.into_iter().flatten().collect())
     }
 
     /// Where the compiler's facts of those sources come from.
@@ -234,15 +239,16 @@ impl Workspace {
     }
 
     /// A `version`, which has the edits `own`, with all inline functions and all members of some `templates`. It can only be read, not
-    /// linked. That is done in one part for each file of `overlay`. `None` if the sources do not compile so.
+    /// linked. That is done in one part for each of the `paths`. `None` if the sources do not compile so.
     pub(super) fn unabridged(
         &self,
         version: &Subject,
-        [own, overlay]: [&Overlay; 2],
+        own: &Overlay,
+        (overlay, paths): (&Overlay, &[&String]),
         templates: &BTreeSet<String>,
     ) -> Result<Option<Subject>, Failure> {
         let (mut version, scratch) = (version.clone(), input::scratch()?);
-        for part in self.users(overlay) {
+        for part in self.users(overlay, paths) {
             let (mut own, Some(source)) = (own.clone(), self.files.get(&part.source)) else { return Ok(None) };
             let text = own.entry(source.path.clone()).or_insert_with(|| source.text.clone());
             text.extend(templates.iter().map(|instance| format!("\ntemplate class {instance};\n")));
@@ -254,10 +260,10 @@ impl Workspace {
         Ok(Some(version))
     }
 
-    /// For each edited file, the first part that has it.
-    fn users(&self, overlay: &Overlay) -> impl Iterator<Item = &Part> {
+    /// For each of these files, the first part that has it and that `overlay` keeps.
+    fn users(&self, overlay: &Overlay, paths: &[&String]) -> impl Iterator<Item = &Part> {
         let has = |part: &Part, path: &str| part.files().any(|name| self.files.get(name).is_some_and(|file| file.path == path));
-        let users = overlay.keys().filter_map(|path| self.parts.iter().find(|part| has(part, path) && !self.is_deleted(part, overlay)));
+        let users = paths.iter().filter_map(|path| self.parts.iter().find(|part| has(part, path) && !self.is_deleted(part, overlay)));
         users.map(|part| (part.place, part)).collect::<BTreeMap<_, _>>().into_values()
     }
 
@@ -266,7 +272,7 @@ impl Workspace {
         let ((_copies, remaps), scratch) = (remapped(overlay, &self.links)?, input::scratch()?);
         let changed =
             self.files.values().filter_map(|file| Some(branches::changed_words(&file.text, overlay.get(&file.path)?))).flatten().collect();
-        for part in self.users(overlay) {
+        for part in self.users(overlay, &Vec::from_iter(overlay.keys())) {
             let files: BTreeSet<&str> = part.files().collect();
             let texts: Vec<&str> = files.iter().filter_map(|name| overlay.get(&self.files.get(*name)?.path)).map(String::as_str).collect();
             let (names, mut defined) = (branches::macros(&texts, &changed), None);

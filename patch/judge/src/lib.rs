@@ -43,6 +43,8 @@ mod borrowers;
 
 mod extent;
 
+mod locking;
+
 mod unemitted;
 
 mod rules;
@@ -56,6 +58,8 @@ pub use code::Linked;
 pub use compared::Edit;
 #[doc(hidden)]
 pub use extent::{Changed, Concerned};
+#[doc(hidden)]
+pub use locking::{Body, Locking};
 pub use rules::Judge;
 pub use uses::{Use, uses};
 #[doc(hidden)]

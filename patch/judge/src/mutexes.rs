@@ -50,6 +50,10 @@ pub(crate) fn is_process_wide(mutex: &Pointer) -> bool {
     matches!((&mutex.root, &mutex.hops[..]), (Root::Global(_), [hop]) if !hop.is_computed)
 }
 
+pub(crate) fn may_block(site: &Site) -> bool {
+    matches!(site.act, Act::Acquire { .. } | Act::Wait(_) | Act::Join | Act::Foreign { .. })
+}
+
 /// Something that runs under a mutex.
 pub(crate) struct Under {
     pub(crate) hold: Hold,
@@ -89,9 +93,8 @@ impl Version<'_> {
 
     /// The locks, waits and foreign code that run under any mutex.
     pub(crate) fn nested(&self, guards: &Guards) -> Vec<Under> {
-        let is_wanted = |site: &Site| matches!(site.act, Act::Acquire { .. } | Act::Wait(_) | Act::Join | Act::Foreign { .. });
-        let leading = self.leading_to(is_wanted);
-        let search = Search { is_wanted: &is_wanted, enters: &|function, _| leading.contains(&function), notable: &BTreeSet::new() };
+        let leading = self.leading_to(may_block);
+        let search = Search { is_wanted: &may_block, enters: &|function, _| leading.contains(&function), notable: &BTreeSet::new() };
         self.standing().flat_map(|holder| self.under(guards, holder, &search)).collect()
     }
 

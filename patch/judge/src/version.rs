@@ -92,22 +92,14 @@ impl<'u> Version<'u> {
 
     /// Whether a function is no entry, and each of its callers holds a mutex over it.
     pub(crate) fn is_only_called_locked(&self, function: FunctionId) -> bool {
-        let is_in_it = |site: &&Site| {
-            matches!(site.act, Act::Call { function: own, .. } if own == function)
-                || site.stack.iter().any(|frame| frame.function == function)
-        };
         let sites = self.callers[function].iter().flat_map(|&caller| &self.facts[caller].sites);
-        !self.entries.contains(&function) && sites.filter(is_in_it).all(|site| !site.held.is_empty())
+        !self.entries.contains(&function) && sites.filter(|site| is_in(site, function)).all(|site| !site.held.is_empty())
     }
 
     /// The functions with such a site, and all that call them.
     pub(crate) fn leading_to(&self, is_wanted: impl Fn(&Site) -> bool) -> BTreeSet<FunctionId> {
         let has = |&id: &FunctionId| self.code.functions[id].is_project && self.facts[id].sites.iter().any(&is_wanted);
-        let (mut open, mut found): (Vec<FunctionId>, _) = ((0..self.facts.len()).filter(has).collect(), BTreeSet::new());
-        while let Some(id) = open.pop() {
-            open.extend(found.insert(id).then_some(&self.callers[id]).into_iter().flatten());
-        }
-        found
+        reached((0..self.facts.len()).filter(has).collect(), |id| &self.callers[id])
     }
 
     /// Whether a function is reached only through its address, and that goes only to calls that also get such an object.
@@ -174,6 +166,23 @@ impl<'u> Version<'u> {
     pub(crate) fn lines(&self, stack: &[Frame]) -> Vec<Line> {
         stack.iter().rev().map(|frame| self.line(frame.function, frame.position[0])).collect()
     }
+}
+
+/// Whether a site lies in a function or calls it.
+pub(crate) fn is_in(site: &Site, function: FunctionId) -> bool {
+    matches!(site.act, Act::Call { function: own, .. } if own == function) || site.stack.iter().any(|frame| frame.function == function)
+}
+
+/// Some functions, and all that `next` leads to from them.
+pub(crate) fn reached<'v, N: IntoIterator<Item = &'v FunctionId>>(
+    mut open: Vec<FunctionId>,
+    next: impl Fn(FunctionId) -> N,
+) -> BTreeSet<FunctionId> {
+    let mut found = BTreeSet::new();
+    while let Some(id) = open.pop() {
+        open.extend(found.insert(id).then(|| next(id)).into_iter().flatten());
+    }
+    found
 }
 
 /// Whether two functions belong to one class, or are free functions of one file.

@@ -4,6 +4,7 @@ mod analysis;
 mod behavior;
 mod builds;
 mod diffs;
+mod other_builds;
 mod overlaps;
 mod recorded;
 mod rules;

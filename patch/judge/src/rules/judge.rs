@@ -8,6 +8,7 @@ use crate::code::Linked;
 use crate::compared::{Compared, Edit};
 use crate::extent::{self, Changed, Concerned};
 use crate::flow::site::{Act, Frame};
+use crate::locking::{Locking, locking};
 use crate::unemitted;
 use crate::verdict::{Finding, Findings, Line, Refusal, gravest};
 use crate::witness::Witness;
@@ -95,6 +96,13 @@ impl<'u> Judge<'u> {
     #[must_use]
     pub fn concerned(&self) -> Concerned {
         extent::concerned(&self.compared)
+    }
+
+    /// The code that the patch's locking depends on.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn locking(&self) -> Locking {
+        locking(&self.compared)
     }
 
     /// A few unpatched functions that look like a patched one as it was before, the closest first.

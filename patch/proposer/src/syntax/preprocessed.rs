@@ -71,6 +71,13 @@ impl Preprocessed {
         unit
     }
 
+    /// Whether any of these lines of a file is compiled.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_output(&self, file: &str, lines: Range<usize>) -> bool {
+        self.lines.get(file).is_some_and(|own| own.range(lines).next().is_some())
+    }
+
     /// The project's files that the unit is made of, as the compiler names them.
     pub fn files(&self) -> impl Iterator<Item = &str> {
         self.lines.keys().map(String::as_str)

@@ -6,6 +6,8 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # Always the whole workspace with one profile: another selection changes the features of dependencies, and builds them again.
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
+LOOM = cargo test --release -p atomfix-rt-lock --features loom --test protocol --
+LONG_LOOM = a_parked_waiter_is_always_woken
 
 .PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-stress bench-shipped bench-shipped-real bench-servers bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
@@ -31,7 +33,7 @@ test: setup
 	cargo clippy --manifest-path fuzz/Cargo.toml --no-default-features -- -D warnings
 	$(NEXTEST)
 	cargo test --profile verify --workspace --doc
-	cargo test --release -p atomfix-rt-lock --features loom --test protocol
+	$(LOOM) --skip $(LONG_LOOM)
 
 # For the edit loop: the tests that .config/nextest.toml selects, or those whose name matches ONLY=REGEX.
 test-quick: setup
@@ -42,6 +44,7 @@ test-quick: setup
 test-long: setup
 	@scripts/setup.sh --tests
 	$(NEXTEST) --ignore-default-filter -E 'not default()'
+	$(LOOM) $(LONG_LOOM)
 
 # What `make test` leaves out, since it needs more than stable Rust: the injected locks under Miri (`rustup component add miri rust-src
 # --toolchain nightly`) and their build for aarch64 (`rustup target add aarch64-unknown-linux-gnu`).

@@ -4,6 +4,7 @@
 //! `weave` (the events of properties), and `transform`, which applies them to a module. `outline` is what the judge of patches reads. `serve` answers what other processes ask for.
 
 pub mod extract;
+mod graph;
 pub mod inject;
 mod instrument;
 mod leaves;

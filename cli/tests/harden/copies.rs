@@ -23,21 +23,30 @@ const HEAD: &str = "#include <pthread.h>\n#include <stdio.h>\n#include <stdlib.h
 extern pthread_mutex_t mutex; extern _Atomic int flag; extern char *kept; void unknown(void), take(char *);\n";
 
 /// Each is the body of a function with the parameters `int n, char *s, void (*callback)(void)`, and has the variable `v`. `self` is that function.
-fn check(expected: Refused, bodies: &[&str]) {
+fn compile(bodies: &[&str]) -> Vec<u8> {
     let folder = crate::fixture::folder();
     let define = |(n, body): (usize, &&str)| {
         format!("char *f{n}(int n, char *s, void (*callback)(void)) {{ {} }}\n", body.replace("self", &format!("f{n}")))
     };
     fs::write(folder.path().join("lib.c"), HEAD.to_owned() + &String::from_iter(bodies.iter().enumerate().map(define))).expect("written");
     run(folder.path(), "clang-22 -w -Wno-int-conversion -O2 -c -emit-llvm -Xclang -disable-llvm-passes lib.c -o lib.bc").good();
-    let bitcode = fs::read(folder.path().join("lib.bc")).expect("bitcode");
+    fs::read(folder.path().join("lib.bc")).expect("bitcode")
+}
+
+fn copying(variables: Vec<String>) -> (Hardening, LockId) {
+    let (mut plan, lock) = (Hardening::default(), LockId::new(0));
+    plan.schema = HARDENING_SCHEMA;
+    plan.locks.push(Lock::empty(lock, Key::Type));
+    let terms = plan.terms.entry(lock).or_default();
+    (terms.mechanism, terms.copied) = (Mechanism::Copies, variables);
+    (plan, lock)
+}
+
+fn check(expected: Refused, bodies: &[&str]) {
+    let bitcode = compile(bodies);
     let program = Program::link(vec![passes::extract::extract(&bitcode).expect("a module")]);
     for (n, body) in bodies.iter().enumerate() {
-        let (mut plan, lock) = (Hardening::default(), LockId::new(0));
-        plan.schema = HARDENING_SCHEMA;
-        plan.locks.push(Lock::empty(lock, Key::Type));
-        let terms = plan.terms.entry(lock).or_default();
-        (terms.mechanism, terms.copied) = (Mechanism::Copies, vec![format!("f{n}.v@lib.c")]);
+        let (plan, lock) = copying(vec![format!("f{n}.v@lib.c")]);
         let (by_passes, by_checker) = (passes::harden(&bitcode, &plan, None).err(), inference::check::unproven(&program, &plan));
         let found = match (by_passes.is_some(), by_checker.contains_key(&lock)) {
             (false, false) => Refused::No,
@@ -138,4 +147,11 @@ fn a_format_may_call_back_and_a_large_variable_is_not_copied() {
             "static _Alignas(65536) int v; v = n; return v;",
         ],
     );
+}
+
+#[test]
+fn a_function_with_two_copies_counts_once() {
+    let bitcode = compile(&["static int v, w; v = n; w = n; return v * w;"]);
+    let (plan, _) = copying(vec!["f0.v@lib.c".to_owned(), "f0.w@lib.c".to_owned()]);
+    assert_eq!(passes::harden(&bitcode, &plan, None).expect("proven copies").operations, 1);
 }

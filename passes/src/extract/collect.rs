@@ -246,8 +246,8 @@ fn call<'m>(instruction: Instruction<'m>, privacy: &mut Privacy<'m>) -> Result<O
                     }))),
                 };
             }
-            let name = memory_intrinsic(&name).ok_or_else(|| vector::skipped(instruction, &name))?;
-            (Target::Intrinsic(name), external::lookup(name.trim_start_matches("llvm.")))
+            let (name, function) = memory_intrinsic(&name).ok_or_else(|| vector::skipped(instruction, &name))?;
+            (Target::Intrinsic(name), external::lookup(function))
         }
         Some(function) if function.is_defined() => (Target::Defined(function), mutexes::find(&function.name()).map(|row| &row.external)),
         Some(function) => (Target::External(called), external::lookup(&function.name())),
@@ -338,8 +338,11 @@ pub(crate) fn resolve(mut value: Value<'_>) -> Value<'_> {
     value
 }
 
-/// The name, without types, of an intrinsic that copies or sets memory.
-fn memory_intrinsic(name: &str) -> Option<&'static str> {
+/// The name, without types, of an intrinsic that copies or sets memory, and the function of libc that it stands for.
+pub(crate) fn memory_intrinsic(name: &str) -> Option<(&'static str, &'static str)> {
     const KNOWN: [(&str, &str); 3] = [("llvm.memcpy.", "llvm.memcpy"), ("llvm.memmove.", "llvm.memmove"), ("llvm.memset.", "llvm.memset")];
-    KNOWN.iter().find(|(prefix, _)| name.starts_with(prefix) && !name.contains(".element.")).map(|&(_, known)| known)
+    KNOWN
+        .iter()
+        .find(|(prefix, _)| name.starts_with(prefix) && !name.contains(".element."))
+        .map(|&(_, known)| (known, known.trim_start_matches("llvm.")))
 }

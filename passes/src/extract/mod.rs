@@ -26,7 +26,9 @@ mod program;
 mod registers;
 mod vector;
 
-pub(crate) use collect::{Act, Body, CallPoint, Length, RangePoint, Target, Touch, WIDE, bodies, constant_text, resolve, touched};
+pub(crate) use collect::{
+    Act, Body, CallPoint, Length, RangePoint, Target, Touch, WIDE, bodies, constant_text, memory_intrinsic, resolve, touched,
+};
 pub(crate) use coroutine::Step;
 pub(crate) use jumps::jump_targets;
 pub(crate) use place::{LONGEST_CHAIN, Places, chain, record_name};

@@ -5,8 +5,7 @@
 //! different personality routines, so C's is used only in programs that can enable asynchronous cancellation. The host of a library may do
 //! that unseen, so a library uses it in each function that leads to no handler of its own.
 
-use std::collections::HashSet;
-
+use crate::graph::reachable;
 use crate::llvm::{Function, Module};
 
 const C_ROUTINE: &str = "__gcc_personality_v0";
@@ -36,14 +35,8 @@ impl Cancellation {
 }
 
 /// Whether a function or one of its callees in this module has the routine of another language than C.
-fn leads_to_handler(function: Function<'_>) -> bool {
-    let (mut work, mut seen) = (vec![function], HashSet::from([function]));
-    while let Some(caller) = work.pop() {
-        if caller.personality().is_some_and(|routine| routine.name() != C_ROUTINE) {
-            return true;
-        }
-        let callees = caller.instructions().filter(|one| one.is_call()).filter_map(|call| call.called().as_function());
-        work.extend(callees.filter(|&callee| seen.insert(callee)));
-    }
-    false
+fn leads_to_handler<'m>(function: Function<'m>) -> bool {
+    let callees =
+        |caller: Function<'m>| caller.instructions().filter(|one| one.is_call()).filter_map(|call| call.called().as_function()).collect();
+    reachable(vec![function], callees).iter().any(|reached| reached.personality().is_some_and(|routine| routine.name() != C_ROUTINE))
 }

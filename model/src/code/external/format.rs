@@ -1,7 +1,7 @@
 //! Parses a `printf` or `scanf` format: which arguments it consumes, and what memory it accesses through them.
 //!
 //! A wide format is narrowed to bytes first. An invalid format yields no arguments.
-//! Not handled: conversions that a program defines itself (`register_printf_specifier`).
+//! Not handled: the arguments of conversions that a program defines itself (`register_printf_specifier`).
 
 use alloc::vec::Vec;
 
@@ -34,6 +34,14 @@ pub enum Open {
 #[must_use]
 pub fn is_plain(format: &[u8], rw: Rw) -> bool {
     arguments(format, rw, 0).iter().all(|argument| argument.open.is_none())
+}
+
+/// Whether a format is valid and has only conversions of the C library, so that it calls no handler that the program has registered.
+#[doc(hidden)]
+#[must_use]
+pub fn is_standard(format: &[u8], rw: Rw) -> bool {
+    let is_known = |letter| b"diouxXeEfFgGaAcspnm%".contains(&letter) || letter == b'[' && rw != Rw::Read;
+    conversions(format, rw).all(|found| found.is_some_and(|found| is_known(found.letter)))
 }
 
 /// How an argument is passed (System V ABI for x86-64, 3.2.3).
@@ -84,10 +92,8 @@ pub fn arguments(format: &[u8], rw: Rw, first: u8) -> Vec<Argument> {
             next - 1
         }
     };
-    let mut rest = format.split(|byte| *byte == 0).next().unwrap_or_default();
-    while let Some(at) = rest.iter().position(|byte| *byte == b'%') {
-        let Some((conversion, behind)) = conversion(&rest[at + 1..], rw) else { return Vec::new() };
-        rest = behind;
+    for conversion in conversions(format, rw) {
+        let Some(conversion) = conversion else { return Vec::new() };
         let mut star = None;
         for position in &conversion.stars {
             let index = take(*position);
@@ -103,6 +109,17 @@ pub fn arguments(format: &[u8], rw: Rw, first: u8) -> Vec<Argument> {
     }
     found.sort_by_key(|argument| argument.index);
     found
+}
+
+/// The conversions of a format. An invalid one is `None`, and the last.
+fn conversions(format: &[u8], rw: Rw) -> impl Iterator<Item = Option<Conversion>> {
+    let mut rest = format.split(|byte| *byte == 0).next().unwrap_or_default();
+    core::iter::from_fn(move || {
+        let at = rest.iter().position(|byte| *byte == b'%')?;
+        let (found, behind) = conversion(&rest[at + 1..], rw).unzip();
+        rest = behind.unwrap_or_default();
+        Some(found)
+    })
 }
 
 fn class(conversion: &Conversion, rw: Rw) -> Class {
@@ -257,6 +274,13 @@ mod tests {
             ("%ms %d", stores(&[(0, 8), (1, 4)])),
         ] {
             check(format, Rw::Write, &expected);
+        }
+    }
+
+    #[test]
+    fn a_conversion_that_libc_lacks_is_not_standard() {
+        for (format, expected) in [("100%% W %-*.3ld %2$s %m", true), ("%d %W", false), ("%5lY", false), ("%[a]", false), ("%", false)] {
+            assert_eq!(is_standard(format.as_bytes(), Rw::Read), expected, "{format}");
         }
     }
 

@@ -1,5 +1,7 @@
 //! Finds the variables that a plan copies in one module, and changes the functions that use them.
 
+use std::collections::HashSet;
+
 use model::hardening::{Class, Hardening, Mechanism};
 use model::repair::{Key, Lock, Repair};
 
@@ -26,12 +28,13 @@ impl<'m> Copies<'m> {
         Ok(all)
     }
 
-    /// Comes after all hooks. Returns the changed functions.
+    /// Comes after all hooks. Returns the changed functions, each once.
     pub(crate) fn apply(self, module: Module<'m>) -> Vec<Function<'m>> {
         if !self.0.is_empty() {
             module.copy_for_calls(&Vec::from_iter(self.0.iter().map(|(variable, _)| *variable)));
         }
-        self.0.into_iter().flat_map(|(_, functions)| functions).collect()
+        let mut seen = HashSet::new();
+        self.0.into_iter().flat_map(|(_, functions)| functions).filter(|&function| seen.insert(function)).collect()
     }
 }
 

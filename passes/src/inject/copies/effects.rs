@@ -10,7 +10,7 @@ use model::external::handed::Object;
 use model::external::{self, Attribute, Length, PointerEffect, format, formatted};
 use model::pair::Rw;
 
-use crate::extract::{constant_text, touched};
+use crate::extract::{constant_text, memory_intrinsic, touched};
 use crate::inject::update::keeps_order;
 use crate::llvm::{Instruction, Module, Opcode, Value, ValueKind};
 
@@ -151,17 +151,8 @@ fn passes_on<'m>(instruction: Instruction<'m>, pointer: Value<'m>) -> bool {
 
 /// Whether a call has a format that may name a conversion which the program has registered, and so call the program's handler.
 fn may_convert_by_callback(call: Instruction<'_>) -> bool {
-    const MODIFIERS: &[u8] = b"0123456789.*$-+ #'hljztL";
-    const STANDARD: &[u8] = b"diouxXeEfFgGaAcspnm%";
     let Some(format) = self_contained(call).and_then(|name| formatted::format(&name)) else { return false };
-    let Some(text) = call.argument(format.argument).and_then(constant_text) else { return true };
-    let mut rest = text.iter();
-    while rest.any(|&letter| letter == b'%') {
-        if !rest.find(|letter| !MODIFIERS.contains(letter)).is_some_and(|letter| STANDARD.contains(letter)) {
-            return true;
-        }
-    }
-    false
+    call.argument(format.argument).and_then(constant_text).is_none_or(|text| !format::is_standard(&text, format.rw))
 }
 
 fn is_intrinsic(call: Instruction<'_>) -> bool {
@@ -172,7 +163,7 @@ fn is_intrinsic(call: Instruction<'_>) -> bool {
 fn self_contained(instruction: Instruction<'_>) -> Option<String> {
     let callee = instruction.is_call().then(|| instruction.called().as_function())??;
     let name = callee.name();
-    let name = if callee.is_intrinsic() { name.split('.').nth(1)? } else { &name };
+    let name = if callee.is_intrinsic() { memory_intrinsic(&name)?.1 } else { &name };
     let is_of_library = !callee.is_defined() || callee.is_for_inlining();
     (is_of_library && external::has(name, Attribute::SelfContained)).then(|| name.to_owned())
 }

@@ -14,7 +14,8 @@ use model::abi;
 use model::budget::{METERED, TABLE};
 use model::external::{SyncOp, is_of_libraries, lookup, mutex_operation};
 
-use super::scope::{Scopes, calls, following, reachable, reaching};
+use super::scope::{Scopes, calls, following};
+use crate::graph::{reachable, reaching};
 use crate::inject::update::is_local;
 use crate::llvm::{Function, Instruction, Opcode, Value};
 

@@ -2,11 +2,11 @@
 //!
 //! The two match if their label and frame arguments do. Paths that never reach the close, such as those of exceptions, count as outside.
 
-use std::collections::{HashMap, HashSet};
-use std::hash::Hash;
+use std::collections::HashSet;
 
 use model::abi::{self, Hook};
 
+use crate::graph::{reachable, reaching};
 use crate::llvm::{Function, Instruction, Value};
 
 /// A label and a frame.
@@ -47,24 +47,4 @@ pub(super) fn calls(one: Instruction<'_>, hook: Hook) -> bool {
 /// The instructions that may run next.
 pub(super) fn following(one: Instruction<'_>) -> Vec<Instruction<'_>> {
     one.next().into_iter().chain(one.successors().into_iter().filter_map(|block| block.start())).collect()
-}
-
-/// The states that `onward` leads to, with the first ones.
-pub(super) fn reachable<T: Copy + Eq + Hash>(mut work: Vec<T>, onward: impl Fn(T) -> Vec<T>) -> Vec<T> {
-    let (mut seen, mut found): (HashSet<T>, _) = (work.iter().copied().collect(), work.clone());
-    while let Some(state) = work.pop() {
-        let new: Vec<T> = onward(state).into_iter().filter(|&next| seen.insert(next)).collect();
-        found.extend(&new);
-        work.extend(new);
-    }
-    found
-}
-
-/// Those of `all` from which `onward` leads to one of `goals`, with these.
-pub(super) fn reaching<T: Copy + Eq + Hash>(all: &[T], goals: Vec<T>, onward: impl Fn(T) -> Vec<T>) -> HashSet<T> {
-    let mut before: HashMap<T, Vec<T>> = HashMap::new();
-    for &state in all {
-        onward(state).into_iter().for_each(|next| before.entry(next).or_default().push(state));
-    }
-    reachable(goals, |state| before.get(&state).cloned().unwrap_or_default()).into_iter().collect()
 }

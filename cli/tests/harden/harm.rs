@@ -16,7 +16,7 @@ locks() {
   "$ATOMFIX" infer "$1" >&2
   grep -v '^mechanism = "atomic"' "$1.atomfix/plan.toml" > locks.toml
   "$ATOMFIX" harden "$1" --plan locks.toml -o "$2" >&2
-  grep -q __atomfix_lock_self "$2"
+  grep -q atomfix_rt_lock "$2"
 }
 program() {
   name=$1; shift
@@ -84,6 +84,16 @@ fn check_host(host: &str, arguments: &str, expected: &str) {
 #[test]
 fn a_plugin_with_much_thread_local_data_can_be_opened() {
     check_host("plugin_tls", "", "counted 1\n");
+}
+
+#[test]
+fn a_threads_first_hook_in_a_plugin_allocates_nothing() {
+    check_host("first_hook_allocates", "", "2 calls, 0 allocations\n");
+}
+
+#[test]
+fn a_plugin_tells_apart_threads_whose_numbers_or_stacks_collide() {
+    check_host("colliding_threads", "", "");
 }
 
 #[test]

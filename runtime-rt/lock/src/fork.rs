@@ -22,12 +22,10 @@ pub fn arrange() {
 }
 
 unsafe extern "C" fn in_child() {
-    let me = process::rouse();
+    let me = process::after_fork();
     for slot in DOMAIN.slots() {
         let thread = DOMAIN.thread(slot);
-        if me.is_some_and(|me| me.slot() == slot) {
-            process::identify(process::of(thread));
-        } else {
+        if me.is_none_or(|me| me.slot() != slot) {
             thread.clear();
             process::vacate(slot);
         }

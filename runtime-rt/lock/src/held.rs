@@ -3,6 +3,7 @@
 
 use core::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
 
+use crate::budget::sleepers;
 use crate::process::DOMAIN;
 use crate::protocol::entry::{Entry, KEYS};
 use crate::protocol::hold::{Bits, Frame, Index};
@@ -73,7 +74,7 @@ pub(crate) fn release(me: Me, index: Index) {
 #[cold]
 #[inline(never)]
 fn wake(cell: &AtomicU32, entry: Entry) {
-    sys::futex::wake_all(cell);
+    sleepers::waking(&mut || sys::futex::wake_all(cell));
     if entry.is_overdue() {
         sys::futex::nap(HEAD_START);
     }

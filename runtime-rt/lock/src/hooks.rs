@@ -37,21 +37,21 @@ pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label
     if !Bits::passed(mode).is_read() {
         sys::memory::claim_line(lock.address());
     }
-    let Some(me) = process::me() else { return acquire(lock, mode, label, frame) };
+    let Some(me) = process::me_at_once() else { return acquire(lock, mode, label, frame) };
     let bits = Bits::passed(mode);
     let word = lock.word();
     if word.has(STEPS_BACK) {
         return acquire(lock, mode, label, frame);
     }
     if !me.thread.is_idle() {
-        return acquire_besides(lock, mode, label, frame);
+        return acquire_besides(lock, mode, label, frame, me.thread);
     }
     if !me.thread.is_favored_by(word) {
         if !bits.is_read() {
-            return acquire_open(lock, mode, label, frame);
+            return acquire_open(lock, mode, label, frame, me.thread);
         }
         if !word.is_light() {
-            return acquire_reading(lock, mode, label, frame);
+            return acquire_reading(lock, mode, label, frame, me.thread);
         }
     }
     me.thread.publish_only(lock, bits, Origin { label, frame: Frame(frame) });
@@ -70,8 +70,10 @@ pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label
 /// As `__atomfix_acquire`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_release(lock: &'static Lock, label: u32, frame: usize) {
-    let Some(me) = process::me() else { return };
-    let Some(bits) = me.thread.quick(lock, Origin { label, frame: Frame(frame) }) else { return release_owned(lock, label, frame) };
+    let Some(me) = process::me_at_once() else { return release(lock, label, frame) };
+    let Some(bits) = me.thread.quick(lock, Origin { label, frame: Frame(frame) }) else {
+        return release_owned(lock, label, frame, me.thread);
+    };
     me.thread.withdraw(Place::Only);
     compiler_fence(Ordering::SeqCst);
     if !is_silent(me, lock, bits) {
@@ -103,8 +105,8 @@ extern "C" fn acquire_resuming(lock: &'static Lock, mode: u32, label: u32, frame
 
 /// An idle thread reads a lock that bars nobody from that, but is not `LIGHT`: an entry and a fence.
 #[inline(never)]
-extern "C" fn acquire_reading(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
-    let Some(me) = process::me() else { return };
+extern "C" fn acquire_reading(lock: &'static Lock, mode: u32, label: u32, frame: usize, thread: &'static Thread) {
+    let me = process::of(thread);
     if !lock.word().welcomes_readers() {
         return acquire(lock, mode, label, frame);
     }
@@ -116,8 +118,8 @@ extern "C" fn acquire_reading(lock: &'static Lock, mode: u32, label: u32, frame:
 
 /// An idle thread takes U or X of a lock that nobody has: one compare-and-swap.
 #[inline(never)]
-extern "C" fn acquire_open(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
-    let Some(me) = process::me() else { return };
+extern "C" fn acquire_open(lock: &'static Lock, mode: u32, label: u32, frame: usize, thread: &'static Thread) {
+    let me = process::of(thread);
     let bits = Bits::passed(mode);
     begin_work(me.thread, lock);
     let ticket = me.thread.next_ticket();
@@ -131,11 +133,11 @@ extern "C" fn acquire_open(lock: &'static Lock, mode: u32, label: u32, frame: us
 
 /// A thread that holds others enters a lock of which it has nothing.
 #[inline(never)]
-extern "C" fn acquire_besides(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
-    let Some(me) = process::me() else { return };
+extern "C" fn acquire_besides(lock: &'static Lock, mode: u32, label: u32, frame: usize, thread: &'static Thread) {
+    let me = process::of(thread);
     let dead = dead_frames();
     let room = me.thread.room(lock, dead.start, dead.end);
-    let Some(place) = room.filter(|_| !me.thread.is_busy()) else { return acquire_again(lock, mode, label, frame) };
+    let Some(place) = room.filter(|_| !me.thread.is_busy()) else { return acquire_again(lock, mode, label, frame, me.thread) };
     let request = Request { mode: Bits::passed(mode).mode(), origin: Origin { label, frame: Frame(frame) }, turn: Turn::Passes };
     begin_work(me.thread, lock);
     if enter(me, lock, request, place) != Attempt::Done {
@@ -146,8 +148,8 @@ extern "C" fn acquire_besides(lock: &'static Lock, mode: u32, label: u32, frame:
 
 /// A thread takes another hold of a lock that is no stronger than what it has, or upgrades the one that it has.
 #[inline(never)]
-extern "C" fn acquire_again(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
-    let Some(me) = process::me() else { return };
+extern "C" fn acquire_again(lock: &'static Lock, mode: u32, label: u32, frame: usize, thread: &'static Thread) {
+    let me = process::of(thread);
     let (bits, origin) = (Bits::passed(mode), Origin { label, frame: Frame(frame) });
     let dead = dead_frames();
     let share = me.thread.share_without(lock, origin.frame, dead.start, dead.end);
@@ -204,8 +206,8 @@ extern "C" fn acquire_otherwise(lock: &'static Lock, mode: u32, label: u32, fram
 
 /// The thread's only entry ends, which owns the word: one compare-and-swap.
 #[inline(never)]
-extern "C" fn release_owned(lock: &'static Lock, label: u32, frame: usize) {
-    let Some(me) = process::me() else { return };
+extern "C" fn release_owned(lock: &'static Lock, label: u32, frame: usize, thread: &'static Thread) {
+    let me = process::of(thread);
     let only = me.thread.only(lock, Origin { label, frame: Frame(frame) });
     if me.thread.is_busy() || only.is_none_or(Bits::is_read) {
         return release(lock, label, frame);
@@ -266,7 +268,7 @@ fn left(lock: &'static Lock, mode: Bits, ticket: Ticket) {
 /// `lock` is an entry of the table of locks.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_glance(lock: &'static Lock) -> u64 {
-    process::me().and_then(|me| glance(me, lock)).map_or(0, Glance::token)
+    process::me_at_once().and_then(|me| glance(me, lock)).map_or(0, Glance::token)
 }
 
 /// `model::abi::LOCK_DEGRADE`.

@@ -5,10 +5,10 @@
 //! | its thread is dead | `dead-thread` |
 //! | waits for something unknown, directly or not | `blocked` |
 //! | used the processor for an interval since it was first watched | `spinning` |
-//! | sleeps in the kernel, in a program that calls other libraries than C's and C++'s | `blocked` |
-//! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown; from the 3rd in a library, if it sleeps |
+//! | has hardly run, and may be in code whose waits are not seen | from the 3rd inspection: `blocked`, or `timeout` in a library |
+//! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown |
 //!
-//! The wait until a verdict is charged as a stall. So is, at each look, one for a holder that sleeps in a call which the runtime does not
+//! The wait until a verdict is charged as a stall. So is, by `sleepers`, one for a holder that sleeps in a call which the runtime does not
 //! see: such a sleep may time out before any inspection, again and again. A hold is revoked at once where its lock has stepped back.
 //!
 //! A watch belongs to the hold, not to a waiter: any number of holders can be watched, and many waiters cost no more than one.
@@ -16,7 +16,7 @@
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
-use crate::budget::stalls;
+use crate::budget::{sleepers, stalls};
 use crate::process::DOMAIN;
 use crate::protocol::entry::Blocker;
 use crate::protocol::graph::{Fate, fate};
@@ -32,8 +32,24 @@ use crate::{options, sys};
 pub(crate) const MOMENT: Nanoseconds = Nanoseconds::milliseconds(5);
 pub(crate) const PATIENCE: u32 = 50;
 const PATIENCE_WITHOUT_CLOCK: u32 = 5;
-/// A library's runtime does not see waits in the host's code, so it must take a holder that sleeps for blocked.
-const PATIENCE_IN_LIBRARY: u32 = 3;
+/// A thread that may wait unseen counts as asleep if, over so many inspections, it has run for less than one part in `HARDLY`.
+/// One that was only descheduled gets a processor sooner, and one that polls between sleeps needs less.
+const PATIENCE_UNSEEN: u32 = 3;
+const HARDLY: u64 = 20;
+
+/// Which of a thread's waits the runtime sees.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Sight {
+    All,
+    Partial,
+}
+
+impl Sight {
+    /// That of a thread with a record.
+    pub(crate) fn of_file() -> Self {
+        if sys::linkage::is_library() || sys::linkage::calls_libraries() { Self::Partial } else { Self::All }
+    }
+}
 
 /// Why this hold of a type-wide lock has to end now, if it has to.
 pub(crate) fn holder(me: Me, lock: &Lock, of: Obstructor) -> Option<Cause> {
@@ -83,30 +99,36 @@ fn verdict(me: Me, holder: Slot, (lock, label): (&Lock, Option<u32>), watch: &Wa
     let lasted = Nanoseconds(MOMENT.0 + u64::from(earlier) * period.0 + time.since(last).min(period).0);
     let fate = || fate(me.domain, holder, me.slot());
     let is_due = time.since(last) >= interval && watch.inspected.compare_exchange(last.0, time.0, Relaxed, Relaxed).is_ok();
-    let inspect = || judge(tid, fate(), watch.inspections.fetch_add(1, Relaxed) + 1, Nanoseconds(watch.cpu.load(Relaxed)));
+    let inspect =
+        || judge(tid, fate(), Sight::of_file(), watch.inspections.fetch_add(1, Relaxed) + 1, Nanoseconds(watch.cpu.load(Relaxed)));
     let is_avoided = || label.is_some_and(|label| stalls::is_avoided(lock, label));
     if let Some(cause) = is_due.then(inspect).flatten().or_else(|| is_avoided().then_some(Cause::Timeout)) {
+        sleepers::withdraw(tid);
         stalls::charge(lock, label, lasted);
         return Some(cause);
     }
     // The holder may be in a wait that it shows by the time that the kernel answers.
-    let sleeps_unseen = || fate() == Fate::Runs && sys::thread::sleeps(tid) && fate() == Fate::Runs;
-    let has_unseen_code = sys::linkage::is_library() || sys::linkage::calls_libraries();
-    (has_unseen_code && sleeps_unseen() && stalls::charge(lock, label, lasted)).then_some(Cause::Blocked)
+    if Sight::of_file() == Sight::Partial && fate() == Fate::Runs && sys::thread::stands_still(tid) && fate() == Fate::Runs {
+        sleepers::suspect(tid, lock, label, lasted);
+    }
+    None
 }
 
 /// The verdict of one inspection on a thread that had used `cpu` when it was first watched.
 #[inline(never)]
-pub(crate) fn judge(tid: u32, fate: Fate, inspections: u32, cpu: Nanoseconds) -> Option<Cause> {
+pub(crate) fn judge(tid: u32, fate: Fate, sight: Sight, inspections: u32, cpu: Nanoseconds) -> Option<Cause> {
     if tid == 0 || !sys::thread::lives(tid) {
         return Some(Cause::DeadThread);
     }
+    let sleeps = |ran: Nanoseconds| {
+        sight == Sight::Partial && inspections >= PATIENCE_UNSEEN && ran.0 * HARDLY / u64::from(inspections) < options::inspection().0
+    };
     match (fate, cpu_of(tid).map(|used| used.since(cpu))) {
         (Fate::Blocked, _) => Some(Cause::Blocked),
         (Fate::Runs, Some(ran)) if ran >= options::inspection() => Some(Cause::Spinning),
-        (Fate::Runs, _) if sys::linkage::calls_libraries() && sys::thread::sleeps(tid) => Some(Cause::Blocked),
         (Fate::Runs, None) if inspections >= PATIENCE_WITHOUT_CLOCK => Some(Cause::Timeout),
-        _ if sys::linkage::is_library() && inspections >= PATIENCE_IN_LIBRARY && sys::thread::sleeps(tid) => Some(Cause::Timeout),
+        (_, Some(ran)) if sys::linkage::is_library() && sleeps(ran) => Some(Cause::Timeout),
+        (Fate::Runs, Some(ran)) if sleeps(ran) => Some(Cause::Blocked),
         _ => (inspections >= PATIENCE).then_some(Cause::Timeout),
     }
 }

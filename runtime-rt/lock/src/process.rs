@@ -14,6 +14,7 @@
 use core::ffi::c_void;
 use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
+use crate::budget::sleepers;
 use crate::owner;
 use crate::protocol::domain::{BATCH, BATCHES, Domain, MAX_THREADS, RESIDENT, RESTING};
 use crate::protocol::hold::Slot;
@@ -61,7 +62,7 @@ static KEY: AtomicU32 = AtomicU32::new(0);
 
 fn unpark(thread: &Thread) {
     if thread.park.swap(TOLD, Ordering::SeqCst) != TOLD {
-        sys::futex::wake(&thread.park);
+        sleepers::waking(&mut || sys::futex::wake(&thread.park));
     }
 }
 
@@ -69,7 +70,20 @@ fn unpark(thread: &Thread) {
 #[inline(always)]
 #[must_use]
 pub fn me() -> Option<Me> {
+    tls::find(search).map(of)
+}
+
+/// The same without a call, for fast paths. In a library it may miss, so `None` must lead to a path that asks `me`.
+#[inline(always)]
+pub(crate) fn me_at_once() -> Option<Me> {
     tls::record().map(of)
+}
+
+/// This thread's record, found without thread-local storage.
+#[inline(never)]
+fn search() -> Option<&'static Thread> {
+    let handle = sys::thread::handle();
+    slots_of(sys::thread::tid()).map(|slot| DOMAIN.thread(slot)).find(|thread| thread.handle.load(Ordering::Relaxed) == handle)
 }
 
 /// The thread with this record, which must be the calling one.
@@ -87,18 +101,17 @@ pub fn me_or_register() -> Option<Me> {
 
 #[cold]
 fn register() -> Option<Me> {
-    if tls::registered().is_some() {
+    if tls::registered(search).is_some() {
         return rouse();
     }
     if tls::is_barred() {
         return None;
     }
-    // SAFETY: the call has no preconditions.
-    let handle = usize::try_from(unsafe { libc::pthread_self() }).unwrap_or(0);
-    if sys::linkage::is_library() {
-        reclaim(handle);
+    let is_full = || POPULATION.load(Ordering::Relaxed) as usize >= MAX_THREADS;
+    if sys::linkage::is_library() && is_full() {
+        reclaim(None);
     }
-    if POPULATION.load(Ordering::Relaxed) as usize >= MAX_THREADS {
+    if is_full() {
         return None;
     }
     let slot = TAKEN.absent(MAX_THREADS).find(|&slot| TAKEN.insert(slot))?;
@@ -111,16 +124,21 @@ fn register() -> Option<Me> {
     thread.settle_in(slot);
     identify(of(thread));
     DOMAIN.extend_to(slot);
-    thread.handle.store(handle, Ordering::Relaxed);
+    thread.handle.store(sys::thread::handle(), Ordering::Release);
+    if sys::linkage::is_library() {
+        // Only now, since a signal handler may have given this thread another record meanwhile.
+        reclaim(Some(slot));
+    }
     tls::set_registered(Some(thread));
     arrange_end(thread);
     rouse()
 }
 
 /// Frees the records of threads that have ended: one whose handle is the caller's now, and all of them whenever their number has doubled.
-fn reclaim(handle: usize) {
+fn reclaim(own: Option<Slot>) {
+    let handle = sys::thread::handle();
     let sweeps = POPULATION.load(Ordering::Relaxed) as usize >= NEXT_SWEEP.load(Ordering::Relaxed);
-    for slot in DOMAIN.slots() {
+    for slot in DOMAIN.slots().filter(|&slot| Some(slot) != own) {
         let thread = DOMAIN.thread(slot);
         let tid = thread.tid.load(Ordering::Acquire);
         let has_ended = || thread.handle.load(Ordering::Relaxed) == handle || sweeps && !sys::thread::lives(tid);
@@ -134,8 +152,16 @@ fn reclaim(handle: usize) {
     }
 }
 
+/// In a forked child, whose thread has a new id: this thread, if it has a record.
+pub(crate) fn after_fork() -> Option<Me> {
+    let handle = sys::thread::handle();
+    let by_handle = || DOMAIN.slots().map(|slot| DOMAIN.thread(slot)).find(|thread| thread.handle.load(Ordering::Relaxed) == handle);
+    identify(of(tls::registered(by_handle)?));
+    rouse()
+}
+
 /// Records the calling thread's id.
-pub(crate) fn identify(me: Me) {
+fn identify(me: Me) {
     let tid = sys::thread::tid();
     me.thread.tid.store(tid, Ordering::Release);
     BY_TID[tid as usize % BY_TID.len()].store(me.slot().0 + 1, Ordering::Release);
@@ -143,8 +169,14 @@ pub(crate) fn identify(me: Me) {
 
 /// The slot of the thread with this id.
 pub(crate) fn slot_of(tid: u32) -> Option<Slot> {
-    let likely = Slot(BY_TID[tid as usize % BY_TID.len()].load(Ordering::Acquire).checked_sub(1)?);
-    core::iter::once(likely).chain(DOMAIN.slots()).find(|&slot| DOMAIN.thread(slot).tid.load(Ordering::Relaxed) == tid)
+    slots_of(tid).next()
+}
+
+/// In a library, that of an ended thread may have the id too.
+fn slots_of(tid: u32) -> impl Iterator<Item = Slot> {
+    let likely = BY_TID[tid as usize % BY_TID.len()].load(Ordering::Acquire).checked_sub(1).map(Slot);
+    let all = DOMAIN.slots().take_while(move |_| likely.is_some());
+    likely.into_iter().chain(all).filter(move |&slot| DOMAIN.thread(slot).tid.load(Ordering::Relaxed) == tid)
 }
 
 /// Whether this thread could rest, unless a hook of a type-wide lock is at work.
@@ -154,24 +186,25 @@ pub(crate) fn may_rest(me: Me) -> bool {
 
 /// Starts a rest.
 pub(crate) fn rest(me: Me) {
-    tls::set_record(None);
+    tls::hide(me.thread);
     RESTING.insert(me.slot());
     // Again, since a signal handler in between may have ended the rest.
-    tls::set_record(None);
+    tls::hide(me.thread);
 }
 
 /// This thread, if it has a record. Ends its rest.
 pub(crate) fn rouse() -> Option<Me> {
     me().or_else(|| {
-        let me = of(tls::registered()?);
+        let me = of(tls::registered(search)?);
         RESTING.remove(me.slot());
-        tls::set_record(Some(me.thread));
+        tls::show(me.thread);
         Some(me)
     })
 }
 
 /// Frees the record of a thread that holds nothing.
 pub(crate) fn vacate(slot: Slot) {
+    DOMAIN.thread(slot).identity.store(0, Ordering::Relaxed);
     DOMAIN.thread(slot).handle.store(0, Ordering::Relaxed);
     if DOMAIN.thread(slot).tid.swap(0, Ordering::Release) != 0 {
         POPULATION.fetch_sub(1, Ordering::Relaxed);
@@ -217,7 +250,7 @@ pub(crate) fn leave() {
     let Some(me) = rouse() else { return };
     end(me);
     tls::set_registered(None);
-    tls::set_record(None);
+    tls::hide(me.thread);
     vacate(me.slot());
 }
 

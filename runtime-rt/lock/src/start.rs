@@ -68,7 +68,6 @@ pub unsafe extern "C" fn __atomfix_library_start(environment: *const *const c_ch
     let none = [core::ptr::null()];
     // SAFETY: the caller's array, or an empty one.
     unsafe { start(0, none.as_ptr(), if environment.is_null() { none.as_ptr() } else { environment }) };
-    sys::sandbox::note_mode();
     tls::open();
 }
 

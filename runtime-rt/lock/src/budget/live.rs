@@ -140,14 +140,14 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     if tls::is_barred() {
         return hook();
     }
-    let is_first = Countdown::Sample.was_never_set();
+    let is_first = tls::record().is_none();
     let (before, began) = (now(), now());
     // Random, since a fixed period would always pick the same hook of a loop.
     let random = (began.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as u32;
-    Countdown::Sample.set(1 + random % (2 * SAMPLE - 1));
+    Countdown::Sample.set(random % (2 * SAMPLE - 1));
     hook();
     if FLICKERS.load(Relaxed) {
-        Countdown::Sample.set(1);
+        Countdown::Sample.set(0);
         of(lock).into_iter().filter(|_| random.is_multiple_of(4)).for_each(|one| one.pause(began.0));
         return summary::update();
     }
@@ -201,7 +201,7 @@ pub(crate) fn expect(call: Call) {
 /// Counts an interposed call, unless it is one that needs `tick`.
 #[inline(always)]
 pub(crate) fn is_due(call: Call) -> bool {
-    Countdown::resume_runs_out(call as u32)
+    Countdown::Resume.runs_out(call as u32)
 }
 
 /// In an interposed call: a paused precaution calls no hook, so it is resumed from here.
@@ -222,7 +222,7 @@ fn resume() {
         precautions().for_each(|one| one.resume(now().0));
         return summary::update();
     }
-    Countdown::Resume.set(Call::Wait as u32);
+    Countdown::Resume.set(Call::Wait as u32 - 1);
     if let Some(now) = ACCOUNTS.iter().filter_map(Account::due).min().and_then(|due| Some(now()).filter(|now| now.0 >= due)) {
         review(now);
     }

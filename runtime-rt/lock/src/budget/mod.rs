@@ -9,5 +9,6 @@
 pub(crate) mod account;
 pub(crate) mod live;
 pub(crate) mod meter;
+pub(crate) mod sleepers;
 pub(crate) mod stalls;
 pub(crate) mod summary;

@@ -1,5 +1,5 @@
 //! Keeps the time that a program loses to stalls within a twentieth of the wall time. A *stall* is a wait that only a revocation ended, or
-//! one for a holder that sleeps where the runtime cannot see it.
+//! one for a holder that sleeps where the runtime cannot see it, or for the owner of a mutex that sleeps (`sleepers`).
 //!
 //! All locks share one leaky bucket. When it overflows, the lock that stalls *steps back*: for some time, hooks skip the acquisitions at the
 //! place where the stalling hold began. Its other places go on excluding each other. A hook that finds the time over ends that.
@@ -87,10 +87,10 @@ pub(crate) fn skips(lock: &Lock, label: u32) -> bool {
 }
 
 /// Charges a stall that has `lasted` until now, and of which a hold that began at `label` is the cause. A stall that goes on may be charged
-/// again. Returns whether the lock has stepped back there.
+/// again.
 #[cold]
 #[inline(never)]
-pub(crate) fn charge(lock: &Lock, label: Option<u32>, lasted: Nanoseconds) -> bool {
+pub(crate) fn charge(lock: &Lock, label: Option<u32>, lasted: Nanoseconds) {
     let (time, pauses) = (now().0, Pauses::of(lock));
     let (began, price) = (time.saturating_sub(lasted.0), lasted.0.saturating_mul(PRICE));
     let new = time.saturating_sub(CHARGED.fetch_max(time, Relaxed).max(began));
@@ -98,12 +98,12 @@ pub(crate) fn charge(lock: &Lock, label: Option<u32>, lasted: Nanoseconds) -> bo
     let paid = PAID.fetch_add(new * PRICE, Relaxed) + new * PRICE;
     let allowance = options::inspection().0.saturating_mul(ALLOWED_INSPECTIONS).max(LEAST_ALLOWANCE.0);
     let excess = paid.saturating_sub(time).saturating_sub(allowance.saturating_mul(PRICE));
-    let Some(label) = label else { return false };
+    let Some(label) = label else { return };
     let until = pauses.until.load(Relaxed);
     // The time since the lock came back does not pay for this stall.
     let relapses = (1..=time).contains(&until) && began.saturating_sub(until) < price;
     if excess <= price && !relapses {
-        return false;
+        return;
     }
     let doubled = if relapses { LONGEST_DOUBLED.0.min(2 * pauses.length.load(Relaxed)) } else { 0 };
     let length = excess.max(doubled);
@@ -119,7 +119,6 @@ pub(crate) fn charge(lock: &Lock, label: Option<u32>, lasted: Nanoseconds) -> bo
         let text = b"lock# keeps stalling other threads and steps back: the code at l# runs unprotected for # ms";
         log::about_lock(text, &[table::number(lock) as u64, label.into(), (end - time) / 1_000_000]);
     }
-    true
 }
 
 /// Switches off an injected order whose event has not come in time.

@@ -18,6 +18,7 @@ use super::define::{interpose, original};
 use super::take::await_owner;
 use super::{begin_lock, end_lock, is_involved};
 use crate::budget::live::{self, Call};
+use crate::budget::sleepers;
 use crate::budget::summary::{need_is, shows_all_waits};
 use crate::process;
 use crate::protocol::entry::Entry;
@@ -193,11 +194,16 @@ impl Family {
     }
 
     #[inline(never)]
-    extern "C" fn unlock_pinned(mutex: Mutex, family: &Self) -> c_int {
-        if let Some(me) = process::me() {
+    extern "C" fn unlock_carefully(mutex: Mutex, family: &Self) -> c_int {
+        if let Some(me) = reserve::pinned() {
             reserve::before_unlock(me, mutex);
         }
-        family.unlock(mutex)
+        if !sleepers::is_suspected(mutex.owner()) {
+            return family.unlock(mutex);
+        }
+        let mut result = 0;
+        sleepers::waking(&mut || result = family.unlock(mutex));
+        result
     }
 }
 
@@ -205,7 +211,8 @@ impl Family {
 fn outlasts_passing_owner(mutex: Mutex) -> bool {
     let is_passing = || reserve::may_stand_back(mutex) && stuck::cause(mutex).is_none();
     let outlasts = |me: Me| {
-        mutex.owner() != me.thread.tid.load(Ordering::Relaxed) && await_owner(me, mutex, &|| mutex.is_locked() && is_passing()).is_none()
+        mutex.owner() != me.thread.tid.load(Ordering::Relaxed)
+            && await_owner(me, None, mutex, &|| mutex.is_locked() && is_passing()).is_none()
     };
     reserve::is_possible(mutex) && is_passing() && process::me_or_register().is_some_and(outlasts)
 }
@@ -245,10 +252,10 @@ macro_rules! interpose_family {
             fn $unlock(mutex: usize) -> c_int {
                 // SAFETY: the caller's mutex, which is not used after it was unlocked.
                 let mutex = unsafe { Mutex::at(mutex) };
-                if !need_is(Need::Calls) || reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
+                if !need_is(Need::Calls) || !sleepers::is_suspected(mutex.owner()) && reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
                     $family.unlock(mutex)
                 } else {
-                    Family::unlock_pinned(mutex, &$family)
+                    Family::unlock_carefully(mutex, &$family)
                 }
             }
         }

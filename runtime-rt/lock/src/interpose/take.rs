@@ -14,9 +14,9 @@ use core::sync::atomic::Ordering;
 use model::abi::TAKE_UNPROVEN;
 
 use super::{begin_lock, end_lock};
-use crate::budget::{live, stalls};
+use crate::budget::{live, sleepers, stalls};
 use crate::held::{self, HEAD_START};
-use crate::inspect::MOMENT;
+use crate::inspect::{MOMENT, Sight};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::Bits;
@@ -147,10 +147,11 @@ fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
         is_owned && !has_paused.get()
     };
     if is_in_the_way() {
-        live::waiting(lock, &mut || verdict = await_owner(me, mutex, &is_in_the_way));
+        live::waiting(lock, &mut || verdict = await_owner(me, Some(lock), mutex, &is_in_the_way));
     }
     if let Some((owner, cause)) = verdict {
         stuck::give_up_on(owner, cause);
+        sleepers::withdraw(owner);
         stalls::charge(lock, me.thread.scopes.label(lock), now().since(began));
         return Some(cause);
     }
@@ -159,10 +160,10 @@ fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
 }
 
 /// Waits for as long as the mutex's owner is in the way. An owner cannot be made to unlock, so the wait ends where a hold would be revoked,
-/// with the owner and the cause.
+/// with the owner and the cause. An owner that sleeps stalls the lock that is `taking` its mutex.
 #[cold]
 #[inline(never)]
-pub(super) fn await_owner(me: Me, mutex: Mutex, is_in_the_way: &dyn Fn() -> bool) -> Option<(u32, Cause)> {
+pub(super) fn await_owner(me: Me, taking: Option<&Lock>, mutex: Mutex, is_in_the_way: &dyn Fn() -> bool) -> Option<(u32, Cause)> {
     if spin(&|| !is_in_the_way()) {
         return None;
     }
@@ -182,10 +183,15 @@ pub(super) fn await_owner(me: Me, mutex: Mutex, is_in_the_way: &dyn Fn() -> bool
         if now().since(since) >= options::inspection() {
             (since, inspections) = (now(), inspections + 1);
             // A thread without a record does not show its waits.
-            let fate = if slot.is_none() && sys::thread::sleeps(owner) { Fate::Blocked } else { fate };
-            cause = cause.or(inspect::judge(owner, fate, inspections, cpu));
+            let sight = if slot.is_none() { Sight::Partial } else { Sight::of_file() };
+            cause = cause.or(inspect::judge(owner, fate, sight, inspections, cpu));
         }
-        sys::futex::nap(Nanoseconds(now().since(began).0 / 4).clamp(HEAD_START, MOMENT));
+        let lasted = now().since(began);
+        let may_sleep = || lasted >= MOMENT && fate != Fate::Waits && sys::thread::stands_still(owner) && mutex.owner() == owner;
+        if let Some(lock) = taking.filter(|_| may_sleep()) {
+            sleepers::suspect(owner, lock, me.thread.scopes.label(lock), lasted);
+        }
+        sys::futex::nap(Nanoseconds(lasted.0 / 4).clamp(HEAD_START, MOMENT));
     }
     end_lock(shown);
     cause.filter(|_| is_in_the_way()).map(|cause| (watched, cause))

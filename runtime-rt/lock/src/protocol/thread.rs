@@ -51,6 +51,9 @@ pub struct Thread {
     pub park: AtomicU32,
     /// Its `pthread_t`.
     pub handle: AtomicUsize,
+    /// By which the thread knows its record in a library (`tls`); 0 while it rests.
+    #[cfg(not(feature = "loom"))]
+    pub(crate) identity: AtomicUsize,
     /// What it is blocked in, as `graph::Blocked` packs it; 0: nothing.
     pub blocked: AtomicU64,
     /// Reader-writer locks of the program that it has for reading and mutexes of libraries that it owns, as far as there is room; 0: none.
@@ -75,33 +78,35 @@ const _: () = assert!(cfg!(feature = "loom") || core::mem::offset_of!(Thread, ho
 
 impl Thread {
     constructor! {
-            /// A record in use by nobody.
-            #[must_use]
-            pub fn new() -> Self {
-                Self {
-                    used: AtomicU32::new(0),
-                    ticket: AtomicU32::new(0),
-                    busy: AtomicUsize::new(0),
-                    slot: AtomicU32::new(0),
-                    mark: AtomicU32::new(0),
-                    fenced: AtomicU32::new(0),
-                    holds: array![Hold::new(); MAX_HOLDS],
-                    tid: AtomicU32::new(0),
-                    park: AtomicU32::new(0),
-                    handle: AtomicUsize::new(0),
-                    blocked: AtomicU64::new(0),
-                    reading: array![AtomicUsize::new(0); 4],
-                    stall: Stall::new(),
-                    yields: AtomicU64::new(0),
-                    scopes: Scopes::new(),
-                    #[cfg(not(feature = "loom"))]
-                    wait_mutex: AtomicUsize::new(0),
-    library_mutex: AtomicUsize::new(0),
-                    #[cfg(not(feature = "loom"))]
-                    watches: [const { Watch::new() }; WATCHES],
-                }
+        /// A record in use by nobody.
+        #[must_use]
+        pub fn new() -> Self {
+            Self {
+                used: AtomicU32::new(0),
+                ticket: AtomicU32::new(0),
+                busy: AtomicUsize::new(0),
+                slot: AtomicU32::new(0),
+                mark: AtomicU32::new(0),
+                fenced: AtomicU32::new(0),
+                holds: array![Hold::new(); MAX_HOLDS],
+                tid: AtomicU32::new(0),
+                park: AtomicU32::new(0),
+                handle: AtomicUsize::new(0),
+                #[cfg(not(feature = "loom"))]
+                identity: AtomicUsize::new(0),
+                blocked: AtomicU64::new(0),
+                reading: array![AtomicUsize::new(0); 4],
+                stall: Stall::new(),
+                yields: AtomicU64::new(0),
+                scopes: Scopes::new(),
+                #[cfg(not(feature = "loom"))]
+                wait_mutex: AtomicUsize::new(0),
+                library_mutex: AtomicUsize::new(0),
+                #[cfg(not(feature = "loom"))]
+                watches: [const { Watch::new() }; WATCHES],
             }
         }
+    }
 
     /// Whether it has no entry at all.
     #[inline(always)]

@@ -27,7 +27,7 @@ pub unsafe extern "C" fn __atomfix_scope_open(lock: &'static Lock, mode: u32, la
     if lock.word().has(OFF | STEPS_BACK) {
         return open_unless_skipped(lock, mode, label, frame);
     }
-    let Some(me) = process::me() else { return open_carefully(lock, mode, label, frame) };
+    let Some(me) = process::me_at_once() else { return open_carefully(lock, mode, label, frame) };
     let scopes = &me.thread.scopes;
     if scopes.state() != State::IDLE {
         return open_nested(lock, mode, label, frame, me.thread);
@@ -97,7 +97,7 @@ fn push(me: Me, lock: &Lock, mode: u32, origin: Origin) {
 /// `lock` is an entry of the table of locks, and `mode` is 1 to 3. `address` is not dereferenced.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_lock(lock: &'static Lock, address: usize, mode: u32) {
-    let Some(me) = process::me() else { return };
+    let Some(me) = process::me_at_once() else { return lock_after_search(lock, address, mode) };
     let scopes = &me.thread.scopes;
     let state = scopes.state();
     if state.without(FIRST) != State::ONE_SCOPE {
@@ -112,6 +112,12 @@ pub unsafe extern "C" fn __atomfix_scope_lock(lock: &'static Lock, address: usiz
     } else if !scopes.entry(FIRST).covers(wanted) {
         lock_among_others(lock, address, mode, me.thread);
     }
+}
+
+#[cold]
+#[inline(never)]
+extern "C" fn lock_after_search(lock: &'static Lock, address: usize, mode: u32) {
+    process::me().into_iter().for_each(|me| lock_among_others(lock, address, mode, me.thread));
 }
 
 #[inline(never)]
@@ -169,7 +175,7 @@ fn enter_first(thread: &'static Thread, index: Index, wanted: Entry, after: Stat
 /// As `__atomfix_scope_open`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_close(lock: &'static Lock, label: u32, frame: usize) {
-    let Some(me) = process::me() else { return };
+    let Some(me) = process::me_at_once() else { return close_after_search(lock, label, frame) };
     let scopes = &me.thread.scopes;
     if scopes.state().unpinned().without(FIRST) != State::ONE_SCOPE {
         return close_innermost(lock, label, frame, me.thread);
@@ -179,6 +185,12 @@ pub unsafe extern "C" fn __atomfix_scope_close(lock: &'static Lock, label: u32, 
         scopes.commit(State::IDLE);
         held::release(me, FIRST);
     }
+}
+
+#[cold]
+#[inline(never)]
+extern "C" fn close_after_search(lock: &'static Lock, label: u32, frame: usize) {
+    process::me().into_iter().for_each(|me| close_among_others(lock, label, frame, me.thread));
 }
 
 /// Closes the innermost of several scopes without making a call, as long as nobody waits.

@@ -4,33 +4,14 @@
 //! Every other call goes through `optional`, and
 //! its caller copes with an error.
 
-use core::sync::atomic::{AtomicBool, AtomicIsize, AtomicU32, Ordering::SeqCst};
+use core::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
 
 use super::call::{Arguments, call};
 use super::clock::Nanoseconds;
-use super::linkage::is_library;
 
 static CONFINED: AtomicBool = AtomicBool::new(false);
 /// Optional calls under way: a filter can be installed for all threads at once.
 static CALLS: AtomicU32 = AtomicU32::new(0);
-
-/// The process's mode of seccomp when a library was loaded.
-static FIRST_MODE: AtomicIsize = AtomicIsize::new(0);
-
-/// A library does not see its host install a filter, so it has to ask the kernel.
-pub(crate) fn note_mode() {
-    FIRST_MODE.store(mode(), SeqCst);
-}
-
-/// Whether a library's host has installed its first filter since then.
-pub(crate) fn has_unseen_filter() -> bool {
-    is_library() && mode() != FIRST_MODE.load(SeqCst)
-}
-
-fn mode() -> isize {
-    // SAFETY: the call only returns a number.
-    unsafe { optional(libc::SYS_prctl, [libc::PR_GET_SECCOMP as usize, 0, 0, 0, 0, 0]) }
-}
 
 /// Before a filter is installed. Waits for optional calls under way, but at most a second: a jump or a fork may have abandoned one.
 pub(crate) fn confine() {

@@ -1,7 +1,7 @@
-//! Thread and process IDs, and whether another thread is alive or asleep.
+//! Thread and process IDs, and whether another thread is alive or running.
 
 use super::call::call;
-use super::sandbox::{has_unseen_filter, optional};
+use super::sandbox::optional;
 
 /// This thread's number in the kernel. glibc knows it without a system call, and encodes it in the id of the thread's clock.
 #[must_use]
@@ -28,28 +28,26 @@ pub fn lives(tid: u32) -> bool {
     super::clock::thread_clock(tid).err() != Some(-(libc::EINVAL as isize))
 }
 
-/// Whether the thread of this number is in a wait that a signal can interrupt: not descheduled, stopped, or waiting for a disk. No if
-/// `/proc` does not say.
+/// This thread's `pthread_t`.
+pub(crate) fn handle() -> usize {
+    // SAFETY: the call has no preconditions.
+    usize::try_from(unsafe { libc::pthread_self() }).unwrap_or(0)
+}
+
+/// Whether the thread of this number is on no processor now: its clock counts nanoseconds. No if the kernel may not be asked.
 #[cold]
-pub(crate) fn sleeps(tid: u32) -> bool {
-    // Opening files is what a filter most often forbids.
-    if has_unseen_filter() {
-        return false;
-    }
-    // The number takes the place of the last slashes.
-    let mut path = *b"/proc/self/task////////////stat\0";
-    let digits = core::iter::successors(Some(tid), |rest| Some(rest / 10).filter(|&rest| rest != 0));
-    path[16..26].iter_mut().rev().zip(digits).for_each(|(place, rest)| *place = b'0' + (rest % 10) as u8);
-    // SAFETY: the kernel reads the zero-terminated path, which is absolute.
-    let file = unsafe { optional(libc::SYS_openat, [0, path.as_ptr().addr(), libc::O_CLOEXEC as usize, 0, 0, 0]) };
-    let Ok(file) = usize::try_from(file) else { return false };
-    // "NUMBER (NAME) STATE", with a name of at most 15 bytes, and then numbers.
-    let mut text = [0_u8; 32];
-    // SAFETY: the kernel writes the live `text` only.
-    let _ = unsafe { optional(libc::SYS_read, [file, text.as_mut_ptr().addr(), text.len(), 0, 0, 0]) };
-    // SAFETY: the descriptor is this function's own.
-    let _ = unsafe { optional(libc::SYS_close, [file, 0, 0, 0, 0, 0]) };
-    text.iter().rposition(|&byte| byte == b')').and_then(|end| text.get(end + 2)) == Some(&b'S')
+pub(crate) fn stands_still(tid: u32) -> bool {
+    super::clock::cpu_of(tid).is_some_and(|first| super::clock::cpu_of(tid) == Some(first))
+}
+
+/// How often this thread has lost its processor while it could run, unless the kernel may not be asked.
+#[inline(never)]
+pub(crate) fn preemptions() -> Option<u32> {
+    // SAFETY: all-zero is a value of this structure of integers.
+    let mut usage = unsafe { core::mem::zeroed::<libc::rusage>() };
+    // SAFETY: the kernel writes the live `usage` only.
+    let result = unsafe { optional(libc::SYS_getrusage, [libc::RUSAGE_THREAD as usize, (&raw mut usage).expose_provenance(), 0, 0, 0, 0]) };
+    u32::try_from(usage.ru_nivcsw & 0xffff_ffff).ok().filter(|_| result == 0)
 }
 
 /// Whether the process has never had a second thread.

@@ -41,6 +41,9 @@ enum { R = 1, U = 2, X = 3 };
 #define RELEASE(n, label) __atomfix_release(LOCK(n), label, frame)
 #define DEGRADE(n, label) __atomfix_degrade(LOCK(n), label, frame)
 
+// By its flag in the word of lock n.
+static inline int steps_back(long n) { return __atomic_load_n((uint64_t *)LOCK(n), __ATOMIC_RELAXED) >> 11 & 1; }
+
 // Unlike assert, in force in every build.
 #define CHECK(condition) \
   do { \

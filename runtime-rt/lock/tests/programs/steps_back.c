@@ -3,11 +3,9 @@
 // options: inspect_ms=20
 #include "scopes.h"
 enum { BY_TYPE, BY_OBJECT, BY_MUTEX, TAKEN, KINDS };
-enum { STALLING = 1, OTHER = 2, STEPS_BACK = 1 << 11 };
+enum { STALLING = 1, OTHER = 2 };
 static object thing;
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-
-static int steps_back(int kind) { return __atomic_load_n((uint64_t *)LOCK(kind), __ATOMIC_RELAXED) & STEPS_BACK; }
 
 static void enters(void *kind) {
   FRAME;

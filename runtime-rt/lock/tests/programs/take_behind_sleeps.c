@@ -1,0 +1,15 @@
+// The owner of a mutex keeps sleeping, each time for less than an inspection. The lock that takes the mutex steps back.
+// stats: blocked>=0
+#include "scopes.h"
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static void *sleeps(void *unused) {
+  while (!steps_back(0)) CHECK(!pthread_mutex_lock(&mutex) && !usleep(30000) && !pthread_mutex_unlock(&mutex));
+  return unused;
+}
+int main(void) {
+  FRAME;
+  pthread_t owner = start(sleeps, 0);
+  while (!steps_back(0)) OPEN(0, X, 1), TAKE(0, &mutex), CLOSE(0, 1), doze(1);
+  finish(owner);
+  return 0;
+}

@@ -70,6 +70,16 @@ fn unpark(thread: &Thread) {
 #[inline(always)]
 #[must_use]
 pub fn me() -> Option<Me> {
+    #[cfg_attr(feature = "library", inline(never))]
+    fn record() -> Option<&'static Thread> {
+        tls::find(search)
+    }
+    record().map(of)
+}
+
+/// The same for hot paths.
+#[inline(always)]
+pub(crate) fn me_inline() -> Option<Me> {
     tls::find(search).map(of)
 }
 

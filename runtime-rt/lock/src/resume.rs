@@ -2,6 +2,7 @@
 //! order. The statistics do not count this as an early release.
 
 use crate::block;
+use crate::budget::tracking;
 use crate::hand_over::{self, Note};
 use crate::hooks::at_work;
 use crate::protocol::enter::attempt;
@@ -39,6 +40,7 @@ impl Suspended {
         for &View { lock, mode, origin, .. } in self.0.iter().rev().flatten() {
             let lock = Lock::at(lock);
             at_work(me, lock, || {
+                tracking::ask(lock);
                 if attempt(me, lock, Request { mode, origin, turn: Turn::Passes }) != Attempt::Done {
                     before_waiting();
                     block::acquire(me, lock, mode, origin);

@@ -67,6 +67,10 @@ pub(crate) fn flicker() {
     FLICKERS.store(true, Relaxed);
 }
 
+pub(super) fn flickers() -> bool {
+    FLICKERS.load(Relaxed)
+}
+
 /// After the options are read.
 pub(crate) fn start() {
     if table::budget().is_some() {
@@ -146,7 +150,7 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     let random = (began.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as u32;
     Countdown::Sample.set(random % (2 * SAMPLE - 1));
     hook();
-    if FLICKERS.load(Relaxed) {
+    if flickers() {
         Countdown::Sample.set(0);
         of(lock).into_iter().filter(|_| random.is_multiple_of(4)).for_each(|one| one.pause(began.0));
         return summary::update();
@@ -156,6 +160,14 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     if let Some(one) = of(lock).filter(|_| !is_first) {
         one.charge(ended.since(began).since(began.since(before)).0.clamp(SHORTEST, LONGEST) * u64::from(SAMPLE));
         review(ended);
+    }
+}
+
+/// Charges so many tracked calls of the program to the lock of this number, if that is a precaution and on.
+pub(super) fn charge_calls(number: usize, calls: u32, now: Nanoseconds) {
+    if let Some(one) = numbered(number).filter(|one| one.is_on() && !flickers()) {
+        one.charge(SHORTEST * u64::from(calls));
+        review(now);
     }
 }
 
@@ -218,7 +230,7 @@ fn resume() {
     if tls::is_barred() {
         return;
     }
-    if FLICKERS.load(Relaxed) {
+    if flickers() {
         precautions().for_each(|one| one.resume(now().0));
         return summary::update();
     }

@@ -12,3 +12,4 @@ pub(crate) mod meter;
 pub(crate) mod sleepers;
 pub(crate) mod stalls;
 pub(crate) mod summary;
+pub(crate) mod tracking;

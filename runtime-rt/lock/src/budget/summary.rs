@@ -4,68 +4,63 @@
 //! Both lag behind a switch for a moment. That only affects precautions, since a repair's switch does not change after the start.
 
 use core::sync::atomic::Ordering::{Relaxed, SeqCst};
-use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, fence};
+use core::sync::atomic::{AtomicU8, AtomicU32, fence};
 
 use model::budget::{self, Need};
 
 use super::live::can_pause;
 use super::meter::{OFF, ON};
+use crate::protocol::activity::{Activity, LIVE};
 use crate::table;
 
-/// Every lock call reads it, so it shares its cache line with nothing.
-#[repr(C, align(64))]
-struct Line {
-    /// The greatest `Need` of any lock.
-    need: AtomicU8,
-    /// See `shows_all_waits`.
-    shows_all_waits: AtomicBool,
-}
+/// With the flags below. While its word is zero, a lock call only has to look at it again afterwards.
+pub(crate) static ACTIVITY: Activity = Activity::new();
 
-static LINE: Line = Line { need: AtomicU8::new(Need::Calls as u8), shows_all_waits: AtomicBool::new(true) };
-
-/// Whether this is the greatest need of any lock.
-#[inline(always)]
-pub(crate) fn need_is(need: Need) -> bool {
-    #[cfg(all(target_arch = "x86_64", panic = "abort"))]
-    if need == Need::Nothing {
-        // SAFETY: reads one byte of a static, atomically. The compiler would load it into a register first.
-        unsafe {
-            core::arch::asm!("cmp byte ptr [rip + {}], {}", "jne {}", sym LINE, const Need::Nothing as u8, label { return false; }, options(nostack, readonly));
-        }
-        return true;
-    }
-    LINE.need.load(Relaxed) == need as u8
-}
-
-/// Whether a lock that cannot pause is on. Then even threads without holds show their waits for mutexes, since only a revocation ends a
+/// No lock has holds in the runtime, and none ever will.
+pub(crate) const NEEDS_NOTHING: u32 = 1 << 2;
+/// A lock that cannot pause is on. Then even threads without holds show their waits for mutexes, since only a revocation ends a
 /// cycle through them. That slows every contended mutex, and a precaution's cycle ends without it: the wait makes it pause.
+pub(crate) const SHOWS_ALL_WAITS: u32 = 1 << 3;
+/// A precaution is paused, and lock calls have to resume it.
+pub(crate) const HAS_PAUSED: u32 = 1 << 4;
+
+/// Whether a thread may have a pin, a reservation or a precaution's hold.
 #[inline(always)]
-pub(crate) fn shows_all_waits() -> bool {
-    LINE.shows_all_waits.load(Relaxed)
+pub(crate) fn is_tracking() -> bool {
+    #[cfg(all(target_arch = "x86_64", panic = "abort"))]
+    // SAFETY: reads one byte of a static, atomically. The compiler would load it into a register first.
+    unsafe {
+        core::arch::asm!("test byte ptr [rip + {}], {}", "jnz {}", sym ACTIVITY, const LIVE, label { return true; }, options(nostack, readonly));
+        false
+    }
+    #[cfg(not(all(target_arch = "x86_64", panic = "abort")))]
+    (ACTIVITY.word() & LIVE != 0)
 }
 
 /// Brings the summary up to date. A thread that has written reads the switches again, so the last write is never stale.
 #[inline(never)]
 pub(super) fn update() {
     // SAFETY: the table begins with a word that never changes.
-    let Some(table) = table::budget().filter(|table| unsafe { table.cast::<u64>().read() } == budget::VERSION) else { return };
+    let Some(table) = table::budget().filter(|table| unsafe { table.cast::<u64>().read() } == budget::VERSION) else {
+        ACTIVITY.set_flags(SHOWS_ALL_WAITS | table::budget().map_or(0, |_| HAS_PAUSED));
+        return;
+    };
     let count = table::locks().len();
     // SAFETY: the table has a switch and a need for each lock, and lives for ever.
     let byte = |place: usize| unsafe { &*table.wrapping_add(place).cast::<AtomicU8>() }.load(Relaxed);
     let mut has_written = true;
     while core::mem::take(&mut has_written) {
         fence(SeqCst);
-        let (mut need, mut bits, mut is_permanent) = (Need::Nothing as u8, 0, false);
+        let (mut flags, mut bits) = (NEEDS_NOTHING, 0);
         for number in 0..count {
             let switch = byte(budget::SWITCHES + number);
-            let own = match switch {
-                ON => byte(budget::needs(count) + number),
-                OFF => Need::Nothing as u8,
-                // Lock calls resume it.
-                _ => Need::Waits as u8,
+            flags = match switch {
+                OFF => flags,
+                ON if byte(budget::needs(count) + number) == Need::Nothing as u8 => flags,
+                ON if can_pause(number) => flags & !NEEDS_NOTHING,
+                ON => flags & !NEEDS_NOTHING | SHOWS_ALL_WAITS,
+                _ => flags & !NEEDS_NOTHING | HAS_PAUSED,
             };
-            need = need.min(own);
-            is_permanent |= own != Need::Nothing as u8 && !can_pause(number);
             bits |= u32::from(switch == ON) << (number % 32);
             if number % 32 == 31 || number + 1 == count {
                 // SAFETY: the table has an aligned word for every 32 locks.
@@ -77,10 +72,6 @@ pub(super) fn update() {
                 bits = 0;
             }
         }
-        if (LINE.need.load(Relaxed), shows_all_waits()) != (need, is_permanent) {
-            LINE.need.store(need, Relaxed);
-            LINE.shows_all_waits.store(is_permanent, Relaxed);
-            has_written = true;
-        }
+        has_written |= ACTIVITY.set_flags(flags);
     }
 }

@@ -7,11 +7,10 @@
 
 use core::sync::atomic::Ordering::Relaxed;
 
-use model::budget::Need;
 use model::notice::Notice;
 
 use super::{begin_lock, end_lock};
-use crate::budget::summary::need_is;
+use crate::budget::summary::{ACTIVITY, NEEDS_NOTHING};
 use crate::owner::{OF_LIBRARY, SHARED};
 use crate::protocol::graph::Blocked;
 use crate::protocol::lock::{Cause, Me};
@@ -20,7 +19,7 @@ use crate::{hooks, process};
 /// `model::notice::LOCK_HOOK`. The address is null after an attempt that failed.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_library_mutex(address: usize, what: u32) {
-    if address == 0 || need_is(Need::Nothing) {
+    if address == 0 || ACTIVITY.word() & NEEDS_NOTHING != 0 {
         return;
     }
     let Some(me) = process::me_or_register() else { return };

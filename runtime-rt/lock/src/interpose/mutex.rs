@@ -6,21 +6,19 @@
 //! thread has locked the mutex briefly, only to find it reserved.
 //!
 //! A thread without injected locks calls libc directly if the mutex looks free, or if all injected locks can pause. Its wait is then not
-//! published, so a deadlock through it ends only when a lock pauses or times out. While no enabled lock reserves mutexes, `unlock` and
-//! `trylock` jump straight to libc.
+//! published, so a deadlock through it ends only when a lock pauses or times out. While `tracking` is off, no call looks for
+//! a reservation. A lock call tests that after libc has returned, since it may have slept there.
 
 use core::ffi::c_int;
 use core::sync::atomic::Ordering;
 
-use model::budget::Need;
-
 use super::define::{interpose, original};
 use super::take::await_owner;
-use super::{begin_lock, end_lock, is_involved};
-use crate::budget::live::{self, Call};
-use crate::budget::sleepers;
-use crate::budget::summary::{need_is, shows_all_waits};
+use super::{begin_lock, end_lock};
+use crate::budget::summary::{ACTIVITY, HAS_PAUSED, NEEDS_NOTHING, SHOWS_ALL_WAITS, is_tracking};
+use crate::budget::{sleepers, tracking};
 use crate::process;
+use crate::protocol::activity::LIVE;
 use crate::protocol::entry::Entry;
 use crate::protocol::graph::Blocked;
 use crate::protocol::lock::Me;
@@ -82,45 +80,42 @@ impl Family {
         call(self.unlock, mutex)
     }
 
-    /// The program's call of the lock function. `lock_and_look` is a function of its own, so that the paths before it need no stack frame.
+    /// The program's call of the lock function.
     #[inline(always)]
-    fn lock_for_program(&self, mutex: Mutex, lock_and_look: extern "C" fn(Mutex) -> c_int) -> c_int {
-        if need_is(Need::Nothing) {
+    fn lock_for_program(&self, mutex: Mutex) -> c_int {
+        let word = ACTIVITY.word();
+        if word & NEEDS_NOTHING != 0 {
             return call(self.lock, mutex);
         }
+        if word & (LIVE | HAS_PAUSED) != 0 && tracking::is_due() {
+            tracking::review(&process::DOMAIN, stuck::is_empty);
+        }
+        let me = if word & (LIVE | SHOWS_ALL_WAITS) == 0 { None } else { process::me_inline() };
         // Reading a contended mutex before the lock call costs a transfer of its cache line.
-        let may_read = shows_all_waits();
-        if (may_read && !mutex.seems_free()) || is_involved() || live::is_due(Call::Lock) {
+        if word & SHOWS_ALL_WAITS != 0 && !mutex.seems_free() || me.is_some_and(|me| me.thread.is_involved()) {
             return Self::lock_carefully(mutex, self);
         }
-        // A hint from before a pause has to be cleared, or a later `trylock` would take this thread for a passing owner.
-        if may_read && !need_is(Need::Calls) && !mutex.may_have_hint() {
-            return call(self.lock, mutex);
-        }
-        lock_and_look(mutex)
-    }
-
-    #[inline(always)]
-    fn lock_and_look(&self, mutex: Mutex) -> c_int {
         let result = call(self.lock, mutex);
-        if reserve::is_possible(mutex) { Self::finish_hinted(mutex, result, self) } else { result }
+        // A stale hint has to be cleared too, or a later `trylock` would take this thread for a passing owner.
+        if result != 0 || !reserve::is_possible(mutex) || reserve::is_clear(me, mutex) {
+            result
+        } else {
+            Self::finish_hinted(mutex, 0, self)
+        }
     }
 
     /// The mutex comes first, here and below, so that it stays in its register.
     #[inline(never)]
     extern "C" fn lock_carefully(mutex: Mutex, family: &Self) -> c_int {
-        live::tick(Call::Lock);
         Self::finish_hinted(mutex, family.lock(mutex), family)
     }
 
     /// The program's call of `trylock`, which a spinning lock makes in a loop.
     #[inline(always)]
     fn try_lock_for_program(&self, mutex: Mutex) -> c_int {
-        if !need_is(Need::Calls) && !mutex.may_have_hint() {
-            return call(self.try_lock, mutex);
-        }
         let result = call(self.try_lock, mutex);
         let is_settled = match result {
+            _ if !is_tracking() && !mutex.may_have_hint() => true,
             0 => reserve::pinned().is_none() && reserve::is_clear(process::me(), mutex),
             _ => !takers::may_have(mutex, None) && !mutex.may_have_hint(),
         };
@@ -194,6 +189,15 @@ impl Family {
     }
 
     #[inline(never)]
+    extern "C" fn unlock_tracked(mutex: Mutex, family: &Self) -> c_int {
+        if !sleepers::is_suspected(mutex.owner()) && reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
+            family.unlock(mutex)
+        } else {
+            Self::unlock_carefully(mutex, family)
+        }
+    }
+
+    #[inline(never)]
     extern "C" fn unlock_carefully(mutex: Mutex, family: &Self) -> c_int {
         if let Some(me) = reserve::pinned() {
             reserve::before_unlock(me, mutex);
@@ -229,17 +233,43 @@ fn contended(mutex: Mutex, blocking: impl Fn() -> c_int) -> c_int {
 /// Defines the three basic functions of a family.
 macro_rules! interpose_family {
     ($family:ident: $lock:ident, $try_lock:ident, $unlock:ident) => {
-        interpose! {
-            /// Locks a mutex.
-            fn $lock(mutex: usize) -> c_int {
-                #[inline(never)]
-                extern "C" fn lock_and_look(mutex: Mutex) -> c_int {
-                    $family.lock_and_look(mutex)
-                }
-                // SAFETY: the caller's mutex.
-                $family.lock_for_program(unsafe { Mutex::at(mutex) }, lock_and_look)
-            }
+        /// Locks a mutex.
+        ///
+        /// # Safety
+        /// As the library's function with this name.
+        #[cfg_attr(all(not(target_arch = "x86_64"), panic = "abort"), unsafe(export_name = concat!("__atomfix_instead_of_", stringify!($lock))))]
+        pub unsafe extern "C" fn $lock(mutex: usize) -> c_int {
+            // SAFETY: the caller's mutex.
+            $family.lock_for_program(unsafe { Mutex::at(mutex) })
         }
+        // What that does while the word of `ACTIVITY` is zero, in ten instructions. The compiler folds no atomic load into a test.
+        #[cfg(all(target_arch = "x86_64", panic = "abort"))]
+        core::arch::global_asm!(
+            concat!(".pushsection .text.__atomfix_instead_of_", stringify!($lock), ",\"ax\",@progbits"),
+            concat!(".globl __atomfix_instead_of_", stringify!($lock)),
+            concat!(".type __atomfix_instead_of_", stringify!($lock), ", @function"),
+            ".balign 16",
+            concat!("__atomfix_instead_of_", stringify!($lock), ":"),
+            ".cfi_startproc",
+            "endbr64",
+            "cmp dword ptr [rip + {activity}], 0",
+            "jne {general}",
+            "push rdi", ".cfi_adjust_cfa_offset 8",
+            concat!("call qword ptr [rip + ", stringify!($lock), "@GOTPCREL]"),
+            "pop rdi", ".cfi_adjust_cfa_offset -8",
+            "mov ecx, dword ptr [rip + {activity}]",
+            "or ecx, dword ptr [rdi + {hint}]",
+            "jnz 2f",
+            "ret",
+            "2: mov esi, eax",
+            "lea rdx, [rip + {family}]",
+            "jmp {finish}",
+            ".cfi_endproc",
+            concat!(".size __atomfix_instead_of_", stringify!($lock), ", . - __atomfix_instead_of_", stringify!($lock)),
+            ".popsection",
+            activity = sym ACTIVITY, general = sym $lock, hint = const crate::sys::mutex::SPINS, family = sym $family,
+            finish = sym Family::finish_hinted,
+        );
         interpose! {
             /// Locks a mutex unless it is locked.
             fn $try_lock(mutex: usize) -> c_int {
@@ -252,11 +282,7 @@ macro_rules! interpose_family {
             fn $unlock(mutex: usize) -> c_int {
                 // SAFETY: the caller's mutex, which is not used after it was unlocked.
                 let mutex = unsafe { Mutex::at(mutex) };
-                if !need_is(Need::Calls) || !sleepers::is_suspected(mutex.owner()) && reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
-                    $family.unlock(mutex)
-                } else {
-                    Family::unlock_carefully(mutex, &$family)
-                }
+                if is_tracking() { Family::unlock_tracked(mutex, &$family) } else { $family.unlock(mutex) }
             }
         }
     };

@@ -14,7 +14,7 @@ use core::sync::atomic::Ordering;
 use model::abi::TAKE_UNPROVEN;
 
 use super::{begin_lock, end_lock};
-use crate::budget::{live, sleepers, stalls};
+use crate::budget::{live, sleepers, stalls, tracking};
 use crate::held::{self, HEAD_START};
 use crate::inspect::{MOMENT, Sight};
 use crate::protocol::entry::{Blocker, Entry};
@@ -124,6 +124,7 @@ fn attempt(me: Me, lock: &'static Lock, mutex: Mutex) -> Outcome {
     let (state, index) = held::allocate(me, state, lock);
     scopes.cell(index).store(wanted.0, Ordering::Release);
     scopes.commit(state);
+    tracking::ask(lock);
     let taker = takers::join(me.slot(), wanted);
     let cause = if taker.is_none() && mutex.is_locked() { outlast_owner(me, lock, mutex) } else { None };
     let earlier = taker.or_else(|| reserve::hinted(me, mutex));

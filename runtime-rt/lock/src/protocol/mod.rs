@@ -23,6 +23,8 @@ pub mod last;
 pub mod leave;
 pub mod lock;
 
+#[doc(hidden)]
+pub mod activity;
 pub mod keyed;
 
 pub mod cycle;

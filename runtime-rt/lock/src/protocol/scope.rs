@@ -185,6 +185,11 @@ impl Scopes {
         State(self.state.load(Relaxed))
     }
 
+    /// As `Thread::is_quiet`.
+    pub(super) fn is_quiet(&self) -> bool {
+        self.state.load(Acquire) & (USED | PINNED | BUSY) == 0
+    }
+
     /// Starts a change. Until `commit`, a signal handler finds no scope, no entry and no pin.
     #[inline(always)]
     pub fn begin(&self) {

@@ -129,6 +129,11 @@ impl Thread {
         self.used.load(Ordering::Relaxed) | self.scopes.state().entries_and_pin() != 0
     }
 
+    /// Any thread: whether it has no hold, reservation or pin, and no hook is at work. What it did under them comes before.
+    pub(super) fn is_quiet(&self) -> bool {
+        self.scopes.is_quiet() && self.is_idle()
+    }
+
     /// Gives the record to a thread: its index, by which words name it.
     pub fn settle_in(&self, slot: Slot) {
         self.slot.store(u32::from(slot.0), Ordering::Relaxed);

@@ -4,7 +4,7 @@
 //! cases are `extern "C"` so that they are reached by a jump.
 
 use super::wait;
-use crate::budget::stalls;
+use crate::budget::{stalls, tracking};
 use crate::held::{self, Permits};
 use crate::hooks::dead_frames;
 use crate::process;
@@ -242,6 +242,7 @@ pub unsafe extern "C" fn __atomfix_scope_pin(lock: &'static Lock) {
     }
     scopes.begin();
     scopes.commit(scopes.pin_first());
+    tracking::ask(lock);
 }
 
 #[inline(never)]
@@ -250,5 +251,6 @@ extern "C" fn pin_among_others(lock: &'static Lock, thread: &'static Thread) {
     if state.depth() != 0 {
         scopes.begin();
         scopes.commit(scopes.pin(state, lock));
+        tracking::ask(lock);
     }
 }

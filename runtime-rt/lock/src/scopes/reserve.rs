@@ -10,6 +10,7 @@
 use core::sync::atomic::Ordering;
 
 use super::{stuck, takers};
+use crate::budget::summary::is_tracking;
 use crate::process::{self, DOMAIN};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Slot;
@@ -29,7 +30,7 @@ fn author() -> u16 {
 /// This thread, if it has to track its mutex operations.
 #[inline(always)]
 pub(crate) fn pinned() -> Option<Me> {
-    process::me().filter(|me| me.thread.scopes.state().is_pinned())
+    process::me_inline().filter(|me| me.thread.scopes.state().is_pinned())
 }
 
 /// Another thread's reservation of a mutex that this thread has just locked. None counts if it held the mutex already: a taker waits for all
@@ -81,10 +82,10 @@ pub(crate) fn may_stand_back(mutex: Mutex) -> bool {
         || named_by(mutex.spare().load(Ordering::SeqCst)).is_some_and(is_another)
 }
 
-/// False if no thread has reserved a mutex. It reads one word of the mutex, and one that is written once.
+/// False if no thread has reserved a mutex. It reads one word of the mutex, and one that is seldom written.
 #[inline(always)]
 pub(crate) fn is_possible(mutex: Mutex) -> bool {
-    mutex.may_have_hint() || takers::exist()
+    mutex.may_have_hint() || is_tracking() && takers::exist()
 }
 
 /// The hint that names a thread.
@@ -104,10 +105,11 @@ pub(crate) fn is_clear(me: Option<Me>, mutex: Mutex) -> bool {
 fn has_no_live_hint(me: Me, mutex: Mutex) -> bool {
     let hint = mutex.spare().load(Ordering::Relaxed);
     let slot = Slot((hint ^ author()).wrapping_sub(1));
-    if hint == 0 || slot == me.slot() {
+    if hint == 0 || slot == me.slot() && is_tracking() {
         return true;
     }
-    let is_stale = mutex.stamp().is_some_and(|stamp| me.thread.scopes.knows_ended(slot, Tick(stamp.load(Ordering::Relaxed))));
+    let is_stale =
+        slot == me.slot() || mutex.stamp().is_some_and(|stamp| me.thread.scopes.knows_ended(slot, Tick(stamp.load(Ordering::Relaxed))));
     if is_stale {
         mutex.spare().store(0, Ordering::Relaxed);
     }

@@ -41,6 +41,11 @@ pub(crate) fn give_up_on(owner: u32, cause: Cause) {
     TABLE.verdicts[owner as usize % OWNERS].store(number * VERDICT + cause as u64 * CAUSE + u64::from(owner) % CAUSE, SeqCst);
 }
 
+/// Whether there was no verdict. After one, lock calls have to stamp their mutexes for good.
+pub(crate) fn is_empty() -> bool {
+    IN_USE.load(SeqCst).is_null()
+}
+
 /// The verdict on the owner of a mutex, if there is one.
 #[inline(always)]
 fn verdict(mutex: Mutex) -> Option<(&'static Table, u64)> {

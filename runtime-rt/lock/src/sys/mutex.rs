@@ -14,7 +14,7 @@ const KIND: usize = 16;
 const SPECIAL: u32 = 16 | 32 | PROTECTED;
 const PROTECTED: u32 = 64;
 /// `__spins`, which only adaptive mutexes use, and `__elision`, which all but those may use.
-const SPINS: usize = 20;
+pub(crate) const SPINS: usize = 20;
 const ELISION: usize = 22;
 /// The bits of the kind that make a mutex adaptive.
 const ADAPTIVE: u32 = 3;

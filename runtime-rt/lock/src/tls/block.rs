@@ -3,7 +3,7 @@
 //! `#[thread_local]` is unstable and `thread_local!` needs std, so they are defined in assembly. They lie at a constant offset.
 
 use core::arch::{asm, global_asm};
-use core::sync::atomic::AtomicU32;
+use core::sync::atomic::{AtomicU32, Ordering};
 
 use crate::protocol::thread::Thread;
 
@@ -16,6 +16,9 @@ global_asm!(
     ".zero 32",
     ".popsection",
 );
+
+/// The counter that is 1 in a barred thread.
+const BARRED: usize = 3;
 
 /// Threads can register from the start.
 pub(crate) fn open() {}
@@ -91,14 +94,12 @@ pub(crate) fn hide(_: &Thread) {
 
 /// Whether this thread must not register, make system calls or read the clock.
 pub(crate) fn is_barred() -> bool {
-    // SAFETY: the fourth word lives as long as the thread.
-    unsafe { word().wrapping_add(3).cast::<usize>().read_volatile() != 0 }
+    with_counter(BARRED, |flag| flag.load(Ordering::Relaxed) != 0)
 }
 
 /// Sets or clears that.
 pub(crate) fn set_barred(is_barred: bool) {
-    // SAFETY: the fourth word lives as long as the thread, and only this module knows it.
-    unsafe { word().wrapping_add(3).cast::<usize>().write_volatile(is_barred.into()) };
+    with_counter(BARRED, |flag| flag.store(is_barred.into(), Ordering::Relaxed));
 }
 
 /// This thread's record, also while it rests.
@@ -113,9 +114,9 @@ pub(crate) fn set_registered(record: Option<&'static Thread>) {
     unsafe { word().wrapping_add(1).cast::<Option<&'static Thread>>().write_volatile(record) };
 }
 
-/// The two counters are in the third word.
+/// The last two words have the countdowns, and then `BARRED`.
 #[inline(always)]
 pub(super) fn with_counter<T>(index: usize, action: impl FnOnce(&AtomicU32) -> T) -> T {
-    // SAFETY: the word lives as long as the thread.
-    action(&unsafe { &*word().wrapping_add(2).cast::<[AtomicU32; 2]>() }[index])
+    // SAFETY: the words live as long as the thread.
+    action(&unsafe { &*word().wrapping_add(2).cast::<[AtomicU32; 4]>() }[index])
 }

@@ -4,13 +4,15 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use super::storage::with_counter;
 
-/// A thread's two counters.
+/// A thread's counters.
 #[derive(Clone, Copy)]
 pub(crate) enum Countdown {
     /// Calls of precautions' hooks until the next sample.
     Sample,
     /// Interposed calls until the next reading of the clock.
     Resume,
+    /// Lock calls on mutexes until the next review of their tracking.
+    Tracking,
 }
 
 impl Countdown {

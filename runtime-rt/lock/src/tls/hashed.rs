@@ -18,7 +18,7 @@ const ALL: usize = usize::MAX;
 /// What threads write, apart from their records.
 #[repr(align(64))]
 struct Line {
-    counters: [AtomicU32; 2],
+    counters: [AtomicU32; 3],
     /// The identity of a thread that has no record, or rests.
     absent: AtomicUsize,
     /// The identity of a barred thread, or `ALL` after a second one.
@@ -27,7 +27,7 @@ struct Line {
 
 static RECORDS: [AtomicPtr<Thread>; 1024] = [const { AtomicPtr::new(core::ptr::null_mut()) }; _];
 static LINES: [Line; 256] =
-    [const { Line { counters: [const { AtomicU32::new(0) }; 2], absent: AtomicUsize::new(0), barred: AtomicUsize::new(0) } }; _];
+    [const { Line { counters: [const { AtomicU32::new(0) }; 3], absent: AtomicUsize::new(0), barred: AtomicUsize::new(0) } }; _];
 /// Whether the library's constructor has run. An ifunc resolver may call its code before it can call libc.
 static IS_OPEN: AtomicBool = AtomicBool::new(false);
 
@@ -77,7 +77,7 @@ pub fn record() -> Option<&'static Thread> {
 }
 
 /// This thread's record, unless it has none or rests.
-#[inline(never)]
+#[inline(always)]
 pub(crate) fn find(search: impl Fn() -> Option<&'static Thread>) -> Option<&'static Thread> {
     record().or_else(|| if line().absent.load(Relaxed) == identity(likely_tid()) { None } else { find_slowly(search) })
 }

@@ -1,4 +1,4 @@
-//! What a thread finds without a search: its record, two countdowns, and whether it is barred from the runtime.
+//! What a thread finds without a search: its record, its countdowns, and whether it is barred from the runtime.
 //!
 //! An executable has them in thread-local storage (`block`). A library must not: after `dlopen`, a thread's first access may call `malloc`,
 //! even in a signal handler. It uses tables instead (`hashed`).

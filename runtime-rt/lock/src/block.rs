@@ -19,6 +19,7 @@ use crate::protocol::wait::{self, Order, Patience, Stamp, Turn, Waiting};
 use crate::protocol::word::{FAIR, OFF, WAITERS};
 use crate::revoke::revoke;
 use crate::sys::clock::now;
+use crate::turns::Conflict;
 use crate::{deadlock, inspect, lobby, options};
 
 /// Rounds of spinning, at most: some microseconds in all.
@@ -34,6 +35,8 @@ pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
     }
     let order = if me.thread.can_block_others() { Order::Free } else { Order::Bound };
     let turn = if order == Order::Bound { Turn::Last } else { Turn::Passes };
+    let mut conflict = Conflict::default();
+    conflict.give_way(me);
     if spin(me, lock, Request { mode, origin, turn }) {
         return;
     }

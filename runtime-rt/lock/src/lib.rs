@@ -51,6 +51,8 @@ pub mod owner;
 pub mod process;
 #[cfg(not(feature = "loom"))]
 pub mod revoke;
+#[cfg(not(feature = "loom"))]
+mod turns;
 
 #[cfg(not(feature = "loom"))]
 pub mod fork;

@@ -56,6 +56,8 @@ pub unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *
         warn(b"counters go to standard error at exit, since nothing can be written to '", log);
     }
     let _ = sys::membarrier::support();
+    // Later, a thread that is bound to one processor would answer for all.
+    let _ = options::processors();
     let _ = process::key();
     fork::arrange();
 }

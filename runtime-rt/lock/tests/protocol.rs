@@ -6,6 +6,8 @@
 
 #[path = "protocol/keyed.rs"]
 mod keyed;
+#[path = "protocol/taken.rs"]
+mod taken;
 
 use atomfix_rt_lock::protocol::atomic::{AtomicU32, AtomicU64, Ordering};
 use atomfix_rt_lock::protocol::domain::{Domain, MAX_THREADS};

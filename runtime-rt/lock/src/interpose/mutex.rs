@@ -22,9 +22,10 @@ use crate::protocol::activity::LIVE;
 use crate::protocol::entry::Entry;
 use crate::protocol::graph::Blocked;
 use crate::protocol::lock::Me;
-use crate::scopes::wait::Wait;
+use crate::scopes::wait::{Wait, spin};
 use crate::scopes::{reserve, stuck, takers};
 use crate::sys::mutex::Mutex;
+use crate::turns::Conflict;
 
 type Function = unsafe extern "C" fn(usize) -> c_int;
 
@@ -70,7 +71,13 @@ impl Family {
         if crate::sys::thread::is_alone() {
             return blocking();
         }
-        let tried = if mutex.can_be_tried() { call(self.try_lock, mutex) } else { self.busy };
+        if !mutex.can_be_tried() {
+            return contended(mutex, blocking);
+        }
+        let mut tried = call(self.try_lock, mutex);
+        if tried == self.busy && becomes_free(mutex) {
+            tried = call(self.try_lock, mutex);
+        }
         if tried == self.busy { contended(mutex, blocking) } else { tried }
     }
 
@@ -178,6 +185,9 @@ impl Family {
             if wait.ends_starvation(me, blocker) {
                 break;
             }
+            if takers::may_have(mutex, Some(me.slot())) && wait.outlasts(me, blocker) {
+                continue;
+            }
             self.unlock(mutex);
             wait.until_released(me, blocker, Entry::reservation(mutex.address()));
             let result = lock();
@@ -209,6 +219,17 @@ impl Family {
         sleepers::waking(&mut || result = family.unlock(mutex));
         result
     }
+}
+
+/// Waits for a moment without showing it, unless other threads sleep for the mutex already. Showing a wait takes so long that a busy mutex
+/// would change hands each time.
+#[cold]
+#[inline(never)]
+fn becomes_free(mutex: Mutex) -> bool {
+    let Some(me) = process::me().filter(|me| !me.thread.can_block_others() && !mutex.may_have_sleepers()) else { return false };
+    let mut conflict = Conflict::default();
+    conflict.give_way(me);
+    spin(&|| !mutex.is_locked())
 }
 
 /// After a refusal: waits while the owner may yet stand back for a reservation. Returns whether the call is to be repeated.

@@ -2,8 +2,8 @@
 //! threads out without locking or writing it. So the reservation can be revoked, no `trylock` or `destroy` of the program fails because of
 //! it, and the mutex may lie in constant memory.
 //!
-//! A taker registers in `takers` and then waits until the mutex is unlocked; a locking thread locks and then checks `takers`. Each begins
-//! with an atomic instruction, so one of them sees the other. An owner that reserves the mutex as it unlocks has priority, and the taker
+//! A taker registers in `takers` and then waits until the mutex is unlocked; a locking thread locks and then checks `takers`. So
+//! one of them sees the other. An owner that reserves the mutex as it unlocks has priority, and the taker
 //! retries. Of two takers, the later to register sees the other's reservation, and withdraws its own.
 //!
 //! For a precaution, the hook and the wait for an owner count as overhead. When it pauses, its takers go on without the mutex.
@@ -14,12 +14,13 @@ use core::sync::atomic::Ordering;
 use model::abi::TAKE_UNPROVEN;
 
 use super::{begin_lock, end_lock};
+use crate::budget::summary::ACTIVITY;
 use crate::budget::{live, sleepers, stalls, tracking};
 use crate::held::{self, HEAD_START};
 use crate::inspect::{MOMENT, Sight};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::graph::{Blocked, Fate, fate};
-use crate::protocol::hold::Bits;
+use crate::protocol::hold::{Bits, Index};
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::thread::Thread;
 use crate::protocol::word::PRECAUTION;
@@ -55,21 +56,64 @@ unsafe extern "C" fn take_sampled(lock: &'static Lock, address: usize) {
 
 /// # Safety
 /// As the hook.
-#[inline(always)]
-unsafe fn take_once(lock: &'static Lock, address: usize) {
-    let Some(me) = process::me().filter(|_| address != 0) else { return };
-    // Each access of a region comes here, and all but the first need no stack frame.
-    if !me.thread.scopes.has_last(lock, Entry::reservation(address & !TAKE_UNPROVEN)) {
-        // SAFETY: the caller's address.
-        unsafe { take(lock, address, me.thread) };
+#[inline(never)]
+unsafe extern "C" fn take_once(lock: &'static Lock, address: usize) {
+    // SAFETY: the caller's address.
+    if !process::me_at_once().is_some_and(|me| unsafe { take_at_once(me, lock, address) }) {
+        // SAFETY: as above.
+        unsafe { take(lock, address) };
     }
+}
+
+/// The common cases, without a call: the thread has the mutex already, or its outermost scope first takes one that no other thread has used since.
+/// Returns whether that is all.
+///
+/// # Safety
+/// As the hook.
+#[inline(always)]
+unsafe fn take_at_once(me: Me, lock: &'static Lock, address: usize) -> bool {
+    let scopes = &me.thread.scopes;
+    let state = scopes.state();
+    if !state.has_only_scopes() {
+        return scopes.has_last(lock, Entry::reservation(address & !TAKE_UNPROVEN));
+    }
+    if address == 0 || address & TAKE_UNPROVEN != 0 || scopes.scope(0).mode_of(lock).is_none() {
+        return false;
+    }
+    // SAFETY: the caller's mutex.
+    let mutex = unsafe { Mutex::at(address) };
+    if !mutex.is_untouched() || !mutex.has_valid_kind() {
+        return false;
+    }
+    scopes.begin();
+    scopes.assign_first(lock);
+    scopes.cell(Index(0)).store(Entry::reservation(address).0, Ordering::Release);
+    scopes.commit(state.with_first());
+    if !(ACTIVITY.is_fresh() && takers::enter(me, mutex) && mutex.is_untouched()) {
+        take_again(lock, mutex, me.thread);
+    }
+    true
+}
+
+/// A take whose short way closed after its entry was shown.
+#[cold]
+#[inline(never)]
+extern "C" fn take_again(lock: &'static Lock, mutex: Mutex, thread: &'static Thread) {
+    withdraw(process::of(thread), Index(0));
+    take_among_others(process::of(thread), lock, mutex);
+}
+
+fn withdraw(me: Me, index: Index) {
+    me.thread.scopes.commit(me.thread.scopes.state().without(index));
+    held::release(me, index);
 }
 
 /// # Safety
 /// As the hook.
 #[inline(never)]
-unsafe extern "C" fn take(lock: &'static Lock, given: usize, thread: &'static Thread) {
-    let (me, scopes, address) = (process::of(thread), &thread.scopes, given & !TAKE_UNPROVEN);
+unsafe extern "C" fn take(lock: &'static Lock, given: usize) {
+    let Some(me) = process::me().filter(|_| given != 0) else { return };
+    let (scopes, address) = (&me.thread.scopes, given & !TAKE_UNPROVEN);
     let state = scopes.state();
     let is_needed = scopes.mode(state, lock) != Bits::NONE && !scopes.has(state, lock, Entry::reservation(address));
     if !is_needed || (given != address && !sys::mutex::can_read(address)) {
@@ -84,14 +128,20 @@ unsafe extern "C" fn take(lock: &'static Lock, given: usize, thread: &'static Th
         // SAFETY: the hook's lock.
         return unsafe { __atomfix_scope_pin(lock) };
     }
+    take_among_others(me, lock, mutex);
+}
+
+#[inline(never)]
+fn take_among_others(me: Me, lock: &'static Lock, mutex: Mutex) {
     let mut wait = Wait::default();
     loop {
-        match reserve::hinted(me, mutex).map_or_else(|| attempt(me, lock, mutex), Outcome::Behind) {
+        match reserve::hinted(me, mutex).map_or_else(|| attempt(me, lock, mutex, &mut wait), Outcome::Behind) {
             Outcome::Taken => return,
             Outcome::BesideOwner(cause) => {
                 return count(me, lock, cause);
             }
-            Outcome::Behind(blocker) => wait.until_released(me, blocker, Entry::reservation(address)),
+            Outcome::Behind(blocker) => wait.until_released(me, blocker, Entry::reservation(mutex.address())),
+            Outcome::Locked => wait.conflict.give_way(me),
             Outcome::Revoked => {}
         }
         if live::is_paused(lock) {
@@ -113,19 +163,29 @@ enum Outcome {
     BesideOwner(Cause),
     /// Another thread has reserved it.
     Behind(Blocker),
+    /// Another thread has locked it, and this one gives way.
+    Locked,
     /// The reservation ended during the wait for the owner.
     Revoked,
 }
 
-fn attempt(me: Me, lock: &'static Lock, mutex: Mutex) -> Outcome {
+fn attempt(me: Me, lock: &'static Lock, mutex: Mutex, wait: &mut Wait) -> Outcome {
     let (scopes, wanted) = (&me.thread.scopes, Entry::reservation(mutex.address()));
+    let mut gives_way = || mutex.is_locked() && stuck::cause(mutex).is_none() && wait.conflict.must_give_way(me);
+    if gives_way() {
+        return Outcome::Locked;
+    }
     let state = scopes.state();
     scopes.begin();
     let (state, index) = held::allocate(me, state, lock);
     scopes.cell(index).store(wanted.0, Ordering::Release);
     scopes.commit(state);
     tracking::ask(lock);
-    let taker = takers::join(me.slot(), wanted);
+    let taker = if takers::enter(me, mutex) { None } else { takers::join(me, mutex) };
+    if gives_way() {
+        withdraw(me, index);
+        return Outcome::Locked;
+    }
     let cause = if taker.is_none() && mutex.is_locked() { outlast_owner(me, lock, mutex) } else { None };
     let earlier = taker.or_else(|| reserve::hinted(me, mutex));
     // Nothing is known against the owner when a pause ends the wait, and other threads' `trylock` would wait for it while the mutex is reserved.
@@ -133,8 +193,7 @@ fn attempt(me: Me, lock: &'static Lock, mutex: Mutex) -> Outcome {
     if !is_abandoned && earlier.is_none() && scopes.entry(index).covers(wanted) {
         return cause.map_or(Outcome::Taken, Outcome::BesideOwner);
     }
-    scopes.commit(scopes.state().without(index));
-    held::release(me, index);
+    withdraw(me, index);
     cause.filter(|_| is_abandoned).map_or_else(|| earlier.map_or(Outcome::Revoked, Outcome::Behind), Outcome::BesideOwner)
 }
 
@@ -148,7 +207,9 @@ fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
         is_owned && !has_paused.get()
     };
     if is_in_the_way() {
+        me.thread.turns.awaits_owner.store(true, Ordering::Relaxed);
         live::waiting(lock, &mut || verdict = await_owner(me, Some(lock), mutex, &is_in_the_way));
+        me.thread.turns.awaits_owner.store(false, Ordering::Relaxed);
     }
     if let Some((owner, cause)) = verdict {
         stuck::give_up_on(owner, cause);

@@ -66,7 +66,8 @@ impl Activity {
     /// Makes it dormant if it is fading, no thread has anything, and it `may` then.
     pub fn end(&self, domain: &Domain, may: fn() -> bool) {
         let seen = self.word();
-        let is_quiet = || domain.active().all(|slot| domain.thread(slot).is_quiet()) && may();
+        // A thread that rests may have a pin.
+        let is_quiet = || domain.slots().all(|slot| domain.thread(slot).is_quiet()) && may();
         if seen & (LIVE | FRESH) == LIVE && (domain.asymmetric)() && is_quiet() {
             (domain.barrier)();
             let _ = is_quiet() && self.update(|word| (word == seen).then_some(word & FLAGS));

@@ -46,6 +46,8 @@ pub struct Scopes {
     state: AtomicU32,
     /// The state of the generator that samples fenced acquisitions.
     pub(super) random: AtomicU32,
+    /// Its takes of mutexes since it last had to join their cell (`takers`).
+    pub(super) takes: AtomicU32,
     clock: AtomicU64,
     open: [Scope; MAX_SCOPES],
     /// For each entry: the address of the plan's lock that it belongs to, and a `Tick` that orders it by age.
@@ -82,6 +84,20 @@ impl State {
     #[cfg(not(feature = "loom"))]
     pub(super) fn entries_and_pin(self) -> u32 {
         self.0 & (USED | PINNED)
+    }
+
+    /// Whether a scope is open, and there is no entry and no pin.
+    #[inline(always)]
+    #[cfg(not(feature = "loom"))]
+    pub(crate) fn has_only_scopes(self) -> bool {
+        self != Self::IDLE && self.0 & (USED | PINNED | BUSY) == 0
+    }
+
+    /// The same with the first entry in use.
+    #[inline(always)]
+    #[cfg(not(feature = "loom"))]
+    pub(crate) fn with_first(self) -> Self {
+        Self(self.0 | 1)
     }
 
     /// The same without a pin.
@@ -169,6 +185,7 @@ impl Scopes {
                 entries: array![AtomicU32::new(0); MAX_ENTRIES],
                 state: AtomicU32::new(0),
                 random: AtomicU32::new(0),
+                takes: AtomicU32::new(0),
                 clock: AtomicU64::new(0),
                 open: array![Scope::new(); MAX_SCOPES],
                 origins: array![(AtomicUsize::new(0), AtomicU64::new(0)); MAX_ENTRIES],
@@ -292,6 +309,7 @@ impl Scopes {
     /// The same for the highest entry in use only, which is mostly the latest.
     #[inline(always)]
     #[must_use]
+    #[cfg(not(feature = "loom"))]
     pub(crate) fn has_last(&self, lock: &Lock, wanted: Entry) -> bool {
         let last = (self.state().0 & USED).checked_ilog2().map(Index);
         last.is_some_and(|index| self.entry(index).covers(wanted) && core::ptr::eq(self.lock_of(index), lock))

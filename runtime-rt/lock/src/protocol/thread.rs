@@ -15,7 +15,7 @@ use super::hold::{Bits, Frame, Here, Hold, Index, LOW, MODE, Origin, Place, QUIC
 use super::lock::Lock;
 use super::scope::Scopes;
 #[cfg(not(feature = "loom"))]
-use super::watch::{WATCHES, Watch};
+use super::watch::{Turns, WATCHES, Watch};
 use super::word::Word;
 
 /// How many holds a thread can have at once; more are left out.
@@ -69,6 +69,8 @@ pub struct Thread {
     pub(crate) wait_mutex: AtomicUsize,
     /// The mutex of a library that it is locking, with the bits of `owner`; 0: none.
     pub(crate) library_mutex: AtomicUsize,
+    #[cfg(not(feature = "loom"))]
+    pub(crate) turns: Turns,
     /// Written by the threads that wait for it.
     #[cfg(not(feature = "loom"))]
     pub(crate) watches: [Watch; WATCHES],
@@ -102,6 +104,8 @@ impl Thread {
                 #[cfg(not(feature = "loom"))]
                 wait_mutex: AtomicUsize::new(0),
                 library_mutex: AtomicUsize::new(0),
+                #[cfg(not(feature = "loom"))]
+                turns: Turns::new(),
                 #[cfg(not(feature = "loom"))]
                 watches: [const { Watch::new() }; WATCHES],
             }

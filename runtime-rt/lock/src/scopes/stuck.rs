@@ -14,8 +14,8 @@
 
 use core::sync::atomic::{AtomicPtr, AtomicU64, Ordering::SeqCst};
 
-use super::takers::{CELLS, cell_of};
 use crate::protocol::entry::Entry;
+use crate::protocol::keyed::takers::{CELLS, cell_of};
 use crate::protocol::lock::{CAUSES, Cause};
 use crate::sys::mutex::Mutex;
 

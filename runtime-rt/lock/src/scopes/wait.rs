@@ -13,14 +13,12 @@ use crate::protocol::keyed::objects::{Objects, Outcome, blockers};
 use crate::protocol::lock::{Cause, Me};
 use crate::revoke::revoke_entry;
 use crate::sys::clock::{Nanoseconds, now};
+use crate::turns::{Conflict, pause};
 use crate::{deadlock, inspect, options, sys};
 
 /// How often a spinning thread looks, with one more pause each time: some microseconds in all.
 const LOOKS: u32 = 24;
 /// A thread that lost the race so often stops spinning, so that it can become overdue.
-/// The pauses before the waiter for a reservation first looks, about the time of a futex call. The holder meanwhile goes on with its data
-/// in its cache, as it does when a mutex puts the loser to sleep.
-const BACK_OFF: u32 = 64;
 const SPINS: u32 = 16;
 
 /// Numbers the marks of waiters.
@@ -30,6 +28,7 @@ static MARKS: AtomicU32 = AtomicU32::new(0);
 #[derive(Default)]
 pub(crate) struct Wait {
     rounds: u32,
+    pub(crate) conflict: Conflict,
     parked: Option<Nanoseconds>,
 }
 
@@ -38,7 +37,7 @@ pub(crate) struct Wait {
 pub(super) fn take(me: Me, permits: &'static Permits, index: Index, wanted: Entry) {
     let (objects, mut wait) = (held::objects(permits), Wait::default());
     loop {
-        defer(me, objects, wanted, &wait);
+        defer(me, objects, wanted, &mut wait);
         match objects.attempt(me, index, wanted) {
             Outcome::Taken => return,
             Outcome::Raced => {}
@@ -51,9 +50,10 @@ pub(super) fn take(me: Me, permits: &'static Permits, index: Index, wanted: Entr
 }
 
 /// Gives another thread that has closed the permit some time to take it.
-fn defer(me: Me, objects: Objects, wanted: Entry, wait: &Wait) {
+fn defer(me: Me, objects: Objects, wanted: Entry, wait: &mut Wait) {
     let permit = objects.permit(wanted);
     let Some(closer) = permit.closer().filter(|&closer| closer != me.slot()) else { return };
+    wait.conflict.give_way(me);
     let has_changed = || objects.permit(wanted) != permit;
     if spin(&has_changed) || wait.parked.is_some() || !wanted.is_shared() {
         return;
@@ -78,12 +78,19 @@ pub(crate) fn spin(is_done: &dyn Fn() -> bool) -> bool {
         })
 }
 
-#[inline(never)]
-fn pause(times: u32) {
-    (0..core::hint::black_box(times)).for_each(|_| core::hint::spin_loop());
-}
-
 impl Wait {
+    /// With the mutex held, which keeps a taker from its next region: spins until the present one ends, and returns whether it has.
+    pub(crate) fn outlasts(&mut self, me: Me, taker: Blocker) -> bool {
+        if self.rounds >= SPINS || taker.entry.is_awaited() || self.conflict.must_give_way(me) {
+            return false;
+        }
+        self.rounds += 1;
+        let (other, has_ended) = (me.domain.thread(taker.slot), || taker.current(me.domain).is_none());
+        let waits = || other.turns.awaits_owner.load(Ordering::Relaxed) || other.blocked.load(Ordering::Relaxed) != 0;
+        live::waiting(other.scopes.lock_of(taker.index), &mut || _ = spin(&|| has_ended() || waits()));
+        has_ended()
+    }
+
     /// Revokes an entry if this has waited for as long in all as a single hold may last. Returns whether it has.
     pub(crate) fn ends_starvation(&self, me: Me, blocker: Blocker) -> bool {
         let waited = self.parked.map_or(Nanoseconds(0), |first| now().since(first));
@@ -106,7 +113,13 @@ impl Wait {
         self.rounds = self.rounds.saturating_add(1);
         if self.rounds <= SPINS && !blocker.entry.is_awaited() && options::processors() > 1 {
             // The waiter for an object has closed its permit, and the holder would wait for it.
-            pause(if wanted.is_reservation() { BACK_OFF } else { 0 });
+            if wanted.is_reservation() {
+                if self.rounds > 1 {
+                    // Losing the race again is the next conflict in a row.
+                    self.conflict = Conflict::default();
+                }
+                self.conflict.give_way(me);
+            }
             if spin(&|| blocker.current(me.domain).is_none()) {
                 return;
             }

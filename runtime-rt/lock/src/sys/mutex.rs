@@ -73,7 +73,12 @@ impl Mutex {
 
     /// False if it is destroyed, and for most memory that was never initialized.
     pub(crate) fn is_valid(self) -> bool {
-        self.field(KIND) & !model::abi::MUTEX_KINDS == 0 && (!self.can_be_tried() || self.field(WORD) <= 2)
+        self.has_valid_kind() && (!self.can_be_tried() || self.field(WORD) <= 2)
+    }
+
+    #[inline(always)]
+    pub(crate) fn has_valid_kind(self) -> bool {
+        self.field(KIND) & !model::abi::MUTEX_KINDS == 0
     }
 
     /// Whether a lock call is unlikely to wait.
@@ -87,6 +92,17 @@ impl Mutex {
     #[inline(always)]
     pub(crate) fn may_have_hint(self) -> bool {
         self.field(SPINS) != 0
+    }
+
+    /// Whether it is unlocked and has no hint. The hint is read last, since an owner leaves it before it unlocks.
+    #[inline(always)]
+    pub(crate) fn is_untouched(self) -> bool {
+        self.field(WORD) | self.field(SPINS) == 0
+    }
+
+    /// Whether threads may sleep for it. Only for one that `can_be_tried`.
+    pub(crate) fn may_have_sleepers(self) -> bool {
+        self.field(WORD) > 1
     }
 
     /// Whether some thread has it locked.

@@ -1,4 +1,4 @@
-//! A budget for the process-wide barriers that end biases of objects: about one part in `SHARE` of the wall time.
+//! A budget for the process-wide barriers that end biases of objects and of taken mutexes: about one part in `SHARE` of the wall time.
 //!
 //! When it is spent, all biases are suspended at once until it has recovered. Handing a million objects to another thread therefore
 //! costs a few barriers, not a million.

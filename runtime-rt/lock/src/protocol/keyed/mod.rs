@@ -2,8 +2,10 @@
 //!
 //! A hold is an `entry` in its thread's record, and lasts until the thread's last `scope` of the plan's lock closes. For objects, a
 //! `permit` per 64-byte line says who may add an entry, `objects` transfers permits, and `fences` bounds what that costs. For mutexes,
-//! `pins` decides which ones are reserved.
+//! `pins` decides which ones are reserved, and `takers` lists the threads that reserve one without locking it.
 
 pub mod fences;
 pub mod objects;
 pub mod permit;
+#[doc(hidden)]
+pub mod takers;

@@ -1,4 +1,4 @@
-//! Compares the cost of injected locks with other locks, using two C programs linked with the lock runtime, and `parking_lot`.
+//! Compares the cost of injected locks with other locks, using C programs linked with the lock runtime, and `parking_lot`.
 //!
 //! The ratios that we promise are checked where a machine can show them: alone, by processor time.
 
@@ -26,7 +26,10 @@ struct Promise {
     most: f64,
 }
 
-const PROMISES: [Promise; 4] = [
+const PROMISES: [Promise; 7] = [
+    Promise { what: "one object, short work: by type", against: "one object, short work: pthread_mutex_t", threads: 8, most: 1.5 },
+    Promise { what: "one object, short work: by object", against: "one object, short work: pthread_mutex_t", threads: 8, most: 1.5 },
+    Promise { what: "one object, short work: taken", against: "one object, short work: pthread_mutex_t", threads: 8, most: 1.5 },
     Promise { what: "mutex, interposed: disjoint", against: "mutex, libc's own: disjoint", threads: 1, most: 1.2 },
     Promise { what: "ours X", against: "pthread mutex", threads: 1, most: 0.7 },
     Promise { what: "ours R", against: "pthread rwlock read", threads: 1, most: 0.5 },
@@ -41,8 +44,11 @@ pub fn measure(work: &Path) -> Result<Costs> {
     let folder = work.join("locks");
     fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
     let mut text = String::new();
-    for name in ["locks", "kinds"] {
-        let program = build(&folder, name)?;
+    let (of_program, of_library) = (archive::lock(&folder)?, folder.join("libatomfix_rt_lock_hidden.a"));
+    fs::write(&of_library, archives::LOCK_HIDDEN.content).with_context(|| format!("cannot write {}", of_library.display()))?;
+    // `sections` has the runtime of shared libraries, which is the slower one.
+    for (name, archive) in [("locks", &of_program), ("kinds", &of_program), ("sections", &of_library)] {
+        let program = build(&folder, name, archive)?;
         let output = Command::new(&program).output().with_context(|| format!("cannot run {}", program.display()))?;
         ensure!(output.status.success(), "{}: {}", program.display(), output.status);
         text += &String::from_utf8_lossy(&output.stdout);
@@ -53,9 +59,8 @@ pub fn measure(work: &Path) -> Result<Costs> {
     Ok(costs)
 }
 
-fn build(folder: &Path, name: &str) -> Result<PathBuf> {
+fn build(folder: &Path, name: &str, archive: &Path) -> Result<PathBuf> {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let archive = archive::lock(folder)?;
     let (program, object) = (folder.join(name), folder.join(format!("{name}.o")));
     let clang = |arguments: &[&str], inputs: &[PathBuf], out: &Path| {
         let status = Command::new("clang-22").args(arguments).args(inputs).arg("-o").arg(out).status().context("cannot start clang-22")?;
@@ -63,7 +68,7 @@ fn build(folder: &Path, name: &str) -> Result<PathBuf> {
         Ok(())
     };
     clang(&["-O2", "-pthread", "-c"], &[here.join(format!("locks/{name}.c"))], &object)?;
-    clang(&["-pthread"], &capture::with_lock_runtime(&[object], &archive, folder)?, &program)?;
+    clang(&["-pthread"], &capture::with_lock_runtime(&[object], archive, folder)?, &program)?;
     Ok(program)
 }
 

@@ -12,7 +12,7 @@ use model::pair::Mode;
 use crate::block;
 use crate::budget::stalls;
 use crate::held;
-use crate::protocol::enter::{attempt, enter, join, reader_may_stay, take_open, upgrade_alone};
+use crate::protocol::enter::{attempt, enter, enter_slowly, join, reader_may_stay, take_open, upgrade_alone};
 use crate::protocol::glance::{Glance, glance};
 use crate::protocol::hold::{Bits, Frame, Origin, Place, Ticket};
 use crate::protocol::leave::{Keep, disown, drop_tenure, follow, give_back, leave, slip_out, tell, weaken};
@@ -180,7 +180,7 @@ extern "C" fn acquire(lock: &'static Lock, mode: u32, label: u32, frame: usize) 
     }
     begin_work(me.thread, lock);
     let tried = if me.thread.holds_nothing() {
-        enter(me, lock, Request { mode, origin, turn: Turn::Last }, Place::Only)
+        enter_slowly(me, lock, Request { mode, origin, turn: Turn::Last }, Place::Only)
     } else {
         sweep(me);
         attempt(me, lock, Request { mode, origin, turn: Turn::Passes })

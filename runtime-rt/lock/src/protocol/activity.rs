@@ -66,8 +66,7 @@ impl Activity {
     /// Makes it dormant if it is fading, no thread has anything, and it `may` then.
     pub fn end(&self, domain: &Domain, may: fn() -> bool) {
         let seen = self.word();
-        // A thread that rests may have a pin.
-        let is_quiet = || domain.slots().all(|slot| domain.thread(slot).is_quiet()) && may();
+        let is_quiet = || are_quiet(domain) && may();
         if seen & (LIVE | FRESH) == LIVE && (domain.asymmetric)() && is_quiet() {
             (domain.barrier)();
             let _ = is_quiet() && self.update(|word| (word == seen).then_some(word & FLAGS));
@@ -82,4 +81,10 @@ impl Activity {
     fn update(&self, change: impl Fn(u32) -> Option<u32>) -> bool {
         self.word.fetch_update(Ordering::SeqCst, Ordering::SeqCst, change).is_ok()
     }
+}
+
+/// Of all threads, since one that rests may have a pin.
+#[inline(never)]
+fn are_quiet(domain: &Domain) -> bool {
+    domain.slots().all(|slot| domain.thread(slot).is_quiet())
 }

@@ -20,7 +20,7 @@ use model::pair::Mode;
 use super::atomic::Ordering;
 use super::hold::{Slot, Ticket, View};
 use super::last;
-use super::lock::{Lock, Me};
+use super::lock::{Lock, Me, Scan};
 use super::wait;
 use super::word::{Exclusive, FAIR, LIGHT, OFF, READERS, WAITERS, Word};
 
@@ -85,7 +85,7 @@ pub fn end(me: Me, lock: &Lock) {
 }
 
 fn holds_of(me: Me, lock: &Lock, slot: Slot) -> impl Iterator<Item = View> {
-    me.domain.thread(slot).entries_of(lock.address()).filter(|view| view.in_force)
+    Scan(me.domain.thread(slot).entries_of(lock.address()).filter(|view| view.in_force))
 }
 
 /// The exclusive part that this thread's entries ask for.

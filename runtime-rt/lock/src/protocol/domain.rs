@@ -38,7 +38,6 @@ pub(crate) static BATCHES: [AtomicPtr<Batch>; MAX_THREADS.div_ceil(BATCH)] =
 /// `Domain::high` in the archive, whose domain is read-only since it has pointers to functions.
 pub(crate) static HIGH: AtomicU16 = AtomicU16::new(0);
 
-#[inline(never)]
 fn batch_of(slot: usize) -> Option<&'static Batch> {
     // SAFETY: null, or zeroed memory of that size that is never unmapped.
     unsafe { BATCHES.get(slot / BATCH)?.load(Ordering::Acquire).as_ref() }
@@ -71,7 +70,13 @@ impl Domain {
     #[must_use]
     pub fn thread(&self, slot: Slot) -> &'static Thread {
         let slot = usize::from(slot.0);
-        self.threads.get(slot).unwrap_or_else(|| batch_of(slot).map_or(&self.threads[0], |batch| &batch.threads[slot % BATCH]))
+        self.threads.get(slot).unwrap_or_else(|| self.mapped(slot).0)
+    }
+
+    /// The record and the wait of a slot beyond the resident ones.
+    #[inline(never)]
+    fn mapped(&self, slot: usize) -> (&'static Thread, &'static AtomicU64) {
+        batch_of(slot).map_or((&self.threads[0], &self.waiting[0]), |batch| (&batch.threads[slot % BATCH], &batch.waiting[slot % BATCH]))
     }
 
     /// What the thread in this slot waits for.
@@ -79,7 +84,7 @@ impl Domain {
     #[must_use]
     pub fn waiting(&self, slot: Slot) -> &'static AtomicU64 {
         let slot = usize::from(slot.0);
-        self.waiting.get(slot).unwrap_or_else(|| batch_of(slot).map_or(&self.waiting[0], |batch| &batch.waiting[slot % BATCH]))
+        self.waiting.get(slot).unwrap_or_else(|| self.mapped(slot).1)
     }
 
     /// One more than the highest slot ever used.

@@ -40,6 +40,12 @@ pub fn attempt(me: Me, lock: &Lock, request: Request) -> Attempt {
         lock.count(Cause::Full);
         return Attempt::Done;
     };
+    enter_slowly(me, lock, request, place)
+}
+
+/// The one copy of `enter` for all slow paths.
+#[inline(never)]
+pub(crate) fn enter_slowly(me: Me, lock: &Lock, request: Request, place: Place) -> Attempt {
     enter(me, lock, request, place)
 }
 

@@ -59,7 +59,7 @@ pub fn settle(me: Me, lock: &Lock, ticket: Ticket) {
 }
 
 /// Ends one entry of this thread.
-#[inline(always)]
+#[inline(never)]
 pub fn leave(me: Me, lock: &Lock, view: View) {
     if !view.in_force {
         me.thread.withdraw(view.place);

@@ -56,6 +56,8 @@ pub unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *
         warn(b"counters go to standard error at exit, since nothing can be written to '", log);
     }
     let _ = sys::membarrier::support();
+    // Later, a thread that is bound to one processor would answer for all.
+    let _ = options::processors();
     let _ = process::key();
     fork::arrange();
 }
@@ -68,7 +70,6 @@ pub unsafe extern "C" fn __atomfix_library_start(environment: *const *const c_ch
     let none = [core::ptr::null()];
     // SAFETY: the caller's array, or an empty one.
     unsafe { start(0, none.as_ptr(), if environment.is_null() { none.as_ptr() } else { environment }) };
-    sys::sandbox::note_mode();
     tls::open();
 }
 

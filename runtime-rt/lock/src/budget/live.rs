@@ -67,6 +67,10 @@ pub(crate) fn flicker() {
     FLICKERS.store(true, Relaxed);
 }
 
+pub(super) fn flickers() -> bool {
+    FLICKERS.load(Relaxed)
+}
+
 /// After the options are read.
 pub(crate) fn start() {
     if table::budget().is_some() {
@@ -140,14 +144,14 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     if tls::is_barred() {
         return hook();
     }
-    let is_first = Countdown::Sample.was_never_set();
+    let is_first = tls::record().is_none();
     let (before, began) = (now(), now());
     // Random, since a fixed period would always pick the same hook of a loop.
     let random = (began.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as u32;
-    Countdown::Sample.set(1 + random % (2 * SAMPLE - 1));
+    Countdown::Sample.set(random % (2 * SAMPLE - 1));
     hook();
-    if FLICKERS.load(Relaxed) {
-        Countdown::Sample.set(1);
+    if flickers() {
+        Countdown::Sample.set(0);
         of(lock).into_iter().filter(|_| random.is_multiple_of(4)).for_each(|one| one.pause(began.0));
         return summary::update();
     }
@@ -156,6 +160,14 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     if let Some(one) = of(lock).filter(|_| !is_first) {
         one.charge(ended.since(began).since(began.since(before)).0.clamp(SHORTEST, LONGEST) * u64::from(SAMPLE));
         review(ended);
+    }
+}
+
+/// Charges so many tracked calls of the program to the lock of this number, if that is a precaution and on.
+pub(super) fn charge_calls(number: usize, calls: u32, now: Nanoseconds) {
+    if let Some(one) = numbered(number).filter(|one| one.is_on() && !flickers()) {
+        one.charge(SHORTEST * u64::from(calls));
+        review(now);
     }
 }
 
@@ -201,7 +213,7 @@ pub(crate) fn expect(call: Call) {
 /// Counts an interposed call, unless it is one that needs `tick`.
 #[inline(always)]
 pub(crate) fn is_due(call: Call) -> bool {
-    Countdown::resume_runs_out(call as u32)
+    Countdown::Resume.runs_out(call as u32)
 }
 
 /// In an interposed call: a paused precaution calls no hook, so it is resumed from here.
@@ -218,11 +230,11 @@ fn resume() {
     if tls::is_barred() {
         return;
     }
-    if FLICKERS.load(Relaxed) {
+    if flickers() {
         precautions().for_each(|one| one.resume(now().0));
         return summary::update();
     }
-    Countdown::Resume.set(Call::Wait as u32);
+    Countdown::Resume.set(Call::Wait as u32 - 1);
     if let Some(now) = ACCOUNTS.iter().filter_map(Account::due).min().and_then(|due| Some(now()).filter(|now| now.0 >= due)) {
         review(now);
     }

@@ -14,8 +14,8 @@
 
 use core::sync::atomic::{AtomicPtr, AtomicU64, Ordering::SeqCst};
 
-use super::takers::{CELLS, cell_of};
 use crate::protocol::entry::Entry;
+use crate::protocol::keyed::takers::{CELLS, cell_of};
 use crate::protocol::lock::{CAUSES, Cause};
 use crate::sys::mutex::Mutex;
 
@@ -39,6 +39,11 @@ pub(crate) fn give_up_on(owner: u32, cause: Cause) {
     IN_USE.store((&raw const TABLE).cast_mut(), SeqCst);
     let number = TABLE.count.fetch_add(1, SeqCst) + 1;
     TABLE.verdicts[owner as usize % OWNERS].store(number * VERDICT + cause as u64 * CAUSE + u64::from(owner) % CAUSE, SeqCst);
+}
+
+/// Whether there was no verdict. After one, lock calls have to stamp their mutexes for good.
+pub(crate) fn is_empty() -> bool {
+    IN_USE.load(SeqCst).is_null()
 }
 
 /// The verdict on the owner of a mutex, if there is one.

@@ -58,6 +58,7 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("driver", &["fix"]),
     ("driver", &["load"]),
     ("driver", &["patch"]),
+    ("driver", &["patch", "load"]),
     ("driver", &["migrate"]),
     ("cli", &[]),
     ("runtime-rt/record", &[]),

@@ -138,23 +138,52 @@ impl Wishes {
 
 /// Repairs a stress load. `None` if the test is no such load.
 fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> anyhow::Result<Option<Exit>> {
-    if wishes.tried.is_some() || wishes.patch.is_some() {
+    let Some(mut load) = step(detail, |observer| Load::recognize(options, start, wishes.settings, observer))? else { return Ok(None) };
+    // A patch alone needs no passing run and no host with bitcode to be explored.
+    if !wishes.wants_program && step(detail, |observer| load.is_short(observer))? {
         return Ok(None);
     }
-    let repaired = progress::shown(|observer| {
-        let observer = &|event: Event<'_>| Some(event).filter(|event| is_shown(event, detail)).map_or((), observer);
-        let load = Load::recognize(options, start, wishes.settings, observer)?;
-        load.map(|mut load| driver::load::repair(&mut load, observer)).transpose()
+    if let Some(file) = &wishes.tried {
+        let judged = step(detail, |observer| driver::patch::try_under_load(&load, file, observer))?;
+        return show_tried(options, file, &judged, wishes.json.as_deref()).map(Some);
+    }
+    let (hotfix, patched) = step(detail, |observer| match &wishes.patch {
+        Some(patch) => driver::patch::patch_under_load(&mut load, patch, observer).map(|(hotfix, bugs)| (hotfix, Some((patch, bugs)))),
+        None => driver::load::repair(&mut load, observer).map(|hotfix| (hotfix, None)),
+    })?;
+    if wishes.wants_program {
+        render::load::show(options, &hotfix, detail)?;
+        patched.iter().for_each(|_| println!());
+    }
+    let mut json = render::load::json(options, &hotfix);
+    let is_patched = patched.map(|(patch, diagnosed)| {
+        json["bugs"] = render::bugs::diagnosed(options, &diagnosed)["bugs"].take();
+        show_patch(patch, diagnosed, detail)
     });
-    let Some(hotfix) = repaired.map_err(interruption::explain)? else { return Ok(None) };
-    render::load::show(options, &hotfix, detail)?;
-    write_json(wishes.json.as_deref(), || render::load::json(options, &hotfix))?;
+    write_json(wishes.json.as_deref(), || json)?;
     Ok(Some(match hotfix.verdict() {
         _ if interruption::requested() => Exit::Interrupted,
+        _ if is_patched == Some(false) => Exit::Found,
+        _ if !wishes.wants_program => Exit::Clean,
         driver::load::Verdict::Repaired => Exit::Clean,
         driver::load::Verdict::Left => Exit::Found,
         _ => Exit::Incomplete,
     }))
+}
+
+/// Shows the progress of one step under a load.
+fn step<T>(detail: Detail, work: impl FnOnce(Observer<'_>) -> Result<T, Failure>) -> anyhow::Result<T> {
+    let done = progress::shown(|observer| work(&|event| Some(event).filter(|event| is_shown(event, detail)).map_or((), observer)));
+    Ok(done.map_err(interruption::explain)?)
+}
+
+fn show_tried(options: &Options, file: &Path, judged: &driver::patch::Judged, json: Option<&Path>) -> anyhow::Result<Exit> {
+    if interruption::requested() {
+        return Ok(Exit::Interrupted);
+    }
+    render::tried::show(file, judged);
+    write_json(json, || render::bugs::judged(options, file, judged))?;
+    Ok(if judged.refusals.is_empty() { Exit::Clean } else { Exit::Found })
 }
 
 fn is_shown(event: &Event<'_>, detail: Detail) -> bool {
@@ -167,12 +196,7 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
     if let Some(file) = tried {
         let judged =
             progress::shown(|observer| driver::patch::try_patch(options, settings, &file, observer)).map_err(interruption::explain)?;
-        if interruption::requested() {
-            return Ok(Exit::Interrupted);
-        }
-        render::tried::show(&file, &judged);
-        write_json(json.as_deref(), || render::bugs::judged(options, &file, &judged))?;
-        return Ok(if judged.refusals.is_empty() { Exit::Clean } else { Exit::Found });
+        return show_tried(options, &file, &judged, json.as_deref());
     }
     if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
         let diagnosed = progress::shown(|observer| driver::patch::find_and_patch_with(options, settings, patch, observer));
@@ -201,8 +225,8 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
     fixed.finished.clone()?;
     let mut is_patched = None;
     if !interruption::requested() {
-        let left = timeout.saturating_sub(started.elapsed());
         progress::shown(|observer| driver::patch::remember(options, &fixed, observer));
+        let left = timeout.saturating_sub(started.elapsed());
         is_patched = patch.map(|patch| write_patch(options, settings, &patch, left, detail)).transpose()?;
     }
     write_json(json.as_deref(), || render::bugs::diagnosed(options, &driver::patch::diagnosed(&options.infer.program)))?;

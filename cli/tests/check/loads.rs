@@ -28,7 +28,7 @@ int main(void) {
   }
 }
 ";
-const UNLOCKED: &str = "static long next;
+pub(super) const UNLOCKED: &str = "static long next;
 static long after(long number) { WORK return number + 1; }
 long take(void) {
   long own = next;
@@ -40,7 +40,7 @@ long take_two(void) { long own = next; next = after(own) + 1; return own; }
 const FIX: &str = "atomfix fix libn.so -o dist/libn.so --timeout 250";
 
 /// The library `libn.so`, and `load`, which calls `take`.
-fn library(code: &str) -> Sandbox {
+pub(super) fn library(code: &str) -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.write("n.c", format!("{HEAD}{code}"));
     sandbox.write("load.c", LOAD);
@@ -50,7 +50,7 @@ fn library(code: &str) -> Sandbox {
 }
 
 /// It is built without atomfix.
-fn client(sandbox: &Sandbox, name: &str, [first, second]: [&str; 2]) {
+pub(super) fn client(sandbox: &Sandbox, name: &str, [first, second]: [&str; 2]) {
     let link = "-L. -ln -Wl,--enable-new-dtags,-rpath,$PWD";
     sandbox.shell(&format!("gcc -O2 -pthread -DFIRST={first} -DSECOND={second} load.c -o {name} {link}")).good();
 }

@@ -38,6 +38,7 @@ mod judge;
 mod kernel_patches;
 mod libraries;
 mod litmus;
+mod load_patches;
 mod loads;
 mod long_runs;
 mod machine;

@@ -52,6 +52,14 @@ pub(super) fn pauses(scratch: &Path) -> Result<Vec<String>, Failure> {
     Ok([&wraps[..], &linked(include_str!("support/pauses.c"), &[], &scratch.join("pauses.o"))?].concat())
 }
 
+/// The same for the unlocks of the program's own mutexes.
+pub(crate) fn unlock_pauses(scratch: &Path) -> Result<Vec<String>, Failure> {
+    let unlocks = ["pthread_mutex_unlock", "pthread_rwlock_unlock", "pthread_spin_unlock", "mtx_unlock"];
+    let wrappers = unlocks.map(|unlock| format!("PAUSE_AFTER_UNLOCK({unlock})\n")).concat();
+    let text = [include_str!("support/pauses.c"), include_str!("support/unlock_pauses.c"), &wrappers].concat();
+    Ok([&unlocks.map(|unlock| format!("-Wl,--wrap={unlock}"))[..], &linked(&text, &[], &scratch.join("pauses.o"))?].concat())
+}
+
 /// Those that add ThreadSanitizer's `runtime`, and have it write its races to a file.
 pub(super) fn thread_sanitizer(runtime: &Path, scratch: &Path) -> Result<Vec<String>, Failure> {
     let mut arguments = linked(include_str!("support/races.c"), &[], &scratch.join("races.o"))?;

@@ -15,6 +15,8 @@ mod outcome;
 
 mod search;
 
+mod patched;
+
 mod reports;
 
 pub use outcome::{Attempt, Hotfix, Verdict};

@@ -30,7 +30,7 @@ const SHARES: u32 = 8;
 const FIRST_RUNS: usize = 5;
 const MOST_FIRST_RUNS: usize = 50;
 /// A run with more accesses and basic blocks is too long for a search that would miss little.
-const MOST_EXPLORED: u64 = 50_000;
+pub(super) const MOST_EXPLORED: u64 = 50_000;
 /// A recorded run gets this long, beyond the time of a plain one.
 pub(super) const RECORDED: Duration = Duration::from_secs(1);
 const MOST_RECORDINGS: u32 = 8;
@@ -55,6 +55,8 @@ pub struct Load {
     pub(crate) original: Runs,
     /// Whether `fix` can also explore it with the same options.
     pub(super) is_explorable: bool,
+    /// Those of its longest recording.
+    pub(super) events: u64,
 }
 
 impl Load {
@@ -77,7 +79,7 @@ impl Load {
             let what = format!("{name}: {runs} of the command failed, but none ran this file's code\n  {}", load.original.complaint);
             return Err(Failure::usage(what.trim_end(), "check that the command loads this file, and not a copy of it"));
         }
-        Ok(Some(load))
+        Ok(Some(Self { events, ..load }))
     }
 
     pub(crate) fn named(&self) -> &File {
@@ -113,7 +115,7 @@ impl Load {
         let (scratch, interrupt) = (recordings(&project)?, options.interrupt.clone());
         let Some(statuses) = files.last().map(|file| profile::statuses(&file.program, !is_direct)) else { return Ok(None) };
         let runner = Runner { command, statuses, interrupt, scratch, share: options.timeout / SHARES, deadline };
-        Ok(Some(Self { options: options.clone(), settings, files, runner, original: Runs::default(), is_explorable }))
+        Ok(Some(Self { options: options.clone(), settings, files, runner, original: Runs::default(), is_explorable, events: 0 }))
     }
 
     /// A run that is merely long has not failed, as long as nothing shows how long one should take.

@@ -21,7 +21,7 @@ use crate::repair::progress::{Failing, Repair, State};
 use crate::repair::searches::Conditions;
 
 /// For one failure, so many candidates are compiled, and so many explored.
-const MOST_COMPILED: usize = 12;
+pub(super) const MOST_COMPILED: usize = 12;
 const MOST_EXPLORED: usize = 6;
 /// So many of those that leave a failure are explored to the end, to see which.
 const MOST_PARTIAL: usize = 2;

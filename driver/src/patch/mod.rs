@@ -44,11 +44,14 @@ mod remembered;
 
 mod tried;
 
+mod load;
+
 mod unverified;
 
 mod compat;
 
 pub use compat::find_and_patch_in;
+pub use load::{patch_under_load, try_under_load};
 pub(crate) use remembered::can_verify;
 pub use remembered::patch;
 pub use stage::{Options, diagnosed, find_and_patch, find_and_patch_with, refuse_output, remember, spare_output};

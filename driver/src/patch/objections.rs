@@ -102,7 +102,7 @@ impl<'a> Verifier<'a> {
             return Ok(Some(refusal));
         }
         overlaps.conclude(shown);
-        if conditions.is_stopped() {
+        if conditions.is_stopped() || conditions.rounds.has_ended() {
             return Ok(Some(too_brief()));
         }
         lines.add(&runner.subject, traces)?;

@@ -32,7 +32,7 @@ pub(super) struct Basis {
     /// Whether the failure happens with no timer firing early.
     pub(super) is_timely: bool,
     pub(super) hangs: bool,
-    witness: Witness,
+    pub(super) witness: Witness,
 }
 
 /// Each with whether it is part of a shared library.
@@ -162,6 +162,11 @@ impl<'w> Reader<'w> {
         let is_involved = |line: &Line| bug.accesses.iter().any(|access| access.stack[0].place == format!("{}:{}", line.file, line.line));
         bug.uses = judge::uses(&linked(&self.outlines(subject)?), &is_project, &witness, &is_involved);
         Ok(())
+    }
+
+    /// All uses of the data that the conflicts of a basis write.
+    pub(super) fn uses(&self, basis: &Basis) -> Result<Vec<judge::Use>, Failure> {
+        Ok(judge::uses(&linked(&self.outlines(&basis.subject)?), &is_project, &basis.witness, &|_| true))
     }
 
     fn outlines(&self, subject: &Subject) -> Result<Outlines, Failure> {

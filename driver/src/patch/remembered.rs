@@ -5,7 +5,7 @@ mod library;
 use report::bugs::Diagnosed;
 
 use super::stage::{Failures, Options, open, write, write_bugs};
-use super::stored::{Stored, failing_arguments};
+use super::stored::{Stored, failing_arguments, known};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::base::wording::pasted;
@@ -18,6 +18,9 @@ use crate::fix;
 /// A library is patched under the tests whose failures led to its repairs. If nothing is known to run, no file is written.
 pub fn patch(options: &Options, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
     let named = open(options, observer)?;
+    if Stored::read(&named).is_some_and(|stored| stored.is_of_load) {
+        return write_bugs(options, known(&named), observer);
+    }
     if is_without_host(&named) {
         return write_bugs(options, library::search(options, &named, observer)?, observer);
     }

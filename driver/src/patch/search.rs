@@ -26,7 +26,7 @@ const MOST_PATCHED: usize = 8;
 const MOST_UNPATCHED: usize = 3;
 /// A bug without a patch has so many reasons.
 const MOST_REASONS: usize = 5;
-const OUT_OF_TIME: &str = "the time ran out; run `atomfix fix` with a longer --timeout";
+pub(super) const OUT_OF_TIME: &str = "the time ran out; run `atomfix fix` with a longer --timeout";
 
 /// A bug without a patch so far.
 struct Open<'a> {
@@ -62,7 +62,16 @@ impl<'a> Verifier<'a> {
             }
         };
         for count in 0.. {
-            let Some((mut patching, mut state)) = self.next_patch(&version, &mut open, count < MOST_PATCHED)? else { break };
+            let (mut patching, mut state) = match self.next_patch(&version, &mut open, count < MOST_PATCHED) {
+                Ok(Some(reached)) => reached,
+                Ok(None) => break,
+                // A run that was cut off must not cost the earlier patches.
+                Err(_) if self.conditions.rounds.has_ended() => {
+                    open.push(Open { bug: unexplained(), classes: Vec::new(), first: 0, is_late: true, start: None });
+                    break;
+                }
+                Err(failure) => return Err(failure),
+            };
             explain(&mut patching.bug, &state.added);
             if let Some(earlier) = patched.pop_if(|earlier| have_one_cause(&earlier.bug, &patching.bug)) {
                 (patching.bug, patching.basis, patching.latest) = (earlier.bug, earlier.basis, earlier.latest.max(patching.latest));
@@ -185,11 +194,18 @@ fn withhold_partial(patched: &mut Vec<Bug>, open: &[Bug]) -> Vec<Bug> {
     withheld
 }
 
+/// Stands for whatever a search had no time to find or to explain.
+pub(super) fn unexplained() -> Bug {
+    let mut bug = Bug::default();
+    (bug.kind, bug.location) = ("unknown".to_owned(), "?".to_owned());
+    bug
+}
+
 pub(super) fn have_one_cause(one: &Bug, other: &Bug) -> bool {
     Identity::across_versions(one).is_same(&Identity::across_versions(other))
 }
 
-fn with_lines_to_look_at(mut bug: Bug, first_reason: Option<&str>) -> Bug {
+pub(super) fn with_lines_to_look_at(mut bug: Bug, first_reason: Option<&str>) -> Bug {
     let refused = bug.candidates.iter().filter_map(|verdict| Some(format!("\"{}\" {}", verdict.title, verdict.refusals.first()?)));
     let mut seen = BTreeSet::new();
     bug.reasons.splice(..0, first_reason.map(str::to_owned).into_iter().chain(refused.filter(|reason| seen.insert(reason.clone()))));

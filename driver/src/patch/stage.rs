@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use explorer::target::habits::Feature;
 use explorer::target::setup::End;
@@ -15,7 +15,7 @@ use report::bugs::{Bug, Diagnosed};
 
 use super::memory_orders;
 use super::reading::Reader;
-use super::search::have_one_cause;
+use super::search::{OUT_OF_TIME, have_one_cause, unexplained, with_lines_to_look_at};
 use super::stored::{Stored, known};
 use super::verify::{Author, Verifier, Version, is_impatient};
 use super::workspace::{Overlay, Workspace};
@@ -55,7 +55,7 @@ pub struct Options {
     pub output: PathBuf,
     /// Polled during the search; `true` ends it and keeps the patches that were verified.
     pub stop: fn() -> bool,
-    /// No candidate is started after this time. By default it is the timeout of the last `fix`.
+    /// Nothing runs after this time. By default it is the timeout of the last `fix`.
     pub timeout: Option<Duration>,
     /// Under sequential consistency, memory orders stay as they are.
     pub memory_model: MemoryModel,
@@ -92,7 +92,7 @@ pub fn find_and_patch_with(
     observer: Observer<'_>,
 ) -> Result<Diagnosed, Failure> {
     let options = Options { stop: test.stop, memory_model: settings.memory_model, ..Options::new(&test.infer.program, output) };
-    let named = open(&options, observer)?;
+    let (started, named) = (Instant::now(), open(&options, observer)?);
     if named.own().capture.record.hardened.is_some() {
         return Err(hardened_already(&named.program, &named.project.program));
     }
@@ -102,9 +102,10 @@ pub fn find_and_patch_with(
             false => observer(Event::Warning(&format!("there is no profile, so patches follow from exploration alone: {}", failure.what))),
         }
     }
-    let earlier = Stored::read(&named).filter(|earlier| earlier.arguments == test.arguments);
+    let earlier = Stored::read(&named).filter(|earlier| earlier.arguments == test.arguments && !earlier.is_of_load);
     let stored = earlier.unwrap_or_else(|| Stored::new(test.arguments.clone(), test.timeout));
     let stored = Stored { timeout: test.timeout, ..stored.searching(settings) };
+    let options = Options { timeout: Some(test.timeout.saturating_sub(started.elapsed())), ..options };
     write(&options, &named, stored, Failures::Unknown, observer)
 }
 
@@ -247,7 +248,22 @@ impl Opened {
 }
 
 fn search(options: &Options, stored: &Stored, failures: Failures, observer: Observer<'_>) -> Result<Vec<Bug>, Failure> {
-    let rounds = &Rounds::new(stored.settings(), options.timeout.unwrap_or(stored.timeout), observer);
+    let rounds = &Rounds::strict(stored.settings(), options.timeout.unwrap_or(stored.timeout), observer);
+    match search_within(rounds, options, stored, failures, observer) {
+        Ok(bugs) if !bugs.is_empty() => Ok(bugs),
+        // Runs were cut off, so neither an error nor the lack of a failure means anything.
+        _ if rounds.has_ended() => Ok(vec![with_lines_to_look_at(unexplained(), Some(OUT_OF_TIME))]),
+        result => result,
+    }
+}
+
+fn search_within(
+    rounds: &Rounds<'_>,
+    options: &Options,
+    stored: &Stored,
+    failures: Failures,
+    observer: Observer<'_>,
+) -> Result<Vec<Bug>, Failure> {
     let conditions = Conditions { arguments: &stored.arguments, limits: rounds.limits(stored.timeout, options.stop), rounds, observer };
     let opened = Opened::new(&options.program, stored, observer)?;
     let (mut verifier, subject) = (opened.verifier(conditions), &opened.subject);

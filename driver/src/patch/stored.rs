@@ -41,6 +41,9 @@ pub(super) struct Stored {
     /// The build of atomfix that has judged their patches.
     #[serde(default)]
     pub(super) judged_by: String,
+    /// Whether the arguments are a stress load, which only `fix` runs.
+    #[serde(default)]
+    pub(super) is_of_load: bool,
 }
 
 fn name(subject: &Subject) -> String {
@@ -70,6 +73,7 @@ impl Stored {
             jobs: None,
             bugs: Vec::new(),
             judged_by: own_version(),
+            is_of_load: false,
         }
     }
 

@@ -28,7 +28,7 @@ pub(super) fn verification(version: &Version<'_>) -> String {
     [vec![first], sentences(&shown)].concat().join(" ")
 }
 
-fn sentences(shown: &Shown) -> Vec<String> {
+pub(super) fn sentences(shown: &Shown) -> Vec<String> {
     let of = |kind| shown.clients.iter().filter(move |client| client.kind == kind);
     let (others, mut all) = (of(ClientKind::OtherTest).count(), Vec::new());
     all.extend((others > 0).then(|| format!("It also passes {}.", counted(others, "other test"))));

@@ -31,6 +31,8 @@ pub(super) struct Datum {
     /// The uses of what that global or field points to.
     pub(super) pointed: Accesses,
     pub(super) is_freed: bool,
+    /// Those of its conflicting writes that only initialize an object.
+    pub(super) initializing: Vec<Site>,
 }
 
 pub(super) fn accesses(sites: impl Iterator<Item = (Point, bool)>) -> Accesses {
@@ -68,6 +70,7 @@ pub(super) fn data(context: &Context<'_>, uses: &[Uses<'_>]) -> Vec<Datum> {
             named: accesses(named.map(of)),
             pointed: accesses(pointed.map(of)),
             is_freed: kept().count() < sites.len(),
+            initializing: kept().filter(|site| site.effect.writes() && initializes(site)).copied().collect(),
         }
     };
     let conflicting = shared.variables.iter().filter(|variable| variable.conflicted);

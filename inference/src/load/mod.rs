@@ -9,6 +9,8 @@ mod parties;
 
 mod steps;
 
+pub mod causes;
+
 pub mod report;
 
 pub mod reported;

@@ -11,6 +11,8 @@ mod verdict;
 
 mod witness;
 
+mod recorded;
+
 mod selectors;
 
 mod code;

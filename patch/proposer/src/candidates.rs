@@ -113,8 +113,17 @@ impl<'a> Evidence<'a> {
     #[must_use]
     #[doc(hidden)]
     pub fn candidates_until(&self, is_over: &dyn Fn() -> bool) -> (Vec<Candidate>, Vec<String>) {
+        self.candidates_for(self.suspects(), &|_, _| true, is_over)
+    }
+
+    /// The same for given guesses, and only from the drafts that are wanted.
+    pub(crate) fn candidates_for(
+        &self,
+        suspects: Vec<Suspect>,
+        is_wanted: &dyn Fn(Option<&Case<'_>>, &Draft<'_>) -> bool,
+        is_over: &dyn Fn() -> bool,
+    ) -> (Vec<Candidate>, Vec<String>) {
         let (code, observed) = (self.code, self.observed);
-        let suspects = self.suspects();
         let twins: Vec<Suspect> =
             suspects.iter().filter(|_| is_waiting(self.kind)).filter_map(|own| own.with_other_waiters(code)).collect();
         let cases = suspects.into_iter().chain(twins).map(|suspect| Case::new(code, observed, suspect));
@@ -125,6 +134,9 @@ impl<'a> Evidence<'a> {
         let failure = Failure { kind: self.kind, is_race, whole: Case::new(code, observed, Suspect::default()), guesses: &cases };
         let (mut candidates, mut reasons) = (Vec::<(Candidate, bool)>::new(), Vec::new());
         for (case, draft) in ranked(&failure, is_over) {
+            if draft.as_ref().is_ok_and(|draft| !is_wanted(case, draft)) {
+                continue;
+            }
             let is_in_owner = draft.as_ref().is_ok_and(|draft| draft.is_in_owner);
             let variants = |draft: Draft<'a>| {
                 draft.variants().into_iter().flat_map(|own| self.dialects(own)).map(|variant| self.candidate(case, variant)).collect()
@@ -149,7 +161,7 @@ impl<'a> Evidence<'a> {
         std::iter::once(draft).chain(strict)
     }
 
-    fn candidate(&self, case: Option<&Case<'a>>, draft: Draft<'a>) -> Result<Candidate, String> {
+    pub(crate) fn candidate(&self, case: Option<&Case<'a>>, draft: Draft<'a>) -> Result<Candidate, String> {
         let applied = render(&draft.edits).ok_or_else(|| format!("\"{}\" has edits that overlap", draft.title))?;
         if let Some((file, _)) = applied.iter().find(|(file, _)| file.is_generated()) {
             return Err(format!("{}: the file is generated; edit its generator or template", file.path));

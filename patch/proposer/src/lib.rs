@@ -30,6 +30,9 @@ mod ranking;
 
 mod candidates;
 
+#[doc(hidden)]
+pub mod load;
+
 mod plan;
 
 pub use candidates::{Candidate, Evidence};

@@ -44,7 +44,7 @@ impl<'a> Code<'a> {
     }
 
     /// Notes that a trace has something happen below the calls of a stack.
-    pub(super) fn note_traced(&self, stack: &[Point], effects: Effects) {
+    pub(crate) fn note_traced(&self, stack: &[Point], effects: Effects) {
         let is_indirect =
             |point: &&Point| self.call(**point).is_some_and(|call| matches!(call.callee, Callee::Indirect(_) | Callee::OneOf(_)));
         for &point in stack.iter().filter(is_indirect) {

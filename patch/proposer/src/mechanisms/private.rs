@@ -95,7 +95,7 @@ pub(crate) fn reentrant<'a>(code: &Code<'a>, observed: &Observed) -> Option<Draf
     (!replaced.is_empty()).then(|| Draft::new(format!("Use {}", listed(&replaced)), why, edits).about(points))
 }
 
-fn thread_keyword(code: &Code<'_>, f: usize) -> &'static str {
+pub(crate) fn thread_keyword(code: &Code<'_>, f: usize) -> &'static str {
     match (code.is_cpp11(f), code.is_cpp(f)) {
         (true, _) => "thread_local",
         (false, true) => "__thread",

@@ -47,6 +47,35 @@ long book(void) {
 }
 
 #[test]
+fn a_new_mutex_is_not_taken_while_its_object_is_made() {
+    let code = "struct dial {
+  long next;
+  long turns;
+};
+static struct dial *dial;
+static long after(long number) { WORK return number + 1; }
+struct dial *make(void) {
+  struct dial *own = malloc(sizeof *own);
+  own->next = 0;
+  own->turns = 0;
+  return own;
+}
+long draw(struct dial *from) {
+  long own = from->next;
+  from->turns++;
+  from->next = after(own);
+  return own;
+}
+__attribute__((constructor)) static void start(void) { dial = make(); }
+long take(void) { return draw(dial); }
+";
+    let sandbox = library(code);
+    sandbox.shell(&format!("{FIX} --patch n.patch -- ./load")).has(0, &["pthread_mutex_lock(&from->lock)"]);
+    assert!(!sandbox.read("n.patch").contains("pthread_mutex_lock(&own"), "{}", sandbox.read("n.patch"));
+    passes(&sandbox, ["take"; 2]);
+}
+
+#[test]
 fn a_given_patch_that_only_makes_the_failure_rare_is_refused() {
     let sandbox = library("static long next;\nlong take(void) {\n  long own = next; WORK next = own + 1;\n  return own;\n}\n");
     let tried = |code: &str| {

@@ -13,9 +13,11 @@ use crate::draft::{Case, Draft, listed};
 use crate::evidence::code::Code;
 use crate::evidence::effects::Effects;
 use crate::evidence::observed::{Access, Acquisition, Conflict, Moment, Observed, Stack};
+use crate::evidence::spans::joined;
 use crate::evidence::suspect::{Region, Suspect};
 use crate::explain;
 use crate::involved::Involved;
+use crate::locks::uses::{allocates, is_structor};
 use crate::mechanisms::private::thread_keyword;
 use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
@@ -56,8 +58,15 @@ pub struct Proposed {
 }
 
 pub fn propose(code: &Code<'_>, repair: &Repair, is_over: &dyn Fn() -> bool) -> Proposed {
-    let (observed, constraints) = (&observed(code, repair), [Constraint::Exclusive(repair.regions.iter().copied().collect())]);
-    let (seen, whole) = (suspect(code, &repair.regions), suspect(code, &[&repair.regions[..], &repair.siblings].concat()));
+    let (mut observed, constraints) = (observed(code, repair), [Constraint::Exclusive(repair.regions.clone())]);
+    let [regions, mut siblings] = [&repair.regions, &repair.siblings].map(|own| joined(code, &mut observed, regions(code, own)));
+    let (observed, seen) = (&observed, Suspect { regions });
+    let variables = seen.variables(code, observed);
+    // No other thread has an object while it is made or ended, but they all have the globals.
+    let is_alone = |function| is_structor(function) || variables.iter().any(|(variable, _)| allocates(code, function, *variable));
+    let has_global = variables.iter().any(|(variable, _)| variable.is_global());
+    siblings.retain(|region| has_global || !code.definition(region.head.0).is_some_and(is_alone));
+    let whole = Suspect { regions: &seen.regions | &siblings };
     let accesses = explain::accesses(code, observed, Some(&seen));
     let is_split = !observed.conflicts.is_empty() && observed.races().next().is_none();
     let covers = |case: Option<&Case<'_>>, draft: &Draft<'_>| match case {
@@ -87,11 +96,11 @@ fn sentence(accesses: &[Involved]) -> String {
     }
 }
 
-fn suspect(code: &Code<'_>, regions: &[constraint::Region]) -> Suspect {
+fn regions(code: &Code<'_>, regions: &[constraint::Region]) -> Vec<Region> {
     let region = |own: &constraint::Region| {
         Some(Region { head: *code.sites.get(&own.from)?, tail: *code.sites.get(&own.to)?, iterates: own.iterates })
     };
-    Suspect { regions: regions.iter().filter_map(region).collect() }
+    regions.iter().filter_map(region).collect()
 }
 
 fn stack(code: &Code<'_>, sites: &[SiteKey]) -> Stack {

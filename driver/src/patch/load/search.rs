@@ -147,6 +147,8 @@ fn proposed(trials: &Trials<'_>, patched: &Patched, cause: &Cause) -> Result<Pro
     let declarations = workspace.declarations(&patched.overlay)?;
     let facts = declarations.clone();
     let sources = workspace.sources(&patched.overlay)?.with_facts(move |path| facts.of_file(path));
-    let proposed = propose(&Code::new(program, &sources, readable), &repair, &|| trials.load.runner.is_over());
+    // The likeliest are written first, and most of the time is kept for judging them.
+    let kept = trials.load.runner.time_left() * 2 / 3;
+    let proposed = propose(&Code::new(program, &sources, readable), &repair, &|| trials.load.runner.time_left() <= kept);
     declarations.failure().map_or(Ok(proposed), Err)
 }

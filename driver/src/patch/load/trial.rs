@@ -170,6 +170,7 @@ impl Trial<'_> {
         }
         shown.clients.insert(0, Client::new(ClientKind::Test, "the load", runs.count() as u64));
         shown.left_out.extend(paused.is_none().then(|| "the whole load with pauses after unlocks, which was too slow".to_owned()));
+        shown.left_out.extend(recorded.ran.is_empty().then(|| "the search for data races, since the recording was empty".to_owned()));
         shown.left_out.push("generated scenarios and overlapped calls".to_owned());
         Ok(Accepted { program, verification: Some(self.verification([&before, &runs], &shown)), shown })
     }

@@ -14,4 +14,6 @@ mod traces;
 
 pub(crate) mod suspect;
 
+pub(crate) mod spans;
+
 mod blame;

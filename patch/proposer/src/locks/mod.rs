@@ -24,7 +24,7 @@ pub(crate) mod section;
 
 mod snapshot;
 
-mod uses;
+pub(crate) mod uses;
 
 pub(crate) mod cover;
 

@@ -285,12 +285,12 @@ fn protected<'a>(case: &Case<'a>, mutex: &Mutex<'a>) -> Vec<Variable<'a>> {
 }
 
 /// Whether a function is a constructor or a destructor.
-fn is_structor(function: Item<'_>) -> bool {
+pub(crate) fn is_structor(function: Item<'_>) -> bool {
     function.is("function_definition") && function.field("type").is_none() && function.signature().is_some() && function.class().is_some()
 }
 
 /// Whether a function makes or frees the struct that a variable is a field of.
-fn allocates<'a>(code: &Code<'a>, function: Item<'a>, field: Variable<'a>) -> bool {
+pub(crate) fn allocates<'a>(code: &Code<'a>, function: Item<'a>, field: Variable<'a>) -> bool {
     let is_object = |item: Item<'a>| {
         let declared = item.parent().into_iter().flat_map(Variable::all_of).find(|own| own.declarator == item);
         declared

@@ -26,11 +26,11 @@ use crate::{harden, profile};
 
 /// One step may take this part of the command's time.
 const SHARES: u32 = 8;
-/// The original runs so often at first, and the most often if only a failure on real threads can be repaired.
+/// The original runs so often at first, and the most often while it has not failed.
 const FIRST_RUNS: usize = 5;
-const MOST_FIRST_RUNS: usize = 50;
+const MOST_FIRST_RUNS: usize = 20;
 /// A run with more accesses and basic blocks is too long for a search that would miss little.
-const MOST_EXPLORED: u64 = 50_000;
+pub(super) const MOST_EXPLORED: u64 = 50_000;
 /// A recorded run gets this long, beyond the time of a plain one.
 pub(super) const RECORDED: Duration = Duration::from_secs(1);
 const MOST_RECORDINGS: u32 = 8;
@@ -55,6 +55,8 @@ pub struct Load {
     pub(crate) original: Runs,
     /// Whether `fix` can also explore it with the same options.
     pub(super) is_explorable: bool,
+    /// Those of its longest recording.
+    pub(super) events: u64,
 }
 
 impl Load {
@@ -62,7 +64,7 @@ impl Load {
     pub fn recognize(options: &Options, start: Start, settings: SearchSettings, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
         let Some(mut load) = Self::open(options, start, settings, &without_warnings(observer))? else { return Ok(None) };
         let has_other_way = load.is_explorable || start == Start::ByCommand;
-        load.run_original(if has_other_way { FIRST_RUNS } else { MOST_FIRST_RUNS }, observer)?;
+        load.run_original(load.runner.share / if has_other_way { SHARES } else { 1 }, observer)?;
         if load.original.failed() == 0 && (load.original.count() > 0 || load.runner.is_over()) {
             return Ok(None);
         }
@@ -82,7 +84,7 @@ impl Load {
             let what = format!("{name}: {runs} of the command failed, but none ran this file's code\n  {}", load.original.complaint);
             return Err(Failure::usage(what.trim_end(), "check that the command loads this file, and not a copy of it"));
         }
-        Ok(Some(load))
+        Ok(Some(Self { events, ..load }))
     }
 
     pub(crate) fn named(&self) -> &File {
@@ -118,13 +120,16 @@ impl Load {
         let (scratch, interrupt) = (recordings(&project)?, options.interrupt.clone());
         let Some(statuses) = files.last().map(|file| profile::statuses(&file.program, !is_direct)) else { return Ok(None) };
         let runner = Runner { command, statuses, interrupt, scratch, share: options.timeout / SHARES, deadline };
-        Ok(Some(Self { options: options.clone(), settings, files, runner, original: Runs::default(), is_explorable }))
+        Ok(Some(Self { options: options.clone(), settings, files, runner, original: Runs::default(), is_explorable, events: 0 }))
     }
 
+    /// One that passes runs more often within this `time`.
+    ///
     /// A run that is cut short has not failed, as long as nothing shows how long one should take. The next one gets twice its time.
-    fn run_original(&mut self, most: usize, observer: Observer<'_>) -> Result<(), Failure> {
+    fn run_original(&mut self, time: Duration, observer: Observer<'_>) -> Result<(), Failure> {
         let (started, mut limit, Self { runner, original, .. }) = (Instant::now(), self.runner.share / 4, self);
-        while original.count() < if original.failed() > 0 { FIRST_RUNS } else { most } && started.elapsed() < runner.share {
+        let wanted = |runs: &Runs| if runs.failed() == 0 && started.elapsed() < time { MOST_FIRST_RUNS } else { FIRST_RUNS };
+        while original.count() < wanted(original) && started.elapsed() < runner.share {
             observer(Event::RunningLoad { build: "the original", run: original.count() + 1 });
             let Some(run) = runner.once(&[], None, limit, observer)? else { break };
             match run.finished.ending {

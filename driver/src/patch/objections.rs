@@ -2,7 +2,7 @@
 
 mod conditionals;
 
-mod other_builds;
+pub(super) mod other_builds;
 
 use explorer::target::setup::End;
 use explorer::target::surroundings::Surroundings;
@@ -86,7 +86,9 @@ impl<'a> Verifier<'a> {
             return Ok(Some(Refusal::new(Rule::Declarations, why)));
         }
         if self.author == Author::Atomfix
-            && let Some(refusal) = other_builds::check(self, judge, basis, version)?
+            && let Some(refusal) = other_builds::check((&self.reader, self.workspace), judge, basis, (&runner.subject, overlay), &|| {
+                conditions.rounds.has_ended()
+            })?
         {
             return Ok(Some(refusal));
         }
@@ -113,7 +115,7 @@ impl<'a> Verifier<'a> {
             return Ok(Some(refusal));
         }
         overlaps.conclude(shown);
-        if conditions.is_stopped() {
+        if conditions.is_stopped() || conditions.rounds.has_ended() {
             return Ok(Some(too_brief()));
         }
         lines.add(&runner.subject, traces)?;

@@ -34,6 +34,8 @@ pub(super) struct Datum {
     /// The uses of what that global or field points to.
     pub(super) pointed: Accesses,
     pub(super) is_freed: bool,
+    /// Those of its conflicting writes that only initialize an object.
+    pub(super) initializing: Vec<Site>,
 }
 
 pub(super) fn accesses(sites: impl Iterator<Item = (Point, bool)>) -> Accesses {
@@ -76,6 +78,7 @@ pub(super) fn data(context: &Context<'_>, uses: &[Uses<'_>]) -> Vec<Datum> {
             named: accesses(named.map(of).chain(of_libc)),
             pointed: accesses(pointed.map(of)),
             is_freed: used().count() < sites.len(),
+            initializing: used().filter(|site| site.effect.writes() && initializes(site)).copied().collect(),
         }
     };
     let conflicting = shared.variables.iter().filter(|variable| variable.conflicted);
@@ -91,5 +94,12 @@ fn streams(Context { code, execution, .. }: &Context<'_>) -> Datum {
     let calls = |function| code.points(function).filter(|&at| code.is_input_or_output(at));
     let functions = code.functions().filter(|&function| calls(function).map(|at| execution.at(at)).any(|at| at.ran && at.threaded));
     let named = accesses(functions.flat_map(calls).map(|point| (point, true)));
-    Datum { sharing: Sharing::Stream, seen: Accesses::new(), named, pointed: Accesses::new(), is_freed: false }
+    Datum {
+        sharing: Sharing::Stream,
+        seen: Accesses::new(),
+        named,
+        pointed: Accesses::new(),
+        is_freed: false,
+        initializing: Default::default(),
+    }
 }

@@ -13,10 +13,11 @@ use model::external;
 
 use super::conditionals::{Branch, Choice, Source, directive, extent};
 use crate::base::error::Failure;
+use crate::build::gated::Subject;
 use crate::patch::branches::words;
-use crate::patch::reading::Basis;
-use crate::patch::verify::{Verifier, Version, too_brief};
-use crate::patch::workspace::Overlay;
+use crate::patch::reading::{Basis, Reader};
+use crate::patch::verify::{Author, too_brief};
+use crate::patch::workspace::{Overlay, Workspace};
 
 const JUMPS: [&str; 5] = ["return", "goto", "break", "continue", "throw"];
 
@@ -32,21 +33,27 @@ struct Other<'s> {
 /// By the compiler's names.
 type Sources<'t> = BTreeMap<&'t str, Source<'t>>;
 
-pub(super) fn check(verifier: &Verifier<'_>, judge: &Judge<'_>, basis: &Basis, version: &Version<'_>) -> Result<Option<Refusal>, Failure> {
-    let (locking, workspace, overlays) = (judge.locking(), verifier.workspace, [&basis.overlay, &version.overlay]);
+pub(in crate::patch) fn check(
+    (reader, workspace): (&Reader<'_>, &Workspace),
+    judge: &Judge<'_>,
+    basis: &Basis,
+    (patched, overlay): (&Subject, &Overlay),
+    has_ended: &dyn Fn() -> bool,
+) -> Result<Option<Refusal>, Failure> {
+    let (locking, overlays) = (judge.locking(), [&basis.overlay, overlay]);
     if locking.bodies.is_empty() {
         return Ok(None);
     }
-    let (files, units) = (workspace.files(), workspace.preprocessed(&version.overlay)?);
+    let (files, units) = (workspace.files(), workspace.preprocessed(overlay)?);
     let sources: [Sources<'_>; 2] =
         overlays.map(|own| files.iter().map(|(name, file)| (&**name, Source::new(own.get(&file.path).unwrap_or(&file.text)))).collect());
     let others =
         others(&locking, &sources[1], &|file, lines| units.iter().any(|unit| unit.has_output(file, lines.start + 1..lines.end + 1)));
     let names = locking.bodies.iter().map(|body| &body.file).chain(others.iter().map(|other| &other.place.file));
-    let paths: Vec<&String> = names.filter_map(|name| Some(&files.get(name)?.path)).chain(version.overlay.keys()).collect();
+    let paths: Vec<&String> = names.filter_map(|name| Some(&files.get(name)?.path)).chain(overlay.keys()).collect();
     // `None` if the original does not compile so.
     let judged = |choice: &Choice, only: Option<&[String]>| {
-        if verifier.conditions.rounds.has_ended() {
+        if has_ended() {
             return Ok(Some(Some(too_brief())));
         }
         let [before, after] = [0, 1].map(|n| {
@@ -58,10 +65,9 @@ pub(super) fn check(verifier: &Verifier<'_>, judge: &Judge<'_>, basis: &Basis, v
             return Ok(None);
         }
         let templates = judge.unemitted().cloned().unwrap_or_default();
-        let findings =
-            verifier.reader.unemitted(basis, (&version.runner.subject, &version.overlay), [&before, &after], &paths, &templates)?;
+        let findings = reader.unemitted(basis, (patched, overlay), [&before, &after], &paths, &templates)?;
         let counts = |own: &Refusal| matches!(own.rule, Rule::Order | Rule::ForeignCode | Rule::NotJudged | Rule::Declarations);
-        Ok::<_, Failure>(findings.map(|mut own| verifier.author.refusals(&mut own).into_iter().find(counts)))
+        Ok::<_, Failure>(findings.map(|mut own| Author::Atomfix.refusals(&mut own).into_iter().find(counts)))
     };
     let elsewhere = |mut refusal: Refusal, place: Option<&Line>| {
         if refusal.rule != Rule::Failure {

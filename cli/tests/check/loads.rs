@@ -95,6 +95,23 @@ fn a_bug_without_a_data_race_is_repaired() {
 }
 
 #[test]
+fn a_critical_section_that_excludes_nobody_is_locked_for_all_its_callees() {
+    let sandbox = library(&format!(
+        "{UNLOCKED}static pthread_rwlock_t shared = PTHREAD_RWLOCK_INITIALIZER;
+static long seat;
+static long book(void) {{ long own = seat; seat = after(own); return own; }}
+static long locked(long (*draw)(void)) {{ pthread_rwlock_rdlock(&shared); long own = draw(); pthread_rwlock_unlock(&shared); return own; }}
+long ticket(void) {{ return locked(take); }}
+long place(void) {{ return locked(book); }}
+"
+    ));
+    client(&sandbox, "load", ["ticket"; 2]);
+    repaired(&sandbox);
+    client(&sandbox, "other", ["place"; 2]);
+    passes(&sandbox, "other");
+}
+
+#[test]
 fn a_lock_that_only_makes_the_failure_rare_is_widened() {
     let code = "static long next;
 static void advance(void) { long own = next; WORK next = own + rand() * 0 + 1; }

@@ -147,6 +147,14 @@ impl<'a> Builder<'a> {
             let above = std::mem::take(&mut level).into_iter().flat_map(|function| self.nearest(function, &paired));
             level = above.filter(|&caller| holders.insert(caller)).collect();
         }
+        // A critical section that fails to exclude still shows what the program means to be atomic.
+        if self.step.2 == Guard::New {
+            let is_section = |&point: &Point| scope.holds.is_locked(point) && scope.context.execution.at(point).ran;
+            let locking =
+                self.leading.iter().filter(|(_, own)| own.keys().any(is_section)).map(|(&function, _)| function).collect::<Set<_>>();
+            let inner = holders.iter().filter(|&function| !locking.contains(function));
+            holders.extend(Vec::from_iter(inner.flat_map(|function| self.nearest(function, &locking))));
+        }
         // A hold that spans a call also protects the data of the callee.
         for function in holders.iter() {
             self.nearest(function, holders).into_iter().for_each(|caller| _ = self.joined.union(function.index(), caller.index()));

@@ -96,12 +96,14 @@ fn tried(library: &str, test: &str, pair: &str) -> Tried {
 fn repaired(library: &str, test: &str, pair: &str) -> Vec<String> {
     let (code, tried) = (Subject::new(library, test).code, tried(library, test, pair));
     assert_ne!(tried.criteria.contract, Contract::Unknown);
-    let party = |StoredParty { sites, callers, lock, writes, at_fault }| Party {
+    let party = |StoredParty { sites, callers, lock, writes, at_fault, is_sibling, iterations }| Party {
         sites: Vec::from_iter(sites),
         callers,
         lock,
         writes,
         is_at_fault: at_fault,
+        is_sibling,
+        iterations,
     };
     let functions = || (0..code.program.functions.len()).map(FunctionId::new);
     let witnesses = Vec::from_iter(tried.repairs[0].iter().cloned().map(|stored| Witness {

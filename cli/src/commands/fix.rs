@@ -24,13 +24,13 @@ const EXAMPLES: &str = "Examples:
   atomfix fix ./app -o app.fixed -- small.in             Repair the failures of ./app small.in
   atomfix fix ./app --patch app.patch                    Write the repair as a source patch
   atomfix fix ./app --try mine.patch                     Judge a patch that you wrote
-  atomfix fix libq.so -o libq.fixed.so -- ./load         Repair a library under a test or a stress load
+  atomfix fix libq.so -o libq.fixed.so -- ./load         Repair a library under a stress load
   atomfix fix ./app -o app.fixed --schedule a.schedule   Start from a failure that `check` found";
 
 /// The command line of `fix`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_arg("paper", |paper| paper.hide(true)))]
-#[command(mut_arg("timeout", |own| own.help("Limit the whole command to this time and keep the best result [default: 120]")))]
+#[command(mut_arg("timeout", |own| own.help("Stop after this time, and keep the best result [default: 120]")))]
 #[command(mut_arg("jobs", |own| own.help("Compile and judge a patch on N threads [default: all cores]")))]
 #[command(mut_arg("max_schedules", |own| own.help("Run N schedules in each search [default: a few seconds' worth]")))]
 // Injected locks keep pairs of accesses atomic, and a data race need not have such a pair.
@@ -41,7 +41,7 @@ pub(crate) struct Arguments {
     /// Write the repaired program to this file
     #[arg(short, long, value_name = "OUT", required_unless_present_any = ["patch", "tried"])]
     output: Option<PathBuf>,
-    /// Write a source patch to this file, after compiling and exploring it
+    /// Write a source patch to this file, after compiling and verifying it
     #[arg(long, value_name = "FILE")]
     patch: Option<PathBuf>,
     /// Judge the unified diff in this file, and change nothing; exit with 0 if it is verified

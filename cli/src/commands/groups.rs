@@ -21,11 +21,11 @@ const COMMON: [(&str, &str); 8] = [
     ("check", "until-failure against swap"),
     ("test", "filter exclude overlap swap known-failures fix coverage"),
     ("cargo test", "known-failures coverage package workspace lib test features release"),
-    ("fix", "patch try schedule swap"),
+    ("fix", "patch try schedule swap race-report"),
     ("api", "class scenario fix coverage"),
     ("profile", "project runs swap duration no-experiments explore"),
     ("infer", "explain profile max-overhead"),
-    ("harden", "plan profile max-overhead measure swap"),
+    ("harden", "plan race-report profile max-overhead measure swap"),
 ];
 
 /// The command line with its commands under those headings.

@@ -110,7 +110,7 @@ enum Command {
     Cargo(cargo::Arguments),
     /// Reproduce a failure from its schedule file
     Replay(replay::Arguments),
-    /// Repair the failures that exploration finds, with a source patch or in the binary
+    /// Repair the failures of a test or stress load, in the source or in the binary
     Fix(fix::Arguments),
     /// Write the repair as an HTML page, a SARIF log or a source patch
     Report(report::Arguments),

@@ -13,7 +13,6 @@ use profiler::run::Ending;
 use super::candidate::{Workshop, has_locks};
 use super::recognized::{Load, MOST_EXPLORED, RECORDED};
 use super::recorder::{File, Recorder};
-use super::runner::patience;
 use super::tally::Runs;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -71,9 +70,7 @@ impl Load {
     pub(crate) fn with_pauses(&self, versions: Versions<'_>, runs: &Runs, observer: Observer<'_>) -> Result<Option<Ending>, Failure> {
         let builds = self.relinked(versions, "paused", &support::unlock_pauses(self.runner.scratch.path())?)?;
         observer(Event::RunningLoad { build: "the patch and pauses", run: 1 });
-        let run = self.runner.once(&builds, None, patience(runs.longest()), observer)?;
-        let telling = run.filter(|run| run.deadlocked || !matches!(run.finished.ending, Ending::TimedOut | Ending::Signal(libc::SIGALRM)));
-        Ok(telling.map(|run| run.finished.ending))
+        self.runner.slowed(&builds, runs, observer)
     }
 
     /// Records the beginning of a run with a patch. A host that it changes is only rebuilt.

@@ -93,6 +93,13 @@ impl Runner {
         Ok((!was_cut && !self.interrupt.requested()).then_some(run))
     }
 
+    /// How a slower form of a build ends, which has passed its `runs`. `None` for a limit of time, which says nothing against it.
+    pub(super) fn slowed(&self, replaced: &Replaced, runs: &Runs, observer: Observer<'_>) -> Result<Option<Ending>, Failure> {
+        let run = self.once(replaced, None, patience(runs.longest()), observer)?;
+        let telling = run.filter(|run| run.deadlocked || !matches!(run.finished.ending, Ending::TimedOut | Ending::Signal(libc::SIGALRM)));
+        Ok(telling.map(|run| run.finished.ending))
+    }
+
     /// Adds one run to the `runs` of a build. Returns whether it passed. The `limit` holds until one has.
     pub(crate) fn passes(&self, replaced: &Replaced, runs: &mut Runs, limit: Duration, observer: Observer<'_>) -> Result<bool, Failure> {
         observer(Event::RunningLoad { build: if replaced.is_empty() { "the original" } else { "the repair" }, run: runs.count() + 1 });

@@ -10,10 +10,10 @@ use profiler::run::Ending;
 
 use super::candidate::{Candidate, Proposal, Workshop, has_locks};
 use super::outcome::{Attempt, Hotfix, Verdict};
-use super::recognized::{Load, RECORDED};
+use super::recognized::{Load, MOST_EXPLORED, RECORDED};
 use super::recorder::Recorder;
 use super::runner::patience;
-use crate::base::error::Failure;
+use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer, without_warnings};
 use crate::build::witnessed::is_outdated;
 use crate::fix;
@@ -117,7 +117,9 @@ impl Search<'_> {
                     self.confirm(n)?;
                 }
             }
-            Err(failure) if failure.cause == crate::base::error::Cause::Usage => {}
+            // A short test that nothing lets pass is rather wrong than a load.
+            Err(failure) if failure.cause == Cause::Usage && self.load.events <= MOST_EXPLORED => return Err(failure),
+            Err(failure) if failure.cause == Cause::Usage => {}
             Err(failure) => (self.observer)(Event::Warning(&format!("the load could not be explored: {}", failure.what))),
         }
         Ok(())
@@ -149,10 +151,8 @@ impl Search<'_> {
         let builds = self.workshop.instrumented(self.load, candidate, self.observer)?;
         let locked = builds.into_iter().zip(&candidate.decisions).filter_map(|(build, own)| has_locks(own).then_some(build));
         (self.observer)(Event::RunningLoad { build: "the repair and pauses", run: 1 });
-        let paused = runner.once(&Vec::from_iter(locked), None, patience(candidate.runs.longest()), self.observer)?;
-        // That build is slower, so a limit of time says nothing against the repair.
-        let is_tolerated = |ending| matches!(ending, Ending::Passed | Ending::TimedOut | Ending::Signal(libc::SIGALRM));
-        candidate.fails_with_pauses = paused.is_some_and(|run| run.deadlocked || !is_tolerated(run.finished.ending));
+        let paused = runner.slowed(&Vec::from_iter(locked), &candidate.runs, self.observer)?;
+        candidate.fails_with_pauses = paused.is_some_and(|ending| ending != Ending::Passed);
         Ok(!candidate.fails_with_pauses)
     }
 
@@ -188,11 +188,14 @@ impl Search<'_> {
         }
         let candidate = &self.candidates[n];
         let builds = self.workshop.instrumented(self.load, candidate, self.observer)?;
-        let Load { files, runner, settings, .. } = &mut *self.load;
+        let Load { files, runner, settings, events, .. } = &mut *self.load;
         let unlocked = files.iter().zip(&candidate.decisions).filter(|(_, own)| !has_locks(own)).map(|(file, _)| file);
         self.recorded_until = self.recorded_until.max(candidate.runs.longest());
         let limit = (RECORDED + candidate.runs.longest() * RECORDER_SLOWDOWN).min(runner.share / 2);
-        Ok(Recorder::new(runner, &builds, unlocked)?.record(files, (Delays::Full, Seed(settings.seed)), limit, self.observer)?.has_news)
+        let recording =
+            Recorder::new(runner, &builds, unlocked)?.record(files, (Delays::Full, Seed(settings.seed)), limit, self.observer)?;
+        *events = recording.events.max(*events);
+        Ok(recording.has_news)
     }
 
     fn verdict(&self, n: usize) -> Verdict {

@@ -19,17 +19,20 @@ use crate::explain;
 use crate::involved::Involved;
 use crate::locks::uses::{allocates, is_structor};
 use crate::mechanisms::private::thread_keyword;
+use crate::mechanisms::{publish, wrappers};
 use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::preprocessed::has_word;
 
 /// One access of a conflict. Stacks and holds have the outermost first.
+#[derive(Clone)]
 pub struct Side {
     pub stack: Vec<SiteKey>,
     pub effect: Effect,
     pub held: Vec<Hold>,
 }
 
+#[derive(Clone)]
 pub struct Hold {
     pub mutex: u64,
     pub is_shared: bool,
@@ -58,6 +61,31 @@ pub struct Proposed {
 }
 
 pub fn propose(code: &Code<'_>, repair: &Repair, is_over: &dyn Fn() -> bool) -> Proposed {
+    let mut proposed = as_given(code, repair, is_over);
+    for candidate in narrowed(code, repair).into_iter().flat_map(|narrow| as_given(code, &narrow, is_over).candidates) {
+        if candidate.extent.is_some() && proposed.candidates.iter().all(|known| known.changes != candidate.changes) {
+            proposed.candidates.push(candidate);
+        }
+    }
+    proposed.candidates.sort_by_key(|candidate| candidate.is_last_resort);
+    proposed
+}
+
+/// A hotfix may lock over foreign code, since its lock can be revoked. This has only its racing accesses to the members of one class in
+/// place of its regions. Those of a function still share a section, unless a callback or a wait lies between them.
+fn narrowed(code: &Code<'_>, repair: &Repair) -> Option<Repair> {
+    let spans = joined(code, &mut Observed::default(), regions(code, &repair.regions));
+    spans.iter().filter_map(|span| span.run(code)).find(|&run| code.calls_foreign(run))?;
+    let owner = |side: &Side| Variable::of(code.sources, code.accessed(*stack(code, &side.stack).last()?)?)?.owner();
+    let races = repair.conflicts.iter().filter(|(_, is_locked)| !is_locked);
+    let class = races.clone().find_map(|(sides, _)| owner(&sides[0]))?;
+    let conflicts = Vec::from_iter(races.filter(|(sides, _)| sides.iter().all(|side| owner(side) == Some(class))).cloned());
+    let sites = BTreeSet::from_iter(conflicts.iter().flat_map(|(sides, _)| sides).filter_map(|side| side.stack.last().copied()));
+    let regions = Vec::from_iter(sites.into_iter().map(|site| constraint::Region { from: site, to: site, iterates: false }));
+    (!regions.is_empty()).then(|| Repair { conflicts, ran: repair.ran.clone(), regions, siblings: Vec::new(), scratch: Vec::new() })
+}
+
+fn as_given(code: &Code<'_>, repair: &Repair, is_over: &dyn Fn() -> bool) -> Proposed {
     let (mut observed, constraints) = (observed(code, repair), [Constraint::Exclusive(repair.regions.clone())]);
     let [regions, mut siblings] = [&repair.regions, &repair.siblings].map(|own| joined(code, &mut observed, regions(code, own)));
     let (observed, seen) = (&observed, Suspect { regions });
@@ -78,7 +106,9 @@ pub fn propose(code: &Code<'_>, repair: &Repair, is_over: &dyn Fn() -> bool) -> 
     let evidence = Evidence::new(code, observed, FailureKind::ExitStatus, &[], &constraints);
     let guesses = [whole.clone()].into_iter().chain((seen != whole).then_some(seen)).collect();
     let (mut candidates, reasons) = evidence.candidates_for(guesses, &covers, is_over);
-    candidates.splice(..0, thread_local(code, &whole, &repair.scratch).and_then(|draft| evidence.candidate(None, draft).ok()));
+    let (case, written) = (Case::new(code, observed, whole.clone()), |draft| evidence.candidate(None, draft).ok());
+    candidates.splice(..0, thread_local(code, &whole, &repair.scratch).or_else(|| wrappers::test_result(&case)).and_then(written));
+    candidates.extend(publish::fill_first(&case).and_then(written));
     for candidate in &mut candidates {
         let why = candidate.explanation.strip_prefix(&explain::sentence(&candidate.accesses)).unwrap_or(&candidate.explanation);
         candidate.explanation = (sentence(&accesses) + why.trim_start()).replace("the test shows", "the load shows");

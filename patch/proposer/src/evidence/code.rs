@@ -189,6 +189,13 @@ impl<'a> Code<'a> {
         if let Callee::Direct(name) = &self.call(point)?.callee { self.by_name.get(name).copied() } else { None }
     }
 
+    /// The definition of the function that a call in the source names.
+    pub(crate) fn called(&self, call: Item<'a>) -> Option<Item<'a>> {
+        let name = call.field("function")?.text();
+        let mut callees = self.points(call.into()).into_iter().filter_map(|point| self.definition(self.callee(point)?));
+        callees.find(|own| own.function_name().is_some_and(|own| own.text() == name))
+    }
+
     /// The accesses and calls in some statements.
     pub(crate) fn points(&self, run: Run<'_>) -> Vec<Point> {
         let Some(file) = self.by_file.get(&*run.file().path) else { return Vec::new() };

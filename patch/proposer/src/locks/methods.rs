@@ -45,11 +45,20 @@ pub(crate) fn reached<'a>(function: Item<'a>, peers: &[Item<'a>]) -> Vec<Item<'a
 
 /// Whether all of a class's methods with this one's name are public.
 pub(crate) fn is_public(sources: &Sources, method: Item<'_>) -> bool {
+    are_all(sources, method, Item::is_public)
+}
+
+/// Whether they are all static, and so have no `this`.
+pub(crate) fn is_static(sources: &Sources, method: Item<'_>) -> bool {
+    are_all(sources, method, |member| member.children().iter().any(|part| part.text() == "static"))
+}
+
+fn are_all<'a>(sources: &'a Sources, method: Item<'_>, is_so: impl Fn(Item<'a>) -> bool) -> bool {
     let members = method.class().and_then(|class| class_named(sources, class)?.field("body")).map_or_else(Vec::new, Item::children);
     let is_named = |member: &Item<'_>| {
         let own = if member.is("template_declaration") { member.children().pop() } else { Some(*member) };
         let name = own.and_then(|own| own.signature()?.field("declarator"));
         name.is_some() && name.map(Item::text) == method.function_name().map(Item::text)
     };
-    members.iter().any(is_named) && members.into_iter().filter(is_named).all(Item::is_public)
+    members.iter().any(is_named) && members.into_iter().filter(is_named).all(is_so)
 }

@@ -6,9 +6,9 @@ pub(crate) mod written;
 
 mod owners;
 
-pub(crate) mod mutex;
-
 pub(crate) mod methods;
+
+pub(crate) mod mutex;
 
 mod callers;
 

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::idiom::{self, Idiom, Operation};
+use super::methods::is_static;
 use super::owners::enclosing_fields;
 use super::written::{exclusive, simple_statement, statements, variable_in, written};
 use crate::draft::Case;
@@ -213,7 +214,7 @@ impl<'a> Mutex<'a> {
             let is_object = |variable: Variable<'a>| variable.has_class(code.sources, class_name);
             let member = || own_class.into_iter().flat_map(Variable::members).find(|own| run.mentions(own.name.text()) && is_object(*own));
             let object = || local(&is_object).or_else(member).map(|object| format!("{}{}", object.name.text(), object.arrow()));
-            is_inside.then(|| inherited.to_owned()).or_else(object)
+            (is_inside && !is_static(code.sources, run.first)).then(|| inherited.to_owned()).or_else(object)
         });
         let star = if self.idiom.mutex.starts_with('*') { "*" } else { "" };
         prefix

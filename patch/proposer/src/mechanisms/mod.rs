@@ -14,8 +14,12 @@ pub(super) mod order;
 
 pub(super) mod private;
 
+pub(super) mod publish;
+
 pub(super) mod teardown;
 
 pub(super) mod wake_ups;
 
 pub(super) mod weak;
+
+pub(super) mod wrappers;

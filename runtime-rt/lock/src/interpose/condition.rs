@@ -8,6 +8,7 @@ use core::ffi::c_int;
 use super::define::interpose;
 use super::mutex::{C11, Family, POSIX};
 use super::{begin_blocking, end_blocking, library_mutex};
+use crate::budget::sleepers;
 use crate::process;
 use crate::protocol::graph::Blocked;
 use crate::protocol::lock::Me;
@@ -16,6 +17,9 @@ use crate::sys::mutex::Mutex;
 
 #[inline(never)]
 fn wait(family: &Family, mutex: Mutex, original: &dyn Fn() -> c_int) -> c_int {
+    if sleepers::is_suspected(mutex.owner()) {
+        sleepers::waking(&mut || ());
+    }
     let result = match process::me().filter(|me| !me.thread.holds_nothing() && !me.thread.is_busy() && library_mutex::wanted(*me).is_none())
     {
         Some(me) => wait_and_resume(me, family, mutex, original),

@@ -103,7 +103,7 @@ impl Family {
             return Self::lock_carefully(mutex, self);
         }
         let result = call(self.lock, mutex);
-        // A stale hint has to be cleared too, or a later `trylock` would take this thread for a passing owner.
+        // A stale hint is cleared too, so that later calls take the short way.
         if result != 0 || !reserve::is_possible(mutex) || reserve::is_clear(me, mutex) {
             result
         } else {
@@ -178,6 +178,18 @@ impl Family {
     /// With the mutex held: returns 0 once it is held and not reserved by another thread, or the error of `lock`.
     #[inline(never)]
     pub(super) fn await_reservations(&self, mutex: Mutex, lock: &dyn Fn() -> c_int) -> c_int {
+        if reserve::of_another_thread(mutex).is_none() {
+            return 0;
+        }
+        let count = reserve::standing_back(mutex);
+        count.fetch_add(1, Ordering::SeqCst);
+        let result = self.stand_back(mutex, lock);
+        count.fetch_sub(1, Ordering::SeqCst);
+        result
+    }
+
+    #[inline(always)]
+    fn stand_back(&self, mutex: Mutex, lock: &dyn Fn() -> c_int) -> c_int {
         let mut wait = Wait::default();
         while let Some(blocker) = reserve::of_another_thread(mutex) {
             let Some(me) = process::me_or_register().filter(|me| me.slot() != blocker.slot) else { break };
@@ -227,6 +239,10 @@ impl Family {
 #[inline(never)]
 fn becomes_free(mutex: Mutex) -> bool {
     let Some(me) = process::me().filter(|me| !me.thread.can_block_others() && !mutex.may_have_sleepers()) else { return false };
+    // An error-checking mutex refuses its own owner.
+    if mutex.owner() == me.thread.tid.load(Ordering::Relaxed) {
+        return false;
+    }
     let mut conflict = Conflict::default();
     conflict.give_way(me);
     spin(&|| !mutex.is_locked())

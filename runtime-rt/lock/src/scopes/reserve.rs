@@ -7,7 +7,7 @@
 //! Most hints are stale, and reading the record that one names costs both threads a cache miss. So a hint comes with a stamp, the time
 //! on its author's own clock, and a locker remembers up to which time that thread's reservations have ended.
 
-use core::sync::atomic::Ordering;
+use core::sync::atomic::{AtomicU32, Ordering};
 
 use super::{stuck, takers};
 use crate::budget::summary::is_tracking;
@@ -64,7 +64,7 @@ fn taker(mutex: Mutex, me: Option<Slot>) -> Option<Blocker> {
 /// The reservation of another thread that the hint names. It only reads the mutex, which this thread need not hold.
 pub(crate) fn hinted(me: Me, mutex: Mutex) -> Option<Blocker> {
     let slot = named_by(mutex.spare().load(Ordering::Acquire)).filter(|&slot| slot != me.slot())?;
-    DOMAIN.thread(slot).scopes.blocker(slot, Entry::reservation(mutex.address()))
+    reservation(mutex, slot)
 }
 
 /// The thread that a hint names, if this runtime wrote it.
@@ -73,13 +73,25 @@ fn named_by(hint: u16) -> Option<Slot> {
     Some(hint ^ author()).filter(|&hint| hint < OF_LIBRARY)?.checked_sub(1).map(Slot).filter(|slot| u32::from(slot.0) < DOMAIN.end())
 }
 
-/// Whether the owner of a mutex, if it has one, may be about to unlock it again for a reservation. An owner that stays has cleared the hint,
-/// or is the thread that it names.
+/// How many threads stand back for a reservation of this mutex, or of one with the same hash.
+pub(crate) fn standing_back(mutex: Mutex) -> &'static AtomicU32 {
+    static COUNTS: [AtomicU32; 64] = [const { AtomicU32::new(0) }; 64];
+    &COUNTS[mutex.address() / size_of::<usize>() % COUNTS.len()]
+}
+
+/// Whether the owner of a mutex, if it has one, may be about to unlock it again for a reservation. A hint alone does not say so: an owner
+/// in another file or process leaves it there. A thread is counted before it sees the reservation, so that is read first here.
 pub(crate) fn may_stand_back(mutex: Mutex) -> bool {
     let owner = mutex.owner();
-    let is_another = |slot: Slot| owner == 0 || owner != DOMAIN.thread(slot).tid.load(Ordering::Relaxed);
-    takers::find(mutex, None).is_some_and(|taker| is_another(taker.slot))
-        || named_by(mutex.spare().load(Ordering::SeqCst)).is_some_and(is_another)
+    let is_another = |slot: &Slot| owner == 0 || owner != DOMAIN.thread(*slot).tid.load(Ordering::Relaxed);
+    let matters = |slot: Slot| reservation(mutex, slot).is_some() || standing_back(mutex).load(Ordering::SeqCst) > 0;
+    takers::find(mutex, None).is_some_and(|taker| is_another(&taker.slot))
+        || named_by(mutex.spare().load(Ordering::SeqCst)).filter(is_another).is_some_and(matters)
+}
+
+#[inline(never)]
+fn reservation(mutex: Mutex, slot: Slot) -> Option<Blocker> {
+    DOMAIN.thread(slot).scopes.blocker(slot, Entry::reservation(mutex.address()))
 }
 
 /// False if no thread has reserved a mutex. It reads one word of the mutex, and one that is seldom written.
@@ -121,7 +133,7 @@ fn look_up(mutex: Mutex, slot: Slot) -> Option<Blocker> {
     if let Some(me) = process::me() {
         me.thread.scopes.learn(slot, &DOMAIN.thread(slot).scopes);
     }
-    let blocker = DOMAIN.thread(slot).scopes.blocker(slot, Entry::reservation(mutex.address()));
+    let blocker = reservation(mutex, slot);
     if blocker.is_none() {
         mutex.spare().store(0, Ordering::Relaxed);
     }

@@ -87,3 +87,25 @@ int main(int argc, char **argv) {
     sandbox.shell(hardening).has(0, &["by keeping the program's mutex"]);
     sandbox.shell("./app dies && ./app.hard dies && ! nm app.hard | grep __atomfix_scope_open").good();
 }
+
+#[test]
+fn an_error_checking_mutex_still_refuses_an_unlock_by_a_thread_that_does_not_hold_it() {
+    let source = "#define _GNU_SOURCE\n#include <errno.h>\n#include <pthread.h>
+static pthread_mutex_t mutex = PTHREAD_ERRORCHECK_MUTEX_INITIALIZER_NP; static long count;
+static void *add(void *probes) {
+    pthread_mutex_lock(&mutex); long old = count; pthread_mutex_unlock(&mutex);
+    long error = probes ? pthread_mutex_unlock(&mutex) : 0;
+    pthread_mutex_lock(&mutex), count = old + 1, pthread_mutex_unlock(&mutex);
+    return (void *)error;
+}
+int main(int argc, char **argv) {
+    pthread_t t;
+    if (argc > 1) return pthread_create(&t, 0, add, 0), pthread_join(t, 0), add(argv) != (void *)EPERM;
+    return pthread_create(&t, 0, add, 0), add(0), pthread_join(t, 0), count != 2;
+}";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", source, &[]);
+    let hardening = "atomfix profile ./app --seed 1 && atomfix harden ./app --max-overhead 0 -o app.hard";
+    sandbox.shell(hardening).has(0, &["by keeping the program's mutex"]);
+    sandbox.shell("./app probes && ./app.hard probes").good();
+}

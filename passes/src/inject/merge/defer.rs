@@ -2,7 +2,7 @@
 //! that `gap` found safe to defer. Until then, locking that mutex again does nothing.
 //!
 //! A local points to the mutex whose unlock is deferred, or is null; LLVM folds it away. While the injected lock is off, nothing is
-//! deferred.
+//! deferred. Nor is an unlock that may fail, since the mutex has another owner than it had after this function locked it.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -12,7 +12,7 @@ use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
 
 use super::check::{Merge, is_bounded};
-use super::gap::{Gap, are_only_way_in, calls_from, is_unlock, suffice};
+use super::gap::{Gap, are_only_way_in, calls_from, is_lock, is_unlock, suffice};
 use super::scope::{Scopes, calls};
 use crate::PassError;
 use crate::inject::switches::{clear, is_on};
@@ -22,6 +22,8 @@ use crate::llvm::{Builder, Function, Instruction, Module, Odds, Value};
 
 /// The instructions that inlining may add to a function for one lock.
 const MOST_INLINED: usize = 2000;
+/// glibc's owner of a robust mutex whose owner has died. Its unlock must happen, since that makes every later lock fail.
+const INCONSISTENT: u64 = 0x7fff_ffff;
 /// Makes one value of a mutex's address, wherever guards and wrappers kept it.
 const SIMPLIFY: &str = "sroa,early-cse,simplifycfg,sroa,early-cse";
 
@@ -97,6 +99,7 @@ fn inline_unlocks<'m>(function: Function<'m>, lock: Value<'m>) -> bool {
 
 fn defer<'m>(module: Module<'m>, function: Function<'m>, gaps: &[Gap<'m>], (plan, lock): (&Hardening, LockId)) {
     let (builder, null) = (&Builder::new(module, function), module.zero(module.pointer()));
+    let unknown = module.zero(module.integer(32));
     // One local for each function that unlocks, since an exit calls it.
     for family in gaps.iter().enumerate().filter(|(n, gap)| gaps[..*n].iter().all(|other| other.unlock.called() != gap.unlock.called())) {
         let model = family.1.unlock;
@@ -104,8 +107,15 @@ fn defer<'m>(module: Module<'m>, function: Function<'m>, gaps: &[Gap<'m>], (plan
         let Some(first) = function.instructions().next() else { return };
         builder.before(first);
         let kept = builder.alloca(module.pointer());
+        let own = builder.alloca(module.integer(32));
         builder.before(function.blocks().next().and_then(|entry| entry.start()).unwrap_or(first));
         builder.store(null, kept);
+        builder.store(unknown, own);
+        let locks = function.instructions().filter(|&one| is_lock(one) && gaps().any(|gap| gap.unlock.argument(0) == one.argument(0)));
+        for (mutex, next) in Vec::from_iter(locks.filter_map(|lock| lock.argument(0).zip(lock.next()))) {
+            builder.before(next);
+            builder.store(owner(module, builder, mutex), own);
+        }
         let take = |before: Instruction<'m>| {
             builder.before(before);
             let mutex: Value<'m> = builder.load(module.pointer(), kept).into();
@@ -128,18 +138,20 @@ fn defer<'m>(module: Module<'m>, function: Function<'m>, gaps: &[Gap<'m>], (plan
         for unlock in gaps().map(|gap| gap.unlock) {
             clear(Declared::new(module), builder, unlock, plan, (lock, Pending::Reservation));
             let mutex = unlock.argument(0).unwrap_or(null);
-            let (is_on, is_inconsistent) = (is_on(module, builder, lock), is_inconsistent(module, builder, mutex));
-            let defers = builder.and(is_on, builder.not(is_inconsistent));
+            let (is_on, owner, own) =
+                (is_on(module, builder, lock), owner(module, builder, mutex), builder.load(module.integer(32), own).into());
+            let differs = |one, other| builder.not(builder.equals(one, other));
+            let is_foreign = builder.and(differs(own, unknown), differs(own, owner));
+            let is_plain = builder.and(builder.not(is_foreign), differs(owner, module.constant(module.integer(32), INCONSISTENT)));
+            let defers = builder.and(is_on, is_plain);
             builder.store(builder.select(defers, mutex, null), kept);
             unlock.only_if(unlock, builder.not(defers), Odds::Rarely);
         }
     }
 }
 
-/// Builds the test for a robust mutex whose owner has died. Its unlock must happen, since that makes every later lock fail.
-fn is_inconsistent<'m>(module: Module<'m>, builder: &Builder<'m>, mutex: Value<'m>) -> Value<'m> {
-    // glibc's `__owner` and `PTHREAD_MUTEX_INCONSISTENT`.
+/// Loads glibc's `__owner`.
+fn owner<'m>(module: Module<'m>, builder: &Builder<'m>, mutex: Value<'m>) -> Value<'m> {
     const OWNER: u32 = 8;
-    const INCONSISTENT: u64 = 0x7fff_ffff;
-    builder.equals(builder.load(module.integer(32), builder.behind(mutex, OWNER)).into(), module.constant(module.integer(32), INCONSISTENT))
+    builder.load(module.integer(32), builder.behind(mutex, OWNER)).into()
 }

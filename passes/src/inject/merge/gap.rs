@@ -80,6 +80,10 @@ fn is_condition_wait(call: Instruction<'_>) -> bool {
     lookup(&call.called().name()).is_some_and(|known| matches!(known.sync, Some((SyncOp::Wait, _))))
 }
 
+pub(super) fn is_lock(one: Instruction<'_>) -> bool {
+    is_call_of(one, SyncOp::Lock)
+}
+
 pub(super) fn is_unlock(one: Instruction<'_>) -> bool {
     is_call_of(one, SyncOp::Unlock)
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 fn main() {
-    let sources = ["copies", "fields", "linking", "loops", "overlap", "shim", "plugin"].map(|name| format!("src/llvm/{name}.cpp"));
+    let sources = ["copies", "fields", "linking", "loops", "overlap", "shim", "watch", "plugin"].map(|name| format!("src/llvm/{name}.cpp"));
     sources.iter().for_each(|source| println!("cargo:rerun-if-changed={source}"));
     println!("cargo:rerun-if-env-changed=LLVM_SYS_221_PREFIX");
     let prefix = std::env::var_os("LLVM_SYS_221_PREFIX").map_or_else(|| PathBuf::from("/usr/lib/llvm-22"), PathBuf::from);

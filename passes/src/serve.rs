@@ -114,9 +114,12 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
 fn hardened(units: &[&Bytes], plan: &Hardening, mutexes: LibraryMutexes) -> Answer {
     let cancellation = cancellation(units);
     let done: Vec<_> = units.par_iter().map(|unit| harden_unit(unit, plan, cancellation, mutexes)).collect();
-    let scoped = done.iter().flatten().flat_map(|(_, scoped)| scoped).copied().collect();
-    let table = inject::table_with_scopes(plan, &scoped).map(ByteBuf::from);
-    Answer::Transformed(done.into_par_iter().map(|unit| finish_hardened(unit?.0, plan, &scoped)).collect(), Some(table))
+    let scoped = done.iter().flatten().flat_map(|(_, scoped, _)| scoped).copied().collect();
+    let table = inject::table_with_scopes(plan, &scoped, &Vec::from_iter(plan.watched().map(|lock| lock.id))).map(ByteBuf::from);
+    let failed = inject::Survey::default();
+    let watched = inject::choose(&Vec::from_iter(done.iter().map(|unit| unit.as_ref().map_or(&failed, |(.., survey)| survey))));
+    let finished = done.into_par_iter().zip(watched).map(|(unit, watched)| finish_hardened(unit?.0, plan, &scoped, &watched));
+    Answer::Transformed(finished.collect(), Some(table))
 }
 
 fn woven(weave::Order { pointcuts, plan, hooks, units, code, neighbors }: weave::Order) -> Result<weave::Answer, PassError> {

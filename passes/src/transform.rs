@@ -16,7 +16,7 @@ use model::repair::Repair;
 use serde_bytes::ByteBuf;
 
 use crate::extract::{self, Act, Body, Calls};
-use crate::inject::{Atomics, Copies, Glances, LibraryMutexes, PlannedBody, operations_of};
+use crate::inject::{Atomics, Copies, Glances, LibraryMutexes, PlannedBody, Survey, Watched, operations_of};
 use crate::instrument::{
     Bare, Cancellation, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_jumps, cover_suspensions,
     cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, uncaptured_locals, unhook_locals,
@@ -92,28 +92,35 @@ pub(crate) fn rewrite_unit(
     })
 }
 
-/// A unit of a file that ships, and the repairs of which it opens scopes.
+/// A unit of a file that ships, the repairs of which it opens scopes, and its calls.
 pub(crate) fn harden_unit(
     bitcode: &[u8],
     plan: &Hardening,
     cancellation: Cancellation,
     mutexes: LibraryMutexes,
-) -> Result<(Transformed, Vec<LockId>), PassError> {
+) -> Result<(Transformed, Vec<LockId>, Survey), PassError> {
     with_module(bitcode, |module| {
         let what = Rewrite { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
-        let done = transform_announcing(module, &what, Some(plan), None, Some(cancellation), mutexes, &BTreeSet::new())?;
+        let mut survey = Survey::default();
+        let done = transform_announcing(module, &what, Some(plan), None, Some(cancellation), mutexes, Marks::Watched(&mut survey))?;
         let scoped = inject::locks_with_scopes(module, plan);
-        Ok((Transformed { bitcode: module.bitcode(), ..done }, scoped))
+        Ok((Transformed { bitcode: module.bitcode(), ..done }, scoped, survey))
     })
 }
 
-/// Gives such a unit its idle bodies, once the `scoped` repairs of all units are known.
-pub(crate) fn finish_hardened(unit: Transformed, plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<Transformed, PassError> {
+/// Gives such a unit its watched copies and idle bodies, once the `scoped` repairs and the calls of all units are known.
+pub(crate) fn finish_hardened(
+    unit: Transformed,
+    plan: &Hardening,
+    scoped: &BTreeSet<LockId>,
+    watched: &Watched,
+) -> Result<Transformed, PassError> {
     if !inject::has_switches(plan) {
         return Ok(unit);
     }
     let finished = with_module(&unit.bitcode, |module| {
-        let operations = unit.operations + inject::add_idle_bodies(module, plan, scoped)? as u64;
+        let added = inject::add_watches(module, plan, watched)? + inject::add_idle_bodies(module, plan, scoped)?;
+        let operations = unit.operations + added as u64;
         Ok((operations > 0).then(|| (module.bitcode(), operations)))
     })?;
     Ok(match finished {
@@ -145,7 +152,7 @@ pub(crate) fn gate_for_overlap(
 ) -> Result<Transformed, PassError> {
     with_module(bitcode, |module| {
         let what = Rewrite { plan: terms.map(|terms| &terms.plan), hooks: Some(Hooks::Gate), own };
-        let done = transform_announcing(module, &what, terms, None, None, LibraryMutexes::Ignored, repeated)?;
+        let done = transform_announcing(module, &what, terms, None, None, LibraryMutexes::Ignored, Marks::Repeated(repeated))?;
         module.wrap_marked_calls();
         finish_gated(module)?;
         Ok(Transformed { bitcode: module.bitcode(), ..done })
@@ -181,11 +188,19 @@ pub(crate) fn transform_module(
         weaver,
         cancellation,
         if announces { LibraryMutexes::Announced } else { LibraryMutexes::Ignored },
-        &BTreeSet::new(),
+        Marks::Repeated(&BTreeSet::new()),
     )
 }
 
-/// The same, and marks the calls at the `repeated` sites.
+/// What to mark before a module is changed.
+enum Marks<'a> {
+    /// The calls at these sites, which the gate may repeat.
+    Repeated(&'a BTreeSet<SiteKey>),
+    /// What watched regions may run.
+    Watched(&'a mut Survey),
+}
+
+/// The same, with marks.
 fn transform_announcing(
     module: Module<'_>,
     what: &Rewrite<'_>,
@@ -193,7 +208,7 @@ fn transform_announcing(
     weaver: Option<&Weaver>,
     cancellation: Option<Cancellation>,
     mutexes: LibraryMutexes,
-    repeated: &BTreeSet<SiteKey>,
+    marks: Marks<'_>,
 ) -> Result<Transformed, PassError> {
     let hooks = what.hooks;
     let cancellation = cancellation.unwrap_or_else(|| Cancellation::of(module.functions().map(Function::name)));
@@ -216,6 +231,13 @@ fn transform_announcing(
             operations_of(shipped.and_then(|terms| inject::beside_copies(locks, terms)).as_ref().unwrap_or(locks), terms, &bodies)?
         }
         None => bodies.iter().map(|_| PlannedBody::default()).collect(),
+    };
+    let repeated = match marks {
+        Marks::Repeated(sites) => sites,
+        Marks::Watched(survey) => {
+            *survey = terms.map(|plan| Survey::of(module, &bodies, &planned, plan)).unwrap_or_default();
+            &BTreeSet::new()
+        }
     };
     let mut private = private_addresses(&bodies);
     if hooks != Some(Hooks::Gate) {

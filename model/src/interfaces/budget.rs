@@ -1,7 +1,7 @@
 //! The table through which the runtime pauses the locks of a hardened build (plan schema 3), and the hooks that precautions call.
 //!
 //! [`TABLE`] is an array of cache lines of [`LINE`] bytes. Words default to 64 bits; unlisted bytes are zero. Version 1 lacks the last
-//! two parts. To choose which precaution to pause, the runtime divides the cost of each by its *weight*.
+//! three parts. To choose which precaution to pause, the runtime divides the cost of each by its *weight*.
 //!
 //! | lines | content |
 //! |---|---|
@@ -10,6 +10,7 @@
 //! | 1 for each lock | its *meter*. Word 0: 0 for a repair, else the weight. Word 1 of a repair: a byte for each [`Pending`] |
 //! | as many as needed | a *live bit* for each lock, in 32-bit words: 1 while its switch is on. One instruction tests a function's locks |
 //! | as many as needed | a byte for each lock: which calls on the program's mutexes the runtime must observe for it |
+//! | as many as needed | a watch record for each precaution that looks for data races (`watch`) |
 
 use super::abi::{self, Archive, Hook};
 

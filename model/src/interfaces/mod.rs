@@ -8,5 +8,7 @@ pub mod notice;
 #[cfg(feature = "std")]
 pub mod pass;
 pub mod tasks;
+#[doc(hidden)]
+pub mod watch;
 #[cfg(feature = "std")]
 pub mod weave;

@@ -115,6 +115,13 @@ impl Hardening {
         self.terms.get(&lock).into_iter().flat_map(|terms| &terms.evidence).copied()
     }
 
+    /// The precautions whose regions are watched for data races. One that keeps the program's mutex covers only what that protects already.
+    #[doc(hidden)]
+    pub fn watched(&self) -> impl Iterator<Item = &Lock> {
+        let keeps_mutex = |lock: &Lock| lock.by == Key::Mutex && self.address(lock.id).is_none();
+        self.of_class(Class::Precaution).filter(move |lock| !lock.operations.is_empty() && !keeps_mutex(lock)).take(u16::MAX.into())
+    }
+
     /// The enabled locks of one class.
     pub fn of_class(&self, class: Class) -> impl Iterator<Item = &Lock> {
         self.locks.iter().filter(move |lock| lock.enabled && self.class(lock.id) == class)

@@ -19,10 +19,12 @@ use model::budget::{self, Need, Pending, SWITCHES, TABLE};
 use model::external::{self, SyncOp};
 use model::hardening::{Class, Hardening};
 use model::ids::LockId;
+use model::watch::{BYTES, KNOWN, NOTE};
 
 use super::direct::{ORIGINAL, call_directly, calls_out_of_reach, locks_or_unlocks, may_have_own_mutex};
 use super::switches::{INLINE_COST, byte};
 use super::table::{count, need};
+use super::watch::{SUFFIX, drop_notes_of_locals, is_newcomer, record_of};
 use crate::PassError;
 use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Value};
 
@@ -38,6 +40,8 @@ const MOST_DISCOUNT: i32 = 500;
 enum Idle {
     /// A load from the table, which can then be this value.
     Load(u64),
+    /// A load of the running thread's byte among those at this place of a watch record. It can be 1 if the entry tests it.
+    Known(usize),
     /// A hook of a repair's scope, which may have no test.
     Hook,
 }
@@ -51,22 +55,27 @@ pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTr
         loads.insert(SWITCHES + lock.id.index(), (lock.id, Idle::Load(1)));
         loads.extend(Pending::ALL.map(|what| (what.place(lock.id.index(), count(plan) as usize), (lock.id, Idle::Load(0)))));
     }
-    let unit = Unit { module, plan, loads };
+    let records: BTreeMap<usize, LockId> = plan.watched().filter_map(|lock| Some((record_of(plan, lock.id)?, lock.id))).collect();
+    loads.extend(records.iter().map(|(&place, &lock)| (place, (lock, Idle::Load(0)))));
+    let unit = Unit { module, plan, loads, records };
     // The front end marks each function as one or the other when it does not optimize.
     let is_optimized = |function: Function<'_>| function.is_defined() && !function.has("optnone") && !function.has("alwaysinline");
     let watching: Vec<LockId> = plan.locks.iter().filter(|lock| need(plan, lock, scoped) != Need::Nothing).map(|lock| lock.id).collect();
     let seeks_mutexes = !watching.is_empty() && may_have_own_mutex(module);
     let has_tests = |function| Function::instructions(function).any(|one| unit.classify(one).is_some());
-    if !module.functions().any(|function| is_optimized(function) && (seeks_mutexes || has_tests(function))) {
+    let has_notes = module.function(NOTE.name).is_some();
+    if !module.functions().any(|function| is_optimized(function) && (seeks_mutexes || has_notes || has_tests(function))) {
         return Ok(0);
     }
     discount_hooks(module);
     module.run_passes(INLINE)?;
+    drop_notes_of_locals(module);
     // clang inlines once more, and functions have their callees' hooks by now.
     discount_hooks(module);
     let out_of_reach = if seeks_mutexes { calls_out_of_reach(module) } else { Vec::new() };
     out_of_reach.iter().for_each(|&call| call_directly(module, call));
-    let copyable = || module.functions().filter(|&function| is_optimized(function) && can_be_copied(function)).collect::<Vec<_>>();
+    let is_copyable = |&function: &Function<'_>| is_optimized(function) && can_be_copied(function) && !function.name().contains(SUFFIX);
+    let copyable = || module.functions().filter(is_copyable).collect::<Vec<_>>();
     // A paused precaution leaves hints in the mutexes that it reserved, which the stand-ins have to clear.
     let leaves_hints = plan.of_class(Class::Precaution).any(|lock| need(plan, lock, scoped) == Need::Calls);
     for function in copyable() {
@@ -97,7 +106,7 @@ fn discount_hooks(module: Module<'_>) {
 }
 
 fn is_hook(callee: Value<'_>) -> bool {
-    callee.name().starts_with("__atomfix_") && !callee.name().starts_with(ORIGINAL)
+    callee.name().starts_with("__atomfix_") && !callee.name().starts_with(ORIGINAL) || callee.name().contains(SUFFIX)
 }
 
 fn locks_of(idle: &[(Instruction<'_>, LockId, Idle)]) -> BTreeSet<LockId> {
@@ -110,13 +119,17 @@ fn mutex_calls(function: Function<'_>) -> Vec<Instruction<'_>> {
     function.instructions().filter(|&one| locks_or_unlocks(one) && !looping.contains(&one)).collect()
 }
 
+pub(super) fn can_be_copied(function: Function<'_>) -> bool {
+    has_movable_code(function) && !function.is_for_inlining()
+}
+
 /// Assembly may define a symbol, and a copy may have another frame.
-fn can_be_copied(function: Function<'_>) -> bool {
+pub(super) fn has_movable_code(function: Function<'_>) -> bool {
     let is_unique = |callee: Value<'_>| {
         callee.assembly().is_some_and(|text| !text.is_empty())
             || ["llvm.returnaddress", "llvm.frameaddress"].iter().any(|intrinsic| callee.name().starts_with(intrinsic))
     };
-    let is_plain = !function.is_coroutine() && !function.calls_returning_twice() && !function.is_for_inlining();
+    let is_plain = !function.is_coroutine() && !function.calls_returning_twice();
     is_plain && !function.instructions().any(|one| one.is_call() && is_unique(one.called()))
 }
 
@@ -144,6 +157,8 @@ struct Unit<'a, 'm> {
     plan: &'a Hardening,
     /// By their place in the table.
     loads: HashMap<usize, (LockId, Idle)>,
+    /// The places of the watch records.
+    records: BTreeMap<usize, LockId>,
 }
 
 impl<'m> Unit<'_, 'm> {
@@ -157,13 +172,18 @@ impl<'m> Unit<'_, 'm> {
 
     fn classify(&self, one: Instruction<'m>) -> Option<(LockId, Idle)> {
         let place_in = |table: &str| {
-            let address = Value::from(one).operand(0)?;
-            let (base, offset) =
-                address.step(self.module).filter(|step| !step.computed).map_or((address, 0), |step| (step.base, step.constant));
+            let (mut base, mut offset) = (Value::from(one).operand(0)?, 0);
+            while let Some(step) = base.step(self.module) {
+                (base, offset) = (step.base, step.constant.wrapping_add(offset));
+            }
             usize::try_from(offset).ok().filter(|_| base.name() == table)
         };
         match one.opcode() {
-            Opcode::LLVMLoad if one.is_atomic() => self.loads.get(&place_in(TABLE)?).copied(),
+            Opcode::LLVMLoad if one.is_atomic() => {
+                let place = place_in(TABLE)?;
+                let record = self.records.range(..place).next_back().filter(|&(record, _)| (KNOWN..BYTES).contains(&(place - record)));
+                record.map(|(_, &lock)| (lock, Idle::Known(place))).or_else(|| self.loads.get(&place).copied())
+            }
             Opcode::LLVMCall if [abi::SCOPE_OPEN.name, abi::SCOPE_CLOSE.name].contains(&one.called().name().as_str()) => {
                 let lock = LockId::new(place_in(LOCK_TABLE)? / LOCK_BYTES);
                 (self.plan.class(lock) == Class::Repair).then_some((lock, Idle::Hook))
@@ -177,10 +197,13 @@ impl<'m> Unit<'_, 'm> {
         let copy = Some(function).filter(|_| !idle.is_empty())?.copy()?;
         let (builder, start) = (Builder::new(self.module, function), function.blocks().next()?.start()?);
         builder.before(start);
-        start.divert(self.is_any_live(&builder, locks)?, copy).set_inline_cost(self.module, INLINE_COST);
+        start
+            .divert(self.is_any_live(&builder, locks, idle.iter().map(|&(.., idle)| idle))?, copy)
+            .set_inline_cost(self.module, INLINE_COST);
         for &(one, _, idle) in idle {
             match idle {
                 Idle::Load(value) => one.give_way_to(self.module.constant(self.module.integer(8), value)),
+                Idle::Known(_) => one.give_way_to(self.module.constant(self.module.integer(8), 1)),
                 Idle::Hook => one.erase(),
             }
         }
@@ -192,11 +215,13 @@ impl<'m> Unit<'_, 'm> {
     /// A thread moves there once they are off and the loop carries what it would if they had never been on. So no hold of an earlier iteration
     /// is left to release, and LLVM can delete those hooks too.
     fn add_idle_loops(&self, function: Function<'m>) {
-        let test = |one| match self.classify(one)? {
-            (lock, Idle::Load(off)) if self.plan.class(lock) == Class::Precaution => {
-                Some((lock, (one, self.module.constant(self.module.integer(8), off))))
-            }
-            _ => None,
+        let test = |one| {
+            let (lock, off) = match self.classify(one)? {
+                (lock, Idle::Load(off)) if self.plan.class(lock) == Class::Precaution => (lock, off),
+                (lock, Idle::Known(_)) => (lock, 1),
+                _ => return None,
+            };
+            Some((lock, (one, self.module.constant(self.module.integer(8), off))))
         };
         let all_off: Vec<_> = function.instructions().filter_map(test).map(|(_, off)| off).collect();
         // A copy would not have the labels whose addresses are taken.
@@ -214,13 +239,15 @@ impl<'m> Unit<'_, 'm> {
             let branch = header.version_loop(&[&off[..], &carried[..]].concat());
             builder.before(branch);
             let differ = carried.into_iter().map(|(phi, idle)| builder.not(builder.equals(builder.frozen(phi.into()), idle)));
-            if let Some(stays) = differ.chain(self.is_any_live(&builder, &locks)).reduce(|any, more| builder.or(any, more)) {
+            let idle = body.iter().filter_map(|&one| Some(self.classify(one)?.1));
+            if let Some(stays) = differ.chain(self.is_any_live(&builder, &locks, idle)).reduce(|any, more| builder.or(any, more)) {
                 branch.set_operand(0, stays);
             }
         }
     }
 
-    fn is_any_live(&self, builder: &Builder<'m>, locks: &BTreeSet<LockId>) -> Option<Value<'m>> {
+    /// Builds the test whether one of these locks is on, or does not know the running thread at one of these instructions.
+    fn is_any_live(&self, builder: &Builder<'m>, locks: &BTreeSet<LockId>, idle: impl Iterator<Item = Idle>) -> Option<Value<'m>> {
         let (word, mut masks) = (self.module.integer(32), BTreeMap::<usize, u64>::new());
         locks.iter().for_each(|lock| *masks.entry(lock.index() / 32).or_default() |= 1 << (lock.index() % 32));
         let live = masks.into_iter().map(|(number, mask)| {
@@ -229,6 +256,8 @@ impl<'m> Unit<'_, 'm> {
             bits.make_volatile();
             builder.and(bits.into(), self.module.constant(word, mask))
         });
-        live.reduce(|any, more| builder.or(any, more)).map(|any| builder.is_not_null(any))
+        let is_live = builder.is_not_null(live.reduce(|any, more| builder.or(any, more))?);
+        let places = BTreeSet::from_iter(idle.filter_map(|idle| if let Idle::Known(place) = idle { Some(place) } else { None }));
+        Some(places.into_iter().fold(is_live, |any, place| builder.or(any, is_newcomer(self.module, builder, place))))
     }
 }

@@ -4,7 +4,8 @@
 //!   locks.
 //! - `accesses` adds the hooks of keyed locks, and `address` computes their keys.
 //! - `glance` makes single loads optimistic, `merge` joins split critical sections, and `reach` finds the code that can stay unchanged.
-//! - `switches` lets locks pause, and `idle` keeps a function's original body for when its locks are off.
+//! - `switches` lets locks pause, and `idle` keeps a function's original body for when its locks are off. `watch` has precautions look
+//!   for data races.
 //! - In place of a lock, `atomics`, `update` and `sequence` emit atomic instructions, `memory_orders` strengthens existing ones, and
 //!   `copies` gives overlapping calls their own static scratch variables.
 //! - `library_mutexes` reports mutex calls that the runtime does not intercept, and `direct` finds those that it need not see.
@@ -28,6 +29,7 @@ mod switches;
 mod table;
 mod unlowered;
 mod update;
+mod watch;
 
 pub(crate) use apply::{
     Glances, PlannedBody, anchored, apply, give_up_before, guard_accesses, insert_orders, keep_frames_local, listed_calls, operations_of,
@@ -43,3 +45,4 @@ pub(crate) use switches::{add_switches, has_switches};
 pub use table::{hardening_table, lock_table};
 pub(crate) use table::{locks_with_scopes, table_with_scopes};
 pub(crate) use unlowered::unlowered;
+pub(crate) use watch::{Survey, Watched, add_watches, choose};

@@ -11,6 +11,15 @@ use crate::llvm::{Function, Instruction, Module, Opcode};
 
 /// Plain calls during which the frame cannot have a hold or an open scope. They need no landing pad, and can stay tail calls.
 pub(crate) fn calls_outside_regions<'m>(body: &Body<'m>, planned: &PlannedBody) -> Vec<Instruction<'m>> {
+    let outside = body.points.iter().zip(holds_during(body, planned)).filter_map(|(point, held)| match &point.act {
+        Act::Call(call) if held.is_empty() && call.instruction.opcode() == Opcode::LLVMCall => Some(call.instruction),
+        _ => None,
+    });
+    outside.collect()
+}
+
+/// For each node, the holds and open scopes that the frame may have there.
+pub(super) fn holds_during(body: &Body<'_>, planned: &PlannedBody) -> Vec<BTreeSet<(LockId, Label)>> {
     let mut operations: HashMap<At, Vec<(LockId, Action)>> = HashMap::new();
     for &(at, lock, action) in &planned.operations {
         operations.entry(at).or_default().push((lock.id, action));
@@ -39,11 +48,7 @@ pub(crate) fn calls_outside_regions<'m>(body: &Body<'m>, planned: &PlannedBody) 
             }
         }
     }
-    let outside = body.points.iter().zip(during).filter_map(|(point, held)| match &point.act {
-        Act::Call(call) if held.is_empty() && call.instruction.opcode() == Opcode::LLVMCall => Some(call.instruction),
-        _ => None,
-    });
-    outside.collect()
+    during
 }
 
 /// Removes `pure`, `const` and the like from the changed functions, from their callers in the module, and from calls of both.

@@ -8,6 +8,7 @@ use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::LockId;
 use model::plan::Plan;
 use model::repair::{Key, Lock, Repair, Risk};
+use model::watch;
 
 use super::switches::has_switches;
 use crate::PassError;
@@ -26,7 +27,7 @@ pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
 
 /// The same for modules that went through [`crate::harden`]: it also defines what lets their locks pause.
 pub fn hardening_table(plan: &Hardening) -> Result<Vec<u8>, PassError> {
-    table_with_scopes(plan, &plan.locks.iter().map(|lock| lock.id).collect())
+    table_with_scopes(plan, &plan.locks.iter().map(|lock| lock.id).collect(), &[])
 }
 
 /// The repairs of which a module opens scopes. One whose sections are all merged has none.
@@ -36,8 +37,8 @@ pub(crate) fn locks_with_scopes(module: Module<'_>, plan: &Hardening) -> Vec<Loc
     plan.locks.iter().map(|lock| lock.id).filter(|&lock| opened.contains(&address_of(module, lock))).collect()
 }
 
-/// As [`hardening_table`], for a file in which only these repairs have scopes.
-pub(crate) fn table_with_scopes(plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<Vec<u8>, PassError> {
+/// As [`hardening_table`], for a file in which only these repairs have scopes, and which watches these precautions.
+pub(crate) fn table_with_scopes(plan: &Hardening, scoped: &BTreeSet<LockId>, watched: &[LockId]) -> Result<Vec<u8>, PassError> {
     let count = count(plan);
     with_new_module("atomfix-locks", |module| {
         let bytes = module.array(module.integer(8), u64::from(count.max(1)) * LOCK_BYTES as u64);
@@ -62,7 +63,7 @@ pub(crate) fn table_with_scopes(plan: &Hardening, scoped: &BTreeSet<LockId>) -> 
         let array = module.constant_array(module.pointer(), &names);
         module.define(module.global(LOCK_NAMES, array.ty()), array);
         if has_switches(plan) {
-            define_budget(module, plan, scoped, count as usize);
+            define_budget(module, plan, scoped, watched, count as usize);
         }
         module.link_text(CET_MARKS)?;
         module.verify()?;
@@ -84,10 +85,10 @@ fn is_injected_repair(plan: &Hardening, lock: &Lock) -> bool {
     lock.enabled && !lock.operations.is_empty() && plan.class(lock.id) == Class::Repair && plan.mechanism(lock.id) == Mechanism::Lock
 }
 
-fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>, count: usize) {
+fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>, watched: &[LockId], count: usize) {
     const WORD: usize = size_of::<u64>();
     let meter = |number: usize| (budget::meters(count) + number * budget::LINE) / WORD;
-    let mut words = vec![0; (budget::needs(count) + count).next_multiple_of(budget::LINE) / WORD];
+    let mut words = vec![0; watch::record(watched.len(), count) / WORD];
     words[..2].copy_from_slice(&[budget::VERSION, millionths(plan.max_overhead)]);
     words[budget::live_bits(count) / WORD..budget::needs(count) / WORD].fill(u64::MAX);
     for lock in &plan.locks {
@@ -98,6 +99,9 @@ fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>
         // A pair without a risk breaks the locking discipline, which comes before a race.
         let risk = lock.pairs.iter().map(|pair| pair.risk.unwrap_or(Risk::Implicated)).min().unwrap_or(Risk::Opportunity);
         words[meter(lock.id.index())] = weight(risk);
+    }
+    for (number, lock) in (1_u64..).zip(watched) {
+        words[meter(lock.index()) + watch::NUMBER / WORD] = number << (8 * (watch::NUMBER % WORD));
     }
     for lock in plan.locks.iter().filter(|lock| is_injected_repair(plan, lock)) {
         for what in [Pending::Entry].into_iter().chain(joins_sections(plan, lock).then_some(Pending::Reservation)) {

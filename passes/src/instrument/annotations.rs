@@ -14,7 +14,11 @@ const RELEASE: u32 = Rw::Write as u32 | abi::KIND_ATOMIC;
 
 /// The bits of `kind` that the accesses of a function have for the gate.
 pub(super) fn marks(function: Function<'_>) -> u32 {
-    if function.has("disable_sanitizer_instrumentation") || function.has_string("no_sanitize_thread") { abi::KIND_UNCHECKED } else { 0 }
+    if is_exempt_from_sanitizers(function) { abi::KIND_UNCHECKED } else { 0 }
+}
+
+pub(crate) fn is_exempt_from_sanitizers(function: Function<'_>) -> bool {
+    function.has("disable_sanitizer_instrumentation") || function.has_string("no_sanitize_thread")
 }
 
 /// If an access stores a virtual table pointer, announces that pointer. Returns the bits of `kind` that the access gets for it.

@@ -29,6 +29,7 @@ mod spin;
 mod suspensions;
 
 pub(crate) use access::{Bare, behind, instrument_nodes};
+pub(crate) use annotations::is_exempt_from_sanitizers;
 pub(crate) use cancellation::Cancellation;
 pub(crate) use escape::private_addresses;
 pub(crate) use frame::{WaysOut, add_frame, begin_locks, cover_jumps, cover_ways_out, enter};

@@ -2,7 +2,7 @@
 //!
 //! `hooks` has the entry points for hardened code, and `interpose` wraps calls that block or exit nonlocally. Both act on `protocol`, the
 //! locks' state machine, with `block` (spin, park, inspect) and `revoke` beside it. `budget` pauses precautions, whose hooks are `metered`.
-//! It also makes any lock step back where its holders keep others waiting in vain.
+//! `watch` looks for data races at them, and keeps those on that have one. `budget` also makes any lock step back where its holders keep others waiting in vain.
 //! A *hold* is one acquisition, and a *tenure* all of one thread's holds on one lock. `docs/internals/locks.md` states the semantics.
 //!
 //! No std, no allocator, no formatting, nothing read or written unless `ATOMFIX_OPTIONS` asks for it.
@@ -75,6 +75,9 @@ pub mod order;
 mod resume;
 #[cfg(not(feature = "loom"))]
 pub mod scopes;
+#[cfg(not(feature = "loom"))]
+#[doc(hidden)]
+pub mod watch;
 
 #[cfg(panic = "abort")]
 #[panic_handler]

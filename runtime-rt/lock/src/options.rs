@@ -3,10 +3,11 @@
 //! | option | meaning |
 //! |---|---|
 //! | `stats=1` | print counters at exit, to standard error or the log |
-//! | `log=FILE` | append them to this file, and a line whenever a lock steps back |
+//! | `log=FILE` | append them to this file, and a line whenever a lock steps back or is promoted |
 //! | `inspect_ms=N` | the inspection interval, 100 if not given |
 //! | `sandbox=1` | make no optional system calls (`start` handles it) |
 //! | `max_overhead=PERCENT`, `max_overhead=none` | the budget of precautions (`start` handles it) |
+//! | `promote=0` | precautions are not watched for data races (`start` handles it) |
 //! | `flicker=1` | for testing: precautions pause and resume at random, all the time (`start` handles it) |
 //! | `off=1` | no lock does anything |
 //! | `off=LOCK` | this one does not: one of its variables, or `lockN` |

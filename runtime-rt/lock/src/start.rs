@@ -95,6 +95,8 @@ fn apply(setting: Setting<'static>) {
         }
         Setting::Unknown(b"sandbox=1") => held::confine(),
         Setting::Unknown(b"sandbox=0") => {}
+        Setting::Unknown(b"promote=0") => live::LOOKS.forbid(),
+        Setting::Unknown(b"promote=1") => {}
         Setting::Unknown(b"flicker=1") => live::flicker(),
         Setting::Unknown(option) => match option.strip_prefix(b"max_overhead=").map(options::budget) {
             Some(Some(budget)) => live::set(budget),

@@ -61,6 +61,9 @@ fn write() {
             b"precaution lock# on=#.#% pauses=# cost_us=#",
             &[number, on / 10, on % 10, one.pauses().into(), one.cost() / 1000],
         );
+        if one.is_promoted() {
+            log::about_lock(b"precaution lock# promoted", &[number]);
+        }
     }
     for (number, pauses) in (0_u64..).zip(table::locks().iter().map(Pauses::of)).filter(|(_, own)| own.count.load(Relaxed) != 0) {
         log::about_lock(b"lock# stepped-back pauses=# skipped=#", &[number, pauses.count.load(Relaxed), pauses.skipped.load(Relaxed)]);

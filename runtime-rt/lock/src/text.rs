@@ -51,6 +51,14 @@ impl Line {
         self.text(digits.get(from..).unwrap_or_default())
     }
 
+    /// Adds a key, as 16 hexadecimal digits.
+    #[inline(never)]
+    #[must_use]
+    pub(crate) fn key(self, key: u64) -> Self {
+        let digit = |place: u64| b"0123456789abcdef"[(key >> (60 - 4 * place) & 15) as usize];
+        (0..16).fold(self, |line, place| line.text(&[digit(place)]))
+    }
+
     /// Adds a string with a number in the place of each `#`.
     #[inline(never)]
     #[must_use]

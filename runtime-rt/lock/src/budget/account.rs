@@ -4,6 +4,8 @@
 //! threads drains it. When it is empty, precautions are paused until the recent cost of the rest fits the budget: first those that exceed
 //! it alone, then those that cost most relative to their risk. One that has just resumed can be paused again before the bucket is empty.
 //!
+//! A precaution that is watched gets a look for data races before it pauses (`looks`).
+//!
 //! `Account::review` takes no lock, so a signal, a `longjmp` or a fork may interrupt it anywhere.
 
 use core::sync::atomic::AtomicU64;
@@ -11,6 +13,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use model::budget::{PERCENT, RACE};
 
+use super::looks::Looks;
 use super::meter::{Precaution, WINDOW};
 
 /// What the precautions of data races may cost at once. A short program never gets to the end of it.
@@ -41,12 +44,17 @@ impl Account {
         self.reviewed.store(now, Relaxed);
     }
 
+    /// Whether a paused precaution may resume before its time. That leaves a part of the allowance to the others.
+    pub(super) fn has_room(&self) -> bool {
+        self.spent.load(Relaxed) < self.allowance - self.allowance / 4
+    }
+
     pub(super) fn due(&self) -> Option<u64> {
         Some(self.due.load(Relaxed)).filter(|&due| due != 0)
     }
 
     /// Pauses and resumes precautions, unless that was done a moment ago. `budget` is in millionths. Returns whether it did review.
-    pub(super) fn review<'a>(&self, all: impl Iterator<Item = Precaution<'a>> + Clone, budget: u64, now: u64) -> bool {
+    pub(super) fn review<'a>(&self, all: impl Iterator<Item = Precaution<'a>> + Clone, looks: &Looks, budget: u64, now: u64) -> bool {
         let last = self.reviewed.load(Relaxed);
         let elapsed = now.saturating_sub(last);
         if elapsed < PERIOD || self.reviewed.compare_exchange(last, now, Relaxed, Relaxed).is_err() {
@@ -57,10 +65,17 @@ impl Account {
         let spent = (self.spent.load(Relaxed) + cost).saturating_sub(share(elapsed)).min(self.allowance);
         self.spent.store(spent, Relaxed);
         let (rates, affordable) = (all.clone().map(|one| (one, one.rate(now))).filter(|&(_, rate)| rate != 0), share(WINDOW));
+        // One that is on only for a look or a visit is as good as paused.
+        let rates = rates.filter(|(one, _)| !one.record.is_some_and(|record| record.is_needed(now)));
+        let pause = |one: Precaution<'_>| {
+            if !looks.before_pause(one, now) {
+                one.pause(now);
+            }
+        };
         while rates.clone().map(|(_, rate)| rate).sum::<u64>() > affordable {
             match rates.clone().max_by_key(|&(one, rate)| (rate > affordable, rate / one.meter.weight.max(1))) {
-                Some((dearest, _)) if spent == self.allowance || dearest.is_on_trial(now) => dearest.pause(now),
-                Some((dearest, rate)) if dearest.meter.weight > RACE && rate > affordable && spent >= UNPROVEN => dearest.pause(now),
+                Some((dearest, _)) if spent == self.allowance || dearest.is_on_trial(now) => pause(dearest),
+                Some((dearest, rate)) if dearest.meter.weight > RACE && rate > affordable && spent >= UNPROVEN => pause(dearest),
                 _ => break,
             }
         }
@@ -89,10 +104,10 @@ mod tests {
             (AtomicU8::new(0), meter)
         };
         let (table, account): (Vec<_>, _) = (weights.iter().map(line).collect(), Account::new(ALLOWANCE));
-        let all = table.iter().map(|(switch, meter)| Precaution { switch, meter });
+        let all = table.iter().map(|(switch, meter)| Precaution { switch, meter, record: None });
         for time in 1..=milliseconds {
             all.clone().enumerate().filter(|(_, one)| one.is_on()).for_each(|(index, one)| one.charge(cost(index, time) * 1000));
-            account.review(all.clone(), 5 * PERCENT, time * MILLISECOND);
+            account.review(all.clone(), &Looks::new(), 5 * PERCENT, time * MILLISECOND);
         }
         let end = milliseconds * MILLISECOND;
         let each = all.clone().map(|one| (one.time_on(0, end) * 100 / end, one.pauses())).collect();
@@ -151,7 +166,7 @@ mod tests {
     #[test]
     fn waits_at_the_same_time_count_once_and_the_first_long_one_in_part() {
         let (switch, meter) = (AtomicU8::new(0), Meter::default());
-        let one = Precaution { switch: &switch, meter: &meter };
+        let one = Precaution { switch: &switch, meter: &meter, record: None };
         one.charge_wait(0, 100, || u64::MAX);
         one.charge_wait(50, 120, || u64::MAX);
         assert_eq!(one.cost(), 120);
@@ -163,7 +178,7 @@ mod tests {
     fn a_wait_costs_the_idle_time_of_processors_and_at_least_that_of_parking() {
         let cost = |idle| {
             let (switch, meter) = (AtomicU8::new(0), Meter::default());
-            let one = Precaution { switch: &switch, meter: &meter };
+            let one = Precaution { switch: &switch, meter: &meter, record: None };
             one.charge_wait(0, 3 * MILLISECOND, || idle);
             one.cost()
         };

@@ -12,7 +12,9 @@ use core::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, AtomicU64};
 use model::budget::{self, DEFAULT, PERCENT, UNLIMITED};
 
 use super::account::{ALLOWANCE, Account};
-use super::meter::{Meter, OFF, ON, Precaution};
+use super::looks::Looks;
+use super::meter::{LONGEST_VISIT, Meter, OFF, ON, Precaution, STAY};
+use super::record::Record;
 use super::summary;
 use crate::protocol::lock::Lock;
 use crate::protocol::word::PRECAUTION;
@@ -29,11 +31,12 @@ const LONGEST: u64 = 20_000;
 /// The least that a call of a hook costs, in nanoseconds. The clock's own time hides so little.
 const SHORTEST: u64 = 3;
 
-/// The precautions with no known fault get this part of the budget, and of the allowance.
+/// The precautions with no known fault get this part of the budget, and of the allowance. Watching gets the same part of the budget.
 const SPECULATIVE: (u64, u64) = (5, 10);
 
 /// The account of data races, and that of the other precautions.
 static ACCOUNTS: [Account; 2] = [Account::new(ALLOWANCE), Account::new(ALLOWANCE / SPECULATIVE.1)];
+pub(crate) static LOOKS: Looks = Looks::new();
 /// In millionths.
 static BUDGET: AtomicU64 = AtomicU64::new(UNLIMITED);
 static FLICKERS: AtomicBool = AtomicBool::new(false);
@@ -77,6 +80,7 @@ pub(crate) fn start() {
         START.store(now().0, Relaxed);
         ACCOUNTS.iter().for_each(|account| account.open(START.load(Relaxed)));
     }
+    LOOKS.start(if BUDGET.load(Relaxed) == UNLIMITED { DEFAULT_BUDGET } else { BUDGET.load(Relaxed) } / SPECULATIVE.0);
     if BUDGET.load(Relaxed) == 0 {
         precautions().for_each(|one| one.switch.store(OFF, Relaxed));
     }
@@ -97,7 +101,10 @@ fn entry(number: usize) -> Option<Precaution<'static>> {
     let switch = unsafe { &*table.wrapping_add(budget::SWITCHES + number).cast::<AtomicU8>() };
     // SAFETY: it has an aligned line for each lock too, and any bytes are a meter.
     let meter = unsafe { &*table.wrapping_add(budget::meters(count) + number * budget::LINE).cast::<Meter>() };
-    Some(Precaution { switch, meter })
+    let place = meter.record.checked_sub(1).map(|record| model::watch::record(record.into(), count));
+    // SAFETY: a meter names only a record that the table has, and any bytes are one.
+    let record = place.map(|place| unsafe { &*table.wrapping_add(place).cast::<Record>() });
+    Some(Precaution { switch, meter, record })
 }
 
 /// The lock of this number, if it is a precaution.
@@ -108,11 +115,12 @@ pub(crate) fn numbered(number: usize) -> Option<Precaution<'static>> {
 
 /// Whether the lock of this number pauses when threads wait long for it.
 pub(super) fn can_pause(number: usize) -> bool {
-    numbered(number).is_some() && BUDGET.load(Relaxed) != UNLIMITED
+    numbered(number).is_some_and(|one| !one.is_promoted()) && BUDGET.load(Relaxed) != UNLIMITED
 }
 
-fn of(lock: &Lock) -> Option<Precaution<'static>> {
-    numbered(table::number(lock))
+/// That lock, if it is a precaution whose cost counts.
+pub(crate) fn of(lock: &Lock) -> Option<Precaution<'static>> {
+    numbered(table::number(lock)).filter(|one| !one.is_promoted())
 }
 
 fn precautions() -> impl Iterator<Item = Precaution<'static>> + Clone {
@@ -144,6 +152,10 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     if tls::is_barred() {
         return hook();
     }
+    if of(lock).is_none() {
+        Countdown::Sample.set(2 * SAMPLE);
+        return hook();
+    }
     let is_first = tls::record().is_none();
     let (before, began) = (now(), now());
     // Random, since a fixed period would always pick the same hook of a loop.
@@ -159,13 +171,39 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     // A thread's first call registers it, and stands for no others.
     if let Some(one) = of(lock).filter(|_| !is_first) {
         one.charge(ended.since(began).since(began.since(before)).0.clamp(SHORTEST, LONGEST) * u64::from(SAMPLE));
+        if one.record.is_some_and(|record| record.ends_visit(ended.0)) {
+            one.pause(ended.0);
+            summary::update();
+        }
+        LOOKS.in_passing(one, ended.0);
         review(ended);
     }
 }
 
+/// Resumes a paused precaution for a thread that is new to it, if the budget allows that.
+pub(super) fn resume_for_newcomer(one: Precaution<'_>) -> bool {
+    let Some(record) = LOOKS.of(one).filter(|_| one.is_paused()) else { return false };
+    review(now());
+    if !ACCOUNTS[0].has_room() {
+        return false;
+    }
+    record.visited.store(now().0 + LONGEST_VISIT, Relaxed);
+    one.resume(now().0);
+    summary::update();
+    true
+}
+
+/// Keeps a precaution on for good. Returns whether that is news.
+pub(crate) fn promote(one: Precaution<'_>) -> bool {
+    let is_news = one.record.is_some_and(Record::promote);
+    one.resume(now().0);
+    summary::update();
+    is_news
+}
+
 /// Charges so many tracked calls of the program to the lock of this number, if that is a precaution and on.
 pub(super) fn charge_calls(number: usize, calls: u32, now: Nanoseconds) {
-    if let Some(one) = numbered(number).filter(|one| one.is_on() && !flickers()) {
+    if let Some(one) = numbered(number).filter(|one| one.is_on() && !one.is_promoted() && !flickers()) {
         one.charge(SHORTEST * u64::from(calls));
         review(now);
     }
@@ -176,9 +214,12 @@ pub(super) fn charge_calls(number: usize, calls: u32, now: Nanoseconds) {
 pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
     let Some(one) = of(lock) else { return wait() };
     let began = now();
+    one.prolong_visit(u64::MAX, began.0);
     wait();
     let ended = now();
+    one.prolong_visit(STAY, ended.0);
     one.charge_wait(began.0, ended.0, || newly_idle(ended));
+    LOOKS.in_passing(one, ended.0);
     review(ended);
 }
 
@@ -195,7 +236,7 @@ pub(crate) fn is_paused_by_wait(lock: &Lock, began: Nanoseconds) -> bool {
 
 /// The time for which the process has left its processors unused since the last call. While other threads fill them, a wait costs no throughput.
 #[inline(never)]
-fn newly_idle(now: Nanoseconds) -> u64 {
+pub(super) fn newly_idle(now: Nanoseconds) -> u64 {
     static IDLE: AtomicI64 = AtomicI64::new(i64::MIN);
     let Some(used) = cpu_of_process() else { return u64::MAX };
     let offered = now.0.saturating_sub(START.load(Relaxed)).saturating_mul(u64::from(options::processors()));
@@ -245,8 +286,9 @@ fn review(now: Nanoseconds) {
     let budget = BUDGET.load(Relaxed);
     if budget != UNLIMITED {
         for (account, is_speculative) in ACCOUNTS.iter().zip([false, true]) {
-            let own = precautions().filter(move |one| (one.meter.weight < budget::RACE) == is_speculative);
-            if account.review(own, if is_speculative { budget / SPECULATIVE.0 } else { budget - budget / SPECULATIVE.0 }, now.0) {
+            let own = precautions().filter(move |one| (one.meter.weight < budget::RACE) == is_speculative && !one.is_promoted());
+            let part = budget / SPECULATIVE.0;
+            if account.review(own, &LOOKS, if is_speculative { part } else { budget - part - LOOKS.share_in_use(now.0) }, now.0) {
                 summary::update();
             }
         }

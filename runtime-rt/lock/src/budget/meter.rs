@@ -8,8 +8,10 @@
 //!
 //! All accesses are relaxed. A lost update only makes a figure a little wrong.
 
-use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
+use core::sync::atomic::Ordering::{Relaxed, SeqCst};
+use core::sync::atomic::{AtomicU8, AtomicU16, AtomicU32, AtomicU64, fence};
+
+use super::record::Record;
 
 pub(crate) const ON: u8 = 0;
 const PAUSED: u8 = 1;
@@ -17,13 +19,18 @@ pub(crate) const OFF: u8 = 2;
 
 /// The first pause. Each one that follows soon is twice as long, up to `DOUBLINGS` times.
 pub(super) const DELAY: u64 = 100_000_000;
-const DOUBLINGS: u32 = 7;
+const DOUBLINGS: u16 = 7;
 /// Recent cost fades over this time. It spans many samples, so that one dear sample does not make a cheap precaution the dearest.
 pub(super) const WINDOW: u64 = 50_000_000;
 /// A wait counts for at most this much more than all the precaution's cost so far, so that one descheduled holder pauses nothing.
 const FIRST_WAIT: u64 = 4_000_000;
 /// What it costs to park a thread and wake it, even if another uses its processor meanwhile.
 const PARKING: u64 = 10_000;
+
+/// After a newcomer's last wait, the lock stays on for so long.
+pub(super) const STAY: u64 = 200_000;
+/// But in all not for longer than this.
+pub(super) const LONGEST_VISIT: u64 = 20_000_000;
 
 /// A lock's line in the table.
 #[derive(Debug, Default)]
@@ -44,21 +51,41 @@ pub(crate) struct Meter {
     /// The length of all pauses that have ended.
     paused: AtomicU64,
     pauses: AtomicU32,
-    doublings: AtomicU32,
+    doublings: AtomicU16,
+    /// The number of its watch record plus one; 0: it has none.
+    pub(super) record: u16,
 }
 
-const _: () = assert!(size_of::<Meter>() == model::budget::LINE);
+const _: () = assert!(size_of::<Meter>() == model::budget::LINE && core::mem::offset_of!(Meter, record) == model::watch::NUMBER);
 
 /// A lock that may pause.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Precaution<'a> {
     pub(super) switch: &'a AtomicU8,
     pub(super) meter: &'a Meter,
+    /// If it is watched for data races.
+    pub(crate) record: Option<&'a Record>,
 }
 
 impl Precaution<'_> {
     pub(crate) fn is_on(self) -> bool {
         self.switch.load(Relaxed) == ON
+    }
+
+    pub(super) fn is_paused(self) -> bool {
+        self.switch.load(Relaxed) == PAUSED
+    }
+
+    /// Whether it has seen a data race, and so never pauses again.
+    pub(crate) fn is_promoted(self) -> bool {
+        self.record.is_some_and(Record::is_promoted)
+    }
+
+    /// If it is on for a newcomer, it stays so for this long from now.
+    pub(super) fn prolong_visit(self, length: u64, now: u64) {
+        if let Some(record) = self.record.filter(|record| record.visited.load(Relaxed) != 0) {
+            record.visited.store(now.saturating_add(length).min(self.meter.since.load(Relaxed) + LONGEST_VISIT), Relaxed);
+        }
     }
 
     pub(super) fn charge(self, cost: u64) {
@@ -123,11 +150,17 @@ impl Precaution<'_> {
     }
 
     pub(super) fn pause(self, now: u64) {
+        self.record.into_iter().for_each(Record::forget_threads);
         self.meter.recent.store(0, Relaxed);
         if self.switch.compare_exchange(ON, PAUSED, Relaxed, Relaxed).is_ok() {
             let again = self.meter.pauses.fetch_add(1, Relaxed) != 0 && self.lasted(now) < self.delay();
             self.meter.doublings.store(if again { DOUBLINGS.min(self.meter.doublings.load(Relaxed) + 1) } else { 0 }, Relaxed);
             self.meter.since.store(now, Relaxed);
+        }
+        // A thread that promotes it does so before it reads the switch.
+        fence(SeqCst);
+        if self.is_promoted() {
+            self.resume(now);
         }
     }
 
@@ -138,7 +171,8 @@ impl Precaution<'_> {
         }
     }
 
-    fn lasted(self, now: u64) -> u64 {
+    /// The time since it last paused or resumed.
+    pub(super) fn lasted(self, now: u64) -> u64 {
         now.saturating_sub(self.meter.since.load(Relaxed))
     }
 

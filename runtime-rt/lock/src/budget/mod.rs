@@ -4,12 +4,17 @@
 //! `meter` is what is known of one precaution, `account` decides which ones pause and when they resume, and `live` feeds both with the
 //! times of this process. There is no thread and no signal: the program's threads do the work in passing.
 //!
+//! `looks` decides when a precaution is watched for data races, and `record` is what it keeps of each.
+//!
 //! Pausing changes no lock. Hardened code skips its next acquisitions and still releases what it holds, and waiters stop waiting.
 
 pub(crate) mod account;
 pub(crate) mod live;
+pub(crate) mod looks;
 pub(crate) mod meter;
+pub(crate) mod record;
 pub(crate) mod sleepers;
 pub(crate) mod stalls;
 pub(crate) mod summary;
 pub(crate) mod tracking;
+pub(crate) mod visitors;

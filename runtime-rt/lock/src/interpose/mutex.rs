@@ -16,7 +16,7 @@ use super::define::{interpose, original};
 use super::take::await_owner;
 use super::{begin_lock, end_lock};
 use crate::budget::summary::{ACTIVITY, HAS_PAUSED, NEEDS_NOTHING, SHOWS_ALL_WAITS, is_tracking};
-use crate::budget::{sleepers, tracking};
+use crate::budget::{sleepers, tracking, visitors};
 use crate::process;
 use crate::protocol::activity::LIVE;
 use crate::protocol::entry::Entry;
@@ -96,6 +96,9 @@ impl Family {
         }
         if word & (LIVE | HAS_PAUSED) != 0 && tracking::is_due() {
             tracking::review(&process::DOMAIN, stuck::is_empty);
+        }
+        if word & HAS_PAUSED != 0 {
+            visitors::before_lock(mutex.address());
         }
         let me = if word & (LIVE | SHOWS_ALL_WAITS) == 0 { None } else { process::me_inline() };
         // Reading a contended mutex before the lock call costs a transfer of its cache line.

@@ -15,7 +15,7 @@ use model::abi::TAKE_UNPROVEN;
 
 use super::{begin_lock, end_lock};
 use crate::budget::summary::ACTIVITY;
-use crate::budget::{live, sleepers, stalls, tracking};
+use crate::budget::{live, sleepers, stalls, tracking, visitors};
 use crate::held::{self, HEAD_START};
 use crate::inspect::{MOMENT, Sight};
 use crate::protocol::entry::{Blocker, Entry};
@@ -50,6 +50,7 @@ pub unsafe extern "C" fn __atomfix_scope_take(lock: &'static Lock, address: usiz
 #[cold]
 #[inline(never)]
 unsafe extern "C" fn take_sampled(lock: &'static Lock, address: usize) {
+    visitors::expect_at(address & !TAKE_UNPROVEN, lock);
     // SAFETY: the caller's address.
     live::sample(lock, &mut || unsafe { take_once(lock, address) });
 }

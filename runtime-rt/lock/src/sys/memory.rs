@@ -16,6 +16,17 @@ pub fn read(address: usize) -> Option<u32> {
     (copied == size_of::<u32>().cast_signed()).then_some(word)
 }
 
+/// Copies ranges of this process to one buffer, up to the first that is not there. Returns the bytes copied; `None` if the kernel does not let us ask.
+pub(crate) fn gather(ranges: &[libc::iovec], buffer: &mut [u8]) -> Option<usize> {
+    let here = libc::iovec { iov_base: buffer.as_mut_ptr().cast(), iov_len: buffer.len() };
+    // The main thread may have ended.
+    let arguments =
+        [super::thread::tid() as usize, (&raw const here).expose_provenance(), 1, ranges.as_ptr().expose_provenance(), ranges.len(), 0];
+    // SAFETY: the kernel writes the live `buffer` only, and checks the other addresses itself.
+    let copied = unsafe { super::sandbox::optional(libc::SYS_process_vm_readv, arguments) };
+    usize::try_from(copied).ok().or((copied == -(libc::EFAULT as isize)).then_some(0))
+}
+
 /// Makes a null pointer point to zeroed memory for a `T`. Returns whether it points to something now.
 pub(crate) fn provide<T>(place: &AtomicPtr<T>) -> bool {
     if !place.load(Ordering::Acquire).is_null() {

@@ -1,0 +1,191 @@
+//! Tags the accesses and calls of a unit with their nodes, and chooses the functions of all units that get a watched copy.
+//!
+//! Those are the functions that a watched region calls directly, the nearest first. A watched call takes any other to synchronize.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
+
+use model::hardening::Hardening;
+use model::ids::{FunctionKey, NodeId};
+use model::watch::LISTED;
+use outline::Linkage;
+
+use crate::extract::{Act, Body, Touch, resolve};
+use crate::inject::apply::PlannedBody;
+use crate::inject::idle::has_movable_code;
+use crate::inject::reach::holds_during;
+use crate::instrument::is_exempt_from_sanitizers;
+use crate::llvm::{Instruction, Module, Opcode, Value};
+
+/// The nodes that one region may have copied. It bounds the growth of the file.
+const MOST_NODES: usize = 8192;
+
+/// A flag of a tag, beside `LISTED`: the function holds no watched lock there.
+const OUTSIDE: u32 = 1 << 30;
+/// A race at this access is no evidence.
+const HARMLESS: u32 = 1 << 31;
+
+/// The node that an instruction was.
+#[derive(Clone, Copy)]
+pub(super) struct Tag {
+    pub(super) function: FunctionKey,
+    pub(super) node: NodeId,
+    flags: u32,
+}
+
+impl Tag {
+    /// Removes an instruction's tag.
+    pub(super) fn take<'m>(module: Module<'m>, one: Instruction<'m>) -> Option<Self> {
+        let [function, rest] = one.take_tag(module)?;
+        Some(Self {
+            function: FunctionKey(function),
+            node: NodeId(u32::try_from(rest >> 32).ok()?),
+            flags: u32::try_from(rest & 0xffff_ffff).ok()?,
+        })
+    }
+
+    pub(super) fn is_outside_regions_of(self, function: FunctionKey) -> bool {
+        self.function == function && self.flags & OUTSIDE != 0
+    }
+
+    /// The flags of its note, if it gets one.
+    pub(super) fn evidence(self) -> Option<u32> {
+        (self.flags & HARMLESS == 0).then_some(self.flags & LISTED)
+    }
+}
+
+/// A function that can be copied.
+struct Callee {
+    name: String,
+    nodes: usize,
+    calls: BTreeSet<String>,
+}
+
+/// The calls of one unit, by symbols.
+#[derive(Default)]
+pub(crate) struct Survey {
+    /// With the linkage of the symbol, which may be an alias.
+    callees: BTreeMap<String, (Linkage, Callee)>,
+    /// The functions with watched regions, and what those call.
+    regions: BTreeMap<String, (FunctionKey, BTreeSet<String>)>,
+}
+
+/// What to do in one unit.
+#[derive(Default)]
+pub(crate) struct Watched {
+    /// The functions with watched regions.
+    pub(super) regions: BTreeMap<String, FunctionKey>,
+    /// The functions that get a watched copy.
+    pub(super) copied: BTreeSet<String>,
+    /// Their external symbols.
+    pub(super) exported: BTreeSet<String>,
+    /// Those of any unit that this one calls.
+    pub(super) imported: BTreeSet<String>,
+}
+
+impl Survey {
+    /// Tags a unit's nodes. Comes before anything is inserted.
+    pub(crate) fn of<'m>(module: Module<'m>, bodies: &[Body<'m>], planned: &[PlannedBody], plan: &Hardening) -> Self {
+        let mut survey = Self::default();
+        let watched: BTreeSet<_> = plan.watched().map(|lock| lock.id).collect();
+        if watched.is_empty() {
+            return survey;
+        }
+        let ends = plan.watched().flat_map(|lock| &lock.pairs).flat_map(|pair| [(pair.function, pair.head), (pair.function, pair.tail)]);
+        let listed: HashSet<_> = plan.watched().flat_map(|lock| &lock.accesses).map(|one| (one.function, one.node)).chain(ends).collect();
+        let mut symbols: HashMap<Value<'m>, Vec<Value<'m>>> = HashMap::new();
+        module.aliases().for_each(|alias| symbols.entry(resolve(alias)).or_default().push(alias));
+        for (body, planned) in bodies.iter().zip(planned).filter(|(body, _)| body.refused.is_none()) {
+            let has_region = !planned.locks().is_disjoint(&watched) && planned.needs_frame();
+            let held = if has_region { holds_during(body, planned) } else { Vec::new() };
+            let (peeks, is_exempt) = (repeated_tests(module, body), is_exempt_from_sanitizers(body.function));
+            let (mut calls, mut within) = (BTreeSet::new(), BTreeSet::new());
+            for (index, point) in body.points.iter().enumerate() {
+                let (node, is_inside) = (NodeId::new(index), has_region && held[index].iter().any(|(lock, _)| watched.contains(lock)));
+                let one = match &point.act {
+                    Act::Access(touch) => touch.instruction,
+                    Act::Call(call) => call.instruction,
+                    Act::Block | Act::Return(_) | Act::Stop(_) => continue,
+                };
+                let flags =
+                    [(listed.contains(&(body.key, node)), LISTED), (!is_inside, OUTSIDE), (is_exempt || peeks.contains(&one), HARMLESS)];
+                let flags: u32 = flags.into_iter().filter(|&(is_set, _)| is_set).map(|(_, flag)| flag).sum();
+                one.set_tag(module, [body.key.0, u64::from(node.0) << 32 | u64::from(flags)]);
+                if one.is_call() && one.called().as_instruction().is_none() {
+                    calls.insert(one.called().name());
+                    within.extend(is_inside.then(|| one.called().name()));
+                }
+            }
+            let (function, name) = (body.function, body.function.name());
+            if has_region && !function.is_coroutine() && !function.calls_returning_twice() {
+                survey.regions.insert(name.clone(), (body.key, within));
+            }
+            // In C, a body that is only for inlining may call the function that it stands for.
+            if has_movable_code(function) && (!function.is_for_inlining() || function.has("alwaysinline") || name.starts_with("_Z")) {
+                for symbol in symbols.remove(&function.into()).into_iter().flatten().chain([function.into()]) {
+                    let callee = Callee { name: name.clone(), nodes: body.points.len(), calls: calls.clone() };
+                    survey.callees.insert(symbol.name(), (symbol.linkage(), callee));
+                }
+            }
+        }
+        survey.callees.retain(|_, (linkage, _)| *linkage != Linkage::Weak);
+        survey
+    }
+}
+
+/// The loads that are only compared, and that the function repeats later for another comparison, as in double-checked locking.
+fn repeated_tests<'m>(module: Module<'m>, body: &Body<'m>) -> HashSet<Instruction<'m>> {
+    fn tests(user: Value<'_>) -> bool {
+        match user.as_instruction().map(Instruction::opcode) {
+            Some(Opcode::LLVMICmp | Opcode::LLVMBr) => true,
+            Some(Opcode::LLVMTrunc | Opcode::LLVMZExt | Opcode::LLVMSExt | Opcode::LLVMAnd) => user.users().all(tests),
+            _ => false,
+        }
+    }
+    let place =
+        |address: Value<'m>| address.step(module).filter(|step| !step.computed).map_or((address, 0), |step| (step.base, step.constant));
+    let (mut tested, mut peeks) = (HashSet::new(), HashSet::new());
+    for point in body.points.iter().rev() {
+        if let Act::Access(Touch { instruction, address, .. }) = point.act
+            && instruction.opcode() == Opcode::LLVMLoad
+            && Value::from(instruction).users().all(tests)
+            && !tested.insert(place(address))
+        {
+            peeks.insert(instruction);
+        }
+    }
+    peeks
+}
+
+/// What each of these units has to do.
+pub(crate) fn choose(surveys: &[&Survey]) -> Vec<Watched> {
+    let mut external: HashMap<&str, usize> = HashMap::new();
+    for (unit, survey) in surveys.iter().enumerate() {
+        external.extend(survey.callees.iter().filter(|(_, (linkage, _))| *linkage == Linkage::External).map(|(name, _)| (&**name, unit)));
+    }
+    let mut all: Vec<Watched> = surveys.iter().map(|_| Watched::default()).collect();
+    for (first, survey) in surveys.iter().enumerate() {
+        for (name, (key, calls)) in &survey.regions {
+            all[first].regions.insert(name.clone(), *key);
+            let mut work: VecDeque<(usize, &String)> = calls.iter().map(|symbol| (first, symbol)).collect();
+            let (mut seen, mut left) = (HashSet::new(), MOST_NODES);
+            while let Some((caller, symbol)) = work.pop_front() {
+                let Some(unit) = surveys[caller].callees.contains_key(symbol).then_some(caller).or(external.get(&**symbol).copied()) else {
+                    continue;
+                };
+                let (linkage, callee) = &surveys[unit].callees[symbol];
+                if !seen.contains(&(unit, &callee.name)) {
+                    let Some(rest) = left.checked_sub(callee.nodes) else { continue };
+                    left = rest;
+                    seen.insert((unit, &callee.name));
+                    all[unit].copied.insert(callee.name.clone());
+                    work.extend(callee.calls.iter().map(|symbol| (unit, symbol)));
+                }
+                if *linkage == Linkage::External {
+                    all[unit].exported.insert(symbol.clone());
+                    all[caller].imported.insert(symbol.clone());
+                }
+            }
+        }
+    }
+    all
+}

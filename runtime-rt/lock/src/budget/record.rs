@@ -1,0 +1,113 @@
+//! One precaution's watch record (`model::watch`): whether it is being watched, and what that has shown. Times are in nanoseconds.
+//!
+//! A *look* is a stretch in which its calls are watched, one at a time. It ends after some number of them, or at a deadline.
+
+use core::sync::atomic::Ordering::{Relaxed, SeqCst};
+use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
+
+use model::watch::{BYTES, KNOWN};
+
+/// The longest look. A precaution that stalls the program pauses so much later.
+const LONGEST: u64 = 25_000_000;
+
+/// Any bytes are one.
+#[derive(Debug)]
+#[repr(C, align(64))]
+pub(crate) struct Record {
+    is_watched: AtomicU8,
+    is_promoted: AtomicU8,
+    _line: [u8; 62],
+    /// When the last look began.
+    pub(super) began: AtomicU64,
+    /// When it ended, or will at the latest.
+    pub(super) ends: AtomicU64,
+    /// Until when a newcomer needs the lock; 0 unless it is on for that.
+    pub(super) visited: AtomicU64,
+    /// A bit for each thread that has come to the lock during that look, by its number.
+    seen: AtomicU64,
+    /// The calls that it has yet to watch.
+    left: AtomicU32,
+    /// How many there have been.
+    pub(super) looks: AtomicU32,
+    /// Whether it has had the look that comes before its first pause.
+    pub(super) was_tried: AtomicU32,
+    _rest: [u8; 20],
+    known: [AtomicU64; (BYTES - KNOWN) / 8],
+}
+
+const _: () = assert!(size_of::<Record>() == BYTES && core::mem::offset_of!(Record, known) == KNOWN);
+
+impl Record {
+    #[cfg(test)]
+    pub(super) fn new() -> Self {
+        // SAFETY: any bytes are one.
+        unsafe { core::mem::zeroed() }
+    }
+
+    pub(super) fn is_promoted(&self) -> bool {
+        self.is_promoted.load(SeqCst) != 0
+    }
+
+    /// Returns whether that is news.
+    pub(super) fn promote(&self) -> bool {
+        self.is_watched.store(0, Relaxed);
+        self.is_promoted.swap(1, SeqCst) == 0
+    }
+
+    /// Begins a look at so many calls.
+    pub(super) fn look(&self, calls: u32, now: u64) {
+        self.began.store(now, Relaxed);
+        self.ends.store(now + LONGEST, Relaxed);
+        self.seen.store(0, Relaxed);
+        self.left.store(calls, Relaxed);
+        self.looks.fetch_add(1, Relaxed);
+        self.is_watched.store(1, Relaxed);
+    }
+
+    /// Whether a pause has to wait.
+    pub(super) fn is_needed(&self, now: u64) -> bool {
+        self.is_looking(now) || now < self.visited.load(Relaxed)
+    }
+
+    /// Whether it is on only for a visit, and that is over.
+    pub(super) fn ends_visit(&self, now: u64) -> bool {
+        self.visited.load(Relaxed) != 0 && !self.is_needed(now)
+    }
+
+    fn is_looking(&self, now: u64) -> bool {
+        now < self.ends.load(Relaxed) && self.is_watched.load(Relaxed) != 0
+    }
+
+    /// Whether a call is to be watched. If not, hardened code stops asking.
+    pub(crate) fn wants(&self, now: u64) -> bool {
+        let wants = self.is_looking(now) && !self.is_promoted();
+        if !wants {
+            self.is_watched.store(0, Relaxed);
+        }
+        wants
+    }
+
+    pub(crate) fn see(&self, thread: u32) {
+        if !self.has_seen(thread) {
+            self.seen.fetch_or(1 << (thread % 64), Relaxed);
+        }
+    }
+
+    pub(crate) fn has_seen(&self, thread: u32) -> bool {
+        self.seen.load(Relaxed) & 1 << (thread % 64) != 0
+    }
+
+    /// Counts a watched call.
+    pub(crate) fn count(&self, now: u64) {
+        if self.left.fetch_sub(1, Relaxed) <= 1 {
+            self.ends.store(now, Relaxed);
+            self.is_watched.store(0, Relaxed);
+        }
+    }
+
+    /// At a pause: makes every thread a newcomer at every place.
+    pub(super) fn forget_threads(&self) {
+        self.visited.store(0, Relaxed);
+        self.known.iter().for_each(|word| word.store(0, Relaxed));
+    }
+}

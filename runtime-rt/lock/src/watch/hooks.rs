@@ -1,0 +1,181 @@
+//! The hooks of `model::watch`.
+//!
+//! A lock's calls are watched one at a time, so the others run on and make the races. The watching thread owns one of a few *posts*, by
+//! the lock's number. A call that another one interrupts, in a callback or a signal handler, loses its post and is not watched any further.
+
+use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, AtomicUsize};
+
+use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, WRITES};
+
+use super::linger::{linger, remember};
+use super::trail::{Access, Trail};
+use crate::budget::live::{self, LOOKS};
+use crate::budget::visitors::{Entrance, visit};
+use crate::protocol::lock::Lock;
+use crate::sys::clock::now;
+use crate::sys::thread::{lives, tid};
+use crate::{log, options, table, tls};
+
+/// For so many nanoseconds a thread leaves its post to one that has asked for it. The race may show only to that one.
+const TURN: u64 = 20_000;
+/// An owner that has had its post for longer may have ended.
+const STALE: u64 = 10_000_000;
+/// How far above its frame's address a function may have locals, whose place is reused.
+const FRAME: usize = 1 << 14;
+
+struct Post {
+    /// The thread's number; 0: it is free.
+    owner: AtomicU32,
+    /// The last owner, and whether another thread has asked since that began.
+    last: AtomicU32,
+    is_asked_for: AtomicU32,
+    lock: AtomicUsize,
+    frame: AtomicUsize,
+    /// The key of the function that holds the lock.
+    region: AtomicU64,
+    /// When the last call began or ended.
+    since: AtomicU64,
+    trail: Trail,
+}
+
+static POSTS: [Post; 4] = [const {
+    Post {
+        owner: AtomicU32::new(0),
+        last: AtomicU32::new(0),
+        is_asked_for: AtomicU32::new(0),
+        lock: AtomicUsize::new(0),
+        frame: AtomicUsize::new(0),
+        region: AtomicU64::new(0),
+        since: AtomicU64::new(0),
+        trail: Trail::new(),
+    }
+}; _];
+
+#[inline(never)]
+fn own() -> Option<&'static Post> {
+    let me = tid();
+    POSTS.iter().find(|post| post.owner.load(Relaxed) == me)
+}
+
+impl Post {
+    fn take(&self, time: u64) -> bool {
+        let (me, owner, lasted) = (tid(), self.owner.load(Relaxed), time.saturating_sub(self.since.load(Relaxed)));
+        if owner != 0 && (lasted < STALE || lives(owner)) {
+            self.is_asked_for.store(1, Relaxed);
+            return false;
+        }
+        let gives_way = self.last.load(Relaxed) == me && self.is_asked_for.load(Relaxed) != 0 && lasted < TURN;
+        !gives_way && self.owner.compare_exchange(owner, me, Acquire, Relaxed).is_ok()
+    }
+
+    fn leave(&self) {
+        let time = now().0;
+        LOOKS.charge(time.saturating_sub(self.since.load(Relaxed)).min(STALE), time);
+        self.since.store(time, Relaxed);
+        self.owner.store(0, Release);
+    }
+
+    fn is_for(&self, lock: &Lock, frame: usize) -> bool {
+        self.lock.load(Relaxed) == lock.address() && self.frame.load(Relaxed) == frame
+    }
+}
+
+/// `model::watch::VISIT`.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub extern "C" fn __atomfix_watch_visit(lock: &'static Lock, known: &AtomicU8) {
+    if !live::numbered(table::number(lock)).is_some_and(|one| one.is_on() || visit(one, Entrance::Region)) {
+        known.store(1, Relaxed);
+    }
+}
+
+/// `model::watch::BEGIN`.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, evidence: u32, frame: usize) -> u32 {
+    let number = table::number(lock);
+    let Some(record) = live::numbered(number).and_then(|one| one.record).filter(|_| !tls::is_barred()) else { return 0 };
+    let (post, time) = (&POSTS[number % POSTS.len()], now().0);
+    if !record.wants(time) {
+        return 0;
+    }
+    record.see(tid());
+    own().into_iter().for_each(Post::leave);
+    if !post.take(time) {
+        return 0;
+    }
+    post.last.store(tid(), Relaxed);
+    post.is_asked_for.store(0, Relaxed);
+    if post.lock.swap(lock.address(), Relaxed) != lock.address() {
+        post.trail.head.used.store(0, Relaxed);
+    }
+    post.frame.store(frame, Relaxed);
+    post.region.store(region, Relaxed);
+    post.since.store(time, Relaxed);
+    post.trail.restart(evidence);
+    remember(&post.trail.head);
+    post.trail.changed.store(linger(&post.trail.head), Relaxed);
+    1
+}
+
+/// `model::watch::NOTE`. The address is not dereferenced.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub extern "C" fn __atomfix_watch_note(address: usize, length: usize, function: u64, node: u32, flags: u32) {
+    let Some(post) = own() else { return };
+    let stack = (&raw const post).addr()..post.frame.load(Relaxed).saturating_add(FRAME);
+    if let Some(access) = Access::new(address, length, flags, (function, node)).filter(|_| !stack.contains(&address)) {
+        post.trail.note(access);
+    }
+}
+
+/// `model::watch::STEP`. The address is not dereferenced.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub extern "C" fn __atomfix_watch_step(what: u32, address: usize, length: usize) {
+    let Some(post) = own() else { return };
+    match what {
+        ACQUIRES => post.trail.acquire(),
+        ALLOCATES => post.trail.allocate(),
+        FREES if address == 0 => {}
+        FREES => post.trail.free(address, length),
+        LEAVES => post.leave(),
+        _ => post.trail.synchronize(),
+    }
+}
+
+/// `model::watch::CLOSE`. A thread that waits for the lock may write as soon as that is released.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub extern "C" fn __atomfix_watch_close(lock: &'static Lock, frame: usize) {
+    if own().is_some_and(|post| post.is_for(lock, frame) && !remember(&post.trail.tail)) {
+        LOOKS.forbid();
+    }
+}
+
+/// `model::watch::END`.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 {
+    let Some(post) = own().filter(|post| post.frame.load(Relaxed) == frame) else { return 0 };
+    let (Some(one), trail) = (live::numbered(table::number(lock)).filter(|_| post.is_for(lock, frame)), &post.trail) else { return 1 };
+    let in_tail = || trail.tail.among(linger(&trail.tail)).next().map(|(_, entry)| entry.get());
+    let collision = if trail.is_harmful() { trail.suspect().or_else(in_tail) } else { None };
+    // A signal handler may have taken the post meanwhile.
+    if own().is_none() {
+        return 0;
+    }
+    let region = post.region.load(Relaxed);
+    post.leave();
+    one.record.into_iter().for_each(|record| record.count(now().0));
+    if let Some(access) = collision.filter(|_| live::promote(one)) {
+        report(table::number(lock) as u64, region, access);
+    }
+    0
+}
+
+/// Under `log=` or `stats=1`. The line has no address and none of the program's data.
+#[cold]
+#[inline(never)]
+fn report(lock: u64, region: u64, access: Access) {
+    if options::statistics() || options::log().is_some() {
+        let line = log::line(b"collision lock# version=1 region=", &[lock]).key(region).text(b" function=").key(access.function);
+        let kind: &[u8] = if access.flags & WRITES == 0 { b"read (" } else { b"write (" };
+        log::write(line.filled(b" node=# access=", &[access.node.into()]).text(kind).text(table::name(lock)).text(b")"));
+    }
+}

@@ -27,6 +27,7 @@ mod merged;
 mod misaligned;
 mod needless;
 mod overlap;
+mod promotion;
 mod released;
 mod sandbox;
 mod split;

@@ -1,0 +1,85 @@
+//! A precaution at which threads race is promoted and logged, and no other is. The programs are in `promotion/`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::harden::harm::script;
+
+fn copy_programs(folder: &Path) {
+    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/harden/promotion")).expect("a folder") {
+        let entry = entry.expect("an entry");
+        fs::copy(entry.path(), folder.join(entry.file_name())).expect("a copy");
+    }
+}
+
+/// The hardened and stripped library, and its clients.
+fn library() -> PathBuf {
+    const BUILD: &str = r#"mkdir build hard
+"$ATOMFIX" cc -g -O2 -fPIC -c other.c
+"$ATOMFIX" c++ -g -O2 -fPIC -shared shapes.cpp other.o -o build/libshapes.so
+"$ATOMFIX" cc -g -O2 test.c -o build/test -Lbuild -lshapes -Wl,-rpath,"$PWD/build"
+"$ATOMFIX" profile --project build --no-experiments --runs 3 --seed 1 -- build/test
+"$ATOMFIX" harden build/libshapes.so -o hard/libshapes.so
+strip hard/libshapes.so
+link="-O2 -pthread client.c -Wl,--no-as-needed -Lhard -lshapes -Wl,-rpath,$PWD/hard"
+clang-22 $link -o client
+clang-22 $link -o interposing -DINTERPOSE -rdynamic"#;
+    crate::fixture::shared("promotion", |folder| {
+        copy_programs(folder);
+        assert!(script(folder, BUILD).contains("11 precautions,"));
+    })
+}
+
+/// The log of a client. With one heap and no caches, a freed block goes to the other thread at once.
+fn log_of(client: &str, options: &str, arguments: &str) -> String {
+    let (folder, client) = (crate::fixture::folder(), library().join(client));
+    let tunables = "GLIBC_TUNABLES=glibc.malloc.arena_max=1:glibc.malloc.tcache_count=0";
+    script(folder.path(), &format!("{tunables} ATOMFIX_OPTIONS=log=log:{options} '{}' {arguments}; cat log", client.display()))
+}
+
+fn field<'l>(line: &'l str, name: &str) -> &'l str {
+    line.split(' ').find_map(|word| word.strip_prefix(name)?.strip_prefix('=')).expect("a field")
+}
+
+#[test]
+fn a_race_is_logged_once_by_keys_of_the_plan_and_its_lock_is_promoted() {
+    let plan = fs::read_to_string(library().join("build/libshapes.so.atomfix/plan.toml")).expect("a plan");
+    for (shape, is_in_callee) in
+        [("counter", false), ("before_synchronizing", false), ("buffer", false), ("in_another_unit", true), ("string", true)]
+    {
+        let log = log_of("client", "stats=1", &format!("{shape} 60000"));
+        let [line] = Vec::from_iter(log.lines().filter(|line| line.contains(" collision "))).try_into().expect(&log);
+        assert!(line.contains(&format!("({shape}_object.count")) && plan.contains(field(line, "region")), "{line}");
+        assert_eq!((field(line, "version"), field(line, "region") != field(line, "function")), ("1", is_in_callee), "{line}");
+        assert!(log.contains(&format!(" promoted ({shape}_object.count")), "{log}");
+    }
+}
+
+#[test]
+fn a_program_without_a_race_promotes_nothing() {
+    for shape in ["separate_slots", "readers", "taking_turns", "handed_over", "reused_block", "locals"] {
+        assert_eq!(log_of("client", "", &format!("{shape} 300")), "", "{shape}");
+    }
+}
+
+#[test]
+fn an_option_turns_promotion_off() {
+    assert_eq!(log_of("client", "promote=0", "counter 300"), "");
+}
+
+#[test]
+fn a_watched_call_goes_to_the_function_that_the_host_has_put_in_the_place_of_the_librarys() {
+    assert_eq!(log_of("interposing", "", "in_another_unit 300"), "");
+}
+
+#[test]
+fn a_new_thread_finds_a_paused_lock_on_at_its_region_and_at_the_programs_mutex() {
+    let folder = crate::fixture::folder();
+    copy_programs(folder.path());
+    let text = r#""$ATOMFIX" cc -g -O2 -pthread visited.c -o app
+"$ATOMFIX" profile ./app --no-experiments --runs 3 --seed 1
+"$ATOMFIX" harden ./app -o hard
+./hard region
+./hard section"#;
+    assert!(script(folder.path(), text).contains("1 precaution,"));
+}

@@ -1,0 +1,1 @@
+void bump(long *counter) { ++*counter; }

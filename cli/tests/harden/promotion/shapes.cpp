@@ -1,0 +1,40 @@
+// Each shape is a function that omits an object's mutex, and so gets a precaution. Threads give it objects of their own, so its
+// races are those of the code in the middle. `client.c` calls one from two threads.
+#include <atomic>
+#include <cstdio>
+#include <cstdlib>
+#include <pthread.h>
+#include <string>
+
+#define SHAPE(name, ...)                                                                                    \
+    struct name##_object { pthread_mutex_t mutex; long count; };                                            \
+    extern "C" void name##_locked(name##_object *own) {                                                     \
+        pthread_mutex_lock(&own->mutex), own->count++, pthread_mutex_unlock(&own->mutex);                   \
+    }                                                                                                       \
+    extern "C" long name(name##_object *own, long thread) {                                                 \
+        long before = own->count;                                                                           \
+        __VA_ARGS__;                                                                                        \
+        return own->count = before + 1;                                                                     \
+    }
+
+extern "C" void bump(long *);
+long total, slots[2];
+static std::atomic<long> turn;
+static std::atomic<long *> passed;
+static char text[32];
+static std::string word;
+
+// With a data race.
+SHAPE(counter, total++)
+SHAPE(before_synchronizing, total++, turn++)
+SHAPE(in_another_unit, bump(&total))
+SHAPE(buffer, snprintf(text, sizeof text, "%ld", thread + before))
+SHAPE(string, word.assign(1 + (thread + before) % 9, 'x'))
+
+// Without one.
+SHAPE(separate_slots, slots[thread]++)
+SHAPE(readers, before += total)
+SHAPE(taking_turns, if (turn.load(std::memory_order_acquire) == thread) total++, turn.store(1 - thread, std::memory_order_release))
+SHAPE(handed_over, long *block = new long(before); if (long *other = passed.exchange(block)) ++*other, delete other)
+SHAPE(reused_block, long *block = (long *)malloc(2000); bump(block), free(block))
+SHAPE(locals, long local[8] = {}; bump(local + before % 8); before += local[0])

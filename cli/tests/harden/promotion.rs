@@ -26,7 +26,7 @@ clang-22 $link -o client
 clang-22 $link -o interposing -DINTERPOSE -rdynamic"#;
     crate::fixture::shared("promotion", |folder| {
         copy_programs(folder);
-        assert!(script(folder, BUILD).contains("11 precautions,"));
+        assert!(script(folder, BUILD).contains("12 precautions,"));
     })
 }
 
@@ -44,9 +44,14 @@ fn field<'l>(line: &'l str, name: &str) -> &'l str {
 #[test]
 fn a_race_is_logged_once_by_keys_of_the_plan_and_its_lock_is_promoted() {
     let plan = fs::read_to_string(library().join("build/libshapes.so.atomfix/plan.toml")).expect("a plan");
-    for (shape, is_in_callee) in
-        [("counter", false), ("before_synchronizing", false), ("buffer", false), ("in_another_unit", true), ("string", true)]
-    {
+    for (shape, is_in_callee) in [
+        ("counter", false),
+        ("before_synchronizing", false),
+        ("buffer", false),
+        ("unchanged_value", false),
+        ("in_another_unit", true),
+        ("string", true),
+    ] {
         let log = log_of("client", "stats=1", &format!("{shape} 60000"));
         let [line] = Vec::from_iter(log.lines().filter(|line| line.contains(" collision "))).try_into().expect(&log);
         assert!(line.contains(&format!("({shape}_object.count")) && plan.contains(field(line, "region")), "{line}");

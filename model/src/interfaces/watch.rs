@@ -13,6 +13,8 @@ use super::abi::Type::{Pointer, U32, U64, Void};
 use super::abi::{Archive, Hook, Type};
 use super::budget::{self, LINE};
 
+/// A byte in the table's first line: not zero while the runtime wants to hear of accesses.
+pub const NOTING: usize = 16;
 /// Where a meter has the number of its record.
 pub const NUMBER: usize = 62;
 /// Where a record has its known threads. A function adds a byte of its key, and a byte of the thread's number.

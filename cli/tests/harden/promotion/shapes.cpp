@@ -30,6 +30,8 @@ SHAPE(before_synchronizing, total++, turn++)
 SHAPE(in_another_unit, bump(&total))
 SHAPE(buffer, snprintf(text, sizeof text, "%ld", thread + before))
 SHAPE(string, word.assign(1 + (thread + before) % 9, 'x'))
+// One thread writes the value that is there, and the other reads.
+SHAPE(unchanged_value, if (thread) total = before >> 62; else before += total)
 
 // Without one.
 SHAPE(separate_slots, slots[thread]++)

@@ -9,9 +9,10 @@ use model::external::{self, Attribute, Length, PointerEffect};
 use model::watch::{self, ACQUIRES, ALLOCATES, FREES, STATIC, STRING, SYNCHRONIZES, WRITES};
 use outline::Linkage;
 
+use super::records::is_set;
 use super::survey::Tag;
 use crate::extract::{memory_intrinsic, resolve};
-use crate::inject::switches::INLINE_COST;
+use crate::inject::switches::{INLINE_COST, byte};
 use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Signature, Value, ValueKind};
 
@@ -70,7 +71,9 @@ impl<'m> Noting<'_, 'm> {
         let (declared, flags) = (self.declared(), flags | evidence | if is_static { STATIC } else { 0 });
         self.builder.before(before);
         let arguments = [address, self.builder.word(length), declared.u64(tag.function.0), declared.u32(tag.node.0), declared.u32(flags)];
-        self.hook(before, &watch::NOTE, &arguments);
+        let call = self.hook(before, &watch::NOTE, &arguments);
+        self.builder.before(call);
+        call.only_if(call, is_set(self.module, self.builder, byte(self.module, watch::NOTING)), Odds::Unknown);
     }
 
     fn call(&self, call: Instruction<'m>, tag: Option<Tag>) {

@@ -97,10 +97,12 @@ impl Survey {
         for (body, planned) in bodies.iter().zip(planned).filter(|(body, _)| body.refused.is_none()) {
             let has_region = !planned.locks().is_disjoint(&watched) && planned.needs_frame();
             let held = if has_region { holds_during(body, planned) } else { Vec::new() };
-            let (peeks, is_exempt) = (repeated_tests(module, body), is_exempt_from_sanitizers(body.function));
+            let is_inside = |index: usize| has_region && held[index].iter().any(|(lock, _)| watched.contains(lock));
+            let (mut peeks, is_exempt) = (repeated_tests(module, body), is_exempt_from_sanitizers(body.function));
+            peeks.extend(lone_load(body.points.iter().enumerate().filter(|&(index, _)| is_inside(index)).map(|(_, point)| &point.act)));
             let (mut calls, mut within) = (BTreeSet::new(), BTreeSet::new());
             for (index, point) in body.points.iter().enumerate() {
-                let (node, is_inside) = (NodeId::new(index), has_region && held[index].iter().any(|(lock, _)| watched.contains(lock)));
+                let (node, is_inside) = (NodeId::new(index), is_inside(index));
                 let one = match &point.act {
                     Act::Access(touch) => touch.instruction,
                     Act::Call(call) => call.instruction,
@@ -129,6 +131,15 @@ impl Survey {
         }
         survey.callees.retain(|_, (linkage, _)| *linkage != Linkage::Weak);
         survey
+    }
+}
+
+/// The load, if that is all that these nodes do.
+fn lone_load<'a, 'm: 'a>(acts: impl Iterator<Item = &'a Act<'m>>) -> Option<Instruction<'m>> {
+    let mut acts = acts.filter(|act| matches!(act, Act::Access(_) | Act::Call(_)));
+    match (acts.next()?, acts.next()) {
+        (Act::Access(touch), None) if !touch.rw.writes() => Some(touch.instruction),
+        _ => None,
     }
 }
 

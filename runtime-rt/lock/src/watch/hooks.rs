@@ -1,12 +1,13 @@
 //! The hooks of `model::watch`.
 //!
-//! A lock's calls are watched one at a time, so the others run on and make the races. The watching thread owns one of a few *posts*, by
+//! A lock's calls are watched one at a time, so the others run on and make the races. Those report their accesses too.
+//! The watching thread owns one of a few *posts*, by
 //! the lock's number. A call that another one interrupts, in a callback or a signal handler, loses its post and is not watched any further.
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, AtomicUsize};
 
-use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, WRITES};
+use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, NOTING, WRITES};
 
 use super::linger::{linger, remember};
 use super::trail::{Access, Trail};
@@ -21,6 +22,8 @@ use crate::{log, options, table, tls};
 const TURN: u64 = 20_000;
 /// An owner that has had its post for longer may have ended.
 const STALE: u64 = 10_000_000;
+/// Notes end when a call has lasted so long, so that a long region is not slowed much.
+const LONGEST: u64 = 5_000_000;
 /// How far above its frame's address a function may have locals, whose place is reused.
 const FRAME: usize = 1 << 14;
 
@@ -52,6 +55,17 @@ static POSTS: [Post; 4] = [const {
     }
 }; _];
 
+/// Whether notes are wanted. One that is left out only loses evidence.
+fn set_noting(is_noting: bool) {
+    // SAFETY: the table has that byte, and is writable if it has a watch record.
+    let flag = table::budget().map(|table| unsafe { &*table.wrapping_add(NOTING).cast::<AtomicU8>() });
+    flag.into_iter().for_each(|flag| flag.store(is_noting.into(), Relaxed));
+}
+
+fn owned() -> impl Iterator<Item = &'static Post> {
+    POSTS.iter().filter(|post| post.owner.load(Relaxed) != 0)
+}
+
 #[inline(never)]
 fn own() -> Option<&'static Post> {
     let me = tid();
@@ -71,9 +85,11 @@ impl Post {
 
     fn leave(&self) {
         let time = now().0;
+        self.trail.thaw();
         LOOKS.charge(time.saturating_sub(self.since.load(Relaxed)).min(STALE), time);
         self.since.store(time, Relaxed);
         self.owner.store(0, Release);
+        set_noting(owned().next().is_some());
     }
 
     fn is_for(&self, lock: &Lock, frame: usize) -> bool {
@@ -101,7 +117,7 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
     record.see(tid());
     own().into_iter().for_each(Post::leave);
     if !post.take(time) {
-        return 0;
+        return 1;
     }
     post.last.store(tid(), Relaxed);
     post.is_asked_for.store(0, Relaxed);
@@ -111,7 +127,9 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
     post.frame.store(frame, Relaxed);
     post.region.store(region, Relaxed);
     post.since.store(time, Relaxed);
+    post.trail.thaw();
     post.trail.restart(evidence);
+    set_noting(true);
     remember(&post.trail.head);
     post.trail.changed.store(linger(&post.trail.head), Relaxed);
     1
@@ -120,10 +138,19 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
 /// `model::watch::NOTE`. The address is not dereferenced.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_note(address: usize, length: usize, function: u64, node: u32, flags: u32) {
-    let Some(post) = own() else { return };
-    let stack = (&raw const post).addr()..post.frame.load(Relaxed).saturating_add(FRAME);
-    if let Some(access) = Access::new(address, length, flags, (function, node)).filter(|_| !stack.contains(&address)) {
-        post.trail.note(access);
+    static NOTES: AtomicU32 = AtomicU32::new(0);
+    let Some(access) = Access::new(address, length, flags, (function, node)) else { return };
+    let (me, notes) = (tid(), NOTES.load(Relaxed).wrapping_add(1));
+    NOTES.store(notes, Relaxed);
+    if notes.is_multiple_of(1024) && owned().all(|post| now().0 > post.since.load(Relaxed) + LONGEST) {
+        set_noting(false);
+    }
+    for post in owned() {
+        if post.owner.load(Relaxed) != me {
+            post.trail.meet(access);
+        } else if !((&raw const me).addr()..post.frame.load(Relaxed).saturating_add(FRAME)).contains(&address) {
+            post.trail.note(access);
+        }
     }
 }
 
@@ -144,9 +171,12 @@ pub extern "C" fn __atomfix_watch_step(what: u32, address: usize, length: usize)
 /// `model::watch::CLOSE`. A thread that waits for the lock may write as soon as that is released.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_close(lock: &'static Lock, frame: usize) {
-    if own().is_some_and(|post| post.is_for(lock, frame) && !remember(&post.trail.tail)) {
+    let Some(post) = own().filter(|post| post.is_for(lock, frame)) else { return };
+    if !remember(&post.trail.tail) {
         LOOKS.forbid();
     }
+    post.trail.freeze();
+    set_noting(true);
 }
 
 /// `model::watch::END`.
@@ -154,7 +184,7 @@ pub extern "C" fn __atomfix_watch_close(lock: &'static Lock, frame: usize) {
 pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 {
     let Some(post) = own().filter(|post| post.frame.load(Relaxed) == frame) else { return 0 };
     let (Some(one), trail) = (live::numbered(table::number(lock)).filter(|_| post.is_for(lock, frame)), &post.trail) else { return 1 };
-    let in_tail = || trail.tail.among(linger(&trail.tail)).next().map(|(_, entry)| entry.get());
+    let in_tail = || trail.tail.among(linger(&trail.tail) | trail.thaw()).next().map(|(_, entry)| entry.get());
     let collision = if trail.is_harmful() { trail.suspect().or_else(in_tail) } else { None };
     // A signal handler may have taken the post meanwhile.
     if own().is_none() {

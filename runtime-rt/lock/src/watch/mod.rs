@@ -4,13 +4,15 @@
 //! method of Erickson, Musuvathi, Burckhardt and Olynyk, "Effective Data-Race Detection for the Kernel". The injected lock would prevent
 //! the race, so a watched call lingers just outside it:
 //!
-//! | where | at the memory that it | a change is a *collision* |
-//! |---|---|---|
-//! | *head*: before it acquires | expects to access, as an earlier watched call did | if it then does, before it synchronizes |
-//! | *tail*: after it releases | has accessed since it last synchronized | always |
+//! | where | a *collision* is |
+//! |---|---|
+//! | *head*: before it acquires | another thread's write to memory that it then accesses, before it synchronizes |
+//! | *tail*: after it releases | another thread's conflicting access to memory that it has accessed since it last synchronized |
+//!
+//! Threads in watched regions report their accesses. The writes of other code show as changed values.
 //!
 //! `trail` keeps those accesses, `linger` compares their memory, and `hooks` has the entry points. `budget::looks` decides when calls are watched.
-//! Not seen: an access between two synchronizations of one region, and a race in which the other thread only reads.
+//! Not seen: an access between two synchronizations of one region, and a read outside of watched regions.
 
 pub mod hooks;
 mod linger;

@@ -1,16 +1,21 @@
-//! The accesses of one watched call. Only the thread that owns a trail uses it; the fields are atomic for its signal handlers.
+//! The accesses of one watched call. Other threads only call `Trail::meet`.
 
-use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize};
+use core::sync::atomic::Ordering::{Acquire, Relaxed, SeqCst};
+use core::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, fence};
 
-use model::watch::{STATIC, WRITES};
+use model::watch::{STATIC, STRING, WRITES};
 
 /// The most accesses in a list.
 pub(super) const ROOM: usize = 32;
 /// The most bytes of an access that are compared.
 pub(super) const WIDTH: usize = 16;
-/// A call's further notes are dropped, so that a long one is not slowed much.
-const MOST_NOTES: u32 = 1 << 14;
+/// The values of `Trail::open`.
+const CLOSED: u32 = 0;
+const ONLY_STATIC: u32 = 1;
+const ALL: u32 = 2;
+/// In `Trail::frozen`, above the bits of the entries: the tail is complete, and the number of the call.
+const IS_FROZEN: u64 = 1 << 32;
+const CALL: u64 = 1 << 33;
 const PAGE: usize = 4096;
 
 /// A plain access.
@@ -29,6 +34,12 @@ impl Access {
     pub(super) fn new(address: usize, length: usize, flags: u32, (function, node): (u64, u32)) -> Option<Self> {
         let length = length.min(WIDTH).min(PAGE - address % PAGE);
         (length != 0).then_some(Self { address, length, flags, function, node })
+    }
+
+    /// Of a string, only the first byte is certain.
+    fn conflicts_with(self, other: Self) -> bool {
+        let end = |one: Self| one.address + if one.flags & STRING == 0 { one.length } else { 1 };
+        (self.flags | other.flags) & WRITES != 0 && self.address < end(other) && other.address < end(self)
     }
 }
 
@@ -91,8 +102,14 @@ impl List {
 pub(super) struct Trail {
     /// What earlier calls accessed before they first synchronized.
     pub(super) head: List,
-    /// The bits of those whose memory changed before this call acquired, as long as an access would show a race.
+    /// The bits of those whose memory changed before this call acquired.
     pub(super) changed: AtomicU32,
+    /// By a hash: addresses that other threads have written since the call began.
+    written: [AtomicUsize; 128],
+    /// Which accesses to either would still show a race.
+    open: AtomicU32,
+    /// With `IS_FROZEN`, the bits of the tail's accesses that another thread's have conflicted with.
+    frozen: AtomicU64,
     /// The accesses since the call last synchronized.
     pub(super) tail: List,
     /// The first access to a `changed` place, unless its length is 0.
@@ -111,6 +128,9 @@ impl Trail {
         Self {
             head: List::new(),
             changed: AtomicU32::new(0),
+            written: [const { AtomicUsize::new(0) }; _],
+            open: AtomicU32::new(CLOSED),
+            frozen: AtomicU64::new(0),
             tail: List::new(),
             suspect: Entry::new(),
             has_synchronized: AtomicU32::new(0),
@@ -128,24 +148,65 @@ impl Trail {
         }
         self.suspect.rest.store(0, Relaxed);
         self.evidence.store(evidence, Relaxed);
+        self.written.iter().for_each(|address| address.store(0, Relaxed));
+        self.open.store(ALL, SeqCst);
+    }
+
+    fn cell(&self, address: usize) -> &AtomicUsize {
+        &self.written[(address.wrapping_mul(0x9e37_79b9) >> 25) % self.written.len()]
+    }
+
+    fn counts(&self, access: Access) -> bool {
+        let evidence = self.evidence.load(Relaxed);
+        access.flags & evidence == evidence
+    }
+
+    /// Another thread is about to make an access.
+    pub(super) fn meet(&self, access: Access) {
+        let frozen = self.frozen.load(Acquire);
+        if frozen & IS_FROZEN != 0 && self.counts(access) {
+            let bits = u64::from(self.tail.select(&|own| own.conflicts_with(access)));
+            fence(Acquire);
+            // If the call has ended meanwhile, those were another's accesses.
+            _ = bits != 0 && self.frozen.compare_exchange(frozen, frozen | bits, Relaxed, Relaxed).is_ok();
+        } else if access.flags & WRITES != 0 && self.open.load(Relaxed) != CLOSED {
+            self.cell(access.address).store(access.address, Relaxed);
+        }
+    }
+
+    /// The region has made its last access.
+    pub(super) fn freeze(&self) {
+        self.acquire();
+        self.frozen.fetch_or(IS_FROZEN, SeqCst);
+    }
+
+    /// The thread moves on. Returns the bits of the tail's accesses that another thread's have conflicted with.
+    pub(super) fn thaw(&self) -> u32 {
+        self.acquire();
+        let next = (self.frozen.load(Relaxed) & !(CALL - 1)).wrapping_add(CALL);
+        (self.frozen.swap(next, SeqCst) & 0xffff_ffff) as u32
     }
 
     pub(super) fn note(&self, access: Access) {
-        let (notes, evidence, used) = (self.notes.load(Relaxed), self.evidence.load(Relaxed), self.tail.used.load(Relaxed));
-        if notes == MOST_NOTES {
-            return;
-        }
-        self.notes.store(notes + 1, Relaxed);
+        let used = self.tail.used.load(Relaxed);
+        self.notes.store(self.notes.load(Relaxed).saturating_add(1), Relaxed);
         self.seen.store(self.seen.load(Relaxed) | access.flags, Relaxed);
-        if access.flags & evidence != evidence {
+        if !self.counts(access) {
             return;
         }
         let is_here = |entry: &Entry| entry.address.load(Relaxed) == access.address;
-        if self.head.among(self.changed.load(Relaxed)).any(|(_, entry)| is_here(entry) && entry.get().length <= access.length) {
+        let has_changed =
+            || self.head.among(self.changed.load(Relaxed)).any(|(_, entry)| is_here(entry) && entry.get().length <= access.length);
+        let is_open = self.open.load(Relaxed) >= if access.flags & STATIC == 0 { ALL } else { ONLY_STATIC };
+        if is_open && (self.cell(access.address).load(Relaxed) == access.address || has_changed()) {
             self.suspect.set(access);
-            self.changed.store(0, Relaxed);
+            self.acquire();
         }
-        if self.tail.among(used).any(|(_, entry)| is_here(entry)) {
+        if let Some((_, entry)) = self.tail.among(used).find(|(_, entry)| is_here(entry)) {
+            // A write conflicts with more.
+            if access.flags & WRITES != 0 {
+                entry.set(access);
+            }
             return;
         }
         // A full list keeps its first half. In the other, the latest accesses are the likeliest to stay, since a walk ends at what matters.
@@ -162,7 +223,7 @@ impl Trail {
 
     /// Later accesses may be ordered after those of other threads.
     pub(super) fn acquire(&self) {
-        self.changed.store(0, Relaxed);
+        self.open.store(CLOSED, Relaxed);
     }
 
     /// Earlier ones may also be ordered before theirs. The first ones are what the next call expects.
@@ -179,7 +240,7 @@ impl Trail {
 
     /// The thread may get memory that another one has changed and then freed.
     pub(super) fn allocate(&self) {
-        self.changed.store(self.changed.load(Relaxed) & self.head.select(&|access| access.flags & STATIC != 0), Relaxed);
+        self.open.store(self.open.load(Relaxed).min(ONLY_STATIC), Relaxed);
     }
 
     /// Any thread may get this memory next.
@@ -256,6 +317,29 @@ mod tests {
         assert_eq!(trail.suspect(), None);
         trail.note(at(0x2000, STATIC));
         assert_eq!(trail.suspect(), Some(at(0x2000, STATIC)));
+    }
+
+    #[test]
+    fn another_threads_write_counts_if_this_one_comes_there_before_it_acquires() {
+        let trail = Trail::new();
+        trail.restart(0);
+        [at(0x1000, 0), at(0x2000, WRITES)].into_iter().for_each(|one| trail.meet(one));
+        trail.note(at(0x1000, WRITES));
+        assert_eq!(trail.suspect(), None);
+        trail.note(at(0x2000, 0));
+        assert_eq!(trail.suspect(), Some(at(0x2000, 0)));
+    }
+
+    #[test]
+    fn another_threads_access_counts_while_the_tail_is_frozen_if_one_of_the_two_writes() {
+        let trail = Trail::new();
+        [at(0x1000, 0), at(0x2000, 0), at(0x2000, WRITES), at(0x3000, 0), at(0x4000, WRITES)].into_iter().for_each(|one| trail.note(one));
+        trail.meet(at(0x4000, WRITES));
+        trail.freeze();
+        [at(0x1000, 0), at(0x2004, 0), at(0x3000, WRITES), at(0x4008, WRITES)].into_iter().for_each(|one| trail.meet(one));
+        assert_eq!(trail.thaw(), 0b110);
+        trail.meet(at(0x4000, WRITES));
+        assert_eq!(trail.thaw(), 0);
     }
 
     #[test]

@@ -361,9 +361,9 @@ impl Inputs {
         }
         plan.blocking.clone_from(&self.blocking);
         plan.memory_orders.clone_from(&self.memory_orders);
-        let mut unlowered: Vec<LockId> = plan.terms.keys().copied().filter(|&lock| plan.mechanism(lock) == Mechanism::Atomic).collect();
+        let mut unlowered: Vec<LockId> = plan.terms.keys().copied().filter(|&lock| plan.mechanism(lock) != Mechanism::Lock).collect();
         settle_mechanisms((&self.linked, &self.program), &mut plan, &self.cache, |mechanism| mechanism != Mechanism::Lock)?;
-        unlowered.retain(|&lock| plan.mechanism(lock) != Mechanism::Atomic);
+        unlowered.retain(|&lock| plan.mechanism(lock) == Mechanism::Lock);
         certificate = decide::reclassify(&self.program, &mut plan, &unlowered).unwrap_or(certificate);
         name_as_in_source(&mut plan);
         // The certificate quotes the plan, so it quotes what people read.

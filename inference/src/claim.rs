@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
 use model::evidence::Evidence;
-use model::ids::VariableId;
+use model::ids::{FunctionId, VariableId};
 
 use crate::observed::code::{Point, Site};
 use crate::regions::region::Region;
@@ -62,6 +62,20 @@ pub(crate) struct Data {
     pub(crate) title: Option<String>,
     /// The static scratch variables, if it is nothing else.
     pub(crate) scratch: Option<BTreeSet<String>>,
+    /// Whether most holds only check it, and every hold that writes is exclusive.
+    pub(crate) is_seldom_written: bool,
+    /// Where it lies, if that is in one of many objects or slots.
+    pub(crate) object: Option<Object>,
+}
+
+/// An object, or a slot of an array, that can have a lock of its own.
+#[derive(Clone, Debug)]
+pub(crate) struct Object {
+    pub(crate) address: Address,
+    /// The functions that may use several of them, so that each access takes the lock of its own.
+    pub(crate) users_of_several: BTreeSet<FunctionId>,
+    /// The accesses in callees that take the lock for a part which cannot name the object. `None` if all objects rather share one lock then.
+    pub(crate) inner: Option<BTreeSet<Point>>,
 }
 
 /// Which accesses of a variable take its lock.

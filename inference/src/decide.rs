@@ -169,7 +169,7 @@ pub fn check(program: &Program, plan: &Hardening) -> Certificate {
     judge_hardening(&analyzed(program).0, plan).0
 }
 
-/// Classifies the locks anew that were meant to be atomic instructions and cannot be: those that no failure asks for become precautions.
+/// Classifies the locks anew that were meant to be atomic instructions or copies, and cannot be: those that no failure asks for become precautions.
 /// A chain stays a repair, since it did not become one by its mechanism.
 /// Returns the new certificate if the plan has changed.
 pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId]) -> Option<Certificate> {
@@ -179,16 +179,19 @@ pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId])
         let heads: BTreeSet<_> = pairs.iter().map(|pair| (pair.function, pair.head)).gather();
         pairs.iter().any(|pair| pair.tail.index() != pair.head.index() + 1 || heads.contains(&(pair.function, pair.tail)))
     };
-    let demoted: Vec<LockId> = unlowered.iter().copied().filter(|lock| !is_demonstrated(lock) && !is_chain(lock)).collect();
+    let is_guard = |lock: &LockId| plan.evidence(*lock).any(Evidence::is_of_guard);
+    let is_weak = |lock: &LockId| is_guard(lock) || (!is_demonstrated(lock) && !is_chain(lock));
+    let demoted: Vec<LockId> = unlowered.iter().copied().filter(is_weak).collect();
     (!demoted.is_empty()).then(|| demote(program, plan, &demoted))
 }
 
-/// Makes precautions of harmful races that need an injected lock after all, and returns the new certificate. Repairs are certified among themselves, so tiers may change.
+/// Makes precautions of harmful races and guards that need an injected lock after all, and returns the new certificate. Repairs are certified among themselves, so tiers may change.
 #[doc(hidden)]
 pub fn demote(program: &Program, plan: &mut Hardening, repairs: &[LockId]) -> Certificate {
     for &lock in repairs {
         let terms = plan.terms.entry(lock).or_default();
-        (terms.class, terms.evidence) = (evidence::class([Evidence::HarmfulRace]), set_of([Evidence::HarmfulRace]));
+        let left = terms.evidence.iter().copied().find(|evidence| evidence.is_of_guard()).unwrap_or(Evidence::HarmfulRace);
+        (terms.class, terms.evidence) = (evidence::class([left]), set_of([left]));
     }
     certify(&analyzed(program).0, plan)
 }

@@ -7,11 +7,11 @@ use model::repair::Risk;
 /// The strongest evidence decides. A lock with none is never made permanent.
 pub(crate) fn class(evidence: impl IntoIterator<Item = Evidence>) -> Class {
     use Evidence::{
-        Break, CheapRace, ConfirmedBreak, Failure, FirstUse, HarmfulRace, OtherResult, Pair, PartOfRepair, Race, Rule, Witness,
+        Break, CheapRace, ConfirmedBreak, Failure, FirstUse, HarmfulRace, OtherResult, Overlap, Pair, PartOfRepair, Race, Rule, Witness,
     };
     match evidence.into_iter().min() {
         Some(Rule | Failure | Witness | ConfirmedBreak | CheapRace | PartOfRepair) => Class::Repair,
-        Some(FirstUse | Break | OtherResult | HarmfulRace | Race | Pair) | None => Class::Precaution,
+        Some(Overlap | FirstUse | Break | OtherResult | HarmfulRace | Race | Pair) | None => Class::Precaution,
     }
 }
 
@@ -19,7 +19,7 @@ pub(crate) fn class(evidence: impl IntoIterator<Item = Evidence>) -> Class {
 pub(crate) fn risk(evidence: Evidence) -> Risk {
     match evidence {
         Evidence::Witness => Risk::Implicated,
-        Evidence::FirstUse => Risk::Race,
+        Evidence::Overlap | Evidence::FirstUse => Risk::Race,
         _ => Risk::Opportunity,
     }
 }

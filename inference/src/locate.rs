@@ -53,7 +53,7 @@ pub struct Target<'a> {
     pub locator: Locator<'a>,
     /// Whether mutexes can be reserved.
     pub mutex_calls: MutexCalls,
-    /// What overlapped calls have shown. Each gets a repair.
+    /// What overlapped calls have shown. Each gets a repair or a guard.
     #[doc(hidden)]
     pub witnesses: &'a [Witness],
     /// Those of the options' constraints that exclude only a result which may be right. They get precautions.

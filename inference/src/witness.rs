@@ -19,7 +19,7 @@ pub struct Witness {
     pub is_first_use: bool,
     /// Whether it comes from a load or a race report. It then names all its parties and their nodes itself.
     pub is_of_load: bool,
-    /// Whether its lock may pause.
+    /// Whether it is a guess that threads make its calls at the same time. It then gets a guard, and no repair.
     pub is_precaution: bool,
     /// Its data, if those are only static variables that carry nothing from one call to the next.
     pub scratch: Vec<String>,

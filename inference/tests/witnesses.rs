@@ -112,3 +112,24 @@ fn the_plan_says_why_each_lock_exists() {
         assert_eq!(strongest(plan(&case, &sequential(&case), options, witnessed, &[])), [evidence]);
     }
 }
+
+#[test]
+fn a_guess_stays_a_precaution_beside_a_repair_of_the_same_data() {
+    let body = "1: read x -> 2\n2: read y -> 3\n3: write x -> 4\n4: return\n";
+    let case = parse(&format!("fn f\n{body}fn g\n{body}"));
+    let witness = |function, is_precaution| {
+        let sites = vec![site(function, 1), site(function, 3)];
+        let party = Party { sites: sites.clone(), writes: true, is_at_fault: true, ..Party::default() };
+        // A first use has no siblings.
+        Witness { parties: vec![party], data: sites, is_precaution, is_first_use: !is_precaution, ..Witness::default() }
+    };
+    let evidence = |witnesses: &[Witness]| {
+        let mut target = Target::new(decide::NOWHERE, MutexCalls::Seen);
+        target.witnesses = witnesses;
+        let plan = decide::infer_for(&case.program, &sequential(&case), "test", &Options::default(), target).plan;
+        assert_eq!(decide::check(&case.program, &plan).wrong, []);
+        Vec::from_iter(plan.locks.iter().flat_map(|lock| plan.evidence(lock.id)))
+    };
+    assert_eq!(evidence(&[witness("f", false), witness("g", true)]), [Evidence::Overlap, Evidence::Witness]);
+    assert_eq!(evidence(&[witness("f", false), witness("f", true)]), [Evidence::Witness]);
+}

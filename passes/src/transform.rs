@@ -361,6 +361,7 @@ fn change<'m>(
         inject::apply((body, &operations), glances, frame, &builder, declared);
     }
     inject::guard_accesses((body, &operations), planned, &builder, declared)?;
+    inject::restart_checks(body.function, planned, &builder, declared);
     if let Some(hooks) = hooks {
         instrument_nodes(body, hooks, bare, frame, &builder, declared)?;
     }

@@ -16,11 +16,10 @@ pub(super) fn show(done: &Overlapped, detail: Detail) {
     println!("overlapped calls: {}", done.counts.words());
     for finding in done.findings.iter().take(detail.room(SHOWN)) {
         let witness = &finding.witness;
-        let label = match witness.contract {
-            _ if finding.is_repaired && finding.is_precaution => "precaution",
-            Contract::Unknown => "not judged",
-            _ if finding.is_repaired => "repair",
-            _ => "not repaired",
+        let label = match (finding.is_repaired, finding.is_precaution) {
+            (true, true) => "precaution",
+            (true, false) => "repair",
+            (false, _) => "not repaired",
         };
         println!("{}", plain(&format!("  {label}: {}", finding.title())));
         println!("{}", plain(&format!("    {}", witness.advice())));
@@ -37,7 +36,7 @@ pub(super) fn show(done: &Overlapped, detail: Detail) {
         let names = some_of(done.not_allowed.iter().map(String::as_str), detail);
         println!("{}", plain(&format!("  not known to be allowed: {names}")));
         println!("  help: if threads may call some of these at the same time, add \"one|other\" = \"concurrent\" to [api] in atomfix.toml");
-        println!("  help: `atomfix test --overlap` runs these pairs too, and shows which of them go wrong");
+        println!("  help: these pairs come last; raise --explore to run them too");
     }
 }
 

@@ -102,6 +102,7 @@ pub(crate) fn applying(
     }
     let own = std::cell::LazyCell::new(|| program.sites());
     stored.retain(|witness| witness.test_program != Some(program_name(linked)) && witness.test.is_none_or(|call| !own.contains_key(&call)));
+    stored.iter_mut().for_each(|own| own.is_precaution &= !promises.allow(own.functions.each_ref().map(String::as_str)));
     let mut found = located(program, stored.iter().filter(|own| !promises.forbid(own.functions.each_ref().map(String::as_str))));
     let is_excluded = |function: &FunctionId| {
         let name = plain_name(&program.function(*function).name);

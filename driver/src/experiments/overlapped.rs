@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
@@ -13,7 +13,7 @@ use inference::overlap::trace::Run;
 use model::ids::FunctionId;
 use model::report::Build;
 
-use super::witnesses::{Finding, repair};
+use super::witnesses::{Finding, guard, repair};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::parallel::processors;
@@ -44,7 +44,7 @@ pub struct Overlapped {
     pub findings: Vec<Finding>,
     /// The titles of those that are allowed, and that no repair removes.
     pub left: Vec<String>,
-    /// The functions of the pairs that were not run, since nothing shows that they may overlap.
+    /// The functions of the pairs that got no time, since nothing shows that they may overlap.
     pub not_allowed: Vec<String>,
     /// The command lines of the tests whose calls were not overlapped, by the reason.
     pub skipped: BTreeMap<String, Vec<String>>,
@@ -72,7 +72,7 @@ pub fn overlap_calls(
     })?;
     let callers = if options.tree { Callers::Any } else { Callers::ThisProgram };
     let is_useful = |test: &Test, code: &Code| has_use(test, code, callers, &profiled.tally, stop);
-    overlap((&project, tests), Session::new(callers, Unknown::Counted, 0, stop), (time, &is_useful), &mut done, observer);
+    overlap((&project, tests), Session::new(callers, Unknown::Guarded, 0, stop), (time, &is_useful), &mut done, observer);
     Ok((done.counts != Counts::default() || !done.skipped.is_empty()).then_some(done))
 }
 
@@ -88,7 +88,7 @@ pub(crate) fn overlap_reported(
     let first = Path::new(&command.folder).join(&command.words[0]);
     let swap = first.canonicalize().ok() != project.program.canonicalize().ok();
     let options = Options { swap, arguments: command.words[1..].to_vec(), ..Options::new(&project.program) };
-    let (tests, mut session) = (tests(&options, project, &mut done.skipped), Session::new(Callers::Any, Unknown::Counted, 0, stop));
+    let (tests, mut session) = (tests(&options, project, &mut done.skipped), Session::new(Callers::Any, Unknown::Guarded, 0, stop));
     session.reported.clone_from(stacks);
     let is_reported = |name: String| stacks.iter().flatten().any(|stack| stack.contains(&name));
     let is_useful = |_: &Test, code: &Code| {
@@ -128,9 +128,18 @@ fn overlap(
             }
             observer(Event::Testing { ended, tests: total });
             let time = share(left, total - ended);
-            let conclude = &mut |findings: &Findings<'_>| repair(project, findings).map(|repaired| done.findings.extend(repaired));
+            // Guesses would use up any time. They get an equal share only, which leaves the later tests theirs.
+            session.guessing = left / u32::try_from(total - ended).unwrap_or(u32::MAX);
+            let mut guarding = Duration::ZERO;
+            let conclude = &mut |findings: &Findings<'_>| {
+                done.findings.extend(repair(project, findings)?);
+                let begin = Instant::now();
+                done.findings.extend(guard(project, findings)?);
+                guarding += begin.elapsed();
+                Ok(())
+            };
             let (counts, spent) = session.explore((&test, &|| cases(&test, stop)), code, time, conclude)?;
-            left = left.saturating_sub(spent);
+            left = left.saturating_sub(spent + guarding);
             done.counts.add(counts);
             if counts == Counts::default() { Err(no_calls()) } else { Ok(()) }
         };
@@ -138,6 +147,7 @@ fn overlap(
             done.skipped.entry(failure.what).or_default().push(name);
         }
     }
+    done.findings.sort_by_key(|own| (own.witness.contract == Contract::Unknown, own.is_precaution));
     done.not_allowed = session.not_allowed();
     done.left =
         done.findings.iter().filter(|own| !own.is_repaired && own.witness.contract != Contract::Unknown).map(Finding::title).collect();

@@ -1,5 +1,5 @@
-//! Repairs one test's *witnesses*: pairs of calls that fail only when they overlap. One is stored only if its calls pass the same search
-//! with the repair.
+//! Repairs one test's *witnesses*: pairs of calls that fail only when they overlap. One that has a contract is stored only if its calls
+//! pass the same search with its lock.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -8,6 +8,8 @@ use inference::overlap::callbacks::narrow_first;
 use inference::overlap::covered::Covered;
 use inference::overlap::parties::entries;
 use inference::witness::StoredWitness;
+use model::evidence::Evidence;
+use model::hardening::Hardening;
 use model::overlap::Request;
 use model::report::Build;
 
@@ -29,6 +31,8 @@ use crate::project::overlapped::OverlappedTest;
 use crate::repair::parts::Part;
 use crate::suite::Case;
 
+type Found = (Witness, Shown);
+
 /// A witness, and what became of it.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -41,9 +45,9 @@ pub struct Finding {
     pub schedule: PathBuf,
     /// The command that replays that.
     pub replay: String,
-    /// Whether a repair was stored that removes it.
+    /// Whether a lock was stored for it.
     pub is_repaired: bool,
-    /// Whether that is a precaution, since the calls only race to initialize static data.
+    /// Whether that is a precaution, since it is a guess that threads make the calls at the same time.
     pub is_precaution: bool,
 }
 
@@ -55,50 +59,76 @@ impl Finding {
     }
 }
 
-/// `profiled` is the project that has the test's profile.
+/// Locks the witnesses that have a contract. `profiled` is the project that has the test's profile.
 pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<Finding>, Failure> {
+    let allowed = findings.found.iter().filter(|(_, shown)| shown.contract != Contract::Unknown);
+    let (guessed, meant): (Vec<&Found>, Vec<&Found>) = allowed.partition(|(_, shown)| shown.is_precaution);
+    // Each repair must do without the guards.
+    let mut done = search(profiled, findings, &meant)?;
+    done.extend(search(profiled, findings, &guessed)?);
+    Ok(done)
+}
+
+/// Gives a guard to each other witness, without a build or a search. They may be very many, and their calls may go wrong under any lock.
+pub(super) fn guard(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<Finding>, Failure> {
+    let bench = &Bench { end: None, ..findings.bench.clone() };
+    let (sources, mut done, mut new) = (Sources::of(&bench.subject, &|_| ()), Vec::new(), Vec::new());
+    for found @ (witness, shown) in findings.found.iter().filter(|(_, shown)| shown.contract == Contract::Unknown) {
+        let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
+        new.extend(tries(findings, found, &finding, None).remove(0));
+        done.push(Finding { is_repaired: true, ..finding });
+    }
+    let libraries =
+        Vec::from_iter(bench.subject.linked.iter().filter(|linked| linked.is_library()).map(|linked| Project::of(&linked.path)));
+    store(profiled, &libraries, &new).map(|()| done)
+}
+
+/// The locks to try for a witness, the cheapest first. `same` is that of another witness, which may do for this one too.
+fn tries(findings: &Findings<'_>, (witness, shown): &Found, finding: &Finding, same: Option<&StoredWitness>) -> Vec<Vec<StoredWitness>> {
+    let mut own =
+        entries(findings.code, findings.survey, (findings.candidates, findings.promises), (&shown.question.pair, &shown.controls));
+    if let Some(same) = same {
+        own.insert(0, vec![StoredWitness { test: own[0][0].test, ..same.clone() }]);
+    }
+    let mut own = narrow_first(own, &shown.controls);
+    for entry in own.iter_mut().flatten() {
+        entry.test_program = entry.test.map(|_| program_name(findings.bench.subject.own()));
+        (entry.functions, entry.failure) = (witness.calls.clone().map(|call| call.function), finding.title());
+        entry.is_precaution = shown.is_precaution;
+    }
+    own
+}
+
+/// Stores for each of some witnesses of one class the first lock with which its calls pass.
+fn search(profiled: &Project, findings: &Findings<'_>, found: &[&Found]) -> Result<Vec<Finding>, Failure> {
+    if found.is_empty() {
+        return Ok(Vec::new());
+    }
     let (bench, mut done, mut open) = (&Bench { end: None, ..findings.bench.clone() }, Vec::new(), Vec::<(usize, StoredWitness)>::new());
     let (sources, mut fallbacks) = (Sources::of(&bench.subject, &|_| ()), Vec::new());
     let stored = profiled.witnesses()?;
-    for (witness, shown) in &findings.found {
+    for own @ (witness, shown) in found.iter().copied() {
         let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
-        let mut own =
-            entries(findings.code, findings.survey, (findings.candidates, findings.promises), (&shown.question.pair, &shown.controls));
-        let mut earlier = open.iter().map(|(_, entry)| entry).chain(&stored);
-        if let Some(same) = earlier.find(|entry| Covered::by(entry).may_repair(&shown.controls)) {
-            own.insert(0, vec![StoredWitness { test: own[0][0].test, ..same.clone() }]);
-        }
-        let mut own = narrow_first(own, &shown.controls);
-        for entry in own.iter_mut().flatten() {
-            entry.test_program = entry.test.map(|_| program_name(bench.subject.own()));
-            (entry.functions, entry.failure) = (witness.calls.clone().map(|call| call.function), finding.title());
-            entry.is_precaution = shown.is_precaution;
-        }
-        let first = (witness.contract != Contract::Unknown || shown.is_precaution).then(|| own.remove(0));
-        open.extend(first.into_iter().flatten().map(|entry| (done.len(), entry)));
-        fallbacks.push(own.into_iter());
+        let earlier = open.iter().map(|(_, entry)| entry).chain(&stored);
+        let same =
+            earlier.filter(|entry| shown.is_precaution || !entry.is_precaution).find(|one| Covered::by(one).may_repair(&shown.controls));
+        let mut tries = tries(findings, own, &finding, same).into_iter();
+        open.extend(tries.next().into_iter().flatten().map(|entry| (done.len(), entry)));
+        fallbacks.push(tries);
         done.push(finding);
     }
-    let mut parts = if open.is_empty() { Vec::new() } else { parts(profiled, &bench.subject, &open)? };
-    // A witness that its repair leaves gets the next dearer one, or is given up. Either changes the plan for the others.
+    let mut parts = parts(profiled, &bench.subject, &open)?;
+    // A witness that its lock leaves gets the next dearer one, or is given up. Either changes the plan for the others.
     while !open.is_empty() && !(bench.limits.stop)() {
         let repaired = with_repairs(bench, &mut parts, &open)?;
-        let passes =
-            |at: usize| repaired.as_ref().is_some_and(|bench| matches!(bench.search_again(&findings.found[at].1), Ok(Searched::Clean)));
+        let passes = |at: usize| repaired.as_ref().is_some_and(|bench| matches!(bench.search_again(&found[at].1), Ok(Searched::Clean)));
         let mut left = BTreeSet::from_iter(open.iter().map(|(at, _)| *at));
         left.retain(|&at| !passes(at));
         repaired.iter().for_each(|bench| bench.gated.remove());
         if left.is_empty() {
             open.iter().for_each(|(at, _)| done[*at].is_repaired = true);
-            // A library's own profile does not lead to that of its test.
-            let libraries = parts.iter().map(|part| &part.project).filter(|own| own.profile_path().is_file());
-            for project in libraries.chain([profiled]) {
-                project.change_witnesses(|known| {
-                    known.retain(|old| !open.iter().any(|(_, new)| replaces(new, old)));
-                    known.extend(open.iter().map(|(_, entry)| entry.clone()));
-                })?;
-            }
-            let tests = Vec::from_iter(open.iter().map(|(at, entry)| to_run_again(bench, &findings.found[*at], entry)));
+            store(profiled, parts.iter().map(|part| &part.project), &Vec::from_iter(open.iter().map(|(_, entry)| entry.clone())))?;
+            let tests = Vec::from_iter(open.iter().map(|(at, entry)| to_run_again(bench, found[*at], entry)));
             parts.iter().try_for_each(|part| part.project.add_overlapped_tests(&tests))?;
             break;
         }
@@ -106,6 +136,17 @@ pub(super) fn repair(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<
         open.extend(left.into_iter().flat_map(|at| fallbacks[at].next().into_iter().flatten().map(move |entry| (at, entry))));
     }
     Ok(done)
+}
+
+/// A library's own profile does not lead to that of its test, so it gets the entries too.
+fn store<'p>(profiled: &'p Project, libraries: impl IntoIterator<Item = &'p Project>, new: &[StoredWitness]) -> Result<(), Failure> {
+    let projects = libraries.into_iter().filter(|own| own.profile_path().is_file()).chain([profiled]);
+    projects.filter(|_| !new.is_empty()).try_for_each(|project| {
+        project.change_witnesses(|known| {
+            known.retain(|old| !new.iter().any(|new| replaces(new, old)));
+            known.extend_from_slice(new);
+        })
+    })
 }
 
 /// An entry that spans callbacks stays, since the search has run with it, and another test may need it.
@@ -153,14 +194,12 @@ fn parts(profiled: &Project, subject: &Subject, open: &[(usize, StoredWitness)])
     Ok(found)
 }
 
-/// The test with the repairs of these witnesses and of the stored ones. `None` if the checker rejects a plan.
+/// The test with the locks of these witnesses and of the stored ones, and with no other precaution. `None` if the checker rejects a plan.
 fn with_repairs(bench: &Bench, parts: &mut [Part], open: &[(usize, StoredWitness)]) -> Result<Option<Bench>, Failure> {
     let mut plans = Vec::new();
     for Part { inputs, .. } in parts.iter_mut().rev() {
         let stored = inputs.witnesses.len();
-        // The search runs without precautions.
-        let new = located(&inputs.program, open.iter().map(|(_, entry)| entry)).into_iter();
-        inputs.witnesses.extend(new.map(|own| inference::witness::Witness { is_precaution: false, ..own }));
+        inputs.witnesses.extend(located(&inputs.program, open.iter().map(|(_, entry)| entry)));
         let decision = inputs.infer()?;
         inputs.witnesses.truncate(stored);
         if !decision.inferred.certificate.checked {
@@ -168,7 +207,13 @@ fn with_repairs(bench: &Bench, parts: &mut [Part], open: &[(usize, StoredWitness
         }
         plans.push(decision.plan);
     }
-    let subject = Subject { plan: plans.into_iter().reduce(joined).map(|plan| plan.repairs()), ..Subject::clone(&bench.subject) };
+    let has_guards = open.iter().any(|(_, entry)| entry.is_precaution);
+    let searched = |plan: Hardening| {
+        let mut own = plan.repairs();
+        own.locks.iter_mut().for_each(|lock| lock.enabled |= has_guards && plan.evidence(lock.id).any(Evidence::is_of_guard));
+        own
+    };
+    let subject = Subject { plan: plans.into_iter().reduce(joined).map(searched), ..Subject::clone(&bench.subject) };
     let gated = subject.plan.as_ref().map(|_| subject.gated(Build::Hardened, &|_| ())).transpose()?;
     Ok(gated.map(|gated| Bench { gated: gated.into(), subject: subject.into(), ..bench.clone() }))
 }

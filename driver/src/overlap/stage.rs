@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use inference::overlap::candidates::{Candidate, MOST_TRIES, candidates};
 use inference::overlap::code::{Callers, Code};
-use inference::overlap::contract::Contract;
+use inference::overlap::contract::{Contract, is_plausible};
 use inference::overlap::survey::Survey;
 use model::ids::{FunctionId, FunctionKey, SiteKey, fnv1a};
 use model::overlap::Request;
@@ -38,7 +38,7 @@ pub struct Counts {
     pub unrepeatable: usize,
     /// Those without a result, mostly since the time ran out.
     pub undecided: usize,
-    /// Those that were not run, since nothing shows that they may overlap.
+    /// Those that got no time, since nothing shows that they may overlap.
     pub unknown: usize,
     /// Those that were not run, since others with the same conflicts were clean.
     pub similar: usize,
@@ -73,13 +73,15 @@ pub(crate) struct Session {
     callers: Callers,
     pub(crate) reported: Stacks,
     unknown: Unknown,
+    /// The time that the current test has left for pairs whose contract is not known.
+    pub(crate) guessing: Duration,
     seed: u64,
     pub(crate) stop: fn() -> bool,
     /// The suspects that have a witness, and whether its contract is unknown.
     witnessed: BTreeSet<(FunctionKey, SiteKey, bool)>,
     /// How many pairs with each signature were clean.
     clean: BTreeMap<u64, usize>,
-    /// The functions of the pairs that were only counted, each with its source file.
+    /// The functions of the pairs that got no time for lack of a contract, each with its source file.
     not_allowed: BTreeMap<String, String>,
     /// The files that any test has shown to be its framework's. A test that never calls the library does not show that.
     framework: BTreeSet<String>,
@@ -102,6 +104,7 @@ impl Session {
             callers,
             reported: Stacks::new(),
             unknown,
+            guessing: Duration::MAX,
             seed,
             stop,
             witnessed: BTreeSet::new(),
@@ -111,7 +114,7 @@ impl Session {
         }
     }
 
-    /// The library's functions that were not overlapped, since nothing shows that they may be.
+    /// The library's functions that got no time, since nothing shows that they may be.
     pub(crate) fn not_allowed(&self) -> Vec<String> {
         self.not_allowed.iter().filter(|(_, file)| !self.framework.contains(*file)).map(|(name, _)| name.clone()).collect()
     }
@@ -141,7 +144,7 @@ impl Session {
             all.failed |= usize::from(*has_failed);
             let choosing = Instant::now();
             let candidates = &candidates(code, survey, &Reported(promises, &self.reported), self.callers);
-            let ordered = self.ordered(code, candidates);
+            let ordered = self.ordered(code, survey, candidates);
             // The analysis of a large library would leave its pairs no time.
             let analysis = choosing.elapsed();
             let bench = &Bench { end: bench.end.and_then(|end| end.checked_add(analysis)), ..bench.clone() };
@@ -156,36 +159,34 @@ impl Session {
         obstacle.filter(|_| all.calls == 0).map_or(Ok((all, spent)), Err)
     }
 
-    /// The pairs to run, the first first, and those that are only counted.
-    fn ordered<'s>(&self, code: &Code, candidates: &'s [Candidate<'s>]) -> [Vec<&'s Candidate<'s>>; 2] {
-        let (left_out, mut pending): (Vec<_>, Vec<_>) = candidates
-            .iter()
-            .partition(|own| own.contract == Contract::Unknown && self.unknown == Unknown::Counted && !own.is_first_use_only);
-        let has_many = pending.len() > FEW_PAIRS;
+    /// The pairs to run, the likeliest bugs first.
+    fn ordered<'s>(&self, code: &Code, survey: &Survey, candidates: &'s [Candidate<'s>]) -> Vec<&'s Candidate<'s>> {
+        let mut pending = Vec::from_iter(candidates);
+        let has_many = pending.iter().filter(|own| self.unknown == Unknown::Run || !is_guess(own)).count() > FEW_PAIRS;
         let is_lead = |own: &Candidate<'_>| has_many && own.suspects.iter().any(|&(function, site)| code.is_suspect(function, site));
         let mut earlier = self.clean.clone();
         pending.sort_by_cached_key(|own| {
             let alike = *earlier.entry(own.signature).and_modify(|count| *count += 1).or_insert(1);
             // One pair of long calls takes the time of many short ones, so each doubling puts it off by a round.
             let length = (1 + own.calls.iter().map(|call| call.did.accesses.len()).sum::<usize>() / LONG_CALL).ilog2() as usize;
-            (own.contract == Contract::Unknown && !own.is_first_use_only, alike + own.turn + length, !is_lead(own))
+            (is_guess(own).then(|| !is_plausible(code, survey, own.calls)), alike + own.turn + length, !is_lead(own))
         });
-        [pending, left_out]
+        pending
     }
 
-    fn try_pairs(&mut self, findings: &mut Findings<'_>, [mut pending, mut left_out]: [Vec<&Candidate<'_>>; 2], jobs: usize) {
+    fn try_pairs(&mut self, findings: &mut Findings<'_>, mut pending: Vec<&Candidate<'_>>, jobs: usize) {
         let &mut Findings { bench, code, survey, ref mut found, ref mut counts, .. } = findings;
         let key = |&(function, site): &(FunctionId, SiteKey), contract| {
             (code.program.function(function).key, site, contract == Contract::Unknown)
         };
-        let unknown = self.unknown;
+        let (unknown, mut left_out) = (self.unknown, Vec::new());
         while !pending.is_empty() && !(self.stop)() && bench.end.is_none_or(|end| Instant::now() < end) {
             pending.retain(|own| !own.suspects.iter().all(|suspect| self.witnessed.contains(&key(suspect, own.contract))));
             counts.similar += pending.extract_if(.., |own| self.clean.get(&own.signature) >= Some(&MOST_TRIES)).count();
-            let batch: Vec<_> = pending.drain(..BATCH.min(pending.len())).collect();
+            left_out.extend(pending.extract_if(.., |own| self.guessing.is_zero() && is_guess(own)));
+            let (batch, begin) = (Vec::from_iter(pending.drain(..BATCH.min(pending.len()))), Instant::now());
             for (candidate, answer) in batch.iter().zip(in_parallel(&batch, jobs, |own| bench.answer(code, survey, own, unknown))) {
                 match answer {
-                    Ok(Answer::NotAllowed) => left_out.push(candidate),
                     Ok(Answer::Unrepeatable) => counts.unrepeatable += 1,
                     // A repeated call may overwrite the engine's own memory.
                     Ok(Answer::Undecided) | Err(_) => counts.undecided += 1,
@@ -206,12 +207,21 @@ impl Session {
                     }
                 }
             }
+            if batch.iter().all(|own| is_guess(own)) {
+                self.guessing = self.guessing.saturating_sub(begin.elapsed());
+            }
         }
+        left_out.extend(pending.extract_if(.., |own| unknown == Unknown::Guarded && is_guess(own)));
         (counts.undecided, counts.unknown) = (counts.undecided + pending.len(), left_out.len());
         self.not_allowed
             .extend(left_out.iter().flat_map(|own| own.calls).map(|call| (code.name(call.function), code.file(call.function).to_owned())));
         self.framework.extend(survey.framework.iter().cloned());
     }
+}
+
+/// Whether nothing shows that two calls may overlap, and they are no initialization.
+fn is_guess(candidate: &Candidate<'_>) -> bool {
+    candidate.contract == Contract::Unknown && !candidate.is_first_use_only
 }
 
 impl Findings<'_> {
@@ -268,7 +278,7 @@ impl Counts {
         let rest = [
             (self.unrepeatable, "pair", "could not be repeated"),
             (self.undecided, "pair", "left undecided"),
-            (self.unknown, "pair", "not known to be allowed"),
+            (self.unknown, "pair", "not known to be allowed, and left for lack of time"),
             (self.similar, "pair", "skipped after similar ones passed"),
             (self.cut, "test", "not traced to the end"),
             (self.failed, "test", "failed without any overlap (`atomfix test` shows where)"),

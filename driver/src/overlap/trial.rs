@@ -57,11 +57,13 @@ pub(crate) struct Bench {
     pub(crate) child: Child,
 }
 
-/// What is done with pairs whose contract is not known. An initialization is run either way.
+/// What is sought in pairs whose contract is not known.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Unknown {
+    /// A failure, as in any other pair.
     Run,
-    Counted,
+    /// A reason for a guard. A race is enough, and far quicker to find.
+    Guarded,
 }
 
 /// What a pair does in its two serial orders.
@@ -98,8 +100,6 @@ pub(crate) enum Answer {
     Unrepeatable,
     /// The time or the steps ran out before an interleaving had ended, its failure did not replay, or no failure could be attributed.
     Undecided,
-    /// The calls were tried only as an initialization, and are none.
-    NotAllowed,
     Passed(Pass),
     Shown(Box<Shown>),
 }
@@ -159,13 +159,11 @@ impl Bench {
                 break (pair, serial);
             }
         };
-        let criteria = match Criteria::of(code, survey, candidate, &controls) {
+        let mut criteria = match Criteria::of(code, survey, candidate, &controls) {
             Ok(criteria) => criteria,
             Err(pass) => return Ok(Answer::Passed(pass)),
         };
-        if candidate.is_first_use_only && !criteria.is_initialization && unknown == Unknown::Counted {
-            return Ok(Answer::NotAllowed);
-        }
+        criteria.is_races_only |= unknown == Unknown::Guarded && criteria.contract == Contract::Unknown && !criteria.harmful.is_empty();
         // The test's own checks may reject the extra call. It runs only as far as it does in both serial orders.
         let later = outcomes[0].len().min(outcomes[1].len()) - 1;
         let pair = match u32::try_from(later) {
@@ -179,7 +177,7 @@ impl Bench {
             Searched::Undecided => Answer::Undecided,
             Searched::Clean => Answer::Passed(question.criteria.pass),
             Searched::Failed(explored) => {
-                let is_precaution = question.criteria.is_precaution(candidate, explored.found.failures[0].kind);
+                let is_precaution = question.criteria.is_precaution(explored.found.failures[0].kind);
                 Answer::Shown(Shown { question, contract, explored: *explored, controls, is_precaution }.into())
             }
         })

@@ -6,7 +6,7 @@ use super::Project;
 use crate::base::error::Failure;
 use crate::base::{input, tables};
 
-const MOST_MEBIBYTES: u64 = 16;
+pub(super) const MOST_MEBIBYTES: u64 = 16;
 
 impl Project {
     /// `None` if there is no such file. Its schema must be the `known` one.

@@ -1,9 +1,10 @@
-//! `witnesses.toml`: the overlapped calls that `profile` saw fail, each with the code that its repair covers. Every later plan repairs them.
+//! `witnesses.toml`: the overlapped calls that `profile` saw fail, each with the code that its lock covers. Every later plan has these locks.
 
 use inference::witness::StoredWitness;
 use serde::{Deserialize, Serialize};
 
 use super::Project;
+use super::entries::MOST_MEBIBYTES;
 use crate::base::error::Failure;
 
 const NAME: &str = "witnesses.toml";
@@ -33,10 +34,11 @@ impl Project {
             return Ok(());
         }
         let text = toml::to_string(&file).expect("witnesses have a TOML form");
-        self.store_text(
-            NAME,
-            &format!("# Written by `atomfix profile`. To drop a repair, forbid its overlap under [api] in atomfix.toml.\n{text}"),
-        )
-        .map(drop)
+        let text = format!("# Written by `atomfix profile`. To drop a lock, forbid its overlap under [api] in atomfix.toml.\n{text}");
+        if text.len() as u64 > MOST_MEBIBYTES << 20 {
+            let what = format!("{} has no room for more witnesses", self.folder.join(NAME).display());
+            return Err(Failure::usage(what, "mark the functions that threads never share as \"not-concurrent\", and delete the file"));
+        }
+        self.store_text(NAME, &text).map(drop)
     }
 }

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::evidence::Evidence;
 use model::hardening::{Class, Mechanism};
 use model::ids::FunctionId;
 use model::repair::{Key, Risk};
@@ -15,6 +16,7 @@ use super::repairs::{Repairs, repairs};
 use crate::calls::program_lock::ProgramLocks;
 use crate::claim::Data;
 use crate::context::Context;
+use crate::evidence;
 use crate::held::holds::Holds;
 use crate::held::inversions::inversions;
 use crate::held::nesting::{Nesting, Paths};
@@ -84,11 +86,17 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
         chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(context, nesting, &group), group, mechanism }));
     }
     for n in 0..chosen.len() {
-        let lists_its_accesses = chosen[n].group.data.title.is_none() || chosen[n].group.risks.contains(&Risk::Implicated);
-        if chosen[n].group.class() == Class::Repair && lists_its_accesses && is_one_swap(context, &chosen, n) {
+        let group = &chosen[n].group;
+        let is_guard = group.evidence.iter().any(|evidence| evidence.is_of_guard());
+        let lists_its_accesses = group.data.title.is_none() || group.risks.contains(&Risk::Implicated);
+        if (is_guard || (group.class() == Class::Repair && lists_its_accesses)) && is_one_swap(context, &chosen, n) {
             chosen[n].mechanism = Mechanism::Atomic;
-        } else if chosen[n].group.key == Key::Type && chosen[n].group.data.scratch.is_some() {
+        } else if group.key == Key::Type && group.data.scratch.is_some() {
             chosen[n].mechanism = Mechanism::Copies;
+        }
+        // What is no lock makes no thread wait, and cannot pause.
+        if is_guard && chosen[n].mechanism != Mechanism::Lock {
+            chosen[n].group.evidence.insert(Evidence::CheapRace);
         }
     }
     let is_gated = |points: &[Point; 2]| always_on.iter().any(|group| points.iter().all(|point| group.usage.contains_key(point)));
@@ -102,12 +110,21 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
     let known = || shown.iter().chain(&repairs.locks);
     // An injected lock excludes only the updates that take it.
     let excludes = |group: &Group, updates: &[Point]| group.key == Key::Mutex || updates.iter().all(|at| group.usage.contains_key(at));
-    let is_locked = |at, updates: &[Point]| known().chain(&repairs.atomic).any(|own| own.usage.contains_key(&at) && excludes(own, updates));
+    let locks = |own: &Group, at: Point, updates: &[Point]| own.usage.contains_key(&at) && excludes(own, updates);
+    let is_locked = |at, updates: &[Point]| known().chain(&repairs.atomic).any(|own| locks(own, at, updates));
+    let mut missing = unguarded::claims((&guards, &uses), candidates, &is_locked);
+    // A guard may pause, so it does not stand in for a repair.
+    if shown.iter().any(|group| group.class() == Class::Precaution) {
+        let always_on = || known().chain(&repairs.atomic).filter(|own| own.class() == Class::Repair);
+        let all = unguarded::claims((&guards, &uses), candidates, &|at, updates| always_on().any(|own| locks(own, at, updates)));
+        missing.retain(|claim| evidence::class([claim.evidence]) == Class::Precaution);
+        missing.extend(all.into_iter().filter(|claim| evidence::class([claim.evidence]) == Class::Repair));
+    }
     let is_closed = |gap: &Region| known().any(|group| gap.points().all(|point| group.usage.contains_key(&point)));
 
     // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.
     let (mut taking, mut by_guard) = (Vec::new(), BTreeMap::<_, Group>::new());
-    for (claim, group) in build(context, &unguarded::claims((&guards, &uses), candidates, &is_locked), candidates) {
+    for (claim, group) in build(context, &missing, candidates) {
         match claim.guard.as_ref().filter(|_| group.key == Key::Type) {
             Some(guard) => by_guard.entry((guard.name, group.class())).or_default().absorb(context, group),
             None => taking.push(group),

@@ -6,10 +6,12 @@ use model::address::Address;
 use model::repair::Key;
 use predictor::ordered::{Gather, set_of};
 
+use super::atomic::sequences;
 use super::forgotten::Forgotten;
 use super::group::Group;
 use super::injected::{by_type, crosses_mutex, has_one_address, one_object};
 use super::mutex::{self, can_reserve, splits_critical_section};
+use super::object::{self, by_object};
 use crate::claim::Claim;
 use crate::context::Context;
 use crate::evidence;
@@ -52,11 +54,15 @@ pub(crate) fn addressed(holds: &Holds<'_>, candidates: &[Candidate], groups: Vec
 
 /// The locks of claims that are no pairs of the profile, each with its claim. The regions that they list are added to the candidates.
 pub(crate) fn build<'c, 'a>(context: &Context<'_>, claims: &'c [Claim<'a>], all: &mut Vec<Candidate>) -> Vec<(&'c Claim<'a>, Group)> {
-    let located = (!claims.is_empty() && can_reserve(context)).then(|| locate(context, claims.iter().flat_map(mutex::questions).gather()));
+    let can_reserve = !claims.is_empty() && can_reserve(context);
+    let of_mutexes = claims.iter().filter(|_| can_reserve).flat_map(mutex::questions);
+    let located = &locate(context, of_mutexes.chain(claims.iter().flat_map(object::questions)).gather());
     let mut found = Vec::new();
     for claim in claims {
-        let (by_mutex, risk) = (located.as_ref().and_then(|located| mutex::locks(context, claim, located)), evidence::risk(claim.evidence));
-        for mut group in by_mutex.unwrap_or_else(|| Vec::from_iter(by_type(context, claim))) {
+        let (by_mutex, risk) = (can_reserve.then(|| mutex::locks(context, claim, located)).flatten(), evidence::risk(claim.evidence));
+        // Atomic instructions stand in for a lock by type, and keep objects apart at less cost.
+        let cheapest = |typed: Group| by_object(context, claim, located).filter(|_| sequences(context, &typed).is_none()).unwrap_or(typed);
+        for mut group in by_mutex.unwrap_or_else(|| Vec::from_iter(by_type(context, claim).map(cheapest))) {
             for candidate in group.listed.drain(..).map(|region| ruled::listed(context, &region, &claim.data, risk)) {
                 group.candidates.extend(candidate.region.is_ok().then_some(all.len()));
                 all.push(candidate);

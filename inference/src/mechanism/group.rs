@@ -23,7 +23,7 @@ use crate::regions::region::Region;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Group {
     pub(crate) key: Key,
-    /// invariant: all of it gives one class.
+    /// invariant: all of it gives one class, until a guard turns out to need no lock.
     pub(crate) evidence: BTreeSet<Evidence>,
     pub(crate) data: Data,
     /// What its accesses take, if not the accessed address or the mutexes that they hold.
@@ -91,6 +91,7 @@ impl Group {
         }
         (self.key, self.is_hoisted) = (self.key.min(other.key), false);
         self.data.scratch = self.data.scratch.take().zip(other.data.scratch).map(|(own, more)| &own | &more);
+        self.data.is_seldom_written &= other.data.is_seldom_written;
         self.data.title = self.data.title.take().or(other.data.title);
         for (id, rivals) in other.data.variables {
             self.data.variables.entry(id).and_modify(|known| *known = rivals.max(*known)).or_insert(rivals);

@@ -8,5 +8,6 @@ pub(crate) mod injected;
 pub(crate) mod mutex;
 
 mod forgotten;
+mod object;
 
 pub(crate) mod choose;

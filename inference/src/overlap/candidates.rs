@@ -39,7 +39,7 @@ pub struct Candidate<'s> {
     pub suspects: BTreeSet<(FunctionId, SiteKey)>,
     /// Whether only its races on static memory count. The calls share an object that they must not, but would race so on separate ones too.
     pub is_static_only: bool,
-    /// Whether it is tried only as an initialization of static data, by one call beside itself. Nothing shows that they may overlap.
+    /// Whether it may be an initialization of static data, by one call beside itself. Nothing shows that they may overlap.
     pub is_first_use_only: bool,
     /// Whether the program itself makes these calls in different threads, or a rule says that it may.
     pub(crate) is_for_program: bool,

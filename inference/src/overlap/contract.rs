@@ -19,7 +19,7 @@ pub enum Contract {
     Locked,
     /// They work on separate objects, and meet in static data that their callers cannot know of.
     HiddenState,
-    /// Nothing shows that they may. Their witness fails no run, and makes no repair.
+    /// Nothing shows that they may. Their witness fails no run, and gets only a precaution.
     Unknown,
 }
 
@@ -104,6 +104,17 @@ pub(crate) fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2],
         if objects.is_empty() { is_behind_static(access) } else { is_part() }
     };
     if !lacking.is_empty() && racing.iter().all(is_of_these) { Contract::Locked } else { Contract::Unknown }
+}
+
+/// Whether callers are likely to overlap two conflicting calls, though nothing allows it: both are `const` methods of C++, or one has to do
+/// with a mutex or writes hidden static data.
+#[must_use]
+pub fn is_plausible(code: &Code, survey: &Survey, calls: [&Call; 2]) -> bool {
+    // The Itanium ABI marks the qualifiers of `this` so.
+    let is_const = |call: &&Call| code.program.function(call.function).name.starts_with("_ZNK");
+    let has_mutex = |call: &Call| call.subject().and_then(|this| survey.memory.object(this.memory.address, call)?.mutex).is_some();
+    let writes_hidden = |call: &Call| call.did.accesses.iter().any(|own| own.writes && !own.is_atomic && survey.is_hidden(call, own));
+    calls.iter().all(is_const) || calls.iter().any(|call| call.mutexes().next().is_some() || has_mutex(call) || writes_hidden(call))
 }
 
 /// Whether more functions write data that is never locked, than use data that is. The mutex is then for one part of a large object,

@@ -8,7 +8,7 @@ use model::report::FailureKind;
 use super::candidates::Candidate;
 use super::code::Code;
 use super::contract::{Contract, observed};
-use super::first_use::FirstUse;
+use super::first_use;
 use super::footprint::Call;
 use super::meeting::{Meeting, Side, harmful, have_racing_callbacks};
 use super::survey::Survey;
@@ -29,9 +29,8 @@ pub struct Criteria {
     pub conflicts: usize,
     /// What it means if nothing is found.
     pub pass: Pass,
-    /// Whether the first call initializes static data, and whether no other race is harmful.
-    pub is_initialization: bool,
-    has_no_other_harm: bool,
+    /// Whether both calls take one mutex, in either order.
+    has_common_mutex: bool,
 }
 
 /// A pair without a witness.
@@ -59,23 +58,22 @@ impl Criteria {
             && !sides().any(|side| side.call.did.sees_threads || side.is_stepwise());
         let is_races_only = candidate.is_static_only || controls.iter().any(|calls| have_racing_callbacks(calls.each_ref()));
         let is_strict = compares == candidate.compares_results && !is_races_only && sides().flat_map(Side::unprotected).next().is_none();
-        let (first_use, harmful) = (FirstUse::of(survey, &orders), harmful(&orders, &survey.constant));
+        let [one, other] = [0, 1].map(|side| BTreeSet::from_iter(controls.iter().flat_map(|calls| calls[side].mutexes())));
         Ok(Self {
             contract,
             compares,
-            has_no_other_harm: harmful.is_empty(),
-            harmful: harmful.into_iter().chain(first_use.iter().flat_map(|own| own.harmful(&orders))).collect(),
+            harmful: harmful(&orders, &survey.constant).into_iter().chain(first_use::harmful(&orders)).collect(),
             writers: sides().flat_map(Side::accesses).filter(|access| access.writes).map(|access| access.site).collect(),
             is_races_only,
             conflicts: sides().map(|side| side.conflicts.len()).max().unwrap_or(0),
             pass: if is_strict { Pass::Clean } else { Pass::Tolerated },
-            is_initialization: first_use.is_some_and(|own| own.is_static && (contract == Contract::Unknown || !own.recurs)),
+            has_common_mutex: !one.is_disjoint(&other),
         })
     }
 
-    /// Whether a witness is of an initialization that need not be a bug: nothing allows the overlap, or a race is all that it has shown.
-    pub fn is_precaution(&self, candidate: &Candidate<'_>, failure: FailureKind) -> bool {
-        let is_weak = failure == FailureKind::DataRace && self.has_no_other_harm;
-        self.is_initialization && (candidate.is_first_use_only || (is_weak && self.contract != Contract::Unknown))
+    /// Whether it is a guess that a witness is a bug. It is none if a rule allows the overlap, or if calls fail that both take the data's mutex.
+    pub fn is_precaution(&self, failure: FailureKind) -> bool {
+        let is_meant = self.contract == Contract::Locked && self.has_common_mutex && failure != FailureKind::DataRace;
+        !is_meant && self.contract != Contract::Declared
     }
 }

@@ -8,7 +8,7 @@ use model::overlap::Pair;
 use super::boundary::positions;
 use super::candidates::{Candidate, path};
 use super::code::Code;
-use super::contract::Contract;
+use super::contract::{Contract, manages_library};
 use super::covered::{Covered, racing_callees};
 use super::footprint::{Access, Call, Hold, Place};
 use super::meeting::{Meeting, Side};
@@ -35,7 +35,7 @@ pub fn entries(
         let is_lazy = (shown.contract == Contract::HiddenState || shown.is_first_use_only) && writers == [[true, false], [false, true]];
         let entry = |extent| entry(code, survey, (candidates, rules), (shown, &orders, counts), extent);
         let whole = entry(Extent::Calls);
-        let is_inner = || !whole.needs_lock && races_in_callees(&orders);
+        let is_inner = || shown.contract != Contract::Unknown && !whole.needs_lock && races_in_callees(&orders);
         (is_lazy.then_some(Extent::Initializations).or_else(|| is_inner().then_some(Extent::RacingCallees)).map(entry), whole)
     };
     let all = orders(&|_| true);
@@ -85,7 +85,8 @@ fn entry(
     extent: Extent,
 ) -> StoredWitness {
     let is_lazy = extent == Extent::Initializations;
-    let (test, is_first_use) = ((!shown.is_for_program).then_some(shown.pair.at.site), is_lazy || shown.is_first_use_only);
+    let is_set_up = shown.is_first_use_only && manages_library(survey, shown.calls[0]);
+    let (test, is_first_use) = ((!shown.is_for_program).then_some(shown.pair.at.site), is_lazy || is_set_up);
     let mut entry = StoredWitness { test, is_first_use, ..StoredWitness::default() };
     let (mut at_fault, mut conflicts) = (BTreeSet::new(), Vec::new());
     for meeting in orders.iter().filter(|meeting| meeting.can_interleave()) {

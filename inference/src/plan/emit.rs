@@ -6,7 +6,7 @@ use model::evidence::Evidence;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::{LockId, VariableId};
 use model::pair::{Atomicity, Rw};
-use model::repair::{Lock, LockedAccess, Pair, RefusedPair, Repair, Risk, Share, Tier};
+use model::repair::{Key, Lock, LockedAccess, Pair, RefusedPair, Repair, Risk, Share, Tier};
 use predictor::ordered::{Arrange, Gather};
 
 use super::orders::order;
@@ -71,6 +71,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
         let terms = plan.terms.entry(LockId::new(n)).or_default();
         (terms.class, terms.mechanism, terms.address) = (lock.group.class(), lock.mechanism, lock.group.address.clone());
         terms.evidence.clone_from(&lock.group.evidence);
+        terms.restarts = lock.group.data.is_seldom_written && lock.group.key == Key::Type;
         terms.copied =
             lock.group.data.scratch.iter().flatten().filter(|_| lock.mechanism == model::hardening::Mechanism::Copies).cloned().collect();
     }
@@ -138,7 +139,7 @@ fn pair(context: &Context<'_>, candidate: &Candidate) -> Option<Pair> {
         tail: candidate.frontier.tail,
         atomicity: if candidate.excludes_readers(context) { Atomicity::Exclusive } else { Atomicity::Read },
         tier: Tier::Guarded,
-        risk: Some(candidate.risk).filter(|&risk| candidate.unit != Unit::Discipline || risk.ignores_budget()),
+        risk: Some(candidate.risk).filter(|&risk| candidate.unit != Unit::Discipline || risk <= Risk::Race),
         seen: counts.seen,
         near: counts.near,
         threads: counts.threads,

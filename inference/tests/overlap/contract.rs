@@ -124,7 +124,8 @@ fn calls_with_only_temporary_objects_may_overlap() {
 #[test]
 fn a_block_that_a_call_makes_for_a_static_variable_is_static_data() {
     let library = "look_up: unless count; new count; end; add *count; write o.0";
-    let is_later = |one: &super::Tried| !one.criteria.is_initialization && one.criteria.contract == Contract::HiddenState;
+    let is_later =
+        |one: &super::Tried| one.repairs[0].iter().all(|entry| !entry.is_first_use) && one.criteria.contract == Contract::HiddenState;
     assert!(all_tried(library, "look_up(out) look_up(out)").iter().any(is_later));
 }
 

@@ -1,6 +1,6 @@
 //! What would make an interleaving of a pair a witness: a race, or a result that neither serial order gives.
 
-use super::{ACCESSORS, Contract, all_tried, tried};
+use super::{ACCESSORS, Contract, FailureKind, all_tried, tried};
 
 #[test]
 fn a_count_of_running_jobs_is_meant_to_be_seen() {
@@ -92,10 +92,26 @@ fn a_set_up_function_that_tests_whether_it_has_run_gets_a_precaution_and_fails_n
 }
 
 #[test]
-fn a_cache_that_grows_with_each_new_key_is_repaired() {
+fn a_cache_that_grows_with_each_new_key_gets_a_precaution() {
     let library = "insert: read known; new known
         one: unless a; call insert; write a; end; write o.0
         two: unless b; call insert; write b; end; write o.0";
     let pair = tried(library, "one(out) two(out)", "one beside one");
-    assert!(pair.criteria.contract == Contract::HiddenState && !pair.is_precaution && !pair.criteria.harmful.is_empty());
+    assert!(pair.criteria.contract == Contract::HiddenState && pair.is_precaution && !pair.criteria.harmful.is_empty());
+}
+
+#[test]
+fn only_a_failure_of_calls_that_both_take_the_mutex_or_that_a_rule_allows_is_no_guess() {
+    let library = &format!(
+        "{ACCESSORS}
+        bare: add total
+        allowed: add other"
+    );
+    let is_guess = |test, pair| {
+        let criteria = tried(library, test, pair).criteria;
+        [FailureKind::Assert, FailureKind::DataRace].map(|failure| criteria.is_precaution(failure))
+    };
+    assert_eq!(is_guess("add", "add beside add"), [false, true]);
+    assert_eq!(is_guess("put bare", "bare beside put"), [true, true]);
+    assert_eq!(is_guess("allowed", "allowed beside allowed"), [false, false]);
 }

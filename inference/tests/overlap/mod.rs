@@ -60,7 +60,7 @@ struct Tried {
     criteria: Criteria,
     /// How many of the calls' writes count as results.
     outputs: usize,
-    /// Whether a race alone would give a precaution.
+    /// Whether a failure would give only a precaution.
     is_precaution: bool,
     /// The repairs to try if it fails, in order.
     repairs: Vec<Vec<StoredWitness>>,
@@ -76,7 +76,7 @@ fn all_tried(library: &str, test: &str) -> Vec<Tried> {
         Some(Tried {
             name: candidate.calls.map(|call| code.name(call.function)).join(" beside "),
             outputs: candidate.outputs(code, survey).iter().filter(|output| output.is_in(&controls)).count(),
-            is_precaution: criteria.is_precaution(candidate, FailureKind::DataRace),
+            is_precaution: criteria.is_precaution(FailureKind::Assert),
             repairs: narrow_first(entries(code, survey, (&all, &Prefixes), (&candidate.pair, &controls)), &controls),
             criteria,
         })

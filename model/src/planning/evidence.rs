@@ -12,7 +12,7 @@ pub enum Evidence {
     Rule,
     /// A failing schedule, a forced interleaving, or the statistics of failing runs.
     Failure,
-    /// Overlapped calls fail or have a harmful race.
+    /// Calls that are meant to overlap fail when they do, or a load or a race report shows the same.
     Witness,
     /// A break of the locking discipline, with a failure or a harmful race at its accesses.
     ConfirmedBreak,
@@ -20,7 +20,9 @@ pub enum Evidence {
     CheapRace,
     /// It follows a repair in one chain, lies in the function that takes its mutex, or its lock covers it anyway.
     PartOfRepair,
-    /// Overlapped calls race only in an initialization on first use.
+    /// Overlapped calls fail or have a harmful race, and it is a guess that threads make them at once.
+    Overlap,
+    /// The same in an initialization on first use.
     FirstUse,
     /// A break of the locking discipline alone.
     Break,
@@ -34,6 +36,14 @@ pub enum Evidence {
     Pair,
 }
 
+impl Evidence {
+    /// Whether it comes from calls that only atomfix has overlapped. Such a precaution is a *guard*.
+    #[must_use]
+    pub const fn is_of_guard(self) -> bool {
+        matches!(self, Self::Overlap | Self::FirstUse)
+    }
+}
+
 impl fmt::Display for Evidence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
@@ -43,6 +53,7 @@ impl fmt::Display for Evidence {
             Self::ConfirmedBreak => "it omits the data's usual mutex, and fails or races",
             Self::CheapRace => "a race that can lose an update, and is cheap to remove",
             Self::PartOfRepair => "it belongs to the same operation",
+            Self::Overlap => "two calls go wrong if threads make them at the same time",
             Self::FirstUse => "two first calls race in an initialization",
             Self::Break => "the program's own locking is inconsistent",
             Self::OtherResult => "a result differs, though no test fails",

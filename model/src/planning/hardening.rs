@@ -51,6 +51,9 @@ pub struct Terms {
     /// The static variables of [`Mechanism::Copies`], named as in `program::Place`.
     #[doc(hidden)]
     pub copied: Vec<String>,
+    /// Whether an exclusive hold may begin in read mode, and start again before its first side effect. No shared hold of such a lock writes.
+    #[doc(hidden)]
+    pub restarts: bool,
     /// Why it exists. Empty in plans of 0.6.0 and earlier.
     #[doc(hidden)]
     pub evidence: BTreeSet<Evidence>,
@@ -215,6 +218,8 @@ struct Entry {
     copied: Vec<String>,
     #[serde(default, skip_serializing_if = "is_default")]
     resumes: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    restarts: bool,
     #[serde(default)]
     cost: u64,
     #[serde(default, skip_serializing_if = "is_default")]
@@ -239,6 +244,7 @@ impl From<File> for Hardening {
                 mechanism: entry.mechanism,
                 address: entry.address,
                 copied: entry.copied,
+                restarts: entry.restarts,
                 evidence: entry.evidence,
             };
             terms.extend((!is_default(&own)).then_some((id, own)));
@@ -257,7 +263,7 @@ impl From<Hardening> for File {
     fn from(Hardening { plan, max_overhead, unexplained_failures, mut terms, memory_orders: memory_order }: Hardening) -> Self {
         let Repair { schema, build, blocking, endings, baseline_ns, fixed_ns, shares: share, locks, refused, savings: saving } = plan;
         let entry = |Lock { id, enabled, variable, by, resumes, cost, predicted_ns, pairs, accesses, operations, order }| {
-            let Terms { class, mechanism, address, copied, evidence } = terms.remove(&id).unwrap_or_default();
+            let Terms { class, mechanism, address, copied, restarts, evidence } = terms.remove(&id).unwrap_or_default();
             let (enabled, class) = (Some(enabled), (schema >= HARDENING_SCHEMA || class != Class::Repair).then_some(class));
             let (pair, access, operation) = (pairs, accesses, operations);
             Entry {
@@ -271,6 +277,7 @@ impl From<Hardening> for File {
                 address,
                 copied,
                 resumes,
+                restarts,
                 cost,
                 predicted_ns,
                 pair,

@@ -95,7 +95,12 @@ impl<'m> User<'m> {
                 Found::at(named.filter(|one| one.content_type().is_some_and(|ty| has(module, ty, *offset, content)))?, *offset)
             }
             Address::Field { record, offset } => self.field(record, *offset, content),
-            Address::Element { array, offset } if content != Content::Pointer => {
+            Address::Element { array, offset: 0 } if content == Content::Object => {
+                let is_slot = |&one: &Value<'m>| matches!(places.named(one), Some(Place::GlobalElement { name, .. }) if name == *array);
+                // The outermost record, or else the element itself.
+                Found::at(self.pointers.iter().copied().take(1).chain(self.objects().map(|used| used.object)).filter(is_slot).last()?, 0)
+            }
+            Address::Element { array, offset } if content == Content::Mutex => {
                 self.objects().find_map(|Used { object, ty, .. }| match places.named(object)? {
                     Place::GlobalElement { name, offset: start } if name == *array => {
                         Found::at(object, offset.checked_sub(start).filter(|&offset| has(module, ty, offset, Content::Mutex))?)
@@ -124,7 +129,19 @@ impl<'m> User<'m> {
             found.next().filter(|first| found.all(|other| (other.base, other.offset) == (first.base, first.offset)))
         };
         let passed = || Some(Found { is_optional: true, ..passed_objects(self.at).find_map(within)? });
-        self.objects().find_map(within).or_else(|| if content == Content::Object { None } else { only_parameter().or_else(passed) })
+        // The runtime does not read an object, so it need not be alive. An access to a field that shows no object may be to any.
+        let given = || {
+            let parameters =
+                Some(self.function.parameters()).filter(|_| self.at.tbaa_field().is_none() || self.objects().next().is_some())?;
+            let of_parameter = |used: Used<'m>| within(used).filter(|_| parameters.contains(&used.object));
+            let mut found = Vec::from_iter(self.function.instructions().filter_map(object_of_field).filter_map(of_parameter));
+            if found.is_empty() {
+                found.extend(self.function.instructions().flat_map(passed_objects).filter_map(of_parameter));
+            }
+            found.first().copied().filter(|first| found.iter().all(|other| (other.base, other.offset) == (first.base, first.offset)))
+        };
+        let others = || if content == Content::Object { passed().or_else(given) } else { only_parameter().or_else(passed) };
+        self.objects().find_map(within).or_else(others)
     }
 
     /// Where a pointer lies that the function shows to lead to a mutex. It must be that of the accessed object, and be at hand before the access.

@@ -21,6 +21,7 @@ use super::accesses::{Access, guard};
 use super::address::{Found, find};
 use super::glance::{Operation, glance_at, single_reads};
 use super::place::{Rank, anchor, rank};
+use super::restart::restart;
 use super::table::address_of;
 use crate::PassError;
 use crate::extract::{Body, Places, resolve};
@@ -33,6 +34,7 @@ pub(super) struct Lock {
     pub(super) id: LockId,
     pub(super) by: Key,
     resumes: bool,
+    restarts: bool,
 }
 
 /// The operations of one body, in the order of insertion.
@@ -69,7 +71,8 @@ pub(crate) fn operations_of(plan: &Repair, terms: Option<&Hardening>, bodies: &[
     let mut wanted: BTreeMap<FunctionKey, BTreeSet<(At, Lock, Action, bool)>> = BTreeMap::new();
     let mut listed: BTreeMap<FunctionKey, BTreeSet<Access>> = BTreeMap::new();
     for planned in &plan.locks {
-        let lock = Lock { id: planned.id, by: planned.by, resumes: planned.resumes };
+        let restarts = planned.by == Key::Type && terms.and_then(|all| all.terms.get(&planned.id)).is_some_and(|own| own.restarts);
+        let lock = Lock { id: planned.id, by: planned.by, resumes: planned.resumes, restarts };
         for operation in &planned.operations {
             // Scopes do not degrade.
             let applies = lock.by == Key::Type || matches!(operation.action, Action::Acquire(..) | Action::Release(_));
@@ -198,6 +201,14 @@ pub(crate) fn apply<'m>(
     let reads = if glances == Glances::Yes && anchored.orders.is_empty() { single_reads(body, &anchored.operations) } else { Vec::new() };
     let calls: Vec<Instruction<'m>> = anchored.operations.iter().map(|&operation| insert(operation, frame, builder, declared)).collect();
     glance_at(&reads, &calls, builder, declared);
+}
+
+/// Has the holds of locks that restart begin in read mode. Comes after all hooks of locks are in, since it must not repeat those of others.
+pub(crate) fn restart_checks<'m>(function: Function<'m>, planned: &PlannedBody, builder: &Builder<'m>, declared: Declared<'m>) {
+    let locks = planned.operations.iter().filter(|(_, lock, _)| lock.restarts && !lock.resumes).map(|(_, lock, _)| lock.id);
+    for lock in BTreeSet::from_iter(locks) {
+        restart(function, address_of(declared.module(), lock), builder, declared);
+    }
 }
 
 /// Inserts the signals and waits of injected orders. Comes before [`apply`], so that a thread waits before it acquires.

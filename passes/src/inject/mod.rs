@@ -3,7 +3,8 @@
 //! - `place` maps the plan's positions to instructions, `apply` inserts the operations, and `table` builds the module that defines the
 //!   locks.
 //! - `accesses` adds the hooks of keyed locks, and `address` computes their keys.
-//! - `glance` makes single loads optimistic, `merge` joins split critical sections, and `reach` finds the code that can stay unchanged.
+//! - `glance` makes single loads optimistic, `restart` lets checks begin in read mode, `merge` joins split critical sections, and `reach`
+//!   finds the code that can stay unchanged.
 //! - `switches` lets locks pause, and `idle` keeps a function's original body for when its locks are off.
 //! - In place of a lock, `atomics`, `update` and `sequence` emit atomic instructions, `memory_orders` strengthens existing ones, and
 //!   `copies` gives overlapping calls their own static scratch variables.
@@ -23,6 +24,7 @@ mod merge;
 mod place;
 mod pointed;
 mod reach;
+mod restart;
 mod sequence;
 mod switches;
 mod table;
@@ -31,6 +33,7 @@ mod update;
 
 pub(crate) use apply::{
     Glances, PlannedBody, anchored, apply, give_up_before, guard_accesses, insert_orders, keep_frames_local, listed_calls, operations_of,
+    restart_checks,
 };
 pub(crate) use atomics::{Atomics, beside_atomics};
 pub(crate) use copies::{Copies, beside_copies};

@@ -108,6 +108,11 @@ impl<'m> Instruction<'m> {
         Self::new(llvm!(shim::atomfix_divert(self.raw, condition.raw, copy.raw)))
     }
 
+    /// Jumps back to an instruction that dominates this one, if the condition holds before this one. Returns the jump.
+    pub(crate) fn go_back(self, condition: Value<'m>, to: Self) -> Self {
+        Self::new(llvm!(shim::atomfix_go_back(self.raw, condition.raw, to.raw)))
+    }
+
     /// Whether it is a call that may write memory.
     pub(crate) fn is_writing_call(self) -> bool {
         self.is_call() && llvm!(shim::atomfix_may_write(self.raw)) != 0

@@ -371,6 +371,17 @@ LLVMValueRef atomfix_divert(LLVMValueRef before, LLVMValueRef condition, LLVMVal
   return wrap(call);
 }
 
+/// Jumps back to `to`, which must dominate `before`, if the condition holds there. Returns that jump.
+LLVMValueRef atomfix_go_back(LLVMValueRef before, LLVMValueRef condition, LLVMValueRef toRef) {
+  auto *to = unwrap<Instruction>(toRef);
+  if (to->getPrevNode())
+    to->getParent()->splitBasicBlock(to);
+  MDNode *weights = MDBuilder(to->getContext()).createUnlikelyBranchWeights();
+  Instruction *jump = SplitBlockAndInsertIfThen(unwrap(condition), unwrap<Instruction>(before), false, weights);
+  jump->setSuccessor(0, to->getParent());
+  return wrap(jump);
+}
+
 /// Whether a call may write memory, as attributes say.
 LLVMBool atomfix_may_write(LLVMValueRef call) { return !unwrap<CallBase>(call)->onlyReadsMemory(); }
 

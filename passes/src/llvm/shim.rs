@@ -92,6 +92,7 @@ unsafe extern "C" {
         release: LLVMValueRef,
         offset: u64,
     );
+    pub(super) fn atomfix_go_back(before: LLVMValueRef, condition: LLVMValueRef, to: LLVMValueRef) -> LLVMValueRef;
     pub(super) fn atomfix_only_if(first: LLVMValueRef, last: LLVMValueRef, condition: LLVMValueRef, rarely: LLVMBool);
     pub(super) fn atomfix_inline(call: LLVMValueRef) -> LLVMBool;
     pub(super) fn atomfix_copy_function(function: LLVMValueRef) -> LLVMValueRef;

@@ -1,6 +1,6 @@
 //! What shows that a library means two calls to overlap.
 
-use super::{BOX, HARDEN, OVERLAP, PROFILE, with_boxes, written};
+use super::{BOX, GUARD, HARDEN, OVERLAP, PROFILE, with_boxes, written};
 
 #[test]
 fn a_worker_stays_the_librarys_own_if_its_callback_calls_the_library() {
@@ -28,7 +28,8 @@ int main(int count, char **words) { is_idle = count > 1; begin(1), begin(2), run
     sandbox.shell("atomfix cc -g -c frame.c && ar rc frame.a frame.o").has(0, &[]);
     sandbox.shell("atomfix cc -g test.c frame.a $PWD/build/libpart.so -o build/test").has(0, &[]);
     let profile = "atomfix profile --project build --seed 1 -- sh -c 'build/test idle && build/test'";
-    sandbox.shell(profile).has(0, &["not known to be allowed: next\n"]);
+    let said = sandbox.shell(profile).has(0, &["beside next ("]);
+    assert!(!said.out.contains("begin") && !said.out.contains("beside run ("), "{}", said.out);
 }
 
 mod whole {
@@ -41,7 +42,7 @@ void up(struct box *b) { pthread_mutex_lock(&b->m), b->uses++, pthread_mutex_unl
 int down(struct box *b) { return --b->uses; }";
         let declared = "#include <pthread.h>\nvoid *make(void), up(void *); int down(void *);";
         let sandbox = written(library, &format!("{declared} int main(void) {{ down(make()); }}"));
-        sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside down (", "1 repair, always on", "by taking the program's mutex"]);
+        sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside down (", GUARD, "by taking the program's mutex"]);
         let main = "void *other(void *b) { up(b); return 0; }
 int main(void) { pthread_t t; void *b = make(); pthread_create(&t, 0, other, b), down(b), pthread_join(t, 0); return down(b) != -1; }";
         sandbox.write("client.c", format!("{declared}\n{main}"));
@@ -105,16 +106,15 @@ void start(struct loop *loop, int *request) { *request = ++loop->active; }";
     }
 
     #[test]
-    fn static_data_whose_locking_the_test_leaves_off_gets_no_repair() {
+    fn static_data_whose_locking_the_test_leaves_off_has_no_contract() {
         let library = "static pthread_mutex_t m; static int has_threads, next, made;
 void use_threads(void) { has_threads = 1; }
 static int advance(void) { return next++; }
 void take(int *id) { if (has_threads) pthread_mutex_lock(&m); *id = advance(); if (has_threads) pthread_mutex_unlock(&m); }
 void count(int *id) { *id = made++; }";
         let test = "void take(int *), count(int *); int main(void) { int id; take(&id), count(&id); }";
-        let said = written(library, test)
-            .shell(&format!("{PROFILE}; {HARDEN} -v"))
-            .has(0, &["(count): implicated", "not known to be allowed: take"]);
-        assert!(!said.out.contains("(take): implicated") && !said.out.contains("(advance): implicated"), "{}", said.out);
+        let said =
+            written(library, test).shell(PROFILE).has(0, &["beside take (", "\"take\" = \"concurrent\"", "\"count\" = \"one-thread\""]);
+        assert!(!said.out.contains("  repair: "), "{}", said.out);
     }
 }

@@ -1,6 +1,6 @@
 //! Writes that only the first of two calls makes: initializations and caches.
 
-use super::{HARDEN, OVERLAP, PROFILE, written};
+use super::{GUARD, HARDEN, OVERLAP, PROFILE, written};
 
 const LOOK_UP: &str = "int look_up(int *); int main(void) { int n; look_up(&n); return look_up(&n) != 7; }";
 
@@ -43,13 +43,13 @@ int next(void) { pthread_mutex_lock(&m); int n = ++*count; pthread_mutex_unlock(
     }
 
     #[test]
-    fn a_cache_that_grows_with_each_new_key_is_repaired() {
+    fn a_cache_that_grows_with_each_new_key_gets_a_precaution() {
         let library = "static struct node { int key; struct node *next; } *known;
 int intern(int key, int *out) { struct node *at = known; while (at && at->key != key) at = at->next;
   if (!at) at = malloc(sizeof *at), *at = (struct node){key, known}, known = at;
   return *out = at->key; }";
         let test = "int intern(int, int *); int main(void) { int n; for (int key = 0; key < 2; key++) intern(key, &n); }";
-        written(library, test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["  repair: ", "1 repair, always on"]);
+        written(library, test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["  precaution: ", GUARD]);
     }
 
     #[test]

@@ -4,6 +4,7 @@
 
 mod contract;
 mod first_use;
+mod guards;
 mod outputs;
 mod patches;
 mod repairs;
@@ -41,13 +42,19 @@ fn written(library: &str, test: &str) -> Sandbox {
     sandbox
 }
 
-/// The bug is repaired by this mechanism and stays away under load.
-fn is_repaired(name: &str, function: &str, mechanism: &str) {
+const GUARD: &str = "1 precaution, ";
+
+/// The witness and its lock have these classes. The lock has this mechanism, and the bug stays away under load while it is on.
+fn is_locked(name: &str, [witness, lock]: [&str; 2], function: &str, mechanism: &str) {
     let sandbox = library(name, "");
-    sandbox.shell(PROFILE).has(0, &["  repair: ", &format!("{function} (")]);
-    sandbox.shell(HARDEN).has(0, &["1 repair, always on", mechanism]);
+    sandbox.shell(PROFILE).has(0, &[&format!("  {witness}: "), &format!("{function} (")]);
+    sandbox.shell(HARDEN).has(0, &[&format!("1 {lock}, "), mechanism]);
     let compiler = if sandbox.path("lib.cpp").exists() { "c++" } else { "cc" };
-    sandbox.shell(&format!("atomfix {compiler} -O2 -pthread load.c* -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load")).has(0, &[]);
+    sandbox
+        .shell(&format!(
+            "atomfix {compiler} -O2 -pthread load.c* -o load -Lbuild -lpart; ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=dist ./load"
+        ))
+        .has(0, &[]);
 }
 
 const ACCESSORS: &str = "static pthread_mutex_t m; static int total;

@@ -1,20 +1,22 @@
 //! What `profile` and `harden` make of a witness.
 
-use super::{ACCESSORS, BOX, BUILD, COPIES, ECHO, HARDEN, OVERLAP, PROFILE, Sandbox, copied, is_repaired, library, with_boxes, written};
+use super::{
+    ACCESSORS, BOX, BUILD, COPIES, ECHO, GUARD, HARDEN, OVERLAP, PROFILE, Sandbox, copied, is_locked, library, with_boxes, written,
+};
 
 #[test]
 fn a_check_before_the_lock_takes_the_mutex() {
-    is_repaired("trip", "trip_advance", "by taking the program's mutex");
+    is_locked("trip", ["repair", "repair"], "trip_advance", "by taking the program's mutex");
 }
 
 #[test]
 fn a_hidden_counter_becomes_atomic() {
-    is_repaired("label", "label_new", "by an atomic instruction");
+    is_locked("label", ["precaution", "repair"], "label_new", "by an atomic instruction");
 }
 
 #[test]
 fn a_virtual_hook_takes_the_mutex_of_its_base() {
-    is_repaired("outlet", "Outlet::drain", "by taking the program's mutex");
+    is_locked("outlet", ["precaution"; 2], "Outlet::drain", "by taking the program's mutex");
 }
 
 #[test]
@@ -52,8 +54,10 @@ int main(void) { FILE *log = fopen(\"log\", \"a\"); fputs(\"run\\n\", log), fflu
 fn a_template_is_repaired_for_another_type_in_another_program_and_not_in_its_test() {
     let sandbox = copied("bag/*");
     let build = "mkdir build; atomfix c++ -g -O2 test.cpp -o build/test; atomfix c++ -g -O2 -pthread client.cpp -o client";
-    sandbox.shell(&format!("{build}; {PROFILE}")).has(0, &["  repair: ", "Bag::add ("]);
-    sandbox.shell("atomfix harden ./client --profile build -o hard; atomfix check ./hard").has(0, &["1 repair, always on", " gone"]);
+    sandbox.shell(&format!("{build}; {PROFILE}")).has(0, &["  precaution: ", "Bag::add ("]);
+    sandbox
+        .shell("atomfix harden ./client --profile build -o hard; atomfix check ./hard")
+        .has(0, &[GUARD, "not found while precautions are on"]);
     assert!(!sandbox.shell("atomfix infer build/test").has(0, &[]).out.contains("always on"));
 }
 
@@ -61,14 +65,14 @@ fn a_template_is_repaired_for_another_type_in_another_program_and_not_in_its_tes
 fn calls_of_two_cases_meet_on_the_object_of_the_later_one() {
     let sandbox = with_boxes("peek(b); drop(b); b = make(); clear(b);");
     sandbox.shell(OVERLAP).has(1, &["clear (", "beside peek (", "1 distinct bug"]);
-    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on", "by taking the program's mutex"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[GUARD, "by taking the program's mutex"]);
 }
 
 #[test]
 fn a_runner_that_forks_for_each_case_is_followed() {
     let cases = ["use(b)", "peek(b), clear(b)"].map(|case| format!("if (!fork()) {case}, exit(0); wait(0);")).concat();
     let sandbox = with_boxes(&format!("int fork(void), wait(int *); {cases}"));
-    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside peek (", "1 repair, always on"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside peek (", GUARD]);
     sandbox.shell("atomfix replay $(ls build/test.atomfix/overlap/*/*.schedule | head -1)").has(1, &["peek"]);
 }
 
@@ -76,7 +80,7 @@ fn a_runner_that_forks_for_each_case_is_followed() {
 fn a_static_buffer_of_a_long_call_is_repaired() {
     let library = "int *sum(void) { static volatile char all[40000]; int *own = calloc(1, 4);
 for (int i = 0; i < 40000; i++) all[i] = i; for (int i = 0; i < 40000; i++) *own += all[i]; return own; }";
-    written(library, "int *sum(void); int main(void) { sum(); }").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+    written(library, "int *sum(void); int main(void) { sum(); }").shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[GUARD]);
 }
 
 #[test]
@@ -84,12 +88,14 @@ fn a_static_result_of_the_c_library_is_repaired() {
     let library = |result| format!("#include <time.h>\nint year(time_t at) {{ struct tm own; return {result}->tm_year; }}");
     let test = "int year(long); int main(void) { return year(0) == year(1L << 30); }";
     let sandbox = written(&library("gmtime(&at)"), test);
-    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside year (", "1 repair, always on"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside year (", GUARD]);
     let load = "#include <assert.h>\n#include <pthread.h>\nint year(long);
 void *work(void *at) { for (int i = 0; i < 200000; i++) assert(year((long)at) == (at ? 104 : 70)); return 0; }
 int main(void) { pthread_t other; pthread_create(&other, 0, work, 0), work((void *)(1L << 30)), pthread_join(other, 0); }";
     sandbox.write("load.c", load);
-    sandbox.shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
+    sandbox
+        .shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=dist ./load")
+        .has(0, &[]);
     let fixed = written(&library("gmtime_r(&at, &own)"), test).shell(PROFILE).has(0, &["overlapped calls: "]);
     assert!(!fixed.out.contains(" beside "), "{}", fixed.out);
 }
@@ -103,7 +109,7 @@ sum = 0; for (int i = 0; i < 4; i++) sum += getc(from); int *own = malloc(4); re
         )
     };
     let test = "int *parse(FILE *); int main(void) { FILE *from = fopen(\"test.c\", \"r\"); return !parse(from); }";
-    written(&library("static"), test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside parse (", "1 repair, always on"]);
+    written(&library("static"), test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside parse (", GUARD]);
     let fixed = written(&library("auto"), test).shell(PROFILE).has(0, &["overlapped calls: "]);
     assert!(!fixed.out.contains(" beside "), "{}", fixed.out);
 }
@@ -162,10 +168,12 @@ fn remembering(library: &str) -> String {
 #[test]
 fn a_value_that_is_carried_on_an_untested_path_reaches_other_threads() {
     let sandbox = written(&remembering(ECHO), "int echo(int); int main(void) { return echo(7) != 7; }");
-    assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES));
+    assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[GUARD]).out.contains(COPIES));
     sandbox
         .write("load.c", ECHOING.replace("LAST", "pthread_create(&t, 0, work, (void *)11), pthread_join(t, 0); assert(echo(-1) == 11);"));
-    sandbox.shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; LD_LIBRARY_PATH=dist ./load").has(0, &[]);
+    sandbox
+        .shell("atomfix cc -O2 -pthread load.c -o load -Lbuild -lpart; ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=dist ./load")
+        .has(0, &[]);
 }
 
 #[test]
@@ -180,7 +188,7 @@ fn the_position_of_strtok_is_static_data() {
     let library = "int words(const char *text) { char *own = strdup(text); int n = 0;
   for (char *at = strtok(own, \" \"); at; at = strtok(0, \" \")) n++; free(own); return n; }";
     let sandbox = written(library, "int words(const char *); int main(void) { return words(\"a b\") != 2; }");
-    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside words (", "1 repair, always on"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside words (", GUARD]);
 }
 
 #[test]
@@ -201,7 +209,7 @@ int main(void) { pthread_t t; use(lock), pthread_create(&t, 0, other, 0), down()
 #[test]
 fn a_long_suite_without_threads_is_run_once() {
     let sandbox = library("label", "");
-    sandbox.shell("atomfix profile --project build -- sh -c 'build/test && sleep 31'").has(0, &["1 run passed", "  repair: "]);
+    sandbox.shell("atomfix profile --project build -- sh -c 'build/test && sleep 31'").has(0, &["1 run passed", "  precaution: "]);
 }
 
 mod whole {
@@ -209,21 +217,19 @@ mod whole {
 
     #[test]
     fn an_inner_mutex_does_not_hide_the_forgotten_one() {
-        is_repaired("sums", "sums_debit", "by taking the program's mutex");
+        is_locked("sums", ["repair"; 2], "sums_debit", "by taking the program's mutex");
     }
 
     #[test]
-    fn an_overlap_that_nothing_allows_is_only_listed_until_a_rule_does() {
+    fn an_overlap_that_nothing_allows_fails_no_test_until_a_rule_does() {
         let library = "int *make(void) { return calloc(1, 4); } int next(int *n) { return ++*n; }";
         let sandbox = written(library, "int *make(void), next(int *); int main(void) { return next(make()) != 1; }");
         let listed = sandbox.shell(OVERLAP).has(4, &["INCONCLUSIVE", "\"next\" = \"concurrent\"", "0 distinct bugs"]);
         assert!(!listed.out.contains("threaded test"), "{}", listed.out);
-        let said =
-            sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 pair not known to be allowed", "not known to be allowed: next"]);
-        assert!(!said.out.contains("always on"));
+        sandbox.shell(PROFILE).has(0, &["  precaution: ", "nothing shows that they may overlap"]);
         sandbox.write("atomfix.toml", "[api]\nnext = \"concurrent\"\n");
         sandbox.shell(OVERLAP).has(1, &["atomfix.toml says that they may overlap"]);
-        sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+        sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["  repair: ", "1 repair, always on"]);
     }
 
     #[test]
@@ -231,9 +237,7 @@ mod whole {
         let lock = "#define pthread_mutex_lock(m) while (__atomic_exchange_n((int *)m, 1, __ATOMIC_ACQUIRE)) {}
 #define pthread_mutex_unlock(m) __atomic_store_n((int *)m, 0, __ATOMIC_RELEASE)";
         let test = "void *make(void), clear(void *); int peek(void *), use(void *); int main(void) { void *b = make(); use(b), peek(b), clear(b); }";
-        let said = written(&format!("{lock}\n{BOX}"), test)
-            .shell(&format!("{PROFILE}; {HARDEN}"))
-            .has(0, &["beside peek (", "1 repair, always on"]);
+        let said = written(&format!("{lock}\n{BOX}"), test).shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["beside peek (", GUARD]);
         assert!(!said.out.contains("beside use ("), "{}", said.out);
     }
 
@@ -248,9 +252,8 @@ mod whole {
     fn the_mutex_is_taken_in_the_caller_that_forgot_it_and_not_in_a_shared_helper() {
         let library = format!("{BOX}\nint forgetful(struct box *b) {{ return count(b); }}");
         let test = "void *make(void); int use(void *), forgetful(void *); int main(void) { void *b = make(); use(b), forgetful(b); }";
-        let said =
-            written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(forgetful): implicated"]);
-        assert!(!said.out.contains("(count): implicated"), "{}", said.out);
+        let said = written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &[GUARD, "(forgetful): race"]);
+        assert!(!said.out.contains("(count): race"), "{}", said.out);
     }
 
     #[test]
@@ -259,7 +262,7 @@ mod whole {
             "{BOX}\nint bump(struct box *b) {{ return ++b->uses; }} int bump_low(struct box *b) {{ return b->uses < 9 ? bump(b) : 0; }}"
         );
         let test = "void *make(void); int use(void *), bump_low(void *); int main(void) { void *b = make(); use(b), bump_low(b); }";
-        written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): implicated", "(bump): implicated"]);
+        written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): race", "(bump): race"]);
     }
 
     #[test]
@@ -269,7 +272,7 @@ mod whole {
         for (library, more) in [(library.replace("[12]", "[5000]"), ""), (remembering(&library), "fill(&n, -1);")].into_iter().chain(others)
         {
             let sandbox = written(&library, &format!("void fill(int *, int); int main(void) {{ int n; fill(&n, 7); {more} }}"));
-            assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES), "{library}");
+            assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[GUARD]).out.contains(COPIES), "{library}");
         }
     }
 
@@ -278,7 +281,7 @@ mod whole {
         let library = "static union { char head[8]; long whole; } kept;
 long stamp(long *out, int n) { if (n < 0) kept.whole = 1L << 40; kept.head[0] = n; return *out = kept.whole; }";
         let sandbox = written(library, "long stamp(long *, int); int main(void) { long n; stamp(&n, -1), stamp(&n, 1); }");
-        assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]).out.contains(COPIES));
+        assert!(!sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[GUARD]).out.contains(COPIES));
     }
 
     #[test]
@@ -286,8 +289,8 @@ long stamp(long *out, int n) { if (n < 0) kept.whole = 1L << 40; kept.head[0] = 
         let library = "static int ready, table[2]; static void prepare(void) { if (!ready) ready = 1, table[0] = 3, table[1] = 4; }
 int look_up(int *out) { prepare(); return *out = table[0] + table[1]; }";
         let sandbox = written(library, "int look_up(int *); int main(void) { int n; return look_up(&n) != 7; }");
-        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(prepare): implicated"]);
-        assert!(!said.out.contains("(look_up): implicated"), "{}", said.out);
+        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &[GUARD, "(prepare): race"]);
+        assert!(!said.out.contains("(look_up): race"), "{}", said.out);
     }
 
     #[test]
@@ -308,8 +311,8 @@ int look_up(int *out) { prepare(); return *out = table[0] + table[1]; }";
 void fill(int *out, int n) {{ remember(n), *out = echo(n); }}"
         );
         let sandbox = written(&library, "void fill(int *, int); int main(void) { int n; fill(&n, 7), fill(&n, 8); }");
-        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["2 repairs, always on", COPIES, "(remember): implicated"]);
-        assert!(!said.out.contains("(fill): implicated"), "{}", said.out);
+        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", GUARD, COPIES, "(remember): race"]);
+        assert!(!said.out.contains("(fill): race"), "{}", said.out);
     }
 
     #[test]

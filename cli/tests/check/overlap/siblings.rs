@@ -1,6 +1,6 @@
 //! A repair also covers the users of its data that no test calls.
 
-use super::{BOX, HARDEN, PROFILE, written};
+use super::{BOX, GUARD, HARDEN, PROFILE, written};
 
 const TEST: &str = "void *make(void), clear(void *); int peek(void *); int main(void) { void *b = make(); peek(b), clear(b); }";
 
@@ -11,7 +11,7 @@ void put(int key) { pthread_mutex_lock(locks + key); free(item), item = calloc(1
 void clear(int key) { pthread_mutex_lock(locks + key); free(item), item = 0; pthread_mutex_unlock(locks + key); }
 int peek(void) { return item ? *item : 0; }";
     let sandbox = written(library, "void put(int); int peek(void); int main(void) { put(1), peek(), put(1); }");
-    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[GUARD]);
     let client = "#include <pthread.h>\nvoid put(int), clear(int); int peek(void); void *other(void *no) { clear(1); return no; }
 int main(void) { pthread_t t; put(1), pthread_create(&t, 0, other, 0), peek(), pthread_join(t, 0); }";
     sandbox.write("client.c", client);
@@ -30,8 +30,8 @@ static void advance(const struct settings *own, int from) { next = from + own->s
 void take(int *id) { *id = next; advance(&settings, *id); }";
     let said =
         written(library, "void take(int *); int main(void) { int id; take(&id), take(&id); }").shell(&format!("{PROFILE}; {HARDEN} -v"));
-    let said = said.has(0, &["(take): implicated", "each lock ends with its call"]);
-    assert!(!said.out.contains("(scale): implicated") && !said.out.contains("(configure): implicated"), "{}", said.out);
+    let said = said.has(0, &["(take): race", "each lock ends with its call"]);
+    assert!(!said.out.contains("(scale): race") && !said.out.contains("(configure): race"), "{}", said.out);
 }
 
 mod whole {
@@ -41,8 +41,8 @@ mod whole {
     fn a_writer_takes_the_mutex_and_a_reader_or_a_user_of_other_data_does_not() {
         let more = "void refill(struct box *b) { free(b->item); b->item = calloc(1, 4); } int is_empty(struct box *b) { return !b->item; }";
         let said = written(&format!("{BOX}\n{more}"), TEST).shell(&format!("{PROFILE}; {HARDEN} -v"));
-        let said = said.has(0, &["by taking the program's mutex", "(peek): implicated", "(refill): implicated"]);
-        assert!(!said.out.contains("(is_empty): implicated") && !said.out.contains("(count): implicated"), "{}", said.out);
+        let said = said.has(0, &["by taking the program's mutex", "(peek): race", "(refill): race"]);
+        assert!(!said.out.contains("(is_empty): race") && !said.out.contains("(count): race"), "{}", said.out);
     }
 
     #[test]
@@ -51,10 +51,10 @@ mod whole {
 void *make(void) { struct node *new = malloc(sizeof *new); new->next = all, all = new; return new; }
 void *pop(void) { struct node *first = all; if (first) all = first->next; return first; }";
         let sandbox = written(library, "void *make(void); int main(void) { make(), make(); }");
-        sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", "(make): implicated", "(pop): implicated"]);
+        sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &[GUARD, "(make): race", "(pop): race"]);
         sandbox.write("atomfix.toml", "[api]\npop = \"not-concurrent\"\n");
-        let said = sandbox.shell(&format!("{HARDEN} -v")).has(0, &["(make): implicated"]);
-        assert!(!said.out.contains("(pop): implicated"), "{}", said.out);
+        let said = sandbox.shell(&format!("{HARDEN} -v")).has(0, &["(make): race"]);
+        assert!(!said.out.contains("(pop): race"), "{}", said.out);
     }
 
     #[test]
@@ -79,7 +79,7 @@ void close_one(int handle) { struct slot *own = slot(handle); free(own->name); o
         let covers_it = |settings: &str| {
             let sandbox = written(library, test);
             sandbox.write("atomfix.toml", settings);
-            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(open_one): implicated"]).out.contains("(close_one): implicated")
+            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(open_one): race"]).out.contains("(close_one): race")
         };
         assert_eq!(["", "[api]\nclose_one = \"not-concurrent\"\n"].map(covers_it), [true, false]);
     }

@@ -28,13 +28,18 @@ void put(void) { pthread_mutex_lock(&m); item = calloc(1, 4); pthread_mutex_unlo
 void hide(void) { pthread_mutex_lock(&m); item = 0; pthread_mutex_unlock(&m); }
 int show(void (*before)(void)) { if (!item) return 0; before(); return *item; }";
     let test = "void put(void), hide(void); int show(void (*)(void)); static void no(void) {} int main(void) { put(), show(no), hide(); }";
-    written(source, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(show): implicated", COVERS]);
+    let sandbox = written(source, test);
+    sandbox.write("atomfix.toml", "[api]\n\"show|hide|put\" = \"concurrent\"\n");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(show): implicated", COVERS]);
 }
 
 #[test]
 fn a_repair_that_has_to_span_a_callback_steps_back_however_the_host_waits_there() {
     let sandbox = library("lanes", "-DCARRIES");
-    sandbox.shell(&format!("{PROFILE}; {HARDEN} -v; {LOAD}")).has(0, &["1 repair, always on", COVERS]);
+    sandbox.write("atomfix.toml", "[api]\nlane_run = \"concurrent\"\n");
+    // Each lane would get its own lock, for which nobody waits.
+    let one_lock = "sed -i 's/needs-lock = false/needs-lock = true/' build/*.atomfix/witnesses.toml";
+    sandbox.shell(&format!("{PROFILE}; {one_lock}; {HARDEN} -v; {LOAD}")).has(0, &["1 repair, always on", COVERS]);
     let ways = ["barrier", "condition", "spin", "pipe", "mutex", "timeout", "jump", "exit", "signal", "fork"];
     let run = "ATOMFIX_OPTIONS=stats=1:log=$way.log LD_LIBRARY_PATH=dist ./load $way || echo $way failed";
     let said = sandbox.shell(&format!("for way in {}; do ({run}) & done; wait", ways.join(" "))).has(0, &[]);
@@ -84,6 +89,7 @@ mod whole {
     #[test]
     fn updates_on_both_sides_of_a_callback_are_locked_one_by_one() {
         let sandbox = library("lanes", "");
+        sandbox.write("atomfix.toml", "[api]\nlane_run = \"concurrent\"\n");
         let said = sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
         assert!(!said.out.contains(COVERS), "{}", said.out);
         never_stalls(&sandbox, "barrier");

@@ -40,7 +40,7 @@ pub(super) struct Test {
     location: String,
 }
 
-/// Those of its constraints, and of its witnesses. A precaution has none, since its failure need not be a bug.
+/// Those of its constraints, and of its witnesses. A constraint that is a precaution has none, since its failure need not be a bug.
 pub(super) fn tests(library: &Subject) -> Result<Vec<Test>, Failure> {
     let (project, mut tests) = (&library.project, Vec::new());
     for constraint in project.constraints()?.into_iter().filter(|constraint| !constraint.precaution) {
@@ -56,7 +56,7 @@ pub(super) fn tests(library: &Subject) -> Result<Vec<Test>, Failure> {
     let code = extracted(project, std::slice::from_ref(library.own()), &|_| ())?;
     let promises = Promises::of(&Settings::find(None, &project.program)?);
     for own in project.overlapped_tests() {
-        let is_allowed = !own.witness.is_precaution && !promises.forbid(own.witness.functions.each_ref().map(String::as_str));
+        let is_allowed = !promises.forbid(own.witness.functions.each_ref().map(String::as_str));
         if is_allowed && !located(&code, [&own.witness]).is_empty() {
             let mut surroundings = Surroundings::default();
             (surroundings.folder, surroundings.variables) = (Some(own.folder.into()), own.variables);

@@ -135,7 +135,7 @@ fn claim<'a>(one: Deviation<'a, '_>, all: &'a [Uses<'a>]) -> Option<Claim<'a>> {
     let (context, regions) = (one.held.holds.context, regions(&one)?);
     let variables = one.uses.all.iter().flat_map(|&site| context.shared.of_site(site)).map(|&id| (id, Rivals::All)).gather();
     let title = Some(format!("{}, which is locked elsewhere", source_name(&context.code, one.uses.place)));
-    let data = Data { variables, title, scratch: None };
+    let data = Data { variables, title, ..Data::default() };
     let listed = Vec::from_iter(regions.iter().filter(|region| region.is_single() && one.faulty.contains(&region.head())).cloned());
     let evidence = listed.iter().find_map(|region| ruled::required(context, region, &data)).or(one.evidence)?;
     // Each use takes the mutex, or comes after one that does.

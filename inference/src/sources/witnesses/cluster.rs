@@ -14,9 +14,10 @@ use model::operation::Effect;
 use model::program::Place;
 use predictor::ordered::{Gather, set_of};
 
+use super::object;
 use super::siblings::siblings;
 use crate::base::sets::Set;
-use crate::claim::{Claim, Data, Entry, Guard, Part, Taking};
+use crate::claim::{Claim, Data, Entry, Guard, Object, Part, Taking};
 use crate::context::Context;
 use crate::held::callbacks::is_open_call;
 use crate::held::guard::Held;
@@ -30,6 +31,7 @@ use crate::regions::region::{Region, bounded, single};
 use crate::sources::discipline::extent::shared_by;
 use crate::sources::discipline::uses::Uses;
 use crate::sources::pairs::candidate::Candidate;
+use crate::sources::pairs::ruled;
 use crate::witness::{Iterations, Witness};
 
 /// The parties of one kind in one function.
@@ -51,6 +53,8 @@ struct Member {
 struct Cluster<'a> {
     holds: &'a Holds<'a>,
     witnesses: Vec<&'a Witness>,
+    /// That of the objects which have all their data, if these have no mutex for it.
+    record: Option<&'a str>,
     /// Their own nodes, and all other uses of the globals and fields that those use.
     data: BTreeSet<Point>,
     /// By function, and whether they are at fault.
@@ -59,21 +63,44 @@ struct Cluster<'a> {
     wide: Set<FunctionId>,
 }
 
-pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &[Uses<'_>]) -> Vec<Claim<'a>> {
+/// Guards are kept apart from repairs, so that no guess becomes permanent by sharing data with one.
+pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>]) -> Vec<Claim<'a>> {
+    let context = holds.context;
+    let (mut guessed, shown): (Vec<&Witness>, Vec<&Witness>) = context.target.witnesses.iter().partition(|witness| witness.is_precaution);
+    let mut found = Vec::from_iter(clusters(holds, uses, shown).into_iter().map(|cluster| cluster.claim(uses)));
+    guessed.retain(|witness| !found.iter().any(|repair| covers(context, repair, witness)));
+    found.extend(clusters(holds, uses, guessed).into_iter().map(|cluster| cluster.claim(uses)));
+    found
+}
+
+fn clusters<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>], witnesses: Vec<&'a Witness>) -> Vec<Cluster<'a>> {
     let (context, mut found) = (holds.context, Vec::<Cluster<'_>>::new());
-    for witness in context.target.witnesses {
+    for witness in witnesses {
         let own = set_of(points(context, &witness.data));
+        let used = Vec::from_iter(uses.iter().filter(|uses| is_witnessed(context, uses, &own)));
+        let parties = Vec::from_iter(witness.parties.iter().map(|party| points(context, &party.sites)));
+        let has_no_mutex = witness.parties.iter().all(|party| party.is_at_fault && party.lock.is_empty());
+        let record = (has_no_mutex && !witness.needs_lock && !witness.is_of_load).then(|| object::record(holds, &used, &own, &parties));
         // A witness has run all users of its scratch variables. Its other nodes are in helpers that are handed their addresses.
-        let others = uses.iter().filter(|uses| witness.scratch.is_empty() && !uses.is_generic && is_witnessed(context, uses, &own));
-        let data = others.flat_map(Uses::points).chain(own.iter().copied()).gather();
-        let mut joined = Cluster { holds, witnesses: vec![witness], data, members: BTreeMap::new(), wide: Set::default() };
-        for other in Vec::from_iter(found.extract_if(.., |other| !other.data.is_disjoint(&joined.data))) {
+        let others = used.into_iter().filter(|uses| witness.scratch.is_empty() && !uses.is_generic);
+        let (data, record) = (others.flat_map(Uses::points).chain(own.iter().copied()).gather(), record.flatten());
+        let mut joined = Cluster { holds, witnesses: vec![witness], record, data, members: BTreeMap::new(), wide: Set::default() };
+        for other in Vec::from_iter(found.extract_if(.., |other| other.record == record && !other.data.is_disjoint(&joined.data))) {
             joined.witnesses.extend(other.witnesses);
             joined.data.extend(other.data);
         }
         found.push(joined);
     }
-    found.into_iter().map(|cluster| cluster.claim(uses)).collect()
+    found
+}
+
+/// Whether a repair already holds its lock at every fault of a witness, in a mode that is strong enough.
+fn covers(context: &Context<'_>, repair: &Claim<'_>, witness: &Witness) -> bool {
+    witness.parties.iter().filter(|party| party.is_at_fault).all(|party| {
+        let parts = repair.parts.iter().filter(|part| !part.listed.is_empty() && (part.is_exclusive || !party.writes));
+        let held: BTreeSet<Point> = parts.flat_map(|part| &part.accesses).map(|site| site.point).gather();
+        points(context, &party.sites).iter().all(|point| held.contains(point))
+    })
 }
 
 /// Drops the pairs on data that has the repair of a load, unless a failure or a rule asks for them. They would lock it a second time.
@@ -113,10 +140,7 @@ impl<'a> Cluster<'a> {
         leading.retain(|&point| context.code.may_return(point));
         self.add_parties(&leading);
         // With several mutexes, or one without a name, nothing tells which of them a function lacks.
-        if guards.len() < 2
-            && !has_unnamed
-            && witnesses.iter().any(|it| it.scratch.is_empty() && !it.is_first_use && !it.is_precaution && !it.is_of_load)
-        {
+        if guards.len() < 2 && !has_unnamed && witnesses.iter().any(|it| it.scratch.is_empty() && !it.is_first_use && !it.is_of_load) {
             self.add_siblings(guards.first(), &used);
         }
         self.leave_out_callbacks(&leading);
@@ -132,8 +156,17 @@ impl<'a> Cluster<'a> {
             let (listed, entry) = if is_at_fault { (regions.clone(), self.entry(function, member)) } else { (Vec::new(), Entry::Holds) };
             Part { regions, listed, hoists: Vec::new(), is_exclusive, accesses, entry: if needs_lock { Entry::Impossible } else { entry } }
         }));
-        let data = self.describe(&own, &used, &locks);
-        let evidence = if witnesses.iter().all(|witness| witness.is_precaution) { Evidence::FirstUse } else { Evidence::Witness };
+        let data = Data {
+            is_seldom_written: !has_guard && witnesses.iter().any(|witness| witness.is_first_use),
+            object: (!has_guard).then(|| self.object(&own, &used)).flatten(),
+            ..self.describe(&own, &used, &locks)
+        };
+        let is_required = || parts.iter().flat_map(|part| &part.listed).any(|region| ruled::required(context, region, &data).is_some());
+        let evidence = match () {
+            () if witnesses.iter().any(|witness| !witness.is_precaution) || is_required() => Evidence::Witness,
+            () if witnesses.iter().all(|witness| witness.is_first_use) => Evidence::FirstUse,
+            () => Evidence::Overlap,
+        };
         let records: BTreeSet<Option<&str>> = used.iter().map(|uses| uses.record()).chain([None]).gather();
         let routes = Vec::from_iter(set_of(guards.iter().flat_map(|held| records.iter().flat_map(|&record| held.routes(record)))));
         let sections = Box::new(move || {
@@ -143,6 +176,19 @@ impl<'a> Cluster<'a> {
             Some(shared_by(holds, &all.filter(|point| context.code.is_open(point.0)).gather()))
         });
         Claim { parts, data, guard: has_guard.then_some(Guard { name: names.first().copied().flatten(), routes, sections }), evidence }
+    }
+
+    /// The object or slot that has the data. A guard is a guess, which is not worth a lock that makes all objects wait.
+    fn object(&self, own: &BTreeSet<Point>, used: &[&Uses<'_>]) -> Option<Object> {
+        let Self { holds, witnesses, members, .. } = self;
+        if let Some(record) = self.record {
+            let functions: BTreeSet<FunctionId> = members.keys().map(|&(function, _)| function).gather();
+            let inner = own.iter().copied().filter(|point| !functions.contains(&point.0) && !holds.context.code.is_library(point.0));
+            let inner = witnesses.iter().all(|witness| witness.is_precaution).then(|| inner.gather());
+            return Some(object::of_record(holds, record, functions, inner));
+        }
+        let points = members.values().filter(|member| !member.is_sibling).flat_map(|member| &member.points).copied().gather();
+        object::slot(holds, used, &points).filter(|_| witnesses.iter().all(|witness| witness.scratch.is_empty() && !witness.is_of_load))
     }
 
     /// Names the data after what the parties at fault use at the witnesses' `own` nodes, or after a global if no party held a lock.
@@ -205,7 +251,7 @@ impl<'a> Cluster<'a> {
     fn add_siblings(&mut self, guard: Option<&Held<'_>>, used: &[&Uses<'_>]) {
         let at_fault = self.members.iter().filter(|((_, is_at_fault), _)| *is_at_fault);
         let covered = at_fault.flat_map(|(_, member)| &member.points).copied().gather();
-        for (function, (points, writes)) in siblings(self.holds, guard, used, &covered) {
+        for (function, (points, writes)) in siblings(self.holds, (guard, self.record), used, &covered) {
             if self.witnesses.iter().all(|witness| witness.excluded.contains(&function)) {
                 continue;
             }

@@ -1,8 +1,8 @@
 //! Given a witness (two calls that failed when overlapped), finds the other functions that use the same data without its lock. No test need
 //! call them, since the witness shows that threads share the data.
 //!
-//! If the program has a mutex for the data, only writers count, since a reader may skip it on purpose. Otherwise every user of a global
-//! counts, unless it only loads it once.
+//! If the program has a mutex for the data, only writers count, since a reader may skip it on purpose. Otherwise every user of a global,
+//! or of a field of the witnesses' object, counts, unless it only loads it once or fills in a new object.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use predictor::ordered::Gather;
 use crate::base::sets::Set;
 use crate::held::guard::Held;
 use crate::held::holds::Holds;
-use crate::held::paths::owner;
+use crate::held::paths::{Root, owner};
 use crate::held::set_up::{is_builder, is_set_up, may_be_new};
 use crate::observed::code::Point;
 use crate::sources::discipline::uses::Uses;
@@ -20,7 +20,7 @@ use crate::sources::discipline::uses::Uses;
 /// By function: its nodes, and whether it writes. `covered` are the nodes of the parties at fault.
 pub(super) fn siblings(
     holds: &Holds<'_>,
-    guard: Option<&Held<'_>>,
+    (guard, record): (Option<&Held<'_>>, Option<&str>),
     used: &[&Uses<'_>],
     covered: &BTreeSet<Point>,
 ) -> BTreeMap<FunctionId, (BTreeSet<Point>, bool)> {
@@ -29,7 +29,8 @@ pub(super) fn siblings(
     for uses in used.iter().filter(|uses| !uses.is_generic) {
         let lacking = |points: Vec<Point>| match guard {
             Some(held) => unlocked(held, uses, points),
-            None => points.into_iter().filter(|_| uses.record().is_none()).collect(),
+            None if uses.record().is_none() => points,
+            None => points.into_iter().filter(|&point| uses.record() == record && is_shared_object(holds, uses, point)).collect(),
         };
         let writes: BTreeSet<Point> = lacking(uses.writes().filter(is_plain).collect()).into_iter().gather();
         for point in lacking(uses.points().filter(is_plain).collect()) {
@@ -44,6 +45,16 @@ pub(super) fn siblings(
         (*is_writer || is_reader) && code.is_open(function) && !points.iter().all(is_covered)
     });
     found
+}
+
+/// Whether the user's code uses a field of an object that others may have. A function that only sets fields of what a call has returned makes it.
+fn is_shared_object(holds: &Holds<'_>, uses: &Uses<'_>, (function, node): Point) -> bool {
+    let paths = &holds.paths[function.index()];
+    let has_root = |is: fn(&Root) -> bool| paths.used(node).all(|pointer| is(&paths.path(pointer).root));
+    let only_sets = || uses.all.iter().all(|site| site.point.0 != function || site.effect.writes());
+    !holds.context.code.is_library(function)
+        && !has_root(|root| matches!(root, Root::Local(_)))
+        && !(has_root(|root| matches!(root, Root::Value(_))) && only_sets())
 }
 
 /// The nodes that lead to some accesses without the data's own mutex. A function that also sets the object up leaves it to its other callers,

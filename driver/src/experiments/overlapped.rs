@@ -147,6 +147,12 @@ fn overlap(
             done.skipped.entry(failure.what).or_default().push(name);
         }
     }
+    done.findings.retain(|own| !own.witness.calls.iter().any(|call| session.is_of_framework(&call.function)));
+    if let Err(failure) =
+        project.change_witnesses(|known| known.retain(|own| !own.functions.iter().any(|one| session.is_of_framework(one))))
+    {
+        observer(Event::Warning(&failure.what));
+    }
     done.findings.sort_by_key(|own| (own.witness.contract == Contract::Unknown, own.is_precaution));
     done.not_allowed = session.not_allowed();
     done.left =

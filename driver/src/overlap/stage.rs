@@ -83,6 +83,8 @@ pub(crate) struct Session {
     clean: BTreeMap<u64, usize>,
     /// The functions of the pairs that got no time for lack of a contract, each with its source file.
     not_allowed: BTreeMap<String, String>,
+    /// The same for the witnesses without a contract.
+    guessed: BTreeMap<String, String>,
     /// The files that any test has shown to be its framework's. A test that never calls the library does not show that.
     framework: BTreeSet<String>,
 }
@@ -110,6 +112,7 @@ impl Session {
             witnessed: BTreeSet::new(),
             clean: BTreeMap::new(),
             not_allowed: BTreeMap::new(),
+            guessed: BTreeMap::new(),
             framework: BTreeSet::new(),
         }
     }
@@ -117,6 +120,11 @@ impl Session {
     /// The library's functions that got no time, since nothing shows that they may be.
     pub(crate) fn not_allowed(&self) -> Vec<String> {
         self.not_allowed.iter().filter(|(_, file)| !self.framework.contains(*file)).map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Whether a function of a witness without a contract has turned out to be a test framework's.
+    pub(crate) fn is_of_framework(&self, function: &str) -> bool {
+        self.guessed.get(function).is_some_and(|file| self.framework.contains(file))
     }
 
     /// Builds a test, and overlaps its calls for this time. `conclude` gets the result of its first process, and of each that this forks.
@@ -213,8 +221,10 @@ impl Session {
         }
         left_out.extend(pending.extract_if(.., |own| unknown == Unknown::Guarded && is_guess(own)));
         (counts.undecided, counts.unknown) = (counts.undecided + pending.len(), left_out.len());
-        self.not_allowed
-            .extend(left_out.iter().flat_map(|own| own.calls).map(|call| (code.name(call.function), code.file(call.function).to_owned())));
+        let named = |function: FunctionId| (code.name(function), code.file(function).to_owned());
+        self.not_allowed.extend(left_out.iter().flat_map(|own| own.calls).map(|call| named(call.function)));
+        let guessed = found.iter().filter(|(_, shown)| shown.contract == Contract::Unknown);
+        self.guessed.extend(guessed.flat_map(|(_, shown)| &shown.controls[0]).map(|call| named(call.function)));
         self.framework.extend(survey.framework.iter().cloned());
     }
 }

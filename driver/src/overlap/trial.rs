@@ -57,12 +57,12 @@ pub(crate) struct Bench {
     pub(crate) child: Child,
 }
 
-/// What is sought in pairs whose contract is not known.
+/// What is sought in a pair, above all if its contract is not known.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Unknown {
-    /// A failure, as in any other pair.
+    /// A bug to report.
     Run,
-    /// A reason for a guard. A race is enough, and far quicker to find.
+    /// A reason for a lock. A doubtful race counts too, and without a contract no failure is sought beside a race, which is far quicker to find.
     Guarded,
 }
 
@@ -163,7 +163,10 @@ impl Bench {
             Ok(criteria) => criteria,
             Err(pass) => return Ok(Answer::Passed(pass)),
         };
-        criteria.is_races_only |= unknown == Unknown::Guarded && criteria.contract == Contract::Unknown && !criteria.harmful.is_empty();
+        if unknown == Unknown::Guarded {
+            criteria.harmful = std::mem::take(&mut criteria.doubtful);
+            criteria.is_races_only |= criteria.contract == Contract::Unknown && !criteria.harmful.is_empty();
+        }
         // The test's own checks may reject the extra call. It runs only as far as it does in both serial orders.
         let later = outcomes[0].len().min(outcomes[1].len()) - 1;
         let pair = match u32::try_from(later) {

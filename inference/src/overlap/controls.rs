@@ -21,6 +21,8 @@ pub struct Criteria {
     pub compares: bool,
     /// The sites at which a data race is harmful.
     pub harmful: BTreeSet<SiteKey>,
+    /// Those, and the reads of several locations that the other call changes without a mutex. That is enough for a lock, and fails no test.
+    pub doubtful: BTreeSet<SiteKey>,
     /// The sites of the conflicting writes. A site of `harmful`, such as a copy, may also race on other memory.
     pub writers: BTreeSet<SiteKey>,
     /// Whether only races count, since a failure may come from the test's callbacks or from an object that must not be shared.
@@ -59,10 +61,12 @@ impl Criteria {
         let is_races_only = candidate.is_static_only || controls.iter().any(|calls| have_racing_callbacks(calls.each_ref()));
         let is_strict = compares == candidate.compares_results && !is_races_only && sides().flat_map(Side::unprotected).next().is_none();
         let [one, other] = [0, 1].map(|side| BTreeSet::from_iter(controls.iter().flat_map(|calls| calls[side].mutexes())));
+        let first_use = first_use::harmful(&orders);
         Ok(Self {
             contract,
             compares,
-            harmful: harmful(&orders, &survey.constant).into_iter().chain(first_use::harmful(&orders)).collect(),
+            harmful: harmful(&orders, &survey.constant, |write| !write.held.is_empty()).into_iter().chain(first_use.clone()).collect(),
+            doubtful: harmful(&orders, &survey.constant, |_| true).into_iter().chain(first_use).collect(),
             writers: sides().flat_map(Side::accesses).filter(|access| access.writes).map(|access| access.site).collect(),
             is_races_only,
             conflicts: sides().map(|side| side.conflicts.len()).max().unwrap_or(0),

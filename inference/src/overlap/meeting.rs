@@ -190,9 +190,9 @@ fn inverted<'c>(call: &'c Call, other: &Call) -> Vec<&'c Hold> {
 
 /// The sites at which a data race between two calls is harmful, given their meetings in both serial orders.
 ///
-/// Either both calls write the memory and one reads it, as with a counter or a scratch buffer. Or one reads several locations without the mutex
-/// under which the other changes them. A write that only the first call makes may be a lazy initialization, and does not count. Nor does `constant` memory.
-pub(crate) fn harmful(orders: &[Meeting<'_>; 2], constant: &Spans) -> BTreeSet<SiteKey> {
+/// Either both calls write the memory and one reads it, as with a counter or a scratch buffer. Or one reads several locations that the other
+/// changes with a write that `is_change`. A write that only the first call makes may be a lazy initialization, and does not count. Nor does `constant` memory.
+pub(crate) fn harmful(orders: &[Meeting<'_>; 2], constant: &Spans, is_change: fn(&Access) -> bool) -> BTreeSet<SiteKey> {
     let mut found = BTreeSet::new();
     for (meeting, swapped) in [(&orders[0], &orders[1]), (&orders[1], &orders[0])] {
         let counts = |access: &&Access| !access.is_in_test && !constant.overlaps(access.range) && !meeting.is_transient(access.range);
@@ -206,9 +206,9 @@ pub(crate) fn harmful(orders: &[Meeting<'_>; 2], constant: &Spans) -> BTreeSet<S
         let updates = meeting.unprotected().filter(counts).filter(|access| all.iter().all(|memory| memory.overlaps(access.range)));
         found.extend(updates.map(|access| access.site));
         for (reader, writer) in [(0, 1), (1, 0)] {
-            let guarded = written(writer, |access| !access.held.is_empty());
+            let changed = written(writer, is_change);
             let torn: Vec<&Access> =
-                meeting.0[reader].unprotected().filter(|own| counts(own) && own.reads && guarded.overlaps(own.range)).collect();
+                meeting.0[reader].unprotected().filter(|own| counts(own) && own.reads && changed.overlaps(own.range)).collect();
             if torn.iter().any(|access| access.range != torn[0].range || access.range.length > 8) {
                 found.extend(torn.iter().map(|access| access.site));
             }

@@ -115,3 +115,10 @@ fn only_a_failure_of_calls_that_both_take_the_mutex_or_that_a_rule_allows_is_no_
     assert_eq!(is_guess("put bare", "bare beside put"), [true, true]);
     assert_eq!(is_guess("allowed", "allowed beside allowed"), [false, false]);
 }
+
+#[test]
+fn a_torn_read_beside_a_writer_without_a_mutex_is_only_doubtful() {
+    let criteria =
+        tried("make: make\nmove: write o.8; write o.16\nlook: read o.8; read o.16", "make move(o) look(o)", "look beside move").criteria;
+    assert!(criteria.harmful.is_empty() && !criteria.doubtful.is_empty());
+}

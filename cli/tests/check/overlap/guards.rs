@@ -109,7 +109,7 @@ int room(int owner) { return take(0, owner); } int seat(int owner) { return take
 int cancel(int kind, int slot) { enter(kind); int owner = table[kind][slot].owner; table[kind][slot].used = 0; leave(kind); return owner; }";
         let declared = "int room(int), seat(int), cancel(int, int);";
         let sandbox = written(library, &format!("{declared} int main(void) {{ room(7), seat(1); }}"));
-        is_guarded(&sandbox, &["(take): race", "(cancel): race"]);
+        is_guarded(&sandbox, &["(take): data race", "(cancel): data race"]);
         client(&sandbox, declared, ["cancel(1, seat(1)) == 1", "cancel(1, seat(2)) == 2", "1"]);
         is_protected(&sandbox);
     }
@@ -148,7 +148,7 @@ long add(int lane, long (*fetch)(void)) { long old = lanes[lane].total; return l
 void enter(long factor, int *id) { *id = count, factors[count] = factor, count++; }
 long convert(int id, long amount) { return id < count ? amount * factors[id] : -1; }";
         let sandbox = written(library, "void enter(long, int *); int main(void) { int id; enter(1, &id), enter(9, &id); }");
-        is_guarded(&sandbox, &[GUARD, "(convert): race"]);
+        is_guarded(&sandbox, &[GUARD, "(convert): data race"]);
         sandbox.shell("atomfix infer build/libpart.so").has(0, &[]);
         let plan: model::hardening::Hardening = toml::from_str(&sandbox.read("build/libpart.so.atomfix/plan.toml")).expect("a plan");
         let reader = plan.locks[0].pairs.iter().find(|pair| pair.from.contains("(convert)")).expect("a pair").function;

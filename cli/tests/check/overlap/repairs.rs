@@ -198,7 +198,7 @@ void up(void) { lock(1), total++, lock(0); } void down(void) { total--; }";
     let shared = "#include <pthread.h>\nvoid use(void (*)(int)), up(void), down(void); int get(void); static pthread_mutex_t m;
 static void lock(int on) { on ? pthread_mutex_lock(&m) : pthread_mutex_unlock(&m); }";
     let sandbox = written(library, &format!("{shared}\nint main(void) {{ use(lock), up(), down(); }}"));
-    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+    sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &[GUARD]);
     let main = "void *other(void *no) { up(); return no; }
 int main(void) { pthread_t t; use(lock), pthread_create(&t, 0, other, 0), down(), pthread_join(t, 0); return get(); }";
     sandbox.write("client.c", format!("{shared}\n{main}"));
@@ -217,7 +217,7 @@ mod whole {
 
     #[test]
     fn an_inner_mutex_does_not_hide_the_forgotten_one() {
-        is_locked("sums", ["repair"; 2], "sums_debit", "by taking the program's mutex");
+        is_locked("sums", ["precaution"; 2], "sums_debit", "by taking the program's mutex");
     }
 
     #[test]
@@ -252,8 +252,8 @@ mod whole {
     fn the_mutex_is_taken_in_the_caller_that_forgot_it_and_not_in_a_shared_helper() {
         let library = format!("{BOX}\nint forgetful(struct box *b) {{ return count(b); }}");
         let test = "void *make(void); int use(void *), forgetful(void *); int main(void) { void *b = make(); use(b), forgetful(b); }";
-        let said = written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &[GUARD, "(forgetful): race"]);
-        assert!(!said.out.contains("(count): race"), "{}", said.out);
+        let said = written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &[GUARD, "(forgetful): data race"]);
+        assert!(!said.out.contains("(count): data race"), "{}", said.out);
     }
 
     #[test]
@@ -262,7 +262,7 @@ mod whole {
             "{BOX}\nint bump(struct box *b) {{ return ++b->uses; }} int bump_low(struct box *b) {{ return b->uses < 9 ? bump(b) : 0; }}"
         );
         let test = "void *make(void); int use(void *), bump_low(void *); int main(void) { void *b = make(); use(b), bump_low(b); }";
-        written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): race", "(bump): race"]);
+        written(&library, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(bump_low): data race", "(bump): data race"]);
     }
 
     #[test]
@@ -289,8 +289,8 @@ long stamp(long *out, int n) { if (n < 0) kept.whole = 1L << 40; kept.head[0] = 
         let library = "static int ready, table[2]; static void prepare(void) { if (!ready) ready = 1, table[0] = 3, table[1] = 4; }
 int look_up(int *out) { prepare(); return *out = table[0] + table[1]; }";
         let sandbox = written(library, "int look_up(int *); int main(void) { int n; return look_up(&n) != 7; }");
-        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &[GUARD, "(prepare): race"]);
-        assert!(!said.out.contains("(look_up): race"), "{}", said.out);
+        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &[GUARD, "(prepare): data race"]);
+        assert!(!said.out.contains("(look_up): data race"), "{}", said.out);
     }
 
     #[test]
@@ -311,8 +311,9 @@ int look_up(int *out) { prepare(); return *out = table[0] + table[1]; }";
 void fill(int *out, int n) {{ remember(n), *out = echo(n); }}"
         );
         let sandbox = written(&library, "void fill(int *, int); int main(void) { int n; fill(&n, 7), fill(&n, 8); }");
-        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", GUARD, COPIES, "(remember): race"]);
-        assert!(!said.out.contains("(fill): race"), "{}", said.out);
+        let said =
+            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["1 repair, always on", GUARD, COPIES, "(remember): data race"]);
+        assert!(!said.out.contains("(fill): data race"), "{}", said.out);
     }
 
     #[test]

@@ -30,8 +30,8 @@ static void advance(const struct settings *own, int from) { next = from + own->s
 void take(int *id) { *id = next; advance(&settings, *id); }";
     let said =
         written(library, "void take(int *); int main(void) { int id; take(&id), take(&id); }").shell(&format!("{PROFILE}; {HARDEN} -v"));
-    let said = said.has(0, &["(take): race", "each lock ends with its call"]);
-    assert!(!said.out.contains("(scale): race") && !said.out.contains("(configure): race"), "{}", said.out);
+    let said = said.has(0, &["(take): data race", "each lock ends with its call"]);
+    assert!(!said.out.contains("(scale): data race") && !said.out.contains("(configure): data race"), "{}", said.out);
 }
 
 mod whole {
@@ -41,8 +41,8 @@ mod whole {
     fn a_writer_takes_the_mutex_and_a_reader_or_a_user_of_other_data_does_not() {
         let more = "void refill(struct box *b) { free(b->item); b->item = calloc(1, 4); } int is_empty(struct box *b) { return !b->item; }";
         let said = written(&format!("{BOX}\n{more}"), TEST).shell(&format!("{PROFILE}; {HARDEN} -v"));
-        let said = said.has(0, &["by taking the program's mutex", "(peek): race", "(refill): race"]);
-        assert!(!said.out.contains("(is_empty): race") && !said.out.contains("(count): race"), "{}", said.out);
+        let said = said.has(0, &["by taking the program's mutex", "(peek): data race", "(refill): data race"]);
+        assert!(!said.out.contains("(is_empty): data race") && !said.out.contains("(count): data race"), "{}", said.out);
     }
 
     #[test]
@@ -51,10 +51,10 @@ mod whole {
 void *make(void) { struct node *new = malloc(sizeof *new); new->next = all, all = new; return new; }
 void *pop(void) { struct node *first = all; if (first) all = first->next; return first; }";
         let sandbox = written(library, "void *make(void); int main(void) { make(), make(); }");
-        sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &[GUARD, "(make): race", "(pop): race"]);
+        sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &[GUARD, "(make): data race", "(pop): data race"]);
         sandbox.write("atomfix.toml", "[api]\npop = \"not-concurrent\"\n");
-        let said = sandbox.shell(&format!("{HARDEN} -v")).has(0, &["(make): race"]);
-        assert!(!said.out.contains("(pop): race"), "{}", said.out);
+        let said = sandbox.shell(&format!("{HARDEN} -v")).has(0, &["(make): data race"]);
+        assert!(!said.out.contains("(pop): data race"), "{}", said.out);
     }
 
     #[test]
@@ -79,7 +79,7 @@ void close_one(int handle) { struct slot *own = slot(handle); free(own->name); o
         let covers_it = |settings: &str| {
             let sandbox = written(library, test);
             sandbox.write("atomfix.toml", settings);
-            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(open_one): race"]).out.contains("(close_one): race")
+            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(open_one): data race"]).out.contains("(close_one): data race")
         };
         assert_eq!(["", "[api]\nclose_one = \"not-concurrent\"\n"].map(covers_it), [true, false]);
     }

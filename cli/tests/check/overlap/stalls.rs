@@ -81,7 +81,7 @@ mod whole {
     fn neither_the_repair_of_a_peek_nor_its_sibling_spans_the_callbacks_after_it() {
         for flags in ["", "-DHELPER"] {
             let sandbox = library("board", flags);
-            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(board_work): implicated", "(board_work_one): implicated"]);
+            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(board_work): data race", "(board_work_one): data race"]);
             never_stalls(&sandbox, "");
         }
     }

@@ -15,7 +15,7 @@ use crate::held::paths::{Root, record_of};
 use crate::observed::code::Point;
 use crate::sources::discipline::uses::Uses;
 
-/// The record of the objects, if a witness at these `nodes` has no static data. It is the one that most `parties` begin with, or are given.
+/// The record of the objects, if a witness at these `nodes` has no static data. It is the one that most `parties` work on.
 pub(super) fn record<'a>(holds: &Holds<'a>, used: &[&Uses<'a>], nodes: &BTreeSet<Point>, parties: &[Vec<Point>]) -> Option<&'a str> {
     let code = &holds.context.code;
     let is_static =
@@ -28,53 +28,51 @@ pub(super) fn record<'a>(holds: &Holds<'a>, used: &[&Uses<'a>], nodes: &BTreeSet
         let own = uses.points().filter(|point| nodes.contains(point) && !code.is_library(point.0));
         own.for_each(|point| records.entry(point).or_default().extend(uses.record()));
     }
+    let known = Known { holds, all: records.values().flatten().copied().gather(), records, nodes };
     let mut votes = BTreeMap::<&'a str, usize>::new();
-    for party in parties {
-        for record in first(holds, (&records, nodes), party.clone(), &mut Set::default()).into_iter().flatten() {
-            *votes.entry(record).or_default() += 1;
-        }
+    for record in parties.iter().filter_map(|party| known.subject(party.clone(), &mut Set::default())) {
+        *votes.entry(record).or_default() += 1;
     }
-    let is_given = |record, party: &[Point]| party.first().is_some_and(|at| roots(holds, at.0, record).iter().any(is_parameter));
-    let score = |&(record, votes): &(&'a str, usize)| votes + parties.iter().filter(|party| is_given(record, party)).count();
-    votes.into_iter().max_by_key(score).map(|(record, _)| record)
+    votes.into_iter().max_by_key(|&(_, votes)| votes).map(|(record, _)| record)
 }
 
-/// The records that the first of some nodes of one function uses, itself or in a callee.
-fn first<'r, 'a>(
-    holds: &Holds<'_>,
-    known @ (records, nodes): (&'r BTreeMap<Point, BTreeSet<&'a str>>, &BTreeSet<Point>),
-    mut points: Vec<Point>,
-    seen: &mut Set<FunctionId>,
-) -> Option<&'r BTreeSet<&'a str>> {
-    let code = &holds.context.code;
-    points.arrange_by_key(|point| code.flow(point.0).rank(point.1));
-    points.into_iter().find_map(|point| {
-        records.get(&point).or_else(|| {
-            let within = |callee| code.points(callee).filter(|own| nodes.contains(own)).collect();
-            callees(holds.context, point)
-                .into_iter()
-                .find_map(|callee| seen.insert(callee).then(|| first(holds, known, within(callee), seen))?)
+/// The nodes of a witness, and the records that have its data.
+struct Known<'k, 'a> {
+    holds: &'k Holds<'k>,
+    nodes: &'k BTreeSet<Point>,
+    records: BTreeMap<Point, BTreeSet<&'a str>>,
+    all: BTreeSet<&'a str>,
+}
+
+impl<'a> Known<'_, 'a> {
+    /// What some nodes of one function work on: its first parameter that has such data, as a container is given before its elements.
+    /// Failing that, what the first of them uses, itself or in a callee.
+    fn subject(&self, mut points: Vec<Point>, seen: &mut Set<FunctionId>) -> Option<&'a str> {
+        let (code, &(function, _)) = (&self.holds.context.code, points.first()?);
+        let given = self.all.iter().filter_map(|&record| Some((*parameters(self.holds, function, record).first()?, record)));
+        points.arrange_by_key(|point| code.flow(function).rank(point.1));
+        given.min().map(|(_, record)| record).or_else(|| {
+            points.into_iter().find_map(|point| {
+                let within = |callee: FunctionId| Vec::from_iter(code.points(callee).filter(|own| self.nodes.contains(own)));
+                let own = self.records.get(&point).and_then(|records| records.first().copied());
+                let mut callees = callees(self.holds.context, point).into_iter();
+                own.or_else(|| callees.find_map(|callee| if seen.insert(callee) { self.subject(within(callee), seen) } else { None }))
+            })
         })
-    })
+    }
 }
 
-/// Where the objects of a record come from that a function uses, each with the offsets of the pointers on the way.
-fn roots(holds: &Holds<'_>, function: FunctionId, record: &str) -> BTreeSet<(Root, Vec<i64>)> {
+/// Those of a function's parameters in which it uses fields of a record.
+fn parameters(holds: &Holds<'_>, function: FunctionId, record: &str) -> BTreeSet<usize> {
     let fields = holds.context.code.program.function(function).pointers.behind.iter().filter(|(place, _)| record_of(place) == Some(record));
-    let paths = fields.map(|&(_, pointer)| holds.paths[function.index()].path(pointer));
-    paths.map(|path| (path.root, path.offsets.split_last().map_or_else(Vec::new, |(_, loads)| loads.to_vec()))).gather()
+    let paths = fields.map(|&(_, pointer)| holds.paths[function.index()].path(pointer)).filter(|path| path.offsets.len() == 1);
+    paths.filter_map(|path| if let Root::Parameter(number) = path.root { Some(number) } else { None }).gather()
 }
 
-fn is_parameter((root, loads): &(Root, Vec<i64>)) -> bool {
-    matches!(root, Root::Parameter(_)) && loads.is_empty()
-}
-
-/// An object of a record, for parties in these functions.
+/// An object of a record, for parties in these functions. One that is given a single such object works on that.
 pub(super) fn of_record(holds: &Holds<'_>, record: &str, functions: BTreeSet<FunctionId>, inner: Option<BTreeSet<Point>>) -> Object {
-    let users_of_several = functions
-        .into_iter()
-        .filter(|&function| !matches!(Vec::from_iter(&roots(holds, function, record))[..], [only] if is_parameter(only)));
-    Object { address: Address::Field { record: record.to_owned(), offset: 0 }, users_of_several: users_of_several.gather(), inner }
+    let users_of_several = functions.into_iter().filter(|&function| parameters(holds, function, record).len() != 1).gather();
+    Object { address: Address::Field { record: record.to_owned(), offset: 0 }, users_of_several, inner }
 }
 
 /// A slot of an array, if that is the only static data, and the parties' `points` neither walk over it nor hand it to a callee.

@@ -26,7 +26,8 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>
             "note: to avoid a hang, an injected lock may be released once its holder has blocked another thread for 100 ms (inspect_ms), and steps back where that keeps happening (ATOMFIX_OPTIONS=log=FILE records that)"
         );
     }
-    if hardened.is_library && inference::limits::locking_repairs(plan).next().is_some() {
+    let has_guard = plan.locks.iter().any(|lock| plan.evidence(lock.id).any(model::evidence::Evidence::is_of_guard));
+    if hardened.is_library && (has_guard || inference::limits::locking_repairs(plan).next().is_some()) {
         println!(
             "note: each lock ends with its call, so a value that one call leaves for the next (such as an error code) can still change"
         );

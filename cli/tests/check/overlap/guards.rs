@@ -35,8 +35,8 @@ int main(void) {{ pthread_t t; pthread_create(&t, 0, work, 0); assert({one}); pt
 /// Some schedule of the client fails with the original library, and none with the hardened one.
 #[track_caller]
 fn is_protected(sandbox: &Sandbox) {
-    sandbox.shell("LD_LIBRARY_PATH=$PWD/build atomfix check ./client").has(1, &[]);
-    sandbox.shell("LD_LIBRARY_PATH=$PWD/dist atomfix check ./client --require-complete").has(0, &["no failure found"]);
+    sandbox.shell("LD_LIBRARY_PATH=$PWD/build atomfix check ./client --max-schedules 1000").has(1, &[]);
+    sandbox.shell("LD_LIBRARY_PATH=$PWD/dist atomfix check ./client --require-complete --max-schedules 5000").has(0, &["no failure found"]);
 }
 
 /// Whether a plain run has lost a hold. A client whose threads meet inside two calls does so unless they have separate locks.

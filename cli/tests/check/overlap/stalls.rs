@@ -5,6 +5,8 @@ use crate::check::sandbox::Sandbox;
 
 const COVERS: &str = "a repair covers the callback";
 const LOAD: &str = "cc -O2 -pthread load.c -o load -Lbuild -lpart";
+/// Each lane would get its own lock, for which nobody waits.
+const ONE_LOCK: &str = "sed -i 's/needs-lock = false/needs-lock = true/' build/*.atomfix/witnesses.toml";
 
 /// No thread of the load loses a hold, or waits until it can revoke one. Precautions do not pause, so that they show too.
 fn never_stalls(sandbox: &Sandbox, arguments: &str) {
@@ -37,9 +39,7 @@ int show(void (*before)(void)) { if (!item) return 0; before(); return *item; }"
 fn a_repair_that_has_to_span_a_callback_steps_back_however_the_host_waits_there() {
     let sandbox = library("lanes", "-DCARRIES");
     sandbox.write("atomfix.toml", "[api]\nlane_run = \"concurrent\"\n");
-    // Each lane would get its own lock, for which nobody waits.
-    let one_lock = "sed -i 's/needs-lock = false/needs-lock = true/' build/*.atomfix/witnesses.toml";
-    sandbox.shell(&format!("{PROFILE}; {one_lock}; {HARDEN} -v; {LOAD}")).has(0, &["1 repair, always on", COVERS]);
+    sandbox.shell(&format!("{PROFILE}; {ONE_LOCK}; {HARDEN} -v; {LOAD}")).has(0, &["1 repair, always on", COVERS]);
     let ways = ["barrier", "condition", "spin", "pipe", "mutex", "timeout", "jump", "exit", "signal", "fork"];
     let run = "ATOMFIX_OPTIONS=stats=1:log=$way.log LD_LIBRARY_PATH=dist ./load $way || echo $way failed";
     let said = sandbox.shell(&format!("for way in {}; do ({run}) & done; wait", ways.join(" "))).has(0, &[]);
@@ -89,8 +89,9 @@ mod whole {
     #[test]
     fn updates_on_both_sides_of_a_callback_are_locked_one_by_one() {
         let sandbox = library("lanes", "");
+        sandbox.shell(&format!("{PROFILE}; {ONE_LOCK}")).has(0, &["  precaution: "]);
         sandbox.write("atomfix.toml", "[api]\nlane_run = \"concurrent\"\n");
-        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+        let said = sandbox.shell(HARDEN).has(0, &["1 repair, always on"]);
         assert!(!said.out.contains(COVERS), "{}", said.out);
         never_stalls(&sandbox, "barrier");
     }

@@ -5,6 +5,8 @@ use crate::check::sandbox::Sandbox;
 
 const COVERS: &str = "a repair covers the callback";
 const LOAD: &str = "cc -O2 -pthread load.c -o load -Lbuild -lpart";
+/// Each lane would get its own lock, for which nobody waits.
+const ONE_LOCK: &str = "sed -i 's/needs-lock = false/needs-lock = true/' build/*.atomfix/witnesses.toml";
 
 /// No thread of the load loses a hold, or waits until it can revoke one. Precautions do not pause, so that they show too.
 fn never_stalls(sandbox: &Sandbox, arguments: &str) {
@@ -28,13 +30,16 @@ void put(void) { pthread_mutex_lock(&m); item = calloc(1, 4); pthread_mutex_unlo
 void hide(void) { pthread_mutex_lock(&m); item = 0; pthread_mutex_unlock(&m); }
 int show(void (*before)(void)) { if (!item) return 0; before(); return *item; }";
     let test = "void put(void), hide(void); int show(void (*)(void)); static void no(void) {} int main(void) { put(), show(no), hide(); }";
-    written(source, test).shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(show): implicated", COVERS]);
+    let sandbox = written(source, test);
+    sandbox.write("atomfix.toml", "[api]\n\"show|hide|put\" = \"concurrent\"\n");
+    sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(show): implicated", COVERS]);
 }
 
 #[test]
 fn a_repair_that_has_to_span_a_callback_steps_back_however_the_host_waits_there() {
     let sandbox = library("lanes", "-DCARRIES");
-    sandbox.shell(&format!("{PROFILE}; {HARDEN} -v; {LOAD}")).has(0, &["1 repair, always on", COVERS]);
+    sandbox.write("atomfix.toml", "[api]\nlane_run = \"concurrent\"\n");
+    sandbox.shell(&format!("{PROFILE}; {ONE_LOCK}; {HARDEN} -v; {LOAD}")).has(0, &["1 repair, always on", COVERS]);
     let ways = ["barrier", "condition", "spin", "pipe", "mutex", "timeout", "jump", "exit", "signal", "fork"];
     let run = "ATOMFIX_OPTIONS=stats=1:log=$way.log LD_LIBRARY_PATH=dist ./load $way || echo $way failed";
     let said = sandbox.shell(&format!("for way in {}; do ({run}) & done; wait", ways.join(" "))).has(0, &[]);
@@ -76,7 +81,7 @@ mod whole {
     fn neither_the_repair_of_a_peek_nor_its_sibling_spans_the_callbacks_after_it() {
         for flags in ["", "-DHELPER"] {
             let sandbox = library("board", flags);
-            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(board_work): implicated", "(board_work_one): implicated"]);
+            sandbox.shell(&format!("{PROFILE}; {HARDEN} -v")).has(0, &["(board_work): data race", "(board_work_one): data race"]);
             never_stalls(&sandbox, "");
         }
     }
@@ -84,7 +89,9 @@ mod whole {
     #[test]
     fn updates_on_both_sides_of_a_callback_are_locked_one_by_one() {
         let sandbox = library("lanes", "");
-        let said = sandbox.shell(&format!("{PROFILE}; {HARDEN}")).has(0, &["1 repair, always on"]);
+        sandbox.shell(&format!("{PROFILE}; {ONE_LOCK}")).has(0, &["  precaution: "]);
+        sandbox.write("atomfix.toml", "[api]\nlane_run = \"concurrent\"\n");
+        let said = sandbox.shell(HARDEN).has(0, &["1 repair, always on"]);
         assert!(!said.out.contains(COVERS), "{}", said.out);
         never_stalls(&sandbox, "barrier");
     }

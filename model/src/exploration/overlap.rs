@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use super::event::Range;
-use crate::base::ids::SiteKey;
+use crate::base::ids::{SiteKey, ThreadId};
 
 /// How the argument begins.
 pub const ARGUMENT: &str = "--atomfix-overlap=";
@@ -24,7 +24,7 @@ pub const ORDER: &[u8] = b"overlap";
 /// A wrapped call has at most so many operands: its callee and its arguments.
 pub const MOST_OPERANDS: usize = 32;
 
-/// One call that a test makes.
+/// One call that a test makes, or one *turn* of a created thread: what that does from one wait to the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CallId {
     pub site: SiteKey,
@@ -39,6 +39,8 @@ pub struct Child {
     pub number: u32,
     /// Whether the children before it run, for a runner that needs their reports. Otherwise they exit at once.
     pub runs_earlier: bool,
+    /// Whether its created threads run as soon as they have work, and their turns count as calls.
+    pub has_turns: bool,
 }
 
 /// What the gate is to do with a test.
@@ -124,6 +126,19 @@ pub enum Mark {
     Forks,
 }
 
+impl CallId {
+    /// A thread's number stands for the site of its turns. The keys of real sites are hashes, and are not that small.
+    #[must_use]
+    pub fn of_turn(thread: ThreadId, number: u32) -> Self {
+        Self { site: SiteKey(thread.0.into()), number }
+    }
+
+    #[must_use]
+    pub fn is_turn(self) -> bool {
+        u16::try_from(self.site.0).is_ok()
+    }
+}
+
 impl Mark {
     pub(super) fn encode(self) -> [u64; 5] {
         let of = |tag, range: Range| [tag, range.address, range.length.into(), 0, 0];
@@ -166,6 +181,12 @@ impl Pair {
         let (child, arguments, blocks, outcomes, outputs) = Default::default();
         Self { at, repeated, child, arguments, blocks, object: None, forks: false, order: Order::Overlapped, later: 0, outcomes, outputs }
     }
+
+    /// The later of its calls that the test makes itself.
+    #[must_use]
+    pub fn tests_call(&self) -> CallId {
+        if self.at.is_turn() { self.repeated } else { self.at }
+    }
 }
 
 impl Request {
@@ -181,7 +202,8 @@ impl Request {
         let text = argument.strip_prefix(ARGUMENT)?.strip_prefix(VERSION)?.strip_prefix(',')?;
         let (child, text) = text.strip_prefix("child=").map_or(Some(("0", text)), |rest| rest.split_once(','))?;
         let (runs_earlier, text) = text.strip_prefix("earlier,").map_or((false, text), |rest| (true, rest));
-        let child = Child { number: u32::from_str_radix(child, 16).ok()?, runs_earlier };
+        let (has_turns, text) = text.strip_prefix("turns,").map_or((false, text), |rest| (true, rest));
+        let child = Child { number: u32::from_str_radix(child, 16).ok()?, runs_earlier, has_turns };
         if text == "survey" {
             return Some(Self::Survey { child });
         }
@@ -217,9 +239,10 @@ impl Request {
 impl fmt::Display for Request {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{ARGUMENT}{VERSION},")?;
-        if let Child { number: number @ 1.., runs_earlier } = self.child() {
+        if let Child { number: number @ 1.., runs_earlier, .. } = self.child() {
             write!(f, "child={number:x},{}", if runs_earlier { "earlier," } else { "" })?;
         }
+        f.write_str(if self.child().has_turns { "turns," } else { "" })?;
         let Self::Pair(Pair { at, repeated, arguments, blocks, object, forks, order, later, outcomes, outputs, .. }) = self else {
             return f.write_str("survey");
         };
@@ -246,9 +269,9 @@ mod tests {
     #[test]
     fn a_request_reads_back_and_other_text_is_refused() {
         let pair = "--atomfix-overlap=1,at=00112233445566aa.2,repeat=00112233445566bb.11,argument=2.20,block=2010.8,object=1.2,output=2.0.4,repeated-output=1.10.8,forks,after,later=5,outcome=9f";
-        for text in
-            [pair, "--atomfix-overlap=1,survey", "--atomfix-overlap=1,child=1f,survey", "--atomfix-overlap=1,child=2,earlier,survey"]
-        {
+        let surveys = ["", "child=1f,", "child=2,earlier,", "turns,", "child=2,earlier,turns,"]
+            .map(|child| alloc::format!("{ARGUMENT}1,{child}survey"));
+        for text in surveys.iter().map(|own| &**own).chain([pair]) {
             assert_eq!(Request::read(text).unwrap().to_string(), text);
         }
         for text in ["--atomfix-overlap=2,survey", "--atomfix-overlap=1,at=1.1", &(pair.to_string() + ",more"), "survey"] {

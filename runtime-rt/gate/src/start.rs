@@ -172,6 +172,7 @@ extern "C" fn on_own_stack() -> ! {
     clock::take();
     crate::engine::overlap::argument::read(engine);
     crate::engine::overlap::forks::read(engine);
+    crate::engine::overlap::workers::prepare(engine);
     if let Some(file) = named_descriptor(c"ATOMFIX_TRACE").filter(|_| exec::job().is_none()) {
         engine.open_trace(file);
     }

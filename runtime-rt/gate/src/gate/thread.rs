@@ -115,7 +115,7 @@ impl Thread {
     }
 
     /// Whether its condition wait ends without the mutex, as injected locks come first.
-    pub(super) fn resumes(&self) -> bool {
+    pub(crate) fn resumes(&self) -> bool {
         !self.suspended.is_empty()
     }
 

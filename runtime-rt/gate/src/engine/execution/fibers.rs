@@ -80,6 +80,7 @@ pub(super) fn add_fiber(engine: &Engine, thread: ThreadId, lender: Lender, routi
 /// The first thing that a fiber runs.
 extern "C" fn entry() -> ! {
     let Some(engine) = running() else { control::broken("a fiber runs without an engine") };
+    crate::engine::overlap::workers::start(engine);
     let routine = engine.with_current(|fiber| fiber.routine);
     let routine = routine.unwrap_or(Routine { function: run_main, argument: core::ptr::null_mut() });
     // SAFETY: the routine is the program's.

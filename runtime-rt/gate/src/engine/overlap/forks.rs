@@ -40,7 +40,8 @@ pub(crate) fn end(engine: &Engine) {
 /// Before a fork, of a fiber or of a process without control. A child has one thread, so only the forks of a lone thread count.
 pub(crate) fn next(engine: Option<&Engine>) -> Child {
     let Some(engine) = engine else { return if LATER_ONES_EXIT.load(Relaxed) { Child::Exits } else { Child::Runs } };
-    let named = engine.execution.followed.get().map(|own| overlap::Child { number: own.number, runs_earlier: own.others_run });
+    let named =
+        engine.execution.followed.get().map(|own| overlap::Child { number: own.number, runs_earlier: own.others_run, has_turns: false });
     let Some(wanted) = engine.overlap.get().map(Request::child).or(named).filter(|_| engine.model.borrow().is_alone()) else {
         return Child::Runs;
     };

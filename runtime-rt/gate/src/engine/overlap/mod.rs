@@ -14,4 +14,6 @@ pub(crate) mod survey;
 
 pub(crate) mod pair;
 
+pub(crate) mod workers;
+
 pub(crate) mod turns;

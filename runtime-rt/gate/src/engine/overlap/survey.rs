@@ -23,18 +23,7 @@ const MOST_TIME: u64 = 2_000_000_000;
 /// Returns the token for [`end`]: what the enclosing call may still trace.
 pub(crate) fn begin(engine: &Engine, site: &Site, (operands, stack): (usize, usize)) -> u64 {
     let call = site.count();
-    let now = || call::time_by(libc::CLOCK_THREAD_CPUTIME_ID);
-    if engine.follow(|follower| follower.survey_began.is_none()) == Some(true) {
-        engine.follow(|follower| follower.survey_began = Some(now()));
-        mark_statics(engine);
-    }
-    // The clock costs a system call, so a hot site reads it at ever fewer calls: at 128 in each doubling.
-    let reads_clock = call.number.is_multiple_of(1 << call.number.ilog2().saturating_sub(7));
-    let is_late = |began: u64| reads_clock && now().saturating_sub(began) > MOST_TIME;
-    if engine.follow(|follower| follower.records.len() > MOST_RECORDS || follower.survey_began.is_some_and(is_late)) == Some(true) {
-        engine.mark(Mark::Enough);
-        engine.leave_for_good(Stop::Exited(0));
-    }
+    end_at_limit(engine, call);
     let outer = open(engine, call, stack).into();
     // Containers tend to grow just after a power of two.
     if call.number > FIRST_CALLS && !(call.number - 1).is_power_of_two() {
@@ -59,6 +48,22 @@ pub(crate) fn end(engine: &Engine, site: &Site, token: u64, result: u64) {
     allow(engine, u32::try_from(token).unwrap_or(0));
 }
 
+/// Before a call: ends a survey that has used up its records or its time.
+pub(super) fn end_at_limit(engine: &Engine, call: CallId) {
+    let now = || call::time_by(libc::CLOCK_THREAD_CPUTIME_ID);
+    if engine.follow(|follower| follower.survey_began.is_none()) == Some(true) {
+        engine.follow(|follower| follower.survey_began = Some(now()));
+        mark_statics(engine);
+    }
+    // The clock costs a system call, so a hot site reads it at ever fewer calls: at 128 in each doubling.
+    let reads_clock = call.number.is_multiple_of(1 << call.number.ilog2().saturating_sub(7));
+    let is_late = |began: u64| reads_clock && now().saturating_sub(began) > MOST_TIME;
+    if engine.follow(|follower| follower.records.len() > MOST_RECORDS || follower.survey_began.is_some_and(is_late)) == Some(true) {
+        engine.mark(Mark::Enough);
+        engine.leave_for_good(Stop::Exited(0));
+    }
+}
+
 /// Begins to trace a call. Returns what the enclosing call may still trace.
 pub(super) fn open(engine: &Engine, call: CallId, stack: usize) -> u32 {
     engine.mark(Mark::Begins { call, stack: stack as u64 });
@@ -71,7 +76,7 @@ pub(super) fn close(engine: &Engine, site: &Site, result: u64) {
     engine.mark(Mark::Returns { site: SiteKey(site.key), gives_object: site.returns_pointer() && is_object(result) });
 }
 
-fn allow(engine: &Engine, records: u32) -> u32 {
+pub(super) fn allow(engine: &Engine, records: u32) -> u32 {
     if records > 0 {
         fast_forward::end(engine);
     }

@@ -40,6 +40,15 @@ impl Engine {
     /// As `point`, with all of it given.
     #[inline(always)]
     pub(crate) fn request(&self, me: ThreadId, request: Request) -> i32 {
+        match self.points.around_requests.get() {
+            Some(around) => around(self, me, request),
+            None => self.request_plainly(me, request),
+        }
+    }
+
+    /// As `request`, with nothing around it.
+    #[inline(always)]
+    pub(crate) fn request_plainly(&self, me: ThreadId, request: Request) -> i32 {
         self.put(me, request);
         if self.points.habits.has(Habit::Interrupts) || (self.serves() && (request.ask.waits() || request.ask.is_cancellation_point())) {
             return interrupts::request(self, me);

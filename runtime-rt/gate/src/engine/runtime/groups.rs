@@ -13,6 +13,7 @@ use model::ids::{SiteKey, ThreadId};
 use super::fault::{Caught, Fault, Refuges};
 use super::fiber::{Fiber, Lender};
 use super::habits::Habits;
+use super::instance::Engine;
 use super::lifetimes::Lifetimes;
 use super::prefix::Prefix;
 use super::sampling::Sampling;
@@ -34,6 +35,10 @@ use crate::engine::record::race_stacks::RaceStacks;
 use crate::engine::record::unconfirmed::Unconfirmed;
 use crate::engine::undo::leftovers::Leftovers;
 use crate::engine::undo::sandboxed::Sandboxed;
+use crate::gate::ask::Request;
+
+/// Makes the request of a thread, and returns its result.
+type Around = fn(&Engine, ThreadId, Request) -> i32;
 
 /// What is known of code without instrumentation, and its state.
 #[derive(Default)]
@@ -69,6 +74,8 @@ pub(crate) struct Points {
     pub(crate) wants_calls: Cell<bool>,
     /// See `points::fast_forward`.
     pub(crate) is_fast_forward: Cell<bool>,
+    /// What makes each request in the fibers' place (`overlap::workers`).
+    pub(crate) around_requests: Cell<Option<Around>>,
     pub(crate) sampling: Sampling,
 }
 

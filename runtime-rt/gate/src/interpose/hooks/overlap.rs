@@ -5,7 +5,7 @@ use model::overlap::Request;
 
 use crate::engine::host::control;
 use crate::engine::overlap::site::Site;
-use crate::engine::overlap::{pair, survey};
+use crate::engine::overlap::{pair, survey, workers};
 use crate::engine::runtime::fiber::Routine;
 use crate::engine::runtime::instance::{Engine, running};
 use crate::interpose::{export, threads};
@@ -23,6 +23,7 @@ framed! {
 
 extern "C" fn begin(site: &'static Site, operands: usize, _: u64, _: u64, frame: usize) -> u64 {
     match running().and_then(|engine| Some((engine, engine.overlap.get()?))) {
+        Some((engine, _)) if workers::are_followed(engine) => workers::begin(engine, site, (operands, frame + PUSHED), spawn),
         Some((engine, Request::Survey { .. })) => survey::begin(engine, site, (operands, frame + PUSHED)),
         Some((engine, Request::Pair(request))) => pair::begin(engine, request, site, (operands, frame + PUSHED), spawn),
         None => 0,
@@ -32,6 +33,7 @@ extern "C" fn begin(site: &'static Site, operands: usize, _: u64, _: u64, frame:
 export! {
     fn __atomfix_overlap_end(site: &Site, token: u64, result: u64) {
         match running().and_then(|engine| Some((engine, engine.overlap.get()?))) {
+            Some((engine, _)) if workers::are_followed(engine) => workers::end(engine, site, token, result),
             Some((engine, Request::Survey { .. })) => survey::end(engine, site, token, result),
             Some((engine, Request::Pair(request))) => pair::end(engine, request, site, (token, result), spawn),
             None => {}

@@ -106,10 +106,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         // Tests with one thread leave all that time.
         let time = arguments.explore.saturating_add(arguments.explore.saturating_sub(begin.elapsed()));
         let overlapped = or_warn(driver::fix::overlap_calls(&options, &profiled, time, interruption::requested, observer), observer);
-        Ok((
-            profiled,
-            Done { overlapped, experiments: or_warn(experiments, observer), forced, recorded: served.or(or_warn(recorded, observer)) },
-        ))
+        let (experiments, recorded) = (or_warn(experiments, observer), served.or(or_warn(recorded, observer)));
+        Ok((profiled, Done { overlapped, experiments, forced, recorded, skipped: options.why_no_experiments().filter(|_| !options.paper) }))
     })
     .map_err(interruption::explain)?;
     arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;

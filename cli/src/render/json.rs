@@ -15,7 +15,7 @@ use super::profile::Done;
 pub(crate) fn profiled(
     options: &profile::Options,
     profiled: &Profiled,
-    Done { experiments, forced, recorded, overlapped }: &Done,
+    Done { experiments, forced, recorded, overlapped, .. }: &Done,
 ) -> Value {
     let tally = &profiled.tally;
     let forced = forced.as_ref().map(|done| {

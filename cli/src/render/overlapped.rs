@@ -14,6 +14,9 @@ const SHOWN: usize = 8;
 
 pub(super) fn show(done: &Overlapped, detail: Detail) {
     println!("overlapped calls: {}", done.counts.words());
+    if done.resumed > 0 {
+        println!("  continued from the last profile, whose results for {} stay and are not counted here", counted(done.resumed, "test"));
+    }
     for finding in done.findings.iter().take(detail.room(SHOWN)) {
         let witness = &finding.witness;
         let label = match (finding.is_repaired, finding.is_precaution) {
@@ -29,7 +32,12 @@ pub(super) fn show(done: &Overlapped, detail: Detail) {
     for (why, tests) in &done.skipped {
         println!("{}", plain(&format!("  skipped {}, such as {}: {why}", counted(tests.len(), "test"), tests[0])));
     }
-    if done.counts.undecided > 0 {
+    if !done.cut.is_empty() {
+        println!("{}", plain(&format!("  not traced to the end: {}", some_of(done.cut.iter().map(String::as_str), detail))));
+    }
+    if done.is_unfinished {
+        println!("  help: what is left may hide a bug; run the same command to go on from here, or raise --explore");
+    } else if done.counts.undecided > 0 {
         println!("  help: an undecided pair may hide a bug; raise --explore, or profile fewer tests at a time");
     }
     if !done.not_allowed.is_empty() {
@@ -40,7 +48,7 @@ pub(super) fn show(done: &Overlapped, detail: Detail) {
     }
 }
 
-pub(super) fn json(Overlapped { counts, findings, skipped, not_allowed, .. }: &Overlapped) -> Value {
+pub(super) fn json(Overlapped { counts, findings, skipped, not_allowed, cut, is_unfinished, .. }: &Overlapped) -> Value {
     let witness = |finding: &Finding| {
         let calls = finding.witness.calls.iter().map(|call| json!({ "function": call.function, "line": call.line }));
         json!({
@@ -63,5 +71,7 @@ pub(super) fn json(Overlapped { counts, findings, skipped, not_allowed, .. }: &O
         "similar": counts.similar,
         "witnesses": findings.iter().map(witness).collect::<Value>(),
         "skipped": skipped.collect::<Value>(),
+        "cut": cut,
+        "unfinished": is_unfinished,
     })
 }

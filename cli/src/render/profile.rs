@@ -33,6 +33,8 @@ pub(crate) struct Done {
     pub(crate) recorded: Option<Recorded>,
     /// On the tests' own calls.
     pub(crate) overlapped: Option<Overlapped>,
+    /// Why there were none, though the user has not turned them off.
+    pub(crate) skipped: Option<String>,
 }
 
 impl Done {
@@ -77,6 +79,7 @@ pub(crate) fn show(options: &Options, profiled: &Profiled, done: &Done, detail: 
     for library in &profiled.libraries {
         println!("recorded library: {}", relative(&pasted(library)));
     }
+    done.skipped.iter().for_each(|why| println!("note: no schedules are searched and no calls are overlapped {why}"));
     done.experiments.iter().for_each(|experiments| show_experiments(options, experiments));
     done.forced.iter().for_each(show_forced);
     done.recorded.iter().for_each(|recorded| super::recorded::show(recorded, detail));

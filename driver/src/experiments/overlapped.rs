@@ -1,16 +1,17 @@
 //! The last experiments of `profile`: overlaps the calls of each profiled test, and stores the failing pairs of calls that it can repair.
 
-use std::collections::BTreeMap;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
-use inference::overlap::boundary::is_installed;
+use inference::overlap::boundary::{Role, is_installed};
 use inference::overlap::code::{Callers, Code};
 use inference::overlap::trace::Run;
-use model::ids::FunctionId;
+use model::ids::{FunctionId, fnv1a};
 use model::report::Build;
 
 use super::witnesses::{Finding, guard, repair};
@@ -26,8 +27,11 @@ use crate::overlap::stage::{Findings, Session};
 use crate::overlap::surveyed::{Test, share};
 use crate::overlap::trial::Unknown;
 use crate::overlap::{Contract, Counts};
-use crate::profile::{LEAST_RUNS, Options, Profiled, Tally};
-use crate::project::Project;
+use crate::profile::{Options, Profiled, Tally};
+use crate::project::progress::{Overlaps, TestProgress};
+use crate::project::promises::Promises;
+use crate::project::settings::Settings;
+use crate::project::{Project, linked};
 use crate::suite::{Case, Framework};
 
 /// The limits of the one run that shows how a program uses its threads.
@@ -48,9 +52,16 @@ pub struct Overlapped {
     pub not_allowed: Vec<String>,
     /// The command lines of the tests whose calls were not overlapped, by the reason.
     pub skipped: BTreeMap<String, Vec<String>>,
+    /// Those of the tests that were not traced to their end.
+    pub cut: Vec<String>,
+    /// How many tests went on from where an earlier `profile` had stopped, or were done by that.
+    pub resumed: usize,
+    /// Whether the time ran out with work left, from which the next `profile` goes on.
+    pub is_unfinished: bool,
 }
 
 /// Overlaps the calls of the tests that the last [`profile`](crate::profile()) ran, for `time` besides builds and repairs.
+/// If the last time was not enough, it goes on from there.
 ///
 /// `None` if no test calls code that only an overlap can run concurrently. `stop` is polled; `true` keeps what was shown so far.
 pub fn overlap_calls(
@@ -63,17 +74,35 @@ pub fn overlap_calls(
     let project = if options.tree { Project::of_tree(&options.program) } else { Project::open(&options.program, &|_| ())? };
     let mut done = Overlapped::default();
     let tests = tests(options, &project, &mut done.skipped);
-    if options.paper || options.duration.is_some() || profiled.stored.is_err() || options.runs.is_some_and(|runs| runs < LEAST_RUNS) {
+    if options.paper || profiled.stored.is_err() || options.why_no_experiments().is_some() {
         return Ok(None);
     }
     project.change_witnesses(|known| {
-        let sites = std::cell::LazyCell::new(|| profiled.program.sites());
+        let sites = LazyCell::new(|| profiled.program.sites());
         known.retain(|witness| witness.faults().any(|site| sites.contains_key(&site)));
     })?;
-    let callers = if options.tree { Callers::Any } else { Callers::ThisProgram };
-    let is_useful = |test: &Test, code: &Code| has_use(test, code, callers, &profiled.tally, stop);
-    overlap((&project, tests), Session::new(callers, Unknown::Guarded, 0, stop), (time, &is_useful), &mut done, observer);
-    Ok((done.counts != Counts::default() || !done.skipped.is_empty()).then_some(done))
+    let shared = LazyCell::new(|| shared_modules(&options.program));
+    let choose = |test: &Test, code: &Code| {
+        let is_shared = |function: usize| shared.contains(&file_name(&code.program.functions[function].module));
+        let callers = match () {
+            () if !options.tree => Callers::ThisProgram,
+            () if code.boundary.having(Role::Program).any(is_shared) => Callers::Any,
+            () => Callers::OfLibraries,
+        };
+        match has_use(test, code, callers, &profiled.tally, stop) {
+            false if callers == Callers::OfLibraries && has_open_code(code, Callers::Any, &profiled.tally) => Err(Failure::usage(
+                "no other program of the project links its code, so its own threads show which calls overlap",
+                "profile a test of a library",
+            )),
+            is_useful => Ok(is_useful.then_some(callers)),
+        }
+    };
+    let stored = project.witnesses()?.len();
+    let mut earlier = Some(project.progress().overlapped).filter(|earlier| earlier.stored <= stored).unwrap_or_default();
+    overlap((&project, tests, &mut earlier), Session::new(Callers::Any, Unknown::Guarded, 0, stop), (time, &choose), &mut done, observer);
+    (earlier.stored, earlier.left) = (project.witnesses()?.len(), done.left.clone());
+    project.change_progress(|progress| progress.overlapped = if done.is_unfinished { earlier } else { Overlaps::default() })?;
+    Ok((done.counts != Counts::default() || !done.skipped.is_empty() || done.resumed > 0).then_some(done))
 }
 
 /// Overlaps the calls of some reported races, where the tests of a project's last profile make them.
@@ -91,38 +120,51 @@ pub(crate) fn overlap_reported(
     let (tests, mut session) = (tests(&options, project, &mut done.skipped), Session::new(Callers::Any, Unknown::Guarded, 0, stop));
     session.reported.clone_from(stacks);
     let is_reported = |name: String| stacks.iter().flatten().any(|stack| stack.contains(&name));
-    let is_useful = |_: &Test, code: &Code| {
-        code.boundary.calls.values().any(|callee| callee.is_none_or(|own| is_reported(code.name(FunctionId::new(own)))))
+    let choose = |_: &Test, code: &Code| {
+        let is_useful = code.boundary.calls.values().any(|callee| callee.is_none_or(|own| is_reported(code.name(FunctionId::new(own)))));
+        Ok(is_useful.then_some(Callers::Any))
     };
-    overlap((project, tests), session, (time, &is_useful), &mut done, observer);
+    overlap((project, tests, &mut Overlaps::default()), session, (time, &choose), &mut done, observer);
     done
 }
 
-/// Whether a test is worth a build.
-type IsUseful<'a> = &'a dyn Fn(&Test, &Code) -> bool;
+/// Whom the code of a test is for, if the test is worth a build.
+type Choose<'a> = &'a dyn Fn(&Test, &Code) -> Result<Option<Callers>, Failure>;
 
 fn overlap(
-    (project, tests): (&Project, Vec<Case>),
+    (project, tests, progress): (&Project, Vec<Case>, &mut Overlaps),
     mut session: Session,
-    (mut left, is_useful): (Duration, IsUseful<'_>),
+    (mut left, choose): (Duration, Choose<'_>),
     done: &mut Overlapped,
     observer: Observer<'_>,
 ) {
     let (mut last, stop) = (LastCode::default(), session.stop);
-    let (total, jobs) = (tests.len(), processors());
-    for (ended, Case { name, program, arguments, surroundings, .. }) in tests.into_iter().enumerate().take_while(|_| !stop()) {
+    let (tests, jobs) = (unfinished(tests, progress, done), processors());
+    let total = tests.len();
+    for (ended, (key, Case { name, program, arguments, surroundings, .. })) in tests.into_iter().enumerate() {
+        if stop() {
+            done.is_unfinished = true;
+            break;
+        }
         if left.is_zero() {
+            done.is_unfinished = true;
             done.skipped.entry("the time ran out; raise --explore".to_owned()).or_default().push(name);
             continue;
         }
+        let own = progress.tests.entry(key).or_default();
+        (own.visits, own.is_done) = (own.visits + 1, false);
+        session.progress = own.clone();
         let explore = || {
             let mut subject = surroundings.enter(|| Subject::open(&program, &arguments, &|_| ()))?;
             subject.project.shared = project.program.is_dir().then(|| project.cache());
             let test = Test { subject, arguments, surroundings, jobs };
             let code = last.of(&test.subject)?;
-            if test.subject.plan.is_some() || !is_useful(&test, code) {
+            let callers = if test.subject.plan.is_some() { None } else { choose(&test, code)? };
+            let Some(callers) = callers else {
+                session.progress.is_done = true;
                 return Ok(());
-            }
+            };
+            session.callers = callers;
             if code.boundary.calls.is_empty() {
                 return Err(no_calls());
             }
@@ -141,16 +183,64 @@ fn overlap(
             let (counts, spent) = session.explore((&test, &|| cases(&test, stop)), code, time, conclude)?;
             left = left.saturating_sub(spent + guarding);
             done.counts.add(counts);
-            if counts == Counts::default() { Err(no_calls()) } else { Ok(()) }
+            done.cut.extend((counts.cut > 0).then(|| name.clone()));
+            if counts == Counts::default() && own.visits == 1 { Err(no_calls()) } else { Ok(()) }
         };
-        if let Err(failure) = explore() {
-            done.skipped.entry(failure.what).or_default().push(name);
+        match explore() {
+            // The witnesses of an interrupted test may lack their repairs.
+            _ if stop() => {}
+            Ok(()) => *own = std::mem::take(&mut session.progress),
+            Err(failure) => {
+                own.is_done = true;
+                done.skipped.entry(failure.what).or_default().push(name);
+            }
         }
+        done.is_unfinished |= !own.is_done;
     }
     done.findings.sort_by_key(|own| (own.witness.contract == Contract::Unknown, own.is_precaution));
     done.not_allowed = session.not_allowed();
     done.left =
         done.findings.iter().filter(|own| !own.is_repaired && own.witness.contract != Contract::Unknown).map(Finding::title).collect();
+    done.left.append(&mut progress.left);
+}
+
+/// The tests that earlier commands have not finished, each with its key in the progress. Those that have had the least time come first.
+fn unfinished(tests: Vec<Case>, progress: &mut Overlaps, done: &mut Overlapped) -> Vec<(String, Case)> {
+    let (mut alike, mut identities, mut found) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+    for test in tests {
+        let key = format!("{} {}", alike.entry(test.name.clone()).and_modify(|count| *count += 1).or_insert(1), test.name);
+        let identity = *identities.entry(test.program.clone()).or_insert_with(|| identity(&test).unwrap_or_default());
+        let own = progress.tests.entry(key.clone()).or_default();
+        if own.identity != identity {
+            *own = TestProgress { identity, ..TestProgress::default() };
+        }
+        done.resumed += usize::from(own.visits > 0);
+        found.extend((!own.is_done).then_some((own.visits, (key, test))));
+    }
+    if done.resumed == 0 {
+        progress.left.clear();
+    }
+    found.sort_by_key(|(visits, _)| *visits);
+    found.into_iter().map(|(_, test)| test).collect()
+}
+
+/// A hash of a test's builds and of the user's rules. If one changes, its pairs have to be run again.
+fn identity(test: &Case) -> Result<u64, Failure> {
+    let subject = test.surroundings.enter(|| Subject::open(&test.program, &test.arguments, &|_| ()))?;
+    let (builds, settings) = (Vec::from_iter(subject.linked.iter().map(|own| &own.capture.build)), Settings::find(None, &test.program)?);
+    Ok(fnv1a(format!("{builds:?} {:?}", Promises::of(&settings)).as_bytes()))
+}
+
+fn file_name(module: &str) -> OsString {
+    Path::new(module).file_name().unwrap_or_default().to_owned()
+}
+
+/// The names of the source files that several programs or libraries of a build tree have.
+fn shared_modules(tree: &Path) -> BTreeSet<OsString> {
+    let files = linked::paths_in_tree(tree).into_iter().filter_map(|path| linked::Linked::open(&path).ok());
+    let modules = files.flat_map(|file| BTreeSet::from_iter(file.capture.units.iter().map(|unit| file_name(&unit.module))));
+    let mut seen = BTreeSet::new();
+    modules.filter(|module| !seen.insert(module.clone())).collect()
 }
 
 fn cases(test: &Test, stop: fn() -> bool) -> Vec<Vec<OsString>> {
@@ -189,11 +279,16 @@ fn tests(options: &Options, project: &Project, skipped: &mut BTreeMap<String, Ve
     found
 }
 
+/// Whether some of the project's code under test may have callers beyond this program.
+fn has_open_code(code: &Code, callers: Callers, tally: &Tally) -> bool {
+    let is_open = |function: FunctionId| code.role(function).is_tested() && !code.is_closed(function, callers, tally.has_threads());
+    code.program.functions.iter().enumerate().any(|(id, function)| is_open(FunctionId::new(id)) && !is_installed(function))
+}
+
 /// Whether a test is worth a build. A threaded program's own functions are only if one of its threads runs alone.
 fn has_use(test: &Test, code: &Code, callers: Callers, tally: &Tally, stop: fn() -> bool) -> bool {
-    let (functions, boundary, has_threads) = (&code.program.functions, &code.boundary, tally.has_threads());
-    let is_open = |function: FunctionId| code.role(function).is_tested() && !code.is_closed(function, callers, has_threads);
-    if (0..functions.len()).any(|function| is_open(FunctionId::new(function)) && !is_installed(&functions[function])) {
+    let (boundary, has_threads) = (&code.boundary, tally.has_threads());
+    if has_open_code(code, callers, tally) {
         return true;
     }
     let beyond_main = boundary.beyond_main(&code.program);

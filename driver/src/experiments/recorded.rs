@@ -33,6 +33,7 @@ use crate::suite::{self, Case, Outcome, Status};
 
 /// Each of the runs that show an invocation's result may take this part of the time.
 const RUN_PART: u32 = 10;
+const NO_TIME: &str = "the time ran out; the same command goes on with these";
 
 /// The result of [`explore_recorded`].
 #[derive(Clone, Debug, Default)]
@@ -72,17 +73,20 @@ pub fn explore_recorded(
     observer: Observer<'_>,
 ) -> Result<Option<Recorded>, Failure> {
     let project = if options.tree { Project::of_tree(&options.program) } else { Project::open(&options.program, &|_| ())? };
-    let (invocations, mut done) = (project.take_invocations(), Recorded::default());
+    let (mut invocations, mut done) = (project.take_invocations(), Recorded::default());
     if invocations.is_empty() || profiled.stored.is_err() || options.runs.is_some_and(|runs| runs < LEAST_RUNS) || stop() {
         return Ok(None);
     }
+    // Those for which the last time was not enough come first.
+    let earlier = project.progress().explored;
+    invocations.sort_by_key(|invocation| earlier.get(&invocation.shown));
     // Profiling has given the warnings about these files.
     let quiet = &without_warnings(observer);
     let (begin, mut building, mut cases) = (Instant::now(), Duration::ZERO, Vec::new());
     for invocation in &invocations {
         let case = match () {
             () if !sandbox::is_on() => Err("there is no sandbox".to_owned()),
-            () if begin.elapsed().saturating_sub(building) > time || stop() => Err("the time ran out".to_owned()),
+            () if begin.elapsed().saturating_sub(building) > time || stop() => Err(NO_TIME.to_owned()),
             () => case(invocation, Limits { whole: Some(time / RUN_PART), step: time / RUN_PART, stop }, &mut building, quiet),
         };
         match case {
@@ -95,6 +99,11 @@ pub fn explore_recorded(
         suite::Options { timeout: time, time_option: "--explore", needs_schedules: true, jobs, stop, ..suite::Options::new("") };
     let tested = suite::test_cases(&searching, &cases, quiet, &|_| ())?;
     let failing = done.count(cases.iter().zip(&tested.outcomes));
+    let is_left = |name: &String| done.unexplored.iter().any(|(why, names)| why == NO_TIME && names.contains(name));
+    let is_open = |name: &String| cases.iter().zip(&tested.outcomes).any(|(case, own)| case.name == *name && own.checked.is_none());
+    let times = |name: &String| earlier.get(name).unwrap_or(&0) + u32::from(!is_left(name) && !is_open(name));
+    project
+        .change_progress(|progress| progress.explored = invocations.iter().map(|own| (own.shown.clone(), times(&own.shown))).collect())?;
     for program in failing.iter().take_while(|_| !stop()) {
         let (own, is_foreign) = (Project::of(program), !options.tree && !Project::of(program).is_profiled());
         let profiles = Vec::from_iter(is_foreign.then(|| project.folder.clone()));

@@ -164,7 +164,7 @@ fn to_run_again(bench: &Bench, (witness, shown): &(Witness, Shown), stored: &Sto
         folder: std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned()).into(),
         variables: bench.surroundings.variables.clone(),
         kind: shown.explored.found.failures[0].kind.to_string(),
-        line: witness.calls[0].line.clone(),
+        line: witness.calls[usize::from(witness.is_of_own_thread)].line.clone(),
     }
 }
 

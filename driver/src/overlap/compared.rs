@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use inference::overlap::candidates::{Candidate, candidate, candidates, path};
+use inference::overlap::candidates::{Candidate, candidate, path};
 use inference::overlap::code::{Callers, Code};
 use inference::overlap::contract::Contract;
 use inference::overlap::controls::Pass;
@@ -85,14 +85,14 @@ impl<'a> Comparison<'a> {
 
     fn compare(
         &mut self,
-        (Surveyed { bench, survey, promises, .. }, code): (&Surveyed, &Code),
+        (surveyed @ Surveyed { bench, survey, promises, .. }, code): (&Surveyed, &Code),
         [changed, users]: &[BTreeSet<FunctionId>; 2],
         original: Test,
         time: Duration,
     ) -> Result<Option<Broken>, Failure> {
         let enters =
             |own: &Candidate<'_>, functions: &BTreeSet<FunctionId>| own.calls.iter().any(|call| functions.contains(&call.function));
-        let (all, jobs) = (candidates(code, survey, promises, Callers::Any), original.jobs);
+        let (all, jobs) = (surveyed.candidates(code, promises, Callers::Any), original.jobs);
         let (first, others): (Vec<_>, Vec<_>) =
             all.iter().filter(|own| !self.tried.contains(&own.calls.map(path))).partition(|own| enters(own, changed));
         let mut aimed = Vec::from_iter(first.into_iter().chain(others.into_iter().filter(|own| enters(own, users))));

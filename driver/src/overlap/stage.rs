@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use inference::overlap::candidates::{Candidate, MOST_TRIES, candidates};
+use inference::overlap::candidates::{Candidate, MOST_TRIES};
 use inference::overlap::code::{Callers, Code};
 use inference::overlap::contract::{Contract, is_plausible};
 use inference::overlap::survey::Survey;
-use model::ids::{FunctionId, FunctionKey, SiteKey, fnv1a};
-use model::overlap::Request;
+use model::ids::{FunctionId, FunctionKey, SiteKey};
+use model::overlap::Pair;
 
 use super::reported::{Reported, Stacks};
 use super::surveyed::{Processes, Split, Surveyed, Test};
@@ -17,6 +17,7 @@ use super::trial::{Answer, Bench, LONG_CALL, Shown, Unknown};
 use crate::base::error::Failure;
 use crate::base::parallel::in_parallel;
 use crate::base::wording::counted;
+use crate::project::progress::TestProgress;
 use crate::project::promises::Promises;
 
 /// Pairs run in batches, so that the result does not depend on the number of jobs.
@@ -64,13 +65,17 @@ pub struct TestCall {
 pub struct Witness {
     /// The test's call, and the one that the second thread repeats.
     pub calls: [TestCall; 2],
+    /// Whether the first is the start routine of the library's own thread instead, with a line of that.
+    pub is_of_own_thread: bool,
     /// Why they may overlap.
     pub contract: Contract,
 }
 
 /// What the tests of one command share.
 pub(crate) struct Session {
-    callers: Callers,
+    pub(crate) callers: Callers,
+    /// How far the current test has got, with earlier commands.
+    pub(crate) progress: TestProgress,
     pub(crate) reported: Stacks,
     unknown: Unknown,
     /// The time that the current test has left for pairs whose contract is not known.
@@ -102,6 +107,7 @@ impl Session {
     pub(crate) fn new(callers: Callers, unknown: Unknown, seed: u64, stop: fn() -> bool) -> Self {
         Self {
             callers,
+            progress: TestProgress::default(),
             reported: Stacks::new(),
             unknown,
             guessing: Duration::MAX,
@@ -129,9 +135,12 @@ impl Session {
         conclude: &mut dyn FnMut(&Findings<'_>) -> Result<(), Failure>,
     ) -> Result<(Counts, Duration), Failure> {
         let (mut all, mut spent, mut processes, mut obstacle) = (Counts::default(), Duration::ZERO, Processes::of(test, code, split), None);
+        // Whether all pairs of each process are decided.
+        let mut whole = BTreeMap::new();
+        processes.done.clone_from(&self.progress.processes);
         loop {
             let before = Instant::now();
-            let Surveyed { bench, survey, promises, begin, has_failed, .. } =
+            let surveyed @ Surveyed { bench, survey, promises, begin, has_failed, .. } =
                 &match processes.next(time.saturating_sub(spent), self.seed, self.stop) {
                     None => break,
                     Some(Ok(surveyed)) => surveyed,
@@ -143,18 +152,21 @@ impl Session {
                 };
             all.failed |= usize::from(*has_failed);
             let choosing = Instant::now();
-            let candidates = &candidates(code, survey, &Reported(promises, &self.reported), self.callers);
+            let candidates = &surveyed.candidates(code, &Reported(promises, &self.reported), self.callers);
             let ordered = self.ordered(code, survey, candidates);
             // The analysis of a large library would leave its pairs no time.
             let analysis = choosing.elapsed();
             let bench = &Bench { end: bench.end.and_then(|end| end.checked_add(analysis)), ..bench.clone() };
             let counts = Counts { calls: survey.calls.len(), ..Counts::default() };
             let mut findings = Findings { bench, code, survey, promises, candidates, found: Vec::new(), counts };
-            self.try_pairs(&mut findings, ordered, test.jobs);
+            *whole.entry(surveyed.process()).or_insert(true) &= self.try_pairs(&mut findings, ordered, test.jobs);
             spent += begin.elapsed().saturating_sub(analysis);
             all.add(findings.counts);
             conclude(&findings)?;
         }
+        whole.extend(processes.half_done().map(|process| (process, false)));
+        self.progress.is_done = !processes.has_more() && whole.values().all(|is_whole| *is_whole);
+        self.progress.processes.extend(whole.into_iter().filter_map(|(process, is_whole)| is_whole.then_some(process)));
         all.cut = (processes.is_cut() || obstacle.is_some()).into();
         obstacle.filter(|_| all.calls == 0).map_or(Ok((all, spent)), Err)
     }
@@ -174,13 +186,18 @@ impl Session {
         pending
     }
 
-    fn try_pairs(&mut self, findings: &mut Findings<'_>, mut pending: Vec<&Candidate<'_>>, jobs: usize) {
-        let &mut Findings { bench, code, survey, ref mut found, ref mut counts, .. } = findings;
+    /// Leaves out the pairs that an earlier command has decided. Returns whether the time was enough for the others.
+    fn try_pairs(&mut self, findings: &mut Findings<'_>, mut pending: Vec<&Candidate<'_>>, jobs: usize) -> bool {
+        let &mut Findings { bench, code, survey, candidates, ref mut found, ref mut counts, .. } = findings;
+        let (id, mut cut) = (|own: &Candidate<'_>| bench.identity(&Pair { child: bench.child, ..own.pair.clone() }), Vec::new());
+        pending.retain(|own| !self.progress.decided.contains(&id(own)));
+        pending.sort_by_cached_key(|own| self.progress.cut.contains(&id(own)));
+        let has_time = || bench.end.is_none_or(|end| Instant::now() < end);
         let key = |&(function, site): &(FunctionId, SiteKey), contract| {
             (code.program.function(function).key, site, contract == Contract::Unknown)
         };
         let (unknown, mut left_out) = (self.unknown, Vec::new());
-        while !pending.is_empty() && !(self.stop)() && bench.end.is_none_or(|end| Instant::now() < end) {
+        while !pending.is_empty() && !(self.stop)() && has_time() {
             pending.retain(|own| !own.suspects.iter().all(|suspect| self.witnessed.contains(&key(suspect, own.contract))));
             counts.similar += pending.extract_if(.., |own| self.clean.get(&own.signature) >= Some(&MOST_TRIES)).count();
             left_out.extend(pending.extract_if(.., |own| self.guessing.is_zero() && is_guess(own)));
@@ -189,7 +206,10 @@ impl Session {
                 match answer {
                     Ok(Answer::Unrepeatable) => counts.unrepeatable += 1,
                     // A repeated call may overwrite the engine's own memory.
-                    Ok(Answer::Undecided) | Err(_) => counts.undecided += 1,
+                    Ok(Answer::Undecided) | Err(_) => {
+                        counts.undecided += 1;
+                        cut.extend((!has_time() || (self.stop)()).then(|| id(candidate)));
+                    }
                     Ok(Answer::Passed(_)) => {
                         (counts.pairs, counts.clean) = (counts.pairs + 1, counts.clean + 1);
                         *self.clean.entry(candidate.signature).or_default() += 1;
@@ -216,31 +236,36 @@ impl Session {
         self.not_allowed
             .extend(left_out.iter().flat_map(|own| own.calls).map(|call| (code.name(call.function), code.file(call.function).to_owned())));
         self.framework.extend(survey.framework.iter().cloned());
+        let open = BTreeSet::from_iter(pending.into_iter().chain(left_out).map(id).chain(cut.iter().copied()));
+        self.progress.decided.extend(candidates.iter().map(id).filter(|pair| !open.contains(pair)));
+        self.progress.cut.extend(cut);
+        open.is_empty()
     }
 }
 
-/// Whether nothing shows that two calls may overlap, and they are no initialization.
+/// Whether nothing shows that two calls may overlap, and they are no initialization. The library's own thread is no guess.
 fn is_guess(candidate: &Candidate<'_>) -> bool {
-    candidate.contract == Contract::Unknown && !candidate.is_first_use_only
+    candidate.contract == Contract::Unknown && !candidate.is_first_use_only && !candidate.pair.at.is_turn()
 }
 
 impl Findings<'_> {
     /// The folder for the schedule of a witness. `harden` does not take that for a failure of the test itself.
     pub(crate) fn folder(&self, shown: &Shown) -> Result<PathBuf, Failure> {
-        let identity = format!("{:?} {}", self.bench.arguments, Request::Pair(shown.question.pair.clone()));
-        self.bench.subject.project.subfolder(&format!("overlap/{:016x}", fnv1a(identity.as_bytes())))
+        self.bench.subject.project.subfolder(&format!("overlap/{:016x}", self.bench.identity(&shown.question.pair)))
     }
 }
 
 impl Witness {
     pub(super) fn of(code: &Code, candidate: &Candidate<'_>, contract: Contract) -> Self {
-        Self { calls: candidate.calls.map(|call| TestCall { function: code.name(call.function), line: code.line(call.id.site) }), contract }
+        let calls = candidate.calls.map(|call| TestCall { function: code.name(call.function), line: code.line_of(call) });
+        Self { calls, is_of_own_thread: candidate.pair.at.is_turn(), contract }
     }
 
     /// The two calls with their lines in the test.
     #[must_use]
     pub fn title(&self) -> String {
-        self.calls.each_ref().map(|call| format!("{} ({})", call.function, call.line)).join(" beside ")
+        let [one, other] = self.calls.each_ref().map(|call| format!("{} ({})", call.function, call.line));
+        if self.is_of_own_thread { format!("{other} beside the library's thread {one}") } else { format!("{one} beside {other}") }
     }
 
     /// Its contract, and how to overrule that.

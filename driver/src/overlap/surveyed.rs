@@ -1,5 +1,6 @@
 //! Builds a test with its calls wrapped, and traces it once.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::ops::Range;
 use std::sync::Arc;
@@ -10,8 +11,11 @@ use explorer::target::machine::{Machine, Pace};
 use explorer::target::setup::Setup;
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Limits;
-use inference::overlap::code::Code;
+use inference::overlap::candidates::{Candidate, candidates};
+use inference::overlap::code::{Callers, Code};
 use inference::overlap::survey::Survey;
+use inference::overlap::{Rules, workers};
+use model::ids::fnv1a;
 use model::overlap::{Child, Request};
 
 use super::trial::Bench;
@@ -52,10 +56,27 @@ pub(super) struct Surveyed {
     children: u32,
 }
 
+impl Surveyed {
+    pub(super) fn candidates(&self, code: &Code, rules: &dyn Rules, callers: Callers) -> Vec<Candidate<'_>> {
+        let choose = if self.bench.child.has_turns { workers::candidates } else { candidates };
+        choose(code, &self.survey, rules, callers)
+    }
+
+    /// The same for both surveys of a process.
+    pub(super) fn process(&self) -> u64 {
+        process(&self.bench.arguments, self.bench.child.number)
+    }
+}
+
+fn process(arguments: &[OsString], child: u32) -> u64 {
+    fnv1a(format!("{arguments:?} {child}").as_bytes())
+}
+
 /// Gives the arguments for each case of a test.
 pub(crate) type Split<'a> = &'a dyn Fn() -> Vec<Vec<OsString>>;
 
 /// Surveys a test's first process, and then each that this forks. If its trace is cut short, each of its cases follows by itself.
+/// A process in which the library creates a thread is surveyed a second time, for the turns of that.
 pub(super) struct Processes<'t> {
     test: &'t Test,
     code: &'t Code,
@@ -63,26 +84,58 @@ pub(super) struct Processes<'t> {
     cases: Vec<Vec<OsString>>,
     pending: Range<u32>,
     runs_earlier: bool,
+    /// The process whose second survey comes next.
+    with_turns: Option<(Test, Child)>,
+    /// The children and cases to leave out.
+    pub(super) done: BTreeSet<u64>,
     /// Whether a trace has ended before its process.
     is_cut: bool,
 }
 
 impl<'t> Processes<'t> {
     pub(super) fn of(test: &'t Test, code: &'t Code, split: Split<'t>) -> Self {
-        Self { test, code, split, cases: Vec::new(), pending: 0..1, runs_earlier: false, is_cut: false }
+        Self {
+            test,
+            code,
+            split,
+            cases: Vec::new(),
+            pending: 0..1,
+            runs_earlier: false,
+            with_turns: None,
+            done: BTreeSet::new(),
+            is_cut: false,
+        }
     }
 
     /// The next one gets a share of the time that is left.
     pub(super) fn next(&mut self, left: Duration, seed: u64, stop: fn() -> bool) -> Option<Result<Surveyed, Failure>> {
+        while self.pending.start > 0 && !self.pending.is_empty() && self.done.contains(&process(&self.test.arguments, self.pending.start)) {
+            self.pending.start += 1;
+        }
+        self.cases.retain(|arguments| !self.done.contains(&process(arguments, 0)));
         if left.is_zero() || stop() {
             return None;
         }
-        let (begin, time) = (Instant::now(), share(left, self.pending.len() + self.cases.len()).max(left.min(LEAST_SHARE)));
+        let time = share(left, self.pending.len() + self.cases.len()).max(left.min(LEAST_SHARE));
+        if let Some((test, child)) = self.with_turns.take() {
+            return Some(test.survey(self.code, child, time, seed, stop));
+        }
+        let mut surveyed = self.next_process(time, seed, stop)?;
+        if let Some(Surveyed { bench, begin, .. }) = surveyed.as_mut().ok().filter(|own| own.survey.has_own_thread) {
+            self.with_turns =
+                Some((Test { arguments: bench.arguments.clone(), ..self.test.clone() }, Child { has_turns: true, ..bench.child }));
+            bench.end = bench.end.min(begin.checked_add(time / 2));
+        }
+        Some(surveyed)
+    }
+
+    fn next_process(&mut self, time: Duration, seed: u64, stop: fn() -> bool) -> Option<Result<Surveyed, Failure>> {
+        let begin = Instant::now();
         let Some(number) = self.pending.next() else {
             let surveyed = Test { arguments: self.cases.pop()?, ..self.test.clone() }.survey(self.code, Child::default(), time, seed, stop);
             return Some(surveyed.map(|surveyed| Surveyed { begin, ..surveyed }));
         };
-        let survey = |runs_earlier| self.test.clone().survey(self.code, Child { number, runs_earlier }, time, seed, stop);
+        let survey = |runs_earlier| self.test.clone().survey(self.code, Child { number, runs_earlier, has_turns: false }, time, seed, stop);
         let mut surveyed = survey(self.runs_earlier);
         let has_ended = |surveyed: &Result<Surveyed, Failure>| surveyed.as_ref().is_ok_and(|own| !own.has_failed);
         if !has_ended(&surveyed) && number > 1 && !self.runs_earlier {
@@ -102,7 +155,17 @@ impl<'t> Processes<'t> {
 
     /// Whether some part of the test has not been traced.
     pub(super) fn is_cut(&self) -> bool {
-        self.is_cut || !self.pending.is_empty()
+        self.is_cut || self.has_more()
+    }
+
+    /// Whether a survey is left that more time would allow.
+    pub(super) fn has_more(&self) -> bool {
+        !self.pending.is_empty() || !self.cases.is_empty() || self.with_turns.is_some()
+    }
+
+    /// The process that lacks its second survey.
+    pub(super) fn half_done(&self) -> Option<u64> {
+        self.with_turns.as_ref().map(|(test, child)| process(&test.arguments, child.number))
     }
 }
 

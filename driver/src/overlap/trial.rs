@@ -19,7 +19,7 @@ use inference::overlap::controls::{Criteria, Pass};
 use inference::overlap::footprint::Call;
 use inference::overlap::survey::Survey;
 use inference::overlap::trace::Run;
-use model::ids::{SiteKey, ThreadId};
+use model::ids::{SiteKey, ThreadId, fnv1a};
 use model::overlap::{Child, Order, Pair, Request};
 use model::report::FailureKind;
 
@@ -120,6 +120,11 @@ impl Bench {
             .enter(|| work(&Runner { subject, gated, arguments, setup, limits: self.limits, end: self.end, observer: &|_| () }))
     }
 
+    /// A hash that tells a pair from the others of the same program.
+    pub(crate) fn identity(&self, pair: &Pair) -> u64 {
+        fnv1a(format!("{:?} {}", self.arguments, Request::Pair(pair.clone())).as_bytes())
+    }
+
     /// The one execution of a survey or a serial order.
     pub(crate) fn trace(&self, code: &Code, request: &Request) -> Result<(Explored, Run), Failure> {
         let (explored, records) = self.run(request, |runner| runner.trace(&runner.setup().by(Name::Random).times(1).unsimplified()))?;
@@ -131,6 +136,8 @@ impl Bench {
         let (mut controls, mut outcomes, mut steps) = (Vec::new(), Vec::new(), SPARE_STEPS);
         for order in [Order::After, Order::Before] {
             let (explored, mut run) = self.trace(code, &Request::Pair(Pair { order, ..pair.clone() }))?;
+            // A worker's other turns are traced too.
+            run.calls.retain(|call| !call.id.is_turn() || call.id == pair.at);
             run.calls.sort_by_key(|call| call.thread != tests_thread);
             match <[Call; 2]>::try_from(run.calls) {
                 _ if explored.timed_out => return Ok(Err(Answer::Undecided)),

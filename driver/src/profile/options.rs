@@ -59,6 +59,16 @@ pub struct Fuzzing {
 }
 
 impl Options {
+    /// Why these runs are followed by no search of schedules and no overlapped calls.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn why_no_experiments(&self) -> Option<String> {
+        if self.duration.is_some() {
+            return Some("with --duration; also profile a test that ends by itself".to_owned());
+        }
+        self.runs.filter(|runs| *runs < LEAST_RUNS).map(|runs| format!("with --runs {runs}; leave that out, or give at least {LEAST_RUNS}"))
+    }
+
     /// The defaults of `atomfix profile PROGRAM`.
     pub fn new(program: impl Into<PathBuf>) -> Self {
         Self { program: program.into(), ..Self::default() }

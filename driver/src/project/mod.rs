@@ -15,6 +15,7 @@ pub(crate) mod load;
 mod memory_orders;
 pub(crate) mod overlapped;
 pub(crate) mod profiles;
+pub(crate) mod progress;
 pub(crate) mod promises;
 pub(crate) mod settings;
 pub(crate) mod swapped;

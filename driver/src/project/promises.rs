@@ -6,6 +6,7 @@ use scenarios::rules::{Mark, Rules, names};
 use super::settings::Settings;
 
 /// What the user has said of functions.
+#[derive(Debug)]
 pub(crate) struct Promises {
     rules: Rules,
     concurrent: Vec<String>,

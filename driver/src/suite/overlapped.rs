@@ -22,6 +22,7 @@ use crate::overlap::stage::{Findings, Session};
 use crate::overlap::surveyed::{Test, share};
 use crate::overlap::trial::{Bench, Shown, Unknown};
 use crate::overlap::{Contract, Witness};
+use crate::project::progress::TestProgress;
 
 /// Overlaps the calls of these tests for this time, not counting their builds.
 pub(super) fn explore(options: &Options, known: &Known, tests: &[(&Case, &Program)], mut left: Duration, record: &mut dyn FnMut(Outcome)) {
@@ -37,6 +38,7 @@ pub(super) fn explore(options: &Options, known: &Known, tests: &[(&Case, &Progra
         let (mut surroundings, jobs) = (case.surroundings.clone(), if case.is_serial { 1 } else { options.jobs });
         surroundings.sites.clone_from(&program.sites);
         let test = Test { subject: Subject::clone(&program.subject), arguments: case.arguments.clone(), surroundings, jobs };
+        session.progress = TestProgress::default();
         let time = share(left, tests.len() - done);
         let (sources, mut witnesses) = (Sources::sharing(&program.subject, &program.last_read), 0);
         let conclude = &mut |findings: &Findings<'_>| {

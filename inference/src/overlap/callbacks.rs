@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 
 use super::footprint::{Access, Call, Time};
 use super::meeting::{Conflict, Meeting, Side};
-use super::spans::Spans;
 use crate::witness::StoredWitness;
 
 /// The repairs to try for two calls, each first in the form that ends at callbacks.
@@ -33,11 +32,12 @@ pub fn narrow_first(tries: Vec<Vec<StoredWitness>>, controls: &[[Call; 2]; 2]) -
 ///
 /// - It reads memory and then writes it, and does not read it again under the mutex.
 /// - It sets memory and then reads it, as with a scratch buffer.
-/// - It goes on to a block that the other call frees.
+/// - It goes on to a block that the other call frees, or has made in place of one. The next such call would free that.
 fn carries(meeting: &Meeting<'_>, side: &Side<'_>, other: &Call) -> bool {
     let Some(first) = side.accesses().next().map(|access| stretch(side.call, access)) else { return false };
-    let (freed, mut by_address) = (Spans::from_iter(other.did.freed.iter().copied()), BTreeMap::<u64, Vec<Conflict<'_>>>::new());
-    if side.unprotected().any(|access| freed.overlaps(access.range) && stretch(side.call, access) != first) {
+    let is_freed = |access: &Access| !other.did.freed.is_empty() && other.transient.overlaps(access.range);
+    let mut by_address = BTreeMap::<u64, Vec<Conflict<'_>>>::new();
+    if side.unprotected().any(|access| is_freed(access) && stretch(side.call, access) != first) {
         return true;
     }
     for conflict in side.conflicts.iter().filter(|own| !meeting.is_transient(own.access.range)) {

@@ -19,7 +19,7 @@ use super::spans::byte;
 use super::survey::Survey;
 
 /// So many calls that took one path through a function are looked at, and so many earlier paths of each function are repeated.
-const ALIKE: usize = 3;
+pub(super) const ALIKE: usize = 3;
 /// So many pairs are tried for two functions, and so many with the same conflicts.
 pub const MOST_TRIES: usize = 8;
 /// A request names at most so many blocks to copy.
@@ -47,7 +47,7 @@ pub struct Candidate<'s> {
     pub turn: usize,
     /// See [`Meeting::signature`].
     pub signature: u64,
-    has_race: bool,
+    pub(super) has_race: bool,
 }
 
 impl<'s> Candidate<'s> {
@@ -76,11 +76,9 @@ pub fn candidates<'s>(code: &Code, survey: &'s Survey, rules: &dyn Rules, caller
     let (mut repeatable, mut initializers, mut first_uses) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
     let mut seen: BTreeMap<_, usize> = BTreeMap::new();
     for at in survey.calls.iter().filter(|call| !call.did.is_under_lock) {
-        // C++ allows no call on an object beside its constructor or destructor. These may overlap calls on others.
-        let destroys = names[&at.function].contains("::~");
-        if let Some(this) = at.subject().filter(|_| destroys || constructs(survey, at)) {
-            let needs = |call: &Call| is_given(call, this) || call.mutexes().any(|mutex| this.memory.overlaps(byte(mutex)));
-            latest.values_mut().for_each(|calls| calls.retain(|(_, call)| !needs(call)));
+        let destroys = is_destructor(&names[&at.function]);
+        if destroys || constructs(survey, at) {
+            latest.values_mut().for_each(|calls| calls.retain(|(_, call)| !needs_object_of(call, at)));
         }
         let twice = [&*names[&at.function]; 2];
         let is_set_up = manages_library(survey, at) && !rules.allow(twice);
@@ -174,7 +172,10 @@ pub fn candidate<'s>(code: &Code, survey: &Survey, [at, repeated]: [&'s Call; 2]
     }
     // Another function of the test may have another variable at the same place of the stack.
     let is_elsewhere = code.function(at.id.site) != code.function(repeated.id.site);
-    let is_replaced = |argument: &&Argument| argument.memory.length > 0 && at.did.arguments.iter().all(|own| own.memory != argument.memory);
+    let is_replaced = |argument: &&Argument| match argument.memory {
+        memory if at.id.is_turn() => repeated.touches(memory) && !at.touches(memory),
+        memory => memory.length > 0 && at.did.arguments.iter().all(|own| own.memory != memory),
+    };
     if is_elsewhere && kept.iter().any(|argument| is_on_stack(repeated.stack, argument.memory.address) && is_replaced(argument)) {
         return None;
     }
@@ -230,16 +231,27 @@ pub fn candidate<'s>(code: &Code, survey: &Survey, [at, repeated]: [&'s Call; 2]
     })
 }
 
+pub(super) fn is_destructor(name: &str) -> bool {
+    name.contains("::~")
+}
+
+/// C++ allows no call on an object beside its constructor or destructor. These may overlap calls on others.
+pub(super) fn needs_object_of(call: &Call, other: &Call) -> bool {
+    other.subject().is_some_and(|this| is_given(call, this) || call.mutexes().any(|mutex| this.memory.overlaps(byte(mutex))))
+}
+
 /// Whether a call makes its object: it is a constructor, or it overwrites the object's mutex, as an inherited one does.
-fn constructs(survey: &Survey, call: &Call) -> bool {
+pub(super) fn constructs(survey: &Survey, call: &Call) -> bool {
     let mutex = call.subject().filter(|_| !call.frees_subject()).and_then(|this| survey.memory.object(this.memory.address, call)?.mutex);
     let overwrites =
         |mutex: u64| call.did.accesses.iter().any(|access| !access.reads && !access.is_atomic && access.range.overlaps(byte(mutex)));
     call.did.is_constructor || mutex.is_some_and(overwrites)
 }
 
+/// A turn has no arguments, and is given what it uses.
 fn is_given(call: &Call, argument: &Argument) -> bool {
     call.did.arguments.iter().any(|own| own.memory.address == argument.memory.address)
+        || (call.id.is_turn() && call.touches(argument.memory))
 }
 
 /// Whether an argument is the caller's input or output buffer, of which a second caller would have its own.

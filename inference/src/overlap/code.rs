@@ -10,7 +10,7 @@ use model::pointer::{Called, Flow};
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 
 use super::boundary::{Boundary, Objects, Role, file, is_installed};
-use super::footprint::Place;
+use super::footprint::{self, Place};
 use crate::base::sets::closure;
 use crate::decide::{Suspect, discipline};
 
@@ -19,6 +19,8 @@ use crate::decide::{Suspect, discipline};
 pub enum Callers {
     /// For other programs too, as when a test links a product's objects.
     Any,
+    /// Its libraries and headers for other programs too, and its own source files for it alone, as when no other program links them.
+    OfLibraries,
     /// For this program alone. If it has threads, they show which calls it makes at the same time.
     ThisProgram,
 }
@@ -93,7 +95,8 @@ impl Code {
     pub fn is_closed(&self, function: FunctionId, callers: Callers, has_threads: bool) -> bool {
         match callers {
             Callers::ThisProgram => self.libraries.is_empty() && (has_threads || self.can_create_threads),
-            Callers::Any => has_threads && self.boundary.is_one_file && self.role(function) == Role::Program,
+            Callers::OfLibraries if self.can_create_threads => self.role(function) == Role::Program,
+            Callers::Any | Callers::OfLibraries => has_threads && self.boundary.is_one_file && self.role(function) == Role::Program,
         }
     }
 
@@ -163,8 +166,13 @@ impl Code {
         parts.next() == parts.next()
     }
 
+    /// Where the test makes a call, or where a turn first uses memory.
+    pub fn line_of(&self, call: &footprint::Call) -> String {
+        self.line(call.did.accesses.first().filter(|_| call.id.is_turn()).map_or(call.id.site, |first| first.place.stack()[0].site))
+    }
+
     /// `FILE:LINE`.
-    pub fn line(&self, site: SiteKey) -> String {
+    fn line(&self, site: SiteKey) -> String {
         self.node(site).and_then(|node| node.source.0.first()).map_or_else(|| "?".to_owned(), |at| format!("{}:{}", at.file, at.line))
     }
 

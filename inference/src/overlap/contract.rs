@@ -38,6 +38,10 @@ impl Contract {
 
 /// What the library's behavior says of a meeting between two surveyed calls, the second of which is repeated at the first.
 pub(crate) fn observed(code: &Code, survey: &Survey, [at, repeated]: [&Call; 2], shares_object: bool, meeting: &Meeting<'_>) -> Contract {
+    if at.id.is_turn() {
+        let [turn, call] = meeting.0.each_ref().map(|side| side.call);
+        return if turn.mutexes().any(|mutex| call.mutexes().any(|own| own == mutex)) { Contract::Locked } else { Contract::Unknown };
+    }
     let racing: Vec<&Access> = meeting.unprotected().filter(|access| !access.is_in_test && !meeting.is_transient(access.range)).collect();
     let object = |access: &Access| survey.memory.object(access.range.address, at);
     let is_exposed = |access: &Access| object(access).is_some_and(|object| object.is_exposed);

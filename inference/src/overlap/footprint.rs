@@ -76,7 +76,7 @@ pub struct Call {
     pub function: FunctionId,
     pub(crate) began: Time,
     pub(super) stack: u64,
-    /// The sites of the calls within which the test made it, the outermost first.
+    /// The sites of the calls within which the test made it, the outermost first. Of a turn, those of the test's calls that it works for.
     pub(super) within: Vec<SiteKey>,
     pub did: Deeds,
     pub(super) classes: Vec<Class>,
@@ -108,6 +108,8 @@ pub struct Deeds {
     pub(super) is_constructor: bool,
     /// Whether it allocated blocks, and freed exactly those.
     pub(super) has_only_temporaries: bool,
+    /// Whether it may have woken another thread.
+    pub(super) wakes: bool,
     /// Whether it began or ended with a mutex held.
     pub(super) is_under_lock: bool,
     /// Whether it may tell by design that another thread is busy: it may only try a lock, or another thread runs before it returns.

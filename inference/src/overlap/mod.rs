@@ -9,6 +9,7 @@ pub mod controls;
 pub mod covered;
 mod first_use;
 pub mod footprint;
+mod framework;
 pub(crate) mod meeting;
 mod memory;
 mod moved;
@@ -20,5 +21,6 @@ mod spans;
 mod spin_locks;
 pub mod survey;
 pub mod trace;
+pub mod workers;
 
 pub use rules::Rules;

@@ -86,7 +86,7 @@ fn entry(
 ) -> StoredWitness {
     let is_lazy = extent == Extent::Initializations;
     let is_set_up = shown.is_first_use_only && manages_library(survey, shown.calls[0]);
-    let (test, is_first_use) = ((!shown.is_for_program).then_some(shown.pair.at.site), is_lazy || is_set_up);
+    let (test, is_first_use) = ((!shown.is_for_program).then_some(shown.pair.tests_call().site), is_lazy || is_set_up);
     let mut entry = StoredWitness { test, is_first_use, ..StoredWitness::default() };
     let (mut at_fault, mut conflicts) = (BTreeSet::new(), Vec::new());
     for meeting in orders.iter().filter(|meeting| meeting.can_interleave()) {

@@ -9,6 +9,7 @@ use model::overlap::Pair;
 use super::boundary::is_installed;
 use super::code::Code;
 use super::footprint::{Access, Call, Time};
+use super::framework::framework;
 use super::memory::{Memory, Object};
 use super::moved::moved;
 use super::scratch::{constant, inherited};
@@ -47,6 +48,8 @@ pub struct Survey {
     /// The source files of the test framework.
     pub framework: BTreeSet<String>,
     pub(super) has_threads: bool,
+    /// Whether the code under test has created a thread.
+    pub has_own_thread: bool,
     /// The functions that only created threads have called, each while all others waited for its end.
     pub(super) solitary: BTreeSet<FunctionId>,
 }
@@ -54,7 +57,7 @@ pub struct Survey {
 impl Survey {
     pub fn of(code: &Code, run: Run) -> Self {
         let framework = framework(code, &run);
-        let Run { mut calls, mut memory, entries, threads, .. } = run;
+        let Run { mut calls, mut memory, entries, threads, creators, .. } = run;
         let is_tested = |function: FunctionId| code.role(function).is_tested() && !framework.contains(code.file(function));
         let entering: BTreeSet<SiteKey> = entries.into_iter().filter(|(_, function)| is_tested(*function)).map(|(site, _)| site).collect();
         let accompanied: BTreeSet<FunctionId> =
@@ -92,6 +95,7 @@ impl Survey {
             solitary: calls.iter().map(|call| call.function).filter(|function| !accompanied.contains(function)).collect(),
             first_lock: calls.iter().find(|call| call.mutexes().next().is_some()).map(|call| call.began),
             has_threads: threads.len() > 1,
+            has_own_thread: !creators.is_disjoint(&entering),
             calls,
             memory,
             entering,
@@ -154,25 +158,4 @@ fn wrapped(code: &Code, call: &Call, survey: &Survey) -> Vec<FunctionId> {
     let frames = first.place.stack().into_iter().zip(accesses.next_back().unwrap_or(first).place.stack());
     let inner = frames.filter(|(one, other)| one.activation == other.activation && one.activation > hold.since);
     inner.filter_map(|(place, _)| code.function(place.site)).collect()
-}
-
-/// The files of the code that runs the test: it has `main`, or the test calls unrelated code from within it.
-fn framework<'c>(code: &'c Code, run: &Run) -> BTreeSet<&'c str> {
-    let mut known: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    let mut behind = |function: FunctionId| known.entry(code.file(function)).or_insert_with(|| code.files_behind(function)).clone();
-    let is_tested = |function: &FunctionId| code.role(*function).is_tested();
-    let main = code.program.functions.iter().position(|function| function.name == "main").map(FunctionId::new);
-    if let Some(main) = main.filter(is_tested) {
-        return behind(main);
-    }
-    let outermost = |call: &Call| call.within.iter().filter_map(|site| run.entries.get(site).copied()).find(is_tested);
-    let with_accesses = run.calls.iter().filter(|call| !call.classes.is_empty());
-    let nested: BTreeSet<[FunctionId; 2]> = with_accesses.filter_map(|call| Some([outermost(call)?, call.function])).collect();
-    nested
-        .into_iter()
-        .filter(|&pair| !code.are_of_one_library(pair))
-        .map(|pair| pair.map(&mut behind))
-        .filter(|[outer, inner]| outer.is_disjoint(inner))
-        .flat_map(|[outer, _]| outer)
-        .collect()
 }

@@ -1,6 +1,7 @@
 //! Splits a test's trace by call into the code under test. Each call gets a *footprint*: its accesses and the mutexes held at each.
 //!
 //! A call that exits by an exception or a jump has no end marker. It is dropped once the test continues in an outer frame.
+//! A created thread's turn, from one wait to the next, is read as a call of the thread's start routine.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -35,6 +36,10 @@ pub struct Run {
     /// The function that a call at each site has entered first, which is the test's own for some indirect calls.
     pub(super) entries: BTreeMap<SiteKey, FunctionId>,
     pub(super) threads: BTreeMap<ThreadId, Thread>,
+    /// The sites of the calls within which the code under test has created a thread.
+    pub(super) creators: BTreeSet<SiteKey>,
+    /// The functions through which a call at each site has come to the test's further calls.
+    pub(super) calling_back: BTreeMap<SiteKey, BTreeSet<FunctionId>>,
     /// The operations on spin locks.
     spinning: BTreeSet<Time>,
 }
@@ -49,6 +54,16 @@ pub(super) struct Thread {
     /// Whether another thread did more than wait for it during its life.
     pub(super) had_company: bool,
     pub(super) mutexes: BTreeSet<u64>,
+    /// What outlasts each of its turns, if those are traced.
+    worker: Option<Worker>,
+}
+
+#[derive(Default)]
+struct Worker {
+    routine: Option<FunctionId>,
+    frames: CallStack<Frame>,
+    /// Where it has last locked each mutex. A wait continues that critical section in the next turn.
+    locks: BTreeMap<u64, Arc<Place>>,
 }
 
 /// A call that has not returned yet.
@@ -105,6 +120,13 @@ impl Run {
         run
     }
 
+    /// The accesses of the calls at a site, also of one that has not returned.
+    pub(super) fn accesses_at(&self, site: SiteKey) -> impl Iterator<Item = &Access> {
+        let unfinished = self.threads.values().flat_map(|thread| &thread.open).map(|open| (open.id, &open.did));
+        let all = self.calls.iter().map(|call| (call.id, &call.did)).chain(unfinished);
+        all.filter(move |(id, _)| id.site == site).flat_map(|(_, did)| &did.accesses)
+    }
+
     /// Whether the program locks a mutex, and a created thread ran while all others only waited for its end.
     pub fn has_solitary_thread(&self) -> bool {
         self.threads.len() > 2
@@ -120,8 +142,17 @@ impl Run {
         let thread = self.threads.entry(id).or_default();
         let open = thread.open.last_mut();
         match mark {
+            Mark::Begins { call, stack } if call.is_turn() => {
+                let Worker { routine, frames, .. } = thread.worker.get_or_insert_default();
+                let acquisitions = Vec::from_iter((!thread.held.is_empty()).then(|| Arc::clone(&thread.held)));
+                let (did, frames) = (Deeds { acquisitions, ..Deeds::default() }, std::mem::take(frames));
+                thread.open = vec![Open { id: call, stack, began: now, entry: *routine, frames, is_in_test: false, did }];
+            }
             Mark::Begins { call, stack } => {
                 thread.open.retain(|outer| outer.stack > stack);
+                if let Some(Open { id, frames, .. }) = thread.open.last() {
+                    self.calling_back.entry(id.site).or_default().extend(frames.frames().iter().map(|frame| frame.function));
+                }
                 let did = Deeds { is_under_lock: !thread.held.is_empty(), ..Deeds::default() };
                 thread.open.push(Open { id: call, stack, began: now, entry: None, frames: CallStack::default(), is_in_test: false, did });
                 self.accompany(id);
@@ -132,20 +163,27 @@ impl Run {
             }
             Mark::Returns { site, gives_object } => {
                 let depth = thread.open.iter().rposition(|open| open.id.site == site).unwrap_or(thread.open.len());
-                let Some(Open { id: call, stack, began, entry: Some(function), did, .. }) = thread.open.drain(depth..).next() else {
+                let Some(Open { id: call, stack, began, entry: Some(function), frames, did, .. }) = thread.open.drain(depth..).next()
+                else {
                     return;
                 };
+                if let Some(worker) = &mut thread.worker {
+                    (worker.routine, worker.frames) = (Some(function), frames);
+                }
                 self.entries.insert(site, function);
                 let starts = |blocks: &[Range]| BTreeSet::from_iter(blocks.iter().map(|block| block.address));
                 let has_only_temporaries =
                     !did.allocated.is_empty() && did.allocated.len() == did.freed.len() && starts(&did.allocated) == starts(&did.freed);
-                let is_under_lock = did.is_under_lock || !thread.held.is_empty();
+                let is_under_lock = !call.is_turn() && (did.is_under_lock || !thread.held.is_empty());
                 let is_constructor = code.constructs(function);
                 let did =
                     Deeds { gives_object: gives_object || is_constructor, is_constructor, has_only_temporaries, is_under_lock, ..did };
                 let (within, classes) = (thread.open.iter().map(|outer| outer.id.site).collect(), classes(&did.accesses));
                 let transient = did.allocated.iter().chain(&did.freed).copied().collect();
-                let call = Call { id: call, thread: id, function, began, stack, within, did, classes, transient, is_moved: false };
+                let mut call = Call { id: call, thread: id, function, began, stack, within, did, classes, transient, is_moved: false };
+                if call.id.is_turn() {
+                    call.within = self.served_by(&call);
+                }
                 self.calls.extend(code.role(function).is_tested().then_some(call));
             }
             Mark::Allocates(block) => {
@@ -162,6 +200,15 @@ impl Run {
             Mark::Forks => self.children += 1,
             Mark::Enough => self.is_cut = true,
         }
+    }
+
+    /// The sites of the test's unfinished calls, without the innermost if that only waits for a turn and has not given it its work.
+    fn served_by(&mut self, turn: &Call) -> Vec<SiteKey> {
+        let open = &self.thread(ThreadId(0)).open;
+        let only_waits = |Open { entry, is_in_test, did, .. }: &Open| {
+            entry.is_some() && !is_in_test && !did.wakes && !did.accesses.iter().any(|own| own.writes && turn.touches(own.range))
+        };
+        open[..open.len() - usize::from(open.last().is_some_and(only_waits))].iter().map(|open| open.id.site).collect()
     }
 
     /// A thread does something beside all others that are alive.
@@ -183,13 +230,23 @@ impl Run {
             EventKind::Access { atomic: false, .. } => {}
             _ => self.accompany(operation.thread),
         }
+        if let Some(open) = self.threads.get_mut(&operation.thread).and_then(|thread| thread.open.last_mut()) {
+            let kind = operation.kind.kind();
+            let creates = matches!(kind, EventKind::Create { .. });
+            open.did.wakes |= creates
+                || matches!(
+                    kind,
+                    EventKind::Signal | EventKind::Broadcast | EventKind::SemPost | EventKind::FutexWake | EventKind::External
+                );
+            self.creators.extend((creates && !open.is_in_test).then_some(open.id.site));
+        }
         let is_of_lock = self.spinning.contains(&now);
         let locking = match operation.value {
             _ if !is_of_lock => operation.kind.locking(),
             0 => Some(Locking::Acquire { lock: LockKind::Mutex, shared: false, waits: Waits::Forever }),
             _ => Some(Locking::Release(LockKind::Mutex)),
         };
-        let Thread { open, held, mutexes, own_mutexes, .. } = self.thread(operation.thread);
+        let Thread { open, held, mutexes, own_mutexes, worker, .. } = self.thread(operation.thread);
         let Some(range) = operation.range else { return };
         let place = open.last_mut().zip(operation.site).and_then(|(open, site)| open.visit(code, site, now));
         let without = |mutex: u64| {
@@ -214,6 +271,11 @@ impl Run {
             }
             (kind, Some(Locking::Acquire { lock: LockKind::Mutex, shared, waits }), open) => {
                 if operation.value == 0 || kind == EventKind::WaitReacquire {
+                    let mut place = place;
+                    if let Some(Worker { locks, .. }) = worker {
+                        locks.extend(place.take_if(|_| kind != EventKind::WaitReacquire).map(|place| (range.address, place)));
+                        place = locks.get(&range.address).cloned();
+                    }
                     *held = held.iter().cloned().chain([Hold { mutex: range.address, is_shared: shared, since: now, place }]).collect();
                     mutexes.insert(range.address);
                     own_mutexes.extend((open.is_none() && operation.thread != ThreadId(0)).then_some(range.address));

@@ -3,6 +3,7 @@
 //! ```text
 //! peek: if o.8; read *o.8           a function of the library; `callback` is the test's
 //! make peek(o) fill(out) start(x)   a test: calls with the last object made, a buffer on the stack, or a global
+//! post(o) ~work(o)                  `~` marks a turn of the library's own thread
 //! ```
 //! Places: `x` a global, `o.8` a field of the argument, `*P` the block that P points to.
 //!
@@ -38,6 +39,7 @@ const HEAP: u64 = 2 << 32;
 const STACK: u64 = 4 << 32;
 /// The size of every object.
 const SIZE: u32 = 64;
+const WORKER: ThreadId = ThreadId(2);
 
 pub(super) struct Subject {
     pub(super) code: Code,
@@ -63,7 +65,8 @@ impl Subject {
     pub(super) fn new(library: &str, test: &str) -> Self {
         let calls = test.split(' ').map(|call| call.trim_end_matches(')').split_once('(').unwrap_or((call, "")));
         let calls = Vec::from_iter(calls.map(|(function, argument)| (function.to_owned(), argument.to_owned())));
-        let main = format!("main: {}", Vec::from_iter(calls.iter().map(|call| format!("call {}", call.0))).join("; "));
+        let main =
+            format!("main: {}", Vec::from_iter(calls.iter().map(|call| format!("call {}", call.0.trim_start_matches('~')))).join("; "));
         let lines = library.lines().chain([&*main]).map(|line| line.trim().split_once(": ").expect("a function"));
         let functions = BTreeMap::from_iter(lines.map(|(name, body)| (name.to_owned(), statements(body))));
         let mut program = parse(&String::from_iter(functions.iter().map(|(name, body)| format!("fn {name}\n{}", nodes(body))))).program;
@@ -91,7 +94,7 @@ impl Subject {
 
     /// The two calls of a pair, in both serial orders.
     pub(super) fn controls(&self, pair: &Pair) -> [[Call; 2]; 2] {
-        let calls = [pair.at, pair.repeated].map(|call| (0..self.calls.len()).find(|&n| site_of("main", n) == call.site).expect("a call"));
+        let calls = [pair.at, pair.repeated].map(|call| (0..self.calls.len()).find(|&n| self.id(n) == call).expect("a call"));
         let [own, other] = calls.map(|call| self.run(call + 1).1);
         [[0, 1], [1, 0]].map(|order| {
             let mut machine = Machine { records: Vec::new(), free: Vec::new(), ..self.run(calls[0]).0 };
@@ -107,6 +110,11 @@ impl Subject {
         })
     }
 
+    fn id(&self, n: usize) -> CallId {
+        let turn = CallId::of_turn(WORKER, u32::try_from(n).expect("a short test"));
+        if self.calls[n].0.starts_with('~') { turn } else { CallId { site: site_of("main", n), number: 1 } }
+    }
+
     /// The state after so many calls, and the argument of the last.
     fn run(&self, calls: usize) -> (Machine, u64) {
         let (mut machine, mut argument) = (Machine::default(), 0);
@@ -118,6 +126,7 @@ impl Subject {
                 "out" => STACK,
                 global => machine.address(global),
             };
+            machine.thread = if self.id(n).is_turn() { WORKER.0 } else { 0 };
             machine.call(self, n, argument);
         }
         (machine, argument)
@@ -173,15 +182,15 @@ fn object(address: u64) -> Range {
 
 impl Machine {
     fn call(&mut self, subject: &Subject, n: usize, argument: u64) {
-        let (site, function) = (site_of("main", n), &subject.calls[n].0);
-        self.mark(Mark::Begins { call: CallId { site, number: 1 }, stack: STACK << self.thread });
+        let (call @ CallId { site, .. }, function) = (subject.id(n), subject.calls[n].0.trim_start_matches('~'));
+        self.mark(Mark::Begins { call, stack: STACK << self.thread });
         let mut memory = object(argument);
         // A caller does not know the size of the library's variable, so the gate looks it up.
         if STATICS.overlaps(memory) {
             self.mark(Mark::Statics(memory));
             memory.length = 0;
         }
-        if argument != 0 {
+        if argument != 0 && !call.is_turn() {
             self.mark(Mark::Argument { operand: 1, memory, is_value: false });
         }
         self.argument = argument;

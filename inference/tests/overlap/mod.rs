@@ -5,6 +5,7 @@ mod contract;
 mod criteria;
 mod machine;
 mod repairs;
+mod workers;
 
 use std::collections::BTreeSet;
 
@@ -69,7 +70,8 @@ struct Tried {
 fn all_tried(library: &str, test: &str) -> Vec<Tried> {
     let subject = Subject::new(library, test);
     let (code, survey) = (&subject.code, &Survey::of(&subject.code, subject.survey()));
-    let all = candidates(code, survey, &Prefixes, Callers::Any);
+    let choose = if test.contains('~') { inference::overlap::workers::candidates } else { candidates };
+    let all = choose(code, survey, &Prefixes, Callers::Any);
     Vec::from_iter(all.iter().filter_map(|candidate| {
         let controls = subject.controls(&candidate.pair);
         let criteria = Criteria::of(code, survey, candidate, &controls).ok()?;

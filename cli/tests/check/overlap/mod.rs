@@ -8,9 +8,12 @@ mod guards;
 mod outputs;
 mod patches;
 mod repairs;
+mod resumed;
+mod runners;
 mod siblings;
 mod stalls;
 mod witnesses;
+mod workers;
 
 use super::sandbox::Sandbox;
 

@@ -1,0 +1,1 @@
+struct Trial { virtual bool body() = 0; int start(const char *name); };

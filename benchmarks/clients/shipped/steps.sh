@@ -9,6 +9,8 @@ unset ATOMFIX_OPTIONS
 cd "$package/tree"
 
 plant() {
+    # An interrupted `swapped` has left a hardened build in the tree.
+    [ ! -e "$package/planted" ] || { cp -p "$package/planted" "$shipped"; rm "$package/planted"; }
     for file in $mutated; do cmp -s "$source/$file" "$file" || cp "$source/$file" "$file"; done
     patch -p1 <"$here/mutant.diff"
     bash -e ../build.sh
@@ -60,10 +62,12 @@ replayed() {
 # One run of the own tests, with the build in the folder $BUILD (default: hardened) in the shipped file's place.
 swapped() {
     local status=0
-    cp -p "$shipped" "$TEST_TMPDIR/planted"
+    cp -p "$shipped" "$package/planted.part"
+    mv "$package/planted.part" "$package/planted"
     cp "$here/${BUILD:-hardened}/$name" "$shipped"
     tests || status=$?
-    cp -p "$TEST_TMPDIR/planted" "$shipped"
+    cp -p "$package/planted" "$shipped"
+    rm "$package/planted"
     return $status
 }
 

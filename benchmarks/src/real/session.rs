@@ -35,8 +35,16 @@ pub(crate) fn kept<T: Serialize + DeserializeOwned>(file: &Path, measure: impl F
         return serde_json::from_slice(&text).with_context(|| file.display().to_string());
     }
     let result = measure()?;
-    fs::write(file, serde_json::to_vec_pretty(&result)?)?;
+    model::wire::write_atomically(file, &serde_json::to_vec_pretty(&result)?)?;
     Ok(result)
+}
+
+/// The same for a result that holds only under some `conditions`, such as one build of atomfix. One of other conditions is replaced.
+pub(crate) fn kept_under<T: Serialize + DeserializeOwned>(conditions: &str, file: &Path, measure: impl FnOnce() -> Result<T>) -> Result<T> {
+    if fs::read(file).is_ok_and(|text| !serde_json::from_slice::<(String, T)>(&text).is_ok_and(|(earlier, _)| earlier == conditions)) {
+        fs::remove_file(file)?;
+    }
+    kept(file, || Ok((conditions.to_owned(), measure()?))).map(|(_, result)| result)
 }
 
 /// Deletes the profile and plan of a program, if it has any.
@@ -105,4 +113,19 @@ pub fn difference(one: &Path, two: &Path) -> Result<Option<String>> {
 fn parts(program: &Path) -> Result<(&Path, PathBuf)> {
     let folder = program.parent().context("a program lies in a folder")?;
     Ok((folder, Path::new(".").join(program.file_name().context("a program has a name")?)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_result_is_kept_only_if_it_was_finished_under_the_same_conditions() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("result.json");
+        fs::write(&file, "{\"of\": \"an earlier release\"}").expect("a file");
+        assert!(kept_under::<u32>("a", &file, || anyhow::bail!("interrupted")).is_err());
+        let results = [("a", 1), ("a", 2), ("b", 3), ("b", 4)].map(|(build, new)| kept_under(build, &file, || Ok(new)).expect("a result"));
+        assert_eq!(results, [1, 1, 3, 3]);
+    }
 }

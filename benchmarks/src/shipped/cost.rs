@@ -1,20 +1,22 @@
-//! What hardening costs a package without a planted bug, under its load and under its own tests. Timings are never stored, so each ratio comes from one run.
+//! What hardening costs a package without a planted bug, under its load and under its own tests. A timing is stored only as a whole, so each ratio comes from one run.
 
 use std::path::Path;
 
 use anyhow::Result;
+use serde::{Deserialize, Serialize};
 
 use super::load::Load;
 use super::screen::Baseline;
 use super::tree::Tree;
-use super::trial::{self, Flags};
+use super::trial::{self, Flags, Timed};
 use crate::measure::{alternate, ratio};
+use crate::real::session::kept_under;
 
 /// The own tests take longer than a load, and get at most so many rounds.
 const TEST_ROUNDS: usize = 5;
 
 /// A hardened build beside its original, by their medians.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Overhead {
     /// The ratio of wall times.
     pub(super) time: f64,
@@ -25,8 +27,10 @@ pub(super) struct Overhead {
 /// The overhead, or why there is no working build to measure.
 pub(super) fn overhead(tree: &Tree<'_>, baseline: Baseline, flags: Flags, rounds: usize) -> Result<Result<Overhead, String>> {
     let unmutated = tree.unmutated()?;
-    let Some(build) = trial::hardened(&unmutated, flags)? else { return Ok(Err("profile or harden failed".to_owned())) };
-    Ok(beside_original(tree, baseline, &build, rounds).map_err(|error| format!("{error:#}")))
+    let Some(build) = trial::hardened(tree, &unmutated, flags)? else { return Ok(Err("profile or harden failed".to_owned())) };
+    kept_under(&format!("{} {rounds}", tree.atomfix), &flags.timing(&unmutated, Timed::Load), || {
+        Ok(beside_original(tree, baseline, &build, rounds).map_err(|error| format!("{error:#}")))
+    })
 }
 
 /// The overhead of the build in this folder, against the original without a bug.
@@ -39,11 +43,13 @@ pub(super) fn beside_original(tree: &Tree<'_>, baseline: Baseline, build: &Path,
 /// The ratio of the times of the own tests with the default flags, or why there is none.
 pub(super) fn of_tests(tree: &Tree<'_>, rounds: usize) -> Result<Result<f64, String>> {
     let unmutated = tree.unmutated()?;
-    let Some(build) = trial::hardened(&unmutated, Flags::Default)? else { return Ok(Err("profile or harden failed".to_owned())) };
-    unmutated.plant()?;
-    let costs = alternate(
-        rounds.min(TEST_ROUNDS),
-        &mut [&mut || unmutated.tests_with(&unmutated.original()), &mut || unmutated.tests_with(&build)],
-    );
-    Ok(costs.map(|costs| ratio(costs[1].wall, costs[0].wall)).map_err(|error| format!("{error:#}")))
+    let Some(build) = trial::hardened(tree, &unmutated, Flags::Default)? else { return Ok(Err("profile or harden failed".to_owned())) };
+    kept_under(&format!("{} {rounds}", tree.atomfix), &Flags::Default.timing(&unmutated, Timed::Tests), || {
+        unmutated.plant()?;
+        let costs = alternate(
+            rounds.min(TEST_ROUNDS),
+            &mut [&mut || unmutated.tests_with(&unmutated.original()), &mut || unmutated.tests_with(&build)],
+        );
+        Ok(costs.map(|costs| ratio(costs[1].wall, costs[0].wall)).map_err(|error| format!("{error:#}")))
+    })
 }

@@ -23,7 +23,7 @@ pub struct Options {
     /// Select the bugs, and harden nothing
     #[arg(long)]
     screen_only: bool,
-    /// Profile and harden again, without screening again
+    /// Profile, harden and time again with the same build of atomfix, without screening again
     #[arg(long, conflicts_with = "screen_only")]
     again: bool,
     /// Leave out the comparison with --paper

@@ -10,7 +10,7 @@ use super::tree::Tree;
 use super::trial::{self, Flags, Verdict};
 use super::{cost, screen};
 use crate::real::Environment;
-use crate::real::session::{LIMIT, kept};
+use crate::real::session::{LIMIT, kept_under};
 use crate::table::Table;
 
 const HEAD: [&str; 6] = ["server", "schedules/s", "bugs", "found and replayed", "gone", "hardened/original"];
@@ -88,7 +88,7 @@ fn row(tree: &Tree<'_>, options: &Options, progress: &dyn Fn(&str)) -> Result<Op
         let trial = trial::trial(tree, baseline, &bug.variant, Flags::Default)?;
         let replays = || Ok(trial.took.is_some() && bug.variant.step("replayed", LIMIT)?.status.success());
         let (is_found, is_gone): (bool, _) =
-            (kept(&bug.variant.folder.join("replayed.json"), replays)?, matches!(trial.verdict, Verdict::Gone { .. }));
+            (kept_under(&tree.atomfix, &bug.variant.folder.join("replayed.json"), replays)?, matches!(trial.verdict, Verdict::Gone { .. }));
         progress(&format!("{}: {}; {trial}", bug.name, if is_found { "found" } else { "not found" }));
         [counted, found, gone] =
             [counted + u32::from(trial.verdict != Verdict::Unconfirmed), found + u32::from(is_found), gone + u32::from(is_gone)];

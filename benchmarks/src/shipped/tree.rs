@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use model::ids::fnv1a;
 
 use super::catalog::{PRELUDE, Package};
 use crate::child::{Child, Finished};
@@ -21,6 +22,8 @@ pub(super) struct Tree<'a> {
     pub(super) package: &'a Package,
     /// Holds the tree, the load and the variants.
     pub(super) folder: PathBuf,
+    /// A hash of the build of atomfix. What that has made or measured is kept for it alone.
+    pub(super) atomfix: String,
     environment: &'a Environment,
     source: PathBuf,
     /// Keeps other runs out of the tree.
@@ -53,7 +56,10 @@ impl<'a> Tree<'a> {
         }
         fs::write(folder.join("build.sh"), format!("{PRELUDE}\n{}\n", package.build))?;
         fs::write(folder.join("tests.sh"), format!("{}\n", package.tests))?;
-        let opened = Self { package, folder, environment, source, _turn: turn };
+        let hash =
+            |path: PathBuf| fs::read(&path).map(|bytes| format!("{:016x}", fnv1a(&bytes))).with_context(|| path.display().to_string());
+        let atomfix = hash(environment.atomfix.clone())? + &hash(environment.atomfix.with_file_name("atomfix-passes"))?;
+        let opened = Self { package, folder, atomfix, environment, source, _turn: turn };
         opened.unmutated()?.plant()?;
         if !package.load.is_empty() {
             let load = shell(environment, &tree, &format!("{} -O2 -g -pthread -o ../load", package.load));

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::load::{Load, Rate};
 use super::screen::Baseline;
 use super::tree::{Tree, Variant};
-use crate::real::session::{LIMIT, kept};
+use crate::real::session::{LIMIT, kept_under};
 
 /// The rate of a bug is measured until one of these is reached.
 const MEASURED: Rate = Rate { wrong: 5, runs: 50 };
@@ -20,6 +20,12 @@ const MEASURED: Rate = Rate { wrong: 5, runs: 50 };
 pub(super) enum Flags {
     Default,
     Paper,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Timed {
+    Load,
+    Tests,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -62,11 +68,16 @@ impl Flags {
     fn result(self, variant: &Variant) -> PathBuf {
         self.build(variant).with_extension("json")
     }
+
+    /// The file of a timing of that build.
+    pub(super) fn timing(self, variant: &Variant, timed: Timed) -> PathBuf {
+        self.build(variant).with_extension(if timed == Timed::Load { "load.json" } else { "tests.json" })
+    }
 }
 
 /// The stored trial of a bug, or else a new one.
 pub(super) fn trial(tree: &Tree<'_>, baseline: Baseline, bug: &Variant, flags: Flags) -> Result<Trial> {
-    kept(&flags.result(bug), || {
+    kept_under(&tree.atomfix, &flags.result(bug), || {
         bug.plant()?;
         let original = Load::new(tree, &bug.original(), hang_limit(baseline)).rate(MEASURED)?;
         let Some(runs) = original.runs_needed() else { return Ok(Trial { verdict: Verdict::Unconfirmed, original, took: None }) };
@@ -81,19 +92,16 @@ pub(super) fn trial(tree: &Tree<'_>, baseline: Baseline, bug: &Variant, flags: F
     })
 }
 
-/// The folder of a hardened build of a variant without a bug, unless atomfix failed. It is made only once.
-pub(super) fn hardened(variant: &Variant, flags: Flags) -> Result<Option<PathBuf>> {
-    let took = kept(&flags.result(variant), || variant.plant().and_then(|()| harden(variant, flags)))?;
+/// The folder of a hardened build of a variant without a bug, unless atomfix failed. It is made only once for each build of atomfix.
+pub(super) fn hardened(tree: &Tree<'_>, variant: &Variant, flags: Flags) -> Result<Option<PathBuf>> {
+    let took = kept_under(&tree.atomfix, &flags.result(variant), || variant.plant().and_then(|()| harden(variant, flags)))?;
     Ok(took.map(|_| flags.build(variant)))
 }
 
-/// Deletes the stored result, so that the variant is hardened again.
+/// Deletes the stored results, so that the variant is hardened and timed again.
 pub(super) fn forget(variant: &Variant, flags: Flags) -> Result<()> {
-    let result = flags.result(variant);
-    if result.exists() {
-        fs::remove_file(result)?;
-    }
-    Ok(())
+    let results = [flags.timing(variant, Timed::Load), flags.timing(variant, Timed::Tests), flags.result(variant)];
+    Ok(results.iter().filter(|result| result.exists()).try_for_each(fs::remove_file)?)
 }
 
 /// Wide, so that a slow build does not pass for one that hangs.

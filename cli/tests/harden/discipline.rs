@@ -93,6 +93,60 @@ fn coverage_ranks_the_suspect_with_a_precaution_above_a_doubtful_one_without() {
     assert!(pop.is_some() && pop < peek, "{listed}");
 }
 
+const CHECKED: &str = "static struct film { long frames; } *film;
+static long stock = 1;
+static void toggle(void) { pthread_mutex_lock(&mutex); if (film) free(film), film = 0; else film = calloc(1, 8); pthread_mutex_unlock(&mutex); }
+static void restock(void) { pthread_mutex_lock(&mutex); if (stock < 0) abort(); stock = 1; pthread_mutex_unlock(&mutex); }
+static void act(void) { if (!CHECK) return; pthread_mutex_lock(&mutex); ACT; pthread_mutex_unlock(&mutex); }
+static void operation(long round) { toggle(); act(); toggle(); restock(); }
+static int is_right(long operations) { return 1; }";
+
+#[test]
+fn a_check_before_the_lock_takes_the_mutex_unless_the_section_repeats_it() {
+    for (check, act) in [("film", "film->frames++"), ("stock", "stock--")] {
+        let code = CHECKED.replace("CHECK", check);
+        is_protected(&code.replace("ACT", act), "which is locked elsewhere, by taking the program's mutex");
+        let (_, summary) = hardened(&code.replace("ACT", &format!("if ({check}) {act}")));
+        assert_eq!(suspects(&summary), 0, "{summary}");
+    }
+}
+
+/// Only the second worker calls `FAULTY`, so the profile never does.
+const UNTESTED: &str = "static void operation(long round) {
+    static _Atomic int threads;
+    static _Thread_local int own;
+    if (!own) own = ++threads;
+    if (own > 2) FAULTY(); else LOCKED();
+}";
+
+#[test]
+fn an_untested_search_holds_the_mutex_from_the_root_to_its_update() {
+    let code = "static struct node { struct node *next; long key, count; } *root;
+        static struct node **last(void) { struct node **at = &root; while (*at && (*at)->key) at = &(*at)->next; return at; }
+        static void renew(void) {
+            pthread_mutex_lock(&mutex);
+            struct node **at = last(), *old = *at;
+            *at = calloc(1, sizeof **at), (*at)->count = (old ? old->count : 0) + 1, free(old);
+            pthread_mutex_unlock(&mutex);
+        }
+        static long total(void) { pthread_mutex_lock(&mutex); long count = ++root->count - 1; pthread_mutex_unlock(&mutex); return count; }
+        static void bump(void) { struct node *found = root; while (found->key) found = found->next; found->count++; }
+        static int is_right(long operations) { return total() == operations; }";
+    is_protected(&format!("{code}\n{}", UNTESTED.replace("FAULTY", "bump").replace("LOCKED", "renew")), "by taking the program's mutex");
+}
+
+#[test]
+fn an_untested_scan_holds_the_mutex_over_all_elements() {
+    let code = "static long limits[3];
+        static void raise_all(void) { pthread_mutex_lock(&mutex); for (int n = 0; n < 3; n++) limits[n]++; pthread_mutex_unlock(&mutex); }
+        static void scan(void) { long sum = 0; for (int n = 0; n < 3; n++) sum += limits[n]; if (sum % 3) abort(); }
+        static int is_right(long operations) { return 1; }";
+    is_protected(
+        &format!("{code}\n{}", UNTESTED.replace("FAULTY", "scan").replace("LOCKED", "raise_all")),
+        "by taking the program's mutex",
+    );
+}
+
 #[test]
 fn a_call_that_lacks_a_stripe_excludes_the_holders_of_all_stripes() {
     is_protected(STRIPES, "which is locked elsewhere;");

@@ -8,10 +8,11 @@ use std::collections::BTreeSet;
 
 use model::ids::{FunctionId, NodeId, PointerId};
 use model::pointer::Flow;
+use model::program::{NodeKind, Place};
 use predictor::ordered::{Arrange, Gather};
 
 use super::fault::Fault;
-use crate::base::sets::Set;
+use crate::base::sets::{Set, closure};
 use crate::claim::Part;
 use crate::held::callbacks::{is_open_call, is_open_use, without_open_calls};
 use crate::held::guard::Held;
@@ -21,7 +22,8 @@ use crate::held::paths::Root;
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
 use crate::policy::{HANDOVER_NS, LONGEST_REGION_NS};
-use crate::regions::region::{Region, Span, measured, single};
+use crate::regions::loops::is_counted;
+use crate::regions::region::{Region, Span, bounded, measured, single};
 
 /// The regions of one function, around its `uses`.
 pub(super) fn extent(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>, fault: Fault) -> Vec<Region> {
@@ -50,18 +52,59 @@ pub(super) fn extent(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Poin
     regions
 }
 
-/// The ways back to the start of each loop that goes on with what was read before it, as an iteration over a container does.
+/// The regions from a check to the locks that rely on it, over the paths that neither wait, lock nor make an open call.
+pub(super) fn up_to_locks(holds: &Holds<'_>, (function, head): Point, locks: &[Point]) -> Vec<Region> {
+    let Nesting { context, loops, .. } = holds.nesting;
+    let ends = |&point: &Point| loops.waits(context, point) || is_open_call(holds, point) || !holds.steps(point).is_empty();
+    let barred: Set<NodeId> = context.code.points(function).filter(ends).map(|point| point.1).collect();
+    let region = |&(_, tail): &Point| {
+        Some(bounded(context, Frontier { function, head, tail }, context.code.flow(function).between(head, tail, &barred)?))
+    };
+    locks.iter().filter_map(region).filter(|region| region.length <= LONGEST_REGION_NS).collect()
+}
+
+/// The ways back to the start of each loop that goes on with what was read before it, as an iteration over a container does, or that
+/// only scans an array.
 fn walks(holds: &Holds<'_>, function: FunctionId, points: &BTreeSet<Point>) -> impl Iterator<Item = Region> {
     let Nesting { context, loops, .. } = holds.nesting;
     let (code, mut nodes) = (&context.code, Vec::from_iter(points.iter().map(|point| point.1)));
     nodes.arrange_by_key(|&node| code.flow(function).rank(node));
     let mut ways = Vec::new();
-    for (&header, body) in code.loops(function).iter().filter(|(_, body)| nodes.first().is_some_and(|&first| !body.contains(first))) {
+    let paths = &holds.paths[function.index()];
+    let is_element = |node: NodeId| {
+        let mut places = code.node((function, node)).accesses().iter().map(|access| &access.place);
+        places.any(|place| matches!(place, Place::GlobalElement { .. })) || paths.used(node).any(|pointer| paths.is_element(pointer))
+    };
+    let scans = |header: NodeId, body: &Set<NodeId>| {
+        is_counted(context, (function, header))
+            && body.iter().all(|node| code.call((function, node)).is_none())
+            && nodes.iter().any(|&node| body.contains(node) && is_element(node))
+    };
+    let goes_on = |body: &Set<NodeId>| nodes.first().is_some_and(|&first| !body.contains(first));
+    for (&header, body) in code.loops(function).iter().filter(|&(&header, body)| goes_on(body) || scans(header, body)) {
         let polls = body.iter().any(|node| code.node((function, node)).accesses().iter().any(|access| access.atomic));
         let own = || nodes.iter().copied().filter(|&node| body.contains(node) && !polls && !loops.work.contains(&(function, header)));
         ways.extend(own().next().into_iter().flat_map(|tail| own().map(move |head| Frontier { function, head, tail })));
     }
     ways.into_iter().filter_map(|way| loops.region(context, way, Span::OwnLoop).ok()).filter(|region| region.length <= LONGEST_REGION_NS)
+}
+
+/// The loads by which a function finds the objects of its `uses`, if it searches for them in a loop.
+pub(super) fn search(holds: &Holds<'_>, function: FunctionId, uses: &BTreeSet<Point>) -> Vec<Point> {
+    let (code, paths) = (&holds.context.code, &holds.paths[function.index()]);
+    let flows = &code.program.function(function).pointers.flows;
+    let sources = |pointer: PointerId| {
+        flows.iter().filter_map(move |flow| match *flow {
+            Flow::Copy { to, from } | Flow::Step { to, from, .. } | Flow::Load { to, from } if to == pointer => Some(from),
+            _ => None,
+        })
+    };
+    let leading = closure(uses.iter().flat_map(|point| paths.used(point.1)), sources);
+    let is_link = |pointer| flows.iter().any(|flow| matches!(flow, Flow::Load { to, from } if *from == pointer && leading.contains(to)));
+    let only_reads = |&point: &Point| matches!(&code.node(point).kind, NodeKind::Access(access) if !access.rw.writes() && !access.atomic);
+    let loads = Vec::from_iter(code.points(function).filter(only_reads).filter(|point| paths.used(point.1).any(is_link)));
+    let searches = |body: &Set<NodeId>| loads.iter().any(|load| body.contains(load.1)) && uses.iter().any(|point| !body.contains(point.1));
+    if code.loops(function).values().any(searches) { loads } else { Vec::new() }
 }
 
 /// The nodes after `uses` that use the same objects, or what those point to.

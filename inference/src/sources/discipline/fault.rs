@@ -10,6 +10,7 @@ use predictor::ordered::Gather;
 
 use super::effects::Reach;
 use super::guard::{Guarded, Tie, functions};
+use super::recheck::relying_locks;
 use crate::held::guard::Contexts;
 use crate::held::nesting::Nesting;
 use crate::held::set_up::{is_set_up, may_be_new};
@@ -23,6 +24,8 @@ pub(super) enum Fault {
     Updates,
     /// It updates the data itself, outside of its own critical sections.
     UpdatesOutside,
+    /// It checks the data before one of its own critical sections, which relies on that.
+    ChecksOutside,
     /// It reads or sets the data, and never takes the guard.
     Accesses,
     /// It updates the data itself, under another lock.
@@ -62,6 +65,7 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
             (false, false) if updating.contains(&point) => Fault::Updates,
             (false, false) => Fault::Accesses,
             (false, true) if is_direct => Fault::UpdatesOutside,
+            (false, true) if !relying_locks(held, uses, point).is_empty() => Fault::ChecksOutside,
             (true, _) if is_direct && held.is_bare(point) => Fault::HoldsAnother,
             _ => Fault::Other,
         };
@@ -73,7 +77,9 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
         if lacking > MOST_LACKING * holders {
             return Vec::new();
         }
-        let is_likely = doubts.clone().count() <= 1 && lacking <= holders;
+        // That no run shared a field says nothing about code that no run reached.
+        let is_untried = tie == Tie::Loose && points.iter().all(|&point| !held.holds.context.execution.at(point).ran);
+        let is_likely = doubts.clone().count() <= 1 + usize::from(is_untried) && lacking <= holders;
         let score = doubts.fold(holders as f64 / (holders + lacking) as f64, |score, _| score * DOUBTED);
         let (all, own) = (functions(points), |function| points.iter().copied().filter(|point| point.0 == function).gather());
         let is_sole = all.len() == 1;

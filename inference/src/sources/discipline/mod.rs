@@ -2,13 +2,15 @@
 //! that the tests run in one thread only.
 //!
 //! `effects` and `uses` say who accesses which data, and `guard` infers the mutex that protects it. `fault` finds the functions that lack
-//! this mutex, and `unguarded` claims a part of each likely one (`extent`), unless the runs clear it (`seen`). `gaps` claims needlessly
+//! this mutex, also only at a check (`recheck`), and `unguarded` claims a part of each likely one (`extent`), unless the runs clear it (`seen`). `gaps` claims needlessly
 //! split critical sections. `suspects` lists all findings for other commands.
 
 mod effects;
 pub(crate) mod uses;
 
 pub(crate) mod guard;
+
+mod recheck;
 
 mod fault;
 mod seen;

@@ -7,9 +7,10 @@ use model::evidence::Evidence;
 use model::ids::FunctionId;
 use predictor::ordered::Gather;
 
-use super::extent::{extent, global_sections, shared_by};
+use super::extent::{extent, global_sections, search, shared_by, up_to_locks};
 use super::fault::{Fault, Lack, calls_in, lacks};
 use super::guard::{Guarded, Guards};
+use super::recheck::relying_locks;
 use super::seen::Seen;
 use super::uses::Uses;
 use crate::claim::{Claim, Data, Entry, Guard, Part, Rivals, Taking};
@@ -33,6 +34,8 @@ struct Deviation<'a, 'h> {
     uses: &'a Uses<'a>,
     /// Its nodes that show it.
     faulty: BTreeSet<Point>,
+    /// The regions from those that are checks to the critical sections that rely on them.
+    checks: Vec<Region>,
     /// Its nodes that use anything that the lock guards.
     bare: BTreeSet<Point>,
     /// The nodes that use the same under another lock, which may be the same mutex behind another pointer.
@@ -68,12 +71,13 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
     for (Guarded { uses, held, .. }, Lack { fault, function, points, is_sole, .. }) in all {
         let evidence = seen.evidence(held, uses, &points);
         let [faulty, bare, aliased] = Default::default();
-        let new = Deviation { held, function, fault, is_sole, evidence, uses, faulty, bare, aliased };
+        let new = Deviation { held, function, fault, is_sole, evidence, uses, faulty, checks: Vec::new(), bare, aliased };
         let deviation = found.entry((held.guard, function)).or_insert(new);
         if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
             (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
         }
         deviation.evidence = evidence.into_iter().chain(deviation.evidence).min();
+        deviation.checks.extend(points.iter().flat_map(|&check| up_to_locks(held.holds, check, &relying_locks(held, uses, check))));
         deviation.faulty.extend(points);
     }
     for (&(guard, function), deviation) in &mut found {
@@ -91,6 +95,11 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
                 deviation.aliased.extend(contexts.bare.iter().filter(|&&other| holds.is_locked(other)));
             }
         }
+        // Only a global mutex can be taken before its object is found.
+        let holds = deviation.held.holds;
+        if holds.is_global(guard) && !holds.locks_any(function) {
+            deviation.bare.extend(search(holds, function, &deviation.bare));
+        }
     }
     found.into_values().collect()
 }
@@ -105,9 +114,12 @@ fn nodes_of(holds: &Holds<'_>, function: FunctionId, contexts: &Contexts) -> Vec
 fn regions(deviation @ Deviation { held, .. }: &Deviation<'_, '_>) -> Option<Vec<Region>> {
     let context = held.holds.context;
     let regions = extent(held, deviation.function, &deviation.bare, deviation.fault);
+    if !deviation.checks.is_empty() {
+        return Some([regions, deviation.checks.clone()].concat());
+    }
     let is_getter = |point: Point| deviation.fault == Fault::Accesses && only_loads(context, point, &mut BTreeSet::new());
     let is_access = |point: &Point| context.code.call(*point).is_none() || is_getter(*point);
-    // A lock around one access changes nothing. Only a run can show that the calls after that one are quick.
+    // A lock around one access changes nothing.
     regions.iter().find(|region| !region.is_single() || !region.points().all(|point| is_access(&point)))?;
     // Nor does one after a single read of a number: nothing is reached through that.
     let reads_number = |(function, node): Point| {
@@ -116,8 +128,9 @@ fn regions(deviation @ Deviation { held, .. }: &Deviation<'_, '_>) -> Option<Vec
             && context.code.call((function, node)).is_none()
             && !held.holds.paths[function.index()].loads_pointer(node)
     };
-    let is_needless = matches!(Vec::from_iter(&deviation.bare)[..], [only] if is_access(only) && (!context.execution.at(*only).ran || reads_number(*only)));
-    (!is_needless).then_some(regions)
+    let is_needless = matches!(Vec::from_iter(&deviation.bare)[..], [only] if reads_number(*only));
+    let repeats = |region: &Region| !region.is_single() && region.frontier.head == region.frontier.tail;
+    (!is_needless || regions.iter().any(repeats)).then_some(regions)
 }
 
 /// Whether a call stays in the C++ library and has no loop, as `size` does, and a lookup or a copy does not.

@@ -1,5 +1,6 @@
 //! From the profile to the plan, which people can read before anything is changed.
 
+pub(crate) mod collisions;
 mod load;
 
 use std::cell::Cell;
@@ -167,6 +168,10 @@ pub(crate) struct Inputs {
     implicated: BTreeSet<[SiteKey; 2]>,
     /// What overlapped calls have shown of its code.
     pub(crate) witnesses: Vec<inference::witness::Witness>,
+    /// What production has logged in its code.
+    collisions: Vec<inference::collision::Collision>,
+    /// What becomes of those.
+    pub(crate) examined: Vec<inference::load::collided::Examined>,
     given: Options,
     settings: Settings,
     /// Linkage names, from the options and the settings.
@@ -205,7 +210,11 @@ impl Inputs {
         }
         let witnesses = witnessed::applying(project, &options.profiles, (&program, linked), &settings)?;
         load::warn_of_changes(project, &program, observer)?;
-        let observations = project.profiles(&program, &options.profiles, &witnesses, observer).or_else(instead)?;
+        let collisions = collisions::stored(project, &program, observer)?;
+        let observations = match project.profiles(&program, &options.profiles, &witnesses, observer) {
+            Err(_) if !collisions.is_empty() && !project.is_profiled() && options.profiles.is_empty() => Observations::default(),
+            found => found.or_else(instead)?,
+        };
         if options.paper && observations.paper.runs.is_empty() {
             observer(Event::Warning("no run was profiled with --paper, so library calls and correlated variables get no locks"));
         }
@@ -223,7 +232,9 @@ impl Inputs {
             observer(Event::Warning(&format!("a stronger memory order no longer applies, so run `atomfix fix` again: {}", lost.summary)));
         }
         observer(Event::Inferring);
-        Ok(Self {
+        let inputs = Self {
+            collisions,
+            examined: Vec::new(),
             memory_orders,
             paper: options.paper || (observations.runs.is_empty() && !observations.paper.runs.is_empty()),
             changed: profiles::warn_of_changes(&observations, &program, observer),
@@ -241,7 +252,8 @@ impl Inputs {
             observations,
             settings,
             blocking,
-        })
+        };
+        inputs.with_collisions()
     }
 
     /// The options of inference with further constraints, which come last.
@@ -291,7 +303,7 @@ impl Inputs {
         let locator =
             |sought: &[Sought]| locate(&self.linked, sought, &self.cache).map_err(|error| failed.set(Some(error))).unwrap_or_default();
         let (mut target, tentative) = (Target::new(&locator, self.mutex_calls), self.tentative(more));
-        (target.witnesses, target.tentative) = (&self.witnesses, &tentative);
+        (target.witnesses, target.tentative, target.collisions) = (&self.witnesses, &tentative, &self.collisions);
         let result = run(target);
         failed.into_inner().map_or(Ok(result), Err)
     }

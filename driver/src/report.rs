@@ -3,9 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use inference::decide::{self, MutexCalls, NOWHERE, Target};
+use inference::load::collided::examine;
+use inference::repair::Rules;
 use model::certificate::LockTitle;
 use model::hardening::Class;
 use model::ids::SiteKey;
+use model::observation::Observations;
 use model::report::Build;
 use report::bugs::Diagnosed;
 use report::{SourceFile, line_of};
@@ -20,8 +24,12 @@ use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
 use crate::check::summary;
 use crate::harden::named_plan;
+use crate::load::Collisions;
+use crate::load::collisions::Logged;
+use crate::load::reports::text_of;
 use crate::patch;
 use crate::project::captured::refuse_unwritable;
+use crate::project::settings::Settings;
 
 /// What to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,10 +64,43 @@ pub struct Reported {
 
 /// Writes a report. Failures are those of the last `check` or `fix`. Only a patch that was not found before makes it run the program.
 pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Failure> {
+    write(options, None, observer)
+}
+
+/// The same with the collisions that production has logged. They are no part of a patch.
+pub fn report_with(options: &Options, collisions: &Collisions, observer: Observer<'_>) -> Result<Reported, Failure> {
+    write(options, Some(collisions), observer)
+}
+
+/// Finds the collisions of these logs in a program and its libraries. It stores nothing, so none counts as repaired.
+pub fn collisions(program: &Path, logs: &[PathBuf], observer: Observer<'_>) -> Result<Collisions, Failure> {
+    let mut logged = Logged::default();
+    for log in logs {
+        if !logged.add(&text_of(log)?, log)? {
+            let what = format!("{}: no hardened program wrote this log", log.display());
+            return Err(Failure::usage(
+                what,
+                "name the file of ATOMFIX_OPTIONS=log=FILE; `harden` and `fix` take those of ThreadSanitizer",
+            ));
+        }
+    }
+    observer(Event::Reading);
+    let subject = Subject::open_any(program, &[], observer)?;
+    let (program, settings) = (subject.extracted(observer)?, Settings::find(None, &subject.project.program)?);
+    logged.fit(&program);
+    let rules = Rules { list: settings.rules.into_iter().map(|(_, rule)| rule).collect(), readable };
+    let (options, keys, mut target) =
+        (decide::Options { rules, ..Default::default() }, logged.keys(), Target::new(NOWHERE, MutexCalls::Seen));
+    target.collisions = &keys;
+    let examined = if keys.is_empty() { Vec::new() } else { examine(&program, &Observations::default(), &options, target) };
+    Ok(Collisions { repaired: 0, ..logged.told(&examined, |_| "") })
+}
+
+fn write(options: &Options, collisions: Option<&Collisions>, observer: Observer<'_>) -> Result<Reported, Failure> {
     refuse_unwritable(&options.output)?;
     observer(Event::Reading);
     let root = input::root(&[]);
-    let (subject, diagnosed) = gather(options, &root, observer)?;
+    let (subject, diagnosed) = gather(options, collisions, &root, observer)?;
     let mut inputs = subject.sources.values().map(|source| root.join(&source.path)).chain(options.program.canonicalize());
     if options.output.canonicalize().is_ok_and(|output| inputs.any(|input| input == output)) {
         let what = format!("{}: the report would overwrite the program or its source", options.output.display());
@@ -89,7 +130,12 @@ impl From<Diagnosed> for Reported {
     }
 }
 
-fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<(report::Subject, Diagnosed), Failure> {
+fn gather(
+    options: &Options,
+    collisions: Option<&Collisions>,
+    root: &Path,
+    observer: Observer<'_>,
+) -> Result<(report::Subject, Diagnosed), Failure> {
     let mut subject = Subject::open_any(&options.program, &[], observer)?;
     let (project, own) = (&subject.project, subject.own());
     let mut program = subject.extracted(observer)?;
@@ -100,7 +146,7 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<(rep
         subject.plan = [plan].into_iter().chain(subject.plan).reduce(joined);
     }
     let before = summary::last(&subject, Build::Original);
-    if subject.plan.is_none() && before.is_none() {
+    if subject.plan.is_none() && before.is_none() && collisions.is_none() {
         let what = format!("{}: there is no plan to report on", options.program.display());
         return Err(Failure::usage(what, format!("run `atomfix fix {} -o OUT`, or `profile` and `harden`", pasted(&options.program))));
     }
@@ -111,6 +157,7 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<(rep
     let mut diagnosed = Diagnosed::default();
     diagnosed.precautions = plan.of_class(Class::Precaution).map(|lock| lock.id).collect();
     (diagnosed.bugs, diagnosed.root) = (patch::known(&subject), root.to_owned());
+    diagnosed.collisions = collisions.map(|all| all.found.clone()).unwrap_or_default();
     let mut gathered = report::Subject {
         name: options.program.display().to_string(),
         lock_order: inference::repair::lock_order(&program, &plan).into_iter().map(|edge| edge.map(title)).collect(),
@@ -121,7 +168,7 @@ fn gather(options: &Options, root: &Path, observer: Observer<'_>) -> Result<(rep
         plan: plan.into(),
         ..report::Subject::default()
     };
-    add_sources(&mut gathered, &SourceFiles::of(&project.program, &subject.linked), root, observer);
+    add_sources(&mut gathered, &diagnosed, &SourceFiles::of(&project.program, &subject.linked), root, observer);
     name_as_in_source(&mut gathered, &sources);
     Ok((gathered, diagnosed))
 }
@@ -155,11 +202,12 @@ fn name_as_in_source(subject: &mut report::Subject, sources: &Sources<'_>) {
 }
 
 /// Reads the files that the plan and the failures name.
-fn add_sources(subject: &mut report::Subject, files: &SourceFiles, root: &Path, observer: Observer<'_>) {
+fn add_sources(subject: &mut report::Subject, diagnosed: &Diagnosed, files: &SourceFiles, root: &Path, observer: Observer<'_>) {
     let locked: BTreeSet<_> = subject.plan.locks.iter().flat_map(|lock| lock.functions()).collect();
     let nodes = subject.program.functions.iter().filter(|function| locked.contains(&function.key)).flat_map(|function| &function.nodes);
     let failures = subject.before.iter().chain(&subject.after).flat_map(|search| &search.failures);
     let places = failures.flat_map(|failure| failure.timeline.iter().map(|step| &step.location).chain([&failure.location]));
+    let places = places.chain(diagnosed.collisions.iter().map(|one| &one.place));
     let places = places.chain(subject.plan.refused.iter().map(|pair| &pair.from)).filter_map(|place| Some(line_of(place)?.0));
     let names: BTreeSet<&str> = nodes.flat_map(|node| &node.source.0).map(|position| &*position.file).chain(places).collect();
     let mut missing = Vec::new();

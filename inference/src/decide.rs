@@ -70,7 +70,8 @@ pub fn infer_for(program: &Program, observations: &Observations, build: &str, op
         let mut plan = emit::plan(context, &selection.locks, candidates, build);
         let certificate = certify(analyzed, &mut plan);
         let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, loops, &options.constraints[n])).collect();
-        let (findings, unused_rules) = (emit::findings(context, selection), ruled::unused(context, candidates));
+        let (findings, mut unused_rules) = (emit::findings(context, selection), ruled::unused(context, candidates));
+        unused_rules.retain(|rule| !selection.used_rules.contains(rule));
         Decided { plan, certificate, findings, unused_rules, unenforced }
     })
 }
@@ -173,7 +174,10 @@ pub fn check(program: &Program, plan: &Hardening) -> Certificate {
 /// A chain stays a repair, since it did not become one by its mechanism.
 /// Returns the new certificate if the plan has changed.
 pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId]) -> Option<Certificate> {
-    let is_demonstrated = |lock: &LockId| plan.locks[lock.index()].pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget));
+    let is_demonstrated = |lock: &LockId| {
+        plan.evidence(*lock).any(|evidence| evidence == Evidence::Collision)
+            || plan.locks[lock.index()].pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget))
+    };
     let is_chain = |lock: &LockId| {
         let pairs = &plan.locks[lock.index()].pairs;
         let heads: BTreeSet<_> = pairs.iter().map(|pair| (pair.function, pair.head)).gather();
@@ -208,7 +212,7 @@ pub(crate) fn analyzed(program: &Program) -> (Program, PointsTo) {
     (resolved(&program, &points_to), points_to)
 }
 
-fn with_locks<T>(
+pub(crate) fn with_locks<T>(
     program: &Program,
     observations: &Observations,
     (options, target): (&Options, Target<'_>),

@@ -7,10 +7,10 @@ use model::repair::Risk;
 /// The strongest evidence decides. A lock with none is never made permanent.
 pub(crate) fn class(evidence: impl IntoIterator<Item = Evidence>) -> Class {
     use Evidence::{
-        Break, CheapRace, ConfirmedBreak, Failure, FirstUse, HarmfulRace, OtherResult, Pair, PartOfRepair, Race, Rule, Witness,
+        Break, CheapRace, Collision, ConfirmedBreak, Failure, FirstUse, HarmfulRace, OtherResult, Pair, PartOfRepair, Race, Rule, Witness,
     };
     match evidence.into_iter().min() {
-        Some(Rule | Failure | Witness | ConfirmedBreak | CheapRace | PartOfRepair) => Class::Repair,
+        Some(Rule | Failure | Collision | Witness | ConfirmedBreak | CheapRace | PartOfRepair) => Class::Repair,
         Some(FirstUse | Break | OtherResult | HarmfulRace | Race | Pair) | None => Class::Precaution,
     }
 }

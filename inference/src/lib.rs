@@ -31,6 +31,9 @@ mod observed;
 #[doc(hidden)]
 pub mod witness;
 
+#[doc(hidden)]
+pub mod collision;
+
 mod locate;
 
 mod context;

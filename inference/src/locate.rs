@@ -6,6 +6,7 @@ use model::constraint::Constraint;
 use model::ids::{FunctionKey, NodeId};
 use model::repair::Key;
 
+use crate::collision::Collision;
 use crate::observed::code::Point;
 use crate::witness::Witness;
 
@@ -59,12 +60,15 @@ pub struct Target<'a> {
     /// Those of the options' constraints that exclude only a result which may be right. They get precautions.
     #[doc(hidden)]
     pub tentative: &'a [Constraint],
+    /// What production has logged. The precautions there become repairs.
+    #[doc(hidden)]
+    pub collisions: &'a [Collision],
 }
 
 impl<'a> Target<'a> {
     /// A target with these two.
     #[must_use]
     pub fn new(locator: Locator<'a>, mutex_calls: MutexCalls) -> Self {
-        Self { locator, mutex_calls, witnesses: &[], tentative: &[] }
+        Self { locator, mutex_calls, witnesses: &[], tentative: &[], collisions: &[] }
     }
 }

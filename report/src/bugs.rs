@@ -26,6 +26,20 @@ pub struct Diagnosed {
     /// What a suite has shown that fails no test.
     #[doc(hidden)]
     pub listed: Vec<Listed>,
+    /// What production has logged.
+    #[doc(hidden)]
+    pub collisions: Vec<Collided>,
+}
+
+/// A data race that a hardened program saw under a precaution.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize)]
+pub struct Collided {
+    /// That of the access which saw it.
+    pub place: String,
+    pub title: String,
+    /// The entry of `atomfix.toml` that declares it deliberate, unless there is one.
+    pub rule: Option<String>,
 }
 
 /// A data race, a lock-order inversion or a warning.

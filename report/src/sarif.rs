@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use similar::{DiffOp, DiffTag, TextDiff};
 
-use crate::bugs::{Bug, Diagnosed, Listed};
+use crate::bugs::{Bug, Collided, Diagnosed, Listed};
 use crate::input::{Finding, Step, Subject, line_of};
 
 const SCHEMA_URL: &str = "https://schemastore.azurewebsites.net/schemas/json/sarif-2.1.0.json";
@@ -65,6 +65,12 @@ pub fn sarif_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
         let related: Value = places.iter().skip(1).map(|place| location(subject, place)).collect();
         let result = json!({ "level": "warning", "message": message(title), "relatedLocations": related });
         log.add(subject, *rule, &Vec::from_iter(places.iter().map(String::as_str)), result);
+    }
+    for Collided { place, title, rule } in &diagnosed.collisions {
+        let text =
+            rule.as_ref().map_or_else(|| title.clone(), |rule| format!("{title}. If that is deliberate, add to atomfix.toml:\n{rule}"));
+        let result = json!({ "level": if rule.is_some() { "warning" } else { "note" }, "message": message(&text) });
+        log.add(subject, ["collision", "A hardened program has logged a data race"], &[place], result);
     }
     add_pairs(subject, &mut log);
     let rules: Value = log.rules.iter().map(|(id, text)| json!({ "id": id, "shortDescription": { "text": text } })).collect();

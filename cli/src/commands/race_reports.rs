@@ -1,4 +1,4 @@
-//! The step before `harden` and `fix`: the races that ThreadSanitizer has reported become repairs.
+//! The step before `harden` and `fix`: the races that ThreadSanitizer or a hardened program has logged become repairs.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -12,7 +12,7 @@ pub(super) const OVERLAPPING: Duration = Duration::from_secs(30);
 /// The option that names the logs.
 #[derive(clap::Args)]
 pub(crate) struct RaceReports {
-    /// Repair the data races in this log of ThreadSanitizer, of at most 64 MiB; repeatable
+    /// Repair the data races in this log of ThreadSanitizer or of a hardened program; repeatable
     #[arg(long, value_name = "FILE", conflicts_with = "paper")]
     race_report: Vec<PathBuf>,
 }
@@ -21,7 +21,7 @@ impl RaceReports {
     /// Stores the repairs, and says which races got none. With a `time`, the tests also overlap the reported calls.
     pub(super) fn repair(&self, options: &driver::infer::Options, time: Option<Duration>, detail: Detail) -> anyhow::Result<()> {
         if !self.race_report.is_empty() {
-            let reported = progress::shown(|observer| driver::load::read_race_reports(&options.program, &self.race_report, observer))?;
+            let reported = progress::shown(|observer| driver::load::read_race_reports(options, &self.race_report, observer))?;
             let overlap = |time| progress::shown(|observer| reported.overlap(options, time, interruption::requested, observer));
             render::load::show_reported(&reported, &time.map(overlap).transpose()?.unwrap_or_default(), detail);
         }

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use driver::Failure;
 use driver::fix::{Finding, Options};
-use driver::load::{Attempt, Hotfix, Reported, Runs, Verdict};
+use driver::load::{Attempt, Collisions, Hotfix, Reported, Runs, Verdict};
 use driver::wording::{counted, readable};
+use report::bugs::Collided;
 use serde_json::{Value, json};
 
 use super::Detail;
@@ -69,7 +70,25 @@ pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result
     Ok(())
 }
 
-pub(crate) fn show_reported(Reported { races, repaired, reasons, .. }: &Reported, overlapped: &[Finding], detail: Detail) {
+/// Each with the rule that would ignore it.
+pub(crate) fn show_collisions(Collisions { found, left_out, .. }: &Collisions, detail: Detail) {
+    for Collided { place, title, rule } in found.iter().take(detail.room(SHOWN)) {
+        println!("  {place}: {title}");
+        rule.iter().for_each(|rule| println!("    if that is deliberate, add to atomfix.toml:\n      {}", rule.replace('\n', "\n      ")));
+    }
+    show_rest(found.len().saturating_sub(detail.room(SHOWN)), "more collision");
+    left_out.iter().take(detail.room(SHOWN)).for_each(|why| println!("  left out: {why}"));
+    show_rest(left_out.len().saturating_sub(detail.room(SHOWN)), "more name");
+}
+
+pub(crate) fn show_reported(Reported { races, repaired, reasons, collisions, .. }: &Reported, overlapped: &[Finding], detail: Detail) {
+    if let Some(collisions) = collisions {
+        println!("{} of {} in this file got a repair", collisions.repaired, counted(collisions.found.len(), "collision"));
+        show_collisions(collisions, detail);
+    }
+    if *races == 0 {
+        return;
+    }
     println!("{repaired} of {} got a repair, which only a load that fails can confirm", counted(*races, "reported race"));
     reasons.iter().take(detail.room(SHOWN)).for_each(|reason| println!("  no repair: {reason}"));
     show_rest(reasons.len().saturating_sub(detail.room(SHOWN)), "more place");

@@ -7,6 +7,7 @@ mod blocking;
 mod bypasses;
 mod certificate;
 mod claims;
+mod collisions;
 mod containers;
 mod copies;
 mod correct;

@@ -17,8 +17,11 @@ mod search;
 
 mod patched;
 
-mod reports;
+pub(crate) mod collisions;
 
+pub(crate) mod reports;
+
+pub use collisions::Collisions;
 pub use outcome::{Attempt, Hotfix, Verdict};
 pub use recognized::{Load, Start};
 pub use reports::{Reported, read_race_reports};

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use explorer::target::habits::Feature;
 use explorer::target::setup::End;
+use model::evidence::Evidence;
 use model::hardening::{Class, Hardening};
 use model::memory::MemoryModel;
 use model::repair::Risk;
@@ -280,8 +281,11 @@ fn search_within(
         return Ok([vec![bug], verifier.patches(patched)?].concat());
     }
     let repairs_race = verifier.repairs.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_some_and(|risk| risk <= Risk::Race));
-    let (failures, otherwise) =
-        (if known.is_some() { Failures::Found } else { failures }, if repairs_race { Goal::DataRacesToo } else { Goal::Failures });
+    let has_collided = opened.plans.iter().flat_map(|plan| plan.terms.values()).any(|terms| terms.evidence.contains(&Evidence::Collision));
+    let (failures, otherwise) = (
+        if known.is_some() { Failures::Found } else { failures },
+        if repairs_race || has_collided { Goal::DataRacesToo } else { Goal::Failures },
+    );
     let original = match first_with_races(rounds, &runner, stored.races)? {
         Some(racing) => racing,
         None => first_failure(&mut verifier, runner, failures, otherwise)?,

@@ -3,6 +3,7 @@
 mod arguments;
 pub(crate) mod captured;
 pub(crate) mod certificate;
+pub(crate) mod collisions;
 pub(crate) mod command;
 pub(crate) mod constraints;
 mod entries;

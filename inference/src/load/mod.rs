@@ -15,4 +15,6 @@ pub mod report;
 
 pub mod reported;
 
+pub mod collided;
+
 pub use steps::{Cut, Repair, Subject, repairs, unjudged};

@@ -21,6 +21,7 @@ use crate::held::nesting::{Nesting, Paths};
 use crate::options::Options;
 use crate::overlap::boundary::positions;
 use crate::regions::loops::Loops;
+use crate::rules::Rules;
 use crate::sources::discipline::uses::uses;
 use crate::witness::StoredWitness;
 
@@ -99,7 +100,9 @@ pub fn unjudged(subject: Subject<'_>) -> Vec<StoredWitness> {
 
 /// Takes the first steps without the test's functions, and the others with them.
 fn by_steps(subject: Subject<'_>, steps: [&[Step]; 2]) -> Vec<Repair> {
-    let ((program, points_to), options) = (analyzed(subject.program), Options::default());
+    // Constructors and destructors are known by their names in the source.
+    let rules = Rules { list: Vec::new(), readable: subject.plain_name };
+    let ((program, points_to), options) = (analyzed(subject.program), Options { rules, ..Options::default() });
     let context = &Context::of(&program, &points_to, subject.seen, &options);
     let (program_locks, loops) = (ProgramLocks::of(&program, &context.code.calls, &context.code.flows), Loops::of(context));
     let nesting = Nesting::of(context, &program_locks, &loops, Paths::Possible);

@@ -8,4 +8,8 @@ mod coarsen;
 mod repairs;
 
 mod precautions;
+
+mod ignored;
+pub(crate) mod promote;
+
 pub(crate) mod select;

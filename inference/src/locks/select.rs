@@ -8,9 +8,11 @@ use model::hardening::{Class, Mechanism};
 use model::ids::FunctionId;
 use model::repair::{Key, Risk};
 
+use super::ignored::Ignored;
 use super::order::resolve;
 use super::place::placements;
 use super::precautions::precautions;
+use super::promote::{self, Located};
 use super::repairs::{Repairs, repairs};
 use crate::calls::program_lock::ProgramLocks;
 use crate::claim::Data;
@@ -45,6 +47,9 @@ pub(crate) struct Selection {
     pub(crate) locks: Vec<Chosen>,
     /// The program's lock-order inversions that no repair covers, and that the checker does not see.
     pub(crate) inversions: Vec<[Point; 2]>,
+    pub(crate) collisions: Vec<Located>,
+    /// The rules, by number, that took a precaution off some code or ignore a collision.
+    pub(crate) used_rules: BTreeSet<usize>,
 }
 
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
@@ -53,17 +58,24 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
     let [possible, executed, named] =
         [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, loops, paths));
     witnesses::leave_to_loads(context, candidates);
-    let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let holds = Holds::of(&possible);
+    let mut ignored = Ignored::of(&holds);
+    let mut collisions = promote::locate(&mut ignored);
+    promote::pairs(&mut ignored, &collisions, candidates);
+    let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let mut repairs = repairs(&holds, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
     let named = named.with_sections(|function| holds.sections(function));
-    let (witnessed, suspects) = beyond_pairs(&holds, &repairs, candidates).into_iter().partition(|group| group.class() == Class::Repair);
+    let mut claimed = beyond_pairs(&holds, &repairs, candidates);
+    ignored.leave(&mut claimed, candidates);
+    promote::locks(&holds, &collisions, &mut claimed);
+    let (witnessed, suspects) = claimed.into_iter().partition(|group| group.class() == Class::Repair);
     let witnessed = resolve(&named, witnessed, &repairs.locks, Allowance::UNLIMITED);
     let always_on = [&witnessed[..], &repairs.locks].concat();
     let mut suspects = resolve(&named, suspects, &always_on, Allowance::UNLIMITED);
     let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&suspects[..], &always_on].concat() };
     let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);
+    ignored.leave(&mut precautions, candidates);
     if context.options.max_overhead <= 0.0 {
         let unpaid = precautions.drain(..).chain(suspects.drain(..)).flat_map(|group| group.candidates);
         unpaid.for_each(|n| candidates[n].region = Err(Refusal::NoBudget));
@@ -92,7 +104,10 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
         }
     }
     let is_gated = |points: &[Point; 2]| always_on.iter().any(|group| points.iter().all(|point| group.usage.contains_key(point)));
-    Selection { locks: chosen, inversions: inversions(&holds).into_iter().filter(|points| !is_gated(points)).collect() }
+    let inversions = inversions(&holds).into_iter().filter(|points| !is_gated(points)).collect();
+    let repaired = chosen.iter().map(|lock| &lock.group).filter(|group| group.class() == Class::Repair);
+    promote::settle(&holds, &mut collisions, &Vec::from_iter(repaired));
+    Selection { locks: chosen, inversions, collisions, used_rules: ignored.used }
 }
 
 /// The locks of the witnesses and of the discipline.

@@ -88,7 +88,7 @@ fn repairs(locks: &[Chosen]) -> impl Iterator<Item = &Chosen> {
 }
 
 /// What a user should know about a plan.
-pub(crate) fn findings(context: &Context<'_>, Selection { locks, inversions }: &Selection) -> Vec<String> {
+pub(crate) fn findings(context: &Context<'_>, Selection { locks, inversions, .. }: &Selection) -> Vec<String> {
     let is_sequential = context.totals.sites.values().all(|seen| seen.shared == 0);
     let untested = "no test runs this concurrently: no two threads used the same memory, so the profile cannot show that the code is safe";
     let deadlocks = inversions.iter().map(|points| {

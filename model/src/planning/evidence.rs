@@ -12,6 +12,8 @@ pub enum Evidence {
     Rule,
     /// A failing schedule, a forced interleaving, or the statistics of failing runs.
     Failure,
+    /// A hardened program has logged a data race under this lock, while it was a precaution.
+    Collision,
     /// Overlapped calls fail or have a harmful race.
     Witness,
     /// A break of the locking discipline, with a failure or a harmful race at its accesses.
@@ -39,6 +41,7 @@ impl fmt::Display for Evidence {
         f.pad(match self {
             Self::Rule => "a rule in atomfix.toml",
             Self::Failure => "a test fails when it is interleaved",
+            Self::Collision => "a hardened build logged a data race here",
             Self::Witness => "two calls fail or race when they overlap",
             Self::ConfirmedBreak => "it omits the data's usual mutex, and fails or races",
             Self::CheapRace => "a race that can lose an update, and is cheap to remove",

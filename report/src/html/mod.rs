@@ -64,6 +64,7 @@ pub fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage
         "shares": plan.shares.iter().map(share).collect::<Value>(),
         "bugs": diagnosed.bugs.iter().map(|bug| bug_section(subject, diagnosed, bug)).collect::<Value>(),
         "listed": diagnosed.listed,
+        "collisions": diagnosed.collisions.iter().map(|one| json!([one, subject.code_at(&one.place).map(excerpts::clipped)])).collect::<Value>(),
         "worse": is_worse(subject),
         "locks": locks.len(),
         "repairs": rows(false),

@@ -58,7 +58,9 @@ pub(crate) fn claims<'a>(
     let Holds { context, nesting, .. } = guards.holds;
     let is_covered = |one: &Deviation<'_, '_>| {
         let updates = Vec::from_iter(one.uses.updates().filter(|&at| context.execution.at(at).ran && context.code.call(at).is_none()));
-        one.faulty.iter().all(|&point| nesting.is_within(point, |own| is_locked(own, &updates)))
+        // A precaution that has collided keeps its extent, which may be wider than that of the other lock.
+        context.target.collisions.iter().all(|collision| collision.region != context.code.program.function(one.function).key)
+            && one.faulty.iter().all(|&point| nesting.is_within(point, |own| is_locked(own, &updates)))
     };
     let found = deviations(&Seen::of(context, candidates), &guards.guarded(uses)).into_iter();
     found.filter(|one| context.code.is_open(one.function) && !is_covered(one)).filter_map(|one| claim(one, uses)).collect()

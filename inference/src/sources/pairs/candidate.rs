@@ -50,6 +50,8 @@ pub(crate) struct Candidate {
     pub(crate) precedes_update: bool,
     /// Whether its risk comes only from a result that may be right.
     pub(crate) is_tentative: bool,
+    /// Whether production has logged a collision on its variables.
+    pub(crate) has_collided: bool,
     pub(crate) region: Result<Region, Refusal>,
 }
 
@@ -67,6 +69,7 @@ impl Candidate {
             risk: Risk::UnrunWrite,
             precedes_update: false,
             is_tentative: false,
+            has_collided: false,
             region: Err(Refusal::SpansIterations),
         }
     }
@@ -157,7 +160,7 @@ impl Candidate {
 
     /// Whether it can get a lock, and was asked for or is a harmful race.
     pub(crate) fn is_harmful(&self, context: &Context<'_>) -> bool {
-        self.region.is_ok() && (self.is_demonstrated() || self.is_harmful_race(context))
+        self.region.is_ok() && (self.demonstration().is_some() || self.is_harmful_race(context))
     }
 
     /// Whether a failure or the user asks for it.
@@ -165,10 +168,12 @@ impl Candidate {
         self.risk.ignores_budget() && !self.is_tentative
     }
 
-    /// Which of the two does.
+    /// Which of the two does, or else a collision.
     pub(crate) fn demonstration(&self) -> Option<Evidence> {
         let is_rule = self.risk == Risk::Required && self.unit != Unit::Constraint;
-        self.is_demonstrated().then_some(if is_rule { Evidence::Rule } else { Evidence::Failure })
+        self.is_demonstrated()
+            .then_some(if is_rule { Evidence::Rule } else { Evidence::Failure })
+            .or(self.has_collided.then_some(Evidence::Collision))
     }
 
     /// Whether it is a data race that is wrong on its face: plain memory is read and then written, by the program or in a library call.

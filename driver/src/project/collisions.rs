@@ -1,0 +1,42 @@
+//! The file `collisions`: those of production's logs that lie in this program, in the format of the log. Every later plan repairs them.
+
+use std::path::Path;
+
+use inference::collision::{self, LaterVersion, Log, VERSION};
+
+use super::Project;
+use crate::base::error::Failure;
+use crate::base::input;
+
+const NAME: &str = "collisions";
+const MOST_MEBIBYTES: u64 = 64;
+
+/// The collisions in the text of a file.
+pub(crate) fn parse(text: &str, path: &Path) -> Result<Log, Failure> {
+    collision::read(text).map_err(|LaterVersion { line, version }| {
+        let what = format!("{}:{line}: this collision has version {version}, and this atomfix reads up to {VERSION}", path.display());
+        Failure::usage(what, "use the release of atomfix that hardened the program, or a later one")
+    })
+}
+
+impl Project {
+    /// Empty if there is no such file.
+    pub(crate) fn collisions(&self) -> Result<Log, Failure> {
+        let path = self.folder.join(NAME);
+        if !path.exists() {
+            return Ok(Log::default());
+        }
+        let wrong = |what: String| Failure::usage(what, "undo the edit, or delete the file and give the logs again with --race-report");
+        let log = parse(&input::read_text(&path, MOST_MEBIBYTES).map_err(|error| wrong(format!("{}: {error}", path.display())))?, &path)?;
+        log.damaged.first().copied().map_or(Ok(log), |line| Err(wrong(format!("{}:{line}: this collision is incomplete", path.display()))))
+    }
+
+    pub(crate) fn change_collisions(&self, change: impl FnOnce(&mut Log)) -> Result<(), Failure> {
+        self.subfolder("")?;
+        let _locked = self.lock()?;
+        let mut log = self.collisions()?;
+        let before = log.text();
+        change(&mut log);
+        if log.text() == before { Ok(()) } else { self.store_text(NAME, &log.text()).map(drop) }
+    }
+}

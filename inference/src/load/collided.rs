@@ -1,0 +1,68 @@
+//! Says where logged collisions lie, and states one that promoted precautions leave open as a recording would, like a reported race.
+
+use model::ids::{FunctionId, NodeId};
+use model::observation::{Activity, Observations, Observed};
+use model::operation::{Effect, entry_of};
+use model::pair::{Meeting, Rw};
+use model::profile::SiteEvidence;
+use model::program::Program;
+
+use crate::collision::Collision;
+use crate::decide::{Options, Target, with_locks};
+use crate::locks::promote::Located;
+use crate::observed::code::{Code, Point};
+
+/// A collision in a program.
+#[derive(Clone, Debug)]
+pub struct Examined {
+    pub collision: Collision,
+    /// That of its access: `file:line (function)`.
+    pub place: String,
+    /// The function that held the lock, as a rule names it.
+    pub region: String,
+    /// Likewise its data, if that is a global or a field.
+    pub variable: Option<String>,
+    pub is_ignored: bool,
+    /// Its race, if it needs a repair of its own.
+    pub open: Option<Observed>,
+}
+
+/// Those of the target's collisions whose functions the program has.
+#[must_use]
+pub fn examine(program: &Program, observations: &Observations, options: &Options, target: Target<'_>) -> Vec<Examined> {
+    with_locks(program, observations, (options, target), |_, context, _, selection, _| {
+        let (code, readable) = (&context.code, options.rules.readable);
+        let examined = |one: &Located| Examined {
+            collision: one.collision,
+            place: one.accesses.first().map(|&access| readable(&code.text(access))).unwrap_or_default(),
+            region: readable(&code.program.function(one.region).name),
+            variable: one.variable.clone(),
+            is_ignored: one.is_ignored,
+            open: one.is_open.then(|| stated(code, one)),
+        };
+        selection.collisions.iter().map(examined).collect()
+    })
+}
+
+/// An access without a mutex counts as racing with itself, which brings in all users of its data. One with a mutex races with the writers.
+fn stated(code: &Code<'_>, one: &Located) -> Observed {
+    let others = if one.is_locked && !one.writers.is_empty() { &one.writers } else { &one.accesses };
+    let key =
+        |&point: &Point| Some(if code.call(point).is_some() { Effect::Write.of(code.node(point).site?) } else { code.node(point).site? });
+    let entry = |function| entry_of(code.program.function(function).key);
+    let (mut observed, ran) = (Observed::default(), Activity { ran: 1, threaded: true, ..Activity::default() });
+    let seen = SiteEvidence { rw: Rw::Write, seen: 1, shared: 1, locks: None, concurrent: true };
+    observed.run.sites.extend(one.accesses.union(others).filter_map(key).map(|site| (site, seen.clone())));
+    for own in one.accesses.iter().filter_map(key) {
+        observed.run.met.extend(others.iter().filter_map(key).map(|other| ((own.min(other), own.max(other)), Meeting::Unordered)));
+    }
+    for &point @ (function, node) in one.leading.union(others) {
+        let Some(site) = code.node(point).site else { continue };
+        observed.activity.extend([(site, ran), (entry(function), ran)]);
+        let leads = |callee: &&FunctionId| one.leading.range((**callee, NodeId(0))..).next().is_some_and(|inner| inner.0 == **callee);
+        observed.calls.extend(code.calls.from_node(function, node).iter().filter(leads).map(|&callee| ((site, entry(callee)), 1)));
+    }
+    // Without this a program would count as a library.
+    observed.activity.extend(code.functions().filter(|&own| code.program.function(own).name == "main").map(|main| (entry(main), ran)));
+    observed
+}

@@ -17,15 +17,13 @@ use crate::protocol::glance::{Glance, glance};
 use crate::protocol::hold::{Bits, Frame, Origin, Place, Ticket};
 use crate::protocol::leave::{Keep, disown, drop_tenure, follow, give_back, leave, slip_out, tell, weaken};
 use crate::protocol::lock::{Attempt, Cause, Lock, Me, Request, mine, tenure};
+use crate::protocol::short::{self, Short};
 use crate::protocol::thread::Thread;
 use crate::protocol::wait::Turn;
 use crate::protocol::word::{RESUMES, STEPS_BACK};
 use crate::{deadlock, hand_over, options, process, sys};
 
 /// `model::abi::LOCK_ACQUIRE`.
-///
-/// The common cases are here: a thread that holds nothing enters a lock that is biased to it, or reads one that is `LIGHT`. They
-/// change nothing but the thread's record, in an order in which a signal handler finds it whole, and so do not mark it busy.
 ///
 /// # Safety
 /// `lock` is an entry of the table of locks, `mode` is 1 to 3 (plus `MODE_RESUMES`), and `frame` is an address in a frame of the caller's thread.
@@ -34,59 +32,54 @@ pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label
     if mode & model::abi::MODE_RESUMES != 0 {
         return acquire_resuming(lock, mode, label, frame);
     }
-    if !Bits::passed(mode).is_read() {
-        sys::memory::claim_line(lock.address());
-    }
     let Some(me) = process::me_at_once() else { return acquire(lock, mode, label, frame) };
-    let bits = Bits::passed(mode);
-    let word = lock.word();
-    if word.has(STEPS_BACK) {
-        return acquire(lock, mode, label, frame);
+    if !acquire_at_once(me, lock, Bits::passed(mode), Origin { label, frame: Frame(frame) }).is_closed() {
+        return;
     }
-    if !me.thread.is_idle() {
-        return acquire_besides(lock, mode, label, frame, me.thread);
-    }
-    if !me.thread.is_favored_by(word) {
-        if !bits.is_read() {
-            return acquire_open(lock, mode, label, frame, me.thread);
-        }
-        if !word.is_light() {
-            return acquire_reading(lock, mode, label, frame, me.thread);
-        }
-    }
-    me.thread.publish_only(lock, bits, Origin { label, frame: Frame(frame) });
-    compiler_fence(Ordering::SeqCst);
-    // Whatever the change, it is worth a closer look; most often there is none.
-    if lock.word() != word {
-        acquire_otherwise(lock, mode, label, frame);
+    if lock.word().has(STEPS_BACK) {
+        acquire(lock, mode, label, frame);
+    } else if !me.thread.is_idle() {
+        acquire_besides(lock, mode, label, frame, me.thread);
+    } else if Bits::passed(mode).is_read() {
+        acquire_reading(lock, mode, label, frame, me.thread);
+    } else {
+        acquire_open(lock, mode, label, frame, me.thread);
     }
 }
 
+/// Tries the short way, and finishes it.
+#[inline(always)]
+pub(crate) fn acquire_at_once(me: Me, lock: &'static Lock, mode: Bits, origin: Origin) -> Short {
+    if !mode.is_read() {
+        sys::memory::claim_line(lock.address());
+    }
+    let short = short::acquire(me, lock, mode, origin);
+    if short == Short::Unfinished(()) {
+        acquire_otherwise(lock, mode, origin);
+    }
+    short
+}
+
 /// `model::abi::LOCK_RELEASE`.
-///
-/// The common case is here: the thread's only entry ends, and nobody has to be told.
 ///
 /// # Safety
 /// As `__atomfix_acquire`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_release(lock: &'static Lock, label: u32, frame: usize) {
     let Some(me) = process::me_at_once() else { return release(lock, label, frame) };
-    let Some(bits) = me.thread.quick(lock, Origin { label, frame: Frame(frame) }) else {
-        return release_owned(lock, label, frame, me.thread);
-    };
-    me.thread.withdraw(Place::Only);
-    compiler_fence(Ordering::SeqCst);
-    if !is_silent(me, lock, bits) {
-        left(lock, bits, me.thread.only_ticket());
+    if !release_at_once(me, lock, Origin { label, frame: Frame(frame) }, None) {
+        release_owned(lock, label, frame, me.thread);
     }
 }
 
-/// Whether withdrawing an entry is all there is to leave. If not, a signal handler may come before `left` marks the thread busy; it
-/// then finds the word owned by a tenure that is gone, and `block` frees it.
+/// Releases by the short way, and returns whether that was open.
 #[inline(always)]
-fn is_silent(me: Me, lock: &Lock, mode: Bits) -> bool {
-    let word = lock.word();
-    me.thread.is_favored_by(word) || mode.is_read() && word.is_unwatched()
+pub(crate) fn release_at_once(me: Me, lock: &'static Lock, origin: Origin, known: Option<Bits>) -> bool {
+    let short = short::release(me, lock, origin, known);
+    if let Short::Unfinished(mode) = short {
+        left(lock, mode, me.thread.only_ticket());
+    }
+    !short.is_closed()
 }
 
 /// An acquire of a lock whose holds resume after a condition wait.
@@ -110,9 +103,10 @@ extern "C" fn acquire_reading(lock: &'static Lock, mode: u32, label: u32, frame:
     if !lock.word().welcomes_readers() {
         return acquire(lock, mode, label, frame);
     }
-    me.thread.publish_only(lock, Bits::passed(mode), Origin { label, frame: Frame(frame) });
+    let (mode, origin) = (Bits::passed(mode), Origin { label, frame: Frame(frame) });
+    me.thread.publish_only(lock, mode, origin);
     if !reader_may_stay(me, lock) {
-        acquire_otherwise(lock, mode, label, frame);
+        acquire_otherwise(lock, mode, origin);
     }
 }
 
@@ -194,13 +188,11 @@ extern "C" fn acquire(lock: &'static Lock, mode: u32, label: u32, frame: usize) 
 /// An acquire whose short way closed after its entry was shown.
 #[cold]
 #[inline(never)]
-extern "C" fn acquire_otherwise(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
+fn acquire_otherwise(lock: &'static Lock, mode: Bits, origin: Origin) {
     let Some(me) = process::me() else { return };
     begin_work(me.thread, lock);
-    let mode = Bits::passed(mode).mode();
-    me.thread.withdraw(Place::Only);
-    tell(me, lock, mode, me.thread.only_ticket());
-    block::acquire(me, lock, mode, Origin { label, frame: Frame(frame) });
+    short::retreat(me, lock, mode);
+    block::acquire(me, lock, mode.mode(), origin);
     end_work(me.thread);
 }
 

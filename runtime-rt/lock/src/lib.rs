@@ -2,7 +2,7 @@
 //!
 //! `hooks` has the entry points for hardened code, and `interpose` wraps calls that block or exit nonlocally. Both act on `protocol`, the
 //! locks' state machine, with `block` (spin, park, inspect) and `revoke` beside it. `budget` pauses precautions, whose hooks are `metered`.
-//! It also makes any lock step back where its holders keep others waiting in vain.
+//! It also makes any lock step back where its holders keep others waiting in vain. `inline` is what hardened code runs before it calls a hook.
 //! A *hold* is one acquisition, and a *tenure* all of one thread's holds on one lock. `docs/internals/locks.md` states the semantics.
 //!
 //! No std, no allocator, no formatting, nothing read or written unless `ATOMFIX_OPTIONS` asks for it.
@@ -65,6 +65,8 @@ pub mod statistics;
 mod compat;
 #[cfg(not(feature = "loom"))]
 pub mod hooks;
+#[cfg(all(not(feature = "loom"), panic = "abort"))]
+mod inline;
 #[cfg(not(feature = "loom"))]
 pub mod interpose;
 #[cfg(not(feature = "loom"))]

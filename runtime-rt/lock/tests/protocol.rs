@@ -6,6 +6,8 @@
 
 #[path = "protocol/keyed.rs"]
 mod keyed;
+#[path = "protocol/short.rs"]
+mod short;
 #[path = "protocol/taken.rs"]
 mod taken;
 

@@ -22,6 +22,7 @@ use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::{Bits, Index};
 use crate::protocol::lock::{Cause, Lock, Me};
+use crate::protocol::short::{self, FIRST, Short};
 use crate::protocol::thread::Thread;
 use crate::protocol::word::PRECAUTION;
 use crate::scopes::hooks::__atomfix_scope_pin;
@@ -58,49 +59,47 @@ unsafe extern "C" fn take_sampled(lock: &'static Lock, address: usize) {
 /// As the hook.
 #[inline(never)]
 unsafe extern "C" fn take_once(lock: &'static Lock, address: usize) {
+    let has_it = |me: Me| me.thread.scopes.has_last(lock, Entry::reservation(address & !TAKE_UNPROVEN));
     // SAFETY: the caller's address.
-    if !process::me_at_once().is_some_and(|me| unsafe { take_at_once(me, lock, address) }) {
+    if !process::me_at_once().is_some_and(|me| !unsafe { take_at_once(me, lock, address, None) }.is_closed() || has_it(me)) {
         // SAFETY: as above.
         unsafe { take(lock, address) };
     }
 }
 
-/// The common cases, without a call: the thread has the mutex already, or its outermost scope first takes one that no other thread has used since.
-/// Returns whether that is all.
+/// The short way: the thread's outermost scope first takes a mutex that is free.
 ///
 /// # Safety
 /// As the hook.
 #[inline(always)]
-unsafe fn take_at_once(me: Me, lock: &'static Lock, address: usize) -> bool {
-    let scopes = &me.thread.scopes;
-    let state = scopes.state();
-    if !state.has_only_scopes() {
-        return scopes.has_last(lock, Entry::reservation(address & !TAKE_UNPROVEN));
-    }
-    if address == 0 || address & TAKE_UNPROVEN != 0 || scopes.scope(0).mode_of(lock).is_none() {
-        return false;
+pub(crate) unsafe fn take_at_once(me: Me, lock: &'static Lock, address: usize, known: Option<Bits>) -> Short<Entry> {
+    let state = me.thread.scopes.state();
+    if !state.has_only_scopes() || address == 0 || address & TAKE_UNPROVEN != 0 || short::opened(me, lock, known).is_none() {
+        return Short::Closed;
     }
     // SAFETY: the caller's mutex.
-    let mutex = unsafe { Mutex::at(address) };
+    let (mutex, wanted) = (unsafe { Mutex::at(address) }, Entry::reservation(address));
     if !mutex.is_untouched() || !mutex.has_valid_kind() {
-        return false;
+        return Short::Closed;
     }
-    scopes.begin();
-    scopes.assign_first(lock);
-    scopes.cell(Index(0)).store(Entry::reservation(address).0, Ordering::Release);
-    scopes.commit(state.with_first());
-    if !(ACTIVITY.is_fresh() && takers::enter(me, mutex) && mutex.is_untouched()) {
-        take_again(lock, mutex, me.thread);
+    short::reserve(me, lock, state, wanted);
+    if !(ACTIVITY.is_fresh() && takers::favors(me, mutex) && mutex.is_untouched()) {
+        core::hint::cold_path();
+        take_unbiased(lock, mutex, me.thread);
+        return Short::Unfinished(wanted);
     }
-    true
+    Short::Done(wanted)
 }
 
-/// A take whose short way closed after its entry was shown.
-#[cold]
+/// A take whose entry is shown, and which no bias has completed.
 #[inline(never)]
-extern "C" fn take_again(lock: &'static Lock, mutex: Mutex, thread: &'static Thread) {
-    withdraw(process::of(thread), Index(0));
-    take_among_others(process::of(thread), lock, mutex);
+extern "C" fn take_unbiased(lock: &'static Lock, mutex: Mutex, thread: &'static Thread) {
+    let me = process::of(thread);
+    if !(ACTIVITY.is_fresh() && takers::enter(me, mutex) && mutex.is_untouched()) {
+        core::hint::cold_path();
+        withdraw(me, FIRST);
+        take_among_others(me, lock, mutex);
+    }
 }
 
 fn withdraw(me: Me, index: Index) {

@@ -16,6 +16,7 @@ use crate::protocol::hold::{Bits, Index, Slot};
 /// How many different keys there are.
 pub const KEYS: usize = if cfg!(any(feature = "loom", miri)) { 2 } else { 1 << KEY_BITS };
 
+const LINE_BITS: u32 = 6;
 const KEY_BITS: u32 = 19;
 const KIND: u32 = 0b11;
 const SHARED: u32 = 1;
@@ -45,7 +46,14 @@ impl Entry {
     #[inline(always)]
     #[must_use]
     pub fn object(address: usize, mode: Bits) -> Self {
-        Self::new(address >> 6, SHARED | u32::from(mode.0 & 0b10 != 0) << 1)
+        Self::new(address >> LINE_BITS, SHARED | u32::from(mode.0 & 0b10 != 0) << 1)
+    }
+
+    /// Whether two addresses lie in one object's line.
+    #[inline(always)]
+    #[cfg(panic = "abort")]
+    pub(crate) fn share_line(one: usize, other: usize) -> bool {
+        (one ^ other) >> LINE_BITS == 0
     }
 
     /// A reservation of the mutex at `address`.

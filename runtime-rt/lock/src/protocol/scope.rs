@@ -95,8 +95,7 @@ impl State {
 
     /// The same with the first entry in use.
     #[inline(always)]
-    #[cfg(not(feature = "loom"))]
-    pub(crate) fn with_first(self) -> Self {
+    pub(super) fn with_first(self) -> Self {
         Self(self.0 | 1)
     }
 

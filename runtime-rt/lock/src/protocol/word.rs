@@ -16,7 +16,7 @@
 //! | 8 | `OFF` | switched off: hooks do nothing |
 //! | 9 | `RESUMES` | holds are taken again after a condition wait |
 //! | 10 | `PRECAUTION` | it gives way to repairs: in a cycle, and when a thread has no room for more holds |
-//! | 11 | `STEPS_BACK` | hooks skip some of its acquisitions (`budget::stalls`); the protocol ignores it |
+//! | 11 | `STEPS_BACK` | hooks skip some of its acquisitions (`budget::stalls`); it only closes the short way |
 //! | 16-31 | owner | slot of the thread that owns kind or bias, plus one |
 //! | 32-63 | ticket | of the owner's hold; 0 with `BIASED` |
 //!
@@ -64,7 +64,6 @@ pub const RESUMES: u64 = 1 << 9;
 /// See the module's table.
 pub const PRECAUTION: u64 = 1 << 10;
 /// See the module's table.
-#[cfg(not(feature = "loom"))]
 pub(crate) const STEPS_BACK: u64 = 1 << 11;
 const OWNER_SHIFT: u32 = 16;
 const TICKET_SHIFT: u32 = 32;

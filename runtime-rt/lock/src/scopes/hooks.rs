@@ -13,10 +13,9 @@ use crate::protocol::entry::Entry;
 use crate::protocol::hold::{Bits, Frame, Index, Origin};
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::scope::State;
+use crate::protocol::short::{self, FIRST, Short};
 use crate::protocol::thread::Thread;
 use crate::protocol::word::{OFF, STEPS_BACK};
-
-const FIRST: Index = Index(0);
 
 /// `model::abi::SCOPE_OPEN`.
 ///
@@ -24,17 +23,21 @@ const FIRST: Index = Index(0);
 /// `lock` is an entry of the table of locks, `mode` is 1 to 3, and `frame` is an address in a frame of the caller's thread.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_open(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
-    if lock.word().has(OFF | STEPS_BACK) {
-        return open_unless_skipped(lock, mode, label, frame);
+    let me = process::me_at_once();
+    if me.is_some_and(|me| !open_at_once(me, lock, Bits::passed(mode), Origin { label, frame: Frame(frame) }).is_closed()) {
+        return;
     }
-    let Some(me) = process::me_at_once() else { return open_carefully(lock, mode, label, frame) };
-    let scopes = &me.thread.scopes;
-    if scopes.state() != State::IDLE {
-        return open_nested(lock, mode, label, frame, me.thread);
+    match me {
+        _ if lock.word().has(OFF | STEPS_BACK) => open_unless_skipped(lock, mode, label, frame),
+        Some(me) if me.thread.scopes.state() != State::IDLE => open_nested(lock, mode, label, frame, me.thread),
+        _ => open_carefully(lock, mode, label, frame),
     }
-    scopes.begin();
-    scopes.scope(0).set(lock, Bits::passed(mode), Origin { label, frame: Frame(frame) });
-    scopes.commit(State::ONE_SCOPE);
+}
+
+/// Tries the short way.
+#[inline(always)]
+pub(crate) fn open_at_once(me: Me, lock: &Lock, mode: Bits, origin: Origin) -> Short {
+    if lock.word().has(OFF | STEPS_BACK) { Short::Closed } else { short::open(me, lock, mode, origin) }
 }
 
 /// If the lock has stepped back at this place, a scope of the same frame closes, since the frame will close it by the new label.
@@ -99,19 +102,18 @@ fn push(me: Me, lock: &Lock, mode: u32, origin: Origin) {
 pub unsafe extern "C" fn __atomfix_scope_lock(lock: &'static Lock, address: usize, mode: u32) {
     let Some(me) = process::me_at_once() else { return lock_after_search(lock, address, mode) };
     let scopes = &me.thread.scopes;
-    let state = scopes.state();
-    if state.without(FIRST) != State::ONE_SCOPE {
-        return lock_among_others(lock, address, mode, me.thread);
-    }
-    let Some(opened) = scopes.scope(0).mode_of(lock) else { return };
-    let wanted = Entry::object(address, opened.merged(Bits::passed(mode)));
-    if state == State::ONE_SCOPE {
-        scopes.begin();
-        scopes.assign_first(lock);
-        enter(me, FIRST, wanted, State::ONE_ENTRY);
-    } else if !scopes.entry(FIRST).covers(wanted) {
+    let has = |opened: Bits| scopes.entry(FIRST).covers(Entry::object(address, opened.merged(Bits::passed(mode))));
+    let has_it = || scopes.state() == State::ONE_ENTRY && scopes.scope(0).mode_of(lock).is_none_or(has);
+    if lock_at_once(me, lock, address, Bits::passed(mode), None).is_closed() && !has_it() {
         lock_among_others(lock, address, mode, me.thread);
     }
+}
+
+/// Tries the short way, and finishes it.
+#[inline(always)]
+pub(crate) fn lock_at_once(me: Me, lock: &'static Lock, address: usize, mode: Bits, known: Option<Bits>) -> Short<Entry> {
+    let Some(wanted) = short::begin_object(me, lock, address, mode, known) else { return Short::Closed };
+    if enter(me, FIRST, wanted, State::ONE_ENTRY) { Short::Done(wanted) } else { Short::Unfinished(wanted) }
 }
 
 #[cold]
@@ -139,18 +141,23 @@ fn lock_evicting(lock: &'static Lock, wanted: Entry, state: State, thread: &'sta
     enter(process::of(thread), index, wanted, state);
 }
 
+/// Returns whether a bias made that short.
 #[inline(always)]
-fn enter(me: Me, index: Index, wanted: Entry, after: State) {
-    let Some(permits) = held::permits() else { return enter_first(me.thread, index, wanted, after) };
-    if held::objects(permits).enter(me, index, wanted) {
+fn enter(me: Me, index: Index, wanted: Entry, after: State) -> bool {
+    let permits = held::permits();
+    let is_biased = matches!(permits, Some(permits) if held::objects(permits).enter(me, index, wanted));
+    if is_biased {
         me.thread.scopes.commit(after);
     } else {
+        core::hint::cold_path();
         enter_unbiased(me.thread, index, wanted, after, permits);
     }
+    is_biased
 }
 
 #[inline(never)]
-fn enter_unbiased(thread: &'static Thread, index: Index, wanted: Entry, after: State, permits: &'static Permits) {
+fn enter_unbiased(thread: &'static Thread, index: Index, wanted: Entry, after: State, permits: Option<&'static Permits>) {
+    let Some(permits) = permits else { return enter_first(thread, index, wanted, after) };
     let me = process::of(thread);
     if !held::objects(permits).confirm(me, index, wanted) {
         wait::take(me, permits, index, wanted);
@@ -176,15 +183,19 @@ fn enter_first(thread: &'static Thread, index: Index, wanted: Entry, after: Stat
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_close(lock: &'static Lock, label: u32, frame: usize) {
     let Some(me) = process::me_at_once() else { return close_after_search(lock, label, frame) };
-    let scopes = &me.thread.scopes;
-    if scopes.state().unpinned().without(FIRST) != State::ONE_SCOPE {
-        return close_innermost(lock, label, frame, me.thread);
+    if !close_at_once(me, lock, Origin { label, frame: Frame(frame) }, None) {
+        close_innermost(lock, label, frame, me.thread);
     }
-    if scopes.scope(0).mode_of(lock).is_some() && scopes.scope(0).origin() == (Origin { label, frame: Frame(frame) }) {
-        // A signal handler in between may reuse the entry, which only releases it sooner.
-        scopes.commit(State::IDLE);
+}
+
+/// Closes a scope by the short way, and returns whether that was open.
+#[inline(always)]
+pub(crate) fn close_at_once(me: Me, lock: &Lock, origin: Origin, known: Option<Bits>) -> bool {
+    let is_closed = short::close(me, lock, origin, known);
+    if is_closed {
         held::release(me, FIRST);
     }
+    is_closed
 }
 
 #[cold]

@@ -41,6 +41,12 @@ pub(crate) fn may_have(mutex: Mutex, except: Option<Slot>) -> bool {
     in_use().is_some_and(|table| of(table, mutex).may_exist(except))
 }
 
+/// As `Takers::favors`.
+#[inline(always)]
+pub(crate) fn favors(me: Me, mutex: Mutex) -> bool {
+    of(&TABLE, mutex).favors(me)
+}
+
 /// As `Takers::enter`.
 #[inline(always)]
 pub(crate) fn enter(me: Me, mutex: Mutex) -> bool {

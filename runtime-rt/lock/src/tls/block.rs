@@ -1,6 +1,7 @@
 //! An executable's four words of thread-local storage.
 //!
 //! `#[thread_local]` is unstable and `thread_local!` needs std, so they are defined in assembly. They lie at a constant offset.
+//! Hardened code has these accesses `inline`, so they are in the syntax that any assembler of a user's build expects.
 
 use core::arch::{asm, global_asm};
 use core::sync::atomic::{AtomicU32, Ordering};
@@ -10,6 +11,8 @@ use crate::protocol::thread::Thread;
 global_asm!(
     ".pushsection .tbss,\"awT\",@nobits",
     ".balign 8",
+    ".globl __atomfix_lock_self",
+    ".hidden __atomfix_lock_self",
     ".type __atomfix_lock_self, @object",
     ".size __atomfix_lock_self, 32",
     "__atomfix_lock_self:",
@@ -30,7 +33,7 @@ fn word() -> *mut *const Thread {
     let word: *mut *const Thread;
     // SAFETY: computes an address in this thread's own block.
     unsafe {
-        asm!("mov {0}, qword ptr fs:[0]", "lea {0}, [{0} + __atomfix_lock_self@TPOFF]", out(reg) word, options(nostack, preserves_flags, nomem, pure));
+        asm!("movq %fs:0, {0}", "leaq __atomfix_lock_self@TPOFF({0}), {0}", out(reg) word, options(att_syntax, nostack, preserves_flags, nomem, pure));
     }
     word
 }
@@ -55,7 +58,7 @@ pub fn record() -> Option<&'static Thread> {
     let record: *const Thread;
     // SAFETY: reads eight bytes of this thread's own block, which lives as long as the thread.
     unsafe {
-        asm!("mov {0}, qword ptr fs:[__atomfix_lock_self@TPOFF]", out(reg) record, options(nostack, preserves_flags, readonly));
+        asm!("movq %fs:__atomfix_lock_self@TPOFF, {0}", out(reg) record, options(att_syntax, nostack, preserves_flags, readonly));
     }
     // SAFETY: the word is only ever set, by `set_record`, to a record of the table, or to null.
     unsafe { record.as_ref() }

@@ -40,7 +40,7 @@ pub(crate) fn open() {
 fn likely_tid() -> usize {
     let tid;
     // SAFETY: reads within this thread's control block.
-    unsafe { asm!("mov {:e}, dword ptr fs:[{}]", out(reg) tid, const TID, options(nostack, preserves_flags, readonly, pure)) };
+    unsafe { asm!("movl %fs:{}, {:e}", const TID, out(reg) tid, options(att_syntax, nostack, preserves_flags, readonly, pure)) };
     tid
 }
 
@@ -49,7 +49,7 @@ fn likely_tid() -> usize {
 fn identity(tid: usize) -> usize {
     let pointer: usize;
     // SAFETY: by the ABI, the control block begins with its own address.
-    unsafe { asm!("imul {}, qword ptr fs:[0], 0x10000", out(reg) pointer, options(nostack, readonly, pure)) };
+    unsafe { asm!("imulq $0x10000, %fs:0, {}", out(reg) pointer, options(att_syntax, nostack, readonly, pure)) };
     pointer | tid
 }
 

@@ -9,8 +9,11 @@ use atomfix_rt_lock::protocol::hold::{Bits, Index, Slot};
 use atomfix_rt_lock::protocol::keyed::fences::Fences;
 use atomfix_rt_lock::protocol::keyed::objects::{Objects, Outcome};
 use atomfix_rt_lock::protocol::lock::Me;
+use atomfix_rt_lock::protocol::scope::State;
+use atomfix_rt_lock::protocol::short::{self, FIRST, Short};
 use model::pair::Mode::{self, R, X};
 
+use super::short::ORIGIN;
 use super::{World, leaked, world};
 
 /// One thread's view of an execution.
@@ -44,6 +47,22 @@ impl Actor {
             self.objects.release(self.me, Index(index));
             result
         }
+    }
+
+    /// As hardened code: a scope with one object, by the short ways. Returns whether a bias was all that it needed.
+    fn short_region(self, mode: Mode) -> bool {
+        let (Self { me, objects, world }, bits) = (self, Bits::of(mode));
+        assert_eq!(short::open(me, world.lock, bits, ORIGIN), Short::Done(()));
+        let wanted = short::begin_object(me, world.lock, 0, bits, Some(bits)).expect("its only scope");
+        let is_biased = objects.enter(me, FIRST, wanted);
+        let is_held = is_biased || objects.confirm(me, FIRST, wanted);
+        me.thread.scopes.commit(State::ONE_ENTRY);
+        if is_held {
+            world.touch(mode);
+        }
+        assert!(short::close(me, world.lock, ORIGIN, Some(bits)));
+        objects.release(me, FIRST);
+        is_biased
     }
 
     /// Stalls for the line with this thread's number, which that thread holds or is about to, and searches for a cycle.
@@ -95,6 +114,14 @@ fn conflicting_holds_of_an_object_exclude_each_other() {
             assert_eq!(explore(start, bodies).1, 2);
         }
     }
+}
+
+#[test]
+fn a_short_scope_keeps_its_object_while_the_bias_ends() {
+    for other in [READS, WRITES] {
+        assert_eq!(explore(WRITES, [|a| a.short_region(X), other]).1, 2);
+    }
+    assert_eq!(explore(STARTS[4], [|a| a.short_region(R), WRITES]).1, 2);
 }
 
 #[test]

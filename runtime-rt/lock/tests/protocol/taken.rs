@@ -5,12 +5,14 @@ use std::sync::atomic::AtomicUsize;
 use atomfix_rt_lock::protocol::activity::{Activity, LIVE};
 use atomfix_rt_lock::protocol::atomic::{AtomicU32, AtomicU64, Ordering, fence_after_swap};
 use atomfix_rt_lock::protocol::entry::Entry;
-use atomfix_rt_lock::protocol::hold::Index;
+use atomfix_rt_lock::protocol::hold::{Bits, Index};
 use atomfix_rt_lock::protocol::keyed::fences::Fences;
 use atomfix_rt_lock::protocol::keyed::takers::Takers;
 use atomfix_rt_lock::protocol::scope::State;
+use atomfix_rt_lock::protocol::short::{self, FIRST, Short};
 use model::pair::Mode::X;
 
+use super::short::ORIGIN;
 use super::{World, leaked, world};
 
 /// One thread's view of an execution.
@@ -47,6 +49,17 @@ fn writes(a: Actor) -> bool {
 
 fn takes(a: Actor) -> bool {
     reserving(a, |a| a.mutex.load(Ordering::Acquire) == 0 && writes(a))
+}
+
+/// As hardened code: the short ways of a scope and its take, which give up where the hook would go on.
+fn takes_shortly(a: Actor) -> bool {
+    let (me, lock, mode) = (a.world.me(a.slot), a.world.lock, Bits::of(X));
+    assert_eq!(short::open(me, lock, mode, ORIGIN), Short::Done(()));
+    short::reserve(me, lock, State::ONE_SCOPE, a.takers.wanted);
+    let result = a.activity.is_fresh() && a.takers.favors(me) && a.mutex.load(Ordering::Acquire) == 0 && writes(a);
+    assert!(short::close(me, lock, ORIGIN, Some(mode)));
+    me.thread.scopes.cell(FIRST).store(0, Ordering::Release);
+    result
 }
 
 fn takes_another_of_the_cell(a: Actor) -> bool {
@@ -116,4 +129,11 @@ fn the_tracking_does_not_end_over_a_take() {
         explore(start, [takes, |a| ends_tracking(a) && locks(a)]);
     }
     explore(gets_bias, [takes, ends_tracking, locks]);
+}
+
+#[test]
+fn a_short_take_excludes_lockers_and_other_takers() {
+    explore(gets_bias, [|a| takes_shortly(a) && (takes_shortly(a) || takes(a)), |a| locks(a) && locks(a)]);
+    explore(gets_bias, [|a| takes_shortly(a) && (takes_shortly(a) || takes(a)), takes]);
+    explore(gets_bias, [takes_shortly, |a| ends_tracking(a) && locks(a)]);
 }

@@ -50,15 +50,22 @@ pub fn cell_of(reservation: Entry) -> usize {
 }
 
 impl Takers {
+    /// After this thread has written its entry: whether a bias shows it to lockers. If not, `enter` must follow.
+    #[inline(always)]
+    #[must_use]
+    pub fn favors(self, me: Me) -> bool {
+        compiler_fence(Ordering::SeqCst);
+        self.fences.are_asymmetric() && threads(self.load()) == sole(me.slot()) | BIASED
+    }
+
     /// After this thread has written its entry: shows it to lockers if no other thread is in the cell. If not, `join` must follow.
     #[inline(always)]
     #[must_use]
     pub fn enter(self, me: Me) -> bool {
-        compiler_fence(Ordering::SeqCst);
-        let (are_asymmetric, seen, own) = (self.fences.are_asymmetric(), self.load(), sole(me.slot()));
-        if threads(seen) == own | BIASED && are_asymmetric {
+        if self.favors(me) {
             return true;
         }
+        let (seen, own) = (self.load(), sole(me.slot()));
         let streak = me.thread.scopes.takes.load(Ordering::Relaxed) + 1;
         me.thread.scopes.takes.store(streak, Ordering::Relaxed);
         threads(seen) & !BIASED == own && streak < STREAK && self.swap(seen, threads(seen))

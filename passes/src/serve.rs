@@ -86,9 +86,9 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         return postcard::to_stdvec(&parts.par_iter().map(|part| finish_part(part)).collect::<Vec<_>>()).map_err(unwritable);
     }
     if let Some(order) = order.strip_prefix(HARDENED) {
-        let (announces, plan, units): (bool, String, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
+        let (announces, plan, units, ways): (bool, String, Vec<&Bytes>, &str) = postcard::from_bytes(order).map_err(unreadable)?;
         let mutexes = if announces { LibraryMutexes::Announced } else { LibraryMutexes::Ignored };
-        return postcard::to_stdvec(&hardened(&units, &parsed(Some(plan))?.unwrap_or_default(), mutexes)).map_err(unwritable);
+        return postcard::to_stdvec(&hardened(&units, &parsed(Some(plan))?.unwrap_or_default(), mutexes, ways)).map_err(unwritable);
     }
     if let Some(order) = order.strip_prefix(MECHANISMS) {
         let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;
@@ -111,12 +111,12 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     postcard::to_stdvec(&answer).map_err(unwritable)
 }
 
-fn hardened(units: &[&Bytes], plan: &Hardening, mutexes: LibraryMutexes) -> Answer {
+fn hardened(units: &[&Bytes], plan: &Hardening, mutexes: LibraryMutexes, ways: &str) -> Answer {
     let cancellation = cancellation(units);
     let done: Vec<_> = units.par_iter().map(|unit| harden_unit(unit, plan, cancellation, mutexes)).collect();
     let scoped = done.iter().flatten().flat_map(|(_, scoped)| scoped).copied().collect();
     let table = inject::table_with_scopes(plan, &scoped).map(ByteBuf::from);
-    Answer::Transformed(done.into_par_iter().map(|unit| finish_hardened(unit?.0, plan, &scoped)).collect(), Some(table))
+    Answer::Transformed(done.into_par_iter().map(|unit| finish_hardened(unit?.0, plan, &scoped, ways)).collect(), Some(table))
 }
 
 fn woven(weave::Order { pointcuts, plan, hooks, units, code, neighbors }: weave::Order) -> Result<weave::Answer, PassError> {

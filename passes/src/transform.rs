@@ -107,13 +107,19 @@ pub(crate) fn harden_unit(
     })
 }
 
-/// Gives such a unit its idle bodies, once the `scoped` repairs of all units are known.
-pub(crate) fn finish_hardened(unit: Transformed, plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<Transformed, PassError> {
+/// Gives such a unit its idle bodies and the runtime's short `ways`, once the `scoped` repairs of all units are known.
+pub(crate) fn finish_hardened(
+    unit: Transformed,
+    plan: &Hardening,
+    scoped: &BTreeSet<LockId>,
+    ways: &str,
+) -> Result<Transformed, PassError> {
     if !inject::has_switches(plan) {
         return Ok(unit);
     }
     let finished = with_module(&unit.bitcode, |module| {
         let operations = unit.operations + inject::add_idle_bodies(module, plan, scoped)? as u64;
+        inject::add_short_ways(module, plan, ways)?;
         Ok((operations > 0).then(|| (module.bitcode(), operations)))
     })?;
     Ok(match finished {

@@ -29,5 +29,6 @@ mod needless;
 mod overlap;
 mod released;
 mod sandbox;
+mod short_ways;
 mod split;
 mod tried;

@@ -123,10 +123,11 @@ pub(super) fn harden<'u>(
     planned: &[&'u Unit],
     announcing: &[&'u Unit],
     plan: &Hardening,
+    short_ways: &str,
 ) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
     let mut seen = BTreeSet::new();
     let units: Vec<&Unit> = planned.iter().chain(announcing).copied().filter(|unit| seen.insert(&unit.bitcode)).collect();
-    let order = (!announcing.is_empty(), plan_text(plan), units.iter().map(|unit| Bytes::new(&unit.bitcode)).collect::<Vec<_>>());
+    let order = (!announcing.is_empty(), plan_text(plan), bitcode_of(&units), short_ways);
     transformed(&units, Some(plan), exchange(postcard::to_extend(&order, HARDENED.to_vec()).expect("an order has a binary form"))?)
 }
 

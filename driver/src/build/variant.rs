@@ -74,7 +74,8 @@ pub(crate) fn monitored(linked: &Linked, plan: Option<&Hardening>, woven: Woven<
 fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, out: &Path) -> Result<(Relink, u64), Failure> {
     let capture = &linked.capture;
     let runtime = Runtime::of_locks(linked);
-    let (transformed, table) = units::harden(&planned_units(capture, plan, cache)?, &announcing_units(capture, plan, cache)?, plan)?;
+    let (transformed, table) =
+        units::harden(&planned_units(capture, plan, cache)?, &announcing_units(capture, plan, cache)?, plan, runtime.short_ways())?;
     // A unit in which nothing was inserted keeps the object that the user's build made.
     let changed = capture.units.iter().map(|unit| transformed.get(&*unit.bitcode).filter(|done| done.operations > 0));
     let request = Relink {

@@ -5,6 +5,7 @@
 //! - `accesses` adds the hooks of keyed locks, and `address` computes their keys.
 //! - `glance` makes single loads optimistic, `merge` joins split critical sections, and `reach` finds the code that can stay unchanged.
 //! - `switches` lets locks pause, and `idle` keeps a function's original body for when its locks are off.
+//! - `short_ways` comes last, and inlines what the hooks do under a bias.
 //! - In place of a lock, `atomics`, `update` and `sequence` emit atomic instructions, `memory_orders` strengthens existing ones, and
 //!   `copies` gives overlapping calls their own static scratch variables.
 //! - `library_mutexes` reports mutex calls that the runtime does not intercept, and `direct` finds those that it need not see.
@@ -24,6 +25,7 @@ mod place;
 mod pointed;
 mod reach;
 mod sequence;
+mod short_ways;
 mod switches;
 mod table;
 mod unlowered;
@@ -39,6 +41,8 @@ pub(crate) use library_mutexes::{LibraryMutexes, announce_library_mutexes};
 pub(crate) use memory_orders::strengthen;
 pub(crate) use merge::merge_sections;
 pub(crate) use reach::{calls_outside_regions, strip_promises_of_callers};
+pub(crate) use short_ways::add_short_ways;
+pub use short_ways::with_short_ways;
 pub(crate) use switches::{add_switches, has_switches};
 pub use table::{hardening_table, lock_table};
 pub(crate) use table::{locks_with_scopes, table_with_scopes};

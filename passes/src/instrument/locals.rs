@@ -24,8 +24,7 @@ const ROUNDS: [&str; 2] = ["cgscc(inline,function(sroa,early-cse,simplifycfg))",
 /// Does that to an instrumented module. All handles of instructions are dead afterwards.
 pub(crate) fn unhook_locals(module: Module<'_>) -> Result<(), PassError> {
     let defined = || module.functions().filter(|function| function.is_defined());
-    // The front end marks each function as one or the other when it does not optimize.
-    if defined().all(|function| function.has("noinline") || function.has("alwaysinline")) {
+    if !module.is_optimized() {
         return Ok(());
     }
     for hook in defined().flat_map(Function::instructions).filter(|call| call.is_call() && is_of_gate(call.called())) {

@@ -32,6 +32,12 @@ impl Function<'_> {
             .is_ok_and(|index| !llvm!(core::LLVMGetEnumAttributeAtIndex(self.raw, index, kind(attribute))).is_null())
     }
 
+    /// How many bytes its first parameter is declared to point to.
+    pub(crate) fn first_parameter_bytes(self) -> Option<u64> {
+        let attribute = llvm!(core::LLVMGetEnumAttributeAtIndex(self.raw, 1, kind("dereferenceable")));
+        (!attribute.is_null()).then(|| llvm!(core::LLVMGetEnumAttributeValue(attribute)))
+    }
+
     /// Adds an attribute without a value.
     pub(crate) fn add(self, module: Module<'_>, attribute: &str) {
         let made = llvm!(core::LLVMCreateEnumAttribute(module.context, kind(attribute), 0));
@@ -69,6 +75,11 @@ impl Function<'_> {
 }
 
 impl<'m> Module<'m> {
+    /// Whether it is compiled with optimization. Without, the front end marks each function in one of these ways.
+    pub(crate) fn is_optimized(self) -> bool {
+        self.functions().any(|function| function.is_defined() && !function.has("noinline") && !function.has("alwaysinline"))
+    }
+
     /// Runs `work` while these calls are marked `nounwind`, so that `Function::ways_out` leaves them alone.
     pub(crate) fn sparing(self, mut calls: Vec<Instruction<'m>>, work: impl FnOnce()) {
         let nounwind = kind("nounwind");
@@ -109,7 +120,12 @@ impl<'m> Instruction<'m> {
     }
 
     pub(crate) fn forbid_inlining(self, module: Module<'_>) {
-        let made = llvm!(core::LLVMCreateEnumAttribute(module.context, kind("noinline"), 0));
+        self.add(module, "noinline");
+    }
+
+    /// Adds an attribute without a value to a call.
+    pub(crate) fn add(self, module: Module<'_>, attribute: &str) {
+        let made = llvm!(core::LLVMCreateEnumAttribute(module.context, kind(attribute), 0));
         llvm!(core::LLVMAddCallSiteAttribute(self.raw, LLVMAttributeFunctionIndex, made));
     }
 

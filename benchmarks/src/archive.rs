@@ -1,9 +1,10 @@
-//! The lock archive that the tool links in, as a file.
+//! The lock archive that the tool links in, as a file, and its short ways.
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
 /// Writes the archive into `folder`, which is made, and says where it is.
 pub fn lock(folder: &Path) -> Result<PathBuf> {
@@ -11,4 +12,14 @@ pub fn lock(folder: &Path) -> Result<PathBuf> {
     let path = folder.join("libatomfix_rt_lock.a");
     fs::write(&path, archives::LOCK.content).with_context(|| format!("cannot write {}", path.display()))?;
     Ok(path)
+}
+
+/// Replaces a file of bitcode that calls the hooks by an object that has these short `ways` inline, as `harden` makes it.
+pub(crate) fn compile_with_short_ways(file: &Path, ways: &str) -> Result<()> {
+    let (name, bitcode) = (file.display(), file.with_extension("bc"));
+    let changed = passes::inject::with_short_ways(&fs::read(file).with_context(|| format!("cannot read {name}"))?, ways)?;
+    fs::write(&bitcode, changed).with_context(|| format!("cannot write {}", bitcode.display()))?;
+    let status = Command::new("clang-22").args(["-O2", "-c", "-o"]).arg(file).arg(&bitcode).status().context("cannot start clang-22")?;
+    ensure!(status.success(), "{name} does not compile with the short ways");
+    Ok(())
 }

@@ -1,4 +1,5 @@
 //! Compares the cost of injected locks with other locks, using C programs linked with the lock runtime, and `parking_lot`.
+//! They have the short ways inline, like the repairs of hardened code, but test no switches.
 //!
 //! The ratios that we promise are checked where a machine can show them: alone, by processor time.
 
@@ -47,8 +48,9 @@ pub fn measure(work: &Path) -> Result<Costs> {
     let (of_program, of_library) = (archive::lock(&folder)?, folder.join("libatomfix_rt_lock_hidden.a"));
     fs::write(&of_library, archives::LOCK_HIDDEN.content).with_context(|| format!("cannot write {}", of_library.display()))?;
     // `sections` has the runtime of shared libraries, which is the slower one.
-    for (name, archive) in [("locks", &of_program), ("kinds", &of_program), ("sections", &of_library)] {
-        let program = build(&folder, name, archive)?;
+    let (program, library) = ((&of_program, archives::LOCK_SHORT_WAYS), (&of_library, archives::LOCK_HIDDEN_SHORT_WAYS));
+    for (name, (archive, ways)) in [("locks", program), ("kinds", program), ("sections", library)] {
+        let program = build(&folder, name, archive, ways)?;
         let output = Command::new(&program).output().with_context(|| format!("cannot run {}", program.display()))?;
         ensure!(output.status.success(), "{}: {}", program.display(), output.status);
         text += &String::from_utf8_lossy(&output.stdout);
@@ -59,7 +61,7 @@ pub fn measure(work: &Path) -> Result<Costs> {
     Ok(costs)
 }
 
-fn build(folder: &Path, name: &str, archive: &Path) -> Result<PathBuf> {
+fn build(folder: &Path, name: &str, archive: &Path, ways: &str) -> Result<PathBuf> {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let (program, object) = (folder.join(name), folder.join(format!("{name}.o")));
     let clang = |arguments: &[&str], inputs: &[PathBuf], out: &Path| {
@@ -67,7 +69,8 @@ fn build(folder: &Path, name: &str, archive: &Path) -> Result<PathBuf> {
         ensure!(status.success(), "{name}.c does not compile");
         Ok(())
     };
-    clang(&["-O2", "-pthread", "-c"], &[here.join(format!("locks/{name}.c"))], &object)?;
+    clang(&["-O2", "-pthread", "-c", "-emit-llvm"], &[here.join(format!("locks/{name}.c"))], &object)?;
+    archive::compile_with_short_ways(&object, ways)?;
     clang(&["-pthread"], &capture::with_lock_runtime(&[object], archive, folder)?, &program)?;
     Ok(program)
 }

@@ -1,5 +1,5 @@
-//! Repeats the lock runtime's tests of waits and exits (`runtime-rt/lock/tests/programs`) any number of times. `cargo test` runs them
-//! twenty times.
+//! Repeats the lock runtime's tests of waits and exits (`runtime-rt/lock/tests/programs`) any number of times, with the short ways
+//! inline as in hardened code. The runtime's own tests run them without.
 //!
 //! A full pass takes hours, so it can be interrupted: what is done is kept in a file, and counts again as long as archive and program
 //! are the same.
@@ -29,7 +29,7 @@ use model::ids::fnv1a;
 
 use crate::archive;
 use crate::table::Table;
-use runner::{Extent, Journal, Outcome, Place, Program};
+use runner::{Extent, Inline, Journal, Outcome, Place, Program};
 
 /// How often, and how.
 #[derive(Clone, Debug)]
@@ -64,7 +64,8 @@ pub fn run(work: &Path, pass: &Pass, tell: &(dyn Fn(&str) + Sync)) -> Result<Out
     let folder = work.join("robust");
     let scratch = tempfile::tempdir()?;
     let programs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../runtime-rt/lock/tests/programs");
-    let place = Place { programs, scratch: scratch.path().to_owned(), archive: archive::lock(&folder)? };
+    let inline: Inline = |file| archive::compile_with_short_ways(file, archives::LOCK_SHORT_WAYS).map_err(|error| format!("{error:#}"));
+    let place = Place { programs, scratch: scratch.path().to_owned(), archive: archive::lock(&folder)?, inline: Some(inline) };
     let results = Results::open(&folder.join("results.tsv"), &place, pass, tell)?;
     let Pass { runs, parallel, limit, ref only, .. } = *pass;
     Ok(Outcomes(runner::run_all(&place, &Extent { runs, parallel, only: only.clone(), limit }, &results)))

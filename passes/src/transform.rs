@@ -108,12 +108,14 @@ pub(crate) fn harden_unit(
     })
 }
 
-/// Gives such a unit its watched copies and idle bodies, once the `scoped` repairs and the calls of all units are known.
+/// Gives such a unit its watched copies, its idle bodies and the runtime's short `ways`, once the `scoped` repairs and the calls of all units
+/// are known.
 pub(crate) fn finish_hardened(
     unit: Transformed,
     plan: &Hardening,
     scoped: &BTreeSet<LockId>,
     watched: &Watched,
+    ways: &str,
 ) -> Result<Transformed, PassError> {
     if !inject::has_switches(plan) {
         return Ok(unit);
@@ -121,6 +123,7 @@ pub(crate) fn finish_hardened(
     let finished = with_module(&unit.bitcode, |module| {
         let added = inject::add_watches(module, plan, watched)? + inject::add_idle_bodies(module, plan, scoped)?;
         let operations = unit.operations + added as u64;
+        inject::add_short_ways(module, plan, ways)?;
         Ok((operations > 0).then(|| (module.bitcode(), operations)))
     })?;
     Ok(match finished {

@@ -31,5 +31,6 @@ mod overlap;
 mod promotion;
 mod released;
 mod sandbox;
+mod short_ways;
 mod split;
 mod tried;

@@ -75,7 +75,7 @@ fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, 
     let capture = &linked.capture;
     let runtime = Runtime::of_locks(linked);
     let planned = [planned_units(capture, plan, cache)?, watched_units(capture, plan, cache)?].concat();
-    let (transformed, table) = units::harden(&planned, &announcing_units(capture, plan, cache)?, plan)?;
+    let (transformed, table) = units::harden(&planned, &announcing_units(capture, plan, cache)?, plan, runtime.short_ways())?;
     // A unit in which nothing was inserted keeps the object that the user's build made.
     let changed = capture.units.iter().map(|unit| transformed.get(&*unit.bitcode).filter(|done| done.operations > 0));
     let request = Relink {

@@ -88,6 +88,7 @@ pub fn with_short_ways(bitcode: &[u8], ways: &str) -> Result<Vec<u8>, PassError>
 pub(crate) fn add_short_ways(module: Module<'_>, plan: &Hardening, ways: &str) -> Result<(), PassError> {
     // Another thread may free a coroutine's locals while it suspends.
     let is_fit = |function: &Function<'_>| !function.is_coroutine() && !UNFIT.iter().any(|attribute| function.has(attribute));
+    let is_fit = |function: &Function<'_>| is_fit(function) && !function.name().contains(super::watch::SUFFIX);
     let sites_of = |function| (function, Vec::from_iter(Function::instructions(function).filter_map(|one| site(module, one))));
     let found: Vec<_> = module.functions().filter(is_fit).map(sites_of).filter(|(_, sites)| !sites.is_empty()).collect();
     if found.is_empty() || ways.is_empty() || !module.is_optimized() {

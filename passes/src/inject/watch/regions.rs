@@ -20,7 +20,7 @@ use crate::inject::idle::can_be_copied;
 use crate::inject::switches::{INLINE_COST, byte, is_on};
 use crate::inject::table::address_of;
 use crate::instrument::Declared;
-use crate::llvm::{Builder, Function, Instruction, Module, Odds, Value};
+use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Value};
 
 /// A watched lock.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,6 +72,13 @@ pub(crate) fn add_watches(module: Module<'_>, plan: &Hardening, watched: &Watche
     if changed > 0 { module.verify().map(|()| changed) } else { Ok(0) }
 }
 
+/// Whether it is the program's own store or call. A loop without one only starts a check again.
+fn has_effect(one: Instruction<'_>) -> bool {
+    let is_shared = |address: Value<'_>| address.as_instruction().is_none_or(|local| local.opcode() != Opcode::LLVMAlloca);
+    let stores = one.opcode() == Opcode::LLVMStore && Value::from(one).operand(1).is_some_and(is_shared);
+    stores || one.is_writing_call() && !one.called().name().starts_with("__atomfix_")
+}
+
 /// An acquire has a block of its own, behind a branch on the comparison of that load.
 fn load_of_switch(acquire: Instruction<'_>) -> Option<Instruction<'_>> {
     let branch = acquire.block().predecessors().first()?.terminator()?;
@@ -89,7 +96,7 @@ impl<'m> Unit<'_, 'm> {
     fn add(&self, function: Function<'m>, key: FunctionKey) {
         let (module, acquires) = (self.module, self.calls(function, [abi::LOCK_ACQUIRE, abi::SCOPE_OPEN]));
         let locks: BTreeMap<LockId, Lock> = acquires.iter().map(|&(_, lock)| (lock.id, lock)).collect();
-        let looping: HashSet<_> = function.loops().into_iter().flatten().collect();
+        let looping: HashSet<_> = function.loops().into_iter().filter(|all| all.iter().copied().any(has_effect)).flatten().collect();
         let repeated: Vec<_> = acquires.into_iter().filter(|(call, _)| looping.contains(call)).collect();
         let may_copy = !locks.is_empty() && repeated.is_empty() && can_be_copied(function) && !function.has("alwaysinline");
         let copy = Some(function).filter(|_| may_copy).and_then(named_copy);

@@ -249,9 +249,9 @@ impl Trail {
         self.tail.used.store(self.tail.select(&is_outside), Relaxed);
     }
 
-    /// Whether a race of this call could do harm. One of a lone load cannot: the value might have changed just after it.
+    /// Whether a race of this call could do harm. One of a lone load cannot, unless the call acts on it: the value might have changed just after it.
     pub(super) fn is_harmful(&self) -> bool {
-        self.notes.load(Relaxed) > 1 || self.seen.load(Relaxed) & WRITES != 0
+        self.notes.load(Relaxed) > 1 || self.seen.load(Relaxed) & WRITES != 0 || self.has_synchronized.load(Relaxed) != 0
     }
 
     /// The access whose memory changed just before the call acquired.
@@ -358,6 +358,14 @@ mod tests {
         assert!(!trail.is_harmful());
         trail.note(at(0x2000, 0));
         assert!(trail.is_harmful() && addresses(&trail.tail) == [0x1000]);
+    }
+
+    #[test]
+    fn a_check_before_a_lock_is_no_lone_load() {
+        let trail = Trail::new();
+        trail.note(at(0x1000, 0));
+        trail.synchronize();
+        assert!(trail.is_harmful());
     }
 
     #[test]

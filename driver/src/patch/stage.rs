@@ -240,7 +240,7 @@ impl Opened {
     pub(super) fn verifier<'a>(&'a self, conditions: Conditions<'a>) -> Verifier<'a> {
         // A break of the locking discipline is tried only if the failure involves it, and that is a witness.
         let suspects = self.plans.iter().flat_map(|plan| {
-            let is_guard = move |lock| plan.evidence(lock).any(model::evidence::Evidence::is_of_guard);
+            let is_guard = move |lock| plan.evidence(lock).any(Evidence::is_of_guard);
             let precautions = plan.of_class(Class::Precaution).filter(move |lock| is_of_discipline(lock) || is_guard(lock.id));
             precautions.chain(plan.of_class(Class::Repair))
         });

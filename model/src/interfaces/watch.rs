@@ -40,7 +40,8 @@ pub const VISIT: Hook = hook("__atomfix_watch_visit", Void, &[Pointer, Pointer])
 pub const BEGIN: Hook = hook("__atomfix_watch_begin", U32, &[Pointer, U64, U32, Pointer]);
 /// `note(address, length, function_key, node, flags)`: a watched call has made a plain access.
 pub const NOTE: Hook = hook("__atomfix_watch_note", Void, &[Pointer, U64, U64, U32, U32]);
-/// `step(what, address, length)`: a watched call is about to do what `ACQUIRES` or a constant beside it says.
+/// `step(what, address, length)`: a watched call is about to do what `ACQUIRES` or a constant beside it says. The address is
+/// null where it is not known.
 pub const STEP: Hook = hook("__atomfix_watch_step", Void, &[U32, Pointer, U64]);
 /// `close(lock, frame)`: before a release.
 pub const CLOSE: Hook = hook("__atomfix_watch_close", Void, &[Pointer, Pointer]);

@@ -6,6 +6,7 @@
 use core::sync::atomic::Ordering::Relaxed;
 
 use crate::budget::live;
+use crate::budget::record::Record;
 use crate::budget::stalls::Pauses;
 use crate::engaged;
 use crate::events;
@@ -63,6 +64,8 @@ fn write() {
         );
         if one.is_promoted() {
             log::about_lock(b"precaution lock# promoted", &[number]);
+        } else if let Some(keeps) = one.record.map(Record::keeps).filter(|&keeps| keeps != 0) {
+            log::about_lock(b"precaution lock# kept-on-for-shared-data times=#", &[number, keeps.into()]);
         }
     }
     for (number, pauses) in (0_u64..).zip(table::locks().iter().map(Pauses::of)).filter(|(_, own)| own.count.load(Relaxed) != 0) {

@@ -44,8 +44,9 @@ impl<'m> Noting<'_, 'm> {
             _ if one.is_call() => self.call(one, tag),
             // Hardened code's own tests have no tag.
             Opcode::LLVMLoad | Opcode::LLVMStore if one.is_atomic() && !one.is_ordering() && tag.is_none() => {}
-            Opcode::LLVMLoad if one.is_atomic() || one.is_volatile() => self.step(one, ACQUIRES),
-            _ if one.is_atomic() || one.is_volatile() || one.opcode() == Opcode::LLVMFence => self.step(one, SYNCHRONIZES),
+            Opcode::LLVMLoad if one.is_atomic() || one.is_volatile() => self.step_at(one, ACQUIRES, value.operand(0)),
+            Opcode::LLVMStore if one.is_atomic() || one.is_volatile() => self.step_at(one, SYNCHRONIZES, value.operand(1)),
+            _ if one.is_atomic() || one.opcode() == Opcode::LLVMFence => self.step_at(one, SYNCHRONIZES, value.operand(0)),
             Opcode::LLVMLoad => self.access(one, tag, value.operand(0).zip(Some(value)), 0),
             Opcode::LLVMStore => self.access(one, tag, value.operand(1).zip(value.operand(0)), WRITES),
             _ => {}
@@ -131,13 +132,20 @@ impl<'m> Noting<'_, 'm> {
             self.hook(call, &watch::STEP, &[declared.u32(FREES), text, declared.u64(u64::MAX)]);
             return self.note(call, tag, (string, declared.u64(16)), WRITES);
         }
-        if !orders_nothing(name) && !external::serves_a_container(name) {
-            return self.step(call, if call.is_writing_call() { SYNCHRONIZES } else { ACQUIRES });
-        }
-        if Value::from(call).ty().is_plain_pointer() && call.is_writing_call() || !ranges.is_empty() && !is_self_contained(name) {
+        // Nobody knows whether a call that may synchronize makes its accesses before or after that.
+        let step = if call.is_writing_call() { SYNCHRONIZES } else { ACQUIRES };
+        let may_order = !orders_nothing(name) && !external::serves_a_container(name);
+        if may_order {
+            let objects = external::lookup(name).and_then(|known| known.sync).map_or(&[][..], |(_, objects)| objects);
+            self.step_at(call, step, objects.last().copied().and_then(pointer));
+        } else if Value::from(call).ty().is_plain_pointer() && call.is_writing_call() || !ranges.is_empty() && !is_self_contained(name) {
             self.step(call, ALLOCATES);
         }
-        for (range, address) in ranges.iter().filter_map(|range| Some((range, pointer(range.argument)?))) {
+        for (range, address) in ranges
+            .iter()
+            .filter(|range| !range.atomic && (range.rw.writes() || !may_order))
+            .filter_map(|range| Some((range, pointer(range.argument)?)))
+        {
             let (length, flags) = match range.length {
                 Length::Block => {
                     let length = integer(1).filter(|_| external::has(name, Attribute::FreesSized)).unwrap_or(declared.u64(u64::MAX));
@@ -159,12 +167,20 @@ impl<'m> Noting<'_, 'm> {
                 self.note(call, tag, (address, length), flags | if range.rw.writes() { WRITES } else { 0 });
             }
         }
+        if may_order && !ranges.is_empty() {
+            self.step(call, step);
+        }
     }
 
     /// Reports a step that comes before an instruction.
     pub(super) fn step(&self, before: Instruction<'m>, what: u32) {
-        let declared = self.declared();
-        self.hook(before, &watch::STEP, &[declared.u32(what), self.module.zero(self.module.pointer()), declared.u64(0)]);
+        self.step_at(before, what, None);
+    }
+
+    /// The same for one on the mutex or atomic variable at an address.
+    fn step_at(&self, before: Instruction<'m>, what: u32, address: Option<Value<'m>>) {
+        let address = address.filter(|address| address.ty().is_plain_pointer()).unwrap_or(self.module.zero(self.module.pointer()));
+        self.hook(before, &watch::STEP, &[self.declared().u32(what), address, self.declared().u64(0)]);
     }
 
     /// Calls a hook before an instruction, if the call is watched. The result is zero otherwise.

@@ -61,7 +61,8 @@ impl Account {
             return false;
         }
         let share = |time: u64| (time / PERCENT).saturating_mul(budget) / 100;
-        let cost: u64 = all.clone().map(|one| one.review(elapsed)).sum();
+        let is_free = |one: Precaution<'_>| one.record.is_some_and(|record| record.is_kept(now));
+        let cost: u64 = all.clone().map(|one| one.review(elapsed) * u64::from(!is_free(one))).sum();
         let spent = (self.spent.load(Relaxed) + cost).saturating_sub(share(elapsed)).min(self.allowance);
         self.spent.store(spent, Relaxed);
         let (rates, affordable) = (all.clone().map(|one| (one, one.rate(now))).filter(|&(_, rate)| rate != 0), share(WINDOW));

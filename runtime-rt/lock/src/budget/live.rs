@@ -193,6 +193,13 @@ pub(super) fn resume_for_newcomer(one: Precaution<'_>) -> bool {
     true
 }
 
+/// Keeps a precaution on for a time, whatever it costs.
+pub(crate) fn keep(one: Precaution<'_>) {
+    one.record.into_iter().for_each(|record| record.keep(now().0));
+    one.resume(now().0);
+    summary::update();
+}
+
 /// Keeps a precaution on for good. Returns whether that is news.
 pub(crate) fn promote(one: Precaution<'_>) -> bool {
     let is_news = one.record.is_some_and(Record::promote);

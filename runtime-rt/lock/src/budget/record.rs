@@ -10,6 +10,9 @@ use model::watch::{BYTES, KNOWN};
 /// The longest look. A precaution that stalls the program pauses so much later.
 const LONGEST: u64 = 25_000_000;
 
+/// For how long shared data first keeps a lock on. Each further time is four times as long, so many times.
+const KEPT: (u64, u32) = (500_000_000, 3);
+
 /// Any bytes are one.
 #[derive(Debug)]
 #[repr(C, align(64))]
@@ -25,13 +28,17 @@ pub(crate) struct Record {
     pub(super) visited: AtomicU64,
     /// A bit for each thread that has come to the lock during that look, by its number.
     seen: AtomicU64,
+    /// Until when it stays on because threads share data under it.
+    kept: AtomicU64,
     /// The calls that it has yet to watch.
     left: AtomicU32,
     /// How many there have been.
     pub(super) looks: AtomicU32,
     /// Whether it has had the look that comes before its first pause.
     pub(super) was_tried: AtomicU32,
-    _rest: [u8; 20],
+    /// How often it has been kept on.
+    keeps: AtomicU32,
+    _rest: [u8; 8],
     known: [AtomicU64; (BYTES - KNOWN) / 8],
 }
 
@@ -54,6 +61,23 @@ impl Record {
         self.is_promoted.swap(1, SeqCst) == 0
     }
 
+    /// Threads share data under the lock. It stays on for a time, and gets a first look again before it pauses.
+    pub(super) fn keep(&self, now: u64) {
+        if !self.is_kept(now) {
+            self.kept.store(now + (KEPT.0 << (2 * self.keeps.fetch_add(1, Relaxed).min(KEPT.1))), Relaxed);
+            self.was_tried.store(0, Relaxed);
+            self.visited.store(0, Relaxed);
+        }
+    }
+
+    pub(super) fn is_kept(&self, now: u64) -> bool {
+        now < self.kept.load(Relaxed)
+    }
+
+    pub(crate) fn keeps(&self) -> u32 {
+        self.keeps.load(Relaxed)
+    }
+
     /// Begins a look at so many calls.
     pub(super) fn look(&self, calls: u32, now: u64) {
         self.began.store(now, Relaxed);
@@ -66,7 +90,7 @@ impl Record {
 
     /// Whether a pause has to wait.
     pub(super) fn is_needed(&self, now: u64) -> bool {
-        self.is_looking(now) || now < self.visited.load(Relaxed)
+        self.is_looking(now) || self.is_kept(now) || now < self.visited.load(Relaxed)
     }
 
     /// Whether it is on only for a visit, and that is over.

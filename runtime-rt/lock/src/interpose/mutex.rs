@@ -100,6 +100,7 @@ impl Family {
         if word & HAS_PAUSED != 0 {
             visitors::before_lock(mutex.address());
         }
+        crate::watch::hooks::before_lock(mutex.address());
         let me = if word & (LIVE | SHOWS_ALL_WAITS) == 0 { None } else { process::me_inline() };
         // Reading a contended mutex before the lock call costs a transfer of its cache line.
         if word & SHOWS_ALL_WAITS != 0 && !mutex.seems_free() || me.is_some_and(|me| me.thread.is_involved()) {

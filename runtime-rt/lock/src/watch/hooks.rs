@@ -1,29 +1,33 @@
 //! The hooks of `model::watch`.
 //!
-//! A lock's calls are watched one at a time, so the others run on and make the races. Those report their accesses too.
-//! The watching thread owns one of a few *posts*, by
-//! the lock's number. A call that another one interrupts, in a callback or a signal handler, loses its post and is not watched any further.
+//! A lock's calls are watched one at a time, so the others run on and make the races. Those report their accesses too. The watching thread
+//! owns one of a few *posts*, by the lock's number. A region within a watched call adds to that call's trail.
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, AtomicUsize};
 
-use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, NOTING, WRITES};
+use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, NOTING, SYNCHRONIZES, WRITES};
 
 use super::linger::{linger, remember};
+use super::sharing::Sharing;
 use super::trail::{Access, Trail};
 use crate::budget::live::{self, LOOKS};
 use crate::budget::visitors::{Entrance, visit};
-use crate::protocol::lock::Lock;
-use crate::sys::clock::now;
+use crate::protocol::hold::Bits;
+use crate::protocol::lock::{Lock, Me, tenure};
+use crate::sys::clock::{Nanoseconds, now};
+use crate::sys::futex::nap;
 use crate::sys::thread::{lives, tid};
-use crate::{log, options, table, tls};
+use crate::{log, options, process, table, tls};
 
 /// For so many nanoseconds a thread leaves its post to one that has asked for it. The race may show only to that one.
 const TURN: u64 = 20_000;
-/// An owner that has had its post for longer may have ended.
-const STALE: u64 = 10_000_000;
+/// An owner that has had its post for longer may have ended, or jumped out of its region.
+const STALE: u64 = 25_000_000;
 /// Notes end when a call has lasted so long, so that a long region is not slowed much.
 const LONGEST: u64 = 5_000_000;
+/// What it takes to wake a thread that waits for the lock.
+const WAKING: u64 = 100_000;
 /// How far above its frame's address a function may have locals, whose place is reused.
 const FRAME: usize = 1 << 14;
 
@@ -39,7 +43,12 @@ struct Post {
     region: AtomicU64,
     /// When the last call began or ended.
     since: AtomicU64,
+    /// When it came to its first access, or else began; later, when it released.
+    entered: AtomicU64,
+    /// For how long it was in its region.
+    lasted: AtomicU64,
     trail: Trail,
+    sharing: Sharing,
 }
 
 static POSTS: [Post; 4] = [const {
@@ -51,9 +60,15 @@ static POSTS: [Post; 4] = [const {
         frame: AtomicUsize::new(0),
         region: AtomicU64::new(0),
         since: AtomicU64::new(0),
+        entered: AtomicU64::new(0),
+        lasted: AtomicU64::new(0),
         trail: Trail::new(),
+        sharing: Sharing::new(),
     }
 }; _];
+
+/// Whether any post is owned. It may be out of date for a moment.
+static OWNED: AtomicU32 = AtomicU32::new(0);
 
 /// Whether notes are wanted. One that is left out only loses evidence.
 fn set_noting(is_noting: bool) {
@@ -89,7 +104,16 @@ impl Post {
         LOOKS.charge(time.saturating_sub(self.since.load(Relaxed)).min(STALE), time);
         self.since.store(time, Relaxed);
         self.owner.store(0, Release);
+        OWNED.store(owned().next().is_some().into(), Relaxed);
         set_noting(owned().next().is_some());
+    }
+
+    /// Gives a thread that has asked for the post as long to come to the data as this call took.
+    fn await_others(&self) {
+        let (released, lasted) = (self.entered.load(Relaxed), (self.lasted.load(Relaxed) + WAKING).min(LONGEST));
+        while self.is_asked_for.load(Relaxed) != 0 && self.sharing.is_open() && now().0 < released + lasted {
+            nap(Nanoseconds(lasted / 8));
+        }
     }
 
     fn is_for(&self, lock: &Lock, frame: usize) -> bool {
@@ -115,12 +139,19 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
         return 0;
     }
     record.see(tid());
-    own().into_iter().for_each(Post::leave);
-    if !post.take(time) {
+    match own() {
+        Some(outer) if outer.frame.load(Relaxed) > frame && time < outer.since.load(Relaxed) + STALE => return 1,
+        outer => outer.into_iter().for_each(Post::leave),
+    }
+    // A thread that still has the lock afterwards would linger in vain.
+    let has_lock = |me: Me| tenure(me, lock).is_some() || me.thread.scopes.mode(me.thread.scopes.state(), lock) != Bits::NONE;
+    if process::me().is_some_and(has_lock) || !post.take(time) {
         return 1;
     }
     post.last.store(tid(), Relaxed);
     post.is_asked_for.store(0, Relaxed);
+    post.entered.store(time, Relaxed);
+    post.sharing.restart();
     if post.lock.swap(lock.address(), Relaxed) != lock.address() {
         post.trail.head.used.store(0, Relaxed);
     }
@@ -129,6 +160,7 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
     post.since.store(time, Relaxed);
     post.trail.thaw();
     post.trail.restart(evidence);
+    OWNED.store(1, Relaxed);
     set_noting(true);
     remember(&post.trail.head);
     post.trail.changed.store(linger(&post.trail.head), Relaxed);
@@ -142,14 +174,21 @@ pub extern "C" fn __atomfix_watch_note(address: usize, length: usize, function: 
     let Some(access) = Access::new(address, length, flags, (function, node)) else { return };
     let (me, notes) = (tid(), NOTES.load(Relaxed).wrapping_add(1));
     NOTES.store(notes, Relaxed);
-    if notes.is_multiple_of(1024) && owned().all(|post| now().0 > post.since.load(Relaxed) + LONGEST) {
+    if notes.is_multiple_of(1024) && owned().all(|post| now().0 > post.entered.load(Relaxed) + LONGEST) {
         set_noting(false);
     }
     for post in owned() {
         if post.owner.load(Relaxed) != me {
             post.trail.meet(access);
+            post.sharing.meet(access);
         } else if !((&raw const me).addr()..post.frame.load(Relaxed).saturating_add(FRAME)).contains(&address) {
+            if post.trail.is_empty() {
+                post.entered.store(now().0, Relaxed);
+            }
             post.trail.note(access);
+            if post.trail.counts(access) {
+                post.sharing.note(access);
+            }
         }
     }
 }
@@ -157,6 +196,9 @@ pub extern "C" fn __atomfix_watch_note(address: usize, length: usize, function: 
 /// `model::watch::STEP`. The address is not dereferenced.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_step(what: u32, address: usize, length: usize) {
+    if address != 0 && (what == ACQUIRES || what == SYNCHRONIZES) {
+        synchronize_at(address, what);
+    }
     let Some(post) = own() else { return };
     match what {
         ACQUIRES => post.trail.acquire(),
@@ -168,6 +210,26 @@ pub extern "C" fn __atomfix_watch_step(what: u32, address: usize, length: usize)
     }
 }
 
+/// Before the program locks a mutex, also in code that is not watched.
+#[inline(always)]
+pub(crate) fn before_lock(mutex: usize) {
+    if OWNED.load(Relaxed) != 0 {
+        synchronize_at(mutex, SYNCHRONIZES);
+    }
+}
+
+#[inline(never)]
+fn synchronize_at(address: usize, what: u32) {
+    let me = tid();
+    for post in owned() {
+        match post.owner.load(Relaxed) == me {
+            true if what == SYNCHRONIZES => post.sharing.release(address),
+            true => {}
+            false => post.sharing.acquire(address),
+        }
+    }
+}
+
 /// `model::watch::CLOSE`. A thread that waits for the lock may write as soon as that is released.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_close(lock: &'static Lock, frame: usize) {
@@ -176,23 +238,39 @@ pub extern "C" fn __atomfix_watch_close(lock: &'static Lock, frame: usize) {
         LOOKS.forbid();
     }
     post.trail.freeze();
+    let time = now().0;
+    post.lasted.store(time.saturating_sub(post.entered.swap(time, Relaxed)), Relaxed);
     set_noting(true);
 }
 
 /// `model::watch::END`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 {
-    let Some(post) = own().filter(|post| post.frame.load(Relaxed) == frame) else { return 0 };
+    let Some(post) = own() else { return 0 };
+    if post.frame.load(Relaxed) != frame {
+        // The code that it returns to is not watched.
+        post.trail.synchronize();
+        return 0;
+    }
     let (Some(one), trail) = (live::numbered(table::number(lock)).filter(|_| post.is_for(lock, frame)), &post.trail) else { return 1 };
-    let in_tail = || trail.tail.among(linger(&trail.tail) | trail.thaw()).next().map(|(_, entry)| entry.get());
+    let in_tail = || {
+        let changed = linger(&trail.tail);
+        if changed == 0 && trail.has_synchronized() {
+            post.await_others();
+        }
+        trail.tail.among(changed | trail.thaw()).next().map(|(_, entry)| entry.get())
+    };
     let collision = if trail.is_harmful() { trail.suspect().or_else(in_tail) } else { None };
     // A signal handler may have taken the post meanwhile.
     if own().is_none() {
         return 0;
     }
-    let region = post.region.load(Relaxed);
+    let (region, is_shared) = (post.region.load(Relaxed), post.sharing.is_shared());
     post.leave();
     one.record.into_iter().for_each(|record| record.count(now().0));
+    if is_shared {
+        live::keep(one);
+    }
     if let Some(access) = collision.filter(|_| live::promote(one)) {
         report(table::number(lock) as u64, region, access);
     }

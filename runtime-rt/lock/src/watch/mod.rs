@@ -12,8 +12,9 @@
 //! Threads in watched regions report their accesses. The writes of other code show as changed values.
 //!
 //! `trail` keeps those accesses, `linger` compares their memory, and `hooks` has the entry points. `budget::looks` decides when calls are watched.
-//! Not seen: an access between two synchronizations of one region, and a read outside of watched regions.
+//! An access between two calls of unknown code is in neither, so `sharing` gives weaker evidence for those. Not seen: a read outside of watched regions.
 
 pub mod hooks;
 mod linger;
+mod sharing;
 mod trail;

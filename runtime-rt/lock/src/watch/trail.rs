@@ -156,7 +156,7 @@ impl Trail {
         &self.written[(address.wrapping_mul(0x9e37_79b9) >> 25) % self.written.len()]
     }
 
-    fn counts(&self, access: Access) -> bool {
+    pub(super) fn counts(&self, access: Access) -> bool {
         let evidence = self.evidence.load(Relaxed);
         access.flags & evidence == evidence
     }
@@ -251,7 +251,16 @@ impl Trail {
 
     /// Whether a race of this call could do harm. One of a lone load cannot, unless the call acts on it: the value might have changed just after it.
     pub(super) fn is_harmful(&self) -> bool {
-        self.notes.load(Relaxed) > 1 || self.seen.load(Relaxed) & WRITES != 0 || self.has_synchronized.load(Relaxed) != 0
+        self.notes.load(Relaxed) > 1 || self.seen.load(Relaxed) & WRITES != 0 || self.has_synchronized()
+    }
+
+    pub(super) fn has_synchronized(&self) -> bool {
+        self.has_synchronized.load(Relaxed) != 0
+    }
+
+    /// Whether the call has made no access yet.
+    pub(super) fn is_empty(&self) -> bool {
+        self.notes.load(Relaxed) == 0
     }
 
     /// The access whose memory changed just before the call acquired.

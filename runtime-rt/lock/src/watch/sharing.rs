@@ -1,0 +1,128 @@
+//! Tells whether another thread uses what a watched call has written, wherever in their regions the two accesses lie.
+//!
+//! That is a data race, unless the threads have synchronized in between. Known synchronization counts if both use the same mutex or atomic
+//! variable. Unknown code may order them too, so this proves nothing: it only keeps the lock on for a time.
+
+use core::sync::atomic::Ordering::Relaxed;
+use core::sync::atomic::{AtomicU32, AtomicU64};
+
+use model::watch::{STATIC, WRITES};
+
+use super::trail::Access;
+
+/// The values of `Sharing::state`.
+const OPEN: u32 = 0;
+const ORDERED: u32 = 1;
+const SHARED: u32 = 2;
+
+/// By a hash of the address: another hash, with the number of the call. All calls share it, and a later write displaces an earlier one.
+static WRITTEN: [AtomicU32; 2048] = [const { AtomicU32::new(0) }; _];
+static CALLS: AtomicU32 = AtomicU32::new(0);
+
+/// What is known of one watched call.
+#[derive(Debug)]
+pub(super) struct Sharing {
+    call: AtomicU32,
+    state: AtomicU32,
+    /// A bit for each hash of a mutex or atomic variable that it may have released.
+    released: [AtomicU64; 16],
+}
+
+fn hash(address: usize) -> u64 {
+    (address as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15)
+}
+
+impl Sharing {
+    pub(super) const fn new() -> Self {
+        Self { call: AtomicU32::new(0), state: AtomicU32::new(ORDERED), released: [const { AtomicU64::new(0) }; _] }
+    }
+
+    pub(super) fn restart(&self) {
+        self.call.store(CALLS.fetch_add(1, Relaxed), Relaxed);
+        self.released.iter().for_each(|word| word.store(0, Relaxed));
+        self.state.store(OPEN, Relaxed);
+    }
+
+    fn place(&self, address: usize) -> (&'static AtomicU32, u32) {
+        let hash = hash(address);
+        (&WRITTEN[(hash >> 53) as usize], ((hash >> 21 & 0xffff_ffff) as u32 ^ self.call.load(Relaxed) << 1) | 1)
+    }
+
+    fn bit(&self, address: usize) -> (&AtomicU64, u64) {
+        (&self.released[(hash(address) >> 60) as usize], 1 << (hash(address) >> 54 & 63))
+    }
+
+    /// The watched call makes an access.
+    pub(super) fn note(&self, access: Access) {
+        if access.flags & WRITES != 0 {
+            let (cell, mark) = self.place(access.address);
+            cell.store(mark, Relaxed);
+        }
+    }
+
+    /// It may release what lies at this address.
+    pub(super) fn release(&self, address: usize) {
+        let (word, bit) = self.bit(address);
+        word.store(word.load(Relaxed) | bit, Relaxed);
+    }
+
+    /// Another thread may acquire that.
+    pub(super) fn acquire(&self, address: usize) {
+        let (word, bit) = self.bit(address);
+        _ = word.load(Relaxed) & bit != 0 && self.state.compare_exchange(OPEN, ORDERED, Relaxed, Relaxed).is_ok();
+    }
+
+    /// Another thread makes an access. A block of the heap that it first writes may be a new one at the same address.
+    pub(super) fn meet(&self, access: Access) {
+        match self.place(access.address) {
+            (cell, mark) if cell.load(Relaxed) != mark => {}
+            (cell, _) if access.flags & (WRITES | STATIC) == WRITES => cell.store(0, Relaxed),
+            _ => _ = self.state.compare_exchange(OPEN, SHARED, Relaxed, Relaxed),
+        }
+    }
+
+    /// Whether it is still unknown.
+    pub(super) fn is_open(&self) -> bool {
+        self.state.load(Relaxed) == OPEN
+    }
+
+    pub(super) fn is_shared(&self) -> bool {
+        self.state.load(Relaxed) == SHARED
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Whether a call that writes at `address` and then releases a mutex shares data with a thread that does this.
+    fn is_shared(address: usize, other: impl Fn(&Sharing, &dyn Fn(u32) -> Access)) -> bool {
+        let (sharing, access) = (Sharing::new(), |flags| Access::new(address, 8, flags, (0, 0)).expect("it has a length"));
+        sharing.restart();
+        sharing.note(access(WRITES));
+        sharing.release(0x9000);
+        other(&sharing, &access);
+        sharing.is_shared()
+    }
+
+    #[test]
+    fn a_use_counts_unless_it_follows_the_same_mutex() {
+        for (mutex, expected) in [(0x9000, false), (0x9040, true)] {
+            let locks_and_reads = |sharing: &Sharing, access: &dyn Fn(u32) -> Access| {
+                sharing.acquire(mutex);
+                sharing.meet(access(0));
+            };
+            assert_eq!(is_shared(0x1000, locks_and_reads), expected);
+        }
+    }
+
+    #[test]
+    fn only_static_data_counts_if_the_other_thread_first_writes_it() {
+        for (flags, expected) in [(0, false), (STATIC, true)] {
+            let writes_and_reads = |sharing: &Sharing, access: &dyn Fn(u32) -> Access| {
+                [flags | WRITES, flags].into_iter().for_each(|flags| sharing.meet(access(flags)));
+            };
+            assert_eq!(is_shared(0x2000, writes_and_reads), expected);
+        }
+    }
+}

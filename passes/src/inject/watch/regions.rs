@@ -170,10 +170,9 @@ impl<'m> Unit<'_, 'm> {
         {
             builder.before(call);
             let is_wanted = is_set(module, builder, byte(module, lock.record));
-            let begins = noting.is_watched().map_or(is_wanted, |is_watched| builder.and(is_wanted, builder.not(is_watched)));
             // A lock that stands for no known fault must not be promoted by a race on other data.
             let evidence = declared.u32(if lock.is_visited { 0 } else { LISTED });
-            assign(call, begins, &watch::BEGIN, &[address, declared.u64(key.0), evidence, frame]);
+            assign(call, is_wanted, &watch::BEGIN, &[address, declared.u64(key.0), evidence, frame]);
         }
         for (call, address, frame, next) in
             releases.into_iter().filter_map(|(call, _)| Some((call, call.argument(0)?, call.argument(2)?, call.next()?)))

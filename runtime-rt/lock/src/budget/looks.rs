@@ -77,6 +77,9 @@ impl Looks {
         if looks {
             record.look(if is_first { FIRST_CALLS } else { CALLS }, now);
         }
+        if is_first {
+            record.be_patient();
+        }
         looks
     }
 

@@ -10,6 +10,8 @@ use model::watch::{BYTES, KNOWN};
 /// The longest look. A precaution that stalls the program pauses so much later.
 const LONGEST: u64 = 25_000_000;
 
+/// So many calls of the look before the first pause are waited for, each for so long. Slow regions would get no watch otherwise.
+const PATIENCE: (u32, u64) = (4, 10 * LONGEST);
 /// For how long shared data first keeps a lock on. Each further time is four times as long, so many times.
 const KEPT: (u64, u32) = (500_000_000, 3);
 
@@ -38,7 +40,9 @@ pub(crate) struct Record {
     pub(super) was_tried: AtomicU32,
     /// How often it has been kept on.
     keeps: AtomicU32,
-    _rest: [u8; 8],
+    /// The calls that this look has yet to wait for.
+    awaited: AtomicU32,
+    _rest: [u8; 4],
     known: [AtomicU64; (BYTES - KNOWN) / 8],
 }
 
@@ -83,6 +87,7 @@ impl Record {
         self.began.store(now, Relaxed);
         self.ends.store(now + LONGEST, Relaxed);
         self.seen.store(0, Relaxed);
+        self.awaited.store(0, Relaxed);
         self.left.store(calls, Relaxed);
         self.looks.fetch_add(1, Relaxed);
         self.is_watched.store(1, Relaxed);
@@ -121,8 +126,24 @@ impl Record {
         self.seen.load(Relaxed) & 1 << (thread % 64) != 0
     }
 
+    /// This is the look before the first pause.
+    pub(super) fn be_patient(&self) {
+        self.awaited.store(PATIENCE.0, Relaxed);
+    }
+
+    /// A watched call begins.
+    pub(crate) fn await_call(&self, now: u64) {
+        if self.awaited.load(Relaxed) != 0 {
+            self.ends.store(now + PATIENCE.1, Relaxed);
+        }
+    }
+
     /// Counts a watched call.
     pub(crate) fn count(&self, now: u64) {
+        if let Some(awaited) = self.awaited.load(Relaxed).checked_sub(1) {
+            self.awaited.store(awaited, Relaxed);
+            self.ends.store(now + LONGEST, Relaxed);
+        }
         if self.left.fetch_sub(1, Relaxed) <= 1 {
             self.ends.store(now, Relaxed);
             self.is_watched.store(0, Relaxed);

@@ -1,7 +1,7 @@
 //! The hooks of `model::watch`.
 //!
 //! A lock's calls are watched one at a time, so the others run on and make the races. Those report their accesses too. The watching thread
-//! owns one of a few *posts*, by the lock's number. A region within a watched call adds to that call's trail.
+//! owns one of a few *posts*. A region within a watched call adds to that call's trail.
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, AtomicUsize};
@@ -23,7 +23,7 @@ use crate::{log, options, process, table, tls};
 /// For so many nanoseconds a thread leaves its post to one that has asked for it. The race may show only to that one.
 const TURN: u64 = 20_000;
 /// An owner that has had its post for longer may have ended, or jumped out of its region.
-const STALE: u64 = 25_000_000;
+const STALE: u64 = 250_000_000;
 /// Notes end when a call has lasted so long, so that a long region is not slowed much.
 const LONGEST: u64 = 5_000_000;
 /// What it takes to wake a thread that waits for the lock.
@@ -101,7 +101,7 @@ impl Post {
     fn leave(&self) {
         let time = now().0;
         self.trail.thaw();
-        LOOKS.charge(time.saturating_sub(self.since.load(Relaxed)).min(STALE), time);
+        LOOKS.charge(time.saturating_sub(self.since.load(Relaxed)).min(5 * LONGEST), time);
         self.since.store(time, Relaxed);
         self.owner.store(0, Release);
         OWNED.store(owned().next().is_some().into(), Relaxed);
@@ -111,8 +111,16 @@ impl Post {
     /// Gives a thread that has asked for the post as long to come to the data as this call took.
     fn await_others(&self) {
         let (released, lasted) = (self.entered.load(Relaxed), (self.lasted.load(Relaxed) + WAKING).min(LONGEST));
-        while self.is_asked_for.load(Relaxed) != 0 && self.sharing.is_open() && now().0 < released + lasted {
+        while self.is_asked_for.load(Relaxed) != 0 && !self.sharing.is_shared() && now().0 < released + lasted {
             nap(Nanoseconds(lasted / 8));
+        }
+    }
+
+    /// The call may just have got its lock, after a wait in which the notes ended.
+    fn renew(&self) {
+        if self.trail.is_empty() {
+            self.entered.store(now().0, Relaxed);
+            set_noting(true);
         }
     }
 
@@ -132,22 +140,25 @@ pub extern "C" fn __atomfix_watch_visit(lock: &'static Lock, known: &AtomicU8) {
 /// `model::watch::BEGIN`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, evidence: u32, frame: usize) -> u32 {
-    let number = table::number(lock);
-    let Some(record) = live::numbered(number).and_then(|one| one.record).filter(|_| !tls::is_barred()) else { return 0 };
-    let (post, time) = (&POSTS[number % POSTS.len()], now().0);
+    let Some(record) = live::numbered(table::number(lock)).and_then(|one| one.record).filter(|_| !tls::is_barred()) else { return 0 };
+    let time = now().0;
     if !record.wants(time) {
-        return 0;
+        return own().is_some_and(|post| post.frame.load(Relaxed) == frame).into();
     }
     record.see(tid());
     match own() {
-        Some(outer) if outer.frame.load(Relaxed) > frame && time < outer.since.load(Relaxed) + STALE => return 1,
+        Some(outer) if outer.frame.load(Relaxed) >= frame && time < outer.since.load(Relaxed) + STALE => return 1,
         outer => outer.into_iter().for_each(Post::leave),
     }
+    // The one that the lock had, or else the free one that has been unused for longest.
+    let rank = |post: &&Post| (post.lock.load(Relaxed) != lock.address(), post.owner.load(Relaxed) != 0, post.since.load(Relaxed));
+    let Some(post) = POSTS.iter().min_by_key(rank) else { return 0 };
     // A thread that still has the lock afterwards would linger in vain.
     let has_lock = |me: Me| tenure(me, lock).is_some() || me.thread.scopes.mode(me.thread.scopes.state(), lock) != Bits::NONE;
     if process::me().is_some_and(has_lock) || !post.take(time) {
         return 1;
     }
+    record.await_call(time);
     post.last.store(tid(), Relaxed);
     post.is_asked_for.store(0, Relaxed);
     post.entered.store(time, Relaxed);
@@ -180,11 +191,9 @@ pub extern "C" fn __atomfix_watch_note(address: usize, length: usize, function: 
     for post in owned() {
         if post.owner.load(Relaxed) != me {
             post.trail.meet(access);
-            post.sharing.meet(access);
+            post.sharing.meet(me, access);
         } else if !((&raw const me).addr()..post.frame.load(Relaxed).saturating_add(FRAME)).contains(&address) {
-            if post.trail.is_empty() {
-                post.entered.store(now().0, Relaxed);
-            }
+            post.renew();
             post.trail.note(access);
             if post.trail.counts(access) {
                 post.sharing.note(access);
@@ -200,6 +209,7 @@ pub extern "C" fn __atomfix_watch_step(what: u32, address: usize, length: usize)
         synchronize_at(address, what);
     }
     let Some(post) = own() else { return };
+    post.renew();
     match what {
         ACQUIRES => post.trail.acquire(),
         ALLOCATES => post.trail.allocate(),
@@ -225,7 +235,7 @@ fn synchronize_at(address: usize, what: u32) {
         match post.owner.load(Relaxed) == me {
             true if what == SYNCHRONIZES => post.sharing.release(address),
             true => {}
-            false => post.sharing.acquire(address),
+            false => post.sharing.acquire(me, address),
         }
     }
 }
@@ -233,6 +243,7 @@ fn synchronize_at(address: usize, what: u32) {
 /// `model::watch::CLOSE`. A thread that waits for the lock may write as soon as that is released.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_close(lock: &'static Lock, frame: usize) {
+    owned().for_each(Post::renew);
     let Some(post) = own().filter(|post| post.is_for(lock, frame)) else { return };
     if !remember(&post.trail.tail) {
         LOOKS.forbid();
@@ -246,7 +257,8 @@ pub extern "C" fn __atomfix_watch_close(lock: &'static Lock, frame: usize) {
 /// `model::watch::END`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 {
-    let Some(post) = own() else { return 0 };
+    // The frame may have another lock, at which a thread still watches.
+    let Some(post) = own() else { return OWNED.load(Relaxed) };
     if post.frame.load(Relaxed) != frame {
         // The code that it returns to is not watched.
         post.trail.synchronize();

@@ -4,16 +4,11 @@
 //! variable. Unknown code may order them too, so this proves nothing: it only keeps the lock on for a time.
 
 use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicU32, AtomicU64};
+use core::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
 
 use model::watch::{STATIC, WRITES};
 
 use super::trail::Access;
-
-/// The values of `Sharing::state`.
-const OPEN: u32 = 0;
-const ORDERED: u32 = 1;
-const SHARED: u32 = 2;
 
 /// By a hash of the address: another hash, with the number of the call. All calls share it, and a later write displaces an earlier one.
 static WRITTEN: [AtomicU32; 2048] = [const { AtomicU32::new(0) }; _];
@@ -23,7 +18,9 @@ static CALLS: AtomicU32 = AtomicU32::new(0);
 #[derive(Debug)]
 pub(super) struct Sharing {
     call: AtomicU32,
-    state: AtomicU32,
+    is_shared: AtomicBool,
+    /// A bit for each thread that may have synchronized with it, by its number.
+    ordered: AtomicU64,
     /// A bit for each hash of a mutex or atomic variable that it may have released.
     released: [AtomicU64; 16],
 }
@@ -34,13 +31,19 @@ fn hash(address: usize) -> u64 {
 
 impl Sharing {
     pub(super) const fn new() -> Self {
-        Self { call: AtomicU32::new(0), state: AtomicU32::new(ORDERED), released: [const { AtomicU64::new(0) }; _] }
+        Self {
+            call: AtomicU32::new(0),
+            is_shared: AtomicBool::new(false),
+            ordered: AtomicU64::new(0),
+            released: [const { AtomicU64::new(0) }; _],
+        }
     }
 
     pub(super) fn restart(&self) {
         self.call.store(CALLS.fetch_add(1, Relaxed), Relaxed);
         self.released.iter().for_each(|word| word.store(0, Relaxed));
-        self.state.store(OPEN, Relaxed);
+        self.ordered.store(0, Relaxed);
+        self.is_shared.store(false, Relaxed);
     }
 
     fn place(&self, address: usize) -> (&'static AtomicU32, u32) {
@@ -67,27 +70,25 @@ impl Sharing {
     }
 
     /// Another thread may acquire that.
-    pub(super) fn acquire(&self, address: usize) {
+    pub(super) fn acquire(&self, thread: u32, address: usize) {
         let (word, bit) = self.bit(address);
-        _ = word.load(Relaxed) & bit != 0 && self.state.compare_exchange(OPEN, ORDERED, Relaxed, Relaxed).is_ok();
-    }
-
-    /// Another thread makes an access. A block of the heap that it first writes may be a new one at the same address.
-    pub(super) fn meet(&self, access: Access) {
-        match self.place(access.address) {
-            (cell, mark) if cell.load(Relaxed) != mark => {}
-            (cell, _) if access.flags & (WRITES | STATIC) == WRITES => cell.store(0, Relaxed),
-            _ => _ = self.state.compare_exchange(OPEN, SHARED, Relaxed, Relaxed),
+        if word.load(Relaxed) & bit != 0 {
+            self.ordered.fetch_or(1 << (thread % 64), Relaxed);
         }
     }
 
-    /// Whether it is still unknown.
-    pub(super) fn is_open(&self) -> bool {
-        self.state.load(Relaxed) == OPEN
+    /// Another thread makes an access. A block of the heap that it first writes may be a new one at the same address.
+    pub(super) fn meet(&self, thread: u32, access: Access) {
+        match self.place(access.address) {
+            (cell, mark) if cell.load(Relaxed) != mark => {}
+            (cell, _) if access.flags & (WRITES | STATIC) == WRITES => cell.store(0, Relaxed),
+            _ if self.ordered.load(Relaxed) & 1 << (thread % 64) == 0 => self.is_shared.store(true, Relaxed),
+            _ => {}
+        }
     }
 
     pub(super) fn is_shared(&self) -> bool {
-        self.state.load(Relaxed) == SHARED
+        self.is_shared.load(Relaxed)
     }
 }
 
@@ -107,10 +108,10 @@ mod tests {
 
     #[test]
     fn a_use_counts_unless_it_follows_the_same_mutex() {
-        for (mutex, expected) in [(0x9000, false), (0x9040, true)] {
+        for (thread, mutex, expected) in [(1, 0x9000, false), (1, 0x9040, true), (2, 0x9000, true)] {
             let locks_and_reads = |sharing: &Sharing, access: &dyn Fn(u32) -> Access| {
-                sharing.acquire(mutex);
-                sharing.meet(access(0));
+                sharing.acquire(thread, mutex);
+                sharing.meet(1, access(0));
             };
             assert_eq!(is_shared(0x1000, locks_and_reads), expected);
         }
@@ -120,7 +121,7 @@ mod tests {
     fn only_static_data_counts_if_the_other_thread_first_writes_it() {
         for (flags, expected) in [(0, false), (STATIC, true)] {
             let writes_and_reads = |sharing: &Sharing, access: &dyn Fn(u32) -> Access| {
-                [flags | WRITES, flags].into_iter().for_each(|flags| sharing.meet(access(flags)));
+                [flags | WRITES, flags].into_iter().for_each(|flags| sharing.meet(1, access(flags)));
             };
             assert_eq!(is_shared(0x2000, writes_and_reads), expected);
         }

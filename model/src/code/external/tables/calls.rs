@@ -702,6 +702,8 @@ pub(super) static CALLS: &[Row] = &[
     peer("thrd_sleep"),
     other("thrd_yield", &[Stateless, Yields]),
     other("time", &[Quick]),
+    memory("timegm", &[updates(0, Bytes(56))]),
+    memory("timelocal", &[updates(0, Bytes(56))]),
     other("times", &[NoThread]),
     other("timespec_get", &[Stateless]),
     other("tolower", &[Quick]),

@@ -135,6 +135,8 @@ impl<'m> Noting<'_, 'm> {
         // Nobody knows whether a call that may synchronize makes its accesses before or after that.
         let step = if call.is_writing_call() { SYNCHRONIZES } else { ACQUIRES };
         let may_order = !orders_nothing(name) && !external::serves_a_container(name);
+        // Its notes lie between two steps, so they can only show the races of other accesses.
+        let tag = tag.or(may_order.then_some(Tag::UNPLACED));
         if may_order {
             let objects = external::lookup(name).and_then(|known| known.sync).map_or(&[][..], |(_, objects)| objects);
             self.step_at(call, step, objects.last().copied().and_then(pointer));

@@ -1,8 +1,9 @@
 //! Tags the accesses and calls of a unit with their nodes, and chooses the functions of all units that get a watched copy.
 //!
-//! Those are the functions that a watched region calls directly, the nearest first. A watched call takes any other to synchronize.
+//! Those are the functions that a watched region calls directly, those first that the least code leads to. So the small accessors of a
+//! container come before a large function for errors. A watched call takes any other to synchronize.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use model::hardening::Hardening;
 use model::ids::{FunctionKey, NodeId};
@@ -33,6 +34,9 @@ pub(super) struct Tag {
 }
 
 impl Tag {
+    /// For a call that has lost its own, as it became an invoke. A collision must never be reported at it.
+    pub(super) const UNPLACED: Self = Self { function: FunctionKey(0), node: NodeId(0), flags: 0 };
+
     /// Removes an instruction's tag.
     pub(super) fn take<'m>(module: Module<'m>, one: Instruction<'m>) -> Option<Self> {
         let [function, rest] = one.take_tag(module)?;
@@ -168,7 +172,7 @@ fn repeated_tests<'m>(module: Module<'m>, body: &Body<'m>) -> HashSet<Instructio
 }
 
 /// What each of these units has to do.
-pub(crate) fn choose(surveys: &[&Survey]) -> Vec<Watched> {
+pub(crate) fn choose<'s>(surveys: &[&'s Survey]) -> Vec<Watched> {
     let mut external: HashMap<&str, usize> = HashMap::new();
     for (unit, survey) in surveys.iter().enumerate() {
         external.extend(survey.callees.iter().filter(|(_, (linkage, _))| *linkage == Linkage::External).map(|(name, _)| (&**name, unit)));
@@ -177,19 +181,21 @@ pub(crate) fn choose(surveys: &[&Survey]) -> Vec<Watched> {
     for (first, survey) in surveys.iter().enumerate() {
         for (name, (key, calls)) in &survey.regions {
             all[first].regions.insert(name.clone(), *key);
-            let mut work: VecDeque<(usize, &String)> = calls.iter().map(|symbol| (first, symbol)).collect();
+            // The nodes on the way to a call and in its callee, the caller's unit, the symbol, and the callee's unit.
+            let found = |before: usize, caller: usize, symbol: &'s String| {
+                let unit = surveys[caller].callees.contains_key(symbol).then_some(caller).or(external.get(&**symbol).copied())?;
+                Some((before + surveys[unit].callees[symbol].1.nodes, caller, symbol, unit))
+            };
+            let mut work = BTreeSet::from_iter(calls.iter().filter_map(|symbol| found(0, first, symbol)));
             let (mut seen, mut left) = (HashSet::new(), MOST_NODES);
-            while let Some((caller, symbol)) = work.pop_front() {
-                let Some(unit) = surveys[caller].callees.contains_key(symbol).then_some(caller).or(external.get(&**symbol).copied()) else {
-                    continue;
-                };
+            while let Some((way, caller, symbol, unit)) = work.pop_first() {
                 let (linkage, callee) = &surveys[unit].callees[symbol];
                 if !seen.contains(&(unit, &callee.name)) {
                     let Some(rest) = left.checked_sub(callee.nodes) else { continue };
                     left = rest;
                     seen.insert((unit, &callee.name));
                     all[unit].copied.insert(callee.name.clone());
-                    work.extend(callee.calls.iter().map(|symbol| (unit, symbol)));
+                    work.extend(callee.calls.iter().filter_map(|symbol| found(way, unit, symbol)));
                 }
                 if *linkage == Linkage::External {
                     all[unit].exported.insert(symbol.clone());

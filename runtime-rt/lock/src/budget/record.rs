@@ -13,7 +13,7 @@ const LONGEST: u64 = 25_000_000;
 /// So many calls of the look before the first pause are waited for, each for so long. Slow regions would get no watch otherwise.
 const PATIENCE: (u32, u64) = (4, 10 * LONGEST);
 /// For how long shared data first keeps a lock on. Each further time is four times as long, so many times.
-const KEPT: (u64, u32) = (500_000_000, 3);
+const KEPT: (u64, u32) = (2_000_000_000, 3);
 
 /// Any bytes are one.
 #[derive(Debug)]
@@ -71,6 +71,7 @@ impl Record {
             self.kept.store(now + (KEPT.0 << (2 * self.keeps.fetch_add(1, Relaxed).min(KEPT.1))), Relaxed);
             self.was_tried.store(0, Relaxed);
             self.visited.store(0, Relaxed);
+            self.awaited.store(0, Relaxed);
         }
     }
 
@@ -120,6 +121,10 @@ impl Record {
         if !self.has_seen(thread) {
             self.seen.fetch_or(1 << (thread % 64), Relaxed);
         }
+    }
+
+    pub(crate) fn has_seen_several(&self) -> bool {
+        self.seen.load(Relaxed).count_ones() > 1
     }
 
     pub(crate) fn has_seen(&self, thread: u32) -> bool {

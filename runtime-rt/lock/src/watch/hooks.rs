@@ -12,6 +12,7 @@ use super::linger::{linger, remember};
 use super::sharing::Sharing;
 use super::trail::{Access, Trail};
 use crate::budget::live::{self, LOOKS};
+use crate::budget::record::Record;
 use crate::budget::visitors::{Entrance, visit};
 use crate::protocol::hold::Bits;
 use crate::protocol::lock::{Lock, Me, tenure};
@@ -26,8 +27,6 @@ const TURN: u64 = 20_000;
 const STALE: u64 = 250_000_000;
 /// Notes end when a call has lasted so long, so that a long region is not slowed much.
 const LONGEST: u64 = 5_000_000;
-/// What it takes to wake a thread that waits for the lock.
-const WAKING: u64 = 100_000;
 /// How far above its frame's address a function may have locals, whose place is reused.
 const FRAME: usize = 1 << 14;
 
@@ -45,8 +44,8 @@ struct Post {
     since: AtomicU64,
     /// When it came to its first access, or else began; later, when it released.
     entered: AtomicU64,
-    /// For how long it was in its region.
-    lasted: AtomicU64,
+    /// Whether another thread has left a region of the lock since.
+    is_passed: AtomicU32,
     trail: Trail,
     sharing: Sharing,
 }
@@ -61,7 +60,7 @@ static POSTS: [Post; 4] = [const {
         region: AtomicU64::new(0),
         since: AtomicU64::new(0),
         entered: AtomicU64::new(0),
-        lasted: AtomicU64::new(0),
+        is_passed: AtomicU32::new(0),
         trail: Trail::new(),
         sharing: Sharing::new(),
     }
@@ -108,11 +107,11 @@ impl Post {
         set_noting(owned().next().is_some());
     }
 
-    /// Gives a thread that has asked for the post as long to come to the data as this call took.
+    /// Waits until another thread has been through a region of the lock. It may have to be woken or scheduled first.
     fn await_others(&self) {
-        let (released, lasted) = (self.entered.load(Relaxed), (self.lasted.load(Relaxed) + WAKING).min(LONGEST));
-        while self.is_asked_for.load(Relaxed) != 0 && !self.sharing.is_shared() && now().0 < released + lasted {
-            nap(Nanoseconds(lasted / 8));
+        let released = self.entered.load(Relaxed);
+        while self.is_passed.load(Relaxed) == 0 && !self.sharing.is_shared() && now().0 < released + LONGEST {
+            nap(Nanoseconds(now().0.saturating_sub(released) / 8));
         }
     }
 
@@ -243,14 +242,17 @@ fn synchronize_at(address: usize, what: u32) {
 /// `model::watch::CLOSE`. A thread that waits for the lock may write as soon as that is released.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_close(lock: &'static Lock, frame: usize) {
-    owned().for_each(Post::renew);
+    for post in owned().filter(|post| post.lock.load(Relaxed) == lock.address()) {
+        post.is_passed.store(1, Relaxed);
+        post.renew();
+    }
     let Some(post) = own().filter(|post| post.is_for(lock, frame)) else { return };
     if !remember(&post.trail.tail) {
         LOOKS.forbid();
     }
     post.trail.freeze();
-    let time = now().0;
-    post.lasted.store(time.saturating_sub(post.entered.swap(time, Relaxed)), Relaxed);
+    post.entered.store(now().0, Relaxed);
+    post.is_passed.store(0, Relaxed);
     set_noting(true);
 }
 
@@ -267,7 +269,7 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
     let (Some(one), trail) = (live::numbered(table::number(lock)).filter(|_| post.is_for(lock, frame)), &post.trail) else { return 1 };
     let in_tail = || {
         let changed = linger(&trail.tail);
-        if changed == 0 && trail.has_synchronized() {
+        if changed == 0 && one.record.is_some_and(Record::has_seen_several) {
             post.await_others();
         }
         trail.tail.among(changed | trail.thaw()).next().map(|(_, entry)| entry.get())

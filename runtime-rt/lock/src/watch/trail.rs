@@ -254,7 +254,7 @@ impl Trail {
         self.notes.load(Relaxed) > 1 || self.seen.load(Relaxed) & WRITES != 0 || self.has_synchronized()
     }
 
-    pub(super) fn has_synchronized(&self) -> bool {
+    fn has_synchronized(&self) -> bool {
         self.has_synchronized.load(Relaxed) != 0
     }
 

@@ -218,6 +218,7 @@ long take(void) { return 0; }
     sandbox.write("log", format!("{access}Previous {access}"));
     sandbox.shell("atomfix cc -g test.c -o test -L. -ln -Wl,-rpath,$PWD; atomfix profile --project . -- ./test").good();
     let harden = |options: &str| sandbox.shell(&format!("atomfix harden -v libn.so -o dist/libn.so --race-report log {options}"));
-    assert!(!harden("--no-experiments").has(0, &["(count)"]).out.contains("(sell)"));
-    harden("").has(0, &["found and repaired by overlapping", "(sell)"]);
+    let narrow = harden("--no-experiments").has(0, &["1 repair,", "(count): implicated", "1 precaution,", "(sell): data race"]);
+    assert!(!narrow.out.contains("(sell): implicated"));
+    harden("").has(0, &["found and repaired by overlapping", "2 repairs,", "(sell): implicated"]);
 }

@@ -52,9 +52,8 @@ fn is_shared_object(holds: &Holds<'_>, uses: &Uses<'_>, (function, node): Point)
     let paths = &holds.paths[function.index()];
     let has_root = |is: fn(&Root) -> bool| paths.used(node).all(|pointer| is(&paths.path(pointer).root));
     let only_sets = || uses.all.iter().all(|site| site.point.0 != function || site.effect.writes());
-    !holds.context.code.is_library(function)
-        && !has_root(|root| matches!(root, Root::Local(_)))
-        && !(has_root(|root| matches!(root, Root::Value(_))) && only_sets())
+    let is_own = || has_root(|root| matches!(root, Root::Local(_))) || (has_root(|root| matches!(root, Root::Value(_))) && only_sets());
+    !holds.context.code.is_library(function) && !is_own()
 }
 
 /// The nodes that lead to some accesses without the data's own mutex. A function that also sets the object up leaves it to its other callers,

@@ -211,3 +211,28 @@ int main(void) {
     sandbox.write("log", collision(&plan(&sandbox, "app"), "width"));
     sandbox.shell(&format!("{fix} --race-report log")).has(0, &["verified patches for 1 of 1", "+    pthread_mutex_lock(&mutex);"]);
 }
+
+#[test]
+fn an_atomic_type_is_no_patch_for_a_collision_in_a_split_update() {
+    let code = "#include <pthread.h>
+static long total;
+static long step(long own) { return 3 * own + 1; }
+static void *advance(void *unused) {
+    long own = total;
+    total = step(own);
+    return unused;
+}
+int main(void) {
+    pthread_t other;
+    pthread_create(&other, 0, advance, 0);
+    advance(0);
+    pthread_join(other, 0);
+}";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", code, &[]);
+    let fix = "atomfix fix ./app --patch app.patch --max-schedules 200";
+    sandbox.shell(&format!("{fix} || true"));
+    sandbox.write("log", collision(&plan(&sandbox, "app"), "advance"));
+    let said = sandbox.shell(&format!("{fix} --race-report log")).has(0, &["verified patches for 1 of 1", "+    pthread_mutex_lock("]);
+    assert!(!said.out.contains("_Atomic"), "{}", said.out);
+}

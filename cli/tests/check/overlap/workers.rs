@@ -18,7 +18,7 @@ fn a_list_that_a_worker_walks_gets_a_precaution_and_its_witness_replays() {
         .has(0, &[]);
     sandbox
         .shell("atomfix replay $(grep -l turns, build/test.atomfix/overlap/*/*.schedule | head -1)")
-        .has(1, &["reproduced", "use-after-free"]);
+        .has(1, &["reproduced", "data-race", "at lib.c:24:"]);
 }
 
 #[test]

@@ -63,6 +63,10 @@ pub(crate) fn atomic<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
             None => rewrite.test_and_set(ends).or_else(|| rewrite.double(run))?,
         }
     }
+    let alone = case.suspect.regions.iter().filter(|region| region.head == region.tail);
+    if alone.filter_map(|region| case.code.token(region.head)?.function()).any(|function| rewrite.leaves_split_update(function)) {
+        return None;
+    }
     if dialect == Dialect::Builtins {
         rewrite.other_uses(case);
     } else if !is_atomic {
@@ -119,6 +123,12 @@ impl<'a> Rewrite<'a> {
             Some((target, what)) => vec![(item, target, what)],
             None => item.children().into_iter().flat_map(|child| self.uses(child)).collect(),
         }
+    }
+
+    /// Whether a function still loads the variable and later stores it. An atomic type would end that race, and keep its lost update.
+    fn leaves_split_update(&self, function: Item<'a>) -> bool {
+        let left = self.uses(function).into_iter().filter(|(item, ..)| !self.edits.touches(*item));
+        left.skip_while(|(.., what)| !matches!(what, Use::Load)).any(|(.., what)| matches!(what, Use::Store(_)))
     }
 
     /// `x = x + n` becomes `x += n`.

@@ -121,7 +121,10 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
 /// The locks of the witnesses and of the discipline.
 fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candidate>) -> Vec<Group> {
     let (context, uses, guards) = (holds.context, uses(holds), Guards::of(holds));
-    let shown = Vec::from_iter(build(context, &witnesses::claims(holds, &uses), candidates).into_iter().map(|(_, group)| group));
+    let mut shown = Vec::from_iter(build(context, &witnesses::claims(holds, &uses), candidates).into_iter().map(|(_, group)| group));
+    // A guard adds nothing to an atomic instruction on the same accesses.
+    let is_atomic = |guard: &Group| repairs.atomic.iter().any(|repair| guard.usage.keys().all(|at| repair.usage.contains_key(at)));
+    shown.retain(|group| group.class() == Class::Repair || !is_atomic(group));
     let known = || shown.iter().chain(&repairs.locks);
     // An injected lock excludes only the updates that take it.
     let excludes = |group: &Group, updates: &[Point]| group.key == Key::Mutex || updates.iter().all(|at| group.usage.contains_key(at));

@@ -22,7 +22,7 @@ const START: &str = "atomfix: ";
 pub struct Collision {
     /// The function that held the lock.
     pub region: FunctionKey,
-    /// That of the plain access at which another thread changed the memory: the region's, or one that it calls.
+    /// That of the plain access that another thread raced with: the region's, or one that it calls.
     pub function: FunctionKey,
     pub node: NodeId,
 }

@@ -26,7 +26,7 @@ clang-22 $link -o client
 clang-22 $link -o interposing -DINTERPOSE -rdynamic"#;
     crate::fixture::shared("promotion", |folder| {
         copy_programs(folder);
-        assert!(script(folder, BUILD).contains("12 precautions,"));
+        assert!(script(folder, BUILD).contains("13 precautions,"));
     })
 }
 
@@ -65,6 +65,24 @@ fn a_program_without_a_race_promotes_nothing() {
     for shape in ["separate_slots", "readers", "taking_turns", "handed_over", "reused_block", "locals"] {
         assert_eq!(log_of("client", "", &format!("{shape} 300")), "", "{shape}");
     }
+}
+
+#[test]
+fn shared_data_keeps_a_lock_on_without_a_collision_unless_the_threads_synchronize() {
+    let log = log_of("client", "stats=1", "between_unknown_calls 3000");
+    assert!(log.contains("kept-on-for-shared-data") && !log.contains(" collision "), "{log}");
+    for shape in ["separate_slots", "taking_turns", "handed_over"] {
+        let log = log_of("client", "stats=1", &format!("{shape} 300"));
+        assert!(log.contains(&format!("({shape}_object.count")) && !log.contains("kept-on-for-shared-data"), "{log}");
+    }
+}
+
+#[test]
+fn report_finds_the_source_line_of_a_logged_race() {
+    let folder = crate::fixture::folder();
+    fs::write(folder.path().join("log"), log_of("client", "", "in_another_unit 60000")).expect("a writable folder");
+    let said = script(folder.path(), &format!(r#""$ATOMFIX" report '{}/build/libshapes.so' --race-report log"#, library().display()));
+    assert!(said.contains("1 collision in") && said.contains("other.c:1 (bump)") && said.contains("in in_another_unit"), "{said}");
 }
 
 #[test]

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <pthread.h>
 #include <string>
+#include <unistd.h>
 
 #define SHAPE(name, ...)                                                                                    \
     struct name##_object { pthread_mutex_t mutex; long count; };                                            \
@@ -32,6 +33,8 @@ SHAPE(buffer, snprintf(text, sizeof text, "%ld", thread + before))
 SHAPE(string, word.assign(1 + (thread + before) % 9, 'x'))
 // One thread writes the value that is there, and the other reads.
 SHAPE(unchanged_value, if (thread) total = before >> 62; else before += total)
+// Unknown code may have ordered the threads, so the race cannot be proven.
+SHAPE(between_unknown_calls, access("", F_OK), total++, access("", F_OK))
 
 // Without one.
 SHAPE(separate_slots, slots[thread]++)

@@ -52,7 +52,7 @@ fn a_lost_update_is_repaired_without_the_runtime() {
 }
 
 #[test]
-fn a_misaligned_counter_gets_a_lock_which_as_a_precaution_pauses_under_load() {
+fn a_misaligned_counter_gets_a_lock_which_as_a_precaution_pauses_under_load_unless_it_is_promoted() {
     let sandbox = Sandbox::new();
     let plan = hardened(&sandbox, "__attribute__((packed))");
     assert!(!plan.contains(ATOMIC), "{plan}");
@@ -75,6 +75,8 @@ fn a_misaligned_counter_gets_a_lock_which_as_a_precaution_pauses_under_load() {
         assert!(said.contains(&format!(": precaution lock0 {share} ")), "{options}: {said}");
     }
     let said = statistics(&sandbox, "", "20000000 any");
+    assert!(said.contains(" lock0 promoted "), "{said}");
+    let said = statistics(&sandbox, "promote=0", "20000000 any");
     assert!(said.contains(" pauses=") && !said.contains(" pauses=0 "), "{said}");
     statistics(&sandbox, "flicker=1", "100000 any");
 }

@@ -41,6 +41,7 @@ fn field<'l>(line: &'l str, name: &str) -> &'l str {
     line.split(' ').find_map(|word| word.strip_prefix(name)?.strip_prefix('=')).expect("a field")
 }
 
+/// A lock that cannot pause is watched again and again, so a busy machine only delays that.
 #[test]
 fn a_race_is_logged_once_by_keys_of_the_plan_and_its_lock_is_promoted() {
     let plan = fs::read_to_string(library().join("build/libshapes.so.atomfix/plan.toml")).expect("a plan");
@@ -52,7 +53,7 @@ fn a_race_is_logged_once_by_keys_of_the_plan_and_its_lock_is_promoted() {
         ("in_another_unit", true),
         ("string", true),
     ] {
-        let log = log_of("client", "stats=1", &format!("{shape} 60000"));
+        let log = log_of("client", "stats=1:max_overhead=none", &format!("{shape} 60000"));
         let [line] = Vec::from_iter(log.lines().filter(|line| line.contains(" collision "))).try_into().expect(&log);
         assert!(line.contains(&format!("({shape}_object.count")) && plan.contains(field(line, "region")), "{line}");
         assert_eq!((field(line, "version"), field(line, "region") != field(line, "function")), ("1", is_in_callee), "{line}");
@@ -80,7 +81,7 @@ fn shared_data_keeps_a_lock_on_without_a_collision_unless_the_threads_synchroniz
 #[test]
 fn report_finds_the_source_line_of_a_logged_race() {
     let folder = crate::fixture::folder();
-    fs::write(folder.path().join("log"), log_of("client", "", "in_another_unit 60000")).expect("a writable folder");
+    fs::write(folder.path().join("log"), log_of("client", "max_overhead=none", "in_another_unit 60000")).expect("a writable folder");
     let said = script(folder.path(), &format!(r#""$ATOMFIX" report '{}/build/libshapes.so' --race-report log"#, library().display()));
     assert!(said.contains("1 collision in") && said.contains("other.c:1 (bump)") && said.contains("in in_another_unit"), "{said}");
 }

@@ -21,6 +21,7 @@ use model::hardening::{Class, Hardening};
 use model::ids::LockId;
 use model::watch::{BYTES, KNOWN, NOTE};
 
+use super::copyable::can_be_copied;
 use super::direct::{ORIGINAL, call_directly, calls_out_of_reach, locks_or_unlocks, may_have_own_mutex};
 use super::switches::{INLINE_COST, byte};
 use super::table::{count, need};
@@ -117,20 +118,6 @@ fn locks_of(idle: &[(Instruction<'_>, LockId, Idle)]) -> BTreeSet<LockId> {
 fn mutex_calls(function: Function<'_>) -> Vec<Instruction<'_>> {
     let looping: HashSet<_> = function.loops().into_iter().flatten().collect();
     function.instructions().filter(|&one| locks_or_unlocks(one) && !looping.contains(&one)).collect()
-}
-
-pub(super) fn can_be_copied(function: Function<'_>) -> bool {
-    has_movable_code(function) && !function.is_for_inlining()
-}
-
-/// Assembly may define a symbol, and a copy may have another frame.
-pub(super) fn has_movable_code(function: Function<'_>) -> bool {
-    let is_unique = |callee: Value<'_>| {
-        callee.assembly().is_some_and(|text| !text.is_empty())
-            || ["llvm.returnaddress", "llvm.frameaddress"].iter().any(|intrinsic| callee.name().starts_with(intrinsic))
-    };
-    let is_plain = !function.is_coroutine() && !function.calls_returning_twice();
-    is_plain && !function.instructions().any(|one| one.is_call() && is_unique(one.called()))
 }
 
 /// The calls with which a loop may last as long as its thread: those that wait, and those of other code outside of a critical section.

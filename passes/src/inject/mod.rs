@@ -17,6 +17,7 @@ mod address;
 mod apply;
 mod atomics;
 mod copies;
+mod copyable;
 mod direct;
 mod glance;
 mod idle;

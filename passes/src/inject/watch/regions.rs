@@ -16,7 +16,7 @@ use super::records::{is_set, is_visited, known_byte, record_of};
 use super::survey::{Tag, Watched};
 use crate::PassError;
 use crate::extract::resolve;
-use crate::inject::idle::can_be_copied;
+use crate::inject::copyable::can_be_copied;
 use crate::inject::switches::{INLINE_COST, byte, is_on};
 use crate::inject::table::address_of;
 use crate::instrument::Declared;

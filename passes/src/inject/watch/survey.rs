@@ -12,7 +12,7 @@ use outline::Linkage;
 
 use crate::extract::{Act, Body, Touch, resolve};
 use crate::inject::apply::PlannedBody;
-use crate::inject::idle::has_movable_code;
+use crate::inject::copyable::has_movable_code;
 use crate::inject::reach::holds_during;
 use crate::instrument::is_exempt_from_sanitizers;
 use crate::llvm::{Instruction, Module, Opcode, Value};

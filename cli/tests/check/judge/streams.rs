@@ -39,8 +39,8 @@ fn atomfix_writes_no_patch_that_holds_a_mutex_over_a_callers_file_and_tries_it_l
     let print_between = "sed -i -e '/events = number/d' -e 's/^  fprintf(out.*/&\\n  events = number;/' trace.c";
     let sandbox = built(&format!("{print_between}; atomfix cc -g -O1 -pthread -DSUPPLIED trace.c -o app"));
     let said = sandbox.shell("atomfix fix ./app --patch app.patch --max-schedules 200");
-    said.has(
-        1,
-        &["app.patch is empty", ": \"Make events atomic\" leaves a failure", "holds mutex over input or output on a stream in out"],
-    );
+    // The first reason follows the failure's place. An atomic type would leave the update split.
+    let first = "trace.c:33: \"Hold mutex in start and trace_event\" leaves mutex locked";
+    let said = said.has(1, &["app.patch is empty", first, "holds mutex over input or output on a stream in out"]);
+    assert!(!said.out.contains("Make events atomic"), "{}", said.out);
 }

@@ -179,10 +179,15 @@ impl<'m> Noting<'_, 'm> {
         self.step_at(before, what, None);
     }
 
-    /// The same for one on the mutex or atomic variable at an address.
-    fn step_at(&self, before: Instruction<'m>, what: u32, address: Option<Value<'m>>) {
-        let address = address.filter(|address| address.ty().is_plain_pointer()).unwrap_or(self.module.zero(self.module.pointer()));
-        self.hook(before, &watch::STEP, &[self.declared().u32(what), address, self.declared().u64(0)]);
+    /// The same for an instruction that uses the mutex or atomic variable at an address. It may acquire what another thread releases only
+    /// after the step, so a second one follows it.
+    fn step_at(&self, one: Instruction<'m>, what: u32, address: Option<Value<'m>>) {
+        let (declared, address) = (self.declared(), address.filter(|address| address.ty().is_plain_pointer()));
+        let place = address.unwrap_or(self.module.zero(self.module.pointer()));
+        self.hook(one, &watch::STEP, &[declared.u32(what), place, declared.u64(0)]);
+        if let Some(next) = address.and(one.next()) {
+            self.hook(next, &watch::STEP, &[declared.u32(ACQUIRES), place, declared.u64(0)]);
+        }
     }
 
     /// Calls a hook before an instruction, if the call is watched. The result is zero otherwise.

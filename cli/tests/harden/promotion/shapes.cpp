@@ -23,14 +23,15 @@ long total, slots[2];
 static std::atomic<long> turn;
 static std::atomic<long *> passed;
 static char text[32];
-static std::string word;
+// Its length stays the same, or the race would crash.
+static std::string word(5, 'x');
 
 // With a data race.
 SHAPE(counter, total++)
 SHAPE(before_synchronizing, total++, turn++)
 SHAPE(in_another_unit, bump(&total))
 SHAPE(buffer, snprintf(text, sizeof text, "%ld", thread + before))
-SHAPE(string, word.assign(1 + (thread + before) % 9, 'x'))
+SHAPE(string, word.assign(5, 'a' + thread))
 // One thread writes the value that is there, and the other reads.
 SHAPE(unchanged_value, if (thread) total = before >> 62; else before += total)
 // Unknown code may have ordered the threads, so the race cannot be proven.

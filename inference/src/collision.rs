@@ -25,6 +25,8 @@ pub struct Collision {
     /// That of the plain access that another thread raced with: the region's, or one that it calls.
     pub function: FunctionKey,
     pub node: NodeId,
+    /// Whether the lock is by object, and the other thread had not locked the same one. So it does not prevent the race.
+    pub is_across_objects: bool,
 }
 
 /// What a log says about a collision.
@@ -61,9 +63,10 @@ impl Log {
     /// Each collision once, in the latest version.
     #[must_use]
     pub fn text(&self) -> String {
-        let line = |(Collision { region, function, node }, Entry { lock, writes, .. }): (&Collision, &Entry)| {
+        let line = |(Collision { region, function, node, is_across_objects }, Entry { lock, writes, .. }): (&Collision, &Entry)| {
             let place = format!("region={:016x} function={:016x} node={}", region.0, function.0, node.0);
-            format!("{START}0: collision version={VERSION} {place} access={} ({lock})\n", if *writes { "write" } else { "read" })
+            let (access, objects) = (if *writes { "write" } else { "read" }, if *is_across_objects { " objects=separate" } else { "" });
+            format!("{START}0: collision version={VERSION} {place} access={access}{objects} ({lock})\n")
         };
         self.collisions.iter().map(line).collect()
     }
@@ -98,7 +101,8 @@ fn after_process(text: &str) -> Option<&str> {
 
 fn collision(fields: &BTreeMap<&str, &str>, name: &str) -> Option<(Collision, Entry)> {
     let key = |field: &str| format!("f{}", fields.get(field)?).parse().ok();
-    let collision = Collision { region: key("region")?, function: key("function")?, node: NodeId(fields.get("node")?.parse().ok()?) };
+    let (node, is_across_objects) = (NodeId(fields.get("node")?.parse().ok()?), fields.get("objects") == Some(&"separate"));
+    let collision = Collision { region: key("region")?, function: key("function")?, node, is_across_objects };
     let writes = ["read", "write"].iter().position(|access| fields.get("access") == Some(access))? == 1;
     let mut depth = 1;
     let is_inside = |letter: &char| {
@@ -120,7 +124,8 @@ mod tests {
     #[test]
     fn version_1_is_read() {
         let entry = |(region, function, node), lock: &str, writes, lines| {
-            let collision = Collision { region: FunctionKey(region), function: FunctionKey(function), node: NodeId(node) };
+            let collision =
+                Collision { region: FunctionKey(region), function: FunctionKey(function), node: NodeId(node), is_across_objects: false };
             (collision, Entry { lock: lock.to_owned(), writes, lines })
         };
         let collisions = BTreeMap::from([
@@ -132,7 +137,8 @@ mod tests {
 
     #[test]
     fn what_is_written_is_read_back() {
-        let log = read(LINE).expect("version 1");
+        let log = read(&format!("{LINE}\n{}", LINE.replace(" (", " objects=separate ("))).expect("version 1");
+        assert_eq!(Vec::from_iter(log.collisions.keys().map(|one| one.is_across_objects)), [false, true]);
         assert_eq!(read(&log.text()), Ok(log));
     }
 

@@ -100,9 +100,10 @@ fn announcing_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -
     Ok(if !using.is_empty() && spans_library_mutex(&Program::link(modules), plan) { using } else { Vec::new() })
 }
 
-/// The units with code that a watched precaution's function may call directly.
+/// The units with code that a watched call may come to.
 fn watched_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
-    let watched: BTreeSet<FunctionKey> = plan.watched().flat_map(|lock| &lock.operations).map(|operation| operation.function).collect();
+    let regions = plan.watched().flat_map(|lock| &lock.operations).map(|operation| operation.function);
+    let watched: BTreeSet<FunctionKey> = regions.chain(plan.followed()).collect();
     if watched.is_empty() {
         return Ok(Vec::new());
     }

@@ -21,7 +21,7 @@ use crate::project::Project;
 use crate::project::load::as_passing;
 
 /// Whether a program has the code of a collision.
-pub(crate) fn fits(program: &Program, Collision { region, function, node }: Collision) -> bool {
+pub(crate) fn fits(program: &Program, Collision { region, function, node, .. }: Collision) -> bool {
     program.functions.iter().any(|own| own.key == region)
         && program.functions.iter().any(|own| own.key == function && node.index() < own.nodes.len())
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use model::evidence::Evidence;
 use model::hardening::Class;
 use model::ids::{FunctionId, VariableId};
-use model::repair::Risk;
+use model::repair::{Key, Risk};
 use predictor::ordered::{Gather, set_of};
 
 use super::ignored::Ignored;
@@ -85,7 +85,8 @@ pub(super) fn locks(holds: &Holds<'_>, all: &[Located], groups: &mut [Group]) {
     for one in all.iter().filter(|one| !one.is_ignored) {
         let callers = |function| holds.nesting.known_callers(function).filter(|&call| !holds.is_locked(call));
         let writing = climb(one.writers.iter().copied(), callers, |_| true);
-        for group in groups.iter_mut().filter(|group| group.usage.keys().any(|&point| one.is_at(point) || writing.contains(&point))) {
+        let covers = |group: &Group| group.usage.keys().any(|&point| one.is_at(point) || writing.contains(&point));
+        for group in groups.iter_mut().filter(|group| one.is_prevented_by(group) && covers(group)) {
             if group.class() == Class::Precaution {
                 group.evidence.clear();
             }
@@ -96,8 +97,9 @@ pub(super) fn locks(holds: &Holds<'_>, all: &[Located], groups: &mut [Group]) {
 
 /// Notes which collisions the `repairs` leave open.
 pub(super) fn settle(holds: &Holds<'_>, all: &mut [Located], repairs: &[&Group]) {
-    let is_covered = |point: Point| holds.is_locked(point) || repairs.iter().any(|group| group.usage.contains_key(&point));
     for one in all.iter_mut().filter(|one| !one.is_ignored) {
+        let repairs = Vec::from_iter(repairs.iter().filter(|group| one.is_prevented_by(group)));
+        let is_covered = |point: Point| holds.is_locked(point) || repairs.iter().any(|group| group.usage.contains_key(&point));
         // The lock of pairs has no title, and every access of its variables that can conflict takes it.
         let mut of_pairs = repairs.iter().filter(|group| group.data.title.is_none() && !group.only_keeps());
         let variables = one.variables(holds.context);
@@ -108,6 +110,11 @@ pub(super) fn settle(holds: &Holds<'_>, all: &mut [Located], repairs: &[&Group])
 }
 
 impl Located {
+    /// Whether a lock of this kind can keep the two threads apart. One that has no address locks the accessed memory itself.
+    fn is_prevented_by(&self, group: &Group) -> bool {
+        !(self.collision.is_across_objects && group.key == Key::Object && group.address.is_some())
+    }
+
     /// Whether the region reaches the access at this node.
     fn is_at(&self, point: Point) -> bool {
         point.0 == self.region && self.leading.contains(&point)

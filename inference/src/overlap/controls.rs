@@ -31,8 +31,8 @@ pub struct Criteria {
     pub conflicts: usize,
     /// What it means if nothing is found.
     pub pass: Pass,
-    /// Whether both calls take one mutex, in either order.
-    has_common_mutex: bool,
+    /// Whether both calls take a mutex, in either order.
+    both_lock: bool,
 }
 
 /// A pair without a witness.
@@ -60,7 +60,7 @@ impl Criteria {
             && !sides().any(|side| side.call.did.sees_threads || side.is_stepwise());
         let is_races_only = candidate.is_static_only || controls.iter().any(|calls| have_racing_callbacks(calls.each_ref()));
         let is_strict = compares == candidate.compares_results && !is_races_only && sides().flat_map(Side::unprotected).next().is_none();
-        let [one, other] = [0, 1].map(|side| BTreeSet::from_iter(controls.iter().flat_map(|calls| calls[side].mutexes())));
+        let locks = |side: usize| controls.iter().any(|calls| calls[side].mutexes().into_iter().next().is_some());
         let first_use = first_use::harmful(&orders);
         Ok(Self {
             contract,
@@ -71,13 +71,13 @@ impl Criteria {
             is_races_only,
             conflicts: sides().map(|side| side.conflicts.len()).max().unwrap_or(0),
             pass: if is_strict { Pass::Clean } else { Pass::Tolerated },
-            has_common_mutex: !one.is_disjoint(&other),
+            both_lock: locks(0) && locks(1),
         })
     }
 
-    /// Whether it is a guess that a witness is a bug. It is none if a rule allows the overlap, or if calls fail that both take the data's mutex.
+    /// Whether it is a guess that a witness is a bug. It is none if a rule allows the overlap, or if calls fail that both take a mutex of the library.
     pub fn is_precaution(&self, failure: FailureKind) -> bool {
-        let is_meant = self.contract == Contract::Locked && self.has_common_mutex && failure != FailureKind::DataRace;
+        let is_meant = self.contract == Contract::Locked && self.both_lock && failure != FailureKind::DataRace;
         !is_meant && self.contract != Contract::Declared
     }
 }

@@ -72,6 +72,8 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
         (terms.class, terms.mechanism, terms.address) = (lock.group.class(), lock.mechanism, lock.group.address.clone());
         terms.evidence.clone_from(&lock.group.evidence);
         terms.restarts = lock.group.data.is_seldom_written && lock.group.key == Key::Type;
+        let followed = lock.group.data.followed.iter().filter(|_| terms.class == Class::Precaution);
+        terms.followed = followed.map(|&function| program.function(function).key).gather();
         terms.copied =
             lock.group.data.scratch.iter().flatten().filter(|_| lock.mechanism == model::hardening::Mechanism::Copies).cloned().collect();
     }

@@ -36,7 +36,7 @@ const fn hook(name: &'static str, result: Type, arguments: &'static [Type]) -> H
 
 /// `visit(lock, known)`: the lock is not on, and this byte of its record is zero.
 pub const VISIT: Hook = hook("__atomfix_watch_visit", Void, &[Pointer, Pointer]);
-/// `begin(lock, function_key, evidence, frame) -> watches`: before an acquire. Only accesses with all flags of `evidence` count.
+/// `begin(lock, function_key, evidence, frame) -> watches`: before an acquire. `evidence` has [`LISTED`] if only such accesses count, and [`BY_OBJECT`].
 pub const BEGIN: Hook = hook("__atomfix_watch_begin", U32, &[Pointer, U64, U32, Pointer]);
 /// `note(address, length, function_key, node, flags)`: a watched call has made a plain access.
 pub const NOTE: Hook = hook("__atomfix_watch_note", Void, &[Pointer, U64, U64, U32, U32]);
@@ -56,6 +56,8 @@ pub const STRING: u32 = 1 << 1;
 pub const STATIC: u32 = 1 << 2;
 /// A precaution of the plan names it.
 pub const LISTED: u32 = 1 << 3;
+/// A flag of `BEGIN`: the lock keeps apart only calls that lock the same object.
+pub const BY_OBJECT: u32 = 1 << 4;
 
 /// A `STEP`: later accesses may be ordered after those of other threads.
 pub const ACQUIRES: u32 = 0;
@@ -67,3 +69,5 @@ pub const ALLOCATES: u32 = 2;
 pub const FREES: u32 = 3;
 /// An exception leaves the region.
 pub const LEAVES: u32 = 4;
+/// It locks the object at `address` for the lock whose address is in `length`.
+pub const LOCKS: u32 = 5;

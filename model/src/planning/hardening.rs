@@ -15,7 +15,7 @@ use super::address::Address;
 use super::evidence::Evidence;
 use super::plan::{Operation, Saving};
 use super::repair::{Key, Lock, LockedAccess, OrderPoint, Pair, RefusedPair, Repair, Share, is_default};
-use crate::base::ids::LockId;
+use crate::base::ids::{FunctionKey, LockId};
 use crate::base::memory::Strengthened;
 
 /// The schema of plans whose locks have a class.
@@ -54,6 +54,9 @@ pub struct Terms {
     /// Whether an exclusive hold may begin in read mode, and start again before its first side effect. No shared hold of such a lock writes.
     #[doc(hidden)]
     pub restarts: bool,
+    /// The functions with its data that its regions call through pointers. A watched call follows those.
+    #[doc(hidden)]
+    pub followed: BTreeSet<FunctionKey>,
     /// Why it exists. Empty in plans of 0.6.0 and earlier.
     #[doc(hidden)]
     pub evidence: BTreeSet<Evidence>,
@@ -123,6 +126,13 @@ impl Hardening {
     pub fn watched(&self) -> impl Iterator<Item = &Lock> {
         let keeps_mutex = |lock: &Lock| lock.by == Key::Mutex && self.address(lock.id).is_none();
         self.of_class(Class::Precaution).filter(move |lock| !lock.operations.is_empty() && !keeps_mutex(lock)).take(u16::MAX.into())
+    }
+
+    /// The functions that watched calls follow through pointers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn followed(&self) -> BTreeSet<FunctionKey> {
+        self.watched().filter_map(|lock| self.terms.get(&lock.id)).flat_map(|terms| &terms.followed).copied().collect()
     }
 
     /// The enabled locks of one class.
@@ -227,6 +237,8 @@ struct Entry {
     resumes: bool,
     #[serde(default, skip_serializing_if = "is_default")]
     restarts: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    followed: BTreeSet<FunctionKey>,
     #[serde(default)]
     cost: u64,
     #[serde(default, skip_serializing_if = "is_default")]
@@ -252,6 +264,7 @@ impl From<File> for Hardening {
                 address: entry.address,
                 copied: entry.copied,
                 restarts: entry.restarts,
+                followed: entry.followed,
                 evidence: entry.evidence,
             };
             terms.extend((!is_default(&own)).then_some((id, own)));
@@ -270,7 +283,7 @@ impl From<Hardening> for File {
     fn from(Hardening { plan, max_overhead, unexplained_failures, mut terms, memory_orders: memory_order }: Hardening) -> Self {
         let Repair { schema, build, blocking, endings, baseline_ns, fixed_ns, shares: share, locks, refused, savings: saving } = plan;
         let entry = |Lock { id, enabled, variable, by, resumes, cost, predicted_ns, pairs, accesses, operations, order }| {
-            let Terms { class, mechanism, address, copied, restarts, evidence } = terms.remove(&id).unwrap_or_default();
+            let Terms { class, mechanism, address, copied, restarts, followed, evidence } = terms.remove(&id).unwrap_or_default();
             let (enabled, class) = (Some(enabled), (schema >= HARDENING_SCHEMA || class != Class::Repair).then_some(class));
             let (pair, access, operation) = (pairs, accesses, operations);
             Entry {
@@ -285,6 +298,7 @@ impl From<Hardening> for File {
                 copied,
                 resumes,
                 restarts,
+                followed,
                 cost,
                 predicted_ns,
                 pair,

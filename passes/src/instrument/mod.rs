@@ -39,6 +39,7 @@ pub(crate) use locals::unhook_locals;
 pub(crate) use memory_orders::announce_orders;
 pub(crate) use quiet::quiet_functions;
 pub(crate) use sanitizer::for_thread_sanitizer;
+pub(crate) use signature::changed_stream;
 pub(crate) use sized::use_sized_hooks;
 pub(crate) use spin::look_once;
 pub(crate) use suspensions::{OwnLocals, cover_suspensions, uncaptured_locals};

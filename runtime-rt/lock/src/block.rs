@@ -20,7 +20,7 @@ use crate::protocol::word::{FAIR, OFF, WAITERS};
 use crate::revoke::revoke;
 use crate::sys::clock::now;
 use crate::turns::Conflict;
-use crate::{deadlock, inspect, lobby, options};
+use crate::{deadlock, inspect, lobby, options, waits};
 
 /// Rounds of spinning, at most: some microseconds in all.
 const SPIN_MOST: u32 = 24;
@@ -35,13 +35,14 @@ pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
     }
     let order = if me.thread.can_block_others() { Order::Free } else { Order::Bound };
     let turn = if order == Order::Bound { Turn::Last } else { Turn::Passes };
-    let mut conflict = Conflict::default();
-    conflict.give_way(me);
-    if spin(me, lock, Request { mode, origin, turn }) {
-        return;
-    }
-    live::waiting(lock, &mut || queue(me, lock, Request { mode, origin, turn }, order));
-    lobby::call_next(lock);
+    waits::count(lock, &mut || {
+        let mut conflict = Conflict::default();
+        conflict.give_way(me);
+        if !spin(me, lock, Request { mode, origin, turn }) {
+            live::charging(lock, &mut || queue(me, lock, Request { mode, origin, turn }, order));
+            lobby::call_next(lock);
+        }
+    });
 }
 
 fn queue(me: Me, lock: &Lock, request: Request, order: Order) {

@@ -54,6 +54,8 @@ pub mod process;
 pub mod revoke;
 #[cfg(not(feature = "loom"))]
 mod turns;
+#[cfg(not(feature = "loom"))]
+mod waits;
 
 #[cfg(not(feature = "loom"))]
 pub mod fork;

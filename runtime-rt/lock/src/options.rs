@@ -3,6 +3,7 @@
 //! | option | meaning |
 //! |---|---|
 //! | `stats=1` | print counters at exit, to standard error or the log |
+//! | `stats=json`, `stats_every=SECONDS` | print them as JSON; print them while the process runs too (`start` handles them) |
 //! | `log=FILE` | append them to this file, and a line whenever a lock steps back or is promoted |
 //! | `inspect_ms=N` | the inspection interval, 100 if not given |
 //! | `sandbox=1` | make no optional system calls (`start` handles it) |
@@ -103,7 +104,7 @@ fn truth(value: &[u8]) -> Option<bool> {
     }
 }
 
-fn number(value: &[u8]) -> Option<u64> {
+pub(crate) fn number(value: &[u8]) -> Option<u64> {
     if value.is_empty() {
         return None;
     }

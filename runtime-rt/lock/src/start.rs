@@ -98,6 +98,13 @@ fn apply(setting: Setting<'static>) {
         Setting::Unknown(b"promote=0") => live::LOOKS.forbid(),
         Setting::Unknown(b"promote=1") => {}
         Setting::Unknown(b"flicker=1") => live::flicker(),
+        Setting::Unknown(b"stats=json") => statistics::use_json(),
+        Setting::Unknown(option) if option.starts_with(b"stats_every=") => {
+            match option.strip_prefix(b"stats_every=").and_then(options::number).filter(|&seconds| seconds > 0) {
+                Some(seconds) => statistics::repeat(seconds),
+                None => warn(b"stats_every takes a whole number of seconds, from 1: '", option),
+            }
+        }
         Setting::Unknown(option) => match option.strip_prefix(b"max_overhead=").map(options::budget) {
             Some(Some(budget)) => live::set(budget),
             Some(None) => warn(b"the default budget applies, since max_overhead takes a percentage or 'none': '", option),

@@ -15,7 +15,26 @@ impl Line {
     #[inline(never)]
     #[must_use]
     pub fn new() -> Self {
-        Self { bytes: [0; 512], used: 0 }.text(b"atomfix: ")
+        Self::empty().text(b"atomfix: ")
+    }
+
+    #[inline(never)]
+    pub(crate) fn empty() -> Self {
+        Self { bytes: [0; 512], used: 0 }
+    }
+
+    /// Adds a string of JSON. A long one ends early, between two characters, and leaves room for a few more bytes.
+    #[inline(never)]
+    pub(crate) fn quoted(mut self, text: &[u8]) -> Self {
+        self = self.text(b"\"");
+        for &byte in text {
+            self = match byte {
+                _ if self.used > 500 && byte & 0xc0 != 0x80 => break,
+                b'"' | b'\\' => self.text(&[b'\\', byte]),
+                _ => self.text(&[byte.max(b' ')]),
+            };
+        }
+        self.text(b"\"")
     }
 
     /// Adds a string.
@@ -95,6 +114,13 @@ impl Default for Line {
 #[cfg(test)]
 mod tests {
     use super::Line;
+
+    #[test]
+    fn a_quoted_string_is_json_however_long_it_is() {
+        let text = |line: Line| std::string::String::from_utf8(line.bytes[..line.used].to_vec()).expect("whole characters");
+        assert_eq!(text(Line::empty().quoted(b"a\"b\\\n")), r#""a\"b\\ ""#);
+        assert!(text(Line::empty().quoted("€".repeat(300).as_bytes()).text(b"}")).ends_with("€\"}"));
+    }
 
     #[test]
     fn lines_hold_strings_and_numbers_and_stop_at_their_end() {

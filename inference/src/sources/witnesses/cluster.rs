@@ -69,7 +69,19 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>]) -> Vec<Claim<'
     let (mut guessed, shown): (Vec<&Witness>, Vec<&Witness>) = context.target.witnesses.iter().partition(|witness| witness.is_precaution);
     let mut found = Vec::from_iter(clusters(holds, uses, shown).into_iter().map(|cluster| cluster.claim(uses)));
     guessed.retain(|witness| !found.iter().any(|repair| covers(context, repair, witness)));
-    found.extend(clusters(holds, uses, guessed).into_iter().map(|cluster| cluster.claim(uses)));
+    let claimed = |cluster: Cluster<'a>| (cluster.witnesses.clone(), cluster.data.clone(), cluster.claim(uses));
+    let (mut guards, mut kept) = (Vec::from_iter(clusters(holds, uses, guessed).into_iter().map(claimed)), Vec::new());
+    // Where the lock of each object has failed, one for the whole process serves all witnesses on that data in the same code.
+    while let Some((witnesses, data, guard)) = guards.pop() {
+        let is_wider = |(its, others, other): &(Vec<&Witness>, BTreeSet<Point>, Claim<'_>)| {
+            let is_by_type = its.iter().any(|witness| witness.needs_lock) && other.data.object.is_none() && other.guard.is_none();
+            is_by_type && !others.is_disjoint(&data) && witnesses.iter().all(|witness| covers(context, other, witness))
+        };
+        if guard.evidence == Evidence::Witness || !guards.iter().chain(&kept).any(is_wider) {
+            kept.push((witnesses, data, guard));
+        }
+    }
+    found.extend(kept.into_iter().rev().map(|(_, _, guard)| guard));
     found
 }
 
@@ -94,7 +106,7 @@ fn clusters<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>], witnesses: Vec<&'a Witn
     found
 }
 
-/// Whether a repair already holds its lock at every fault of a witness, in a mode that is strong enough.
+/// Whether a claim already holds its lock at every fault of a witness, in a mode that is strong enough.
 fn covers(context: &Context<'_>, repair: &Claim<'_>, witness: &Witness) -> bool {
     witness.parties.iter().filter(|party| party.is_at_fault).all(|party| {
         let parts = repair.parts.iter().filter(|part| !part.listed.is_empty() && (part.is_exclusive || !party.writes));
@@ -119,6 +131,14 @@ fn points(context: &Context<'_>, sites: &[SiteKey]) -> Vec<Point> {
 fn is_witnessed(context: &Context<'_>, uses: &Uses<'_>, nodes: &BTreeSet<Point>) -> bool {
     let mut sites = uses.all.iter().filter(|site| nodes.contains(&site.point));
     sites.any(|site| uses.record().is_some() || site.effect.writes() || context.code.call(site.point).is_none())
+}
+
+/// The functions of these nodes that one of the nodes may call through a pointer.
+fn behind_pointers(context: &Context<'_>, nodes: &BTreeSet<Point>) -> BTreeSet<FunctionId> {
+    let (code, functions) = (&context.code, set_of(nodes.iter().map(|point| point.0)));
+    let calls = nodes.iter().filter(|&&point| code.call(point).is_some() && code.callee(point).is_none());
+    let reached = calls.flat_map(|&call| callees(context, call).into_iter().chain(code.calls.from_node(call.0, call.1).iter().copied()));
+    reached.filter(|callee| functions.contains(callee)).gather()
 }
 
 fn stores(context: &Context<'_>, point: Point) -> bool {
@@ -159,6 +179,7 @@ impl<'a> Cluster<'a> {
         let data = Data {
             is_seldom_written: !has_guard && witnesses.iter().any(|witness| witness.is_first_use),
             object: (!has_guard).then(|| self.object(&own, &used)).flatten(),
+            followed: behind_pointers(context, &own),
             ..self.describe(&own, &used, &locks)
         };
         let is_required = || parts.iter().flat_map(|part| &part.listed).any(|region| ruled::required(context, region, &data).is_some());

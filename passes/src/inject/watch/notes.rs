@@ -5,15 +5,17 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use model::abi::SCOPE_LOCK;
+use model::budget::METERED;
 use model::external::{self, Attribute, Length, PointerEffect};
-use model::watch::{self, ACQUIRES, ALLOCATES, FREES, STATIC, STRING, SYNCHRONIZES, WRITES};
+use model::watch::{self, ACQUIRES, ALLOCATES, FREES, LOCKS, STATIC, STRING, SYNCHRONIZES, WRITES};
 use outline::Linkage;
 
 use super::records::is_set;
-use super::survey::Tag;
+use super::survey::{Followed, Tag};
 use crate::extract::{memory_intrinsic, resolve};
 use crate::inject::switches::{INLINE_COST, byte};
-use crate::instrument::Declared;
+use crate::instrument::{Declared, changed_stream};
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Signature, Value, ValueKind};
 
 /// What ends the name of a watched copy.
@@ -25,6 +27,7 @@ pub(super) const OWN: &str = ".own";
 pub(super) struct Copies<'a, 'm> {
     pub(super) local: HashMap<Function<'m>, Function<'m>>,
     pub(super) imported: &'a BTreeSet<String>,
+    pub(super) followed: &'a BTreeSet<Followed>,
 }
 
 /// Inserts hooks into one function.
@@ -80,6 +83,10 @@ impl<'m> Noting<'_, 'm> {
     fn call(&self, call: Instruction<'m>, tag: Option<Tag>) {
         let (symbol, callee) = (call.called(), resolve(call.called()).as_function());
         let name = if symbol.as_instruction().is_some() { String::new() } else { symbol.name() };
+        if let (true, Some(lock), Some(object)) = (locks_an_object(&name), call.argument(0), call.argument(1)) {
+            self.builder.before(call);
+            self.hook(call, &watch::STEP, &[self.declared().u32(LOCKS), object, self.builder.word(lock)]);
+        }
         if name.starts_with("__atomfix_") && external::lookup(&name).is_none() && !name.starts_with("__atomfix_test_") {
             return;
         }
@@ -90,10 +97,12 @@ impl<'m> Noting<'_, 'm> {
             return self.step(call, SYNCHRONIZES);
         }
         if self.copies.imported.contains(&name) && symbol.linkage() == Linkage::External {
-            let [own, copy] = [OWN, SUFFIX].map(|suffix| self.module.import_hidden(&format!("{name}{suffix}"), call.called_type()));
-            self.builder.before(call);
-            let is_own = self.builder.equals(symbol, own);
-            self.call_instead(call, self.is_watched().map_or(is_own, |is_watched| self.builder.and(is_watched, is_own)), copy);
+            self.call_copy_of(call, &name);
+            return self.step(call, SYNCHRONIZES);
+        }
+        if symbol.as_instruction().is_some() || symbol.kind() == ValueKind::LLVMArgumentValueKind {
+            let targets = self.copies.followed.iter().filter(|target| target.parameters == call.arguments().len());
+            targets.for_each(|target| self.call_copy_of(call, &target.symbol()));
             return self.step(call, SYNCHRONIZES);
         }
         match callee.and_then(|callee| self.copies.local.get(&callee)).filter(|_| symbol.linkage() != Linkage::External) {
@@ -110,6 +119,14 @@ impl<'m> Noting<'_, 'm> {
             None if callee.is_some_and(|callee| !callee.is_defined()) => self.library_call(call, &name, tag),
             None => self.step(call, SYNCHRONIZES),
         }
+    }
+
+    /// Has a call go to an exported copy if its callee turns out to be the original of that.
+    fn call_copy_of(&self, call: Instruction<'m>, name: &str) {
+        let [own, copy] = [OWN, SUFFIX].map(|suffix| self.module.import_hidden(&format!("{name}{suffix}"), call.called_type()));
+        self.builder.before(call);
+        let is_own = self.builder.equals(call.called(), own);
+        self.call_instead(call, self.is_watched().map_or(is_own, |is_watched| self.builder.and(is_watched, is_own)), copy);
     }
 
     fn call_instead(&self, call: Instruction<'m>, condition: Value<'m>, copy: Value<'m>) {
@@ -169,7 +186,14 @@ impl<'m> Noting<'_, 'm> {
                 self.note(call, tag, (address, length), flags | if range.rw.writes() { WRITES } else { 0 });
             }
         }
-        if may_order && !ranges.is_empty() {
+        // The standard streams may be shared.
+        let is_declared = |object: Value<'m>| object.kind() == ValueKind::LLVMGlobalVariableValueKind && object.is_declaration();
+        let is_standard = |stream: &Value<'m>| stream.underlying_objects().into_iter().any(is_declared);
+        let stream = changed_stream(name, call).filter(|stream| may_order && !is_standard(stream));
+        for (stream, flags) in stream.into_iter().flat_map(|stream| [(stream, 0), (stream, WRITES)]) {
+            self.note(call, tag, (stream, declared.u64(1)), flags);
+        }
+        if may_order && (!ranges.is_empty() || stream.is_some()) {
             self.step(call, step);
         }
     }
@@ -208,6 +232,10 @@ impl<'m> Noting<'_, 'm> {
     }
 }
 
+fn locks_an_object(hook: &str) -> bool {
+    METERED.iter().any(|(plain, metered)| *plain == SCOPE_LOCK && metered.name == hook)
+}
+
 fn is_self_contained(name: &str) -> bool {
     external::has(name, Attribute::SelfContained)
 }
@@ -224,7 +252,7 @@ fn orders_nothing(name: &str) -> bool {
     is_plain && is_described && !reaches_out && !external::pointer_effects(name).unwrap_or_default().iter().any(calls_back)
 }
 
-fn is_local(object: Value<'_>) -> bool {
+pub(super) fn is_local(object: Value<'_>) -> bool {
     object.as_instruction().is_some_and(|one| one.opcode() == Opcode::LLVMAlloca)
 }
 

@@ -9,9 +9,10 @@ use model::abi::{self, Hook};
 use model::budget::METERED;
 use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
-use model::watch::{self, KNOWN, LEAVES, LISTED};
+use model::repair::{self, Key};
+use model::watch::{self, BY_OBJECT, KNOWN, LEAVES, LISTED};
 
-use super::notes::{Copies, Noting, OWN, SUFFIX};
+use super::notes::{Copies, Noting, OWN, SUFFIX, is_local};
 use super::records::{is_set, is_visited, known_byte, record_of};
 use super::survey::{Tag, Watched};
 use crate::PassError;
@@ -28,6 +29,7 @@ struct Lock {
     id: LockId,
     record: usize,
     is_visited: bool,
+    is_by_object: bool,
 }
 
 struct Unit<'a, 'm> {
@@ -47,17 +49,25 @@ pub(crate) fn add_watches(module: Module<'_>, plan: &Hardening, watched: &Watche
         }
         local.insert(function, copy);
     }
-    for symbol in module.aliases().chain(module.functions().map(Value::from)).collect::<Vec<_>>() {
-        let name = symbol.name();
-        let function = resolve(symbol).as_function().filter(|_| watched.exported.contains(&name));
-        if let Some((&function, &copy)) = function.and_then(|function| local.get_key_value(&function)) {
+    let export = |function, name: &str| {
+        if let Some(&copy) = local.get(&function) {
             module.export_hidden(function, &format!("{name}{OWN}"));
             module.export_hidden(copy, &format!("{name}{SUFFIX}"));
         }
+    };
+    for symbol in module.aliases().chain(module.functions().map(Value::from)).collect::<Vec<_>>() {
+        let name = symbol.name();
+        resolve(symbol).as_function().filter(|_| watched.exported.contains(&name)).into_iter().for_each(|function| export(function, &name));
     }
-    let lock = |id| Some((address_of(module, id), Lock { id, record: record_of(plan, id)?, is_visited: is_visited(plan, id) }));
-    let locks = plan.watched().filter(|_| !watched.regions.is_empty()).filter_map(|one| lock(one.id)).collect();
-    let unit = Unit { module, locks, copies: Copies { local, imported: &watched.imported } };
+    for (name, target) in &watched.targets {
+        module.function(name).into_iter().for_each(|function| export(function, &target.symbol()));
+    }
+    let lock = |&repair::Lock { id, by, .. }| {
+        let lock = Lock { id, record: record_of(plan, id)?, is_visited: is_visited(plan, id), is_by_object: by == Key::Object };
+        Some((address_of(module, id), lock))
+    };
+    let locks = plan.watched().filter(|_| !watched.regions.is_empty()).filter_map(lock).collect();
+    let unit = Unit { module, locks, copies: Copies { local, imported: &watched.imported, followed: &watched.followed } };
     for copy in watched.copied.iter().filter_map(|name| unit.copies.local.get(&module.function(name)?)) {
         let noting = Noting { module, builder: &Builder::new(module, *copy), copies: &unit.copies, flag: None };
         copy.instructions().collect::<Vec<_>>().into_iter().for_each(|one| noting.report(one, Tag::take(module, one)));
@@ -74,8 +84,7 @@ pub(crate) fn add_watches(module: Module<'_>, plan: &Hardening, watched: &Watche
 
 /// Whether it is the program's own store or call. A loop without one only starts a check again.
 fn has_effect(one: Instruction<'_>) -> bool {
-    let is_shared = |address: Value<'_>| address.as_instruction().is_none_or(|local| local.opcode() != Opcode::LLVMAlloca);
-    let stores = one.opcode() == Opcode::LLVMStore && Value::from(one).operand(1).is_some_and(is_shared);
+    let stores = one.opcode() == Opcode::LLVMStore && Value::from(one).operand(1).is_some_and(|address| !is_local(address));
     stores || one.is_writing_call() && !one.called().name().starts_with("__atomfix_")
 }
 
@@ -171,7 +180,7 @@ impl<'m> Unit<'_, 'm> {
             builder.before(call);
             let is_wanted = is_set(module, builder, byte(module, lock.record));
             // A lock that stands for no known fault must not be promoted by a race on other data.
-            let evidence = declared.u32(if lock.is_visited { 0 } else { LISTED });
+            let evidence = declared.u32(if lock.is_visited { 0 } else { LISTED } | if lock.is_by_object { BY_OBJECT } else { 0 });
             assign(call, is_wanted, &watch::BEGIN, &[address, declared.u64(key.0), evidence, frame]);
         }
         for (call, address, frame, next) in

@@ -1,7 +1,7 @@
 //! Tags the accesses and calls of a unit with their nodes, and chooses the functions of all units that get a watched copy.
 //!
 //! Those are the functions that a watched region calls directly, those first that the least code leads to. So the small accessors of a
-//! container come before a large function for errors. A watched call takes any other to synchronize.
+//! container come before a large function for errors. The plan names those behind pointers. A watched call takes any other to synchronize.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -64,6 +64,20 @@ struct Callee {
     calls: BTreeSet<String>,
 }
 
+/// A function that a watched call may come to through a pointer.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Followed {
+    key: FunctionKey,
+    pub(super) parameters: usize,
+}
+
+impl Followed {
+    /// Its name in all units. Its own may be local.
+    pub(super) fn symbol(self) -> String {
+        format!("{}", self.key)
+    }
+}
+
 /// The calls of one unit, by symbols.
 #[derive(Default)]
 pub(crate) struct Survey {
@@ -71,6 +85,8 @@ pub(crate) struct Survey {
     callees: BTreeMap<String, (Linkage, Callee)>,
     /// The functions with watched regions, and what those call.
     regions: BTreeMap<String, (FunctionKey, BTreeSet<String>)>,
+    /// Those that the plan follows through pointers.
+    followed: BTreeMap<String, Followed>,
 }
 
 /// What to do in one unit.
@@ -84,6 +100,9 @@ pub(crate) struct Watched {
     pub(super) exported: BTreeSet<String>,
     /// Those of any unit that this one calls.
     pub(super) imported: BTreeSet<String>,
+    /// Its own functions that are followed through pointers, and those of all units.
+    pub(super) targets: BTreeMap<String, Followed>,
+    pub(super) followed: BTreeSet<Followed>,
 }
 
 impl Survey {
@@ -96,6 +115,7 @@ impl Survey {
         }
         let ends = plan.watched().flat_map(|lock| &lock.pairs).flat_map(|pair| [(pair.function, pair.head), (pair.function, pair.tail)]);
         let listed: HashSet<_> = plan.watched().flat_map(|lock| &lock.accesses).map(|one| (one.function, one.node)).chain(ends).collect();
+        let followed = plan.followed();
         let mut symbols: HashMap<Value<'m>, Vec<Value<'m>>> = HashMap::new();
         module.aliases().for_each(|alias| symbols.entry(resolve(alias)).or_default().push(alias));
         for (body, planned) in bodies.iter().zip(planned).filter(|(body, _)| body.refused.is_none()) {
@@ -127,6 +147,9 @@ impl Survey {
             }
             // In C, a body that is only for inlining may call the function that it stands for.
             if has_movable_code(function) && (!function.is_for_inlining() || function.has("alwaysinline") || name.starts_with("_Z")) {
+                if followed.contains(&body.key) && !function.is_for_inlining() {
+                    survey.followed.insert(name.clone(), Followed { key: body.key, parameters: function.parameters().len() });
+                }
                 for symbol in symbols.remove(&function.into()).into_iter().flatten().chain([function.into()]) {
                     let callee = Callee { name: name.clone(), nodes: body.points.len(), calls: calls.clone() };
                     survey.callees.insert(symbol.name(), (symbol.linkage(), callee));
@@ -134,6 +157,7 @@ impl Survey {
             }
         }
         survey.callees.retain(|_, (linkage, _)| *linkage != Linkage::Weak);
+        survey.followed.retain(|name, _| survey.callees.contains_key(name));
         survey
     }
 }
@@ -178,15 +202,18 @@ pub(crate) fn choose<'s>(surveys: &[&'s Survey]) -> Vec<Watched> {
         external.extend(survey.callees.iter().filter(|(_, (linkage, _))| *linkage == Linkage::External).map(|(name, _)| (&**name, unit)));
     }
     let mut all: Vec<Watched> = surveys.iter().map(|_| Watched::default()).collect();
+    let followed: BTreeSet<Followed> = surveys.iter().flat_map(|survey| survey.followed.values()).copied().collect();
     for (first, survey) in surveys.iter().enumerate() {
-        for (name, (key, calls)) in &survey.regions {
-            all[first].regions.insert(name.clone(), *key);
+        (all[first].targets, all[first].followed) = (survey.followed.clone(), followed.clone());
+        all[first].regions = survey.regions.iter().map(|(name, (key, _))| (name.clone(), *key)).collect();
+        let regions = survey.regions.values().map(|(_, calls)| Vec::from_iter(calls));
+        for calls in regions.chain(survey.followed.keys().map(|name| vec![name])) {
             // The nodes on the way to a call and in its callee, the caller's unit, the symbol, and the callee's unit.
             let found = |before: usize, caller: usize, symbol: &'s String| {
                 let unit = surveys[caller].callees.contains_key(symbol).then_some(caller).or(external.get(&**symbol).copied())?;
                 Some((before + surveys[unit].callees[symbol].1.nodes, caller, symbol, unit))
             };
-            let mut work = BTreeSet::from_iter(calls.iter().filter_map(|symbol| found(0, first, symbol)));
+            let mut work = BTreeSet::from_iter(calls.into_iter().filter_map(|symbol| found(0, first, symbol)));
             let (mut seen, mut left) = (HashSet::new(), MOST_NODES);
             while let Some((way, caller, symbol, unit)) = work.pop_first() {
                 let (linkage, callee) = &surveys[unit].callees[symbol];

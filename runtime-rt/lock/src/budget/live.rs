@@ -18,9 +18,9 @@ use super::record::Record;
 use super::summary;
 use crate::protocol::lock::Lock;
 use crate::protocol::word::PRECAUTION;
-use crate::sys::clock::{Nanoseconds, cpu_of_process, now};
+use crate::sys::clock::{Nanoseconds, cpu_of_process, now, random};
 use crate::tls::{self, Countdown};
-use crate::{options, table};
+use crate::{options, statistics, table, waits};
 
 /// The budget if neither the plan nor an option names one.
 const DEFAULT_BUDGET: u64 = 5 * PERCENT;
@@ -80,7 +80,8 @@ pub(crate) fn start() {
         START.store(now().0, Relaxed);
         ACCOUNTS.iter().for_each(|account| account.open(START.load(Relaxed)));
     }
-    LOOKS.start(if BUDGET.load(Relaxed) == UNLIMITED { DEFAULT_BUDGET } else { BUDGET.load(Relaxed) } / SPECULATIVE.0);
+    let budget = if BUDGET.load(Relaxed) == UNLIMITED { DEFAULT_BUDGET } else { BUDGET.load(Relaxed) };
+    LOOKS.start(budget / SPECULATIVE.0, START.load(Relaxed));
     if BUDGET.load(Relaxed) == 0 {
         precautions().for_each(|one| one.switch.store(OFF, Relaxed));
     }
@@ -159,7 +160,7 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     let is_first = tls::record().is_none();
     let (before, began) = (now(), now());
     // Random, since a fixed period would always pick the same hook of a loop.
-    let random = (began.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as u32;
+    let random = random(began.0);
     Countdown::Sample.set(random % (2 * SAMPLE - 1));
     hook();
     if flickers() {
@@ -188,23 +189,26 @@ pub(super) fn resume_for_newcomer(one: Precaution<'_>) -> bool {
         return false;
     }
     record.visited.store(now().0 + LONGEST_VISIT, Relaxed);
+    switch_on(one);
+    true
+}
+
+#[inline(never)]
+fn switch_on(one: Precaution<'_>) {
     one.resume(now().0);
     summary::update();
-    true
 }
 
 /// Keeps a precaution on for a time, whatever it costs.
 pub(crate) fn keep(one: Precaution<'_>) {
     one.record.into_iter().for_each(|record| record.keep(now().0));
-    one.resume(now().0);
-    summary::update();
+    switch_on(one);
 }
 
 /// Keeps a precaution on for good. Returns whether that is news.
 pub(crate) fn promote(one: Precaution<'_>) -> bool {
     let is_news = one.record.is_some_and(Record::promote);
-    one.resume(now().0);
-    summary::update();
+    switch_on(one);
     is_news
 }
 
@@ -216,9 +220,15 @@ pub(super) fn charge_calls(number: usize, calls: u32, now: Nanoseconds) {
     }
 }
 
-/// Runs a wait for `lock`, and charges its time if that is a precaution.
+/// Runs a wait for `lock`, counts it, and charges its time if that is a precaution.
 #[inline(never)]
 pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
+    waits::count(lock, &mut || charging(lock, wait));
+}
+
+/// The same for a part of a wait that is being counted.
+#[inline(never)]
+pub(crate) fn charging(lock: &Lock, wait: &mut dyn FnMut()) {
     let Some(one) = of(lock) else { return wait() };
     let began = now();
     one.prolong_visit(u64::MAX, began.0);
@@ -283,6 +293,7 @@ fn resume() {
         return summary::update();
     }
     Countdown::Resume.set(Call::Wait as u32 - 1);
+    statistics::write_if_due();
     if let Some(now) = ACCOUNTS.iter().filter_map(Account::due).min().and_then(|due| Some(now()).filter(|now| now.0 >= due)) {
         review(now);
     }
@@ -290,6 +301,7 @@ fn resume() {
 
 #[inline(never)]
 fn review(now: Nanoseconds) {
+    statistics::write_if_due();
     let budget = BUDGET.load(Relaxed);
     if budget != UNLIMITED {
         for (account, is_speculative) in ACCOUNTS.iter().zip([false, true]) {

@@ -23,7 +23,7 @@ const CALLS: u32 = 16;
 const FIRST_CALLS: u32 = 3 * CALLS;
 /// A look counts for a pause that follows within this time. Reviews come with samples and waits, which a dear precaution has often.
 const FRESH: u64 = 10_000_000;
-/// The time from the first look in passing to the second. It doubles with each look, so many times.
+/// The time from the start to the first look in passing, which a short process thus never pays for. It doubles with each look, so many times.
 const INTERVAL: (u64, u32) = (50_000_000, 8);
 
 #[derive(Debug)]
@@ -31,15 +31,17 @@ pub(crate) struct Looks {
     /// In millionths of the wall time; 0: nothing is watched.
     share: AtomicU64,
     is_forbidden: AtomicBool,
+    started: AtomicU64,
     paid: AtomicU64,
 }
 
 impl Looks {
     pub(super) const fn new() -> Self {
-        Self { share: AtomicU64::new(0), is_forbidden: AtomicBool::new(false), paid: AtomicU64::new(0) }
+        Self { share: AtomicU64::new(0), is_forbidden: AtomicBool::new(false), started: AtomicU64::new(0), paid: AtomicU64::new(0) }
     }
 
-    pub(super) fn start(&self, share: u64) {
+    pub(super) fn start(&self, share: u64, now: u64) {
+        self.started.store(now, Relaxed);
         self.share.store(share, Relaxed);
     }
 
@@ -88,11 +90,18 @@ impl Looks {
         self.of(one).filter(|_| self.debt(now) < ALLOWANCE).inspect(|record| record.look(CALLS, now)).is_some()
     }
 
+    /// Counts a watched call. Where threads have waited for each other, a look at one of them alone shows nothing.
+    pub(crate) fn count(&self, one: Precaution<'_>, now: u64) {
+        let Some(record) = one.record else { return };
+        if record.count(now).is_multiple_of(CALLS) && one.has_held_back() && !record.has_seen_several() {
+            record.put_off(now);
+        }
+    }
+
     /// In a sample or after a wait.
     pub(super) fn in_passing(&self, one: Precaution<'_>, now: u64) {
         let is_due = |record: &&Record| {
-            let looks = record.looks.load(Relaxed);
-            looks == 0 || now > record.ends.load(Relaxed) + (INTERVAL.0 << looks.min(INTERVAL.1))
+            now > record.ends.load(Relaxed).max(self.started.load(Relaxed)) + (INTERVAL.0 << record.looks.load(Relaxed).min(INTERVAL.1))
         };
         if let Some(record) = self.of(one).filter(is_due).filter(|_| one.is_on() && self.debt(now) == 0) {
             record.look(CALLS, now);
@@ -119,13 +128,13 @@ mod tests {
         meter.weight = 4 * RACE;
         let (one, looks) = (Precaution { switch: &switch, meter: &meter, record: Some(&record) }, Looks::new());
         let (account, mut watched) = (Account::new(account::ALLOWANCE), 0);
-        looks.start(PERCENT);
+        looks.start(PERCENT, 0);
         for now in (1..=milliseconds).map(|time| time * MILLISECOND) {
             during(&looks, one, now);
             for _ in (0..10).take_while(|_| one.is_on() && record.wants(now)) {
                 watched += MILLISECOND / 10;
                 looks.charge(MILLISECOND / 10, now);
-                record.count(now);
+                looks.count(one, now);
             }
             if one.is_on() {
                 one.charge(MILLISECOND / 2);
@@ -139,7 +148,18 @@ mod tests {
     #[test]
     fn a_dear_precaution_is_watched_before_it_pauses() {
         let (on, watched) = run(100, |_, _, _| {});
-        assert!((15..25).contains(&on) && watched == u64::from(CALLS + FIRST_CALLS) / 10, "{on} {watched}");
+        assert!((15..25).contains(&on) && watched == u64::from(FIRST_CALLS) / 10, "{on} {watched}");
+    }
+
+    #[test]
+    fn a_look_at_a_lone_thread_is_put_off_a_few_times_if_threads_have_waited() {
+        let (_, watched) = run(100, |_, one, now| one.charge_wait(now, now + 1, || 0));
+        assert_eq!(watched, u64::from(5 * CALLS) / 10);
+    }
+
+    #[test]
+    fn a_short_process_watches_nothing_unless_a_lock_is_about_to_pause() {
+        assert_eq!(run(10, |_, _, _| {}), (10, 0));
     }
 
     #[test]

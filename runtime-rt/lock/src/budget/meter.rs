@@ -103,6 +103,10 @@ impl Precaution<'_> {
         self.meter.cost.load(Relaxed)
     }
 
+    pub(super) fn has_held_back(self) -> bool {
+        self.meter.waited.load(Relaxed) != 0
+    }
+
     pub(crate) fn pauses(self) -> u32 {
         self.meter.pauses.load(Relaxed)
     }

@@ -21,7 +21,11 @@ const KEPT: (u64, u32) = (2_000_000_000, 3);
 pub(crate) struct Record {
     is_watched: AtomicU8,
     is_promoted: AtomicU8,
-    _line: [u8; 62],
+    /// Whether two threads have locked the same object during the last look.
+    has_met: AtomicU8,
+    /// How often a look was put off.
+    put_off: AtomicU8,
+    _line: [u8; 60],
     /// When the last look began.
     pub(super) began: AtomicU64,
     /// When it ended, or will at the latest.
@@ -42,7 +46,8 @@ pub(crate) struct Record {
     keeps: AtomicU32,
     /// The calls that this look has yet to wait for.
     awaited: AtomicU32,
-    _rest: [u8; 4],
+    /// A hash of the collision that was logged last.
+    logged: AtomicU32,
     known: [AtomicU64; (BYTES - KNOWN) / 8],
 }
 
@@ -63,6 +68,15 @@ impl Record {
     pub(super) fn promote(&self) -> bool {
         self.is_watched.store(0, Relaxed);
         self.is_promoted.swap(1, SeqCst) == 0
+    }
+
+    pub(crate) fn has_logged(&self) -> bool {
+        self.logged.load(Relaxed) != 0
+    }
+
+    /// Notes the hash of a collision, and returns whether that is another than the last.
+    pub(crate) fn logs(&self, hash: u32) -> bool {
+        self.logged.swap(hash.max(1), Relaxed) != hash.max(1)
     }
 
     /// Threads share data under the lock. It stays on for a time, and gets a first look again before it pauses.
@@ -88,10 +102,21 @@ impl Record {
         self.began.store(now, Relaxed);
         self.ends.store(now + LONGEST, Relaxed);
         self.seen.store(0, Relaxed);
+        self.has_met.store(0, Relaxed);
         self.awaited.store(0, Relaxed);
         self.left.store(calls, Relaxed);
         self.looks.fetch_add(1, Relaxed);
         self.is_watched.store(1, Relaxed);
+    }
+
+    /// The other threads have left, and may be waiting for the watching one. So this look ends, and the first few do not count.
+    pub(crate) fn put_off(&self, now: u64) {
+        self.awaited.store(0, Relaxed);
+        self.ends.store(now, Relaxed);
+        if u32::from(self.put_off.load(Relaxed)) < PATIENCE.0 {
+            self.put_off.fetch_add(1, Relaxed);
+            self.was_tried.store(0, Relaxed);
+        }
     }
 
     /// Whether a pause has to wait.
@@ -123,6 +148,19 @@ impl Record {
         }
     }
 
+    /// What tells its last look from all others, of any lock.
+    pub(crate) fn look_key(&self) -> u64 {
+        self.began.load(Relaxed) ^ (core::ptr::from_ref(self).addr() as u64).rotate_left(16)
+    }
+
+    pub(crate) fn note_meeting(&self) {
+        self.has_met.store(1, Relaxed);
+    }
+
+    pub(crate) fn has_met(&self) -> bool {
+        self.has_met.load(Relaxed) != 0
+    }
+
     pub(crate) fn has_seen_several(&self) -> bool {
         self.seen.load(Relaxed).count_ones() > 1
     }
@@ -143,16 +181,18 @@ impl Record {
         }
     }
 
-    /// Counts a watched call.
-    pub(crate) fn count(&self, now: u64) {
+    /// Counts a watched call, and returns how many are left.
+    pub(super) fn count(&self, now: u64) -> u32 {
         if let Some(awaited) = self.awaited.load(Relaxed).checked_sub(1) {
             self.awaited.store(awaited, Relaxed);
             self.ends.store(now + LONGEST, Relaxed);
         }
-        if self.left.fetch_sub(1, Relaxed) <= 1 {
+        let left = self.left.fetch_sub(1, Relaxed).saturating_sub(1);
+        if left == 0 {
             self.ends.store(now, Relaxed);
             self.is_watched.store(0, Relaxed);
         }
+        left
     }
 
     /// At a pause: makes every thread a newcomer at every place.

@@ -114,3 +114,8 @@ fn of(time: libc::timespec) -> Option<Nanoseconds> {
     let seconds = u64::try_from(time.tv_sec).ok()?;
     Some(Nanoseconds(seconds * BILLION + u64::try_from(time.tv_nsec).unwrap_or(0)))
 }
+
+/// Bits that look random, from a reading of the clock.
+pub(crate) fn random(time: u64) -> u32 {
+    (time.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as u32
+}

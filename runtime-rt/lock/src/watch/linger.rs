@@ -78,7 +78,10 @@ mod tests {
 
     fn watching(accesses: &[(usize, usize, u32)]) -> Trail {
         let trail = Trail::new();
-        accesses.iter().filter_map(|&(address, length, flags)| Access::new(address, length, flags, (0, 0))).for_each(|one| trail.note(one));
+        accesses
+            .iter()
+            .filter_map(|&(address, length, flags)| Access::new(address, length, flags, (0, 0)))
+            .for_each(|one| trail.note(one, false));
         assert!(remember(&trail.tail));
         trail
     }

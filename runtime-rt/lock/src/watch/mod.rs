@@ -11,10 +11,14 @@
 //!
 //! Threads in watched regions report their accesses. The writes of other code show as changed values.
 //!
-//! `trail` keeps those accesses, `linger` compares their memory, and `hooks` has the entry points. `budget::looks` decides when calls are watched.
+//! `trail` keeps those accesses, `linger` compares their memory, a `post` belongs to the watching thread, and `hooks` has the entry points.
+//! `budget::looks` decides when calls are watched.
 //! An access between two calls of unknown code is in neither, so `sharing` gives weaker evidence for those. Not seen: a read outside of watched regions.
 
 pub mod hooks;
 mod linger;
+mod marks;
+mod objects;
+mod post;
 mod sharing;
 mod trail;

@@ -4,20 +4,17 @@
 //! variable. Unknown code may order them too, so this proves nothing: it only keeps the lock on for a time.
 
 use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
+use core::sync::atomic::{AtomicBool, AtomicU64};
 
 use model::watch::{STATIC, WRITES};
 
+use super::marks::{By, Marks};
 use super::trail::Access;
-
-/// By a hash of the address: another hash, with the number of the call. All calls share it, and a later write displaces an earlier one.
-static WRITTEN: [AtomicU32; 2048] = [const { AtomicU32::new(0) }; _];
-static CALLS: AtomicU32 = AtomicU32::new(0);
 
 /// What is known of one watched call.
 #[derive(Debug)]
 pub(super) struct Sharing {
-    call: AtomicU32,
+    marks: Marks,
     is_shared: AtomicBool,
     /// A bit for each thread that may have synchronized with it, by its number.
     ordered: AtomicU64,
@@ -32,7 +29,7 @@ fn hash(address: usize) -> u64 {
 impl Sharing {
     pub(super) const fn new() -> Self {
         Self {
-            call: AtomicU32::new(0),
+            marks: Marks::new(),
             is_shared: AtomicBool::new(false),
             ordered: AtomicU64::new(0),
             released: [const { AtomicU64::new(0) }; _],
@@ -40,15 +37,10 @@ impl Sharing {
     }
 
     pub(super) fn restart(&self) {
-        self.call.store(CALLS.fetch_add(1, Relaxed), Relaxed);
+        self.marks.restart();
         self.released.iter().for_each(|word| word.store(0, Relaxed));
         self.ordered.store(0, Relaxed);
         self.is_shared.store(false, Relaxed);
-    }
-
-    fn place(&self, address: usize) -> (&'static AtomicU32, u32) {
-        let hash = hash(address);
-        (&WRITTEN[(hash >> 53) as usize], ((hash >> 21 & 0xffff_ffff) as u32 ^ self.call.load(Relaxed) << 1) | 1)
     }
 
     fn bit(&self, address: usize) -> (&AtomicU64, u64) {
@@ -58,9 +50,13 @@ impl Sharing {
     /// The watched call makes an access.
     pub(super) fn note(&self, access: Access) {
         if access.flags & WRITES != 0 {
-            let (cell, mark) = self.place(access.address);
-            cell.store(mark, Relaxed);
+            self.marks.set(access.address, By::Watcher);
         }
+    }
+
+    /// Whether another thread has written there since the call began, and the call has not.
+    pub(super) fn is_written(&self, address: usize) -> bool {
+        self.marks.get(address) == Some(By::Other)
     }
 
     /// It may release what lies at this address.
@@ -79,11 +75,12 @@ impl Sharing {
 
     /// Another thread makes an access. A block of the heap that it first writes may be a new one at the same address.
     pub(super) fn meet(&self, thread: u32, access: Access) {
-        match self.place(access.address) {
-            (cell, mark) if cell.load(Relaxed) != mark => {}
-            (cell, _) if access.flags & (WRITES | STATIC) == WRITES => cell.store(0, Relaxed),
-            _ if self.ordered.load(Relaxed) & 1 << (thread % 64) == 0 => self.is_shared.store(true, Relaxed),
-            _ => {}
+        let may_be_new = access.flags & (WRITES | STATIC) == WRITES;
+        let is_ordered = self.ordered.load(Relaxed) & 1 << (thread % 64) != 0;
+        if self.marks.get(access.address) == Some(By::Watcher) && !may_be_new && !is_ordered {
+            self.is_shared.store(true, Relaxed);
+        } else if access.flags & WRITES != 0 {
+            self.marks.set(access.address, By::Other);
         }
     }
 
@@ -115,6 +112,16 @@ mod tests {
             };
             assert_eq!(is_shared(0x1000, locks_and_reads), expected);
         }
+    }
+
+    #[test]
+    fn the_writes_of_other_threads_displace_none_of_the_calls() {
+        let floods_and_reads = |sharing: &Sharing, access: &dyn Fn(u32) -> Access| {
+            (0..20_000).for_each(|word| sharing.meet(1, Access { address: 0x10_0000 + 8 * word, ..access(WRITES) }));
+            assert!(sharing.is_written(0x10_0000 + 8 * 19_999) && !sharing.is_written(0x3000));
+            sharing.meet(1, access(0));
+        };
+        assert!(is_shared(0x3000, floods_and_reads));
     }
 
     #[test]

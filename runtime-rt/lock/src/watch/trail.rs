@@ -104,9 +104,7 @@ pub(super) struct Trail {
     pub(super) head: List,
     /// The bits of those whose memory changed before this call acquired.
     pub(super) changed: AtomicU32,
-    /// By a hash: addresses that other threads have written since the call began.
-    written: [AtomicUsize; 128],
-    /// Which accesses to either would still show a race.
+    /// Which accesses to those, or to what another thread has written since the call began, would still show a race.
     open: AtomicU32,
     /// With `IS_FROZEN`, the bits of the tail's accesses that another thread's have conflicted with.
     frozen: AtomicU64,
@@ -128,7 +126,6 @@ impl Trail {
         Self {
             head: List::new(),
             changed: AtomicU32::new(0),
-            written: [const { AtomicUsize::new(0) }; _],
             open: AtomicU32::new(CLOSED),
             frozen: AtomicU64::new(0),
             tail: List::new(),
@@ -148,12 +145,7 @@ impl Trail {
         }
         self.suspect.rest.store(0, Relaxed);
         self.evidence.store(evidence, Relaxed);
-        self.written.iter().for_each(|address| address.store(0, Relaxed));
         self.open.store(ALL, SeqCst);
-    }
-
-    fn cell(&self, address: usize) -> &AtomicUsize {
-        &self.written[(address.wrapping_mul(0x9e37_79b9) >> 25) % self.written.len()]
     }
 
     pub(super) fn counts(&self, access: Access) -> bool {
@@ -169,8 +161,6 @@ impl Trail {
             fence(Acquire);
             // If the call has ended meanwhile, those were another's accesses.
             _ = bits != 0 && self.frozen.compare_exchange(frozen, frozen | bits, Relaxed, Relaxed).is_ok();
-        } else if access.flags & WRITES != 0 && self.open.load(Relaxed) != CLOSED {
-            self.cell(access.address).store(access.address, Relaxed);
         }
     }
 
@@ -187,7 +177,8 @@ impl Trail {
         (self.frozen.swap(next, SeqCst) & 0xffff_ffff) as u32
     }
 
-    pub(super) fn note(&self, access: Access) {
+    /// The call makes an access, to memory that another thread may have written since it began.
+    pub(super) fn note(&self, access: Access, is_written: bool) {
         let used = self.tail.used.load(Relaxed);
         self.notes.store(self.notes.load(Relaxed).saturating_add(1), Relaxed);
         self.seen.store(self.seen.load(Relaxed) | access.flags, Relaxed);
@@ -198,7 +189,7 @@ impl Trail {
         let has_changed =
             || self.head.among(self.changed.load(Relaxed)).any(|(_, entry)| is_here(entry) && entry.get().length <= access.length);
         let is_open = self.open.load(Relaxed) >= if access.flags & STATIC == 0 { ALL } else { ONLY_STATIC };
-        if is_open && (self.cell(access.address).load(Relaxed) == access.address || has_changed()) {
+        if is_open && (is_written || has_changed()) {
             self.suspect.set(access);
             self.acquire();
         }
@@ -288,7 +279,7 @@ mod tests {
     /// A trail whose next call expects these accesses, and has seen their memory change.
     fn expecting(accesses: &[Access]) -> Trail {
         let trail = Trail::new();
-        accesses.iter().for_each(|&access| trail.note(access));
+        accesses.iter().for_each(|&access| trail.note(access, false));
         trail.synchronize();
         trail.restart(0);
         trail.changed.store(trail.head.used.load(Relaxed), Relaxed);
@@ -298,9 +289,11 @@ mod tests {
     #[test]
     fn the_tail_has_what_followed_the_last_synchronization_and_is_not_freed() {
         let trail = Trail::new();
-        trail.note(at(0x1000, 0));
+        trail.note(at(0x1000, 0), false);
         trail.synchronize();
-        [at(0x2000, 0), at(0x3000, 0), at(0x2000, WRITES), at(0x3010, 0), at(0x4000, STATIC)].into_iter().for_each(|one| trail.note(one));
+        [at(0x2000, 0), at(0x3000, 0), at(0x2000, WRITES), at(0x3010, 0), at(0x4000, STATIC)]
+            .into_iter()
+            .for_each(|one| trail.note(one, false));
         trail.acquire();
         trail.free(0x3000, 16);
         assert_eq!(addresses(&trail.tail), [0x2000, 0x3010, 0x4000]);
@@ -313,7 +306,7 @@ mod tests {
         let (early, late) = (expecting(&[at(0x1000, 0)]), expecting(&[at(0x1000, 0)]));
         late.acquire();
         for trail in [&early, &late] {
-            [at(0x2000, 0), at(0x1000, WRITES)].into_iter().for_each(|one| trail.note(one));
+            [at(0x2000, 0), at(0x1000, WRITES)].into_iter().for_each(|one| trail.note(one, false));
         }
         assert_eq!((early.suspect(), late.suspect()), (Some(at(0x1000, WRITES)), None));
     }
@@ -322,9 +315,9 @@ mod tests {
     fn a_new_block_may_have_been_another_threads() {
         let trail = expecting(&[at(0x1000, 0), at(0x2000, STATIC)]);
         trail.allocate();
-        trail.note(at(0x1000, 0));
+        trail.note(at(0x1000, 0), false);
         assert_eq!(trail.suspect(), None);
-        trail.note(at(0x2000, STATIC));
+        trail.note(at(0x2000, STATIC), false);
         assert_eq!(trail.suspect(), Some(at(0x2000, STATIC)));
     }
 
@@ -332,17 +325,18 @@ mod tests {
     fn another_threads_write_counts_if_this_one_comes_there_before_it_acquires() {
         let trail = Trail::new();
         trail.restart(0);
-        [at(0x1000, 0), at(0x2000, WRITES)].into_iter().for_each(|one| trail.meet(one));
-        trail.note(at(0x1000, WRITES));
+        trail.note(at(0x1000, WRITES), false);
         assert_eq!(trail.suspect(), None);
-        trail.note(at(0x2000, 0));
+        trail.note(at(0x2000, 0), true);
         assert_eq!(trail.suspect(), Some(at(0x2000, 0)));
     }
 
     #[test]
     fn another_threads_access_counts_while_the_tail_is_frozen_if_one_of_the_two_writes() {
         let trail = Trail::new();
-        [at(0x1000, 0), at(0x2000, 0), at(0x2000, WRITES), at(0x3000, 0), at(0x4000, WRITES)].into_iter().for_each(|one| trail.note(one));
+        [at(0x1000, 0), at(0x2000, 0), at(0x2000, WRITES), at(0x3000, 0), at(0x4000, WRITES)]
+            .into_iter()
+            .for_each(|one| trail.note(one, false));
         trail.meet(at(0x4000, WRITES));
         trail.freeze();
         [at(0x1000, 0), at(0x2004, 0), at(0x3000, WRITES), at(0x4008, WRITES)].into_iter().for_each(|one| trail.meet(one));
@@ -354,7 +348,7 @@ mod tests {
     #[test]
     fn a_long_walk_keeps_its_start_its_end_and_its_static_data() {
         let trail = Trail::new();
-        (1..=1000).for_each(|step| trail.note(at(8 * step, if step == 500 { STATIC } else { 0 })));
+        (1..=1000).for_each(|step| trail.note(at(8 * step, if step == 500 { STATIC } else { 0 }), false));
         let kept = addresses(&trail.tail);
         assert!(kept.len() == ROOM && [8, 8 * 500, 8 * 999].iter().all(|address| kept.contains(address)), "{kept:?}");
     }
@@ -363,16 +357,16 @@ mod tests {
     fn a_lone_load_is_harmless_and_unlisted_accesses_may_not_count() {
         let trail = Trail::new();
         trail.restart(LISTED);
-        trail.note(at(0x1000, LISTED));
+        trail.note(at(0x1000, LISTED), false);
         assert!(!trail.is_harmful());
-        trail.note(at(0x2000, 0));
+        trail.note(at(0x2000, 0), false);
         assert!(trail.is_harmful() && addresses(&trail.tail) == [0x1000]);
     }
 
     #[test]
     fn a_check_before_a_lock_is_no_lone_load() {
         let trail = Trail::new();
-        trail.note(at(0x1000, 0));
+        trail.note(at(0x1000, 0), false);
         trail.synchronize();
         assert!(trail.is_harmful());
     }

@@ -1,0 +1,152 @@
+//! A lock's calls are watched one at a time, so the others run on and make the races. The watching thread owns one of a few *posts*.
+
+use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, AtomicUsize};
+
+use model::watch::{BY_OBJECT, LISTED, NOTING};
+
+use super::sharing::Sharing;
+use super::trail::Trail;
+use crate::budget::live::LOOKS;
+use crate::protocol::lock::Lock;
+use crate::sys::clock::{Nanoseconds, now, random};
+use crate::sys::futex::nap;
+use crate::sys::thread::{lives, tid};
+use crate::table;
+
+/// For so many nanoseconds a thread leaves its post to one that has asked for it. The race may show only to that one.
+const TURN: u64 = 20_000;
+/// An owner that has had its post for longer may have ended, or jumped out of its region.
+pub(super) const STALE: u64 = 250_000_000;
+/// Notes end when a call has lasted so long, so that a long region is not slowed much.
+pub(super) const LONGEST: u64 = 5_000_000;
+
+pub(super) struct Post {
+    /// The thread's number; 0: it is free.
+    pub(super) owner: AtomicU32,
+    /// The last owner, and whether another thread has asked since that began.
+    last: AtomicU32,
+    is_asked_for: AtomicU32,
+    pub(super) lock: AtomicUsize,
+    pub(super) frame: AtomicUsize,
+    /// The key of the function that holds the lock.
+    pub(super) region: AtomicU64,
+    /// When the last call began or ended.
+    pub(super) since: AtomicU64,
+    /// When it came to its first access, or else began; later, when it released.
+    pub(super) entered: AtomicU64,
+    /// Whether another thread has left a region of the lock since.
+    pub(super) is_passed: AtomicU32,
+    /// Whether its lock is by object.
+    pub(super) is_by_object: AtomicBool,
+    pub(super) trail: Trail,
+    pub(super) sharing: Sharing,
+}
+
+static POSTS: [Post; 4] = [const {
+    Post {
+        owner: AtomicU32::new(0),
+        last: AtomicU32::new(0),
+        is_asked_for: AtomicU32::new(0),
+        lock: AtomicUsize::new(0),
+        frame: AtomicUsize::new(0),
+        region: AtomicU64::new(0),
+        since: AtomicU64::new(0),
+        entered: AtomicU64::new(0),
+        is_passed: AtomicU32::new(0),
+        is_by_object: AtomicBool::new(false),
+        trail: Trail::new(),
+        sharing: Sharing::new(),
+    }
+}; _];
+
+/// Whether any post is owned. It may be out of date for a moment.
+pub(super) static OWNED: AtomicU32 = AtomicU32::new(0);
+
+/// Whether notes are wanted. One that is left out only loses evidence.
+pub(super) fn set_noting(is_noting: bool) {
+    // SAFETY: the table has that byte, and is writable if it has a watch record.
+    let flag = table::budget().map(|table| unsafe { &*table.wrapping_add(NOTING).cast::<AtomicU8>() });
+    flag.into_iter().for_each(|flag| flag.store(is_noting.into(), Relaxed));
+}
+
+pub(super) fn owned() -> impl Iterator<Item = &'static Post> {
+    POSTS.iter().filter(|post| post.owner.load(Relaxed) != 0)
+}
+
+#[inline(never)]
+pub(super) fn own() -> Option<&'static Post> {
+    let me = tid();
+    POSTS.iter().find(|post| post.owner.load(Relaxed) == me)
+}
+
+impl Post {
+    /// The one that the lock had, or else the free one that has been unused for longest, if this thread gets it.
+    pub(super) fn take_for(lock: &Lock, time: u64) -> Option<&'static Self> {
+        let rank = |post: &&Self| (post.lock.load(Relaxed) != lock.address(), post.owner.load(Relaxed) != 0, post.since.load(Relaxed));
+        POSTS.iter().min_by_key(rank).filter(|post| post.take(time))
+    }
+
+    /// Begins a watched call, with the arguments of `model::watch::BEGIN`.
+    pub(super) fn begin(&self, lock: &Lock, (region, evidence, frame): (u64, u32, usize), time: u64) {
+        self.last.store(tid(), Relaxed);
+        self.is_asked_for.store(0, Relaxed);
+        self.entered.store(time, Relaxed);
+        self.sharing.restart();
+        if self.lock.swap(lock.address(), Relaxed) != lock.address() {
+            self.trail.head.used.store(0, Relaxed);
+        }
+        self.frame.store(frame, Relaxed);
+        self.region.store(region, Relaxed);
+        self.since.store(time, Relaxed);
+        self.is_by_object.store(evidence & BY_OBJECT != 0, Relaxed);
+        self.trail.thaw();
+        self.trail.restart(evidence & LISTED);
+        OWNED.store(1, Relaxed);
+        set_noting(true);
+    }
+
+    fn take(&self, time: u64) -> bool {
+        let (me, owner, lasted) = (tid(), self.owner.load(Relaxed), time.saturating_sub(self.since.load(Relaxed)));
+        if owner != 0 && (lasted < STALE || lives(owner)) {
+            self.is_asked_for.store(1, Relaxed);
+            return false;
+        }
+        let gives_way = self.last.load(Relaxed) == me && self.is_asked_for.load(Relaxed) != 0 && lasted < TURN;
+        // Otherwise the threads may fall into a rhythm in which it is always the same call of a loop that is watched.
+        let is_skipped = lasted < LONGEST && random(time) & 1 == 0;
+        !gives_way && !is_skipped && self.owner.compare_exchange(owner, me, Acquire, Relaxed).is_ok()
+    }
+
+    pub(super) fn leave(&self) {
+        let time = now().0;
+        self.trail.thaw();
+        LOOKS.charge(time.saturating_sub(self.since.load(Relaxed)).min(5 * LONGEST), time);
+        self.since.store(time, Relaxed);
+        self.owner.store(0, Release);
+        OWNED.store(owned().next().is_some().into(), Relaxed);
+        set_noting(owned().next().is_some());
+    }
+
+    /// Waits until another thread has been through a region of the lock. It may have to be woken or scheduled first. Returns whether one has.
+    pub(super) fn await_others(&self) -> bool {
+        let released = self.entered.load(Relaxed);
+        let has_come = || self.is_passed.load(Relaxed) != 0 || self.sharing.is_shared();
+        while !has_come() && now().0 < released + LONGEST {
+            nap(Nanoseconds(now().0.saturating_sub(released) / 8));
+        }
+        has_come()
+    }
+
+    /// The call may just have got its lock, after a wait in which the notes ended.
+    pub(super) fn renew(&self) {
+        if self.trail.is_empty() {
+            self.entered.store(now().0, Relaxed);
+            set_noting(true);
+        }
+    }
+
+    pub(super) fn is_for(&self, lock: &Lock, frame: usize) -> bool {
+        self.lock.load(Relaxed) == lock.address() && self.frame.load(Relaxed) == frame
+    }
+}

@@ -26,7 +26,7 @@ clang-22 $link -o client
 clang-22 $link -o interposing -DINTERPOSE -rdynamic"#;
     crate::fixture::shared("promotion", |folder| {
         copy_programs(folder);
-        assert!(script(folder, BUILD).contains("13 precautions,"));
+        assert!(script(folder, BUILD).contains("14 precautions,"));
     })
 }
 
@@ -70,8 +70,10 @@ fn a_program_without_a_race_promotes_nothing() {
 
 #[test]
 fn shared_data_keeps_a_lock_on_without_a_collision_unless_the_threads_synchronize() {
-    let log = log_of("client", "stats=1", "between_unknown_calls 3000");
-    assert!(log.contains("kept-on-for-shared-data") && !log.contains(" collision "), "{log}");
+    for shape in ["between_unknown_calls", "stream"] {
+        let log = log_of("client", "stats=1", &format!("{shape} 3000"));
+        assert!(log.contains("kept-on-for-shared-data") && !log.contains(" collision "), "{log}");
+    }
     for shape in ["separate_slots", "taking_turns", "handed_over"] {
         let log = log_of("client", "stats=1", &format!("{shape} 300"));
         assert!(log.contains(&format!("({shape}_object.count")) && !log.contains("kept-on-for-shared-data"), "{log}");
@@ -106,4 +108,48 @@ fn a_new_thread_finds_a_paused_lock_on_at_its_region_and_at_the_programs_mutex()
 ./hard region
 ./hard section"#;
     assert!(script(folder.path(), text).contains("1 precaution,"));
+}
+
+/// The log of a client of the library with guards.
+fn log_of_guarded(shape: &str, options: &str) -> String {
+    const BUILD: &str = r#"mkdir build hard
+"$ATOMFIX" c++ -g -O2 -fPIC -shared guarded.cpp -o build/libguarded.so
+"$ATOMFIX" c++ -g -O2 -pthread guarded_client.cpp -o build/client -Lbuild -lguarded -Wl,-rpath,"$PWD/build"
+"$ATOMFIX" profile --project build --seed 1 -- build/client
+"$ATOMFIX" harden build/libguarded.so -o hard/libguarded.so"#;
+    let built = crate::fixture::shared("guarded", |folder| {
+        copy_programs(folder);
+        script(folder, BUILD);
+    });
+    let (folder, built) = (crate::fixture::folder(), built.display());
+    let options = format!("log=log:max_overhead=none:{options}");
+    script(folder.path(), &format!("LD_LIBRARY_PATH='{built}/hard' ATOMFIX_OPTIONS={options} '{built}/build/client' {shape}; cat log"))
+}
+
+#[test]
+fn a_lock_by_object_is_promoted_only_if_threads_come_to_the_same_one() {
+    let (separate, shared) = (log_of_guarded("separate", "stats=1"), log_of_guarded("shared", "stats=1"));
+    assert!(separate.contains(" objects=separate (") && !separate.contains(" promoted "), "{separate}");
+    assert!(shared.contains(" promoted ") && shared.contains(" held a thread back "), "{shared}");
+}
+
+#[test]
+fn a_watched_call_follows_the_pointer_that_its_witness_took() {
+    let log = log_of_guarded("pointer", "stats=1");
+    let line = log.lines().find(|line| line.contains(" collision ")).expect(&log);
+    assert_ne!(field(line, "region"), field(line, "function"));
+}
+
+#[test]
+fn a_process_that_is_killed_has_written_its_statistics_as_json() {
+    let (folder, client) = (crate::fixture::folder(), library().join("client"));
+    let text = format!(
+        "mkdir logs; ATOMFIX_OPTIONS=log=logs/all:stats=json:stats_every=1:max_overhead=none '{}' readers 60000 &
+         while kill -0 $! && ! grep -q '\"lock\":13,' logs/all; do sleep 0.1; done; kill -9 $!; head -14 logs/all",
+        client.display()
+    );
+    let locks = Vec::from_iter(script(folder.path(), &text).lines().map(|line| line.parse::<serde_json::Value>().expect(line)));
+    let readers = locks.iter().find(|lock| lock["name"].as_str().is_some_and(|name| name.starts_with("readers_object"))).expect("a lock");
+    assert_eq!((locks.len(), &readers["class"], &readers["promoted"]), (14, &"precaution".into(), &false.into()));
+    assert!(readers["cost_us"].as_u64() > Some(0) && readers["on_percent"] == 100.0, "{readers}");
 }

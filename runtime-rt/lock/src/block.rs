@@ -6,6 +6,7 @@
 
 use model::pair::Mode;
 
+use crate::budget::waits;
 use crate::budget::{live, stalls};
 use crate::inspect::MOMENT;
 use crate::protocol::atomic::{Ordering, fence};
@@ -20,7 +21,7 @@ use crate::protocol::word::{FAIR, OFF, WAITERS};
 use crate::revoke::revoke;
 use crate::sys::clock::now;
 use crate::turns::Conflict;
-use crate::{deadlock, inspect, lobby, options, waits};
+use crate::{deadlock, inspect, lobby, options};
 
 /// Rounds of spinning, at most: some microseconds in all.
 const SPIN_MOST: u32 = 24;
@@ -35,16 +36,16 @@ pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
     }
     let order = if me.thread.can_block_others() { Order::Free } else { Order::Bound };
     let turn = if order == Order::Bound { Turn::Last } else { Turn::Passes };
-    waits::count(lock, &mut || {
-        let mut conflict = Conflict::default();
-        conflict.give_way(me);
-        if !spin(me, lock, Request { mode, origin, turn }) {
-            live::charging(lock, &mut || queue(me, lock, Request { mode, origin, turn }, order));
-            lobby::call_next(lock);
-        }
-    });
+    let (began, mut conflict) = (waits::begin(), Conflict::default());
+    conflict.give_way(me);
+    if !spin(me, lock, Request { mode, origin, turn }) {
+        live::charging(lock, &mut || queue(me, lock, Request { mode, origin, turn }, order));
+        lobby::call_next(lock);
+    }
+    waits::end(lock, began);
 }
 
+#[inline(never)]
 fn queue(me: Me, lock: &Lock, request: Request, order: Order) {
     if order == Order::Bound && lobby::pass(me, lock, request) {
         return;

@@ -35,8 +35,6 @@ mod budget;
 #[cfg(not(feature = "loom"))]
 mod deadlock;
 #[cfg(not(feature = "loom"))]
-mod engaged;
-#[cfg(not(feature = "loom"))]
 mod hand_over;
 #[cfg(not(feature = "loom"))]
 mod held;
@@ -54,15 +52,11 @@ pub mod process;
 pub mod revoke;
 #[cfg(not(feature = "loom"))]
 mod turns;
-#[cfg(not(feature = "loom"))]
-mod waits;
 
 #[cfg(not(feature = "loom"))]
 pub mod fork;
 #[cfg(not(feature = "loom"))]
 pub mod start;
-#[cfg(not(feature = "loom"))]
-pub mod statistics;
 
 #[cfg(not(any(feature = "loom", panic = "abort")))]
 mod compat;
@@ -83,6 +77,9 @@ pub mod scopes;
 #[cfg(not(feature = "loom"))]
 #[doc(hidden)]
 pub mod watch;
+
+#[cfg(not(feature = "loom"))]
+pub use budget::statistics;
 
 #[cfg(panic = "abort")]
 #[panic_handler]

@@ -75,17 +75,26 @@ pub(crate) fn write(line: Line) {
     unsafe { errno.write(before) };
 }
 
-/// Begins a line of this process, as `Line::filled` does.
+/// Writes a line of this process, which is filled as by `Line::fill`.
 #[inline(never)]
-pub(crate) fn line(template: &[u8], numbers: &[u64]) -> Line {
-    Line::new().filled(b"#: ", &[sys::thread::pid().into()]).filled(template, numbers)
+pub(crate) fn print(template: &[u8], numbers: &[u64], texts: &[&[u8]]) {
+    print_with(template, numbers, texts, b"");
+}
+
+#[inline(never)]
+fn print_with(template: &[u8], numbers: &[u64], texts: &[&[u8]], end: &[u8]) {
+    let mut line = Line::empty();
+    line.fill(b"atomfix: #: ", &[sys::thread::pid().into()], &[]);
+    line.fill(template, numbers, texts);
+    line.fill(end, &[], texts);
+    write(line);
 }
 
 /// Writes a line that ends with the name of the lock whose number comes first, under `log=` or `stats=1`.
 #[inline(never)]
 pub(crate) fn about_lock(template: &[u8], numbers: &[u64]) {
     if let Some(&lock) = numbers.first().filter(|_| options::statistics() || options::log().is_some()) {
-        write(line(template, numbers).text(b" (").text(table::name(lock)).text(b")"));
+        print_with(template, numbers, &[table::name(lock)], b" ($)");
     }
 }
 

@@ -82,7 +82,7 @@ fn split(text: &[u8]) -> (&[u8], &[u8]) {
 }
 
 fn setting(option: &[u8]) -> Setting<'_> {
-    let after = |key: &[u8]| option.strip_prefix(key);
+    let after = |key: &[u8]| value_of(option, key);
     let understood = if let Some(value) = after(b"stats=") {
         truth(value).map(Setting::Statistics)
     } else if let Some(value) = after(b"log=").filter(|value| !value.is_empty()) {
@@ -96,6 +96,13 @@ fn setting(option: &[u8]) -> Setting<'_> {
     understood.unwrap_or(Setting::Unknown(option))
 }
 
+/// What follows a key in an option.
+#[inline(never)]
+pub(crate) fn value_of<'a>(option: &'a [u8], key: &[u8]) -> Option<&'a [u8]> {
+    option.strip_prefix(key)
+}
+
+#[inline(never)]
 fn truth(value: &[u8]) -> Option<bool> {
     match value {
         b"0" => Some(false),
@@ -104,6 +111,7 @@ fn truth(value: &[u8]) -> Option<bool> {
     }
 }
 
+#[inline(never)]
 pub(crate) fn number(value: &[u8]) -> Option<u64> {
     if value.is_empty() {
         return None;

@@ -5,11 +5,12 @@
 use core::ffi::{c_char, c_int};
 
 use crate::budget::live;
+use crate::budget::statistics;
 use crate::options::{self, Setting};
 use crate::protocol::lock::Lock;
 use crate::protocol::word::OFF;
 use crate::text::Line;
-use crate::{fork, held, process, statistics, sys, table, tls};
+use crate::{fork, held, process, sys, table, tls};
 
 /// Listed among the functions that the loader calls first.
 #[cfg(all(panic = "abort", not(feature = "library")))]
@@ -93,24 +94,26 @@ fn apply(setting: Setting<'static>) {
                 warn(b"no lock is called '", name);
             }
         }
-        Setting::Unknown(b"sandbox=1") => held::confine(),
-        Setting::Unknown(b"sandbox=0") => {}
-        Setting::Unknown(b"promote=0") => live::LOOKS.forbid(),
-        Setting::Unknown(b"promote=1") => {}
-        Setting::Unknown(b"flicker=1") => live::flicker(),
-        Setting::Unknown(b"stats=json") => statistics::use_json(),
-        Setting::Unknown(option) if option.starts_with(b"stats_every=") => {
-            match option.strip_prefix(b"stats_every=").and_then(options::number).filter(|&seconds| seconds > 0) {
-                Some(seconds) => statistics::repeat(seconds),
-                None => warn(b"stats_every takes a whole number of seconds, from 1: '", option),
-            }
-        }
-        Setting::Unknown(option) => match option.strip_prefix(b"max_overhead=").map(options::budget) {
-            Some(Some(budget)) => live::set(budget),
-            Some(None) => warn(b"the default budget applies, since max_overhead takes a percentage or 'none': '", option),
-            None => warn(b"not understood: '", option),
-        },
+        Setting::Unknown(option) => apply_other(option),
         Setting::Statistics(_) | Setting::Log(_) | Setting::Inspect(_) => options::set(setting),
+    }
+}
+
+/// Those that `Setting` has no variant for.
+fn apply_other(option: &[u8]) {
+    let (value, is) =
+        (|key: &[u8]| options::value_of(option, key), |whole: &[u8]| options::value_of(option, whole).is_some_and(<[u8]>::is_empty));
+    match (value(b"stats_every=").map(options::number), value(b"max_overhead=").map(options::budget)) {
+        _ if is(b"sandbox=1") => held::confine(),
+        _ if is(b"promote=0") => live::LOOKS.forbid(),
+        _ if is(b"flicker=1") => live::flicker(),
+        _ if is(b"stats=json") => statistics::use_json(),
+        _ if is(b"sandbox=0") || is(b"promote=1") => {}
+        (Some(Some(seconds @ 1..)), _) => statistics::repeat(seconds),
+        (Some(_), _) => warn(b"stats_every takes a whole number of seconds, from 1: '", option),
+        (_, Some(Some(budget))) => live::set(budget),
+        (_, Some(None)) => warn(b"the default budget applies, since max_overhead takes a percentage or 'none': '", option),
+        (None, None) => warn(b"not understood: '", option),
     }
 }
 
@@ -124,24 +127,20 @@ fn switch(lock: &Lock, off: bool) {
 
 /// Whether a name means the lock of this number: `lockN`, or a variable that it protects.
 fn is_named(number: u64, name: &[u8]) -> bool {
-    let digits = name.strip_prefix(b"lock").filter(|digits| !digits.is_empty() && digits.iter().all(u8::is_ascii_digit));
-    let by_number = digits.is_some_and(|digits| {
-        let value = digits.iter().fold(0_u64, |value, digit| value.saturating_mul(10).saturating_add(u64::from(digit - b'0')));
-        value == number
-    });
-    let by_variable =
-        || usize::try_from(number).ok().and_then(|number| table::names().nth(number)).is_some_and(|own| lists(own.to_bytes(), name));
-    by_number || by_variable()
+    options::value_of(name, b"lock").and_then(options::number) == Some(number) || lists(table::name(number), name)
 }
 
 /// Whether `name` is an item of a list with `, ` between its items, or several in a row: names of templates have that in them too.
 fn lists(list: &[u8], name: &[u8]) -> bool {
     (0..list.len()).filter_map(|at| list.split_at_checked(at)).any(|(before, rest)| {
         (before.is_empty() || before.ends_with(b", "))
-            && rest.strip_prefix(name).is_some_and(|after| after.is_empty() || after.starts_with(b", "))
+            && options::value_of(rest, name).is_some_and(|after| after.is_empty() || after.starts_with(b", "))
     })
 }
 
+#[inline(never)]
 fn warn(what: &[u8], which: &[u8]) {
-    Line::new().text(model::abi::ENV_OPTIONS.as_bytes()).text(b": ").text(what).text(which).text(b"'").write(libc::STDERR_FILENO);
+    let mut line = Line::empty();
+    line.fill(b"atomfix: $: $$'", &[], &[model::abi::ENV_OPTIONS.as_bytes(), what, which]);
+    line.write(libc::STDERR_FILENO);
 }

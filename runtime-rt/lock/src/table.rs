@@ -55,6 +55,7 @@ pub fn names() -> impl Iterator<Item = &'static CStr> {
 }
 
 /// The name of the lock of this number; empty if it has none.
+#[inline(never)]
 pub(crate) fn name(number: u64) -> &'static [u8] {
     usize::try_from(number).ok().and_then(|number| names().nth(number)).map_or(b"", CStr::to_bytes)
 }

@@ -12,84 +12,77 @@ pub struct Line {
 
 impl Line {
     /// A line that says whose it is.
-    #[inline(never)]
     #[must_use]
     pub fn new() -> Self {
         Self::empty().text(b"atomfix: ")
     }
 
-    #[inline(never)]
     pub(crate) fn empty() -> Self {
         Self { bytes: [0; 512], used: 0 }
     }
 
-    /// Adds a string of JSON. A long one ends early, between two characters, and leaves room for a few more bytes.
-    #[inline(never)]
-    pub(crate) fn quoted(mut self, text: &[u8]) -> Self {
-        self = self.text(b"\"");
-        for &byte in text {
-            self = match byte {
-                _ if self.used > 500 && byte & 0xc0 != 0x80 => break,
-                b'"' | b'\\' => self.text(&[b'\\', byte]),
-                _ => self.text(&[byte.max(b' ')]),
-            };
-        }
-        self.text(b"\"")
-    }
-
     /// Adds a string.
-    #[inline(never)]
     #[must_use]
     pub fn text(mut self, text: &[u8]) -> Self {
-        let room = self.bytes.get_mut(self.used..).unwrap_or_default();
-        let mut added = 0;
-        // One byte is kept for the end of the line.
-        for (place, byte) in room.iter_mut().zip(text).take(511_usize.saturating_sub(self.used)) {
-            *place = *byte;
-            added += 1;
-        }
-        self.used += added;
+        self.push(text);
         self
     }
 
     /// Adds a number.
-    #[inline(never)]
     #[must_use]
-    pub fn number(self, number: u64) -> Self {
-        let mut digits = [0_u8; 20];
-        let mut left = number;
-        let mut from = digits.len();
-        for (at, place) in digits.iter_mut().enumerate().rev() {
-            *place = b'0' + u8::try_from(left % 10).unwrap_or(0);
-            left /= 10;
-            from = at;
-            if left == 0 {
-                break;
+    pub fn number(mut self, number: u64) -> Self {
+        self.push_digits(number, 10, 1);
+        self
+    }
+
+    /// One byte is kept for the end of the line.
+    #[inline(never)]
+    fn push(&mut self, text: &[u8]) {
+        for &byte in text {
+            if let Some(place) = self.bytes[..511].get_mut(self.used) {
+                *place = byte;
+                self.used += 1;
             }
         }
-        self.text(digits.get(from..).unwrap_or_default())
     }
 
-    /// Adds a key, as 16 hexadecimal digits.
     #[inline(never)]
-    #[must_use]
-    pub(crate) fn key(self, key: u64) -> Self {
-        let digit = |place: u64| b"0123456789abcdef"[(key >> (60 - 4 * place) & 15) as usize];
-        (0..16).fold(self, |line, place| line.text(&[digit(place)]))
-    }
-
-    /// Adds a string with a number in the place of each `#`.
-    #[inline(never)]
-    #[must_use]
-    pub(crate) fn filled(mut self, template: &[u8], numbers: &[u64]) -> Self {
-        let mut numbers = numbers.iter();
-        for byte in template {
-            self = match if *byte == b'#' { numbers.next() } else { None } {
-                Some(&number) => self.number(number),
-                None => self.text(core::slice::from_ref(byte)),
-            };
+    fn push_digits(&mut self, number: u64, base: u64, least: u32) {
+        let (rest, digit) = (number.checked_div(base).unwrap_or(0), number.checked_rem(base).unwrap_or(0));
+        if rest != 0 || least > 1 {
+            self.push_digits(rest, base, least.saturating_sub(1));
         }
-        self
+        self.push(&[b"0123456789abcdef"[(digit & 15) as usize]]);
+    }
+
+    /// A string of JSON. A long one ends early, between two characters, and leaves room for the rest of its object.
+    fn push_quoted(&mut self, text: &[u8]) {
+        self.push(b"\"");
+        for &byte in text {
+            match byte {
+                _ if self.used > 256 && byte & 0xc0 != 0x80 => break,
+                b'"' | b'\\' => self.push(b"\\"),
+                _ => {}
+            }
+            self.push(&[byte.max(b' ')]);
+        }
+        self.push(b"\"");
+    }
+
+    /// Adds a string with the next number in the place of each `#`, or of each `^` as a key of 16 hexadecimal digits.
+    /// The next text takes the place of each `$`, or of each `~` as a string of JSON.
+    #[inline(never)]
+    pub(crate) fn fill(&mut self, template: &[u8], numbers: &[u64], texts: &[&[u8]]) {
+        let (mut numbers, mut texts) = (numbers.iter().copied(), texts.iter().copied());
+        for byte in template {
+            match byte {
+                b'#' => self.push_digits(numbers.next().unwrap_or(0), 10, 1),
+                b'^' => self.push_digits(numbers.next().unwrap_or(0), 16, 16),
+                b'$' => self.push(texts.next().unwrap_or_default()),
+                b'~' => self.push_quoted(texts.next().unwrap_or_default()),
+                _ => self.push(core::slice::from_ref(byte)),
+            }
+        }
     }
 
     /// Ends it and writes it. A failure to write has nobody to be told to.
@@ -117,9 +110,13 @@ mod tests {
 
     #[test]
     fn a_quoted_string_is_json_however_long_it_is() {
-        let text = |line: Line| std::string::String::from_utf8(line.bytes[..line.used].to_vec()).expect("whole characters");
-        assert_eq!(text(Line::empty().quoted(b"a\"b\\\n")), r#""a\"b\\ ""#);
-        assert!(text(Line::empty().quoted("€".repeat(300).as_bytes()).text(b"}")).ends_with("€\"}"));
+        let filled = |name: &[u8]| {
+            let mut line = Line::empty();
+            line.fill(b"^ ~}", &[0xab], &[name]);
+            std::string::String::from_utf8(line.bytes[..line.used].to_vec()).expect("whole characters")
+        };
+        assert_eq!(filled(b"a\"b\\\n"), r#"00000000000000ab "a\"b\\ "}"#);
+        assert!(filled("€".repeat(300).as_bytes()).ends_with("€\"}"));
     }
 
     #[test]

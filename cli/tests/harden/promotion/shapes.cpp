@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <pthread.h>
+#include <sstream>
 #include <string>
 #include <unistd.h>
 
@@ -23,6 +24,7 @@ long total, slots[2];
 static std::atomic<long> turn;
 static std::atomic<long *> passed;
 static char text[32];
+static std::ostream *lines = new std::ostringstream;
 // Its length stays the same, or the race would crash.
 static std::string word(5, 'x');
 
@@ -36,6 +38,7 @@ SHAPE(string, word.assign(5, 'a' + thread))
 SHAPE(unchanged_value, if (thread) total = before >> 62; else before += total)
 // Unknown code may have ordered the threads, so the race cannot be proven.
 SHAPE(between_unknown_calls, access("", F_OK), total++, access("", F_OK))
+SHAPE(stream, lines->flush())
 
 // Without one.
 SHAPE(separate_slots, slots[thread]++)

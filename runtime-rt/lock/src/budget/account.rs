@@ -15,6 +15,7 @@ use model::budget::{PERCENT, RACE};
 
 use super::looks::Looks;
 use super::meter::{Precaution, WINDOW};
+use crate::protocol::lock::Scan;
 
 /// What the precautions of data races may cost at once. A short program never gets to the end of it.
 pub(super) const ALLOWANCE: u64 = 20_000_000;
@@ -61,13 +62,14 @@ impl Account {
             return false;
         }
         let share = |time: u64| (time / PERCENT).saturating_mul(budget) / 100;
+        let all = Scan(all);
         let is_free = |one: Precaution<'_>| one.record.is_some_and(|record| record.is_kept(now));
         let cost: u64 = all.clone().map(|one| one.review(elapsed) * u64::from(!is_free(one))).sum();
         let spent = (self.spent.load(Relaxed) + cost).saturating_sub(share(elapsed)).min(self.allowance);
         self.spent.store(spent, Relaxed);
         let (rates, affordable) = (all.clone().map(|one| (one, one.rate(now))).filter(|&(_, rate)| rate != 0), share(WINDOW));
         // One that is on only for a look or a visit is as good as paused.
-        let rates = rates.filter(|(one, _)| !one.record.is_some_and(|record| record.is_needed(now)));
+        let rates = Scan(rates.filter(|(one, _)| !one.record.is_some_and(|record| record.is_needed(now))));
         let pause = |one: Precaution<'_>| {
             if !looks.before_pause(one, now) {
                 one.pause(now);

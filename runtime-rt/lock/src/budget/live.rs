@@ -16,11 +16,13 @@ use super::looks::Looks;
 use super::meter::{LONGEST_VISIT, Meter, OFF, ON, Precaution, STAY};
 use super::record::Record;
 use super::summary;
+use crate::budget::statistics;
+use crate::budget::waits;
 use crate::protocol::lock::Lock;
 use crate::protocol::word::PRECAUTION;
 use crate::sys::clock::{Nanoseconds, cpu_of_process, now, random};
 use crate::tls::{self, Countdown};
-use crate::{options, statistics, table, waits};
+use crate::{options, table};
 
 /// The budget if neither the plan nor an option names one.
 const DEFAULT_BUDGET: u64 = 5 * PERCENT;
@@ -120,6 +122,7 @@ pub(super) fn can_pause(number: usize) -> bool {
 }
 
 /// That lock, if it is a precaution whose cost counts.
+#[inline(never)]
 pub(crate) fn of(lock: &Lock) -> Option<Precaution<'static>> {
     numbered(table::number(lock)).filter(|one| !one.is_promoted())
 }
@@ -128,6 +131,7 @@ fn precautions() -> impl Iterator<Item = Precaution<'static>> + Clone {
     (0..table::locks().len()).filter_map(numbered)
 }
 
+#[inline(never)]
 pub(crate) fn is_paused(lock: &Lock) -> bool {
     of(lock).is_some_and(|one| !one.is_on())
 }
@@ -223,7 +227,9 @@ pub(super) fn charge_calls(number: usize, calls: u32, now: Nanoseconds) {
 /// Runs a wait for `lock`, counts it, and charges its time if that is a precaution.
 #[inline(never)]
 pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
-    waits::count(lock, &mut || charging(lock, wait));
+    let began = waits::begin();
+    charging(lock, wait);
+    waits::end(lock, began);
 }
 
 /// The same for a part of a wait that is being counted.

@@ -60,11 +60,13 @@ impl Looks {
         self.paid.store(self.paid.load(Relaxed).max(now).saturating_add(time), Relaxed);
     }
 
+    #[inline(never)]
     fn debt(&self, now: u64) -> u64 {
         (self.paid.load(Relaxed).saturating_sub(now) / PERCENT).saturating_mul(self.share.load(Relaxed)) / 100
     }
 
     /// Its record, if it can be watched. A lone thread races with nobody.
+    #[inline(never)]
     pub(super) fn of<'a>(&self, one: Precaution<'a>) -> Option<&'a Record> {
         let is_possible = self.share.load(Relaxed) != 0 && !self.is_forbidden.load(Relaxed) && !crate::sys::sandbox::is_confined();
         one.record.filter(|_| is_possible && (cfg!(test) || !crate::sys::thread::is_alone()))

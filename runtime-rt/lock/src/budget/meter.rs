@@ -134,6 +134,7 @@ impl Precaution<'_> {
     }
 
     /// What it costs in one `WINDOW` at its recent rate.
+    #[inline(never)]
     pub(super) fn rate(self, now: u64) -> u64 {
         let recent = self.meter.recent.load(Relaxed);
         // After it resumes, `recent` rises to that as 1 - exp(-lasted / WINDOW), for which this is the Padé approximant.
@@ -149,10 +150,12 @@ impl Precaution<'_> {
     }
 
     /// When it is to resume, if it is paused.
+    #[inline(never)]
     pub(super) fn due(self) -> Option<u64> {
         (self.switch.load(Relaxed) == PAUSED).then(|| self.meter.since.load(Relaxed) + self.delay())
     }
 
+    #[inline(never)]
     pub(super) fn pause(self, now: u64) {
         self.record.into_iter().for_each(Record::forget_threads);
         self.meter.recent.store(0, Relaxed);
@@ -168,6 +171,7 @@ impl Precaution<'_> {
         }
     }
 
+    #[inline(never)]
     pub(super) fn resume(self, now: u64) {
         if self.switch.compare_exchange(PAUSED, ON, Relaxed, Relaxed).is_ok() {
             self.meter.paused.fetch_add(self.lasted(now), Relaxed);

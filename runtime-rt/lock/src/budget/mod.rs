@@ -6,15 +6,20 @@
 //!
 //! `looks` decides when a precaution is watched for data races, and `record` is what it keeps of each.
 //!
+//! `statistics` prints these accounts, with the counts of `waits` and `engaged`.
+//!
 //! Pausing changes no lock. Hardened code skips its next acquisitions and still releases what it holds, and waiters stop waiting.
 
 pub(crate) mod account;
+pub(crate) mod engaged;
 pub(crate) mod live;
 pub(crate) mod looks;
 pub(crate) mod meter;
 pub(crate) mod record;
 pub(crate) mod sleepers;
 pub(crate) mod stalls;
+pub mod statistics;
 pub(crate) mod summary;
 pub(crate) mod tracking;
 pub(crate) mod visitors;
+pub(crate) mod waits;

@@ -98,6 +98,7 @@ impl Record {
     }
 
     /// Begins a look at so many calls.
+    #[inline(never)]
     pub(super) fn look(&self, calls: u32, now: u64) {
         self.began.store(now, Relaxed);
         self.ends.store(now + LONGEST, Relaxed);
@@ -120,6 +121,7 @@ impl Record {
     }
 
     /// Whether a pause has to wait.
+    #[inline(never)]
     pub(super) fn is_needed(&self, now: u64) -> bool {
         self.is_looking(now) || self.is_kept(now) || now < self.visited.load(Relaxed)
     }
@@ -172,6 +174,11 @@ impl Record {
     /// This is the look before the first pause.
     pub(super) fn be_patient(&self) {
         self.awaited.store(PATIENCE.0, Relaxed);
+    }
+
+    /// A call is watched for a lock around this one. That look has an end, and this one goes on after it.
+    pub(crate) fn wait_for_turn(&self, now: u64) {
+        self.ends.fetch_max(now + LONGEST, Relaxed);
     }
 
     /// A watched call begins.

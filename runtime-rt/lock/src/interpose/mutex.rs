@@ -167,14 +167,15 @@ impl Family {
     /// Finishes the program's call of a function that has returned `first`, and returns `refusal` if the mutex stays locked.
     #[inline(never)]
     fn settle(&self, mutex: Mutex, first: c_int, refusal: c_int, function: &dyn Fn() -> c_int) -> c_int {
-        let repeated = |mut result: c_int| {
+        #[inline(never)]
+        fn repeated(mut result: c_int, mutex: Mutex, refusal: c_int, function: &dyn Fn() -> c_int) -> c_int {
             while result == refusal && outlasts_passing_owner(mutex) {
                 result = function();
             }
             result
-        };
-        match repeated(first) {
-            0 => self.finish_tracked(mutex, &|| repeated(function())),
+        }
+        match repeated(first, mutex, refusal, function) {
+            0 => self.finish_tracked(mutex, &|| repeated(function(), mutex, refusal, function)),
             error => error,
         }
     }

@@ -137,12 +137,14 @@ impl Entry {
 impl Blocker {
     /// Where the entry is.
     #[must_use]
+    #[inline(never)]
     pub fn cell(self, domain: &Domain) -> &'static AtomicU32 {
         domain.thread(self.slot).scopes.cell(self.index)
     }
 
     /// The same hold as it is now. `None`: it has ended, or got its first waiter.
     #[must_use]
+    #[inline(never)]
     pub fn current(self, domain: &Domain) -> Option<Self> {
         let entry = Entry(self.cell(domain).load(Ordering::Acquire));
         (entry.overdue() == self.entry.overdue()).then_some(Self { entry, ..self })
@@ -150,6 +152,7 @@ impl Blocker {
 
     /// Replaces the entry if it is unchanged.
     #[must_use]
+    #[inline(never)]
     pub fn replace(self, domain: &Domain, entry: Entry) -> Option<Self> {
         self.cell(domain).compare_exchange(self.entry.0, entry.0, Ordering::SeqCst, Ordering::Relaxed).ok()?;
         Some(Self { entry, ..self })

@@ -212,8 +212,9 @@ pub fn holders(domain: &'static Domain, lock: &Lock) -> impl Iterator<Item = (Sl
     domain.active().flat_map(move |slot| domain.thread(slot).entries_of(address).filter(|view| view.in_force).map(move |view| (slot, view)))
 }
 
-/// A scan of all threads with one copy of its code. Its users are on the way to a futex call, and every hardened file has them.
-pub(super) struct Scan<I>(pub(super) I);
+/// A scan of all threads or locks with one copy of its code. Its users are slow anyway, and every hardened file has them.
+#[derive(Clone)]
+pub(crate) struct Scan<I>(pub(crate) I);
 
 impl<I: Iterator> Iterator for Scan<I> {
     type Item = I::Item;

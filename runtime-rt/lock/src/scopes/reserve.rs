@@ -10,6 +10,7 @@
 use core::sync::atomic::{AtomicU32, Ordering};
 
 use super::{stuck, takers};
+use crate::budget::engaged;
 use crate::budget::summary::is_tracking;
 use crate::process::{self, DOMAIN};
 use crate::protocol::entry::{Blocker, Entry};
@@ -17,7 +18,7 @@ use crate::protocol::hold::Slot;
 use crate::protocol::lock::Me;
 use crate::protocol::pins::Tick;
 use crate::sys::mutex::Mutex;
-use crate::{engaged, held, options};
+use crate::{held, options};
 
 /// The bit of a hint that a library's runtime wrote. Its calls pass through a hardened executable's, which must leave the hint alone.
 const OF_LIBRARY: u16 = 1 << 15;

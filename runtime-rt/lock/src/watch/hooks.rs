@@ -41,7 +41,12 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
     }
     record.see(tid());
     match own() {
-        Some(outer) if outer.frame.load(Relaxed) >= frame && time < outer.since.load(Relaxed) + STALE => return 1,
+        Some(outer) if outer.frame.load(Relaxed) >= frame && time < outer.since.load(Relaxed) + STALE => {
+            if outer.lock.load(Relaxed) != lock.address() {
+                record.wait_for_turn(time);
+            }
+            return 1;
+        }
         outer => outer.into_iter().for_each(Post::leave),
     }
     // A thread that still has the lock afterwards would linger in vain.
@@ -186,9 +191,9 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
 #[inline(never)]
 fn report(lock: u64, region: u64, access: Access, is_prevented: bool) {
     if options::statistics() || options::log().is_some() {
-        let line = log::line(b"collision lock# version=1 region=", &[lock]).key(region).text(b" function=").key(access.function);
         let kind: &[u8] = if access.flags & WRITES == 0 { b"read" } else { b"write" };
-        let line = line.filled(b" node=# access=", &[access.node.into()]).text(kind);
-        log::write(line.text(if is_prevented { b" (" } else { b" objects=separate (" }).text(table::name(lock)).text(b")"));
+        let texts = [kind, if is_prevented { b"" } else { b" objects=separate" }, table::name(lock)];
+        let numbers = [lock, region, access.function, access.node.into()];
+        log::print(b"collision lock# version=1 region=^ function=^ node=# access=$$ ($)", &numbers, &texts);
     }
 }

@@ -12,7 +12,7 @@ pub(super) enum By {
 
 /// By a hash of an address's word: the address, and in the lowest bit whose mark it is.
 #[derive(Debug)]
-pub(super) struct Marks([AtomicU64; 2048]);
+pub(super) struct Marks([AtomicU64; 1024]);
 
 impl Marks {
     pub(super) const fn new() -> Self {
@@ -24,7 +24,7 @@ impl Marks {
     }
 
     fn cell(&self, address: usize) -> &AtomicU64 {
-        &self.0[((address as u64 >> 3).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 53) as usize]
+        &self.0[((address as u64 >> 3).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 54) as usize]
     }
 
     #[inline(never)]

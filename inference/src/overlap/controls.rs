@@ -60,7 +60,7 @@ impl Criteria {
             && !sides().any(|side| side.call.did.sees_threads || side.is_stepwise());
         let is_races_only = candidate.is_static_only || controls.iter().any(|calls| have_racing_callbacks(calls.each_ref()));
         let is_strict = compares == candidate.compares_results && !is_races_only && sides().flat_map(Side::unprotected).next().is_none();
-        let locks = |side: usize| controls.iter().any(|calls| calls[side].mutexes().into_iter().next().is_some());
+        let locks = |side: usize| controls.iter().any(|calls| calls[side].mutexes().next().is_some());
         let first_use = first_use::harmful(&orders);
         Ok(Self {
             contract,

@@ -93,8 +93,29 @@ impl<'m> Module<'m> {
         super::shim::Text { data, size: length }.to_text().unwrap_or_default()
     }
 
-    /// The source path, as the compiler was given it.
+    /// The source path, as the compiler was given it. An absolute one is mapped if `atomfix cc` has marked the module for that.
     pub(crate) fn source_name(self) -> String {
+        let given = self.given_source_name();
+        given.starts_with('/').then(|| self.mapped_source_name()).flatten().unwrap_or(given)
+    }
+
+    fn mapped_source_name(self) -> Option<String> {
+        const MARK: &str = "SDK Version";
+        const UNITS: &std::ffi::CStr = c"llvm.dbg.cu";
+        let is_marked = !llvm!(core::LLVMGetModuleFlag(self.raw, MARK.as_ptr().cast(), MARK.len())).is_null();
+        if !is_marked || llvm!(core::LLVMGetNamedMetadataNumOperands(self.raw, UNITS.as_ptr())) != 1 {
+            return None;
+        }
+        let (mut unit, mut length) = (std::ptr::null_mut(), 0);
+        llvm!(core::LLVMGetNamedMetadataOperands(self.raw, UNITS.as_ptr(), &raw mut unit));
+        let unit = llvm!(core::LLVMValueAsMetadata(unit));
+        let file = llvm!(inkwell::llvm_sys::debuginfo::LLVMDIScopeGetFile(unit));
+        let data = llvm!(inkwell::llvm_sys::debuginfo::LLVMDIFileGetFilename(file, &raw mut length));
+        // Clang leaves a path that no map covers absolute.
+        super::shim::Text { data, size: length as usize }.to_text()
+    }
+
+    fn given_source_name(self) -> String {
         let mut length = 0;
         let data = llvm!(core::LLVMGetSourceFileName(self.raw, &raw mut length));
         super::shim::Text { data, size: length }.to_text().unwrap_or_default()

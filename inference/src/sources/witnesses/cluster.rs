@@ -15,7 +15,7 @@ use model::program::Place;
 use predictor::ordered::{Gather, set_of};
 
 use super::object;
-use super::siblings::siblings;
+use super::siblings::{behind, like_callers, siblings};
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data, Entry, Guard, Object, Part, Taking};
 use crate::context::Context;
@@ -95,9 +95,13 @@ fn clusters<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>], witnesses: Vec<&'a Witn
         let record = (has_no_mutex && !witness.needs_lock && !witness.is_of_load).then(|| object::record(holds, &used, &own, &parties));
         // A witness has run all users of its scratch variables. Its other nodes are in helpers that are handed their addresses.
         let others = used.into_iter().filter(|uses| witness.scratch.is_empty() && !uses.is_generic);
-        let (data, record) = (others.flat_map(Uses::points).chain(own.iter().copied()).gather(), record.flatten());
+        let (mut data, record): (BTreeSet<Point>, _) =
+            (others.flat_map(Uses::points).chain(own.iter().copied()).gather(), record.flatten());
+        if witness.is_precaution && has_no_mutex && !witness.is_first_use && witness.scratch.is_empty() {
+            data.extend(parties.iter().flat_map(|party| behind(holds, party)));
+        }
         let mut joined = Cluster { holds, witnesses: vec![witness], record, data, members: BTreeMap::new(), wide: Set::default() };
-        for other in Vec::from_iter(found.extract_if(.., |other| other.record == record && !other.data.is_disjoint(&joined.data))) {
+        for other in Vec::from_iter(found.extract_if(.., |other| other.record == record && other.belongs_with(&joined))) {
             joined.witnesses.extend(other.witnesses);
             joined.data.extend(other.data);
         }
@@ -146,6 +150,21 @@ fn stores(context: &Context<'_>, point: Point) -> bool {
 }
 
 impl<'a> Cluster<'a> {
+    /// Whether it has data in common with another of its record. Two guards that lock the same object in one function are one lock anyway,
+    /// unless one may become an atomic instruction.
+    fn belongs_with(&self, other: &Self) -> bool {
+        let context = self.holds.context;
+        let nodes =
+            |own: &Self| set_of(own.witnesses.iter().flat_map(|witness| &witness.parties).flat_map(|party| points(context, &party.sites)));
+        let functions = |own: &Self| {
+            let (nodes, is_guard) = (nodes(own), own.record.is_some() && own.witnesses.iter().all(|witness| witness.is_precaution));
+            let places = set_of(nodes.iter().flat_map(|&point| context.code.node(point).accesses()).map(|access| &access.place));
+            let is_scalar = places.len() == 1 && nodes.iter().all(|&point| context.code.call(point).is_none());
+            set_of(nodes.iter().map(|point| point.0).filter(|_| is_guard && !is_scalar))
+        };
+        !self.data.is_disjoint(&other.data) || !functions(self).is_disjoint(&functions(other))
+    }
+
     fn claim(mut self, uses: &[Uses<'_>]) -> Claim<'a> {
         let (holds, context, witnesses) = (self.holds, self.holds.context, self.witnesses.clone());
         let locks = witnesses.iter().flat_map(|witness| &witness.parties).map(|party| points(context, &party.lock));
@@ -160,7 +179,7 @@ impl<'a> Cluster<'a> {
         leading.retain(|&point| context.code.may_return(point));
         self.add_parties(&leading);
         // With several mutexes, or one without a name, nothing tells which of them a function lacks.
-        if guards.len() < 2 && !has_unnamed && witnesses.iter().any(|it| it.scratch.is_empty() && !it.is_first_use && !it.is_of_load) {
+        if guards.len() < 2 && !has_unnamed && witnesses.iter().any(|it| !it.is_first_use && !it.is_of_load) {
             self.add_siblings(guards.first(), &used);
         }
         self.leave_out_callbacks(&leading);
@@ -272,7 +291,17 @@ impl<'a> Cluster<'a> {
     fn add_siblings(&mut self, guard: Option<&Held<'_>>, used: &[&Uses<'_>]) {
         let at_fault = self.members.iter().filter(|((_, is_at_fault), _)| *is_at_fault);
         let covered = at_fault.flat_map(|(_, member)| &member.points).copied().gather();
-        for (function, (points, writes)) in siblings(self.holds, (guard, self.record), used, &covered) {
+        // A witness has run all functions that name its scratch variables, but not all their callers.
+        let is_scratch = self.witnesses.iter().all(|it| !it.scratch.is_empty() || it.is_first_use || it.is_of_load);
+        let mut found = siblings(self.holds, (guard, self.record), if is_scratch { &[] } else { used }, &covered);
+        if guard.is_none() && self.record.is_none() {
+            for (function, calls) in like_callers(self.holds, &covered) {
+                let (points, writes) = found.entry(function).or_default();
+                points.extend(calls);
+                *writes = true;
+            }
+        }
+        for (function, (points, writes)) in found {
             if self.witnesses.iter().all(|witness| witness.excluded.contains(&function)) {
                 continue;
             }

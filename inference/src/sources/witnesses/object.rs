@@ -28,7 +28,9 @@ pub(super) fn record<'a>(holds: &Holds<'a>, used: &[&Uses<'a>], nodes: &BTreeSet
         let own = uses.points().filter(|point| nodes.contains(point) && !code.is_library(point.0));
         own.for_each(|point| records.entry(point).or_default().extend(uses.record()));
     }
-    let known = Known { holds, all: records.values().flatten().copied().gather(), records, nodes };
+    let repeated = used.iter().flat_map(|uses| uses.points()).filter(|&(function, node)| code.loop_around(function, node, node).is_some());
+    let walkers = repeated.map(|point| point.0).filter(|&function| !code.is_library(function)).collect();
+    let known = Known { holds, walkers, all: records.values().flatten().copied().gather(), records, nodes };
     let mut votes = BTreeMap::<&'a str, usize>::new();
     for record in parties.iter().filter_map(|party| known.subject(party.clone(), &mut Set::default())) {
         *votes.entry(record).or_default() += 1;
@@ -38,20 +40,25 @@ pub(super) fn record<'a>(holds: &Holds<'a>, used: &[&Uses<'a>], nodes: &BTreeSet
 
 /// The nodes of a witness, and the records that have its data.
 struct Known<'k, 'a> {
-    holds: &'k Holds<'k>,
+    holds: &'k Holds<'a>,
     nodes: &'k BTreeSet<Point>,
     records: BTreeMap<Point, BTreeSet<&'a str>>,
     all: BTreeSet<&'a str>,
+    /// The functions that use such data in a loop.
+    walkers: Set<FunctionId>,
 }
 
 impl<'a> Known<'_, 'a> {
     /// What some nodes of one function work on: its first parameter that has such data, as a container is given before its elements.
-    /// Failing that, what the first of them uses, itself or in a callee.
+    /// The lock of one element cannot cover a walk, so for that any parameter will do. Failing that, what the first of them uses, itself or in a callee.
     fn subject(&self, mut points: Vec<Point>, seen: &mut Set<FunctionId>) -> Option<&'a str> {
         let (code, &(function, _)) = (&self.holds.context.code, points.first()?);
         let given = self.all.iter().filter_map(|&record| Some((*parameters(self.holds, function, record).first()?, record)));
+        let records = code.program.function(function).pointers.behind.iter().filter_map(|(place, _)| record_of(place));
+        let holder = records.filter(|_| self.walkers.contains(function));
+        let holder = holder.filter_map(|record| Some((*parameters(self.holds, function, record).first()?, record)));
         points.arrange_by_key(|point| code.flow(function).rank(point.1));
-        given.min().map(|(_, record)| record).or_else(|| {
+        given.min().or_else(|| holder.min()).map(|(_, record)| record).or_else(|| {
             points.into_iter().find_map(|point| {
                 let within = |callee: FunctionId| Vec::from_iter(code.points(callee).filter(|own| self.nodes.contains(own)));
                 let own = self.records.get(&point).and_then(|records| records.first().copied());
@@ -63,7 +70,7 @@ impl<'a> Known<'_, 'a> {
 }
 
 /// Those of a function's parameters in which it uses fields of a record.
-fn parameters(holds: &Holds<'_>, function: FunctionId, record: &str) -> BTreeSet<usize> {
+pub(super) fn parameters(holds: &Holds<'_>, function: FunctionId, record: &str) -> BTreeSet<usize> {
     let fields = holds.context.code.program.function(function).pointers.behind.iter().filter(|(place, _)| record_of(place) == Some(record));
     let paths = fields.map(|&(_, pointer)| holds.paths[function.index()].path(pointer)).filter(|path| path.offsets.len() == 1);
     paths.filter_map(|path| if let Root::Parameter(number) = path.root { Some(number) } else { None }).gather()

@@ -2,16 +2,18 @@
 //! call them, since the witness shows that threads share the data.
 //!
 //! If the program has a mutex for the data, only writers count, since a reader may skip it on purpose. Otherwise every user of a global,
-//! or of a field of the witnesses' object, counts, unless it only loads it once or fills in a new object.
+//! or of a field of the witnesses' object or its elements, counts, unless it only loads it once or fills in a new object.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::FunctionId;
+use model::ids::{FunctionId, PointerId};
+use model::pointer::Flow;
 use predictor::ordered::Gather;
 
+use super::object::parameters;
 use crate::base::sets::Set;
 use crate::held::guard::Held;
-use crate::held::holds::Holds;
+use crate::held::holds::{Holds, callees};
 use crate::held::paths::{Root, owner};
 use crate::held::set_up::{is_builder, is_set_up, may_be_new};
 use crate::observed::code::Point;
@@ -26,11 +28,13 @@ pub(super) fn siblings(
 ) -> BTreeMap<FunctionId, (BTreeSet<Point>, bool)> {
     let (nesting, code, mut found) = (holds.nesting, &holds.context.code, BTreeMap::<_, (BTreeSet<Point>, bool)>::new());
     let is_plain = |point: &Point| code.call(*point).is_some() || code.node(*point).accesses().iter().any(|own| !own.atomic);
+    let is_given = |function, record| parameters(holds, function, record).len() == 1;
+    let is_of_object = |uses: &Uses<'_>, function| uses.record() == record || record.is_some_and(|record| is_given(function, record));
     for uses in used.iter().filter(|uses| !uses.is_generic) {
         let lacking = |points: Vec<Point>| match guard {
             Some(held) => unlocked(held, uses, points),
             None if uses.record().is_none() => points,
-            None => points.into_iter().filter(|&point| uses.record() == record && is_shared_object(holds, uses, point)).collect(),
+            None => points.into_iter().filter(|&point| is_of_object(uses, point.0) && is_shared_object(holds, uses, point)).collect(),
         };
         let writes: BTreeSet<Point> = lacking(uses.writes().filter(is_plain).collect()).into_iter().gather();
         for point in lacking(uses.points().filter(is_plain).collect()) {
@@ -45,6 +49,49 @@ pub(super) fn siblings(
         (*is_writer || is_reader) && code.is_open(function) && !points.iter().all(is_covered)
     });
     found
+}
+
+/// By function: its calls of several functions that one party calls too, as `begin`, `step` and `end`. Like that party, it carries their state
+/// from one to the next.
+pub(super) fn like_callers(holds: &Holds<'_>, covered: &BTreeSet<Point>) -> BTreeMap<FunctionId, BTreeSet<Point>> {
+    let (context, mut steps) = (holds.context, BTreeMap::<FunctionId, BTreeSet<FunctionId>>::new());
+    for &call in covered.iter().filter(|&&point| context.code.callee(point).is_some()) {
+        steps.entry(call.0).or_default().extend(callees(context, call).into_iter().filter(|&callee| !context.code.is_library(callee)));
+    }
+    let mut found = BTreeMap::<FunctionId, BTreeSet<Point>>::new();
+    for own in steps.values() {
+        let mut callers = BTreeMap::<FunctionId, Vec<(FunctionId, Point)>>::new();
+        for &step in own {
+            holds.nesting.known_callers(step).for_each(|call| callers.entry(call.0).or_default().push((step, call)));
+        }
+        callers.retain(|&caller, calls| context.code.is_open(caller) && calls.iter().any(|(step, _)| *step != calls[0].0));
+        callers.into_iter().for_each(|(caller, calls)| found.entry(caller).or_default().extend(calls.into_iter().map(|(_, call)| call)));
+    }
+    found.retain(|_, calls| !calls.iter().all(|&call| holds.nesting.is_within(call, |own| covered.contains(&own))));
+    found
+}
+
+/// The accesses of a party's function through pointers that it has loaded from its data, as in the rest of a list that the test left empty.
+pub(super) fn behind(holds: &Holds<'_>, party: &[Point]) -> Vec<Point> {
+    let (code, Some(&(function, _))) = (&holds.context.code, party.first()) else { return Vec::new() };
+    let (paths, flows) = (&holds.paths[function.index()], &code.program.function(function).pointers.flows);
+    let own: BTreeSet<PointerId> = party.iter().filter(|&&point| code.call(point).is_none()).flat_map(|point| paths.used(point.1)).gather();
+    let mut loaded = BTreeSet::new();
+    loop {
+        let known = loaded.len();
+        for flow in flows {
+            match *flow {
+                Flow::Load { to, from } if own.contains(&from) || loaded.contains(&from) => _ = loaded.insert(to),
+                Flow::Copy { to, from } | Flow::Step { to, from, .. } if loaded.contains(&from) => _ = loaded.insert(to),
+                _ => {}
+            }
+        }
+        if loaded.len() == known {
+            let is_behind =
+                |point: &Point| !code.node(*point).accesses().is_empty() && paths.used(point.1).any(|pointer| loaded.contains(&pointer));
+            return code.points(function).filter(is_behind).collect();
+        }
+    }
 }
 
 /// Whether the user's code uses a field of an object that others may have. A function that only sets fields of what a call has returned makes it.

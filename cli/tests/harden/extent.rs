@@ -1,0 +1,63 @@
+//! The lock of a witness reaches the uses of its data that the test does not. The library is in `extent/`.
+
+use std::fs;
+use std::path::Path;
+
+use model::address::Address;
+use model::hardening::Hardening;
+use model::repair::Lock;
+
+use crate::harden::harm::script;
+
+const BUILD: &str = r#"mkdir build
+"$ATOMFIX" cc -g -O2 -fPIC -shared lib.c -o build/libpart.so
+"$ATOMFIX" cc -g -O2 test.c -o build/test -Lbuild -lpart -Wl,-rpath,"$PWD/build"
+"$ATOMFIX" profile --project build --seed 1 -- build/test
+"$ATOMFIX" infer build/libpart.so"#;
+
+fn sources() -> &'static Path {
+    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/harden/extent"))
+}
+
+fn plan() -> Hardening {
+    let folder = crate::fixture::shared("extent", |folder| {
+        for name in ["lib.c", "test.c"] {
+            fs::copy(sources().join(name), folder.join(name)).expect("a copy");
+        }
+        script(folder, BUILD);
+    });
+    toml::from_str(&fs::read_to_string(folder.join("build/libpart.so.atomfix/plan.toml")).expect("a plan")).expect("a plan")
+}
+
+/// The only lock with operations in a function.
+fn lock_of<'p>(plan: &'p Hardening, function: &str) -> &'p Lock {
+    let locks = plan.locks.iter().filter(|lock| lock.operations.iter().any(|one| one.source.ends_with(&format!("({function})"))));
+    let [lock] = Vec::from_iter(locks)[..] else { panic!("{function} has not one lock: {:?}", plan.terms) };
+    lock
+}
+
+#[test]
+fn it_covers_what_the_function_reaches_through_the_data() {
+    let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("MIDDLE"));
+    let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));
+    assert!(lock_of(&plan, "handle_close").pairs.iter().any(|pair| pair.to.contains(&place)));
+}
+
+#[test]
+fn it_covers_another_caller_of_the_same_helpers() {
+    let plan = plan();
+    assert_eq!(lock_of(&plan, "encode_round").id, lock_of(&plan, "encode_square").id);
+}
+
+#[test]
+fn a_first_use_that_sets_its_flag_too_early_gets_one() {
+    let plan = plan();
+    assert!(plan.terms[&lock_of(&plan, "add_square").id].restarts);
+}
+
+#[test]
+fn a_walk_locks_the_container() {
+    let plan = plan();
+    let lock = lock_of(&plan, "table_get").id;
+    assert_eq!((lock, plan.address(lock)), (lock_of(&plan, "table_put").id, Some(&Address::Field { record: "table".into(), offset: 0 })));
+}

@@ -1,0 +1,63 @@
+// Each part has a use of its data that the test does not reach, or reaches only in a simple state.
+#include <stdlib.h>
+#include <string.h>
+
+// The test opens one handle at a time, so it never unlinks from the middle.
+struct handle { int number; struct handle *next; };
+static struct handle *handles;
+struct handle *handle_open(int number) {
+  struct handle *own = malloc(sizeof *own);
+  own->number = number, own->next = handles, handles = own;
+  return own;
+}
+void handle_close(int number) {
+  struct handle *before = 0;
+  for (struct handle *own = handles; own; before = own, own = own->next)
+    if (own->number == number) {
+      if (!before)
+        handles = own->next;
+      else
+        before->next = own->next; // MIDDLE
+      free(own);
+      return;
+    }
+}
+
+// Two encoders carry static state across the same three helpers, and the test calls one.
+static int *factors, degree;
+__attribute__((noinline)) static void begin(int n) { factors = calloc(n, sizeof *factors), degree = n; }
+__attribute__((noinline)) static int step(int x) { return factors[x % degree] += x; }
+__attribute__((noinline)) static void end(void) { free(factors), factors = 0; }
+struct code { int sum; };
+void encode_square(struct code *code, int x) { begin(4), code->sum = step(x), end(); }
+void encode_round(struct code *code, int x) { begin(9), code->sum = step(x + 1), end(); }
+
+// The table counts as filled once its second entry is.
+static unsigned squares[8];
+void add_square(unsigned *sum, int x) {
+  if (!squares[1])
+    for (int i = 0; i < 8; i++) squares[i] = i * i;
+  *sum += squares[x];
+}
+
+// A lookup writes nothing, and reads no field of the table that changes.
+struct entry { int key, value; struct entry *next; };
+struct table { int count, size; struct entry **slots; };
+struct table *table_new(void) {
+  struct table *table = calloc(1, sizeof *table);
+  table->size = 1, table->slots = calloc(1, sizeof *table->slots);
+  return table;
+}
+void table_put(struct table *table, int key, int value) {
+  struct entry **slot = &table->slots[key % table->size];
+  for (struct entry *own = *slot; own; own = own->next)
+    if (own->key == key) { own->value = value; return; }
+  struct entry *own = malloc(sizeof *own);
+  *own = (struct entry){key, value, *slot};
+  *slot = own, table->count++;
+}
+int table_get(struct table *table, int key) {
+  for (struct entry *own = table->slots[key % table->size]; own; own = own->next)
+    if (own->key == key) return own->value;
+  return -1;
+}

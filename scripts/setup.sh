@@ -12,15 +12,17 @@ packages="$packages dpkg-dev libevent-dev libbz2-dev libmemcached-tools perl"
 packages="$packages zlib1g-dev bzip2 libgmock-dev tcl nasm pkg-config redis-tools time"
 # The codecs that Debian takes out of htslib, OpenMP for libb2, and what GLib needs.
 packages="$packages libhtscodecs-dev libomp-22-dev libpcre2-dev libffi-dev"
-# What apr-util, wayland and ag need.
-packages="$packages libapr1-dev libexpat1-dev libpcre3-dev"
+# What apr-util and wayland need.
+packages="$packages libapr1-dev libexpat1-dev"
+# ag needs PCRE 1, which Debian 13 lacks. There, name the other programs to `atomfix-bench cost`.
+if grep -qs '^12' /etc/debian_version; then packages="$packages libpcre3-dev"; fi
 # The test suites of whole projects.
 packages="$packages autoconf automake autopoint libtool libbenchmark-dev iproute2 libzmq3-dev libfmt-dev catch2"
 # The solver of `check --strategy mcr`, and git for `check --changed-since`.
 packages="$packages z3 git"
 if [ "${1:-}" = --tests ]; then
     packages="$packages slurmctld slurmd slurm-client"
-    packages="$packages shellcheck procps chromium python3-jsonschema"
+    packages="$packages shellcheck procps chromium python3-jsonschema debhelper"
     packages="$packages libglib2.0-dev libtbb-dev python3-pytest flake8 mypy"
     command -v npm >/dev/null || packages="$packages npm"
 elif [ "${1:-}" = --libraries ]; then

@@ -12,6 +12,7 @@
 //! | it compiles, and has `-W..` | a copy of each such flag, which clang stores with the unit and does not read |
 //! | it has `-flto` | `-fno-lto`, and a note |
 
+pub(super) mod mapped;
 pub(super) mod unsanitized;
 
 use std::ffi::{OsStr, OsString};

@@ -73,7 +73,7 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     let list = list.map(|folder| folder.join(unsanitized::LIST));
     let list = list.map(|path| unsanitized::open(&path).map_err(|source| CaptureError::Read { path, source })).transpose()?;
     let marks = list.as_ref().map(|list| unsanitized::additions(&expanded, list)).unwrap_or_default();
-    command.args(first.unwrap_or_default()).args(&additions.warnings).args(marks).args(last);
+    command.args(first.unwrap_or_default()).args(&additions.warnings).args(marks).args(arguments::mapped::additions(&expanded)).args(last);
     if let Some(folder) = own_header::missing_folder(&expanded) {
         command.arg("-idirafter").arg(folder);
     }

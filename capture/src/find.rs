@@ -71,17 +71,27 @@ pub fn is_generated(path: &Path) -> bool {
 /// Whether two ELF files come from one link. Installing may have stripped one, or changed its run path.
 #[must_use]
 pub fn is_same_link(one: &Path, other: &Path) -> bool {
-    let loaded = |path: &Path| {
-        let content = ReadCache::new(regular(path)?);
-        let (file, mut hasher) = (ElfFile64::<object::Endianness, _>::parse(&content).ok()?, blake3::Hasher::new());
-        for section in file.sections().filter(|section| !matches!(section.name(), Ok(".dynamic" | ".dynstr" | ".dynsym"))) {
-            if matches!(section.flags(), SectionFlags::Elf { sh_flags } if sh_flags & u64::from(elf::SHF_ALLOC) != 0) {
-                hasher.update(section.data().ok()?);
-            }
+    image(one).is_some_and(|own| image(other) == Some(own))
+}
+
+/// What is the same in all files of one link.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Image(blake3::Hash, Option<Vec<String>>);
+
+/// That of an ELF file.
+#[doc(hidden)]
+#[must_use]
+pub fn image(path: &Path) -> Option<Image> {
+    let content = ReadCache::new(regular(path)?);
+    let (file, mut hasher) = (ElfFile64::<object::Endianness, _>::parse(&content).ok()?, blake3::Hasher::new());
+    let may_change = |name| matches!(name, Ok(".dynamic" | ".dynstr" | ".dynsym" | ".note.gnu.build-id"));
+    for section in file.sections().filter(|section| !may_change(section.name())) {
+        if matches!(section.flags(), SectionFlags::Elf { sh_flags } if sh_flags & u64::from(elf::SHF_ALLOC) != 0) {
+            hasher.update(section.data().ok()?);
         }
-        Some((hasher.finalize(), dynamic_strings(path, &[elf::DT_NEEDED, elf::DT_SONAME])))
-    };
-    loaded(one).is_some_and(|image| loaded(other) == Some(image))
+    }
+    Some(Image(hasher.finalize(), dynamic_strings(path, &[elf::DT_NEEDED, elf::DT_SONAME])))
 }
 
 /// The files with a link record in a folder and `depth` levels below, sorted. Links, our own folders and compiler probes are left out.
@@ -114,7 +124,7 @@ pub fn run_path(path: &Path) -> Vec<PathBuf> {
 }
 
 /// The values of the entries of the dynamic section that have one of these tags.
-fn dynamic_strings(path: &Path, tags: &[u32]) -> Option<Vec<String>> {
+pub(super) fn dynamic_strings(path: &Path, tags: &[u32]) -> Option<Vec<String>> {
     let cache = ReadCache::new(File::open(path).ok()?);
     let file = ElfFile64::<object::Endianness, _>::parse(&cache).ok()?;
     let (sections, endian) = (file.elf_section_table(), file.endian());

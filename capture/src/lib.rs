@@ -15,6 +15,8 @@
 pub mod cache;
 pub mod driver;
 pub mod find;
+#[doc(hidden)]
+pub mod installed;
 pub mod linker;
 pub mod rust;
 pub mod toolchain;

@@ -70,14 +70,19 @@ impl Tool {
 
 /// The path of a tool.
 pub fn find(tool: Tool) -> Result<PathBuf, CaptureError> {
-    let versioned = format!("{}-{VERSION}", tool.name());
+    find_named(tool.name())
+}
+
+/// The same for any program of LLVM.
+pub(crate) fn find_named(name: &str) -> Result<PathBuf, CaptureError> {
+    let versioned = format!("{name}-{VERSION}");
     let folder = env::var_os(FOLDER_VARIABLE).filter(|folder| !folder.is_empty()).map(PathBuf::from);
     let found = match &folder {
-        Some(folder) => [folder.join(&versioned), folder.join(tool.name())].into_iter().find(|path| is_program(path)),
+        Some(folder) => [folder.join(&versioned), folder.join(name)].into_iter().find(|path| is_program(path)),
         None => {
             let named = search_path().into_iter().map(|folder| folder.join(&versioned));
-            let mut certain = named.chain(FOLDERS.map(|folder| Path::new(folder).join(tool.name())));
-            certain.find(|path| is_program(path)).or_else(|| unversioned(tool).find(|path| has_our_version(path)))
+            let mut certain = named.chain(FOLDERS.map(|folder| Path::new(folder).join(name)));
+            certain.find(|path| is_program(path)).or_else(|| on_path(name).find(|path| has_our_version(path)))
         }
     };
     found.ok_or(CaptureError::ToolMissing { tool: versioned, looked: folder })
@@ -85,7 +90,11 @@ pub fn find(tool: Tool) -> Result<PathBuf, CaptureError> {
 
 /// The programs of this name, without a version in it, on `PATH` and beside atomfix.
 pub fn unversioned(tool: Tool) -> impl Iterator<Item = PathBuf> {
-    search_path().into_iter().map(move |folder| folder.join(tool.name())).filter(|path| is_program(path))
+    on_path(tool.name())
+}
+
+fn on_path(name: &str) -> impl Iterator<Item = PathBuf> {
+    search_path().into_iter().map(move |folder| folder.join(name)).filter(|path| is_program(path))
 }
 
 /// The version that a tool reports, such as `22.1.8`.

@@ -6,8 +6,8 @@ use std::fs;
 use crate::check::sandbox::Sandbox;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
-const COMMANDS: [&str; 12] =
-    ["doctor", "test", "check", "api", "replay", "fix", "report", "profile", "infer", "harden", "enforce", "migrate"];
+const COMMANDS: [&str; 13] =
+    ["doctor", "test", "check", "api", "replay", "fix", "report", "profile", "infer", "harden", "export", "enforce", "migrate"];
 
 fn page(name: &str) -> String {
     fs::read_to_string(format!("{ROOT}/{name}")).expect(name)
@@ -52,7 +52,7 @@ fn around<'t>(text: &'t str, heading: &str) -> [&'t str; 3] {
 #[test]
 fn the_readmes_example_prints_what_it_shows() {
     let sandbox = Sandbox::new();
-    assert_eq!(follow(&sandbox, &page("README.md")), 5);
+    assert_eq!(follow(&sandbox, &page("README.md")), 6);
     let summary = sandbox.shell("atomfix harden ./account -o account.hard").good().out;
     assert_eq!(summary.matches("account.c:10 .. account.c:14").count(), 1, "{summary}");
 }

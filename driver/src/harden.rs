@@ -134,6 +134,13 @@ pub fn limits(program: &Path, plan: &Hardening, tried: Option<&Tried>) -> Result
     Ok(limits)
 }
 
+/// The arguments with which a program itself was last profiled. `None` if only a command has run it.
+#[doc(hidden)]
+#[must_use]
+pub fn profiled_arguments(program: &Path) -> Option<Vec<std::ffi::OsString>> {
+    Project::of(&capture::find::real_file(program)).profiled_arguments()
+}
+
 /// Refuses an output that cannot be written, or would replace something else than a hardened program.
 pub(crate) fn refuse_output(project: &Project, output: &Path) -> Result<(), Failure> {
     if fs::canonicalize(output).is_ok_and(|output| fs::canonicalize(&project.program).is_ok_and(|original| original == output)) {
@@ -152,7 +159,7 @@ pub(crate) fn apply(
     observer: Observer<'_>,
 ) -> Result<Hardened, Failure> {
     let path = decision.store(project, observer)?;
-    let Decision { plan, inferred } = decision;
+    let Decision { plan, inferred, .. } = decision;
     if !inferred.certificate.checked {
         return Err(rejected(&path, &project::plan_text(&plan), &inferred.certificate));
     }

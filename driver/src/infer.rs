@@ -2,6 +2,8 @@
 
 pub(crate) mod collisions;
 mod load;
+mod lost;
+mod sites;
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,9 +17,8 @@ use model::constraint::Constraint;
 use model::hardening::{Hardening, Mechanism};
 use model::ids::{LockId, SiteKey};
 use model::observation::{Observations, Outcome};
-use model::program::{Call, Callee, Node, NodeKind, Program, Uncovered};
+use model::program::{Program, Uncovered};
 use model::repair::{Repair, Risk};
-use model::site::Position;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -30,6 +31,9 @@ use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
 use crate::project::settings::Settings;
 use crate::project::{self, Project, certificate, profiles};
+pub(crate) use lost::lost_protection;
+pub use lost::refuse_changed;
+use sites::{callees, sites_at};
 
 /// The options of [`infer`] and [`explain`].
 #[derive(Clone, Debug)]
@@ -141,6 +145,8 @@ pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result
 pub(crate) struct Decision {
     pub(crate) plan: Hardening,
     pub(crate) inferred: Inferred,
+    /// What has changed, and so lost its protection.
+    pub(crate) lost: Vec<String>,
 }
 
 impl Decision {
@@ -177,6 +183,8 @@ pub(crate) struct Inputs {
     /// Linkage names, from the options and the settings.
     blocking: Vec<String>,
     changed: Vec<String>,
+    /// The witnesses and collisions whose code has changed.
+    outdated: Vec<String>,
     build: String,
     linked: Linked,
     cache: Cache,
@@ -188,6 +196,23 @@ pub(crate) struct Inputs {
 impl Inputs {
     pub(crate) fn read(project: &Project, linked: &Linked, options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
         Self::read_or(project, linked, options, observer, &Err)
+    }
+
+    /// `None` if nothing is known about the code of this file.
+    pub(crate) fn read_if_known(
+        project: &Project,
+        linked: &Linked,
+        options: &Options,
+        observer: Observer<'_>,
+    ) -> Result<Option<Self>, Failure> {
+        let is_profiled = Cell::new(true);
+        let instead = |_| {
+            is_profiled.set(false);
+            Ok(Observations::default())
+        };
+        let inputs = Self::read_or(project, linked, options, observer, &instead)?;
+        let has_more = !inputs.collisions.is_empty() || !inputs.constraints.is_empty() || !inputs.outdated.is_empty();
+        Ok((is_profiled.get() || has_more).then_some(inputs))
     }
 
     /// `instead` gets the reason why there is no profile to use.
@@ -211,6 +236,9 @@ impl Inputs {
         let witnesses = witnessed::applying(project, &options.profiles, (&program, linked), &settings)?;
         load::warn_of_changes(project, &program, observer)?;
         let collisions = collisions::stored(project, &program, observer)?;
+        let mut outdated = lost::witnesses(project, &options.profiles, &program, observer)?;
+        let logged = project.collisions()?.collisions.into_iter().filter(|(collision, _)| !collisions.contains(collision));
+        outdated.extend(logged.map(|(_, entry)| format!("the repair of {}", entry.lock)));
         let observations = match project.profiles(&program, &options.profiles, &witnesses, observer) {
             Err(_) if !collisions.is_empty() && !project.is_profiled() && options.profiles.is_empty() => Observations::default(),
             found => found.or_else(instead)?,
@@ -234,6 +262,7 @@ impl Inputs {
         observer(Event::Inferring);
         let inputs = Self {
             collisions,
+            outdated,
             examined: Vec::new(),
             memory_orders,
             paper: options.paper || (observations.runs.is_empty() && !observations.paper.runs.is_empty()),
@@ -393,7 +422,10 @@ impl Inputs {
             changed: self.changed.clone(),
             unused,
         };
-        Ok(Decision { plan, inferred })
+        let sites = std::cell::LazyCell::new(|| self.program.sites());
+        let unenforced = self.constraints.iter().filter(|known| known.enforce.sites().iter().any(|site| !sites.contains_key(site)));
+        let unenforced = unenforced.map(|known| format!("the repair of {}", known.failure));
+        Ok(Decision { plan, inferred, lost: self.changed.iter().chain(&self.outdated).cloned().chain(unenforced).collect() })
     }
 }
 
@@ -428,88 +460,4 @@ fn name_as_in_source(plan: &mut Repair) {
     }
     let refused = plan.refused.iter_mut().flat_map(|pair| [&mut pair.why, &mut pair.variable, &mut pair.from, &mut pair.to]);
     refused.for_each(|text| *text = readable(text));
-}
-
-/// The sites that a user means: one by its key, or all accesses at `FILE:LINE` or `FILE:LINE:COLUMN`.
-fn sites_at(program: &Program, text: &str, counts: fn(&Node) -> bool) -> Result<Vec<SiteKey>, Failure> {
-    if let Ok(site) = text.parse() {
-        return Ok(vec![site]);
-    }
-    let unreadable = || {
-        Failure::usage(format!("--explain {text}: not a place in the source"), "write FILE:LINE, FILE:LINE:COLUMN or a key of plan.toml")
-    };
-    let (before, last) = text.rsplit_once(':').ok_or_else(unreadable)?;
-    let last: u32 = last.parse().map_err(|_| unreadable())?;
-    let (file, line, column) = match before.rsplit_once(':').and_then(|(file, line)| Some((file, line.parse::<u32>().ok()?))) {
-        Some((file, line)) => (file, line, Some(last)),
-        None => (before, last, None),
-    };
-    let is_meant = |position: &Position| {
-        let ends = Path::new(&position.file).ends_with(file);
-        ends && position.line == line && column.is_none_or(|column| column == position.column)
-    };
-    let meant: Vec<&Node> =
-        program.functions.iter().flat_map(|function| &function.nodes).filter(|node| node.source.0.first().is_some_and(is_meant)).collect();
-    let found: Vec<SiteKey> = meant.iter().filter(|node| counts(node)).filter_map(|node| node.site).collect();
-    if found.is_empty() {
-        let called: BTreeSet<&str> = meant.iter().flat_map(|node| callees(node)).collect();
-        let what = format!("--explain {text}: this location has no access to possibly shared memory");
-        return Err(if called.is_empty() {
-            Failure::usage(what, "line numbers refer to the build that was profiled")
-        } else {
-            let called: Vec<String> = called.into_iter().map(readable).collect();
-            Failure::usage(
-                format!("{what}, only calls of {}", called.join(", ")),
-                "name a line inside those functions; their accesses can be part of a pair",
-            )
-        });
-    }
-    Ok(found)
-}
-
-/// The functions that a node is known to call.
-fn callees(node: &Node) -> Vec<&str> {
-    match &node.kind {
-        NodeKind::Call(Call { callee: Callee::Direct(name), .. }) => vec![name],
-        NodeKind::Call(Call { callee: Callee::OneOf(names), .. }) => names.iter().map(String::as_str).collect(),
-        _ => Vec::new(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn sites_are_found_by_line_column_and_key() {
-        use model::pair::Rw;
-        use model::program::{Access, Function, Node, NodeKind, Place};
-        use model::site::Source;
-        let node = |key, line, column| {
-            let place = Place::Global { name: "x".to_owned(), offset: 0 };
-            let position = Position { file: "./src/a.c".to_owned(), line, column, function: "f".to_owned() };
-            let kind = NodeKind::Access(Access { rw: Rw::Read, place, atomic: false, bytes: Some(4), covers: Vec::new() });
-            Node { kind, site: Some(SiteKey(key)), source: Source(vec![position]), successors: Vec::new() }
-        };
-        let function = Function {
-            key: "f0000000000000000".parse().expect("a key"),
-            name: "f".to_owned(),
-            local: false,
-            module: "a.c".to_owned(),
-            signature: "void ()".to_owned(),
-            nodes: vec![node(1, 3, 1), node(2, 3, 7), node(3, 4, 1)],
-            pointers: model::pointer::Pointers::default(),
-            counted: Vec::new(),
-            refused: None,
-        };
-        let program = Program { functions: vec![function], ..Program::default() };
-        let found =
-            |text: &str| sites_at(&program, text, |_| true).ok().map(|sites| sites.into_iter().map(|site| site.0).collect::<Vec<_>>());
-        assert_eq!(found("a.c:3"), Some(vec![1, 2]));
-        assert_eq!(found("src/a.c:3:7"), Some(vec![2]));
-        assert_eq!(found("s0000000000000009"), Some(vec![9]));
-        for nowhere in ["a.c:5", "b.c:3", "a.c:3:2", "a.c", "a.c:x", "c:3"] {
-            assert_eq!(found(nowhere), None, "{nowhere}");
-        }
-    }
 }

@@ -64,6 +64,8 @@ pub mod report;
 
 pub mod migrate;
 
+pub mod package;
+
 pub use api::api;
 pub use base::error::{Cause, Failure};
 pub use base::event::{Event, Observer};

@@ -1,5 +1,7 @@
 //! Gathers a program's plan, sources and last explorations, and writes them in one of the formats of the `report` crate.
 
+mod ledger;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -17,7 +19,7 @@ use report::{SourceFile, line_of};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
-use crate::base::wording::{counted, pasted, readable};
+use crate::base::wording::{counted, means, pasted, readable};
 use crate::build::extracted::extracted;
 use crate::build::gated::{Subject, joined};
 use crate::build::source_files::SourceFiles;
@@ -28,8 +30,10 @@ use crate::load::Collisions;
 use crate::load::collisions::Logged;
 use crate::load::reports::text_of;
 use crate::patch;
+use crate::project::Project;
 use crate::project::captured::refuse_unwritable;
 use crate::project::settings::Settings;
+use crate::project::unrepaired::cut_short;
 
 /// What to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -138,6 +142,8 @@ fn gather(
 ) -> Result<(report::Subject, Diagnosed), Failure> {
     let mut subject = Subject::open_any(&options.program, &[], observer)?;
     let (project, own) = (&subject.project, subject.own());
+    // The stored files lie beside the original.
+    let original = own.capture.record.hardened.as_ref().map_or_else(|| project.clone(), |hardened| Project::of(&hardened.original));
     let mut program = subject.extracted(observer)?;
     if own.capture.record.hardened.is_none() && project.plan_path().exists() {
         // A plan is checked against its own file's code, without the libraries.
@@ -146,7 +152,8 @@ fn gather(
         subject.plan = [plan].into_iter().chain(subject.plan).reduce(joined);
     }
     let before = summary::last(&subject, Build::Original);
-    if subject.plan.is_none() && before.is_none() && collisions.is_none() {
+    let tested = summary::tested(&subject);
+    if subject.plan.is_none() && before.is_none() && tested.is_empty() && collisions.is_none() {
         let what = format!("{}: there is no plan to report on", options.program.display());
         return Err(Failure::usage(what, format!("run `atomfix fix {} -o OUT`, or `profile` and `harden`", pasted(&options.program))));
     }
@@ -158,6 +165,13 @@ fn gather(
     diagnosed.precautions = plan.of_class(Class::Precaution).map(|lock| lock.id).collect();
     (diagnosed.bugs, diagnosed.root) = (patch::known(&subject), root.to_owned());
     diagnosed.collisions = collisions.map(|all| all.found.clone()).unwrap_or_default();
+    diagnosed.ledger = ledger::entries(&original, (&program, &plan), before.iter().flat_map(|search| &search.failures).chain(&tested))?;
+    (diagnosed.tested, diagnosed.cut_short) = (tested, cut_short(&original.program, &[]));
+    let described = |lock: &model::repair::Lock| {
+        (lock.id, [means(&plan, lock).to_owned(), plan.evidence(lock.id).next().map(|strongest| strongest.to_string()).unwrap_or_default()])
+    };
+    diagnosed.described = plan.locks.iter().map(described).collect();
+    diagnosed.repairs_ns = Some(plan.repairs().predicted_ns());
     let mut gathered = report::Subject {
         name: options.program.display().to_string(),
         lock_order: inference::repair::lock_order(&program, &plan).into_iter().map(|edge| edge.map(title)).collect(),
@@ -206,7 +220,8 @@ fn add_sources(subject: &mut report::Subject, diagnosed: &Diagnosed, files: &Sou
     let locked: BTreeSet<_> = subject.plan.locks.iter().flat_map(|lock| lock.functions()).collect();
     let nodes = subject.program.functions.iter().filter(|function| locked.contains(&function.key)).flat_map(|function| &function.nodes);
     let failures = subject.before.iter().chain(&subject.after).flat_map(|search| &search.failures);
-    let places = failures.flat_map(|failure| failure.timeline.iter().map(|step| &step.location).chain([&failure.location]));
+    let places =
+        failures.chain(&diagnosed.tested).flat_map(|failure| failure.timeline.iter().map(|step| &step.location).chain([&failure.location]));
     let places = places.chain(diagnosed.collisions.iter().map(|one| &one.place));
     let places = places.chain(subject.plan.refused.iter().map(|pair| &pair.from)).filter_map(|place| Some(line_of(place)?.0));
     let names: BTreeSet<&str> = nodes.flat_map(|node| &node.source.0).map(|position| &*position.file).chain(places).collect();

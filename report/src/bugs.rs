@@ -1,6 +1,6 @@
 //! Bugs as reports tell them: the accesses that matter, and the verified patch or the reason why there is none.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use model::ids::LockId;
@@ -29,6 +29,41 @@ pub struct Diagnosed {
     /// What production has logged.
     #[doc(hidden)]
     pub collisions: Vec<Collided>,
+    /// The bugs that any command has found.
+    #[doc(hidden)]
+    pub ledger: Vec<Entry>,
+    /// The failures of `atomfix test`.
+    #[doc(hidden)]
+    pub tested: Vec<Finding>,
+    /// What `profile` did not finish, a sentence each.
+    #[doc(hidden)]
+    pub cut_short: Vec<String>,
+    /// How each lock works, and why it exists.
+    #[doc(hidden)]
+    pub described: BTreeMap<LockId, [String; 2]>,
+    /// The predicted cost of the locks that cannot pause.
+    #[doc(hidden)]
+    pub repairs_ns: Option<u64>,
+}
+
+/// A bug, and what the plan does about it.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Entry {
+    pub standing: Standing,
+    pub failure: String,
+    pub evidence: &'static str,
+    pub lock: Option<String>,
+}
+
+/// The worst first.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Standing {
+    Open,
+    Precaution,
+    Repaired,
 }
 
 /// A data race that a hardened program saw under a precaution.

@@ -1,5 +1,7 @@
 //! `cargo atomfix`, also called as `atomfix cargo`: builds, explores and replays unmodified Rust.
 
+mod selection;
+
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -9,7 +11,7 @@ use anyhow::Context;
 use driver::Failure;
 use driver::cargo::{Filter, Goal};
 
-use super::cargo_selection::Selection;
+use self::selection::Selection;
 use super::{replay, test};
 use crate::options;
 use crate::render::paths::relative;

@@ -9,7 +9,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ("Build", &["cc", "c++", "doctor"]),
     ("Find bugs", &["test", "check", "api", "cargo", "replay"]),
     ("Repair them", &["fix", "report"]),
-    ("Harden a program", &["profile", "infer", "harden", "enforce"]),
+    ("Harden a program", &["profile", "infer", "harden", "export", "enforce"]),
     ("Improve tests", &["migrate"]),
 ];
 
@@ -25,7 +25,7 @@ const COMMON: [(&str, &str); 8] = [
     ("api", "class scenario fix coverage"),
     ("profile", "project runs swap duration no-experiments explore"),
     ("infer", "explain profile max-overhead"),
-    ("harden", "plan race-report profile max-overhead measure swap"),
+    ("harden", "project require-unchanged plan race-report profile max-overhead measure swap"),
 ];
 
 /// The command line with its commands under those headings.

@@ -17,17 +17,24 @@ use crate::terminal::{interruption, progress};
 const EXAMPLES: &str = "Examples:
   atomfix harden ./app -o app.hard                      Infer a plan and inject its locks
   atomfix harden ./app -o app.hard --measure -- big.in  Limit the overhead on ./app big.in to 5%
-  atomfix harden ./app -o app.hard --plan edited.toml   Check and apply an edited plan";
+  atomfix harden ./app -o app.hard --plan edited.toml   Check and apply an edited plan
+  atomfix harden --project build debian/tmp             Harden all that the build has installed there";
 
 /// The command line of `harden`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// The program or shared library, built with `atomfix cc` and profiled
+    /// The program or shared library, built with `atomfix cc` and profiled; with --project, the installed tree
     program: PathBuf,
     /// Write the hardened program to this file
-    #[arg(short, long, value_name = "OUT")]
-    output: PathBuf,
+    #[arg(short, long, value_name = "OUT", required_unless_present = "project")]
+    output: Option<PathBuf>,
+    /// Replace each installed program and library of this build folder by its hardened form
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["output", "plan", "measure", "race_report", "no_experiments"])]
+    project: Option<PathBuf>,
+    /// Fail if code has changed since it was profiled, and so lost its protection
+    #[arg(long, conflicts_with = "plan")]
+    require_unchanged: bool,
     /// Use this plan instead of inferring one
     #[arg(long, value_name = "FILE", conflicts_with = "race_report")]
     plan: Option<PathBuf>,
@@ -53,12 +60,23 @@ pub(crate) struct Arguments {
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     arguments.json.prepare()?;
+    if let Some(build) = &arguments.project {
+        let options = arguments.choices.options(arguments.program);
+        let done = progress::shown(|observer| driver::package::harden_installed(build, &options, arguments.require_unchanged, observer))?;
+        arguments.json.write(|| render::harden::package::json(&done))?;
+        render::harden::package::show_installed(&done, detail);
+        return Ok(Exit::Clean.into());
+    }
+    let output = arguments.output.unwrap_or_default();
     let interrupt = arguments.measure.then(interruption::catch).transpose()?;
     let measure = interrupt.map(|interrupt| Workload { arguments: arguments.workload, swap: arguments.swap, interrupt });
-    let options = Options { infer: arguments.choices.options(arguments.program), output: arguments.output, plan: arguments.plan, measure };
+    let options = Options { infer: arguments.choices.options(arguments.program), output, plan: arguments.plan, measure };
     if options.plan.is_none() {
         arguments.races.repair(&options.infer, (!arguments.stored.no_experiments).then_some(OVERLAPPING), detail)?;
         arguments.stored.repair(&options.infer)?;
+    }
+    if arguments.require_unchanged {
+        driver::infer::refuse_changed(&options.infer)?;
     }
     let (hardened, tried) = progress::shown(|observer| match arguments.stored.no_experiments {
         true => driver::harden(&options, observer).map(|hardened| (hardened, None)),

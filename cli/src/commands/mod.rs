@@ -4,7 +4,6 @@
 
 mod api;
 mod cargo;
-mod cargo_selection;
 mod cc;
 mod check;
 mod check_prediction;
@@ -12,6 +11,7 @@ mod check_swap;
 mod conflicts;
 mod doctor;
 mod enforce;
+mod export;
 mod fix;
 mod groups;
 mod harden;
@@ -98,6 +98,8 @@ enum Command {
     Infer(infer::Arguments),
     /// Build the program with the plan's locks in it
     Harden(harden::Arguments),
+    /// Keep what was learned about a build folder, for package builds
+    Export(export::Arguments),
     /// Build the program with monitors that hold threads to keep your properties
     Enforce(enforce::Arguments),
     /// Search thread schedules for failures; compare a hardened build with its original
@@ -165,6 +167,7 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
         Command::Profile(arguments) => profile::run(arguments, detail),
         Command::Infer(arguments) => infer::run(arguments, detail),
         Command::Harden(arguments) => harden::run(arguments, detail),
+        Command::Export(arguments) => export::run(&arguments),
         Command::Enforce(arguments) => enforce::run(arguments, detail),
         Command::Check(arguments) => check::run(arguments, detail),
         Command::Test(arguments) => test::run(arguments, detail),

@@ -116,6 +116,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if let Some(left) = done.unrepaired() {
         driver::fix::store_unrepaired(&options.program, options.tree, &left)?;
     }
+    if !arguments.no_experiments {
+        driver::fix::store_cut_short(&options.program, options.tree, &done.cut_short())?;
+    }
     Ok(Exit::Clean.unless(done.recorded.as_ref().and_then(|recorded| recorded.doubt.as_deref())).into())
 }
 

@@ -1,4 +1,4 @@
-//! The first lines of a plan's summary: what repairs always protect, what precautions protect while they are cheap, and what is
+//! The first lines of a plan's summary: what repairs always protect, what precautions cover while they are cheap, and what is
 //! unprotected.
 //!
 //! It gives no percentage of protected pairs, because most atomic pairs inferred for a large program are speculative.
@@ -48,7 +48,7 @@ pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> V
     let classes = [
         ("protected under any load", always),
         ("protected within the limits below", limited),
-        ("protected only within the overhead budget", precautions),
+        ("covered only by precautions, which can pause", precautions),
         ("not protected", refused),
     ];
     lines.extend(classes.into_iter().filter(|(_, parts)| !parts.is_empty()).map(|(title, parts)| format!("{title}: {}", parts.join(", "))));

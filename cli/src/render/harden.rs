@@ -1,6 +1,8 @@
 //! The output of `atomfix harden`.
 
-use driver::harden::{Hardened, Options, Tried};
+pub(crate) mod package;
+
+use driver::harden::{Hardened, Options, Tried, profiled_arguments};
 use driver::infer::repaired_failures;
 use driver::wording::{counted, pasted, readable};
 use model::hardening::Hardening;
@@ -51,8 +53,12 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>
     for library in &hardened.unhardened {
         println!("note: harden each library separately: atomfix harden {} -o OUT", relative(&pasted(library)));
     }
-    match hardened.is_library {
-        true => println!("Next: put it in the original's place, and run `atomfix check` on a client built with `atomfix cc`"),
-        false => println!("Next: atomfix check {} -- ARGS", pasted(&options.output)),
+    // A library, or a program that a command starts, cannot be searched by itself.
+    match profiled_arguments(&options.infer.program).filter(|_| !hardened.is_library) {
+        Some(arguments) => {
+            let words: String = arguments.iter().map(|word| format!(" {}", pasted(word.as_ref()))).collect();
+            println!("Next: atomfix check {} --timeout 60{}{words}", pasted(&options.output), if words.is_empty() { "" } else { " --" });
+        }
+        None => println!("Next: atomfix report {} -o report.html", pasted(&options.output)),
     }
 }

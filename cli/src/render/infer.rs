@@ -3,13 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use driver::fix::{Justified, Repaired, unrepaired_failures};
+use driver::fix::{Justified, Repaired, cut_short, unrepaired_failures};
 use driver::infer::{Inferred, Options, Planned, repaired_failures};
-use driver::wording::{counted, not_covered, pasted, readable, span};
+use driver::wording::{counted, means, not_covered, pasted, readable, span};
 use inference::repair::DEFAULT_OVERHEAD;
-use model::hardening::{Class, HARDENING_SCHEMA, Hardening, Mechanism};
+use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::plan::confidence;
-use model::repair::{Key, Lock, Pair, RefusedPair, Repair, Share, Tier};
+use model::repair::{Lock, Pair, RefusedPair, Repair, Share, Tier};
 
 use super::Detail;
 use super::gains::{Limits, gains, one_per_region};
@@ -32,9 +32,10 @@ pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, limit
     );
 }
 
-/// Prints the failures that `profile` could not repair.
+/// Prints the failures that `profile` could not repair, and what it did not finish.
 pub(crate) fn show_unrepaired(options: &Options) {
     unrepaired_failures(&options.program).iter().for_each(|failure| println!("found by `profile`, and not repaired: {failure}"));
+    cut_short(&options.program, &options.profiles).iter().for_each(|what| println!("cut short by `profile`: {what}"));
 }
 
 /// Prints what the stored failures have led to, if anything.
@@ -163,15 +164,8 @@ pub(super) fn lock_title(plan: &Hardening, lock: &Lock) -> String {
     if !lock.order.is_empty() {
         return format!("{} orders {}", lock.id, lock.variable);
     }
-    let by = match lock.by {
-        _ if plan.mechanism(lock.id) == Mechanism::Atomic => ", by an atomic instruction",
-        _ if plan.mechanism(lock.id) == Mechanism::Copies => ", by a copy for each call",
-        Key::Type => "",
-        Key::Object => ", per object",
-        Key::Mutex if plan.address(lock.id).is_some() => ", by taking the program's mutex",
-        Key::Mutex => ", by keeping the program's mutex",
-    };
-    format!("{} protects {}{by}", lock.id, lock.variable)
+    let means = means(plan, lock);
+    format!("{} protects {}{}{means}", lock.id, lock.variable, if means.is_empty() { "" } else { ", " })
 }
 
 fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {

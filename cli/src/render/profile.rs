@@ -48,6 +48,25 @@ impl Done {
         ];
         lists.iter().any(Option::is_some).then(|| lists.into_iter().flatten().flatten().collect())
     }
+
+    /// What they did not finish, a sentence each.
+    pub(crate) fn cut_short(&self) -> Vec<String> {
+        let mut all = Vec::from_iter(self.skipped.iter().map(|why| format!("no schedules were searched {why}")));
+        let mut add = |count: usize, noun: &str, what: &str| all.extend((count > 0).then(|| format!("{} {what}", counted(count, noun))));
+        if let Some(done) = &self.experiments {
+            add(usize::from(done.timed_out || done.schedules == 0 && !done.failed), "search", "of schedules ran out of time");
+            add(done.unreached, "pair", "of accesses could not be interleaved");
+        }
+        self.forced.iter().for_each(|done| add(done.unfinished, "place", "needed more attempts to interleave real threads"));
+        if let Some(done) = &self.recorded {
+            add(done.unexplored.values().map(Vec::len).sum(), "process", "with shared data could not be explored");
+        }
+        if let Some(done) = &self.overlapped {
+            add(done.counts.undecided, "pair", "of overlapped calls stayed undecided");
+            add(done.cut.len() + done.skipped.values().map(Vec::len).sum::<usize>(), "test", "could not be traced to the end");
+        }
+        all
+    }
 }
 
 /// Prints how the runs ended and what was learned.

@@ -195,6 +195,22 @@ pub fn span(from: &str, to: &str) -> String {
     if from == to { to.to_owned() } else { format!("{} .. {to}", from.split_once(" (").map_or(from, |(place, _)| place)) }
 }
 
+/// How a lock protects its data. It is empty for one lock that serves the whole process.
+#[doc(hidden)]
+#[must_use]
+pub fn means(plan: &model::hardening::Hardening, lock: &model::repair::Lock) -> &'static str {
+    use model::hardening::Mechanism;
+    use model::repair::Key;
+    match lock.by {
+        _ if plan.mechanism(lock.id) == Mechanism::Atomic => "by an atomic instruction",
+        _ if plan.mechanism(lock.id) == Mechanism::Copies => "by a copy for each call",
+        Key::Type => "",
+        Key::Object => "per object",
+        Key::Mutex if plan.address(lock.id).is_some() => "by taking the program's mutex",
+        Key::Mutex => "by keeping the program's mutex",
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -17,6 +17,7 @@ use crate::base::input;
 use crate::base::wording::{pasted, readable};
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
+use crate::project::failures::named;
 
 /// A summary has so many distinct outputs.
 const MOST_OUTCOMES: usize = 20;
@@ -142,6 +143,23 @@ pub(super) fn store(runner: &Runner<'_>, checked: &CheckedBuild) -> Result<(), F
     let stored = Stored { search: checked.summary(), conditions, cut: checked.result.cut };
     let text = serde_json::to_string(&stored).expect("a summary has a JSON form");
     runner.subject.project.store_text(&name(&runner.subject, checked.result.build), &text).map(drop)
+}
+
+/// Keeps the failures of one test of `atomfix test`, which has this folder for its schedules.
+pub(crate) fn store_tested(subject: &Subject, test: &std::path::Path, checked: &CheckedBuild) -> Result<(), Failure> {
+    let name =
+        format!("build/{}{:016x}.json", tested_prefix(subject), model::ids::fnv1a(test.file_name().unwrap_or_default().as_encoded_bytes()));
+    subject.project.store_text(&name, &serde_json::to_string(&checked.summary().failures).expect("a summary has a JSON form")).map(drop)
+}
+
+fn tested_prefix(subject: &Subject) -> String {
+    format!("tested-{}-", subject.identity(Build::Original))
+}
+
+/// The failures that `atomfix test` has found in the original.
+pub(crate) fn tested(subject: &Subject) -> Vec<Finding> {
+    let read = |path| serde_json::from_slice::<Vec<Finding>>(&std::fs::read(path).ok()?).ok();
+    named(&subject.project.folder.join("build"), &tested_prefix(subject)).into_iter().filter_map(read).flatten().collect()
 }
 
 /// Like all of the `build` folder, a summary that cannot be read counts as absent.

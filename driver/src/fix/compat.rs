@@ -13,7 +13,7 @@ pub use crate::experiments::served::profile_with_clients;
 pub use crate::experiments::stored::{Repaired, repair_stored};
 pub use crate::experiments::witnesses::Finding;
 pub use crate::project::constraints::Justified;
-pub use crate::project::unrepaired::{store_unrepaired, unrepaired_failures};
+pub use crate::project::unrepaired::{cut_short, store_cut_short, store_unrepaired, unrepaired_failures};
 pub use crate::repair::unrepaired::Unrepaired;
 
 /// [`fix_with`] in a memory model.

@@ -69,7 +69,7 @@ fn start_of(folder: &Path) -> String {
 }
 
 /// The entries of a folder whose names begin so, in order.
-fn named(folder: &Path, prefix: &str) -> Vec<PathBuf> {
+pub(crate) fn named(folder: &Path, prefix: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let mut paths: Vec<PathBuf> =
         entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(prefix)).map(|entry| entry.path()).collect();

@@ -1,8 +1,11 @@
 //! Stored profiles, and what they say about one build. A profile belongs to code: whatever links the same functions can use it.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::fs::File;
+use std::io::{BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 
+use lzma_rust2::{LzipOptions, LzipReader, LzipWriter};
 use model::ids::{FunctionKey, SiteKey};
 use model::observation::Observations;
 use model::operation::{Effect, entry_of, is_standard_library};
@@ -137,8 +140,25 @@ fn profile_in(place: &Path) -> Result<PathBuf, Failure> {
     })
 }
 
-pub(super) fn read(path: &Path) -> Result<Observations, Failure> {
-    let bytes = crate::base::input::read_framed(path).map_err(|error| {
+/// The bytes of a profile as an export has them.
+pub(crate) fn compressed(bytes: Vec<u8>) -> Vec<u8> {
+    let mut writer = LzipWriter::new(Vec::new(), LzipOptions::with_preset(3));
+    writer.write_all(&bytes).and_then(|()| writer.finish()).unwrap_or(bytes)
+}
+
+fn read_bytes(path: &Path) -> std::io::Result<Vec<u8>> {
+    /// A longer one is cut off, and so counts as damaged.
+    const MOST_BYTES: u64 = 1 << 30;
+    let mut bytes = crate::base::input::read_framed(path)?;
+    if bytes.starts_with(b"LZIP") {
+        bytes.clear();
+        LzipReader::new(BufReader::new(File::open(path)?)).take(MOST_BYTES).read_to_end(&mut bytes)?;
+    }
+    Ok(bytes)
+}
+
+pub(crate) fn read(path: &Path) -> Result<Observations, Failure> {
+    let bytes = read_bytes(path).map_err(|error| {
         let next = format!("make it readable, or move it away and profile again; see `ls -ld {}`", pasted(path.parent().unwrap_or(path)));
         Failure::usage(format!("{}: cannot read: {error}", path.display()), next)
     })?;

@@ -1,5 +1,5 @@
-//! Caches the failures that the last `profile` found and could not repair, so that `infer` and `harden` can report them again. The file may
-//! be missing.
+//! Caches the failures that the last `profile` found and could not repair, and the searches that it cut short, so that later commands can
+//! report them again. The files may be missing.
 
 use std::fs;
 use std::path::Path;
@@ -8,6 +8,7 @@ use super::{Project, profiles};
 use crate::base::error::Failure;
 
 const FILE: &str = "build/unrepaired.json";
+const CUT_SHORT: &str = "build/cut-short.json";
 
 /// Notes the failures that the experiments after a `profile` have left, in place of earlier ones.
 /// `profiled` is a program, or with `is_tree` a build folder.
@@ -26,4 +27,21 @@ pub fn unrepaired_failures(program: &Path) -> Vec<String> {
     let mut left = [own].into_iter().chain(tree).find_map(read).unwrap_or_default();
     left.retain(|failure| repaired.iter().all(|known| known.failure != *failure));
     left
+}
+
+/// Notes what the experiments after a `profile` did not finish, a sentence each, in place of earlier ones.
+#[doc(hidden)]
+pub fn store_cut_short(profiled: &Path, is_tree: bool, sentences: &[String]) -> Result<(), Failure> {
+    let project = if is_tree { Project::of_tree(profiled) } else { Project::of(&capture::find::real_file(profiled)) };
+    project.subfolder("build")?;
+    project.store_text(CUT_SHORT, &serde_json::to_string(sentences).expect("strings have a JSON form")).map(drop)
+}
+
+/// Those of a program, and of the `named` profiles or else its build tree.
+#[doc(hidden)]
+#[must_use]
+pub fn cut_short(program: &Path, named: &[std::path::PathBuf]) -> Vec<String> {
+    let own = Project::of(&capture::find::real_file(program));
+    let read = |project: Project| serde_json::from_slice::<Vec<String>>(&fs::read(project.folder.join(CUT_SHORT)).ok()?).ok();
+    profiles::owners(&own, named).into_iter().chain([own]).filter_map(read).flatten().collect()
 }

@@ -10,9 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::repair::{Key, Lock, Share, Tier};
 use serde_json::{Value, json};
 
-use crate::bugs::{Bug, Diagnosed};
+use crate::bugs::{Bug, Diagnosed, Entry, Standing};
 use crate::coverage::Coverage;
-use crate::input::{Search, Step, Subject};
+use crate::input::{Finding, Search, Step, Subject};
 use crate::template::render;
 
 /// The page lists so many unprotected pairs of each risk class.
@@ -50,16 +50,17 @@ pub fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage
         locks
             .iter()
             .filter(|lock| diagnosed.precautions.contains(&lock.id) == is_precaution)
-            .map(|lock| lock_row(subject, lock))
+            .map(|lock| lock_row(subject, diagnosed, lock))
             .collect::<Value>()
     };
     let values = json!({
         "name": subject.name,
         "before": subject.before,
         "after": subject.after,
-        "failures": failures(subject),
-        "protected": locks.iter().map(|lock| lock.pairs.len()).sum::<usize>(),
-        "pairs": plan.locks.iter().map(|lock| lock.pairs.len()).sum::<usize>() + plan.refused.len(),
+        "failures": failures(subject, &diagnosed.tested),
+        "ledger": ledger(subject, diagnosed),
+        "cut_short": diagnosed.cut_short,
+        "repairs_cost": diagnosed.repairs_ns.map(|nanoseconds| cost(subject, nanoseconds)),
         "cost": cost(subject, plan.predicted_ns()),
         "shares": plan.shares.iter().map(share).collect::<Value>(),
         "bugs": diagnosed.bugs.iter().map(|bug| bug_section(subject, diagnosed, bug)).collect::<Value>(),
@@ -77,6 +78,17 @@ pub fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage
         "style": include_str!("../../templates/page.css"),
     });
     render(include_str!("../../templates/page.html"), &values)
+}
+
+/// A search that still finds a failure in the hardened build has the last word on it.
+fn ledger(subject: &Subject, diagnosed: &Diagnosed) -> Vec<Entry> {
+    let mut entries = diagnosed.ledger.clone();
+    for left in subject.after.iter().flat_map(|search| &search.failures) {
+        let failure = format!("{} at {}", left.kind, left.location);
+        entries.retain(|entry| entry.failure != failure);
+        entries.insert(0, Entry { standing: Standing::Open, failure, evidence: "A search found it in the hardened build", lock: None });
+    }
+    entries
 }
 
 fn bug_section(subject: &Subject, diagnosed: &Diagnosed, bug: &Bug) -> Value {
@@ -110,24 +122,26 @@ fn cost(subject: &Subject, nanoseconds: u64) -> String {
     }
 }
 
-fn lock_row(subject: &Subject, lock: &Lock) -> Value {
+fn lock_row(subject: &Subject, diagnosed: &Diagnosed, lock: &Lock) -> Value {
+    let [means, reason] = diagnosed.described.get(&lock.id).cloned().unwrap_or_default();
     let kind = match lock.by {
         _ if !lock.order.is_empty() => "order",
+        _ if !means.is_empty() => &means,
         Key::Type => "one lock",
         Key::Object => "per object",
         Key::Mutex => "keeps the program's mutex",
     };
     let certified = lock.pairs.iter().filter(|pair| pair.tier == Tier::Certified).count();
     json!({
-        "id": lock.id.to_string(), "protects": lock.variable, "kind": kind, "certified": certified, "guarded": lock.pairs.len() - certified,
+        "id": lock.id.to_string(), "protects": lock.variable, "kind": kind, "reason": reason, "certified": certified, "guarded": lock.pairs.len() - certified,
         "acquisitions": lock.cost, "cost": cost(subject, lock.predicted_ns),
     })
 }
 
-/// Each failure of either build once, those that are left first.
-fn failures(subject: &Subject) -> Vec<Value> {
+/// Each failure of either build once: those that are left first, and last those that only `test` has found.
+fn failures(subject: &Subject, tested: &[Finding]) -> Vec<Value> {
     let (mut rows, mut seen) = (Vec::new(), BTreeSet::new());
-    let all = [&subject.after, &subject.before].into_iter().flatten().flat_map(|search| &search.failures);
+    let all = [&subject.after, &subject.before].into_iter().flatten().flat_map(|search| &search.failures).chain(tested);
     for failure in all.filter(|failure| seen.insert((failure.kind, &failure.location))) {
         let count = |search: &Option<Search>| {
             search

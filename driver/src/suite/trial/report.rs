@@ -10,7 +10,7 @@ use crate::base::wording::readable;
 use crate::check::explanation::Explanation;
 use crate::check::explanation::backtraces::CallStacks;
 use crate::check::explanation::explain::Depth;
-use crate::check::{CheckedBuild, conclusion, stage};
+use crate::check::{CheckedBuild, conclusion, stage, summary};
 use crate::proxy::desk;
 use crate::suite::outcome::{Outcome, Status};
 
@@ -41,7 +41,11 @@ impl Trial<'_> {
         let concluded = conclusion::conclude_in(folder, &task, name.to_string(), &explored, &sources);
         // The time for explaining what is no bug would be missing from the search of other tests.
         let depth = if status == Status::Failed { Depth::Stacks } else { Depth::Steps };
-        concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth, ruled))
+        let described = concluded.stored.map(|()| stage::diagnosed(&task, concluded.result, explored, &sources, depth, ruled))?;
+        if matches!(status, Status::Failed | Status::Known) && self.program.subject.plan.is_none() {
+            summary::store_tested(&self.program.subject, folder, &described.0)?;
+        }
+        Ok(described)
     }
 
     pub(super) fn outcome(&self, status: Status, summary: impl AsRef<str>, mut checked: Option<CheckedBuild>) -> Outcome {

@@ -1,0 +1,186 @@
+//! Hardens the programs and libraries that a build has installed into a folder.
+//!
+//! The work is done in `BUILD/build-tree.atomfix/installed`, which gets a copy of the export, and keeps each plan and each unstripped file.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use capture::find::{Image, image, record_of};
+use capture::installed::{finish, run_path};
+use model::hardening::Hardening;
+
+use super::export::{self, cannot_write, files_below};
+use super::replace::{Replacement, replace};
+use crate::base::error::Failure;
+use crate::base::event::Observer;
+use crate::infer::{self, Inputs};
+use crate::project::linked::Linked;
+use crate::project::{Project, profiles};
+
+/// The result of [`harden_installed`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Installed {
+    /// The programs and shared libraries of the build.
+    pub files: Vec<InstalledFile>,
+    /// The build's static libraries, which cannot be hardened.
+    pub archives: Vec<PathBuf>,
+    /// The programs and shared libraries that were hardened before.
+    pub hardened_before: Vec<PathBuf>,
+    /// Those that did not come from the build, or not from `atomfix cc`.
+    pub foreign: Vec<PathBuf>,
+}
+
+/// One program or shared library.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct InstalledFile {
+    /// Its path within the installed tree.
+    pub path: PathBuf,
+    /// Its locks; `None` if no profile has any of its code.
+    pub plan: Option<Hardening>,
+    /// The form that `check` and `report` can read, if it got a lock.
+    pub unstripped: Option<PathBuf>,
+    /// What has changed since it was profiled, and so lost its protection.
+    pub lost: Vec<String>,
+}
+
+/// A build folder, and what is known about it.
+struct Tree<'a> {
+    build: PathBuf,
+    files: Vec<(PathBuf, Option<Image>)>,
+    work: PathBuf,
+    options: &'a infer::Options,
+}
+
+/// Replaces each program and library of the folder `build` that lies in the folder `options.program`, or none.
+///
+/// If `options.profiles` names an export, nothing is run. With `must_be_unchanged` it is an error if code has lost its protection.
+pub fn harden_installed(
+    build: &Path,
+    options: &infer::Options,
+    must_be_unchanged: bool,
+    observer: Observer<'_>,
+) -> Result<Installed, Failure> {
+    let root = options.program.canonicalize().ok().filter(|root| root.is_dir()).ok_or_else(|| {
+        let what = format!("{}: there is no such folder", options.program.display());
+        Failure::usage(what, "with --project, name the folder that the build was installed into, as DESTDIR does")
+    })?;
+    if build.canonicalize().is_ok_and(|build| build.starts_with(&root)) {
+        let what = format!("{}: this folder has the build itself, which needs its original files", options.program.display());
+        return Err(Failure::usage(what, "install into another folder, as DESTDIR does, and name that"));
+    }
+    let tree = Tree::open(build, &root, options, observer)?;
+    let mut by_file = BTreeMap::<_, Vec<PathBuf>>::new();
+    for path in files_below(&root) {
+        fs::metadata(&path).into_iter().for_each(|file| by_file.entry((file.dev(), file.ino())).or_default().push(path.clone()));
+    }
+    let mut all = Vec::from_iter(by_file.into_values());
+    all.sort();
+    let (mut done, mut replacements) = (Installed::default(), Vec::new());
+    for names in all {
+        let (installed, path) = (&names[0], names[0].strip_prefix(&root).unwrap_or(&names[0]).to_owned());
+        let mut source = installed.clone();
+        match image(installed) {
+            None if finish::is_own_archive(installed) => done.archives.push(path),
+            None => continue,
+            Some(_) if capture::is_hardened(installed) => {
+                done.hardened_before.push(path);
+                continue;
+            }
+            Some(image) => {
+                let Some(origin) = tree.origin(installed, &image) else {
+                    done.foreign.push(path);
+                    continue;
+                };
+                let file = tree.harden(origin, (installed, path), observer)?;
+                source = file.unstripped.clone().unwrap_or(source);
+                done.files.push(file);
+            }
+        }
+        let content = tree.work.join(format!("finished-{}", replacements.len()));
+        finish::finish(&source, installed, &content)?;
+        replacements.push(Replacement { content, names });
+    }
+    if done.files.is_empty() && done.hardened_before.is_empty() {
+        let what = format!("{}: it has no program or shared library of {}", options.program.display(), build.display());
+        return Err(Failure::usage(what, "install this build there first, and do not build again in between"));
+    }
+    if let Some(file) = done.files.iter().find(|file| must_be_unchanged && !file.lost.is_empty()) {
+        return Err(infer::lost_protection(&file.path, &file.lost));
+    }
+    let replaced = replace(&replacements);
+    replacements.iter().for_each(|one| _ = fs::remove_file(&one.content));
+    replaced.map(|()| done)
+}
+
+impl<'a> Tree<'a> {
+    fn open(build: &Path, root: &Path, options: &'a infer::Options, observer: Observer<'_>) -> Result<Self, Failure> {
+        let (build, files) = export::tree(build, Some(root))?;
+        let project = Project::of_tree(&build);
+        project.undo_swaps_of_tree(observer)?;
+        let work = project.folder.join("installed");
+        work.exists().then(|| fs::remove_dir_all(&work)).transpose().map_err(|error| cannot_write(&work, &error))?;
+        match &options.profiles[..] {
+            [] => {
+                export::repair_stored(&files, observer)?;
+                export::gather((&build, &files), &work, &str::to_owned, |bytes| bytes)?;
+            }
+            [folder] if export::is_export(folder)? => {
+                profiles::read(&folder.join("profile"))?;
+                for file in files_below(folder) {
+                    export::write(&work.join(file.strip_prefix(folder).unwrap_or(&file)), &export::read(&file)?)?;
+                }
+            }
+            [first, ..] => {
+                let what = format!("--profile {}: with --project this takes one export", first.display());
+                return Err(Failure::usage(what, "write one with `atomfix export BUILD -o FOLDER`"));
+            }
+        }
+        Ok(Self { files: files.into_iter().map(|file| (file.clone(), image(&file))).collect(), build, work, options })
+    }
+
+    /// The file with the link record of an installed one, and the one that was profiled for it. They differ if libtool has linked it again.
+    fn origin<'p>(&'p self, installed: &'p Path, image: &Image) -> Option<[&'p Path; 2]> {
+        let same = || self.files.iter().filter(|(_, own)| own.as_ref() == Some(image)).map(|(file, _)| &**file);
+        let is_namesake = |file: &&Path| file.file_name() == installed.file_name();
+        let recorded = same().find(is_namesake).or_else(|| same().next()).unwrap_or(installed);
+        let folder =
+            record_of(recorded).map(|record| record.folder).filter(|folder| recorded != installed || folder.starts_with(&self.build))?;
+        let mut namesakes = [recorded].into_iter().filter(|file| *file != installed).chain(self.files.iter().map(|(file, _)| &**file));
+        Some([
+            recorded,
+            namesakes.find(|file| is_namesake(file) && record_of(file).is_some_and(|own| own.folder == folder)).unwrap_or(recorded),
+        ])
+    }
+
+    fn harden(
+        &self,
+        [recorded, profiled]: [&Path; 2],
+        (installed, path): (&Path, PathBuf),
+        observer: Observer<'_>,
+    ) -> Result<InstalledFile, Failure> {
+        let output = self.work.join(profiled.strip_prefix(&self.build).unwrap_or(&path));
+        let shared = Some(Project::of_tree(&self.build).cache());
+        let project = Project { program: profiled.to_owned(), shared, ..Project::of(&output) };
+        let mut linked = Linked::open(recorded)?;
+        run_path::take_from(&mut linked.capture.record, installed);
+        let options = infer::Options { program: profiled.to_owned(), profiles: vec![self.work.clone()], ..self.options.clone() };
+        let Some(inputs) = Inputs::read_if_known(&project, &linked, &options, observer)? else {
+            return Ok(InstalledFile { path, plan: None, unstripped: None, lost: Vec::new() });
+        };
+        let decision = inputs.infer()?;
+        let (plan, lost) = (decision.plan.clone(), decision.lost.clone());
+        let is_needed = plan.locks.iter().any(|lock| lock.enabled) || !plan.memory_orders.is_empty();
+        if is_needed {
+            crate::harden::apply(&project, &linked, decision, &output, observer)?;
+            if run_path::written(&output) != run_path::written(installed) {
+                let what = format!("{}: its hardened form would have another run path", installed.display());
+                return Err(Failure::usage(what, "set the run path with -Wl,-rpath rather than with -R or LD_RUN_PATH"));
+            }
+        }
+        Ok(InstalledFile { path, plan: Some(plan), unstripped: is_needed.then_some(output), lost })
+    }
+}

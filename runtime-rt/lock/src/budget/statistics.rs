@@ -93,7 +93,7 @@ fn figures(one: Precaution<'_>) -> [u64; 4] {
 
 #[inline(never)]
 fn events_of(lock: &Lock) -> u64 {
-    lock.counts().into_iter().map(u64::from).sum()
+    lock.counts().map(u64::from).sum()
 }
 
 fn write() {

@@ -179,6 +179,7 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
     if let Some((access, record)) = collision.zip(one.record) {
         // The first race that the lock does not prevent is logged too, so that the next build can have a lock that does.
         let is_due = if excludes { live::promote(one) } else { record.has_seen_several() && !record.has_logged() };
+        #[allow(clippy::cast_possible_truncation, reason = "the key is a hash, so any half will do")]
         if is_due && record.logs(access.function as u32 ^ access.node) {
             report(table::number(lock) as u64, region, access, excludes);
         }

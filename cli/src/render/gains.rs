@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use driver::wording::counted;
+use model::evidence::Evidence;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::LockId;
 use model::repair::{Lock, Risk};
@@ -17,13 +18,15 @@ pub(crate) type Limits = [(LockId, String)];
 pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> Vec<String> {
     // Earlier schemas may name no risk for any pair.
     let known = |risk: Option<Risk>| risk.or((plan.schema < HARDENING_SCHEMA).then_some(Risk::Opportunity));
+    // A global that has no mutex at all is not locked inconsistently.
+    let unfaulted = |lock: &Lock| plan.evidence(lock.id).eq([Evidence::Pair]).then_some(Risk::Opportunity);
     // A precaution has such a risk if it excludes a result that may be right.
     let shown =
         |lock: &Lock, risk: Risk| if plan.class(lock.id) == Class::Precaution && risk.ignores_budget() { Risk::Opportunity } else { risk };
     let of_locks = |locks: Vec<&Lock>| {
         by_evidence(locks.into_iter().flat_map(|lock| {
             let regions = one_per_region(&lock.pairs, |pair| ([&pair.from, &pair.to], pair.risk));
-            regions.into_iter().map(move |pair| known(pair.risk).map(|risk| shown(lock, risk)))
+            regions.into_iter().map(move |pair| known(pair.risk).or(unfaulted(lock)).map(|risk| shown(lock, risk)))
         }))
     };
     let (limited, firm): (Vec<&Lock>, _) = plan.of_class(Class::Repair).partition(|lock| limits.iter().any(|(id, _)| *id == lock.id));

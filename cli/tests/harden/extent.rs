@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use model::address::Address;
-use model::hardening::Hardening;
+use model::hardening::{Class, Hardening};
 use model::repair::Lock;
 
 use crate::harden::harm::script;
@@ -60,4 +60,14 @@ fn a_walk_locks_the_container() {
     let plan = plan();
     let lock = lock_of(&plan, "table_get").id;
     assert_eq!((lock, plan.address(lock)), (lock_of(&plan, "table_put").id, Some(&Address::Field { record: "table".into(), offset: 0 })));
+}
+
+#[test]
+fn static_state_that_no_test_uses_gets_a_precaution_and_a_setting_gets_none() {
+    let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("SUM"));
+    let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));
+    let lock = lock_of(&plan, "mix");
+    assert!(lock.pairs.iter().any(|pair| pair.to.contains(&place)), "{:#?}", lock.pairs);
+    assert_eq!(plan.class(lock.id), Class::Precaution);
+    assert!(!plan.locks.iter().flat_map(|lock| &lock.operations).any(|one| one.source.ends_with("(choose_scale)")));
 }

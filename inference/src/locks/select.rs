@@ -159,7 +159,11 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
         let alike = by_function.entry((gap.regions[0].frontier.function, gap.class(), key));
         alike.or_insert(Group { key, ..Group::default() }).absorb(context, gap);
     }
-    by_guard.into_values().chain(taking).chain(by_function.into_values()).chain(shown).collect()
+    let mut all = Vec::from_iter(by_guard.into_values().chain(taking).chain(by_function.into_values()).chain(shown));
+    let has_lock = |at: Point| all.iter().chain(&repairs.locks).chain(&repairs.atomic).any(|group| group.usage.contains_key(&at));
+    let statics = witnesses::statics::claims(holds, &uses, &has_lock);
+    all.extend(build(context, &statics, candidates).into_iter().map(|(_, group)| group));
+    all
 }
 
 /// Whether a lock has only sequences, and no other lock is acquired in the middle of one.

@@ -61,3 +61,17 @@ int table_get(struct table *table, int key) {
     if (own->key == key) return own->value;
   return -1;
 }
+
+// No test mixes an odd number of samples, or chooses a scale.
+static int *samples, room, scale;
+
+void choose_scale(int chosen) { scale = chosen; }
+
+int mix(int count, int seed) {
+  if (count % 2 == 0) return seed * scale;
+  if (room < count) samples = realloc(samples, (room = count) * sizeof *samples);
+  int *all = samples, sum = 0;
+  for (int n = 0; n < count; n++) all[n] = seed + n;
+  for (int n = 0; n < count; n++) sum = sum * 3 + all[n * 7 % count];  // SUM
+  return sum;
+}

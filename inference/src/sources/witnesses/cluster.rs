@@ -85,6 +85,15 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>]) -> Vec<Claim<'
     found
 }
 
+/// The parts that lock these nodes of some functions, as if they were parties at fault.
+pub(super) fn exclusive_parts(holds: &Holds<'_>, users: BTreeMap<FunctionId, BTreeSet<Point>>) -> Vec<Part> {
+    let member = |points| Member { points, writes: true, may_begin_unlocked: true, ..Member::default() };
+    let members = users.into_iter().map(|(function, points)| ((function, true), member(points))).gather();
+    let mut cluster = Cluster { holds, witnesses: Vec::new(), record: None, data: BTreeSet::new(), members, wide: Set::default() };
+    cluster.leave_out_callbacks(&BTreeSet::new());
+    cluster.parts(false, true)
+}
+
 fn clusters<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>], witnesses: Vec<&'a Witness>) -> Vec<Cluster<'a>> {
     let (context, mut found) = (holds.context, Vec::<Cluster<'_>>::new());
     for witness in witnesses {
@@ -187,14 +196,7 @@ impl<'a> Cluster<'a> {
         let has_guard = !locks.is_empty() || self.members.keys().any(|(_, is_at_fault)| !is_at_fault);
         let is_reservable = locks.iter().filter_map(|stack| stack.last()).all(|&lock| holds.is_reservable(lock));
         let needs_lock = guards.len() > 1 || !is_reservable || witnesses.iter().any(|witness| witness.needs_lock);
-        let parts = Vec::from_iter(self.members.iter().map(|(&(function, is_at_fault), member)| {
-            // Critical sections share an injected lock, so a reader that lacks their mutex needs it exclusively.
-            let (regions, is_exclusive) = (self.regions(&member.points), is_at_fault && (member.writes || has_guard));
-            let site = |point| Site { point, effect: if is_exclusive && stores(context, point) { Effect::Write } else { Effect::Read } };
-            let accesses = member.points.iter().copied().filter(|&point| !holds.nesting.loops.waits(context, point)).map(site).collect();
-            let (listed, entry) = if is_at_fault { (regions.clone(), self.entry(function, member)) } else { (Vec::new(), Entry::Holds) };
-            Part { regions, listed, hoists: Vec::new(), is_exclusive, accesses, entry: if needs_lock { Entry::Impossible } else { entry } }
-        }));
+        let parts = self.parts(has_guard, needs_lock);
         let data = Data {
             is_seldom_written: !has_guard && witnesses.iter().any(|witness| witness.is_first_use),
             object: (!has_guard).then(|| self.object(&own, &used)).flatten(),
@@ -216,6 +218,18 @@ impl<'a> Cluster<'a> {
             Some(shared_by(holds, &all.filter(|point| context.code.is_open(point.0)).gather()))
         });
         Claim { parts, data, guard: has_guard.then_some(Guard { name: names.first().copied().flatten(), routes, sections }), evidence }
+    }
+
+    fn parts(&self, has_guard: bool, needs_lock: bool) -> Vec<Part> {
+        let (holds, context) = (self.holds, self.holds.context);
+        Vec::from_iter(self.members.iter().map(|(&(function, is_at_fault), member)| {
+            // Critical sections share an injected lock, so a reader that lacks their mutex needs it exclusively.
+            let (regions, is_exclusive) = (self.regions(&member.points), is_at_fault && (member.writes || has_guard));
+            let site = |point| Site { point, effect: if is_exclusive && stores(context, point) { Effect::Write } else { Effect::Read } };
+            let accesses = member.points.iter().copied().filter(|&point| !holds.nesting.loops.waits(context, point)).map(site).collect();
+            let (listed, entry) = if is_at_fault { (regions.clone(), self.entry(function, member)) } else { (Vec::new(), Entry::Holds) };
+            Part { regions, listed, hoists: Vec::new(), is_exclusive, accesses, entry: if needs_lock { Entry::Impossible } else { entry } }
+        }))
     }
 
     /// The object or slot that has the data. A guard is a guess, which is not worth a lock that makes all objects wait.

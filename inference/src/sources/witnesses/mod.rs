@@ -1,7 +1,8 @@
-//! Claims for *witnesses*: calls that failed when overlapped.
+//! Claims for *witnesses*: calls that failed when overlapped. `statics` claims the like of their parties where no witness has shown any.
 
 mod cluster;
 mod object;
 mod siblings;
+pub(crate) mod statics;
 
 pub(crate) use cluster::{claims, leave_to_loads};

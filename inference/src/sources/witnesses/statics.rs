@@ -1,0 +1,80 @@
+//! Claims the functions of a library that keep state in a global, for which it has no mutex at all. No witness shows that, as when no
+//! test runs the branch, or all calls store the same value. So the lock is a precaution, which the first data race promotes.
+//!
+//! A function counts if it updates the global, or sets it and goes on using it. One that only sets it or only reads it is left alone,
+//! since that is how a library is configured.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::evidence::Evidence;
+use model::ids::{FunctionId, NodeId, PointerId};
+use model::pointer::Flow;
+use predictor::ordered::Gather;
+
+use super::cluster::exclusive_parts;
+use crate::base::sets::{Set, closure};
+use crate::claim::{Claim, Data};
+use crate::held::holds::Holds;
+use crate::observed::code::{Point, climb};
+use crate::observed::operands::source_name;
+use crate::sources::discipline::uses::Uses;
+
+/// `is_locked` says whether a node has an injected lock already.
+pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Point) -> bool) -> Vec<Claim<'static>> {
+    let (context, code) = (holds.context, &holds.context.code);
+    if !context.execution.is_open() {
+        return Vec::new();
+    }
+    let has_mutex = |point: Point| holds.nesting.is_within(point, |own| holds.is_locked(own));
+    let mut unguarded = Vec::from_iter(uses.iter().filter(|uses| uses.record().is_none()));
+    unguarded.retain(|own| !uses.iter().filter(|other| other.place == own.place).flat_map(Uses::points).any(has_mutex));
+    // Globals that one function uses share a lock.
+    let mut groups = Vec::<(&Uses<'_>, BTreeMap<FunctionId, BTreeSet<Point>>)>::new();
+    for uses in unguarded {
+        let mut users = users(holds, uses);
+        users.retain(|_, points| !points.iter().all(|&point| holds.nesting.is_within(point, is_locked)));
+        let joined = Vec::from_iter(groups.extract_if(.., |(_, others)| others.keys().any(|function| users.contains_key(function))));
+        let first = joined.first().map_or(uses, |(first, _)| first);
+        joined.into_iter().flat_map(|(_, others)| others).for_each(|(function, points)| users.entry(function).or_default().extend(points));
+        groups.extend((!users.is_empty()).then_some((first, users)));
+    }
+    let claim = |(uses, users): (&Uses<'_>, BTreeMap<FunctionId, BTreeSet<Point>>)| {
+        let data = Data { title: Some(format!("{}, which has no mutex", source_name(code, uses.place))), ..Data::default() };
+        Claim { parts: exclusive_parts(holds, users), data, guard: None, evidence: Evidence::Pair }
+    };
+    groups.into_iter().map(claim).collect()
+}
+
+/// The functions that rely on what they write to some data, each with its nodes that lead to that data.
+fn users(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<Point>> {
+    let (code, mut found) = (&holds.context.code, BTreeMap::new());
+    let leading = |points: BTreeSet<Point>| climb(points, |function| holds.nesting.known_callers(function), |_| true);
+    let writes: BTreeSet<Point> = uses.writes().gather();
+    let all = leading(uses.points().gather());
+    let reading = leading(uses.points().filter(|point| !writes.contains(point)).chain(uses.updates()).gather());
+    for function in writes.iter().map(|point| point.0).gather::<BTreeSet<FunctionId>>() {
+        let (flow, own) =
+            (code.flow(function), |points: &BTreeSet<Point>| Vec::from_iter(points.iter().copied().filter(|at| at.0 == function)));
+        let next = |node: NodeId| flow.successors(node).iter().copied();
+        let after = Set::closure(own(&writes).into_iter().flat_map(|point| next(point.1)), next);
+        let later = Vec::from_iter(reached(holds, function, uses).filter(|point| after.contains(point.1)));
+        let is_read = own(&reading).iter().any(|point| after.contains(point.1)) || later.iter().any(|point| !writes.contains(point));
+        if (is_read || uses.updates().any(|point| point.0 == function)) && code.is_open(function) && !code.is_library(function) {
+            found.insert(function, own(&all).into_iter().chain(later).filter(|&point| code.may_return(point)).gather());
+        }
+    }
+    found
+}
+
+/// The nodes of a function that use the address of a global, or a pointer that was loaded from it.
+fn reached(holds: &Holds<'_>, function: FunctionId, uses: &Uses<'_>) -> impl Iterator<Item = Point> {
+    let (code, paths) = (&holds.context.code, &holds.paths[function.index()]);
+    let derived = |pointer: PointerId| {
+        code.program.function(function).pointers.flows.iter().filter_map(move |flow| match *flow {
+            Flow::Copy { to, from } | Flow::Step { to, from, .. } | Flow::Load { to, from } if from == pointer => Some(to),
+            _ => None,
+        })
+    };
+    let pointers = closure(paths.pointers_to(uses.place).flat_map(|pointer| [pointer, paths.object(pointer)]), derived);
+    code.points(function).filter(move |point| paths.used(point.1).any(|pointer| pointers.contains(&pointer)))
+}

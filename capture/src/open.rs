@@ -138,6 +138,16 @@ impl Unit {
         self.origin.ends_with(')')
     }
 
+    /// The path by which the compiler finds its source, given the name of its module, which may be mapped.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn source_path(&self, name: &str) -> String {
+        let exists = |path: &str| self.folder().unwrap_or(Path::new("")).join(path).is_file();
+        let origin =
+            || self.prefix_maps().filter_map(|(from, to)| Some(format!("{from}{}", name.strip_prefix(to)?))).find(|path| exists(path));
+        (!exists(name)).then(origin).flatten().unwrap_or_else(|| name.to_owned())
+    }
+
     /// Adds an argument of `clang -cc1` for when it is compiled again.
     #[doc(hidden)]
     pub fn add_argument(&mut self, argument: &str) {

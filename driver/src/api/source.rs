@@ -35,7 +35,7 @@ impl<'a> Source<'a> {
     }
 
     pub(super) fn new(unit: &'a Unit, module: &model::program::Module) -> Self {
-        let path = unit.folder().map_or_else(|| module.name.clone().into(), |folder| folder.join(&module.name));
+        let path = unit.folder().unwrap_or(Path::new("")).join(unit.source_path(&module.name));
         let functions = module.functions.iter().map(|function| function.name.clone()).collect();
         Self { unit, path: path.canonicalize().unwrap_or(path), functions }
     }

@@ -120,7 +120,7 @@ impl<'a> Workshop<'a> {
         }
         let compile = |(unit, module): (_, &Module)| {
             let is_edited = file_names(module).iter().any(|&name| self.paths.get(name).is_some_and(|path| edited.contains(path)));
-            is_edited.then(|| capture::recompile(unit, &module.name, &arguments, scratch)).transpose()
+            is_edited.then(|| capture::recompile(unit, &unit.source_path(&module.name), &arguments, scratch)).transpose()
         };
         let request = Relink {
             bitcode: own.capture.units.iter().zip(&self.modules).map(compile).collect::<Result<_, _>>()?,

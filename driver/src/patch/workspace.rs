@@ -78,7 +78,7 @@ impl Workspace {
             parts.extend(linked.capture.units.iter().zip(modules).enumerate().map(|(n, (unit, module))| Part {
                 place: [file, n],
                 unit: unit.clone(),
-                source: module.name,
+                source: unit.source_path(&module.name),
                 preprocessed: None,
                 unedited: Default::default(),
                 is_described: OnceLock::new(),

@@ -124,7 +124,7 @@ fn all_drivers_take_the_same_schedules() {
 #[test]
 fn help_texts_are_the_golden_ones() {
     let commands = ["", "doctor", "profile", "infer", "harden", "check", "test", "api", "replay", "fix", "report", "enforce", "migrate"];
-    for command in commands.into_iter().chain(["cargo", "cargo test"]) {
+    for command in commands.into_iter().chain(["export", "cargo", "cargo test"]) {
         let said = Sandbox::new().shell(&format!("COLUMNS=100 atomfix {command} --help")).has(0, &["Example"]);
         assert_golden(
             &folder()

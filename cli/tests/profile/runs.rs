@@ -129,7 +129,7 @@ fn a_program_is_read_and_instrumented_once() {
     let made = || -> Vec<std::path::PathBuf> {
         let entries = std::fs::read_dir(sandbox.path("app.atomfix/build")).expect("builds");
         let mut paths: Vec<_> = entries.map(|entry| entry.expect("an entry").path()).filter(|path| path.is_file()).collect();
-        paths.retain(|path| !path.ends_with("command.json"));
+        paths.retain(|path| !path.ends_with("command.json") && !path.ends_with("cut-short.json"));
         paths.sort();
         paths
     };

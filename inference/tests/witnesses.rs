@@ -131,6 +131,5 @@ fn a_guess_stays_a_precaution_beside_a_repair_of_the_same_data() {
         Vec::from_iter(plan.locks.iter().flat_map(|lock| plan.evidence(lock.id)))
     };
     assert_eq!(evidence(&[witness("f", false), witness("g", true)]), [Evidence::Overlap, Evidence::Witness]);
-    // The guess in `f` is dropped. `g` has no witness, and updates a global without a mutex.
-    assert_eq!(evidence(&[witness("f", false), witness("f", true)]), [Evidence::Pair, Evidence::Witness]);
+    assert_eq!(evidence(&[witness("f", false), witness("f", true)]), [Evidence::Witness]);
 }

@@ -160,7 +160,8 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
         alike.or_insert(Group { key, ..Group::default() }).absorb(context, gap);
     }
     let mut all = Vec::from_iter(by_guard.into_values().chain(taking).chain(by_function.into_values()).chain(shown));
-    let has_lock = |at: Point| all.iter().chain(&repairs.locks).chain(&repairs.atomic).any(|group| group.usage.contains_key(&at));
+    let by_type = Vec::from_iter(all.iter().chain(&repairs.locks).filter(|group| group.key != Key::Object).chain(&repairs.atomic));
+    let has_lock = |at: Point| by_type.iter().any(|group| group.usage.contains_key(&at));
     let statics = witnesses::statics::claims(holds, &uses, &has_lock);
     all.extend(build(context, &statics, candidates).into_iter().map(|(_, group)| group));
     all

@@ -19,18 +19,18 @@ use crate::observed::code::{Point, climb};
 use crate::observed::operands::source_name;
 use crate::sources::discipline::uses::Uses;
 
-/// `is_locked` says whether a node has an injected lock already.
+/// `is_locked` says whether a node has an injected lock already, and not one for each object.
 pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Point) -> bool) -> Vec<Claim<'static>> {
     let (context, code) = (holds.context, &holds.context.code);
     // A program has all its callers in itself.
     if !context.execution.is_open() || !code.functions().any(|function| context.execution.is_called_from_outside(function)) {
         return Vec::new();
     }
-    let has_mutex = |point: Point| holds.nesting.is_within(point, |own| holds.is_locked(own));
+    let has_lock = |point: Point| is_locked(point) || holds.nesting.is_within(point, |own| holds.is_locked(own));
     // What the profiled threads have shared is left to the pairs.
     let is_profiled = |uses: &Uses<'_>| uses.all.iter().any(|&site| !context.shared.of_site(site).is_empty());
     let mut unguarded = Vec::from_iter(uses.iter().filter(|uses| uses.record().is_none() && !is_profiled(uses)));
-    unguarded.retain(|own| !uses.iter().filter(|other| other.place == own.place).flat_map(Uses::points).any(has_mutex));
+    unguarded.retain(|own| !uses.iter().filter(|other| other.place == own.place).flat_map(Uses::points).any(has_lock));
     // Globals that one function uses share a lock.
     let mut groups = Vec::<(&Uses<'_>, BTreeMap<FunctionId, BTreeSet<Point>>)>::new();
     for uses in unguarded {

@@ -17,7 +17,19 @@ fn a_runner_may_log_through_the_library() {
 }
 
 #[test]
-fn so_may_one_that_has_main() {
+fn a_program_with_the_profile_of_those_tests_gets_no_lock_around_its_own_threads() {
+    let sandbox = copied("shelf/* -r");
+    is_found_behind_runner(&sandbox);
+    let load = "#include \"src/shelf.h\"\nstatic Shelf shelf;
+static void *work(void *no) { for (int i = 0; i < 9; i++) shelf.stock(5); return no; }
+int main() { pthread_t t; pthread_create(&t, 0, work, 0); work(0); pthread_join(t, 0); }\n";
+    sandbox.write("load.cpp", load);
+    let script = format!("{PROFILE}; atomfix c++ -g -O2 -pthread load.cpp build/libshelf.a -o load; atomfix infer ./load --profile build");
+    sandbox.shell(&script).has(0, &["\n1 precaution, paused", "protects Shelf.items"]);
+}
+
+#[test]
+fn a_runner_with_main_may_log_through_the_library() {
     let sandbox = copied("shelf/* -r");
     let main = "Trial *only; int main() { return only->start(\"stocking\"); }";
     sandbox.write("runner/runner.cpp", sandbox.read("runner/runner.cpp") + main);

@@ -23,7 +23,8 @@ use crate::sources::discipline::uses::Uses;
 pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Point) -> bool) -> Vec<Claim<'static>> {
     let (context, code) = (holds.context, &holds.context.code);
     // A program has all its callers in itself.
-    if !context.execution.is_open() || !code.functions().any(|function| context.execution.is_called_from_outside(function)) {
+    let is_program = code.program.functions.iter().any(|function| function.name == "main");
+    if is_program || !code.functions().any(|function| context.execution.is_called_from_outside(function)) {
         return Vec::new();
     }
     let has_lock = |point: Point| is_locked(point) || holds.nesting.is_within(point, |own| holds.is_locked(own));

@@ -3,7 +3,7 @@
 //!
 //! Not converted: volatile loads, which must not be repeated; library calls that read; loads that take several locks.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 
 use model::abi::{LOCK_GLANCE, LOCK_LAST};
 use model::pair::Mode;
@@ -47,7 +47,7 @@ pub(super) fn single_reads<'m>(body: &Body<'m>, operations: &[Operation<'m>]) ->
         if lock.by != Key::Type || load.opcode() != Opcode::LLVMLoad || load.is_volatile() || acquires.get(&load) != Some(&1) {
             return None;
         }
-        let ends: HashSet<At> = body.points[node.index()].successors.iter().map(|&next| At::Edge(node, next)).collect();
+        let ends: BTreeSet<At> = body.points[node.index()].successors.iter().map(|&next| At::Edge(node, next)).collect();
         let releases: Option<Vec<usize>> =
             ends.into_iter().map(|end| released.get(&(lock.id, Action::Release(label), end)).copied()).collect();
         releases.filter(|releases| !releases.is_empty()).map(|releases| SingleRead { load, acquire, releases })

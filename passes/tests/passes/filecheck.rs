@@ -60,12 +60,15 @@ fn check(folder: &Path, file: &str, text: &str, bitcode: &[u8], what: &str, pref
             "plan" | "plan+O2" | "harden" | "harden+O2" => None,
             other => panic!("RUN: {other}?"),
         };
-        let done = if what.starts_with("harden") {
-            harden(bitcode, &hardening(text, bitcode), hooks)
-        } else {
-            rewrite(bitcode, &Rewrite { plan: plan.as_ref(), hooks, own: &std::collections::BTreeSet::new() })
+        let transform = || match what.starts_with("harden") {
+            true => harden(bitcode, &hardening(text, bitcode), hooks),
+            false => rewrite(bitcode, &Rewrite { plan: plan.as_ref(), hooks, own: &std::collections::BTreeSet::new() }),
         };
-        let done = done.map_err(|error| error.to_string())?;
+        let done = transform().map_err(|error| error.to_string())?;
+        // The order of a hash table must not show, not even in debug information.
+        if (0..7).any(|_| !transform().is_ok_and(|again| again.bitcode == done.bitcode)) {
+            return Err("another run gives other bitcode".to_owned());
+        }
         let bitcode = if what.ends_with("+O2") { support::run("opt-22", &["-O2"], folder, &done.bitcode) } else { done.bitcode };
         support::run("llvm-dis-22", &["-", "-o", "-"], folder, &bitcode)
     };

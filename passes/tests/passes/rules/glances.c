@@ -1,6 +1,6 @@
 // A region in R that is one load does without the lock while nobody writes, but not under hooks, and not where more than the load is
 // kept: a volatile load, a store, a load that two locks are taken for, a region of two loads.
-// COMPILE: -O1
+// COMPILE: -O1 -g
 // RUN: extract EXTRACT
 // RUN: plan CHECK
 // RUN: plan+gate GATE

@@ -265,6 +265,21 @@ fn a_test_that_relies_on_two_calls_being_atomic_gets_no_lock_of_its_own() {
 }
 
 #[test]
+fn a_thread_may_take_the_lock_under_which_its_file_uses_a_plain_container_elsewhere() {
+    let sandbox = Sandbox::new();
+    sandbox.write("tally.h", "struct tally { int count; };\nvoid tally_add(struct tally *);\nint tally_count(struct tally *);\n");
+    sandbox.write(
+        "tally.c",
+        "#include \"tally.h\"\nvoid tally_add(struct tally *t) { t->count++; }\nint tally_count(struct tally *t) { return t->count; }\n",
+    );
+    sandbox.write("app.c", include_str!("../patches/locked_by_file.c"));
+    let edit = r"sed 's/tally_add(guests);/pthread_mutex_lock(\&guests_lock); & pthread_mutex_unlock(\&guests_lock);/' app.c";
+    let diff = format!("{edit} | diff -u --label a/app.c --label b/app.c app.c - >app.patch || true");
+    let script = format!("{diff}; atomfix cc -g -O2 -pthread app.c tally.c -o app; atomfix fix ./app --try app.patch");
+    sandbox.shell(&script).has(0, &["app.patch: verified"]);
+}
+
+#[test]
 fn a_new_hang_is_not_taken_for_an_old_one() {
     let sandbox = compiled(HANGS_ALREADY);
     let said = sandbox.shell("atomfix check ./app >/dev/null || :; atomfix report ./app -o app.diff");

@@ -9,11 +9,11 @@ use predictor::ordered::Gather;
 
 use crate::code::{Field, FunctionId};
 use crate::compared::{Build, Compared};
-use crate::flow::pointer::{Name, Root};
-use crate::flow::site::{Act, Frame, Site};
+use crate::flow::pointer::{Name, Pointer, Root};
+use crate::flow::site::{Act, Frame, Hold, Site};
 use crate::verdict::{Finding, Refusal, Rule, gravest};
 use crate::version::Version;
-use crate::walk::Reached;
+use crate::walk::{Reached, Search};
 use crate::witness::Side;
 
 pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
@@ -125,7 +125,23 @@ fn owns(compared: &Compared<'_>, names: &BTreeSet<Name>, function: FunctionId) -
     let records: BTreeSet<Name> = compared.failing.iter().filter_map(|reached| Some(reached.access()?.0.leaf()?.name)).gather();
     let knows_type =
         &*own.symbol != "main" && fields(version, function).any(|field| records.iter().any(|name| name.record() == Some(&field.record)));
-    is_party || synchronizes || is_member || knows_type || shares_file || holds_it
+    is_party || synchronizes || is_member || knows_type || shares_file || holds_it || is_locked_by_file(version, names, function)
+}
+
+/// Whether the file of a function holds a mutex elsewhere around the failure's data, which lies behind a global. Then its type leaves
+/// the locking to that file.
+fn is_locked_by_file(version: &Version<'_>, names: &BTreeSet<Name>, function: FunctionId) -> bool {
+    let file = |own: FunctionId| &version.code.functions[own].outline.file;
+    let neighbors = version.project().filter(|&own| file(own) == file(function));
+    let takes = |own: FunctionId, held: &Hold| {
+        version.own_sites(own).any(|site| matches!(&site.act, Act::Acquire { hold, .. } if hold.mutex.is(&held.mutex)))
+    };
+    let locked =
+        neighbors.flat_map(|own| version.facts[own].sites.iter().filter(move |site| site.held.iter().any(|held| takes(own, held))));
+    let search = Search { is_wanted: &|site| matches!(site.act, Act::Access { .. }), enters: &|_, _| true, notable: names };
+    let is_failing =
+        |at: &Pointer| matches!(at.root, Root::Global(_)) && at.names().count() > 1 && at.names().all(|name| names.contains(&name));
+    version.walk(locked, &search).iter().filter_map(Reached::access).any(|(at, _)| is_failing(at))
 }
 
 /// The fields that a function's own code steps to.

@@ -230,7 +230,7 @@ fn global<'a>(case: &Case<'a>, extent: Extent, origin: Origin) -> Result<Draft<'
     let data = case.variables.iter().map(|(variable, _)| *variable).min_by_key(|variable| !variable.is_global());
     let tokens: Vec<Item<'a>> = case.suspect.regions.iter().filter_map(|region| case.code.token(region.head)).collect();
     let stem = data.map(|data| data.name).or_else(|| tokens.first()?.function_name()).map_or("state", Item::text);
-    let files: Vec<&File> = tokens.iter().map(|token| token.file).collect();
+    let files: Vec<&File> = tokens.iter().map(|token| token.file).chain(data.map(|data| data.declaration.file)).collect();
     let name = unused_name(&files, &name_after(case, stem.trim_matches('_')));
     let style = Style::of(case, &name, origin);
     let sections = |draft: &Draft<'a>| {

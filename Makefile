@@ -9,7 +9,7 @@ NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$
 LOOM = cargo test --release -p atomfix-rt-lock --features loom --test protocol --
 LONG_LOOM = a_parked_waiter_is_always_woken
 
-.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-stress bench-shipped bench-shipped-real bench-servers bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-stress bench-shipped bench-shipped-real bench-packages bench-servers bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -103,6 +103,10 @@ bench-shipped: build
 # The same for real bugs that Debian's packages still have.
 bench-shipped-real: build
 	"$(RELEASE)/atomfix-bench" shipped-real $(PROGRAMS)
+
+# Five Debian packages, built hardened by the manual's recipe. PROGRAMS="pixz wayland" selects among them.
+bench-packages: build
+	"$(RELEASE)/atomfix-bench" packages $(PROGRAMS)
 
 # Three servers under their real clients, with planted bugs. PROGRAMS="unbound" selects among them.
 bench-servers: build

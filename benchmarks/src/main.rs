@@ -121,6 +121,11 @@ enum Command {
         /// Packages to take; all if none is named
         names: Vec<String>,
     },
+    /// Build five of Debian's source packages hardened, twice, and run their tests on the packaged files
+    Packages {
+        /// Packages to take: pixz, pigz, fstrm, nanomsg, wayland; all if none is named
+        names: Vec<String>,
+    },
     /// Explore three servers under their real clients, and repair bugs that are planted in them
     Servers(benchmarks::shipped::servers::Options),
     /// Damage right patches, and count the wrong ones that `fix --try` refuses
@@ -318,6 +323,7 @@ fn measure(line: &CommandLine, atomfix: PathBuf) -> Result<Vec<String>> {
         Command::Planted(options) => mutation::planted::run(&full(), options, &|line| println!("{line}")).map(shown),
         Command::Shipped(options) => benchmarks::shipped::run(&full(), options, &|line| println!("{line}")).map(shown),
         Command::ShippedReal { names } => benchmarks::shipped::real_bugs(&full(), names, &|line| println!("{line}")).map(shown),
+        Command::Packages { names } => real::packages::run(&atomfix, &work, names, &|line| println!("{line}")).map(shown),
         Command::Servers(options) => benchmarks::shipped::servers::run(&full(), options, &|line| println!("{line}")).map(shown),
         Command::DamagedPatches(options) => benchmarks::damaged::run(&atomfix, &work, options, &|line| println!("{line}")),
         Command::Libraries(options) => benchmarks::libraries::run(&atomfix, &work, options, &|line| println!("{line}")),

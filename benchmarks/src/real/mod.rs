@@ -14,6 +14,8 @@ pub mod latency;
 mod library_catalog;
 pub mod memcached;
 pub mod outcome;
+#[doc(hidden)]
+pub mod packages;
 pub mod pbzip2;
 pub mod rwlocks;
 pub mod schedules;

@@ -77,6 +77,12 @@ pub fn fetch_binary(work: &Path, package: &str, version: &str) -> Result<PathBuf
     Ok(tree)
 }
 
+/// Installs what `dpkg-buildpackage -B` needs for an unpacked source. That takes root, unless nothing is missing.
+pub(crate) fn install_build_dependencies(tree: &Path) -> Result<()> {
+    let is_ready = Child::new("dpkg-checkbuilddeps", LIMIT).within(tree).arg("-B").run()?.status.success();
+    if is_ready { Ok(()) } else { apt_get(tree, &["build-dep", "--yes", "--arch-only", "./"]) }
+}
+
 /// The description of a source package, downloaded with all that it names.
 fn download(folder: &Path, package: &str, version: &str) -> Result<PathBuf> {
     // apt refuses a second user of its lists, and benchmarks run side by side as tests.

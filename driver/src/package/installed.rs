@@ -95,7 +95,11 @@ pub fn harden_installed(
                     done.foreign.push(path);
                     continue;
                 };
-                let file = tree.harden(origin, (installed, path), observer)?;
+                // A package's folder has copies of what was installed into another one.
+                let file = match done.files.iter().find(|file| has_same_bytes(&root.join(&file.path), installed)) {
+                    Some(copied) => InstalledFile { path, ..copied.clone() },
+                    None => tree.harden(origin, (installed, path), observer)?,
+                };
                 source = file.unstripped.clone().unwrap_or(source);
                 done.files.push(file);
             }
@@ -114,6 +118,11 @@ pub fn harden_installed(
     let replaced = replace(&replacements);
     replacements.iter().for_each(|one| _ = fs::remove_file(&one.content));
     replaced.map(|()| done)
+}
+
+fn has_same_bytes(one: &Path, other: &Path) -> bool {
+    let length = |file: &Path| fs::metadata(file).map(|file| file.len()).ok();
+    length(one) == length(other) && fs::read(one).is_ok_and(|bytes| fs::read(other).is_ok_and(|others| bytes == others))
 }
 
 impl<'a> Tree<'a> {

@@ -19,7 +19,7 @@ use report::{SourceFile, line_of};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
-use crate::base::wording::{counted, means, pasted, readable};
+use crate::base::wording::{counted, data_name, means, pasted, readable};
 use crate::build::extracted::extracted;
 use crate::build::gated::{Subject, joined};
 use crate::build::source_files::SourceFiles;
@@ -165,7 +165,8 @@ fn gather(
     diagnosed.precautions = plan.of_class(Class::Precaution).map(|lock| lock.id).collect();
     (diagnosed.bugs, diagnosed.root) = (patch::known(&subject), root.to_owned());
     diagnosed.collisions = collisions.map(|all| all.found.clone()).unwrap_or_default();
-    diagnosed.ledger = ledger::entries(&original, (&program, &plan), before.iter().flat_map(|search| &search.failures).chain(&tested))?;
+    let after = subject.plan.as_ref().and_then(|_| summary::last(&subject, Build::Hardened));
+    diagnosed.ledger = ledger::entries(&original, (&program, &plan), &tested, [before.as_ref(), after.as_ref()])?;
     (diagnosed.tested, diagnosed.cut_short) = (tested, cut_short(&original.program, &[]));
     let described = |lock: &model::repair::Lock| {
         (lock.id, [means(&plan, lock).to_owned(), plan.evidence(lock.id).next().map(|strongest| strongest.to_string()).unwrap_or_default()])
@@ -176,7 +177,7 @@ fn gather(
         name: options.program.display().to_string(),
         lock_order: inference::repair::lock_order(&program, &plan).into_iter().map(|edge| edge.map(title)).collect(),
         constraints: project.constraints()?.into_iter().map(|known| [known.summary, known.failure]).collect(),
-        after: subject.plan.as_ref().and_then(|_| summary::last(&subject, Build::Hardened)),
+        after,
         before,
         program,
         plan: plan.into(),
@@ -187,12 +188,19 @@ fn gather(
     Ok((gathered, diagnosed))
 }
 
+/// The file that a hardened one was made from; any other is its own original.
+#[doc(hidden)]
+#[must_use]
+pub fn original(program: &Path) -> PathBuf {
+    capture::find::record_of(program).and_then(|record| record.hardened).map_or_else(|| program.to_owned(), |hardened| hardened.original)
+}
+
 /// Takes linkage names, site keys and offsets out of what the plan says to people.
 fn name_as_in_source(subject: &mut report::Subject, sources: &Sources<'_>) {
     let name = |variable: &mut String, place: &str| {
-        let is_raw = variable.contains("::+") || variable.split(['*', ' ', ',']).any(|word| word.parse::<SiteKey>().is_ok());
+        let is_raw = variable.split(['*', ' ', ',']).any(|word| word.parse::<SiteKey>().is_ok());
         *variable =
-            if is_raw && !place.is_empty() { format!("the data at {}", readable(place)) } else { readable(&sources.resolve(variable)) };
+            if is_raw && !place.is_empty() { format!("the data at {}", readable(place)) } else { data_name(&sources.resolve(variable)) };
     };
     for lock in &mut subject.plan.locks {
         name(&mut lock.variable, lock.pairs.first().map_or("", |pair| &pair.from));

@@ -63,6 +63,8 @@ pub struct Entry {
 pub enum Standing {
     Open,
     Precaution,
+    /// No lock is known to stand against it, but a search of the hardened build does not find it.
+    Absent,
     Repaired,
 }
 

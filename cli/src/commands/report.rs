@@ -57,6 +57,11 @@ pub(crate) fn run(Arguments { program, output, format, race_report }: Arguments,
         let found = collisions.insert(progress::shown(|observer| report::collisions(&program, &race_report, observer))?);
         println!("{} in {}", counted(found.found.len(), "collision"), program.display());
         render::load::show_collisions(found, if output.is_some() { detail } else { Detail::Full });
+        if !found.found.is_empty() {
+            let logs: String = race_report.iter().map(|log| format!(" --race-report {}", pasted(log))).collect();
+            let original = report::original(&program);
+            println!("Next: atomfix harden {} -o {}{logs}", pasted(&original), pasted(&original.with_added_extension("hard")));
+        }
     }
     if let Some(output) = output {
         let options = Options { program, format, output };

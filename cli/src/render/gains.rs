@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use driver::wording::counted;
+use driver::wording::{counted, data_name};
 use model::evidence::Evidence;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::LockId;
@@ -60,7 +60,7 @@ pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> V
 }
 
 pub(super) fn limit_lines(plan: &Hardening, limits: &Limits) -> Vec<String> {
-    limits.iter().map(|(lock, words)| format!("limit: {lock} ({}) {words}", plan.locks[lock.index()].variable)).collect()
+    limits.iter().map(|(lock, words)| format!("limit: {lock} ({}) {words}", data_name(&plan.locks[lock.index()].variable))).collect()
 }
 
 /// For each range of source lines, the pair with the strongest evidence. `key` gives a pair's lines and its risk.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use driver::fix::{Justified, Repaired, cut_short, unrepaired_failures};
 use driver::infer::{Inferred, Options, Planned, repaired_failures};
-use driver::wording::{counted, means, not_covered, pasted, readable, span};
+use driver::wording::{counted, data_name, means, not_covered, pasted, readable, span};
 use inference::repair::DEFAULT_OVERHEAD;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::plan::confidence;
@@ -16,6 +16,8 @@ use super::gains::{Limits, gains, one_per_region};
 
 /// Entries of each list that are shown without `-v`.
 const SHOWN: usize = 3;
+/// Without `-v`, a summary of more lines has one for each lock, and does not list the regions without a lock.
+const MOST_LINES: usize = 15;
 /// The costs of a shorter run are given as times, and not as shares of it.
 const LEAST_TIMED_NS: u64 = 60_000_000;
 
@@ -56,13 +58,21 @@ pub(super) fn precaution_line(constraint: &Justified) -> String {
 
 /// What was inferred. The plan has it in full, and `failures` are those that it repairs.
 pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening, limits: &Limits, detail: Detail) -> String {
-    let mut lines = gains(failures, plan, limits);
-    lines.extend(unexplained(plan));
+    let text = |is_short: bool| {
+        let first = gains(failures, plan, limits).into_iter().chain(unexplained(plan));
+        readable(&first.chain(body(inferred, plan, detail, is_short)).collect::<Vec<_>>().join("\n")) + "\n"
+    };
+    Some(text(false)).filter(|long| detail == Detail::Full || long.lines().count() <= MOST_LINES).unwrap_or_else(|| text(true))
+}
+
+fn body(inferred: &Inferred, plan: &Hardening, detail: Detail, is_short: bool) -> Vec<String> {
+    let mut lines = Vec::new();
     for class in [Class::Repair, Class::Precaution] {
         let mut locks: Vec<&Lock> = plan.of_class(class).collect();
         locks.sort_by_key(|lock| (lock.pairs.iter().filter_map(|pair| pair.risk).min(), Reverse(lock.predicted_ns)));
         lines.extend(class_line(plan, class, locks.len()).filter(|_| !locks.is_empty()));
-        lines.extend(listed(locks.into_iter().map(|lock| lock_text(plan, lock, detail)), "", "more lock", detail));
+        let text = |lock| if is_short { lock_line(plan, lock) } else { lock_text(plan, lock, detail) };
+        lines.extend(listed(locks.into_iter().map(text), "", "more lock", detail));
     }
     if plan.schema >= HARDENING_SCHEMA && plan.of_class(Class::Precaution).flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none()) {
         lines.push("  help: if a precaution covers a real bug, keep it on: name its function under [[require]] in atomfix.toml".to_owned());
@@ -75,7 +85,7 @@ pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening
         lines.push(format!("{} strengthened:", counted(changes.len(), "memory order")));
         lines.extend(listed(changes.into_iter(), "    ", "more order", detail));
     }
-    if !plan.refused.is_empty() {
+    if !plan.refused.is_empty() && !is_short {
         let regions = one_per_region(&plan.refused, |pair| ([&pair.from, &pair.to], pair.risk));
         lines.push(format!("{} without a lock:", counted(regions.len(), "region")));
         // Each variable of a region may have another reason.
@@ -87,13 +97,14 @@ pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening
         lines.extend(tiers(plan));
         lines.extend(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line));
     }
+    lines.extend(is_short.then(|| "  help: -v lists the regions of each lock, and why others have none".to_owned()));
     lines.extend(overhead(plan));
     lines.extend(inferred.findings.iter().map(|finding| format!("note: {finding}")));
     lines.extend(inferred.certificate.wrong.iter().map(|finding| format!("the checker rejects this plan: {}", finding.text)));
     if detail == Detail::Full {
         lines.push(format!("\n{}", inferred.statistics));
     }
-    readable(&lines.join("\n")) + "\n"
+    lines
 }
 
 fn unexplained(plan: &Hardening) -> Option<String> {
@@ -165,7 +176,14 @@ pub(super) fn lock_title(plan: &Hardening, lock: &Lock) -> String {
         return format!("{} orders {}", lock.id, lock.variable);
     }
     let means = means(plan, lock);
-    format!("{} protects {}{}{means}", lock.id, lock.variable, if means.is_empty() { "" } else { ", " })
+    format!("{} protects {}{}{means}", lock.id, data_name(&lock.variable), if means.is_empty() { "" } else { ", " })
+}
+
+/// A lock with its first region and its strongest evidence.
+fn lock_line(plan: &Hardening, lock: &Lock) -> String {
+    let place = lock.pairs.iter().min_by_key(|pair| (pair.risk.is_none(), pair.risk)).map(|pair| format!("; from {}", pair.from));
+    let evidence = plan.evidence(lock.id).next().map(|strongest| format!("; evidence: {strongest}"));
+    [Some(lock_title(plan, lock)), place, evidence].into_iter().flatten().collect()
 }
 
 fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
@@ -199,7 +217,7 @@ fn pair_line(pair: &Pair, lock: &Lock, class: Class, detail: Detail) -> String {
 }
 
 fn refusal_line(pair: &RefusedPair) -> String {
-    format!("{}, {}: {}", pair.variable, span(&pair.from, &pair.to), pair.why)
+    format!("{}, {}: {}", data_name(&pair.variable), span(&pair.from, &pair.to), pair.why)
 }
 
 /// The first few entries of a list and how many more there are; all of them with `-v`.

@@ -25,6 +25,9 @@ pub(super) fn show(recorded: &Recorded, detail: Detail) {
         let more = Some(commands.len() - shown).filter(|&more| more > 0).map(|more| format!(", and {more} more"));
         lines.push(format!("  not explored: {}{}: {why}", commands[..shown].join("; "), more.unwrap_or_default()));
     }
+    if *explored == 0 && !unexplored.is_empty() && !recorded.has_clients {
+        lines.push("  help: a server is explored with its clients by `atomfix profile SERVER --swap -- COMMAND`".to_owned());
+    }
     lines.extend(failed.iter().map(|(command, how)| {
         if recorded.has_clients { format!("  fails: {how}; to reproduce: {command}") } else { format!("  fails: {command}: {how}") }
     }));

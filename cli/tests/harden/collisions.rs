@@ -141,6 +141,16 @@ fn a_pair_that_collided_is_repaired_with_its_profile_and_without() {
 }
 
 #[test]
+fn report_says_how_to_repair_a_collision_and_then_lists_it_as_a_repaired_bug() {
+    let sandbox = shelf();
+    let said = sandbox.shell("atomfix report hard/libshelf.so --race-report log").has(0, &[]).out;
+    let next = said.lines().find_map(|line| line.strip_prefix("Next: ")).expect("a next step");
+    sandbox.shell(&format!("{next}; atomfix report libshelf.so.hard -o r.html")).has(0, &["1 of 1 collision"]);
+    let page = sandbox.read("r.html");
+    assert!(page.contains(">1 of 1<") && page.contains("A hardened build logged it"), "{page}");
+}
+
+#[test]
 fn report_shows_each_collision_with_its_source_and_names_what_it_leaves_out() {
     let sandbox = shelf();
     let line = sandbox.read("log");

@@ -37,6 +37,18 @@ fn lock_of<'p>(plan: &'p Hardening, function: &str) -> &'p Lock {
 }
 
 #[test]
+fn a_long_summary_has_one_line_for_each_lock() {
+    let folder = crate::fixture::folder();
+    for name in ["lib.c", "test.c"] {
+        fs::copy(sources().join(name), folder.path().join(name)).expect("a copy");
+    }
+    script(folder.path(), BUILD);
+    let [short, full] = ["", "-v"].map(|flag| script(folder.path(), &format!(r#""$ATOMFIX" infer {flag} build/libpart.so"#)));
+    assert!(short.lines().count() <= 15 && full.contains("\n    evidence: "), "{short}{full}");
+    assert!(short.lines().filter(|line| line.starts_with("lock")).all(|line| line.contains("; evidence: ")), "{short}");
+}
+
+#[test]
 fn it_covers_what_the_function_reaches_through_the_data() {
     let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("MIDDLE"));
     let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));

@@ -55,11 +55,13 @@ fn two_builds_in_other_folders_give_the_same_files_and_keep_modes_and_links() {
     let text = r#"for folder in one a-longer-name; do
   cmake_build $folder
   (cd $folder; chmod 640 root/usr/lib/libseats.so; ln root/usr/lib/libseats.so root/usr/lib/other.so; cp /bin/true root/usr/bin
+   cp root/usr/lib/libseats.so root/usr/lib/more.so
    atomfix harden --project build --profile ../hardening --require-unchanged root; is_hardened)
 done
 cd one
 diff -r root ../a-longer-name/root
 test "$(stat -c %a:%h root/usr/lib/libseats.so)" = 640:2
+cmp root/usr/lib/libseats.so root/usr/lib/more.so
 atomfix harden --project build --profile ../hardening root
 diff -r root ../a-longer-name/root"#;
     let said = script(exported().path(), &format!("{PRELUDE}{text}"));
@@ -68,6 +70,16 @@ diff -r root ../a-longer-name/root"#;
     {
         assert!(said.contains(line), "{said}");
     }
+}
+
+/// Never write `golden/export-1` again.
+#[test]
+fn an_export_of_version_1_still_gives_its_repair() {
+    let (folder, golden) = (crate::fixture::folder(), concat!(env!("CARGO_MANIFEST_DIR"), "/tests/harden/golden/export-1"));
+    copy_sources(folder.path());
+    let text =
+        format!("cmake_build one; cd one; atomfix harden --project build --profile '{golden}' --require-unchanged root; is_hardened");
+    assert!(script(folder.path(), &format!("{PRELUDE}{text}")).contains("usr/lib/libseats.so: 1 repair"));
 }
 
 #[test]
@@ -151,6 +163,22 @@ grep Next: said"#;
 }
 
 #[test]
+fn a_failure_that_only_the_original_shows_is_neither_open_nor_repaired() {
+    let folder = crate::fixture::folder();
+    copy_sources(folder.path());
+    let text = r#"cd sources
+"$ATOMFIX" cc -g -O2 -pthread seats.c test.c -o app
+"$ATOMFIX" profile ./app --seed 1 --no-experiments
+"$ATOMFIX" harden ./app -o app.hard
+"$ATOMFIX" check ./app.hard --timeout 20
+"$ATOMFIX" report ./app.hard -o ../page.html"#;
+    script(folder.path(), text);
+    let page = fs::read_to_string(folder.path().join("page.html")).expect("a page");
+    assert!(page.contains(">0 of 1<") && page.contains("1 more no longer found") && page.contains("precautions were on"), "{page}");
+    assert!(!page.contains(">Open<"), "{page}");
+}
+
+#[test]
 fn the_manuals_rules_build_the_same_debian_package_in_two_folders() {
     const CONTROL: &str =
         "Source: seats\nMaintainer: Nobody <nobody@example.org>\nBuild-Depends: debhelper-compat (= 13)\nRules-Requires-Root: no\n
@@ -158,7 +186,7 @@ Package: seats\nArchitecture: any\nDescription: a test\n";
     const CHANGELOG: &str =
         "seats (1) unstable; urgency=low\n\n  * A test.\n\n -- Nobody <nobody@example.org>  Thu, 01 Jan 2026 00:00:00 +0000\n";
     let text = r#"ln -s "$ATOMFIX" bin/atomfix; ln -s "$ATOMFIX" bin/atomfix-c++; export PATH=$PWD/bin:$PATH
-rm sources/meson.build sources/configure.ac; chmod +x sources/debian/rules; echo usr > sources/debian/install
+rm sources/meson.build sources/configure.ac; chmod +x sources/debian/rules
 mkdir first; cp -r sources first; cd first/sources
 debian/rules build
 atomfix profile --project build --seed 1 -- build/booking

@@ -63,7 +63,10 @@ impl From<CaptureError> for Failure {
             && capture::is_hardened(path)
         {
             let what = format!("{}: a stripped hardened program, which no longer holds its link record", path.display());
-            return Self::usage(what, "name the unstripped file, or run `atomfix harden` again");
+            return Self::usage(
+                what,
+                "name the unstripped file (a package has it in BUILD/build-tree.atomfix/installed), or run `atomfix harden` again",
+            );
         }
         let (what, next) = (error.to_string(), error.help());
         if error.is_toolchain() { Self::toolchain(what, next) } else { Self::usage(what, next) }

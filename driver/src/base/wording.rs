@@ -65,6 +65,19 @@ pub fn readable(text: &str) -> String {
     named.split_inclusive(' ').map(direct).collect()
 }
 
+/// The name of a lock's data, for people. A field that debug information does not name is called after its type.
+#[doc(hidden)]
+#[must_use]
+pub fn data_name(variable: &str) -> String {
+    let part = |part: &str| match part.split_once("::+") {
+        Some((record, rest)) => format!("a field of {record}{}", rest.trim_start_matches(|digit: char| digit.is_ascii_digit())),
+        None => part.to_owned(),
+    };
+    let mut parts = Vec::from_iter(variable.split(", ").map(part));
+    parts.dedup();
+    readable(&parts.join(", "))
+}
+
 /// A path without its steps into a folder and back. Other text may stand before it, as in `flag@../a.c`.
 fn direct(path: &str) -> String {
     let mut kept: Vec<&str> = Vec::new();
@@ -219,6 +232,14 @@ mod tests {
     fn a_noun_follows_its_count() {
         let said = [counted(0_u32, "pair"), counted(1_u64, "process"), counted(2_usize, "process"), counted(1_u32, "lock")];
         assert_eq!(said, ["0 pairs", "1 process", "2 processes", "1 lock"]);
+    }
+
+    #[test]
+    fn a_field_without_a_name_is_called_after_its_type() {
+        assert_eq!(
+            data_name("job::+8, job::+16, queue.head, block::+0 and 2 more"),
+            "a field of job, queue.head, a field of block and 2 more"
+        );
     }
 
     #[test]

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::evidence::Evidence;
 use model::hardening::{Class, Hardening};
 use model::ids::{FunctionKey, NodeId, SiteKey};
-use model::program::Program;
+use model::program::{Function, Program};
 use model::repair::Lock;
-use report::Finding;
 use report::bugs::{Entry, Standing};
+use report::{Finding, Search};
 
 use crate::base::error::Failure;
 use crate::base::wording::readable;
@@ -15,11 +16,12 @@ use crate::build::witnessed::located;
 use crate::project::unrepaired::unrepaired_failures;
 use crate::project::{Project, profiles};
 
-/// The open ones come first. `searched` are the failures of `test` and `check`.
-pub(super) fn entries<'f>(
+/// The open ones come first. `tested` are the failures of `test`; `before` and `after` are what `check` found in the two builds.
+pub(super) fn entries(
     project: &Project,
     (program, plan): (&Program, &Hardening),
-    searched: impl Iterator<Item = &'f Finding>,
+    tested: &[Finding],
+    [before, after]: [Option<&Search>; 2],
 ) -> Result<Vec<Entry>, Failure> {
     let sites = program.sites();
     let nodes =
@@ -55,10 +57,39 @@ pub(super) fn entries<'f>(
             }
         }
     }
-    let left = unrepaired_failures(&project.program).into_iter().map(|failure| (failure, "`profile` found it, and no repair for it"));
-    for (failure, evidence) in left.chain(searched.map(|one| (format!("{} at {}", one.kind, one.location), "A search found it"))) {
-        let failure = readable(&failure);
-        all.entry(failure.clone()).or_insert(Entry { standing: Standing::Open, failure, evidence, lock: None });
+    for collision in project.collisions()?.collisions.keys() {
+        let is_there = |function: &&Function| function.key == collision.function && collision.node.index() < function.nodes.len();
+        let Some(function) = program.functions.iter().find(is_there) else { continue };
+        let is_made_for_it = |lock: &&Lock| {
+            plan.evidence(lock.id).any(|own| own == Evidence::Collision)
+                && lock.operations.iter().any(|one| one.function == collision.region)
+        };
+        let own = BTreeSet::from([(collision.function, collision.node)]);
+        let repairs = || plan.of_class(Class::Repair);
+        let lock = repairs().find(is_made_for_it).or_else(|| repairs().find(|lock| covers(lock, &own))).map(|lock| lock.id.to_string());
+        let (failure, standing) = (
+            readable(&format!("data race at {}", function.place_of(collision.node))),
+            if lock.is_some() { Standing::Repaired } else { Standing::Open },
+        );
+        all.insert(failure.clone(), Entry { standing, failure, evidence: "A hardened build logged it", lock });
+    }
+    let title = |one: &Finding| readable(&format!("{} at {}", one.kind, one.location));
+    let [before, left] = [before, after].map(|search| BTreeSet::from_iter(search.iter().flat_map(|search| &search.failures).map(title)));
+    for failure in &left {
+        let (failure, evidence) = (failure.clone(), "A search finds it in the hardened build");
+        all.insert(failure.clone(), Entry { standing: Standing::Open, failure, evidence, lock: None });
+    }
+    let absent = match plan.of_class(Class::Precaution).next() {
+        Some(_) => "A search finds it only in the original. The precautions were on, and can pause",
+        None => "A search finds it only in the original",
+    };
+    let is_searched = after.is_some_and(|search| search.schedules > 0);
+    let absent = before.iter().filter(|_| is_searched).map(|failure| (failure.clone(), Standing::Absent, absent));
+    let unrepaired = unrepaired_failures(&project.program).into_iter();
+    let unrepaired = unrepaired.map(|failure| (readable(&failure), Standing::Open, "`profile` found it, and no repair for it"));
+    let found = before.iter().cloned().chain(tested.iter().map(title)).map(|failure| (failure, Standing::Open, "A search found it"));
+    for (failure, standing, evidence) in absent.chain(unrepaired).chain(found) {
+        all.entry(failure.clone()).or_insert(Entry { standing, failure, evidence, lock: None });
     }
     Ok(Vec::from_iter(BTreeSet::from_iter(all.into_values())))
 }

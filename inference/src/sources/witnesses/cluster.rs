@@ -254,9 +254,7 @@ impl<'a> Cluster<'a> {
         let faulty = used.iter().find(|uses| uses.points().any(|point| own.contains(&point) && is_faulty(point)));
         let place = global.filter(|_| locks.is_empty()).or(faulty.or(used.first()).map(|uses| uses.place));
         let is_of_load = self.witnesses.iter().any(|witness| witness.is_of_load);
-        let unnamed = || {
-            own.first().filter(|_| is_of_load).map_or_else(|| "shared data".to_owned(), |&at| format!("what {} uses", code.node(at).source))
-        };
+        let unnamed = || own.first().map_or_else(|| "shared data".to_owned(), |&at| format!("what {} uses", code.node(at).source));
         let subject = place.map_or_else(unnamed, |place| source_name(code, place));
         let is_scratch = self.witnesses.iter().all(|witness| !witness.scratch.is_empty());
         let scratch = is_scratch.then(|| self.witnesses.iter().flat_map(|witness| witness.scratch.clone()).gather());

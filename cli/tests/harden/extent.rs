@@ -49,6 +49,18 @@ fn a_long_summary_has_one_line_for_each_lock() {
 }
 
 #[test]
+fn a_fortified_copy_counts_for_its_caller() {
+    let folder = crate::fixture::folder();
+    fs::copy(sources().join("fortified.c"), folder.path().join("app.c")).expect("a copy");
+    let text = r#""$ATOMFIX" cc -g -O2 -D_FORTIFY_SOURCE=2 -pthread app.c -o app
+"$ATOMFIX" profile ./app --seed 1 >/dev/null
+"$ATOMFIX" harden -v ./app -o app.hard
+"$ATOMFIX" check ./app.hard --timeout 20"#;
+    let said = script(folder.path(), text);
+    assert!(said.contains("protects line") && said.contains("1 failure gone") && !said.contains("memcpy.inline"), "{said}");
+}
+
+#[test]
 fn it_covers_what_the_function_reaches_through_the_data() {
     let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("MIDDLE"));
     let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));

@@ -75,11 +75,12 @@ pub fn entry_of(function: FunctionKey) -> SiteKey {
     SiteKey(function.0)
 }
 
-/// Whether a linkage name belongs to the standard library of C++ or Rust, lambdas within its functions included.
+/// Whether a linkage name belongs to the standard library of C, C++ or Rust, lambdas within its functions included.
 #[must_use]
 pub fn is_standard_library(name: &str) -> bool {
     const NAMESPACES: [&str; 8] = ["St", "Sa", "Sb", "Ss", "Si", "So", "Sd", "9__gnu_cxx"];
-    if name.contains(LIBRARY_MARK) {
+    // clang gives this suffix to the wrappers that `_FORTIFY_SOURCE` puts around functions such as `memcpy`.
+    if name.contains(LIBRARY_MARK) || name.split('@').next().is_some_and(|own| own.ends_with(".inline")) {
         return true;
     }
     let Some(rest) = name.strip_prefix("_Z") else { return false };

@@ -128,7 +128,9 @@ impl<'p> Trial<'p> {
         let replace = |[packaged, own]: &[&str; 2]| format!("touch -r {own} ../root/{packaged}; cp -p ../root/{packaged} {own}\n");
         let replaced: String = files.iter().map(replace).collect();
         self.shell("first", &format!("{prepare}\nfor deb in ../*.deb; do dpkg -x \"$deb\" ../root; done\n{replaced}"))?;
-        self.shell("first", &format!("ATOMFIX_OPTIONS=stats=json:log=$PWD/../locks {tests}"))?;
+        self.shell("first", tests)?;
+        // This run only shows which locks the tests use. It can fail, since a test may count its open files, and the log is one more.
+        self.shell("first", &format!("ATOMFIX_OPTIONS=stats=json:log=$PWD/../locks {tests} || true"))?;
         let locks = reporting_locks(&fs::read_to_string(self.folder.join("first/locks")).unwrap_or_default());
         ensure!(locks > 0, "its tests have used no hardened file");
 

@@ -94,6 +94,27 @@ fn an_edit_names_what_lost_its_protection_and_can_fail_without_a_change() {
 }
 
 #[test]
+fn a_tests_own_copy_of_a_function_is_no_edit() {
+    let text = r#"mkdir -p build root src tests
+echo 'static long hits; static void add(void) { hits++; } void hit(void) { add(); }' > src/hits.c
+cat > tests/hits.c <<'C'
+#include "../src/hits.c"
+#include <pthread.h>
+static void *work(void *no) { return add(), no; }
+int main(void) { pthread_t t; pthread_create(&t, 0, work, 0), add(), pthread_join(t, 0); }
+C
+echo 'int one(void) { return 1; }' > src/one.c; echo 'int one(void); int main(void) { return !one(); }' > tests/one.c
+"$ATOMFIX" cc -g -O2 -fPIC -shared src/hits.c src/one.c -o build/libhits.so
+"$ATOMFIX" cc -g -O2 -pthread tests/hits.c -o build/hits
+"$ATOMFIX" cc -g -O2 tests/one.c -Lbuild -lhits -Wl,-rpath,"$PWD/build" -o build/one
+"$ATOMFIX" profile --project build --seed 1 -- sh -c 'build/hits && build/one'
+cp build/libhits.so root
+"$ATOMFIX" harden --project build --require-unchanged root"#;
+    let said = script(crate::fixture::folder().path(), text);
+    assert!(said.contains("libhits.so: ") && !said.contains("no longer protected"), "{said}");
+}
+
+#[test]
 fn wrong_folders_are_refused_and_keep_their_files() {
     let folder = exported();
     script(

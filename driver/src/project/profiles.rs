@@ -188,15 +188,14 @@ fn label(function: &Function) -> String {
     format!("{} ({})", function.name, Path::new(&function.module).file_name().unwrap_or_default().display())
 }
 
-/// The functions with a conflicting access, or a pair of them, for `Observations::functions`.
+/// The functions with a conflicting access, or a pair of them, for `Observations::functions`. Their namesakes in files of the same
+/// name come too, so that those do not look changed later.
 pub(crate) fn sharing(profile: &Observations, program: &Program, conflicting: &BTreeSet<SiteKey>) -> BTreeMap<FunctionKey, String> {
     let pairs = profile.runs.values().flat_map(|observed| observed.run.pairs.keys()).filter(|pair| conflicting.contains(&pair.first));
     let sites: HashSet<SiteKey> = pairs.map(|pair| pair.head).chain(conflicting.iter().copied()).collect();
     let functions = program.functions.iter().filter(|function| !is_standard_library(&function.name));
-    functions
-        .filter(|function| keys_of(function).any(|site| sites.contains(&site)))
-        .map(|function| (function.key, label(function)))
-        .collect()
+    let labels = BTreeSet::from_iter(functions.clone().filter(|function| keys_of(function).any(|site| sites.contains(&site))).map(label));
+    functions.map(|function| (function.key, label(function))).filter(|(_, label)| labels.contains(label)).collect()
 }
 
 /// Names the functions that shared memory when they were profiled, and have not run since they changed.

@@ -71,10 +71,18 @@ pub fn is_generated(path: &Path) -> bool {
 /// Whether two ELF files come from one link. Installing may have stripped one, or changed its run path.
 #[must_use]
 pub fn is_same_link(one: &Path, other: &Path) -> bool {
-    image(one).is_some_and(|own| image(other) == Some(own))
+    image(one).is_some_and(|own| image(other) == Some(own)) && build_id(one) == build_id(other)
 }
 
-/// What is the same in all files of one link.
+/// That of an ELF file. It tells links apart that differ only in their symbols or debug information.
+#[doc(hidden)]
+#[must_use]
+pub fn build_id(path: &Path) -> Option<Vec<u8>> {
+    let content = ReadCache::new(regular(path)?);
+    Some(ElfFile64::<object::Endianness, _>::parse(&content).ok()?.build_id().ok()??.to_vec())
+}
+
+/// What is the same in all files of one link, even if a packaging tool has rewritten their build IDs.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Image(blake3::Hash, Option<Vec<String>>);

@@ -7,7 +7,7 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use capture::find::{Image, image, record_of};
+use capture::find::{Image, build_id, image, record_of};
 use capture::installed::{finish, run_path};
 use model::hardening::Hardening;
 
@@ -153,9 +153,9 @@ impl<'a> Tree<'a> {
 
     /// The file with the link record of an installed one, and the one that was profiled for it. They differ if libtool has linked it again.
     fn origin<'p>(&'p self, installed: &'p Path, image: &Image) -> Option<[&'p Path; 2]> {
-        let same = || self.files.iter().filter(|(_, own)| own.as_ref() == Some(image)).map(|(file, _)| &**file);
+        let same = self.files.iter().filter(|(_, own)| own.as_ref() == Some(image)).map(|(file, _)| &**file);
         let is_namesake = |file: &&Path| file.file_name() == installed.file_name();
-        let recorded = same().find(is_namesake).or_else(|| same().next()).unwrap_or(installed);
+        let recorded = same.min_by_key(|file| (build_id(file) != build_id(installed), !is_namesake(file))).unwrap_or(installed);
         let folder =
             record_of(recorded).map(|record| record.folder).filter(|folder| recorded != installed || folder.starts_with(&self.build))?;
         let mut namesakes = [recorded].into_iter().filter(|file| *file != installed).chain(self.files.iter().map(|(file, _)| &**file));

@@ -8,7 +8,9 @@ mod generate;
 use std::fs;
 use std::path::Path;
 
+use model::evidence::Evidence;
 use model::hardening::Class;
+use model::repair::Lock;
 
 use self::generate::Library;
 use crate::check::released_repairs::plan_in;
@@ -18,7 +20,8 @@ use crate::check::sandbox::Sandbox;
 const LIMIT: u32 = 30;
 
 /// Thread-local data lies in each thread's stack if its library is `linked`, and is allocated at the first use if that is `loaded` later.
-const HOSTS: [&str; 2] = ["linked", "loaded"];
+/// Without a budget no guard pauses.
+const HOSTS: [&str; 3] = ["./linked", "./loaded", "env ATOMFIX_OPTIONS=max_overhead=none ./linked"];
 
 const BUILD: &str = "mkdir build dist
 for file in library.c library.cpp test.c test.cpp; do atomfix cc -g $LEVEL -fPIC -c $file -o build/$file.o; done
@@ -41,11 +44,13 @@ fn harms(seed: usize, library: &Library) -> Vec<String> {
     if hardened.code != 0 {
         return vec![format!("it was not hardened: {hardened:?}")];
     }
-    if plan_in(&sandbox, "dist/libpart.so").of_class(Class::Repair).next().is_none() {
-        return vec![format!("it got no repair, so its clients show nothing: {hardened:?}")];
+    let plan = plan_in(&sandbox, "dist/libpart.so");
+    let is_guard = |lock: &Lock| plan.evidence(lock.id).any(Evidence::is_of_guard);
+    if plan.of_class(Class::Repair).next().is_none() && !plan.of_class(Class::Precaution).any(is_guard) {
+        return vec![format!("it got no repair and no guard, so its clients show nothing: {hardened:?}")];
     }
     let harm = |name: &String| {
-        let run = |folder, host| sandbox.shell(&format!("LD_LIBRARY_PATH={folder} timeout {LIMIT} ./{host} {name}_client"));
+        let run = |folder, host| sandbox.shell(&format!("LD_LIBRARY_PATH={folder} timeout {LIMIT} {host} {name}_client"));
         let original = run("build", HOSTS[0]);
         if original.code != 0 || original.out.is_empty() {
             return Some(format!("{name} fails with the original: {original:?}"));

@@ -1,5 +1,6 @@
 // The owner of a mutex keeps sleeping, and gives the mutex up only in a condition wait. The lock that takes the mutex steps back.
-// stats: blocked>=0
+// It may do so while the taker has the lock, and that hold then ends as a timeout.
+// stats: blocked>=0 timeout>=0
 #include "scopes.h"
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t never = PTHREAD_COND_INITIALIZER;

@@ -101,7 +101,7 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
 
 /// The same, and then runs the file under the command that was profiled, in the sandbox.
 ///
-/// There is no such run without a sandbox or a stored command, or if the file has no lock that calls the runtime.
+/// There is no such run without a sandbox or a stored command and its folder, or if the file has no lock that calls the runtime.
 pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hardened, Option<Tried>), Failure> {
     let hardened = harden(options, observer)?;
     let (project, plan) = (Project::open(&options.infer.program, &|_| ())?, project::plan_in(&options.output)?);
@@ -111,6 +111,11 @@ pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hard
     let has_runtime = plan.locks.iter().any(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Lock);
     let command = owners.filter(|_| has_runtime && plan.schema >= HARDENING_SCHEMA).find_map(Project::profiled_command);
     let Some(command) = command.filter(|_| sandbox::is_on()) else { return Ok((hardened, None)) };
+    if !Path::new(&command.folder).is_dir() {
+        let folder = command.folder.display();
+        observer(Event::Warning(&format!("warning: the file was not tried, since its test ran in {folder}, which is gone; profile again")));
+        return Ok((hardened, None));
+    }
     observer(Event::Running);
     let trial = Trial { command: &command, original: &project.program, hardened: &options.output };
     Ok((hardened, Some(trial.run(&plan)?)))

@@ -48,6 +48,15 @@ fn the_file_runs_in_the_place_of_its_original_and_changes_nothing() {
 }
 
 #[test]
+fn a_file_whose_test_has_lost_its_folder_is_hardened_untried() {
+    let sandbox = Sandbox::new();
+    sandbox.write("app.c", PROGRAM);
+    sandbox.shell("mkdir a; cd a; atomfix cc -g -O2 -pthread ../app.c -o app; atomfix profile ./app --seed 1").has(0, &[]);
+    sandbox.shell("mv a b; atomfix harden b/app -o app.hard --json out.json 2>&1; ./app.hard").has(0, &["not tried", "1 repair"]);
+    assert_eq!(tried(&sandbox), Value::Null);
+}
+
+#[test]
 fn a_repair_that_is_never_acquired_or_a_file_that_fails_is_not_called_repaired() {
     let sandbox = profiled("");
     sandbox.shell("atomfix harden ./app -o app.hard").has(0, &["repaired: exit-status"]);

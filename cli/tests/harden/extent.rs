@@ -61,6 +61,17 @@ fn a_fortified_copy_counts_for_its_caller() {
 }
 
 #[test]
+fn a_repaired_pair_gets_no_precaution_too() {
+    let folder = crate::fixture::folder();
+    fs::copy(sources().join("reloaded.c"), folder.path().join("app.c")).expect("a copy");
+    let text = r#""$ATOMFIX" cc -g -O2 -pthread app.c -o app
+"$ATOMFIX" profile ./app --seed 1 >/dev/null
+"$ATOMFIX" infer ./app"#;
+    let said = script(folder.path(), text);
+    assert!(said.contains("1 repair, always on") && !said.contains("precaution,"), "{said}");
+}
+
+#[test]
 fn it_covers_what_the_function_reaches_through_the_data() {
     let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("MIDDLE"));
     let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));

@@ -159,6 +159,9 @@ fn without_redundant(context: &Context<'_>, found: BTreeMap<Frontier, Candidate>
         let overlaps = |other: &Frontier| {
             other.function == function && flow.rank(other.head) < flow.rank(tail) && flow.rank(head) < flow.rank(other.tail)
         };
+        if covered.get(&frontier).is_some_and(|same| candidate.variables.is_subset(same)) {
+            return false;
+        }
         if candidate.ends(context).is_some_and(|ends| context.options.implicated.contains(&ends)) {
             return true;
         }
@@ -171,8 +174,7 @@ fn without_redundant(context: &Context<'_>, found: BTreeMap<Frontier, Candidate>
                 halves.is_some_and(|(a, b)| !a.is_disjoint(b) && candidate.variables.iter().all(|id| a.contains(id) || b.contains(id)));
             is_one_lock && flow.between(head, tail, &region.ends_at.iter().copied().chain([middle]).collect()).is_none()
         };
-        let is_new =
-            !covered.get(&frontier).is_some_and(|same| candidate.variables.is_subset(same)) && !region.interior.iter().any(is_implied_by);
+        let is_new = !region.interior.iter().any(is_implied_by);
         covered.insert(frontier, candidate.variables.clone());
         is_new
     });

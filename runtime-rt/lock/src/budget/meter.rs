@@ -81,9 +81,10 @@ impl Precaution<'_> {
         self.record.is_some_and(Record::is_promoted)
     }
 
-    /// If it is on for a newcomer, it stays so for this long from now.
+    /// If it is on for a newcomer, it stays so for this long from now. No other thread's wait ends a visit that is yet to get its mutex.
     pub(super) fn prolong_visit(self, length: u64, now: u64) {
         if let Some(record) = self.record.filter(|record| record.visited.load(Relaxed) != 0) {
+            let length = if record.awaits_visitor.load(Relaxed) == 0 { length } else { u64::MAX };
             record.visited.store(now.saturating_add(length).min(self.meter.since.load(Relaxed) + LONGEST_VISIT), Relaxed);
         }
     }
@@ -186,5 +187,23 @@ impl Precaution<'_> {
 
     fn delay(self) -> u64 {
         DELAY << self.meter.doublings.load(Relaxed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wait_ends_no_visit_that_is_yet_to_get_its_mutex() {
+        let (switch, meter, record) = (AtomicU8::new(ON), Meter::default(), Record::new());
+        let one = Precaution { switch: &switch, meter: &meter, record: Some(&record) };
+        record.visited.store(LONGEST_VISIT, Relaxed);
+        record.awaits_visitor.store(1, Relaxed);
+        one.prolong_visit(STAY, 0);
+        assert_eq!([10 * STAY, LONGEST_VISIT].map(|now| record.ends_visit(now)), [false, true]);
+        record.awaits_visitor.store(0, Relaxed);
+        one.prolong_visit(STAY, 10 * STAY);
+        assert_eq!([10 * STAY, 11 * STAY].map(|now| record.ends_visit(now)), [false, true]);
     }
 }

@@ -25,7 +25,9 @@ pub(crate) struct Record {
     has_met: AtomicU8,
     /// How often a look was put off.
     put_off: AtomicU8,
-    _line: [u8; 60],
+    /// Whether the thread that it is on for has yet to get the program's mutex.
+    pub(super) awaits_visitor: AtomicU8,
+    _line: [u8; 59],
     /// When the last look began.
     pub(super) began: AtomicU64,
     /// When it ended, or will at the latest.
@@ -205,6 +207,7 @@ impl Record {
     /// At a pause: makes every thread a newcomer at every place.
     pub(super) fn forget_threads(&self) {
         self.visited.store(0, Relaxed);
+        self.awaits_visitor.store(0, Relaxed);
         self.known.iter().for_each(|word| word.store(0, Relaxed));
     }
 }

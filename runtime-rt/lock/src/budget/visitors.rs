@@ -1,11 +1,11 @@
 //! A *visit*: a thread that is new to a paused precaution resumes it, so that a late thread or a rare writer finds the others locked.
 //!
 //! Hardened code tests whether the lock knows the thread at its place (`model::watch`). The program's own critical sections visit a
-//! precaution that takes their mutex: sampled takes leave the lock's number in a table, by a hash of the mutex. A lock call that is
-//! no newcomer, or that finds no budget, clears it.
+//! precaution that takes their mutex: sampled takes leave the lock's number in a table, by a hash of the mutex. A lock call that gets no
+//! visit clears it, unless such calls are rare.
 
-use core::sync::atomic::AtomicU16;
 use core::sync::atomic::Ordering::Relaxed;
+use core::sync::atomic::{AtomicU16, AtomicU64};
 
 use super::live::{self, LOOKS};
 use super::meter::{LONGEST_VISIT, Precaution, STAY};
@@ -45,6 +45,7 @@ pub(crate) fn visit(one: Precaution<'_>, entrance: Entrance) -> bool {
     if is_regular || !live::resume_for_newcomer(one) {
         return false;
     }
+    record.awaits_visitor.store((entrance == Entrance::CriticalSection).into(), Relaxed);
     nap(NAP);
     while one.cost() == cost && !one.is_promoted() && now().since(began) < DRAIN {
         nap(NAP);
@@ -63,7 +64,11 @@ pub(crate) fn visit(one: Precaution<'_>, entrance: Entrance) -> bool {
         one.charge_wait(began.0, ended.0, || live::newly_idle(ended));
     }
     // Unless the others have left, the lock is as dear as it was.
-    record.visited.store(if is_busy { ended.0 + STAY } else { 0 }, Relaxed);
+    if is_busy {
+        one.prolong_visit(STAY, ended.0);
+    } else {
+        record.visited.store(0, Relaxed);
+    }
     true
 }
 
@@ -80,20 +85,29 @@ pub(crate) fn expect_at(mutex: usize, lock: &Lock) {
     }
 }
 
-/// Before the program locks a mutex, while some precaution is paused.
+/// Whether the program is to lock a mutex through `lock_as_visitor`. It asks while some precaution is paused.
 #[inline(always)]
-pub(crate) fn before_lock(mutex: usize) {
-    if cell(mutex).load(Relaxed) != 0 {
-        arrive(cell(mutex));
-    }
+pub(crate) fn is_expected(mutex: usize) -> bool {
+    cell(mutex).load(Relaxed) != 0
 }
 
-#[cold]
-#[inline(never)]
-fn arrive(cell: &AtomicU16) {
-    let taker = usize::from(cell.load(Relaxed)).checked_sub(1).and_then(live::numbered);
-    // While it is on, its next sample sets the cell again.
-    if !taker.is_some_and(|one| visit(one, Entrance::CriticalSection)) {
-        cell.store(0, Relaxed);
+/// Calls `lock` in a visit, if there can be one. That lasts until the thread has the mutex, however long it is kept waiting.
+pub(crate) fn lock_as_visitor<T>(mutex: usize, lock: impl FnOnce() -> T) -> T {
+    /// When a lock call last got no visit.
+    static REFUSED: AtomicU64 = AtomicU64::new(0);
+    let taker = usize::from(cell(mutex).load(Relaxed)).checked_sub(1).and_then(live::numbered);
+    let visited = taker.filter(|&one| visit(one, Entrance::CriticalSection));
+    if visited.is_none() {
+        let time = now().0;
+        // Only a sample sets the cell again, and the lock may stay paused for seconds.
+        if time.saturating_sub(REFUSED.swap(time, Relaxed)) < REGULAR {
+            cell(mutex).store(0, Relaxed);
+        }
     }
+    let result = lock();
+    if let Some((one, record)) = visited.and_then(|one| Some((one, one.record?))) {
+        record.awaits_visitor.store(0, Relaxed);
+        one.prolong_visit(STAY, now().0);
+    }
+    result
 }

@@ -97,8 +97,8 @@ impl Family {
         if word & (LIVE | HAS_PAUSED) != 0 && tracking::is_due() {
             tracking::review(&process::DOMAIN, stuck::is_empty);
         }
-        if word & HAS_PAUSED != 0 {
-            visitors::before_lock(mutex.address());
+        if word & HAS_PAUSED != 0 && visitors::is_expected(mutex.address()) {
+            return Self::lock_as_visitor(mutex, self);
         }
         crate::watch::hooks::before_lock(mutex.address());
         let me = if word & (LIVE | SHOWS_ALL_WAITS) == 0 { None } else { process::me_inline() };
@@ -119,6 +119,15 @@ impl Family {
     #[inline(never)]
     extern "C" fn lock_carefully(mutex: Mutex, family: &Self) -> c_int {
         Self::finish_hinted(mutex, family.lock(mutex), family)
+    }
+
+    #[cold]
+    #[inline(never)]
+    extern "C" fn lock_as_visitor(mutex: Mutex, family: &Self) -> c_int {
+        visitors::lock_as_visitor(mutex.address(), || {
+            crate::watch::hooks::before_lock(mutex.address());
+            Self::lock_carefully(mutex, family)
+        })
     }
 
     /// The program's call of `trylock`, which a spinning lock makes in a loop.

@@ -1,6 +1,6 @@
 # `make demo` shows what atomfix does; `make test` runs the checks of CI. Both install what they need (as root; otherwise they
 # print the command). `install`, `dist` and `deb` need only a toolchain (docs/install.md).
-# The `bench` targets reproduce the published numbers, except those that docs/measurements.md marks as by hand.
+# The `bench` targets reproduce the published numbers, except those that are marked as by hand.
 
 RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # Always the whole workspace with one profile: another selection changes the features of dependencies, and builds them again.

@@ -82,6 +82,7 @@ impl Precaution<'_> {
     }
 
     /// If it is on for a newcomer, it stays so for this long from now. No other thread's wait ends a visit that is yet to get its mutex.
+    #[inline(never)]
     pub(super) fn prolong_visit(self, length: u64, now: u64) {
         if let Some(record) = self.record.filter(|record| record.visited.load(Relaxed) != 0) {
             let length = if record.awaits_visitor.load(Relaxed) == 0 { length } else { u64::MAX };
@@ -94,6 +95,7 @@ impl Precaution<'_> {
     }
 
     /// Charges the time of a wait, as far as processors were `idle`. Time in which several threads wait counts once.
+    #[inline(never)]
     pub(super) fn charge_wait(self, began: u64, ended: u64, idle: impl FnOnce() -> u64) {
         let from = self.meter.waited.fetch_max(ended, Relaxed).max(began);
         let length = ended.saturating_sub(from).min(self.cost() + FIRST_WAIT);

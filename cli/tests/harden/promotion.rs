@@ -129,7 +129,9 @@ fn log_of_guarded(shape: &str, options: &str) -> String {
 #[test]
 fn a_lock_by_object_is_promoted_only_if_threads_come_to_the_same_one() {
     // The global that separate objects race on has a precaution of its own, which would be promoted.
-    let [separate, shared] = ["separate", "shared"].map(|shape| log_of_guarded(shape, "stats=1:off=total"));
+    let separate = log_of_guarded("separate", "stats=1:off=total");
+    // On a busy machine the threads may collide before either has waited for the other.
+    let shared = log_of_guarded("shared held", "stats=1:stats_every=1:off=total");
     assert!(separate.contains(" objects=separate (") && !separate.contains(" promoted "), "{separate}");
     assert!(shared.contains(" promoted ") && shared.contains(" held a thread back "), "{shared}");
 }

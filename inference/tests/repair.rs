@@ -168,6 +168,15 @@ fn a_hot_precaution_is_left_out_unless_it_is_for_a_harmful_race_or_the_budget_pa
 }
 
 #[test]
+fn a_race_that_is_too_dear_leaves_no_lock_at_its_accesses() {
+    let case = parse(
+        "fn f\n1: read x -> 2\n2: read y -> 2 3\n3: read x -> 4\n4: return\nfn g\n1: write x -> 2\n2: return
+         pair f 1 3 X\nran f 1 1000\nran f 3 1000\nran g 1 1000\nran f 2 1000000000",
+    );
+    assert_eq!(expect(&case, &[run(&case)], &["x: over the time budget"]).locks, []);
+}
+
+#[test]
 fn a_walk_acquires_once_before_its_loop() {
     let case = parse("fn f\n1: read n -> 2\n2: - -> 3 4\n3: read x[] -> 2\n4: return\nfn g\n1: write x[] -> 2\n2: return\nran f 3 100");
     let plan = repair(&case, &[run(&case)], &Options::default());

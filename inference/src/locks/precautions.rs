@@ -84,7 +84,10 @@ fn locks_of(
         let unhoisted: Vec<usize> = lacking.copied().filter(|&n| crosses_mutex(context, &candidates[n])).collect();
         if unhoisted.is_empty() {
             let percent = |cost: f64| 100.0 * cost / execution.cpu_ns.max(1.0);
-            hot.into_iter().for_each(|(n, cost)| candidates[n].region = Err(Refusal::OverBudget(percent(cost))));
+            for (n, cost) in hot {
+                candidates[n].region = Err(Refusal::OverBudget(percent(cost)));
+                left.remove(&n);
+            }
             remove_enforced(left, &groups);
             return groups;
         }

@@ -4,8 +4,8 @@
 //! precaution that takes their mutex: sampled takes leave the lock's number in a table, by a hash of the mutex. A lock call that gets no
 //! visit clears it, unless such calls are rare.
 
+use core::sync::atomic::AtomicU32;
 use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicU16, AtomicU64};
 
 use super::live::{self, LOOKS};
 use super::meter::{LONGEST_VISIT, Precaution, STAY};
@@ -18,12 +18,9 @@ use crate::{table, tls};
 /// The longest wait for a thread that may have been preempted in an unlocked call: a few time slices.
 const DRAIN: Nanoseconds = Nanoseconds(LONGEST_VISIT / 2);
 /// A thread that comes so soon after a pause is no rare one.
-const REGULAR: u64 = 1_000_000;
+const REGULAR: u64 = 1 << 20;
 /// The kernel adds 50 µs.
 const NAP: Nanoseconds = Nanoseconds(20_000);
-
-/// Numbers of locks, plus one.
-static TAKERS: [AtomicU16; 1024] = [const { AtomicU16::new(0) }; _];
 
 /// Where a thread has come to a paused lock.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -72,37 +69,51 @@ pub(crate) fn visit(one: Precaution<'_>, entrance: Entrance) -> bool {
     true
 }
 
-#[inline(always)]
-fn cell(mutex: usize) -> &'static AtomicU16 {
-    &TAKERS[(mutex.wrapping_mul(0x9e37_79b1) >> 22) % TAKERS.len()]
+/// What is known of the mutexes with one hash. The low half has the number of the lock that takes them, plus one. The high half has the
+/// tick of `REGULAR` in which a lock call last got no visit.
+struct Cell(AtomicU32);
+
+impl Cell {
+    #[inline(always)]
+    fn of(mutex: usize) -> &'static Self {
+        static TAKERS: [Cell; 1024] = [const { Cell(AtomicU32::new(0)) }; _];
+        &TAKERS[(mutex.wrapping_mul(0x9e37_79b1) >> 22) % TAKERS.len()]
+    }
+
+    fn taker(&self) -> Option<usize> {
+        (self.0.load(Relaxed) as usize & 0xffff).checked_sub(1)
+    }
+
+    fn expect(&self, number: usize) {
+        if self.taker() != Some(number) {
+            self.0.store(u16::try_from(number + 1).unwrap_or(0).into(), Relaxed);
+        }
+    }
+
+    /// A lock call got no visit. A rare one leaves the taker, since only a sample sets it again, and the lock may stay paused for seconds.
+    fn refuse(&self, now: u64) {
+        let (old, tick) = (self.0.load(Relaxed), ((now / REGULAR) & 0xffff) as u32);
+        self.0.store(if old >> 16 == tick || old == 0 { 0 } else { tick << 16 | old & 0xffff }, Relaxed);
+    }
 }
 
 /// In a sampled take.
 pub(crate) fn expect_at(mutex: usize, lock: &Lock) {
-    let number = u16::try_from(table::number(lock) + 1).unwrap_or(0);
-    if cell(mutex).load(Relaxed) != number {
-        cell(mutex).store(number, Relaxed);
-    }
+    Cell::of(mutex).expect(table::number(lock));
 }
 
 /// Whether the program is to lock a mutex through `lock_as_visitor`. It asks while some precaution is paused.
 #[inline(always)]
 pub(crate) fn is_expected(mutex: usize) -> bool {
-    cell(mutex).load(Relaxed) != 0
+    Cell::of(mutex).0.load(Relaxed) != 0
 }
 
 /// Calls `lock` in a visit, if there can be one. That lasts until the thread has the mutex, however long it is kept waiting.
 pub(crate) fn lock_as_visitor<T>(mutex: usize, lock: impl FnOnce() -> T) -> T {
-    /// When a lock call last got no visit.
-    static REFUSED: AtomicU64 = AtomicU64::new(0);
-    let taker = usize::from(cell(mutex).load(Relaxed)).checked_sub(1).and_then(live::numbered);
-    let visited = taker.filter(|&one| visit(one, Entrance::CriticalSection));
+    let cell = Cell::of(mutex);
+    let visited = cell.taker().and_then(live::numbered).filter(|&one| visit(one, Entrance::CriticalSection));
     if visited.is_none() {
-        let time = now().0;
-        // Only a sample sets the cell again, and the lock may stay paused for seconds.
-        if time.saturating_sub(REFUSED.swap(time, Relaxed)) < REGULAR {
-            cell(mutex).store(0, Relaxed);
-        }
+        cell.refuse(now().0);
     }
     let result = lock();
     if let Some((one, record)) = visited.and_then(|one| Some((one, one.record?))) {
@@ -110,4 +121,23 @@ pub(crate) fn lock_as_visitor<T>(mutex: usize, lock: impl FnOnce() -> T) -> T {
         one.prolong_visit(STAY, now().0);
     }
     result
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_frequent_refusals_at_a_mutex_itself_end_its_visits() {
+        let [busy, quiet] = [0x1000, 0x2040].map(Cell::of);
+        for round in 1..5 {
+            busy.expect(3);
+            if round == 1 {
+                quiet.expect(3);
+            }
+            let now = 20 * round * REGULAR;
+            [busy, busy, quiet].into_iter().zip(now..).for_each(|(cell, now)| cell.refuse(now));
+            assert_eq!([busy, quiet].map(Cell::taker), [None, Some(3)]);
+        }
+    }
 }

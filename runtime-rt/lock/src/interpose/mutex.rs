@@ -64,7 +64,7 @@ fn call(function: Function, mutex: Mutex) -> c_int {
 
 impl Family {
     /// Locks, ignoring reservations. Trying first tells whether there is a wait to show.
-    #[inline(always)]
+    #[inline(never)]
     pub(super) fn lock(&self, mutex: Mutex) -> c_int {
         let blocking = move || call(self.lock, mutex);
         // With one thread, glibc's lock needs no atomic instruction, but its trylock does.

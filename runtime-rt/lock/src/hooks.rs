@@ -29,10 +29,14 @@ use crate::{deadlock, hand_over, options, process, sys};
 /// `lock` is an entry of the table of locks, `mode` is 1 to 3 (plus `MODE_RESUMES`), and `frame` is an address in a frame of the caller's thread.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
+    let me = process::me_at_once();
+    if me.is_some_and(|me| me.thread.is_covered(lock, Bits::passed(mode), Frame(frame), dead_frames().end)) {
+        return;
+    }
     if mode & model::abi::MODE_RESUMES != 0 {
         return acquire_resuming(lock, mode, label, frame);
     }
-    let Some(me) = process::me_at_once() else { return acquire(lock, mode, label, frame) };
+    let Some(me) = me else { return acquire(lock, mode, label, frame) };
     if !acquire_at_once(me, lock, Bits::passed(mode), Origin { label, frame: Frame(frame) }).is_closed() {
         return;
     }
@@ -67,7 +71,7 @@ pub(crate) fn acquire_at_once(me: Me, lock: &'static Lock, mode: Bits, origin: O
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_release(lock: &'static Lock, label: u32, frame: usize) {
     let Some(me) = process::me_at_once() else { return release(lock, label, frame) };
-    if !release_at_once(me, lock, Origin { label, frame: Frame(frame) }, None) {
+    if !release_at_once(me, lock, Origin { label, frame: Frame(frame) }, None) && me.thread.only_of_other(Frame(frame)).is_none() {
         release_owned(lock, label, frame, me.thread);
     }
 }

@@ -200,6 +200,25 @@ impl Thread {
         matches.then_some(Bits(low & MODE))
     }
 
+    /// Own thread: its only entry, if that is the first and belongs to another frame.
+    #[inline(always)]
+    #[must_use]
+    pub fn only_of_other(&self, frame: Frame) -> Option<&Hold> {
+        let [hold, ..] = &self.holds;
+        (self.used.load(Ordering::Relaxed) == 1 && hold.frame.load(Ordering::Relaxed) != frame.0).then_some(hold)
+    }
+
+    /// Own thread: whether a caller, whose frame lies above `stack`, has this much of the lock as its only hold. That hold outlasts any of
+    /// this frame, or ends early together with it, so this frame needs no entry.
+    #[inline(always)]
+    #[must_use]
+    pub fn is_covered(&self, lock: &Lock, mode: Bits, frame: Frame, stack: usize) -> bool {
+        self.only_of_other(frame).is_some_and(|hold| {
+            let low = hold.key.load(Ordering::Relaxed) ^ lock.address();
+            low <= LOW && mode <= Bits(low & MODE) && hold.frame.load(Ordering::Relaxed) >= stack && hold.in_force() && !self.is_busy()
+        })
+    }
+
     /// Own thread: a free entry for a lock of which it has none, as long as no entry's frame lies between these addresses.
     #[inline(always)]
     #[must_use]

@@ -47,6 +47,8 @@ int main(void) {
   __atomfix_unwind(frame);
   finish(thread);
 
-  nest(16);
+  // With one lock alone, callees would need no room.
+  ACQUIRE(0, X, 5);
+  nest(15);
   return 0;
 }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::net::TcpListener;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child as Process, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -206,11 +206,12 @@ pub fn serve_once(program: &Path, options: &str, limit: Duration) -> Result<Opti
         Ok(server) => server,
         Err(error) => return Ok(Some(format!("{error:#}"))),
     };
-    if let Some(problem) = server.load_within(&["-x", "4000", "-v", "0.1"], limit)? {
-        return Ok(Some(problem));
-    }
+    let problem = server.load_within(&["-x", "4000", "-v", "0.1"], limit)?;
     if let Some(status) = server.process.try_wait()? {
         return Ok(Some(format!("the server ended with {status}")));
+    }
+    if problem.is_some() {
+        return Ok(problem);
     }
     Child::new("kill", limit).arg(server.process.id().to_string()).run()?.succeeded()?;
     let start = Instant::now();
@@ -235,22 +236,27 @@ impl Server {
     }
 
     fn start_with(program: &Path, options: &str) -> Result<Self> {
-        // The port is free now and, as nobody else is told of it, a moment later.
-        let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port().to_string();
+        // The server picks the port and tells it once it listens. A port that we had probed could live on in another thread's child.
+        let folder = tempfile::tempdir()?;
+        fs::set_permissions(&folder, fs::Permissions::from_mode(0o733))?;
+        let ports = folder.path().join("ports");
         let mut command = Command::new(program);
-        command.env("ATOMFIX_OPTIONS", options);
-        command.args(["-u", "nobody", "-t", "4", "-m", "64", "-l", "127.0.0.1", "-U", "0", "-p", &port]);
+        command.env("ATOMFIX_OPTIONS", options).env("MEMCACHED_PORT_FILENAME", &ports);
+        command.args(["-u", "nobody", "-t", "4", "-m", "64", "-l", "127.0.0.1", "-U", "0", "-p", "-1"]);
         let process = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
         let process = process.with_context(|| format!("cannot start {}", program.display()))?;
-        let server = Self { process, address: format!("127.0.0.1:{port}") };
-        // The load tool does not wait for a server that is still starting.
-        let start = Instant::now();
-        while std::net::TcpStream::connect(&server.address).is_err() {
+        let (mut server, start) = (Self { process, address: String::new() }, Instant::now());
+        while !ports.exists() {
+            if let Some(status) = server.process.try_wait()? {
+                bail!("the server ended with {status} before it listened");
+            }
             if start.elapsed() > Duration::from_secs(10) {
                 bail!("{} does not listen after 10 s", program.display());
             }
             std::thread::sleep(Duration::from_millis(20));
         }
+        let told = fs::read_to_string(&ports)?;
+        server.address = format!("127.0.0.1:{}", told.split_whitespace().last().context("the server names no port")?);
         Ok(server)
     }
 
@@ -269,7 +275,7 @@ impl Server {
         }
         Ok(match (end.status.success(), bad) {
             (_, Some(line)) => Some(line.trim().to_owned()),
-            (false, None) => Some(end.status.to_string()),
+            (false, None) => Some(format!("{}: {}", end.status, end.stderr.trim())),
             (true, None) => None,
         })
     }

@@ -110,6 +110,19 @@ fn a_new_thread_finds_a_paused_lock_on_at_its_region_and_at_the_programs_mutex()
     assert!(script(folder.path(), text).contains("1 precaution,"));
 }
 
+#[test]
+fn a_lock_by_type_for_a_forgotten_lock_is_promoted_only_by_a_race_that_it_prevents() {
+    let folder = crate::fixture::folder();
+    copy_programs(folder.path());
+    let text = r#""$ATOMFIX" cc -g -O2 -pthread by_type.c -o app
+"$ATOMFIX" profile ./app --no-experiments --runs 3 --seed 1
+"$ATOMFIX" harden ./app -o hard"#;
+    assert!(script(folder.path(), text).contains("1 precaution,"));
+    let log = |arguments: &str| script(folder.path(), &format!("ATOMFIX_OPTIONS=log=log:max_overhead=none ./hard {arguments}; cat log"));
+    assert_eq!(log("other 500"), "");
+    assert!(log("own 60000").contains(" collision lock0 "));
+}
+
 /// The log of a client of the library with guards.
 fn log_of_guarded(shape: &str, options: &str) -> String {
     const BUILD: &str = r#"mkdir build hard

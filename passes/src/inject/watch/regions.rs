@@ -7,10 +7,11 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use model::abi::{self, Hook};
 use model::budget::METERED;
+use model::evidence::Evidence;
 use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
 use model::repair::{self, Key};
-use model::watch::{self, BY_OBJECT, KNOWN, LEAVES, LISTED};
+use model::watch::{self, BY_OBJECT, IN_REGIONS, KNOWN, LEAVES, LISTED};
 
 use super::notes::{Copies, Noting, OWN, SUFFIX, is_local};
 use super::records::{is_set, is_visited, known_byte, record_of};
@@ -29,7 +30,18 @@ struct Lock {
     id: LockId,
     record: usize,
     is_visited: bool,
-    is_by_object: bool,
+    /// The flags of `watch::BEGIN`.
+    evidence: u32,
+}
+
+/// Which races promote a lock. One on other data must not, if the lock stands for no known fault or cannot prevent it.
+fn evidence(plan: &Hardening, lock: LockId, by: Key) -> u32 {
+    let kind = match by {
+        Key::Object => BY_OBJECT,
+        Key::Type if plan.evidence(lock).eq([Evidence::Break]) => IN_REGIONS,
+        _ => 0,
+    };
+    kind | if is_visited(plan, lock) { 0 } else { LISTED }
 }
 
 struct Unit<'a, 'm> {
@@ -63,7 +75,7 @@ pub(crate) fn add_watches(module: Module<'_>, plan: &Hardening, watched: &Watche
         module.function(name).into_iter().for_each(|function| export(function, &target.symbol()));
     }
     let lock = |&repair::Lock { id, by, .. }| {
-        let lock = Lock { id, record: record_of(plan, id)?, is_visited: is_visited(plan, id), is_by_object: by == Key::Object };
+        let lock = Lock { id, record: record_of(plan, id)?, is_visited: is_visited(plan, id), evidence: evidence(plan, id, by) };
         Some((address_of(module, id), lock))
     };
     let locks = plan.watched().filter(|_| !watched.regions.is_empty()).filter_map(lock).collect();
@@ -179,9 +191,7 @@ impl<'m> Unit<'_, 'm> {
         {
             builder.before(call);
             let is_wanted = is_set(module, builder, byte(module, lock.record));
-            // A lock that stands for no known fault must not be promoted by a race on other data.
-            let evidence = declared.u32(if lock.is_visited { 0 } else { LISTED } | if lock.is_by_object { BY_OBJECT } else { 0 });
-            assign(call, is_wanted, &watch::BEGIN, &[address, declared.u64(key.0), evidence, frame]);
+            assign(call, is_wanted, &watch::BEGIN, &[address, declared.u64(key.0), declared.u32(lock.evidence), frame]);
         }
         for (call, address, frame, next) in
             releases.into_iter().filter_map(|(call, _)| Some((call, call.argument(0)?, call.argument(2)?, call.next()?)))

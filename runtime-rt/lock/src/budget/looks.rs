@@ -92,10 +92,11 @@ impl Looks {
         self.of(one).filter(|_| self.debt(now) < ALLOWANCE).inspect(|record| record.look(CALLS, now)).is_some()
     }
 
-    /// Counts a watched call. Where threads have waited for each other, a look at one of them alone shows nothing.
-    pub(crate) fn count(&self, one: Precaution<'_>, now: u64) {
+    /// Counts a watched call, when the process has `used` so much processor time. Where threads have waited for each other, a look at one
+    /// of them alone shows nothing.
+    pub(crate) fn count(&self, one: Precaution<'_>, now: u64, used: u64) {
         let Some(record) = one.record else { return };
-        if record.count(now).is_multiple_of(CALLS) && one.has_held_back() && !record.has_seen_several() {
+        if record.count(now, used).is_multiple_of(CALLS) && one.has_held_back() && !record.has_seen_several() {
             record.put_off(now);
         }
     }
@@ -136,7 +137,7 @@ mod tests {
             for _ in (0..10).take_while(|_| one.is_on() && record.wants(now)) {
                 watched += MILLISECOND / 10;
                 looks.charge(MILLISECOND / 10, now);
-                looks.count(one, now);
+                looks.count(one, now, now);
             }
             if one.is_on() {
                 one.charge(MILLISECOND / 2);
@@ -157,6 +158,19 @@ mod tests {
     fn a_look_at_a_lone_thread_is_put_off_a_few_times_if_threads_have_waited() {
         let (_, watched) = run(100, |_, one, now| one.charge_wait(now, now + 1, || 0));
         assert_eq!(watched, u64::from(5 * CALLS) / 10);
+    }
+
+    #[test]
+    fn time_in_which_the_process_does_not_run_leaves_the_first_look_its_calls() {
+        // One call in 2 ms, of a process that gets so many percent of a processor.
+        let calls = |percent: u64| {
+            let record = Record::new();
+            record.look(FIRST_CALLS, 0);
+            record.be_patient();
+            let times = (1..).map(|call| 2 * call * MILLISECOND).take_while(|&now| record.wants(now));
+            times.map(|now| record.count(now, now * percent / 100)).fold(0, |calls, _| calls + 1)
+        };
+        assert_eq!([800, 100, 10].map(calls), [17, 17, FIRST_CALLS]);
     }
 
     #[test]

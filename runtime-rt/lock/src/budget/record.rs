@@ -11,6 +11,7 @@ use model::watch::{BYTES, KNOWN};
 const LONGEST: u64 = 25_000_000;
 
 /// So many calls of the look before the first pause are waited for, each for so long. Slow regions would get no watch otherwise.
+/// The rest of that look may last as long, until the process has run for `LONGEST`: a busy machine leaves it few calls in that time.
 const PATIENCE: (u32, u64) = (4, 10 * LONGEST);
 /// For how long shared data first keeps a lock on. Each further time is four times as long, so many times.
 const KEPT: (u64, u32) = (2_000_000_000, 3);
@@ -27,7 +28,9 @@ pub(crate) struct Record {
     put_off: AtomicU8,
     /// Whether the thread that it is on for has yet to get the program's mutex.
     pub(super) awaits_visitor: AtomicU8,
-    _line: [u8; 59],
+    /// In the look before the first pause: the time and the process's processor time from which it may end. 0 in any other look.
+    enough: [AtomicU64; 2],
+    _line: [u8; 40],
     /// When the last look began.
     pub(super) began: AtomicU64,
     /// When it ended, or will at the latest.
@@ -107,6 +110,7 @@ impl Record {
         self.seen.store(0, Relaxed);
         self.has_met.store(0, Relaxed);
         self.awaited.store(0, Relaxed);
+        self.enough[0].store(0, Relaxed);
         self.left.store(calls, Relaxed);
         self.looks.fetch_add(1, Relaxed);
         self.is_watched.store(1, Relaxed);
@@ -190,14 +194,17 @@ impl Record {
         }
     }
 
-    /// Counts a watched call, and returns how many are left.
-    pub(super) fn count(&self, now: u64) -> u32 {
+    /// Counts a watched call, and returns how many are left. The process has `used` so much processor time.
+    pub(super) fn count(&self, now: u64, used: u64) -> u32 {
+        let [time, work] = &self.enough;
         if let Some(awaited) = self.awaited.load(Relaxed).checked_sub(1) {
             self.awaited.store(awaited, Relaxed);
-            self.ends.store(now + LONGEST, Relaxed);
+            self.ends.store(now + if awaited == 0 { PATIENCE.1 } else { LONGEST }, Relaxed);
+            time.store(now + LONGEST, Relaxed);
+            work.store(used + LONGEST, Relaxed);
         }
         let left = self.left.fetch_sub(1, Relaxed).saturating_sub(1);
-        if left == 0 {
+        if left == 0 || (1..=now).contains(&time.load(Relaxed)) && used >= work.load(Relaxed) {
             self.ends.store(now, Relaxed);
             self.is_watched.store(0, Relaxed);
         }

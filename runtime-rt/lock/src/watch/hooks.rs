@@ -7,7 +7,7 @@ use core::sync::atomic::{AtomicU8, AtomicU32};
 
 use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, LOCKS, SYNCHRONIZES, WRITES};
 
-use super::linger::{linger, remember};
+use super::linger::remember;
 use super::objects;
 use super::post::{LONGEST, OWNED, Post, STALE, own, owned, set_noting};
 use super::trail::Access;
@@ -16,7 +16,7 @@ use crate::budget::record::Record;
 use crate::budget::visitors::{Entrance, visit};
 use crate::protocol::hold::Bits;
 use crate::protocol::lock::{Lock, Me, tenure};
-use crate::sys::clock::{now, random};
+use crate::sys::clock::{cpu_of_process, now, random};
 use crate::sys::thread::tid;
 use crate::{log, options, process, table, tls};
 
@@ -57,7 +57,7 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
     // A call that lingers here comes after the others. One that does not may be the first at its data, as in a first use.
     if random(time) & 2 == 0 {
         remember(&post.trail.head);
-        post.trail.changed.store(linger(&post.trail.head), Relaxed);
+        post.trail.changed.store(post.linger(&post.trail.head), Relaxed);
     }
     1
 }
@@ -157,7 +157,7 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
     }
     let (Some(one), trail) = (live::numbered(table::number(lock)).filter(|_| post.is_for(lock, frame)), &post.trail) else { return 1 };
     let in_tail = || {
-        let changed = linger(&trail.tail);
+        let changed = post.linger(&trail.tail);
         if let Some(record) = one.record.filter(|record| changed == 0 && record.has_seen_several() && !post.await_others()) {
             record.put_off(now().0);
         }
@@ -170,9 +170,9 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
     }
     // A lock by object keeps apart only the threads that come to the same one.
     let (region, is_shared, excludes) =
-        (post.region.load(Relaxed), post.sharing.is_shared(), !post.is_by_object.load(Relaxed) || one.record.is_some_and(Record::has_met));
+        (post.region.load(Relaxed), post.sharing.is_shared(), !post.is_by_object() || one.record.is_some_and(Record::has_met));
     post.leave();
-    LOOKS.count(one, now().0);
+    LOOKS.count(one, now().0, cpu_of_process().unwrap_or_else(now).0);
     if is_shared && excludes {
         live::keep(one);
     }

@@ -1,12 +1,13 @@
 //! A lock's calls are watched one at a time, so the others run on and make the races. The watching thread owns one of a few *posts*.
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
-use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, AtomicUsize};
+use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, AtomicUsize};
 
-use model::watch::{BY_OBJECT, LISTED, NOTING};
+use model::watch::{BY_OBJECT, IN_REGIONS, LISTED, NOTING};
 
+use super::linger::linger;
 use super::sharing::Sharing;
-use super::trail::Trail;
+use super::trail::{List, Trail};
 use crate::budget::live::LOOKS;
 use crate::protocol::lock::Lock;
 use crate::sys::clock::{Nanoseconds, now, random};
@@ -37,8 +38,8 @@ pub(super) struct Post {
     pub(super) entered: AtomicU64,
     /// Whether another thread has left a region of the lock since.
     pub(super) is_passed: AtomicU32,
-    /// Whether its lock is by object.
-    pub(super) is_by_object: AtomicBool,
+    /// The flags of `model::watch::BEGIN`.
+    evidence: AtomicU32,
     pub(super) trail: Trail,
     pub(super) sharing: Sharing,
 }
@@ -54,7 +55,7 @@ static POSTS: [Post; 4] = [const {
         since: AtomicU64::new(0),
         entered: AtomicU64::new(0),
         is_passed: AtomicU32::new(0),
-        is_by_object: AtomicBool::new(false),
+        evidence: AtomicU32::new(0),
         trail: Trail::new(),
         sharing: Sharing::new(),
     }
@@ -99,7 +100,7 @@ impl Post {
         self.frame.store(frame, Relaxed);
         self.region.store(region, Relaxed);
         self.since.store(time, Relaxed);
-        self.is_by_object.store(evidence & BY_OBJECT != 0, Relaxed);
+        self.evidence.store(evidence, Relaxed);
         self.trail.thaw();
         self.trail.restart(evidence & LISTED);
         OWNED.store(1, Relaxed);
@@ -126,6 +127,16 @@ impl Post {
         self.owner.store(0, Release);
         OWNED.store(owned().next().is_some().into(), Relaxed);
         set_noting(owned().next().is_some());
+    }
+
+    /// Waits for a moment. Returns the bits of the accesses whose memory has changed, if that is evidence.
+    pub(super) fn linger(&self, list: &List) -> u32 {
+        let changed = linger(list);
+        if self.evidence.load(Relaxed) & IN_REGIONS == 0 { changed } else { 0 }
+    }
+
+    pub(super) fn is_by_object(&self) -> bool {
+        self.evidence.load(Relaxed) & BY_OBJECT != 0
     }
 
     /// Waits until another thread has been through a region of the lock. It may have to be woken or scheduled first. Returns whether one has.

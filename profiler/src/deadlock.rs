@@ -33,7 +33,7 @@ impl Watchdog {
 
 fn blocked(group: u32, left: Option<Duration>) -> Option<String> {
     let (mut switches, mut any_private) = (String::new(), false);
-    for process in folders(Path::new("/proc")).filter(|process| group_of(process) == Some(group)) {
+    for process in processes().filter(|process| group_of(process) == Some(group)) {
         for thread in folders(&process.join("task")) {
             let (call, status) = (fs::read_to_string(thread.join("syscall")).ok()?, fs::read_to_string(thread.join("status")).ok()?);
             match call.split(' ').collect::<Vec<_>>()[..] {
@@ -46,8 +46,9 @@ fn blocked(group: u32, left: Option<Duration>) -> Option<String> {
                 }
                 // The timeout is an `int`, and -1 means none.
                 [SYS_EPOLL_WAIT | SYS_EPOLL_PWAIT, set, _, _, timeout, ..]
-                    if timeout.ends_with("ffffffff") && !expects_timer(&process, &status)? && is_woken_by_threads(&process, hex(set)?)? => {
-                }
+                    if timeout.ends_with("ffffffff")
+                        && !expects_timer(&process, &status)?
+                        && is_woken_by_threads(&process, hex(set)?, group)? => {}
                 [SYS_WAIT4, ..] => {}
                 _ => return None,
             }
@@ -57,15 +58,33 @@ fn blocked(group: u32, left: Option<Duration>) -> Option<String> {
     any_private.then_some(switches)
 }
 
-/// Whether an `epoll` set has only event counters, as that of an idle event loop does. An `io_uring` could signal one too.
-fn is_woken_by_threads(process: &Path, set: u64) -> Option<bool> {
-    let is = |descriptor: PathBuf, kind: &str| fs::read_link(descriptor).is_ok_and(|target| target == Path::new(kind));
+/// Whether an `epoll` set has only event counters and the group's own pipes, as that of an idle event loop does. An `io_uring` could signal
+/// a counter too.
+fn is_woken_by_threads(process: &Path, set: u64, group: u32) -> Option<bool> {
     let (descriptors, info) = (process.join("fd"), fs::read_to_string(process.join(format!("fdinfo/{set}"))).ok()?);
     let mut members = info.lines().filter_map(|line| line.strip_prefix("tfd:")?.split_whitespace().next());
+    let is_own = |descriptor: PathBuf| leads_to(&descriptor, Path::new("anon_inode:[eventfd]")) || is_own_pipe(&descriptor, group);
     Some(
-        members.all(|own| is(descriptors.join(own), "anon_inode:[eventfd]"))
-            && !folders(&descriptors).any(|own| is(own, "anon_inode:[io_uring]")),
+        members.all(|member| is_own(descriptors.join(member)))
+            && !folders(&descriptors).any(|own| leads_to(&own, Path::new("anon_inode:[io_uring]"))),
     )
+}
+
+/// Whether a descriptor is of a pipe without a name, to which only processes of the group can write.
+fn is_own_pipe(descriptor: &Path, group: u32) -> bool {
+    let Some(pipe) = fs::read_link(descriptor).ok().filter(|target| target.to_string_lossy().starts_with("pipe:")) else { return false };
+    // The permissions of the link are those of the descriptor.
+    let writes = |own: PathBuf| leads_to(&own, &pipe) && fs::symlink_metadata(own).is_ok_and(|link| !link.permissions().readonly());
+    let mut writers = processes().filter(|process| folders(&process.join("fd")).any(writes)).peekable();
+    writers.peek().is_some() && writers.all(|process| group_of(&process) == Some(group))
+}
+
+fn leads_to(descriptor: &Path, target: &Path) -> bool {
+    fs::read_link(descriptor).is_ok_and(|own| own == target)
+}
+
+fn processes() -> impl Iterator<Item = PathBuf> {
+    folders(Path::new("/proc")).filter(|entry| !entry.is_symlink())
 }
 
 /// For how long a futex wait goes on at least, by the `timespec` at this address of its process.

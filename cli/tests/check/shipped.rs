@@ -138,8 +138,15 @@ int main(void) {
 #[test]
 fn a_deadlock_beside_an_idle_event_loop_ends_a_command_that_has_no_time_limit() {
     let source = "#include <pthread.h>\n#include <semaphore.h>\n#include <sys/epoll.h>\n#include <sys/eventfd.h>\n#include <sys/timerfd.h>
+#include <unistd.h>
 static sem_t done;
 static int turns;
+// With `late`, a process of another group writes to it after four seconds.
+static int new_pipe(int late) {
+  int ends[2];
+  if (!pipe(ends) && late && !fork()) setpgid(0, 0), sleep(4), _exit(write(ends[1], ends, 1) != 1);
+  return ends[0];
+}
 static void *loop(void *unused) {
   int set = epoll_create1(0), source = SOURCE;
   struct epoll_event event = {EPOLLIN};
@@ -152,8 +159,12 @@ static void *loop(void *unused) {
 }
 int main(void) { pthread_t t; sem_init(&done, 0, 0); pthread_create(&t, 0, loop, 0); sem_wait(&done); return turns - 1; }\n";
     let profile = "atomfix profile ./app --runs 1 --no-experiments --swap -- ./app";
-    built("app.c", source, &["-DSOURCE=eventfd(0, 0)"]).shell(profile).has(2, &["deadlocked"]);
-    built("app.c", source, &["-DSOURCE=timerfd_create(CLOCK_MONOTONIC, 0)"]).shell(profile).has(0, &["1 run passed"]);
+    for silent in ["-DSOURCE=eventfd(0, 0)", "-DSOURCE=new_pipe(0)"] {
+        built("app.c", source, &[silent]).shell(profile).has(2, &["deadlocked"]);
+    }
+    for late in ["-DSOURCE=timerfd_create(CLOCK_MONOTONIC, 0)", "-DSOURCE=new_pipe(1)"] {
+        built("app.c", source, &[late]).shell(profile).has(0, &["1 run passed"]);
+    }
 }
 
 #[test]

@@ -36,6 +36,12 @@ fn data_that_a_semaphore_hands_over_gets_no_lock() {
 }
 
 #[test]
+fn an_update_that_only_another_mutex_has_ordered_gets_a_precaution() {
+    let (_, summary) = hardened("ordered_by_chance.c");
+    assert_eq!(suspects(&summary), 1, "{summary}");
+}
+
+#[test]
 fn the_owner_of_a_buffer_takes_no_lock() {
     takes_no_lock("owned.c", "encode_back");
 }

@@ -18,7 +18,6 @@ use super::repairs::{Repairs, repairs};
 use crate::calls::program_lock::ProgramLocks;
 use crate::claim::Data;
 use crate::context::Context;
-use crate::evidence;
 use crate::held::holds::Holds;
 use crate::held::inversions::inversions;
 use crate::held::nesting::{Nesting, Paths};
@@ -31,6 +30,7 @@ use crate::regions::loops::Loops;
 use crate::regions::refusal::Refusal;
 use crate::regions::region::Region;
 use crate::sources::discipline::guard::Guards;
+use crate::sources::discipline::unguarded::Cover;
 use crate::sources::discipline::uses::uses;
 use crate::sources::discipline::{gaps, unguarded};
 use crate::sources::pairs::candidate::Candidate;
@@ -129,15 +129,13 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
     // An injected lock excludes only the updates that take it.
     let excludes = |group: &Group, updates: &[Point]| group.key == Key::Mutex || updates.iter().all(|at| group.usage.contains_key(at));
     let locks = |own: &Group, at: Point, updates: &[Point]| own.usage.contains_key(&at) && excludes(own, updates);
-    let is_locked = |at, updates: &[Point]| known().chain(&repairs.atomic).any(|own| locks(own, at, updates));
-    let mut missing = unguarded::claims((&guards, &uses), candidates, &is_locked);
-    // A guard may pause, so it does not stand in for a repair.
-    if shown.iter().any(|group| group.class() == Class::Precaution) {
-        let always_on = || known().chain(&repairs.atomic).filter(|own| own.class() == Class::Repair);
-        let all = unguarded::claims((&guards, &uses), candidates, &|at, updates| always_on().any(|own| locks(own, at, updates)));
-        missing.retain(|claim| evidence::class([claim.evidence]) == Class::Precaution);
-        missing.extend(all.into_iter().filter(|claim| evidence::class([claim.evidence]) == Class::Repair));
-    }
+    let kind = |own: &Group| match own.class() {
+        Class::Repair => Cover::Repair,
+        _ if own.key == Key::Mutex || own.data.scratch.is_some() || sequences(context, own).is_some() => Cover::Precaution,
+        _ => Cover::InjectedLock,
+    };
+    let cover = |at, updates: &[Point]| known().chain(&repairs.atomic).filter(|own| locks(own, at, updates)).map(kind).max();
+    let missing = unguarded::claims((&guards, &uses), candidates, &cover);
     let is_closed = |gap: &Region| known().any(|group| gap.points().all(|point| group.usage.contains_key(&point)));
 
     // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.

@@ -47,6 +47,29 @@ fn loses_a_hold(sandbox: &Sandbox) -> bool {
 const MEET: &str = "static _Atomic int inside; static long meet(void) { for (inside++; inside < 2;) {} return 1; }";
 
 #[test]
+fn an_injected_guard_does_not_stand_in_for_a_mutex_that_can_be_taken() {
+    let sandbox = written(
+        "struct box { pthread_mutex_t mutex; char *text; };
+static pthread_rwlock_t journal = PTHREAD_RWLOCK_INITIALIZER;
+struct box *box_new(void) { return calloc(1, sizeof(struct box)); }
+void box_set(struct box *box, const char *text) {
+  pthread_mutex_lock(&box->mutex), pthread_rwlock_wrlock(&journal);
+  free(box->text), box->text = strdup(text);
+  pthread_rwlock_unlock(&journal), pthread_mutex_unlock(&box->mutex);
+}
+void box_clear(struct box *box) { pthread_mutex_lock(&box->mutex), free(box->text), box->text = 0, pthread_mutex_unlock(&box->mutex); }
+int box_initial(struct box *box) { return box->text ? box->text[0] : 0; }",
+        "struct box *box_new(void); void box_set(struct box *, const char *); int box_initial(struct box *);
+int main(void) { struct box *box = box_new(); box_set(box, \"a\"); int first = box_initial(box); box_set(box, \"b\"); return first != 'a'; }",
+    );
+    is_guarded(&sandbox, &["which overlapped calls damage", "by taking the program's mutex"]);
+    let declarations = "void *box_new(void), box_set(void *, const char *), box_clear(void *); int box_initial(void *); static void *box;
+__attribute__((constructor)) static void fill(void) { box_set(box = box_new(), \"a\"); }";
+    client(&sandbox, declarations, ["box_initial(box) % 'a' == 0", "(box_clear(box), 1)", "1"]);
+    is_protected(&sandbox);
+}
+
+#[test]
 fn a_const_method_that_evaluates_lazily_gets_a_lock_for_its_object() {
     let header = "class Path { public: Path(); int size() const, last() const;
 private: void evaluate() const; mutable int *steps_, *points_ = nullptr, count_ = 0; };";

@@ -46,6 +46,8 @@ pub(super) struct Lack {
     pub(super) score: f64,
     /// Whether it is worth a precaution: there is at most one reason for doubt, and no more functions lack the guard than hold it.
     pub(super) is_likely: bool,
+    /// Whether it stays so with one more reason for doubt.
+    pub(super) is_clear: bool,
 }
 
 /// The suspects on some data.
@@ -80,10 +82,11 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
         // That no run shared a field says nothing about code that no run reached.
         let is_untried = tie == Tie::Loose && points.iter().all(|&point| !held.holds.context.execution.at(point).ran);
         let is_likely = doubts.clone().count() <= 1 + usize::from(is_untried) && lacking <= holders;
+        let is_clear = is_likely && doubts.clone().count() == 0;
         let score = doubts.fold(holders as f64 / (holders + lacking) as f64, |score, _| score * DOUBTED);
         let (all, own) = (functions(points), |function| points.iter().copied().filter(|point| point.0 == function).gather());
         let is_sole = all.len() == 1;
-        Vec::from_iter(all.iter().map(|&function| Lack { fault, function, points: own(function), is_sole, score, is_likely }))
+        Vec::from_iter(all.iter().map(|&function| Lack { fault, function, points: own(function), is_sole, score, is_likely, is_clear }))
     };
     let (mut found, mut blamed, mut updaters) = (Vec::new(), BTreeSet::new(), 0);
     for (fault, mut points) in by_fault {

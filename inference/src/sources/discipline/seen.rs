@@ -10,6 +10,7 @@ use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 use predictor::ordered::Gather;
 
+use super::fault::Lack;
 use super::guard::functions;
 use super::uses::Uses;
 use crate::base::sets::{Set, closure};
@@ -25,6 +26,8 @@ pub(super) struct Seen<'a> {
     harmful: BTreeSet<Site>,
     /// Accesses that a release and an acquire ordered with a conflicting one of another thread.
     ordered: BTreeSet<Site>,
+    /// Those that a wait for a condition, a semaphore or a barrier ordered so. That is no chance.
+    received: BTreeSet<Site>,
     /// For each access, those that came next to it on the same memory.
     neighbors: BTreeMap<Site, Vec<Site>>,
     /// Those of them that followed each other in one thread, with the most threads of one run that did so.
@@ -44,13 +47,13 @@ impl<'a> Seen<'a> {
                 threads.entry(sites).and_modify(|most| *most = counts.threads.max(*most)).or_insert(counts.threads);
             }
         }
-        let mut ordered: BTreeSet<Site> = totals.weakly_ordered.iter().flat_map(|&(a, b)| [a, b]).gather();
-        let (mut neighbors, woken) = (BTreeMap::<_, Vec<_>>::new(), after_waits(context));
+        let ordered: BTreeSet<Site> = totals.weakly_ordered.iter().flat_map(|&(a, b)| [a, b]).gather();
+        let (mut neighbors, mut received, woken) = (BTreeMap::<_, Vec<_>>::new(), BTreeSet::new(), after_waits(context));
         for (a, b) in totals.together.iter().flat_map(|&(a, b)| [(a, b), (b, a)]) {
             neighbors.entry(a).or_default().push(b);
             let is_received = woken.contains(&b.point) && execution.at(b.point).migrates > 0.0 && !threads.contains_key(&(a, b));
             if is_received && (a.effect.writes() || b.effect.writes()) {
-                ordered.extend([a, b]);
+                received.extend([a, b]);
             }
         }
         let starts_thread = |&function: &FunctionId| {
@@ -63,11 +66,12 @@ impl<'a> Seen<'a> {
         };
         let parallel = totals.pairs.iter().filter(|(_, counts)| counts.threads > 1).map(|(pair, _)| pair.frontier.function);
         let in_threads = called_from(context, code.functions().filter(starts_thread).chain(parallel).collect());
-        Self { context, harmful, ordered, neighbors, threads, in_threads }
+        Self { context, harmful, ordered, received, neighbors, threads, in_threads }
     }
 
-    /// That for the nodes of one function which use some data without its guard. `None` if it was published, handed over or private.
-    pub(super) fn evidence(&self, held: &Held<'_>, uses: &Uses<'_>, points: &BTreeSet<Point>) -> Option<Evidence> {
+    /// That for a function which uses some data without its guard. `None` if that was handed over. That it seemed published or
+    /// private may be chance, and dismisses only a suspect with another reason for doubt.
+    pub(super) fn evidence(&self, held: &Held<'_>, uses: &Uses<'_>, Lack { points, is_clear, .. }: &Lack) -> Option<Evidence> {
         let context = self.context;
         let (own, reached) = (functions(points), with_callees(context, points.iter().copied()));
         let is_meant = |point: &Point| (own.contains(&point.0) || reached.contains(point)) && !held.holds.has(held.guard, *point);
@@ -76,14 +80,14 @@ impl<'a> Seen<'a> {
             return Some(Evidence::ConfirmedBreak);
         }
         // A helper may also run under the guard, and be ordered by that.
-        let is_ordered = |site: &Site| self.ordered.contains(site) && !context.totals.is_locked(site);
+        let is_ordered = |by: &BTreeSet<Site>| bare.iter().any(|site| by.contains(site) && !context.totals.is_locked(site));
         let is_cleared = if bare.is_empty() {
             // An access that ran and left no record has no hook: the passes have proved that its memory stays in one thread.
             points.iter().all(|point| at(point).ran && context.code.call(*point).is_none())
         } else {
             points.iter().any(|point| at(point).ran && at(point).threaded)
                 && !bare.iter().any(|&site| context.shared.conflicts(site).races)
-                && (bare.iter().any(is_ordered) || self.is_private(held, uses, &bare))
+                && (is_ordered(&self.received) || !is_clear && (is_ordered(&self.ordered) || self.is_private(held, uses, &bare)))
         };
         (!is_cleared).then_some(Evidence::Break)
     }

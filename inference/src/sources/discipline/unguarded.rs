@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
 use model::evidence::Evidence;
+use model::hardening::Class;
 use model::ids::FunctionId;
 use predictor::ordered::Gather;
 
@@ -15,6 +16,7 @@ use super::seen::Seen;
 use super::uses::Uses;
 use crate::claim::{Claim, Data, Entry, Guard, Part, Rivals, Taking};
 use crate::context::Context;
+use crate::evidence;
 use crate::held::guard::{Contexts, Held};
 use crate::held::holds::Holds;
 use crate::observed::code::Point;
@@ -49,29 +51,50 @@ impl Deviation<'_, '_> {
     }
 }
 
-/// A claim for each deviation that has no lock yet. `is_locked` says whether a node has one that excludes some updates.
+/// The lock that a node has from another source, the weakest first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Cover {
+    /// A precaution that excludes only the code which its witnesses have led to, and not every holder of the mutex.
+    InjectedLock,
+    /// Any other precaution.
+    Precaution,
+    Repair,
+}
+
+/// A claim for each deviation that its locks leave open. `cover` gives the strongest lock of a node that excludes some updates.
 pub(crate) fn claims<'a>(
     (guards, uses): (&'a Guards<'_>, &'a [Uses<'a>]),
     candidates: &[Candidate],
-    is_locked: &dyn Fn(Point, &[Point]) -> bool,
+    cover: &dyn Fn(Point, &[Point]) -> Option<Cover>,
 ) -> Vec<Claim<'a>> {
     let Holds { context, nesting, .. } = guards.holds;
-    let is_covered = |one: &Deviation<'_, '_>| {
+    let has = |one: &Deviation<'_, '_>, least: Cover| {
         let updates = Vec::from_iter(one.uses.updates().filter(|&at| context.execution.at(at).ran && context.code.call(at).is_none()));
         // A precaution that has collided keeps its extent, which may be wider than that of the other lock.
         context.target.collisions.iter().all(|collision| collision.region != context.code.program.function(one.function).key)
-            && one.faulty.iter().all(|&point| nesting.is_within(point, |own| is_locked(own, &updates)))
+            && one.faulty.iter().all(|&point| nesting.is_within(point, |own| cover(own, &updates) >= Some(least)))
+    };
+    let open = |one: Deviation<'a, '_>| {
+        let [injected, precaution, repair] = [Cover::InjectedLock, Cover::Precaution, Cover::Repair].map(|least| has(&one, least));
+        let mut claim = (!repair).then(|| claim(one, uses)).flatten()?;
+        // A precaution may pause, so it does not stand in for a repair.
+        if evidence::class([claim.evidence]) == Class::Repair {
+            return Some(claim);
+        }
+        // A second injected lock would add nothing, but the program's mutex does.
+        claim.guard.iter_mut().filter(|_| injected).for_each(|guard| guard.sections = Box::new(|| None));
+        (!precaution).then_some(claim)
     };
     let found = deviations(&Seen::of(context, candidates), &guards.guarded(uses)).into_iter();
-    found.filter(|one| context.code.is_open(one.function) && !is_covered(one)).filter_map(|one| claim(one, uses)).collect()
+    found.filter(|one| context.code.is_open(one.function)).filter_map(open).collect()
 }
 
 /// The likely ones, by guard and function.
 fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Deviation<'g, 'a>> {
     let mut found = BTreeMap::new();
     let all = guarded.iter().flat_map(|&data| lacks(data).into_iter().filter(|lack| lack.is_likely).map(move |lack| (data, lack)));
-    for (Guarded { uses, held, .. }, Lack { fault, function, points, is_sole, .. }) in all {
-        let evidence = seen.evidence(held, uses, &points);
+    for (Guarded { uses, held, .. }, lack) in all {
+        let (evidence, Lack { fault, function, points, is_sole, .. }) = (seen.evidence(held, uses, &lack), lack);
         let [faulty, bare, aliased] = Default::default();
         let new = Deviation { held, function, fault, is_sole, evidence, uses, faulty, checks: Vec::new(), bare, aliased };
         let deviation = found.entry((held.guard, function)).or_insert(new);

@@ -55,7 +55,6 @@ static int (*libc_lock)(pthread_mutex_t *), (*libc_unlock)(pthread_mutex_t *);
 BATCH(unprotected, , , it->value++)
 BATCH(type_write, , , TYPE(X, it->value++))
 BATCH(type_read, , , TYPE(R, (void)it->value))
-BATCH(type_nested, char outer; __atomfix_acquire(__atomfix_locks, X, 2, &outer), __atomfix_release(__atomfix_locks, 2, &outer), TYPE(X, it->value++))
 BATCH(object_write, , , OPEN(0, X), TOUCH(X), it->value++, CLOSE(0))
 BATCH(object_read, , , OPEN(0, R), TOUCH(R), (void)it->value, CLOSE(0))
 BATCH(object_twice, , , OPEN(0, X), TOUCH(R), (void)it->value, TOUCH(X), it->value++, CLOSE(0))
@@ -77,7 +76,6 @@ static const struct way {
     {"no lock", unprotected, ALTERNATING},
     {"type X", type_write, ALTERNATING},
     {"type R", type_read, SHARED},
-    {"type X under a caller's hold", type_nested, DISJOINT},
     {"object X", object_write, ALTERNATING},
     {"object R", object_read, SHARED},
     {"object X, two accesses", object_twice, DISJOINT},

@@ -44,9 +44,9 @@ mod held;
 
 mod claim;
 
-mod sources;
-
 mod evidence;
+
+mod sources;
 
 mod mechanism;
 

@@ -129,9 +129,10 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
     // An injected lock excludes only the updates that take it.
     let excludes = |group: &Group, updates: &[Point]| group.key == Key::Mutex || updates.iter().all(|at| group.usage.contains_key(at));
     let locks = |own: &Group, at: Point, updates: &[Point]| own.usage.contains_key(&at) && excludes(own, updates);
-    let kind = |own: &Group| match own.class() {
-        Class::Repair => Cover::Repair,
-        _ if own.key == Key::Mutex || own.data.scratch.is_some() || sequences(context, own).is_some() => Cover::Precaution,
+    let kind = |own: &Group| match own.key {
+        _ if own.class() == Class::Repair => Cover::Repair,
+        Key::Mutex => Cover::Precaution,
+        _ if own.data.scratch.is_some() || sequences(context, own).is_some() => Cover::Precaution,
         _ => Cover::InjectedLock,
     };
     let cover = |at, updates: &[Point]| known().chain(&repairs.atomic).filter(|own| locks(own, at, updates)).map(kind).max();

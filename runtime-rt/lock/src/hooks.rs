@@ -30,7 +30,7 @@ use crate::{deadlock, hand_over, options, process, sys};
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
     let me = process::me_at_once();
-    if me.is_some_and(|me| me.thread.is_covered(lock, Bits::passed(mode), Frame(frame), dead_frames().end)) {
+    if me.is_some_and(|me| short::is_covered(me, lock, Bits::passed(mode), Frame(frame), dead_frames().end)) {
         return;
     }
     if mode & model::abi::MODE_RESUMES != 0 {
@@ -71,7 +71,7 @@ pub(crate) fn acquire_at_once(me: Me, lock: &'static Lock, mode: Bits, origin: O
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_release(lock: &'static Lock, label: u32, frame: usize) {
     let Some(me) = process::me_at_once() else { return release(lock, label, frame) };
-    if !release_at_once(me, lock, Origin { label, frame: Frame(frame) }, None) && me.thread.only_of_other(Frame(frame)).is_none() {
+    if !release_at_once(me, lock, Origin { label, frame: Frame(frame) }, None) && short::only_of_other(me, Frame(frame)).is_none() {
         release_owned(lock, label, frame, me.thread);
     }
 }

@@ -6,7 +6,7 @@
 
 use super::atomic::{Ordering, compiler_fence};
 use super::entry::Entry;
-use super::hold::{Bits, Index, Origin, Place};
+use super::hold::{Bits, Frame, Hold, Index, LOW, MODE, Origin, Place};
 use super::leave::tell;
 use super::lock::{Lock, Me};
 use super::scope::State;
@@ -67,6 +67,25 @@ pub fn release(me: Me, lock: &Lock, origin: Origin, known: Option<Bits>) -> Shor
     compiler_fence(Ordering::SeqCst);
     let word = lock.word();
     if me.thread.is_favored_by(word) || mode.is_read() && word.is_unwatched() { Short::Done(mode) } else { Short::Unfinished(mode) }
+}
+
+/// The thread's only entry, if that is the first and belongs to another frame.
+#[inline(always)]
+#[must_use]
+pub fn only_of_other(me: Me, frame: Frame) -> Option<&'static Hold> {
+    let [hold, ..] = &me.thread.holds;
+    (me.thread.used.load(Ordering::Relaxed) == 1 && hold.frame.load(Ordering::Relaxed) != frame.0).then_some(hold)
+}
+
+/// Whether a caller, whose frame lies above `stack`, has this much of the lock as the thread's only hold. That hold outlasts any of this
+/// frame, or ends early together with it, so this frame needs no entry.
+#[inline(always)]
+#[must_use]
+pub fn is_covered(me: Me, lock: &Lock, mode: Bits, frame: Frame, stack: usize) -> bool {
+    only_of_other(me, frame).is_some_and(|hold| {
+        let low = hold.key.load(Ordering::Relaxed) ^ lock.address();
+        low <= LOW && mode <= Bits(low & MODE) && hold.frame.load(Ordering::Relaxed) >= stack && hold.in_force() && !me.thread.is_busy()
+    })
 }
 
 /// Opens a scope if the thread has none.

@@ -32,7 +32,7 @@ pub const TOLD: u32 = 1;
 #[repr(C, align(64))]
 pub struct Thread {
     /// Bit i: entry i is in use.
-    used: AtomicU32,
+    pub(super) used: AtomicU32,
     /// The last ticket given.
     ticket: AtomicU32,
     /// The lock that a hook is at work on, 0 between hooks: what a signal handler or a longjmp out of one must know.
@@ -44,7 +44,7 @@ pub struct Thread {
     /// Reader acquisitions that needed a fence.
     pub fenced: AtomicU32,
     /// The first of them shares a line with the fields above: what a thread with one hold writes, and others look at, is that line.
-    holds: [Hold; MAX_HOLDS],
+    pub(super) holds: [Hold; MAX_HOLDS],
     /// Its number in the kernel; 0: the record is free.
     pub tid: AtomicU32,
     /// The futex that it parks on: `LOOKING` or `TOLD`.
@@ -198,25 +198,6 @@ impl Thread {
             && hold.label.load(Ordering::Relaxed) == origin.label
             && hold.frame.load(Ordering::Relaxed) == origin.frame.0;
         matches.then_some(Bits(low & MODE))
-    }
-
-    /// Own thread: its only entry, if that is the first and belongs to another frame.
-    #[inline(always)]
-    #[must_use]
-    pub fn only_of_other(&self, frame: Frame) -> Option<&Hold> {
-        let [hold, ..] = &self.holds;
-        (self.used.load(Ordering::Relaxed) == 1 && hold.frame.load(Ordering::Relaxed) != frame.0).then_some(hold)
-    }
-
-    /// Own thread: whether a caller, whose frame lies above `stack`, has this much of the lock as its only hold. That hold outlasts any of
-    /// this frame, or ends early together with it, so this frame needs no entry.
-    #[inline(always)]
-    #[must_use]
-    pub fn is_covered(&self, lock: &Lock, mode: Bits, frame: Frame, stack: usize) -> bool {
-        self.only_of_other(frame).is_some_and(|hold| {
-            let low = hold.key.load(Ordering::Relaxed) ^ lock.address();
-            low <= LOW && mode <= Bits(low & MODE) && hold.frame.load(Ordering::Relaxed) >= stack && hold.in_force() && !self.is_busy()
-        })
     }
 
     /// Own thread: a free entry for a lock of which it has none, as long as no entry's frame lies between these addresses.

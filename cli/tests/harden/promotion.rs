@@ -98,26 +98,28 @@ fn a_watched_call_goes_to_the_function_that_the_host_has_put_in_the_place_of_the
     assert_eq!(log_of("interposing", "", "in_another_unit 300"), "");
 }
 
+/// Hardens a program into `hard` in this folder. It gets one precaution.
+fn harden_program(folder: &Path, source: &str) {
+    copy_programs(folder);
+    let text = format!(
+        r#""$ATOMFIX" cc -g -O2 -pthread {source} -o app
+"$ATOMFIX" profile ./app --no-experiments --runs 3 --seed 1
+"$ATOMFIX" harden ./app -o hard"#
+    );
+    assert!(script(folder, &text).contains("1 precaution,"));
+}
+
 #[test]
 fn a_new_thread_finds_a_paused_lock_on_at_its_region_and_at_the_programs_mutex() {
     let folder = crate::fixture::folder();
-    copy_programs(folder.path());
-    let text = r#""$ATOMFIX" cc -g -O2 -pthread visited.c -o app
-"$ATOMFIX" profile ./app --no-experiments --runs 3 --seed 1
-"$ATOMFIX" harden ./app -o hard
-./hard region
-./hard section"#;
-    assert!(script(folder.path(), text).contains("1 precaution,"));
+    harden_program(folder.path(), "visited.c");
+    script(folder.path(), "./hard region\n./hard section");
 }
 
 #[test]
 fn a_lock_by_type_for_a_forgotten_lock_is_promoted_only_by_a_race_that_it_prevents() {
     let folder = crate::fixture::folder();
-    copy_programs(folder.path());
-    let text = r#""$ATOMFIX" cc -g -O2 -pthread by_type.c -o app
-"$ATOMFIX" profile ./app --no-experiments --runs 3 --seed 1
-"$ATOMFIX" harden ./app -o hard"#;
-    assert!(script(folder.path(), text).contains("1 precaution,"));
+    harden_program(folder.path(), "by_type.c");
     let log = |arguments: &str| script(folder.path(), &format!("ATOMFIX_OPTIONS=log=log:max_overhead=none ./hard {arguments}; cat log"));
     assert_eq!(log("other 500"), "");
     assert!(log("own 60000").contains(" collision lock0 "));

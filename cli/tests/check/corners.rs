@@ -33,6 +33,11 @@ fn a_cycle_of_mutexes_fails_beside_a_thread_that_started_before_main() {
 }
 
 #[test]
+fn a_busy_thread_that_started_before_main_does_not_disturb_the_search() {
+    built("early_worker_busy.c", &[]).shell("atomfix check ./app --max-schedules 20").has(0, &["20 schedules", "it is not controlled"]);
+}
+
+#[test]
 fn the_child_process_of_a_failed_execution_spoils_no_other() {
     let sandbox = built("orphan.c", &[]);
     sandbox.test("./app").has(1, &["FAIL", "assert at orphan.c:25"]);

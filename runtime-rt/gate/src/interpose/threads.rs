@@ -19,6 +19,7 @@ use crate::engine::points::interrupts::{self, EXIT};
 use crate::engine::points::{fast_forward, lifetime};
 use crate::engine::runtime::fiber::Routine;
 use crate::engine::runtime::habits::{self, Habit};
+use crate::engine::runtime::heap;
 use crate::engine::runtime::instance::{Engine, Stop, installed, running};
 use crate::engine::syscalls::thread_names;
 use crate::gate::ask::{Ask, Until};
@@ -179,6 +180,7 @@ interpose! {
         let Some(engine) = running() else {
             if installed().is_none() {
                 EARLY.store(true, Relaxed);
+                heap::share();
             }
             return real();
         };

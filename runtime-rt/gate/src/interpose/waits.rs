@@ -14,7 +14,7 @@ use crate::sys::call::{Errno, word};
 
 /// Makes the call, if others have landed before it and the caller is sure to be a fiber.
 fn land(number: libc::c_long, arguments: [usize; 6]) -> Option<c_int> {
-    let engine = running().filter(|_| !control::has_noted(Note::EarlyThread) && !control::has_noted(Note::RawThreads))?;
+    let engine = running().filter(|_| !control::has_noted(Note::RawThreads))?;
     let would_land = engine.model.borrow().calls() > 0 && !engine.restorer.is_protecting();
     would_land.then(|| match perform(engine, &Call { number, arguments }) {
         Ok(ready) => c_int::try_from(ready).unwrap_or(c_int::MAX),

@@ -14,10 +14,10 @@
 //! may keep pointers in 32 bits. So each thread then has a small part below 2 GiB too, and allocates from it as long as there is room.
 //!
 //! Size classes: 4 to each power of two from 32 bytes. Fresh memory is zero; reused memory is as it was left.
-//! Not handled: OS threads that we do not control allocate without mutual exclusion from part 0 (they are reported).
+//! Not handled: threads that the program clones by itself allocate without mutual exclusion (they are reported).
 
 use core::ptr::{null_mut, with_exposed_provenance_mut};
-use core::sync::atomic::Ordering::Relaxed;
+use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicBool, AtomicUsize};
 
 use explorer::target::page::{ADDRESS_REUSE, Note};
@@ -105,6 +105,30 @@ impl Class {
 }
 
 static IS_APART: AtomicBool = AtomicBool::new(false);
+static IS_SHARED: AtomicBool = AtomicBool::new(false);
+static IS_LOCKED: AtomicBool = AtomicBool::new(false);
+
+/// Before a thread starts that runs beside the fibers. From then on the heap has a lock.
+pub(crate) fn share() {
+    if !IS_SHARED.swap(true, Relaxed) {
+        // SAFETY: the handler only stores. A forked child does not have the thread that may hold the lock.
+        unsafe { libc::pthread_atfork(None, None, Some(unlock)) };
+    }
+}
+
+extern "C" fn unlock() {
+    IS_LOCKED.store(false, Release);
+}
+
+#[inline(always)]
+fn exclusively<T>(work: impl FnOnce() -> T) -> T {
+    while IS_SHARED.load(Relaxed) && IS_LOCKED.swap(true, Acquire) {
+        core::hint::spin_loop();
+    }
+    let result = work();
+    unlock();
+    result
+}
 
 /// In the engine: has `work` allocate from the last part, so that it moves no block of the initial thread.
 pub(crate) fn apart<T>(work: impl FnOnce() -> T) -> T {
@@ -185,7 +209,7 @@ fn part(start: usize, index: usize) -> &'static Part {
 
 /// Allocates; null when there is no memory. `align` is a power of two.
 pub(crate) fn allocate(bytes: usize, align: usize) -> *mut u8 {
-    let block = take(bytes, align);
+    let block = exclusively(|| take(bytes, align));
     if block.is_null() && bytes < ALL_THERE_IS {
         control::note(Note::HeapFull);
     }
@@ -331,8 +355,10 @@ pub(crate) fn free(block: *mut u8) {
     let keeps = is_cached && installed().is_some_and(|engine| engine.points.habits.has(Habit::ReusesFreed));
     part(start, me).gave_away[header.class.0].store(is_cached && !keeps, Relaxed);
     let free = &part(start, if keeps { me } else { owner }).free[header.class.0];
-    Header { state: GIVEN_BACK, word: free.load(Relaxed), ..header }.write(at);
-    free.store(at, Relaxed);
+    exclusively(|| {
+        Header { state: GIVEN_BACK, word: free.load(Relaxed), ..header }.write(at);
+        free.store(at, Relaxed);
+    });
 }
 
 /// As [`free`], but the block is never handed out again.

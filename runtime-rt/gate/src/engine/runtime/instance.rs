@@ -26,7 +26,7 @@ use crate::engine::unmodeled::unseen::Unseen;
 use crate::gate::model::Model;
 use crate::gate::shadow::Shadow;
 use crate::gate::tasks::Tasks;
-use crate::sys::switch::{StackPointer, TlsBase, set_tls_base, swap};
+use crate::sys::switch::{StackPointer, TlsBase, set_tls_base, swap, tls_base};
 
 /// Why a fiber went back to the engine.
 pub(crate) enum Stop {
@@ -117,10 +117,11 @@ pub(crate) struct Engine {
 
 static ENGINE: AtomicPtr<Engine> = AtomicPtr::new(core::ptr::null_mut());
 
-/// The engine, when a fiber of it runs: `None` before `main`, without control, and in the engine itself.
+/// The engine, when the caller is one of its fibers: `None` before `main`, without control, and in the engine itself. A thread that
+/// started before `main` runs beside the fibers, but never with the TLS block of one.
 #[inline]
 pub(crate) fn running() -> Option<&'static Engine> {
-    installed().filter(|engine| engine.active.get())
+    installed().filter(|engine| engine.active.get() && engine.tls.get() == tls_base())
 }
 
 /// The engine.

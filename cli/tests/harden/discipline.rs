@@ -153,6 +153,16 @@ fn a_call_that_lacks_a_stripe_excludes_the_holders_of_all_stripes() {
 }
 
 #[test]
+fn a_function_whose_race_the_runs_show_excludes_the_holders_although_another_lacks_the_stripe_too() {
+    let others = "void restore(long key) { use(&entries[key]); }\nvoid warm(long key) { enter(key); use(&entries[key]); leave(key); }";
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", &PROGRAM.replace("CODE", &format!("{STRIPES}\n{others}")).replace("!is_right", "count > 3 && !is_right"), &[]);
+    let said = sandbox.shell("atomfix profile ./app --runs 3 --no-experiments -- 2 20 && atomfix harden ./app -v -o app.hard");
+    said.has(0, &["always on", "which is locked elsewhere", "(get)"]);
+    sandbox.shell("./app.hard 2 200000 judged").has(0, &[]);
+}
+
+#[test]
 fn no_stripe_is_taken_in_place_of_another() {
     let code = "static struct table { long uses[4]; pthread_mutex_t FIELD; } *table = &(struct table){{0}, MUTEXES};
         static void get(struct table *table, long key) { table->uses[key]++; }

@@ -17,8 +17,13 @@ fn hardened_library(library: &str, setup: &str) -> (Sandbox, String) {
             work(), other.join();
             return !is_right(2 * rounds);
         }";
+    hardened_for(&format!("#include <cstdlib>\n#include <mutex>\n#include <vector>\n{library}\nvoid set_up() {{ {setup} }}"), host)
+}
+
+/// The same for any host.
+fn hardened_for(library: &str, host: &str) -> (Sandbox, String) {
     let sandbox = Sandbox::new();
-    sandbox.write("part.cpp", format!("#include <cstdlib>\n#include <mutex>\n#include <vector>\n{library}\nvoid set_up() {{ {setup} }}"));
+    sandbox.write("part.cpp", library);
     sandbox.write("host.cpp", host);
     let build = "atomfix c++ -g -O1 -shared -fPIC part.cpp -o libpart.so && c++ -pthread host.cpp -L. -lpart -o host && mkdir hard";
     let harden = "LD_LIBRARY_PATH=. atomfix profile libpart.so --no-experiments -- ./host &&
@@ -228,6 +233,41 @@ fn a_lock_comes_before_a_mutex_under_which_no_run_has_taken_it() {
     sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
 
+#[test]
+fn a_lookup_and_its_insert_stay_together_across_the_librarys_own_factory() {
+    let library = "struct Factory { virtual long *make() { return new long(0); } } *factory;
+        struct Table {
+            std::mutex mutex;
+            long *last = nullptr, live = 0;
+            void get() { if (!last) { long *made = factory->make(); last = made, live++; } }
+            void drop() { std::lock_guard<std::mutex> guard(mutex); if (last) delete last, last = nullptr, live--; }
+        } *table;
+        void operation(long) { table->get(), table->drop(); }
+        bool is_right(long) { return table->live == 0; }";
+    let (sandbox, summary) = hardened_library(library, "factory = new Factory, table = new Table;");
+    assert!(suspects(&summary) == 1 && summary.contains("Table::get"), "{summary}");
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+#[test]
+fn a_walk_keeps_its_lock_over_the_callbacks_in_it() {
+    let library = "long (*weigh)(long) = labs;
+        long spread(const std::vector<long> &all) { long sum = 0; for (long one : all) sum = weigh(one) - sum; return sum; }
+        struct Row {
+            std::mutex mutex;
+            std::vector<long> cells = std::vector<long>(8);
+            void fill(long value) { std::lock_guard<std::mutex> guard(mutex); cells.assign(8, value); }
+            long check() { WALK }
+        } *row;
+        void operation(long round) { row->fill(round); if (row->check()) abort(); }
+        bool is_right(long) { return true; }";
+    for walk in ["long sum = 0; for (long one : cells) sum = weigh(one) - sum; return sum;", "return spread(cells);"] {
+        let (sandbox, summary) = hardened_library(&library.replace("WALK", walk), "row = new Row;");
+        assert!(summary.contains("Row.cells, which is locked elsewhere"), "{summary}");
+        sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+    }
+}
+
 /// The host's callback waits, under the library's read lock, for a thread that calls the function at fault.
 #[test]
 fn a_lock_in_place_of_a_global_one_ends_before_a_callback_that_was_seen_to_wait() {
@@ -254,6 +294,28 @@ fn a_lock_in_place_of_a_global_one_ends_before_a_callback_that_was_seen_to_wait(
     sandbox.shell(&format!("{build} && {harden}")).has(0, &["which is locked elsewhere", "(drop)"]);
     let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1:max_overhead=none LD_LIBRARY_PATH=hard ./host").has(0, &["atomfix"]);
     assert!(!said.err.contains("timeout") && !said.err.contains("blocked"), "{}", said.err);
+}
+
+/// The library is correct: nothing is added during `finish`. Each callback waits for a thread that locks the mutex.
+#[test]
+fn a_precaution_around_a_walk_gives_way_if_a_callback_waits_for_a_holder_of_the_mutex() {
+    let library = "#include <mutex>
+        #include <vector>
+        struct Hub { std::mutex mutex; std::vector<void (*)()> listeners; } *hub = new Hub;
+        void add(void (*listener)()) { std::lock_guard<std::mutex> guard(hub->mutex); hub->listeners.push_back(listener); }
+        long count() { std::lock_guard<std::mutex> guard(hub->mutex); return hub->listeners.size(); }
+        void finish() { for (auto listener : hub->listeners) listener(); }";
+    let host = "#include <thread>
+        void add(void (*)()), finish();
+        long count();
+        int main(int words, char **) {
+            for (int n = 0; n < 100; n++) words == 1 ? add([] {}) : add([] { std::thread(count).join(); });
+            finish(), finish();
+        }";
+    let (sandbox, summary) = hardened_for(library, host);
+    assert!(suspects(&summary) == 1 && summary.contains("(finish)"), "{summary}");
+    let said = sandbox.shell("ATOMFIX_OPTIONS=stats=1 LD_LIBRARY_PATH=hard ./host load").has(0, &["pauses="]);
+    assert!(!said.err.contains("pauses=0") && !said.err.contains("promoted"), "{}", said.err);
 }
 
 #[test]

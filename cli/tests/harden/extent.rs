@@ -19,13 +19,15 @@ fn sources() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/harden/extent"))
 }
 
+fn build(folder: &Path) {
+    for name in ["lib.c", "test.c"] {
+        fs::copy(sources().join(name), folder.join(name)).expect("a copy");
+    }
+    script(folder, BUILD);
+}
+
 fn plan() -> Hardening {
-    let folder = crate::fixture::shared("extent", |folder| {
-        for name in ["lib.c", "test.c"] {
-            fs::copy(sources().join(name), folder.join(name)).expect("a copy");
-        }
-        script(folder, BUILD);
-    });
+    let folder = crate::fixture::shared("extent", build);
     toml::from_str(&fs::read_to_string(folder.join("build/libpart.so.atomfix/plan.toml")).expect("a plan")).expect("a plan")
 }
 
@@ -39,10 +41,7 @@ fn lock_of<'p>(plan: &'p Hardening, function: &str) -> &'p Lock {
 #[test]
 fn a_long_summary_has_one_line_for_each_lock() {
     let folder = crate::fixture::folder();
-    for name in ["lib.c", "test.c"] {
-        fs::copy(sources().join(name), folder.path().join(name)).expect("a copy");
-    }
-    script(folder.path(), BUILD);
+    build(folder.path());
     let [short, full] = ["", "-v"].map(|flag| script(folder.path(), &format!(r#""$ATOMFIX" infer {flag} build/libpart.so"#)));
     assert!(short.lines().count() <= 15 && full.contains("\n    evidence: "), "{short}{full}");
     assert!(short.lines().filter(|line| line.starts_with("lock")).all(|line| line.contains("; evidence: ")), "{short}");

@@ -1,13 +1,13 @@
 //! Finds the *open calls*: callbacks that the program makes without any mutex, so that they may take long or wait for other callers
 //! (Goetz and others, "Java Concurrency in Practice", section 10.1.4). An injected lock ends before them, unless a witness needs it there.
 //!
-//! A callback that the program also makes under a mutex is none: it has to cope with a lock already.
+//! A callback that the program also makes under a mutex is none: it has to cope with a lock already. Nor is one that a library has always
+//! answered itself, such as a virtual call on its own factory.
 
 use std::collections::BTreeSet;
 
 use model::program::Callee;
 
-use super::guard::Held;
 use super::holds::Holds;
 use crate::observed::code::{Point, climb};
 use crate::observed::totals::Frontier;
@@ -16,12 +16,6 @@ use crate::regions::region::{Region, bounded};
 /// Whether a node is such a callback, or leads to one.
 pub(crate) fn is_open_call(holds: &Holds<'_>, point: Point) -> bool {
     holds.open_calls.get_or_init(|| open_calls(holds)).contains(&point)
-}
-
-/// The same for a use of guarded data. A callback on that data, as in `sink->write()`, is not open if others are made under the guard.
-pub(crate) fn is_open_use(Held { holds, guard, .. }: &Held<'_>, point: Point) -> bool {
-    let code = &holds.context.code;
-    is_open_call(holds, point) && !(code.is_callback(point) && code.all_points().any(|own| holds.has(guard, own) && code.is_callback(own)))
 }
 
 /// A region with only the paths that make no open call between its ends, if it has any.
@@ -41,7 +35,15 @@ fn open_calls(holds: &Holds<'_>) -> BTreeSet<Point> {
     let (code, ran) = (&holds.context.code, |point: Point| holds.context.execution.at(point).ran);
     let called_locked = holds.called_under(|call| holds.is_locked(call), |_, _| true);
     let is_open = |point: &Point| !holds.is_locked(*point) && holds.steps(*point).is_empty() && code.may_return(*point);
-    let is_callback = |point: &Point| code.is_callback(*point) && code.call(*point).is_some_and(|call| call.callee != Callee::Assembly);
+    let is_callback = |&point: &Point| {
+        code.is_callback(point) && code.call(point).is_some_and(|call| call.callee != Callee::Assembly) && !stays_in_library(holds, point)
+    };
     let found = code.all_points().filter(|point| !called_locked.contains(point.0)).filter(is_callback).filter(is_open);
     climb(found, |function| holds.nesting.known_callers(function).filter(is_open), |point| ran(point) || !code.points(point.0).any(ran))
+}
+
+/// Whether each execution of a call through a pointer has entered a function of the library that makes it.
+fn stays_in_library(Holds { context, .. }: &Holds<'_>, point: Point) -> bool {
+    let own = context.execution.at(point).callees.iter().filter(|(callee, _)| !context.code.is_library(**callee));
+    context.execution.is_open() && context.code.callee(point).is_none() && own.map(|(_, share)| share).sum::<f64>() >= 1.0
 }

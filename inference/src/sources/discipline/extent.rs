@@ -2,7 +2,8 @@
 //!
 //! If the function never takes the lock, the region extends over later uses of the same objects, such as a signal, and of the pointers read
 //! from them. If it only reads, or has critical sections of its own, the region spans no unrelated call that is slower than those the
-//! program already makes under the lock. No region spans a callback that the program makes without a mutex.
+//! program already makes under the lock. A callback that the program makes without a mutex ends the region, unless it is part of one
+//! use or of a walk: an iterator would not survive the release.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +15,7 @@ use predictor::ordered::{Arrange, Gather};
 use super::fault::Fault;
 use crate::base::sets::{Set, closure};
 use crate::claim::Part;
-use crate::held::callbacks::{is_open_call, is_open_use, without_open_calls};
+use crate::held::callbacks::{is_open_call, without_open_calls};
 use crate::held::guard::Held;
 use crate::held::holds::{Holds, Operation};
 use crate::held::nesting::Nesting;
@@ -32,7 +33,7 @@ pub(super) fn extent(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Poin
     let times = within.map(|point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
     let slowest = times.fold(HANDOVER_NS, f64::max);
     let is_quick = |point: Point| context.execution.at(point).time <= slowest;
-    let mut points: BTreeSet<Point> = uses.iter().copied().filter(|&point| !is_open_use(held, point)).gather();
+    let mut points = uses.clone();
     let (only_reads, is_whole) = (fault == Fault::Accesses, !held.is_locked_by(function) && fault != Fault::HoldsAnother);
     if is_whole {
         let is_plain = |&point: &Point| {
@@ -47,7 +48,7 @@ pub(super) fn extent(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Poin
     };
     let mut regions = spanning(held.holds, &points, &is_alike);
     if is_whole {
-        regions.extend(walks(held.holds, function, &points).filter_map(|region| without_open_calls(held.holds, region)));
+        regions.extend(walks(held.holds, function, &points));
     }
     regions
 }

@@ -192,7 +192,8 @@ fn claim<'a>(one: Deviation<'a, '_>, all: &'a [Uses<'a>]) -> Option<Claim<'a>> {
 /// That of a function which they call would make them exclusive too.
 fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, all: &[Uses<'_>], covered: &BTreeSet<Point>) -> Option<Part> {
     let is_global = held.holds.is_global(held.guard) && one.faulty.iter().all(|&point| held.is_bare(point));
-    if !(one.is_sole || is_global) || one.fault == Fault::HoldsAnother || one.may_initialize() {
+    let is_confirmed = one.evidence == Some(Evidence::ConfirmedBreak);
+    if !(one.is_sole || is_global || is_confirmed) || one.fault == Fault::HoldsAnother || one.may_initialize() {
         return None;
     }
     let mut rivals = &one.aliased | &held.virtual_calls();

@@ -101,6 +101,10 @@ mod tests {
     /// Runs precautions of these weights under a budget of 5 %. `cost` gives the microseconds that one costs in a millisecond in which it
     /// is on. Returns each one's percent of time on and pauses, and the cost of all in milliseconds.
     fn run(weights: &[u64], milliseconds: u64, cost: impl Fn(usize, u64) -> u64) -> (Vec<(u64, u32)>, u64) {
+        run_with(weights, milliseconds, |index, one, time| one.charge(cost(index, time) * 1000))
+    }
+
+    fn run_with(weights: &[u64], milliseconds: u64, during: impl Fn(usize, Precaution<'_>, u64)) -> (Vec<(u64, u32)>, u64) {
         let line = |&weight| {
             let mut meter = Meter::default();
             meter.weight = weight;
@@ -109,7 +113,7 @@ mod tests {
         let (table, account): (Vec<_>, _) = (weights.iter().map(line).collect(), Account::new(ALLOWANCE));
         let all = table.iter().map(|(switch, meter)| Precaution { switch, meter, record: None });
         for time in 1..=milliseconds {
-            all.clone().enumerate().filter(|(_, one)| one.is_on()).for_each(|(index, one)| one.charge(cost(index, time) * 1000));
+            all.clone().enumerate().filter(|(_, one)| one.is_on()).for_each(|(index, one)| during(index, one, time));
             account.review(all.clone(), &Looks::new(), 5 * PERCENT, time * MILLISECOND);
         }
         let end = milliseconds * MILLISECOND;
@@ -182,9 +186,22 @@ mod tests {
         let cost = |idle| {
             let (switch, meter) = (AtomicU8::new(0), Meter::default());
             let one = Precaution { switch: &switch, meter: &meter, record: None };
-            one.charge_wait(0, 3 * MILLISECOND, || idle);
+            one.charge_wait(0, 300_000, || idle);
             one.cost()
         };
-        assert_eq!([0, MILLISECOND, 9 * MILLISECOND].map(cost), [10_000, MILLISECOND, 3 * MILLISECOND]);
+        assert_eq!([0, 100_000, 900_000].map(cost), [10_000, 100_000, 300_000]);
+    }
+
+    #[test]
+    fn a_rare_long_wait_pauses_no_cheap_precaution_beside_a_dear_one_but_frequent_ones_do() {
+        let pauses = |period: u64| {
+            let during = |index, one: Precaution<'_>, time: u64| match index {
+                0 if time.is_multiple_of(period) => one.charge_wait((time - 4) * MILLISECOND, time * MILLISECOND, || u64::MAX),
+                0 => one.charge(5000),
+                _ => one.charge(MILLISECOND / 2),
+            };
+            run_with(&[4 * RACE, RACE], 5000, during).0[0].1
+        };
+        assert!(pauses(150) == 0 && pauses(20) > 0, "{:?}", [150, 20].map(pauses));
     }
 }

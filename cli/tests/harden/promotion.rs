@@ -121,7 +121,7 @@ fn a_lock_by_type_for_a_forgotten_lock_is_promoted_only_by_a_race_that_it_preven
     let folder = crate::fixture::folder();
     harden_program(folder.path(), "by_type.c");
     let log = |arguments: &str| script(folder.path(), &format!("ATOMFIX_OPTIONS=log=log:max_overhead=none ./hard {arguments}; cat log"));
-    assert_eq!(log("other 500"), "");
+    assert_eq!([log("other 500"), log("readers 500")], ["", ""]);
     assert!(log("own 60000").contains(" collision lock0 "));
 }
 

@@ -37,7 +37,7 @@ const fn hook(name: &'static str, result: Type, arguments: &'static [Type]) -> H
 /// `visit(lock, known)`: the lock is not on, and this byte of its record is zero.
 pub const VISIT: Hook = hook("__atomfix_watch_visit", Void, &[Pointer, Pointer]);
 /// `begin(lock, function_key, evidence, frame) -> watches`: before an acquire. `evidence` has [`LISTED`] if only such accesses count,
-/// [`BY_OBJECT`] and [`IN_REGIONS`].
+/// [`BY_OBJECT`], [`IN_REGIONS`] and [`SHARED`].
 pub const BEGIN: Hook = hook("__atomfix_watch_begin", U32, &[Pointer, U64, U32, Pointer]);
 /// `note(address, length, function_key, node, flags)`: a watched call has made a plain access.
 pub const NOTE: Hook = hook("__atomfix_watch_note", Void, &[Pointer, U64, U64, U32, U32]);
@@ -59,8 +59,10 @@ pub const STATIC: u32 = 1 << 2;
 pub const LISTED: u32 = 1 << 3;
 /// A flag of `BEGIN`: the lock keeps apart only calls that lock the same object.
 pub const BY_OBJECT: u32 = 1 << 4;
-/// Another: every use of the lock's data lies in its regions, so memory that changes elsewhere is other data.
+/// Another: every use of the lock's data lies in its regions, so only a race of two holds that exclude each other counts.
 pub const IN_REGIONS: u32 = 1 << 5;
+/// Another: the acquire is in read mode.
+pub const SHARED: u32 = 1 << 6;
 
 /// A `STEP`: later accesses may be ordered after those of other threads.
 pub const ACQUIRES: u32 = 0;

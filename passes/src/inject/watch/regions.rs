@@ -10,8 +10,9 @@ use model::budget::METERED;
 use model::evidence::Evidence;
 use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
+use model::pair::Mode;
 use model::repair::{self, Key};
-use model::watch::{self, BY_OBJECT, IN_REGIONS, KNOWN, LEAVES, LISTED};
+use model::watch::{self, BY_OBJECT, IN_REGIONS, KNOWN, LEAVES, LISTED, SHARED};
 
 use super::notes::{Copies, Noting, OWN, SUFFIX, is_local};
 use super::records::{is_set, is_visited, known_byte, record_of};
@@ -29,7 +30,6 @@ use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Value};
 struct Lock {
     id: LockId,
     record: usize,
-    is_visited: bool,
     /// The flags of `watch::BEGIN`.
     evidence: u32,
 }
@@ -46,6 +46,7 @@ fn evidence(plan: &Hardening, lock: LockId, by: Key) -> u32 {
 
 struct Unit<'a, 'm> {
     module: Module<'m>,
+    plan: &'a Hardening,
     /// By their address.
     locks: HashMap<Value<'m>, Lock>,
     copies: Copies<'a, 'm>,
@@ -75,11 +76,11 @@ pub(crate) fn add_watches(module: Module<'_>, plan: &Hardening, watched: &Watche
         module.function(name).into_iter().for_each(|function| export(function, &target.symbol()));
     }
     let lock = |&repair::Lock { id, by, .. }| {
-        let lock = Lock { id, record: record_of(plan, id)?, is_visited: is_visited(plan, id), evidence: evidence(plan, id, by) };
+        let lock = Lock { id, record: record_of(plan, id)?, evidence: evidence(plan, id, by) };
         Some((address_of(module, id), lock))
     };
     let locks = plan.watched().filter(|_| !watched.regions.is_empty()).filter_map(lock).collect();
-    let unit = Unit { module, locks, copies: Copies { local, imported: &watched.imported, followed: &watched.followed } };
+    let unit = Unit { module, plan, locks, copies: Copies { local, imported: &watched.imported, followed: &watched.followed } };
     for copy in watched.copied.iter().filter_map(|name| unit.copies.local.get(&module.function(name)?)) {
         let noting = Noting { module, builder: &Builder::new(module, *copy), copies: &unit.copies, flag: None };
         copy.instructions().collect::<Vec<_>>().into_iter().for_each(|one| noting.report(one, Tag::take(module, one)));
@@ -125,7 +126,7 @@ impl<'m> Unit<'_, 'm> {
         let tests: Vec<_> = repeated.iter().filter_map(|&(call, lock)| Some((load_of_switch(call)?, lock))).collect();
         self.watch_regions(copy.unwrap_or(function), key);
         let Some(start) = function.blocks().next().and_then(|entry| entry.start()) else { return };
-        for (before, lock) in locks.values().map(|&lock| (start, lock)).chain(tests).filter(|(_, lock)| lock.is_visited) {
+        for (before, lock) in locks.values().map(|&lock| (start, lock)).chain(tests).filter(|(_, lock)| is_visited(self.plan, lock.id)) {
             self.visit(&builder, before, lock, key);
         }
         builder.before(start);
@@ -191,7 +192,9 @@ impl<'m> Unit<'_, 'm> {
         {
             builder.before(call);
             let is_wanted = is_set(module, builder, byte(module, lock.record));
-            assign(call, is_wanted, &watch::BEGIN, &[address, declared.u64(key.0), declared.u32(lock.evidence), frame]);
+            let mode = call.argument(1).and_then(Value::as_integer).map(|mode| mode & !i64::from(abi::MODE_RESUMES));
+            let evidence = lock.evidence | if mode == Some(Mode::R as i64) { SHARED } else { 0 };
+            assign(call, is_wanted, &watch::BEGIN, &[address, declared.u64(key.0), declared.u32(evidence), frame]);
         }
         for (call, address, frame, next) in
             releases.into_iter().filter_map(|(call, _)| Some((call, call.argument(0)?, call.argument(2)?, call.next()?)))

@@ -94,7 +94,7 @@ impl Looks {
 
     /// Counts a watched call, when the process has `used` so much processor time. Where threads have waited for each other, a look at one
     /// of them alone shows nothing.
-    pub(crate) fn count(&self, one: Precaution<'_>, now: u64, used: u64) {
+    pub(crate) fn count(&self, one: Precaution<'_>, now: u64, used: impl Fn() -> u64) {
         let Some(record) = one.record else { return };
         if record.count(now, used).is_multiple_of(CALLS) && one.has_held_back() && !record.has_seen_several() {
             record.put_off(now);
@@ -137,7 +137,7 @@ mod tests {
             for _ in (0..10).take_while(|_| one.is_on() && record.wants(now)) {
                 watched += MILLISECOND / 10;
                 looks.charge(MILLISECOND / 10, now);
-                looks.count(one, now, now);
+                looks.count(one, now, || now);
             }
             if one.is_on() {
                 one.charge(MILLISECOND / 2);
@@ -168,7 +168,7 @@ mod tests {
             record.look(FIRST_CALLS, 0);
             record.be_patient();
             let times = (1..).map(|call| 2 * call * MILLISECOND).take_while(|&now| record.wants(now));
-            times.map(|now| record.count(now, now * percent / 100)).fold(0, |calls, _| calls + 1)
+            times.map(|now| record.count(now, || now * percent / 100)).fold(0, |calls, _| calls + 1)
         };
         assert_eq!([800, 100, 10].map(calls), [17, 17, FIRST_CALLS]);
     }

@@ -195,16 +195,16 @@ impl Record {
     }
 
     /// Counts a watched call, and returns how many are left. The process has `used` so much processor time.
-    pub(super) fn count(&self, now: u64, used: u64) -> u32 {
+    pub(super) fn count(&self, now: u64, used: impl Fn() -> u64) -> u32 {
         let [time, work] = &self.enough;
         if let Some(awaited) = self.awaited.load(Relaxed).checked_sub(1) {
             self.awaited.store(awaited, Relaxed);
             self.ends.store(now + if awaited == 0 { PATIENCE.1 } else { LONGEST }, Relaxed);
             time.store(now + LONGEST, Relaxed);
-            work.store(used + LONGEST, Relaxed);
+            work.store(used() + LONGEST, Relaxed);
         }
         let left = self.left.fetch_sub(1, Relaxed).saturating_sub(1);
-        if left == 0 || (1..=now).contains(&time.load(Relaxed)) && used >= work.load(Relaxed) {
+        if left == 0 || (1..=now).contains(&time.load(Relaxed)) && used() >= work.load(Relaxed) {
             self.ends.store(now, Relaxed);
             self.is_watched.store(0, Relaxed);
         }

@@ -51,7 +51,7 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
     }
     // A thread that still has the lock afterwards would linger in vain.
     let has_lock = |me: Me| tenure(me, lock).is_some() || me.thread.scopes.mode(me.thread.scopes.state(), lock) != Bits::NONE;
-    let Some(post) = (!process::me().is_some_and(has_lock)).then(|| Post::take_for(lock, time)).flatten() else { return 1 };
+    let Some(post) = (!process::me().is_some_and(has_lock)).then(|| Post::take_for(lock, region, time)).flatten() else { return 1 };
     record.await_call(time);
     post.begin(lock, (region, evidence, frame), time);
     // A call that lingers here comes after the others. One that does not may be the first at its data, as in a first use.
@@ -74,8 +74,10 @@ pub extern "C" fn __atomfix_watch_note(address: usize, length: usize, function: 
     }
     for post in owned() {
         if post.owner.load(Relaxed) != me {
-            post.trail.meet(access);
-            post.sharing.meet(me, access);
+            if post.is_rival() {
+                post.trail.meet(access);
+                post.sharing.meet(me, access);
+            }
         } else if !((&raw const me).addr()..post.frame.load(Relaxed).saturating_add(FRAME)).contains(&address) {
             post.renew();
             post.trail.note(access, post.sharing.is_written(address));
@@ -157,9 +159,12 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
     }
     let (Some(one), trail) = (live::numbered(table::number(lock)).filter(|_| post.is_for(lock, frame)), &post.trail) else { return 1 };
     let in_tail = || {
-        let changed = post.linger(&trail.tail);
-        if let Some(record) = one.record.filter(|record| changed == 0 && record.has_seen_several() && !post.await_others()) {
-            record.put_off(now().0);
+        let mut changed = post.linger(&trail.tail);
+        if let Some(record) = one.record.filter(|record| changed == 0 && record.has_seen_several() && !post.has_had_company()) {
+            if !post.await_others() {
+                record.put_off(now().0);
+            }
+            changed = post.linger(&trail.tail);
         }
         trail.tail.among(changed | trail.thaw()).next().map(|(_, entry)| entry.get())
     };
@@ -172,7 +177,7 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
     let (region, is_shared, excludes) =
         (post.region.load(Relaxed), post.sharing.is_shared(), !post.is_by_object() || one.record.is_some_and(Record::has_met));
     post.leave();
-    LOOKS.count(one, now().0, cpu_of_process().unwrap_or_else(now).0);
+    LOOKS.count(one, now().0, || cpu_of_process().unwrap_or_else(now).0);
     if is_shared && excludes {
         live::keep(one);
     }

@@ -158,12 +158,23 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
         let alike = by_function.entry((gap.regions[0].frontier.function, gap.class(), key));
         alike.or_insert(Group { key, ..Group::default() }).absorb(context, gap);
     }
+    let taking = Vec::from_iter(taking.into_iter().filter_map(|group| join(context, &mut shown, group)));
     let mut all = Vec::from_iter(by_guard.into_values().chain(taking).chain(by_function.into_values()).chain(shown));
     let by_type = Vec::from_iter(all.iter().chain(&repairs.locks).filter(|group| group.key != Key::Object).chain(&repairs.atomic));
     let has_lock = |at: Point| by_type.iter().any(|group| group.usage.contains_key(&at));
     let statics = witnesses::statics::claims(holds, &uses, &has_lock);
     all.extend(build(context, &statics, candidates).into_iter().map(|(_, group)| group));
     all
+}
+
+/// Adds a precaution to a guard that takes the same mutex at one of its nodes, or else returns it. A race at either shows that the function
+/// lacks this mutex, so both must stay on.
+fn join(context: &Context<'_>, shown: &mut [Group], group: Group) -> Option<Group> {
+    let is_alike = |own: &Group| own.takes_mutex() && own.address == group.address && own.class() == Class::Precaution;
+    let meets = |guard: &&mut Group| is_alike(guard) && is_alike(&group) && group.usage.keys().any(|at| guard.usage.contains_key(at));
+    let Some(guard) = shown.iter_mut().find(meets) else { return Some(group) };
+    guard.absorb(context, group);
+    None
 }
 
 /// Whether a lock has only sequences, and no other lock is acquired in the middle of one.

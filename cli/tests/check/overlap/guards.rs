@@ -182,3 +182,15 @@ long convert(int id, long amount) { return id < count ? amount * factors[id] : -
         assert_eq!(modes.max(), Some(model::pair::Mode::R));
     }
 }
+
+/// The test takes only one branch of `report`, so the witness knows only `sum`.
+#[test]
+fn a_guard_and_a_precaution_that_take_one_mutex_in_one_place_are_one_lock() {
+    let library = "static pthread_mutex_t mutex; static long sum; static char *name;
+void add(void) { pthread_mutex_lock(&mutex); sum++; pthread_mutex_unlock(&mutex); }
+void rename_to(const char *text) { pthread_mutex_lock(&mutex); free(name), name = strdup(text); pthread_mutex_unlock(&mutex); }
+long report(int is_long) { return is_long ? (name ? strlen(name) : 0) : ++sum; }";
+    let sandbox = written(library, "void add(void); long report(int); int main(void) { add(), report(0), add(); }");
+    let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v; cat build/*.atomfix/plan.toml"));
+    said.has(0, &[GUARD, "by taking the program's mutex", r#"evidence = ["overlap", "break"]"#]);
+}

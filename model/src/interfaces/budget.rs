@@ -29,6 +29,9 @@ pub const PERCENT: u64 = 10_000;
 
 /// The weight of a precaution on a data race. Lighter ones have no known fault, and get a smaller part of the budget.
 pub const RACE: u64 = 16;
+/// The weight of one that only closes gaps between critical sections, and of no other.
+#[doc(hidden)]
+pub const GAP: u64 = 1024;
 
 /// Hooks of locks, each with the one that a precaution calls in its place. That does the same, and now and then times it.
 pub const METERED: [(Hook, Hook); 7] = [

@@ -78,7 +78,11 @@ pub(super) fn count(plan: &Hardening) -> u32 {
 
 /// Whether a lock is a repair that keeps the program's mutex between critical sections.
 pub(super) fn joins_sections(plan: &Hardening, lock: &Lock) -> bool {
-    lock.by == Key::Mutex && plan.address(lock.id).is_none() && is_injected_repair(plan, lock)
+    keeps_mutex(plan, lock) && is_injected_repair(plan, lock)
+}
+
+fn keeps_mutex(plan: &Hardening, lock: &Lock) -> bool {
+    lock.by == Key::Mutex && plan.address(lock.id).is_none()
 }
 
 fn is_injected_repair(plan: &Hardening, lock: &Lock) -> bool {
@@ -98,7 +102,8 @@ fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>
     for lock in plan.of_class(Class::Precaution) {
         // A pair without a risk breaks the locking discipline, which comes before a race.
         let risk = lock.pairs.iter().map(|pair| pair.risk.unwrap_or(Risk::Implicated)).min().unwrap_or(Risk::Opportunity);
-        words[meter(lock.id.index())] = weight(risk);
+        let closes_gaps = keeps_mutex(plan, lock) && lock.pairs.iter().all(|pair| pair.risk.is_none());
+        words[meter(lock.id.index())] = if closes_gaps { budget::GAP } else { weight(risk) };
     }
     for (number, lock) in (1_u64..).zip(watched) {
         words[meter(lock.index()) + watch::NUMBER / WORD] = number << (8 * (watch::NUMBER % WORD));

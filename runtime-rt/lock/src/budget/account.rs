@@ -193,15 +193,25 @@ mod tests {
     }
 
     #[test]
-    fn a_rare_long_wait_pauses_no_cheap_precaution_beside_a_dear_one_but_frequent_ones_do() {
+    fn a_wait_at_a_gap_counts_only_if_it_stalls() {
+        let cost = |length| {
+            let waits = |_, one: Precaution<'_>, _| one.charge_wait(0, length * MILLISECOND, || u64::MAX);
+            run_with(&[model::budget::GAP], 1, waits).1
+        };
+        assert_eq!([20, 60].map(cost), [0, 1]);
+    }
+
+    #[test]
+    fn a_rare_long_wait_or_slow_sample_pauses_no_cheap_precaution_beside_a_dear_one_but_frequent_ones_do() {
         let pauses = |period: u64| {
             let during = |index, one: Precaution<'_>, time: u64| match index {
                 0 if time.is_multiple_of(period) => one.charge_wait((time - 4) * MILLISECOND, time * MILLISECOND, || u64::MAX),
+                0 if time % period == period / 2 => one.charge(2_560_000),
                 0 => one.charge(5000),
                 _ => one.charge(MILLISECOND / 2),
             };
             run_with(&[4 * RACE, RACE], 5000, during).0[0].1
         };
-        assert!(pauses(150) == 0 && pauses(20) > 0, "{:?}", [150, 20].map(pauses));
+        assert!(pauses(300) == 0 && pauses(40) > 0, "{:?}", [300, 40].map(pauses));
     }
 }

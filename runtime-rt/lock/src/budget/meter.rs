@@ -22,9 +22,9 @@ pub(super) const DELAY: u64 = 100_000_000;
 const DOUBLINGS: u16 = 7;
 /// Recent cost fades over this time. It spans many samples, so that one dear sample does not make a cheap precaution the dearest.
 pub(super) const WINDOW: u64 = 50_000_000;
-/// A wait counts for at most this much more than the precaution's recent cost. That is less than the budget pays in a `WINDOW`, so one
-/// descheduled holder pauses nothing, even if other precautions have emptied the account.
-const FIRST_WAIT: u64 = 1_000_000;
+/// One sample or wait counts for at most this much more than the precaution's recent cost. That is less than the budget pays in a `WINDOW`,
+/// so one descheduled thread pauses nothing, even if other precautions have emptied the account.
+const LEAP: u64 = 1_000_000;
 /// What it costs to park a thread and wake it, even if another uses its processor meanwhile.
 const PARKING: u64 = 10_000;
 
@@ -91,16 +91,20 @@ impl Precaution<'_> {
         }
     }
 
+    #[inline(never)]
     pub(super) fn charge(self, cost: u64) {
-        self.meter.cost.fetch_add(cost, Relaxed);
+        let recent = self.meter.recent.load(Relaxed) + self.cost().saturating_sub(self.meter.reviewed.load(Relaxed));
+        self.meter.cost.fetch_add(cost.min(recent + LEAP), Relaxed);
     }
 
     /// Charges the time of a wait, as far as processors were `idle`. Time in which several threads wait counts once.
+    ///
+    /// A wait at a closed gap is one for the program's mutex, however long the scheduler makes it. It counts only once it is a stall.
     #[inline(never)]
     pub(super) fn charge_wait(self, began: u64, ended: u64, idle: impl FnOnce() -> u64) {
+        let began = if self.meter.weight == model::budget::GAP { began + WINDOW } else { began };
         let from = self.meter.waited.fetch_max(ended, Relaxed).max(began);
-        let recent = self.meter.recent.load(Relaxed) + self.cost().saturating_sub(self.meter.reviewed.load(Relaxed));
-        let length = ended.saturating_sub(from).min(recent + FIRST_WAIT);
+        let length = ended.saturating_sub(from);
         self.charge(if length > PARKING { length.min(idle()).max(PARKING) } else { length });
     }
 

@@ -169,16 +169,14 @@ pub(crate) fn sample(lock: &Lock, hook: &mut dyn FnMut()) {
     hook();
     if flickers() {
         Countdown::Sample.set(0);
-        of(lock).into_iter().filter(|_| random.is_multiple_of(4)).for_each(|one| one.pause(began.0));
-        return summary::update();
+        return of(lock).into_iter().filter(|_| random.is_multiple_of(4)).for_each(|one| switch_off(one, began));
     }
     let ended = now();
     // A thread's first call registers it, and stands for no others.
     if let Some(one) = of(lock).filter(|_| !is_first) {
         one.charge(ended.since(began).since(began.since(before)).0.clamp(SHORTEST, LONGEST) * u64::from(SAMPLE));
         if one.record.is_some_and(|record| record.ends_visit(ended.0)) {
-            one.pause(ended.0);
-            summary::update();
+            switch_off(one, ended);
         }
         LOOKS.in_passing(one, ended.0);
         review(ended);
@@ -195,6 +193,12 @@ pub(super) fn resume_for_newcomer(one: Precaution<'_>) -> bool {
     record.visited.store(now().0 + LONGEST_VISIT, Relaxed);
     switch_on(one);
     true
+}
+
+#[inline(never)]
+fn switch_off(one: Precaution<'_>, now: Nanoseconds) {
+    one.pause(now.0);
+    summary::update();
 }
 
 #[inline(never)]
@@ -241,9 +245,8 @@ pub(crate) fn charging(lock: &Lock, wait: &mut dyn FnMut()) {
     wait();
     let ended = now();
     one.prolong_visit(STAY, ended.0);
-    one.charge_wait(began.0, ended.0, || newly_idle(ended));
     LOOKS.in_passing(one, ended.0);
-    review(ended);
+    settle(one, began, ended);
 }
 
 /// In a wait for `lock` that began at `began` and is overdue: charges the time so far if that is a precaution. So a hold that stalls the
@@ -251,10 +254,14 @@ pub(crate) fn charging(lock: &Lock, wait: &mut dyn FnMut()) {
 #[cold]
 pub(crate) fn is_paused_by_wait(lock: &Lock, began: Nanoseconds) -> bool {
     let Some(one) = of(lock) else { return false };
-    let time = now();
-    one.charge_wait(began.0, time.0, || newly_idle(time));
-    review(time);
+    settle(one, began, now());
     !one.is_on()
+}
+
+#[inline(never)]
+fn settle(one: Precaution<'_>, began: Nanoseconds, ended: Nanoseconds) {
+    one.charge_wait(began.0, ended.0, || newly_idle(ended));
+    review(ended);
 }
 
 /// The time for which the process has left its processors unused since the last call. While other threads fill them, a wait costs no throughput.
@@ -295,8 +302,7 @@ fn resume() {
         return;
     }
     if flickers() {
-        precautions().for_each(|one| one.resume(now().0));
-        return summary::update();
+        return precautions().for_each(switch_on);
     }
     Countdown::Resume.set(Call::Wait as u32 - 1);
     statistics::write_if_due();

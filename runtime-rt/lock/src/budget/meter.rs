@@ -78,6 +78,7 @@ impl Precaution<'_> {
     }
 
     /// Whether it has seen a data race, and so never pauses again.
+    #[inline(never)]
     pub(crate) fn is_promoted(self) -> bool {
         self.record.is_some_and(Record::is_promoted)
     }
@@ -93,8 +94,7 @@ impl Precaution<'_> {
 
     #[inline(never)]
     pub(super) fn charge(self, cost: u64) {
-        let recent = self.meter.recent.load(Relaxed) + self.cost().saturating_sub(self.meter.reviewed.load(Relaxed));
-        self.meter.cost.fetch_add(cost.min(recent + LEAP), Relaxed);
+        self.meter.cost.fetch_add(cost.min(self.meter.recent.load(Relaxed) + LEAP), Relaxed);
     }
 
     /// Charges the time of a wait, as far as processors were `idle`. Time in which several threads wait counts once.

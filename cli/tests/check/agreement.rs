@@ -131,6 +131,7 @@ programs! {
         counted_retries: "counted_retries.c", 10, Correct "";
         crash_handler: "crash_handler.c", 30, Correct "handler once default", Bug "crashes jumps";
         early_worker: "early_worker.c", 30, Doubtful "";
+        early_worker_busy: "early_worker_busy.c", 30, Correct "";
         early_worker_cycle: "early_worker_cycle.c", 100, Bug "";
         far_apart: "far_apart.c", 100, Bug "";
         growing_string: "growing_string.cpp -O0", 100, Correct "";

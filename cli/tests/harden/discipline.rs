@@ -3,7 +3,7 @@
 use crate::check::sandbox::Sandbox;
 
 /// `app WORKERS ROUNDS`. The main thread first works alone. `CODE` defines `operation` and `is_right`.
-const PROGRAM: &str = "#include <pthread.h>
+pub(super) const PROGRAM: &str = "#include <pthread.h>
 #include <stdlib.h>
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static long rounds;
@@ -31,16 +31,6 @@ static void pop(void) { pop_locked(); }
 void clear(void) { pthread_mutex_lock(&mutex); while (depth) pop_locked(); pthread_mutex_unlock(&mutex); }
 static void operation(long round) { push(1); pop(); }
 static int is_right(long operations) { return depth == 0 && slots[0] + slots[1] == 0; }";
-
-const STRIPES: &str = "static pthread_mutex_t stripes[4];
-static struct entry { long uses, sum; } entries[8];
-static void enter(long key) { pthread_mutex_lock(&stripes[key % 4]); }
-static void leave(long key) { pthread_mutex_unlock(&stripes[key % 4]); }
-static void use(struct entry *entry) { entry->uses++; entry->sum += entry->uses; }
-static void get(long key) { use(&entries[key]); }
-static void touch(long key) { enter(key); use(&entries[key]); leave(key); }
-static void operation(long round) { get(5); touch(5); }
-static int is_right(long n) { return entries[5].uses == 2 * n && entries[5].sum == n * (2 * n + 1); }";
 
 const SPLIT: &str = "static long total;
 static void operation(long round) {
@@ -70,7 +60,7 @@ pub(super) fn suspects(summary: &str) -> usize {
 }
 
 /// With two workers the original fails in some schedule, and the hardened file in none and not under load, while its precautions are on.
-fn is_protected(code: &str, lock: &str) {
+pub(super) fn is_protected(code: &str, lock: &str) {
     let (sandbox, summary) = hardened(code);
     assert!(summary.contains(lock) && suspects(&summary) == 1, "{summary}");
     sandbox.shell("atomfix check ./app.hard -- 2 1").has(0, &["no failure found (complete search)", "only precautions"]);
@@ -145,37 +135,6 @@ fn an_untested_scan_holds_the_mutex_over_all_elements() {
         &format!("{code}\n{}", UNTESTED.replace("FAULTY", "scan").replace("LOCKED", "raise_all")),
         "by taking the program's mutex",
     );
-}
-
-#[test]
-fn a_call_that_lacks_a_stripe_excludes_the_holders_of_all_stripes() {
-    is_protected(STRIPES, "which is locked elsewhere;");
-}
-
-#[test]
-fn a_function_whose_race_the_runs_show_excludes_the_holders_although_another_lacks_the_stripe_too() {
-    let others = "void restore(long key) { use(&entries[key]); }\nvoid warm(long key) { enter(key); use(&entries[key]); leave(key); }";
-    let sandbox = Sandbox::new();
-    sandbox.compile("app.c", &PROGRAM.replace("CODE", &format!("{STRIPES}\n{others}")).replace("!is_right", "count > 3 && !is_right"), &[]);
-    let said = sandbox.shell("atomfix profile ./app --runs 3 --no-experiments -- 2 20 && atomfix harden ./app -v -o app.hard");
-    said.has(0, &["always on", "which is locked elsewhere", "(get)"]);
-    sandbox.shell("./app.hard 2 200000 judged").has(0, &[]);
-}
-
-#[test]
-fn no_stripe_is_taken_in_place_of_another() {
-    let code = "static struct table { long uses[4]; pthread_mutex_t FIELD; } *table = &(struct table){{0}, MUTEXES};
-        static void get(struct table *table, long key) { table->uses[key]++; }
-        static void touch(struct table *table, long key) { pthread_mutex_lock(STRIPE); table->uses[key]++; pthread_mutex_unlock(STRIPE); }
-        static void operation(long round) { get(table, 1); touch(table, 1); }
-        static int is_right(long operations) { return table->uses[1] == 2 * operations; }";
-    for (field, mutexes, stripe) in [
-        ("stripes[4]", "{0}", "&table->stripes[key]"),
-        ("*stripes", "(pthread_mutex_t[4]){0}", "&table->stripes[key]"),
-        ("*stripes[2]", "{&(pthread_mutex_t){0}, &mutex}", "table->stripes[key]"),
-    ] {
-        is_protected(&code.replace("FIELD", field).replace("MUTEXES", mutexes).replace("STRIPE", stripe), "which is locked elsewhere;");
-    }
 }
 
 #[test]

@@ -13,6 +13,7 @@ mod copies;
 mod correct;
 mod discipline;
 mod discipline_library;
+mod discipline_stripes;
 mod early;
 mod explain;
 mod extent;

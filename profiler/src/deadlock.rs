@@ -7,6 +7,8 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use crate::procfs::{folders, group_of, processes};
+
 const SYS_WAIT4: &str = "61";
 const SYS_FUTEX: &str = "202";
 const SYS_EPOLL_WAIT: &str = "232";
@@ -83,10 +85,6 @@ fn leads_to(descriptor: &Path, target: &Path) -> bool {
     fs::read_link(descriptor).is_ok_and(|own| own == target)
 }
 
-fn processes() -> impl Iterator<Item = PathBuf> {
-    folders(Path::new("/proc")).filter(|entry| !entry.is_symlink())
-}
-
 /// For how long a futex wait goes on at least, by the `timespec` at this address of its process.
 fn time_to_wait(process: &Path, operation: u64, address: u64) -> Option<Duration> {
     let mut seconds = [0; 8];
@@ -101,14 +99,6 @@ fn time_to_wait(process: &Path, operation: u64, address: u64) -> Option<Duration
         _ => return None,
     };
     Some(Duration::from_secs(u64::from_ne_bytes(seconds)).saturating_sub(now))
-}
-
-fn folders(path: &Path) -> impl Iterator<Item = PathBuf> + use<> {
-    fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path())
-}
-
-fn group_of(process: &Path) -> Option<u32> {
-    fs::read_to_string(process.join("stat")).ok()?.rsplit_once(") ")?.1.split(' ').nth(2)?.parse().ok()
 }
 
 fn expects_timer(process: &Path, status: &str) -> Option<bool> {

@@ -20,6 +20,7 @@ use wait4::Wait4;
 use crate::ProfileError;
 use crate::deadlock::Watchdog;
 use crate::signals::{self, Interrupt};
+use crate::silence::Silence;
 
 /// What to run, and how.
 #[derive(Clone, Copy, Debug)]
@@ -155,6 +156,18 @@ pub fn execute_prepared<T>(
     stop: Stop,
     prepare: impl FnOnce(&mut Command) -> io::Result<T>,
 ) -> Result<Timed, ProfileError> {
+    execute_until_silent(execution, input, stop, None, prepare)
+}
+
+/// The same, where the run also times out once none of its processes has written, started or ended for the time of `silence`.
+#[doc(hidden)]
+pub fn execute_until_silent<T>(
+    execution: &Execution<'_>,
+    input: Stdio,
+    stop: Stop,
+    silence: Option<Duration>,
+    prepare: impl FnOnce(&mut Command) -> io::Result<T>,
+) -> Result<Timed, ProfileError> {
     let mut command = Command::new(execution.program);
     command.args(execution.arguments).envs(execution.environment.iter().map(|(name, value)| (name, value as &OsStr)));
     command.stdin(input).process_group(0);
@@ -171,7 +184,7 @@ pub fn execute_prepared<T>(
     let start = |error| ProfileError::Start { path: execution.program.to_owned(), error };
     let _prepared = prepare(&mut command).map_err(start)?;
     let child = command.spawn().map_err(start)?;
-    let mut timed = wait(child, execution, stop)?;
+    let mut timed = wait(child, execution, stop, silence.map(Silence::of))?;
     let finished = &mut timed.finished;
 
     if let Some((out, complaints, expected)) = files {
@@ -189,7 +202,7 @@ pub fn execute_prepared<T>(
 }
 
 /// Waits for the end, the time limit, or the user, and leaves nothing of the group running.
-fn wait(child: Child, execution: &Execution<'_>, stop: Stop) -> Result<Timed, ProfileError> {
+fn wait(child: Child, execution: &Execution<'_>, stop: Stop, mut silence: Option<Silence>) -> Result<Timed, ProfileError> {
     let control = |error: io::Error| ProfileError::Control { error };
     let group = Pid::from_child(&child);
     let process = pidfd_open(group, PidfdFlags::empty()).map_err(|error| control(error.into()))?;
@@ -214,7 +227,8 @@ fn wait(child: Child, execution: &Execution<'_>, stop: Stop) -> Result<Timed, Pr
         // An idle server may wait for nothing but its signal.
         deadlocked =
             duration.is_none() && watchdog.is_deadlocked(child.id(), execution.limit.map(|limit| limit.saturating_sub(begun.elapsed())));
-        if deadlocked || execution.limit.is_some_and(|limit| begun.elapsed() >= limit) {
+        let is_silent = silence.as_mut().is_some_and(|silence| silence.has_lasted(child.id()));
+        if deadlocked || is_silent || execution.limit.is_some_and(|limit| begun.elapsed() >= limit) {
             break Some(Ending::TimedOut);
         }
     };
@@ -326,6 +340,22 @@ mod tests {
         assert_eq!(shell(&script, Duration::from_millis(100), None).ending, Ending::TimedOut);
         assert!(begun.elapsed() < Duration::from_secs(20));
         assert!(!mark.exists());
+    }
+
+    #[test]
+    fn a_command_that_goes_silent_times_out_and_one_that_goes_on_does_not() {
+        let run = |script: &str| {
+            let (folder, interrupt) = (tempfile::tempdir().expect("a folder"), Interrupt::default());
+            let (arguments, output) = (["-c".into(), script.into()], Output::Keep { folder: folder.path(), expected: None });
+            let (program, limit, statuses) = (Path::new("/bin/bash"), Some(LONG), Statuses::Judged);
+            let execution = Execution { program, arguments: &arguments, environment: &[], limit, statuses, output, interrupt: &interrupt };
+            let silence = Some(Duration::from_secs(2));
+            let timed = execute_until_silent(&execution, Stdio::null(), Stop::Kill, silence, |_| Ok(())).expect("a shell");
+            (timed.finished.ending, Duration::from_nanos(timed.time.wall_ns) < LONG)
+        };
+        assert_eq!(run("echo begun; (while :; do :; done); exit 0"), (Ending::TimedOut, true));
+        assert_eq!(run("while ((SECONDS < 5)); do sleep 0.2; done"), (Ending::Passed, true));
+        assert_eq!(run("setsid -w bash -c 'while ((SECONDS < 5)); do echo; done'; exit 0"), (Ending::Passed, true));
     }
 
     #[test]

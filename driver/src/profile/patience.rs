@@ -9,6 +9,9 @@ const SPREAD: u32 = 20;
 /// What a busy machine may add to a run of any length.
 const SLACK: Duration = Duration::from_secs(5);
 
+/// A command that has no limit yet counts as hung when it has been silent for so long.
+pub(super) const SILENCE: Duration = Duration::from_secs(300);
+
 /// The passing runs so far.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Patience {

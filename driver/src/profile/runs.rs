@@ -18,13 +18,13 @@ use profiler::adapt::Adaptation;
 use profiler::collect;
 use profiler::observe::observe;
 use profiler::perturb::{Seed, Watching, record_setting};
-use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared, execute_until_silent};
 use profiler::symbols::Symbols;
 use profiler::wanted::{Search, unseen};
 
 use super::correlation::{self, Steps};
 use super::options::{LEAST_RUNS, LONGEST_ROUND, Options};
-use super::patience::Patience;
+use super::patience::{Patience, SILENCE};
 use super::starts::Starts;
 use super::tally::Tally;
 use super::target::{Shape, Target};
@@ -272,7 +272,6 @@ fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Ti
         environment.push(("LD_PRELOAD", libraries.join(" ".as_ref())));
     }
     let (input, stop) = (stdin::for_run()?, Stop::ShutDown(task.options.duration));
-    let run = |execution: &Execution<'_>| execute_prepared(execution, input, stop, |command| task.surroundings().prepare(command));
     let program = task.builds.last().expect("a target has a file");
     let mut execution = Execution {
         environment: &environment,
@@ -281,12 +280,24 @@ fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Ti
     if let Purpose::Repair(time) = task.purpose {
         execution.limit = Some(execution.limit.unwrap_or(time).min(time));
     }
+    let silence = (execution.limit.is_none() && task.options.duration.is_none()).then_some(SILENCE);
+    let run = |execution: &Execution<'_>| {
+        let timed = execute_until_silent(execution, input, stop, silence, |command| task.surroundings().prepare(command))?;
+        if silence.is_some() && timed.finished.ending == Ending::TimedOut && !timed.deadlocked {
+            let minutes = SILENCE.as_secs() / 60;
+            (task.observer)(Event::Warning(&format!(
+                "the command wrote nothing and started no process for {minutes} minutes, so it was ended as hung; \
+                 if it needs longer, give --timeout"
+            )));
+        }
+        Ok::<_, Failure>(timed)
+    };
     let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.target.shape != Shape::Direct) else {
-        return Ok(run(&execution)?);
+        return run(&execution);
     };
     (execution.program, execution.arguments) = (Path::new(command), arguments);
     execution.output = if task.is_quiet { Output::Keep { folder: task.scratch, expected: None } } else { Output::Pass };
-    Ok(task.target.swapped(task.builds, &setting, task.observer, || run(&execution))??)
+    task.target.swapped(task.builds, &setting, task.observer, || run(&execution))?
 }
 
 #[cfg(test)]

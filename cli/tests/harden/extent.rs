@@ -27,7 +27,10 @@ fn build(folder: &Path) {
 }
 
 fn plan() -> Hardening {
-    let folder = crate::fixture::shared("extent", build);
+    plan_in(&crate::fixture::shared("extent", build))
+}
+
+fn plan_in(folder: &Path) -> Hardening {
     toml::from_str(&fs::read_to_string(folder.join("build/libpart.so.atomfix/plan.toml")).expect("a plan")).expect("a plan")
 }
 
@@ -104,4 +107,27 @@ fn static_state_that_no_test_uses_gets_a_precaution_and_a_setting_gets_none() {
     assert!(lock.pairs.iter().any(|pair| pair.to.contains(&place)), "{:#?}", lock.pairs);
     assert_eq!(plan.class(lock.id), Class::Precaution);
     assert!(!plan.locks.iter().flat_map(|lock| &lock.operations).any(|one| one.source.ends_with("(choose_scale)")));
+}
+
+#[test]
+fn a_value_that_is_passed_in_a_global_is_locked_from_its_write_to_its_read() {
+    let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("SPAN"));
+    let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));
+    let lock = lock_of(&plan, "measure");
+    assert!(lock.pairs.iter().any(|pair| pair.to.contains(&place)), "{:#?}", lock.pairs);
+    assert_eq!(plan.class(lock.id), Class::Precaution);
+    let mut operations = plan.locks.iter().flat_map(|lock| &lock.operations);
+    assert!(!operations.any(|one| one.source.ends_with("(measure_twice)") || one.source.ends_with("(root)")));
+}
+
+#[test]
+fn static_state_that_only_a_callers_mutex_protects_gets_a_precaution() {
+    let (folder, source) = (crate::fixture::folder(), fs::read_to_string(sources().join("counted.c")).expect("a source"));
+    fs::write(folder.path().join("lib.c"), format!("#define LIBRARY\n{source}")).expect("a copy");
+    fs::write(folder.path().join("test.c"), &source).expect("a copy");
+    script(folder.path(), BUILD);
+    let (plan, line) = (plan_in(folder.path()), source.lines().position(|line| line.ends_with("COUNT")).expect("a mark") + 2);
+    let lock = lock_of(&plan, "table_open");
+    assert!(lock.pairs.iter().any(|pair| pair.from.contains(&format!("lib.c:{line} "))), "{:#?}", lock.pairs);
+    assert_eq!((plan.class(lock.id), lock_of(&plan, "table_close").id), (Class::Precaution, lock.id));
 }

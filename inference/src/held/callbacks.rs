@@ -45,5 +45,7 @@ fn open_calls(holds: &Holds<'_>) -> BTreeSet<Point> {
 /// Whether each execution of a call through a pointer has entered a function of the library that makes it.
 fn stays_in_library(Holds { context, .. }: &Holds<'_>, point: Point) -> bool {
     let own = context.execution.at(point).callees.iter().filter(|(callee, _)| !context.code.is_library(**callee));
-    context.execution.is_open() && context.code.callee(point).is_none() && own.map(|(_, share)| share).sum::<f64>() >= 1.0
+    // The shares of several callees need not add up to 1 exactly.
+    let is_always = own.map(|(_, share)| share).sum::<f64>() >= 1.0 - f64::from(f32::EPSILON);
+    context.execution.is_open() && context.code.callee(point).is_none() && is_always
 }

@@ -62,6 +62,23 @@ int table_get(struct table *table, int key) {
   return -1;
 }
 
+// No test measures, or asks for a square root. The first passes a value to a callee in a global, and the second fills a table once.
+static int tolerance, has_roots, roots[4];
+__attribute__((noinline)) static void set_tolerance(int chosen) { tolerance = chosen; }
+__attribute__((noinline)) static int rounded(int x) { return x / tolerance * tolerance; }
+__attribute__((noinline)) static int span(int from, int to) { return rounded(to) - rounded(from); }
+int measure(int from, int to, int precision) {
+  set_tolerance(precision);
+  return span(from, to);  // SPAN
+}
+int measure_twice(int to) { return measure(0, to, 1) + measure(0, to, 2); }
+__attribute__((noinline)) static void fill_roots(void) {
+  if (has_roots) return;
+  for (int i = 0; i < 4; i++) roots[i] = i > 0;
+  has_roots = 1;
+}
+int root(int x) { return fill_roots(), roots[x]; }
+
 // No test mixes an odd number of samples, or chooses a scale.
 static int *samples, room, scale;
 

@@ -5,7 +5,7 @@
 //! this mutex, also only at a check (`recheck`), and `unguarded` claims a part of each likely one (`extent`), unless the runs clear it (`seen`). `gaps` claims needlessly
 //! split critical sections. `suspects` lists all findings for other commands.
 
-mod effects;
+pub(crate) mod effects;
 pub(crate) mod uses;
 
 pub(crate) mod guard;

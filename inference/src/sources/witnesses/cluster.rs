@@ -15,6 +15,7 @@ use model::program::Place;
 use predictor::ordered::{Gather, set_of};
 
 use super::object;
+use super::parameters::passers;
 use super::siblings::{behind, like_callers, siblings};
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data, Entry, Guard, Object, Part, Taking};
@@ -307,7 +308,8 @@ impl<'a> Cluster<'a> {
         let is_scratch = self.witnesses.iter().all(|it| !it.scratch.is_empty() || it.is_first_use || it.is_of_load);
         let mut found = siblings(self.holds, (guard, self.record), if is_scratch { &[] } else { used }, &covered);
         if guard.is_none() && self.record.is_none() {
-            for (function, calls) in like_callers(self.holds, &covered) {
+            let passing = used.iter().flat_map(|uses| passers(self.holds, uses));
+            for (function, calls) in like_callers(self.holds, &covered).into_iter().chain(passing) {
                 let (points, writes) = found.entry(function).or_default();
                 points.extend(calls);
                 *writes = true;

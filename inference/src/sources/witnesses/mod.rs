@@ -2,6 +2,7 @@
 
 mod cluster;
 mod object;
+mod parameters;
 mod siblings;
 pub(crate) mod statics;
 

@@ -1,8 +1,8 @@
 //! Claims the functions of a library that keep state in a global, for which it has no mutex at all. No witness shows that, as when no
 //! test runs the branch, or all calls store the same value. So the lock is a precaution, which the first data race promotes.
 //!
-//! A function counts if it updates the global, or sets it and goes on using it. One that only sets it or only reads it is left alone,
-//! since that is how a library is configured.
+//! A function counts if it updates the global, or sets it and goes on using it, also through callees. One that only sets it or only reads
+//! it is left alone, since that is how a library is configured, unless another passes a value in that global.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,6 +12,7 @@ use model::pointer::Flow;
 use predictor::ordered::Gather;
 
 use super::cluster::exclusive_parts;
+use super::parameters::passers;
 use crate::base::sets::{Set, closure};
 use crate::claim::{Claim, Data};
 use crate::held::holds::Holds;
@@ -28,8 +29,10 @@ pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Po
         return Vec::new();
     }
     let has_lock = |point: Point| is_locked(point) || holds.nesting.is_within(point, |own| holds.is_locked(own));
-    // What the profiled threads have shared is left to the pairs.
-    let is_profiled = |uses: &Uses<'_>| uses.all.iter().any(|&site| !context.shared.of_site(site).is_empty());
+    // What the profiled threads have shared is left to the pairs, unless a caller's lock kept them apart. Other callers may have none.
+    let is_profiled = |uses: &Uses<'_>| {
+        uses.all.iter().map(|&site| context.shared.conflicts(site)).any(|known| known.unlocked_reader || known.unlocked_writer)
+    };
     let mut unguarded = Vec::from_iter(uses.iter().filter(|uses| uses.record().is_none() && !is_profiled(uses)));
     unguarded.retain(|own| !uses.iter().filter(|other| other.place == own.place).flat_map(Uses::points).any(has_lock));
     // Globals that one function uses share a lock.
@@ -51,7 +54,8 @@ pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Po
 
 /// The functions that rely on what they write to some data, each with its nodes that lead to that data.
 fn users(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<Point>> {
-    let (code, mut found) = (&holds.context.code, BTreeMap::new());
+    let (code, mut found) = (&holds.context.code, passers(holds, uses));
+    let is_passed = found.keys().any(|&function| uses.writes().all(|write| write.0 != function));
     let leading = |points: BTreeSet<Point>| climb(points, |function| holds.nesting.known_callers(function), |_| true);
     let writes: BTreeSet<Point> = uses.writes().gather();
     let all = leading(uses.points().gather());
@@ -63,8 +67,9 @@ fn users(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<Po
         let after = Set::closure(own(&writes).into_iter().flat_map(|point| next(point.1)), next);
         let later = Vec::from_iter(reached(holds, function, uses).filter(|point| after.contains(point.1)));
         let is_read = own(&reading).iter().any(|point| after.contains(point.1)) || later.iter().any(|point| !writes.contains(point));
-        if (is_read || uses.updates().any(|point| point.0 == function)) && code.is_open(function) && !code.is_library(function) {
-            found.insert(function, own(&all).into_iter().chain(later).filter(|&point| code.may_return(point)).gather());
+        let counts = is_read || is_passed || uses.updates().any(|point| point.0 == function);
+        if counts && code.is_open(function) && !code.is_library(function) {
+            found.entry(function).or_default().extend(own(&all).into_iter().chain(later).filter(|&point| code.may_return(point)));
         }
     }
     found

@@ -124,8 +124,14 @@ impl Hardening {
     /// The precautions whose regions are watched for data races. One that keeps the program's mutex covers only what that protects already.
     #[doc(hidden)]
     pub fn watched(&self) -> impl Iterator<Item = &Lock> {
-        let keeps_mutex = |lock: &Lock| lock.by == Key::Mutex && self.address(lock.id).is_none();
-        self.of_class(Class::Precaution).filter(move |lock| !lock.operations.is_empty() && !keeps_mutex(lock)).take(u16::MAX.into())
+        self.of_class(Class::Precaution).filter(|lock| !lock.operations.is_empty() && !self.keeps_mutex(lock)).take(u16::MAX.into())
+    }
+
+    /// Whether a lock keeps a mutex that the program has locked, and takes none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn keeps_mutex(&self, lock: &Lock) -> bool {
+        lock.by == Key::Mutex && self.address(lock.id).is_none()
     }
 
     /// The functions that watched calls follow through pointers.

@@ -78,11 +78,7 @@ pub(super) fn count(plan: &Hardening) -> u32 {
 
 /// Whether a lock is a repair that keeps the program's mutex between critical sections.
 pub(super) fn joins_sections(plan: &Hardening, lock: &Lock) -> bool {
-    keeps_mutex(plan, lock) && is_injected_repair(plan, lock)
-}
-
-fn keeps_mutex(plan: &Hardening, lock: &Lock) -> bool {
-    lock.by == Key::Mutex && plan.address(lock.id).is_none()
+    plan.keeps_mutex(lock) && is_injected_repair(plan, lock)
 }
 
 fn is_injected_repair(plan: &Hardening, lock: &Lock) -> bool {
@@ -102,7 +98,7 @@ fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>
     for lock in plan.of_class(Class::Precaution) {
         // A pair without a risk breaks the locking discipline, which comes before a race.
         let risk = lock.pairs.iter().map(|pair| pair.risk.unwrap_or(Risk::Implicated)).min().unwrap_or(Risk::Opportunity);
-        let closes_gaps = keeps_mutex(plan, lock) && lock.pairs.iter().all(|pair| pair.risk.is_none());
+        let closes_gaps = plan.keeps_mutex(lock) && lock.pairs.iter().all(|pair| pair.risk.is_none());
         words[meter(lock.id.index())] = if closes_gaps { budget::GAP } else { weight(risk) };
     }
     for (number, lock) in (1_u64..).zip(watched) {

@@ -127,7 +127,7 @@ fn take_over(main: Main) -> ! {
             Engine::install(main, initial, active);
         }
     }
-    if crate::interpose::threads::created_early() {
+    if crate::engine::runtime::heap::is_shared() {
         control::note(Note::EarlyThread);
     }
     let mut place = Place::new();

@@ -3,8 +3,6 @@
 //! Attributes other than the detached state are not looked at: every fiber has a stack of the default size.
 
 use core::ffi::{CStr, c_char, c_int, c_void};
-use core::sync::atomic::AtomicBool;
-use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::races::Party;
 use explorer::target::page::Note;
@@ -27,13 +25,6 @@ use crate::gate::thread::{Cancellation, Life};
 
 type Function = extern "C" fn(*mut c_void) -> *mut c_void;
 type Attributes = libc::pthread_attr_t;
-
-static EARLY: AtomicBool = AtomicBool::new(false);
-
-/// Whether a thread was created before `main`.
-pub(crate) fn created_early() -> bool {
-    EARLY.load(Relaxed)
-}
 
 unsafe extern "C" {
     fn pthread_attr_getdetachstate(attributes: *const Attributes, state: *mut c_int) -> c_int;
@@ -179,7 +170,6 @@ interpose! {
     ) -> c_int = wrapped(real) {
         let Some(engine) = running() else {
             if installed().is_none() {
-                EARLY.store(true, Relaxed);
                 heap::share();
             }
             return real();

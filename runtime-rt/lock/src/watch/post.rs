@@ -104,6 +104,7 @@ impl Post {
         self.sharing.restart();
         if self.lock.swap(lock.address(), Relaxed) != lock.address() {
             self.trail.head.used.store(0, Relaxed);
+            self.calls.iter().for_each(|calls| calls.store(0, Relaxed));
         }
         self.count(region);
         self.frame.store(frame, Relaxed);

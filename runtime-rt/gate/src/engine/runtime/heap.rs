@@ -116,17 +116,25 @@ pub(crate) fn share() {
     }
 }
 
+/// Whether there is such a thread: one that was created before `main`.
+pub(crate) fn is_shared() -> bool {
+    IS_SHARED.load(Relaxed)
+}
+
 extern "C" fn unlock() {
     IS_LOCKED.store(false, Release);
 }
 
 #[inline(always)]
 fn exclusively<T>(work: impl FnOnce() -> T) -> T {
-    while IS_SHARED.load(Relaxed) && IS_LOCKED.swap(true, Acquire) {
+    let locks = is_shared();
+    while locks && IS_LOCKED.swap(true, Acquire) {
         core::hint::spin_loop();
     }
     let result = work();
-    unlock();
+    if locks {
+        unlock();
+    }
     result
 }
 

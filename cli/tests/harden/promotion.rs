@@ -26,7 +26,7 @@ clang-22 $link -o client
 clang-22 $link -o interposing -DINTERPOSE -rdynamic"#;
     crate::fixture::shared("promotion", |folder| {
         copy_programs(folder);
-        assert!(script(folder, BUILD).contains("14 precautions,"));
+        assert!(script(folder, BUILD).contains("15 precautions,"));
     })
 }
 
@@ -70,7 +70,7 @@ fn a_program_without_a_race_promotes_nothing() {
 
 #[test]
 fn shared_data_keeps_a_lock_on_without_a_collision_unless_the_threads_synchronize() {
-    for shape in ["between_unknown_calls", "stream"] {
+    for shape in ["between_unknown_calls", "static_behind_pointer", "stream"] {
         let log = log_of("client", "stats=1", &format!("{shape} 3000"));
         assert!(log.contains("kept-on-for-shared-data") && !log.contains(" collision "), "{log}");
     }

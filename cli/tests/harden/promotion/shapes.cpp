@@ -21,6 +21,8 @@
 
 extern "C" void bump(long *);
 long total, slots[2];
+static long chosen;
+long *current = &chosen;
 static std::atomic<long> turn;
 static std::atomic<long *> passed;
 static char text[32];
@@ -38,6 +40,8 @@ SHAPE(string, word.assign(5, 'a' + thread))
 SHAPE(unchanged_value, if (thread) total = before >> 62; else before += total)
 // Unknown code may have ordered the threads, so the race cannot be proven.
 SHAPE(between_unknown_calls, access("", F_OK), total++, access("", F_OK))
+// A block of the heap that two threads write may have been freed in between, but a static variable has not.
+SHAPE(static_behind_pointer, access("", F_OK), *current = thread, access("", F_OK))
 SHAPE(stream, lines->flush())
 
 // Without one.

@@ -161,6 +161,19 @@ mod tests {
     }
 
     #[test]
+    fn a_function_whose_callers_take_turns_leaves_the_last_look_to_the_others() {
+        let (record, [lonely, racing]) = (Record::new(), [1, 2]);
+        let goes_on = |now| {
+            record.look(FIRST_CALLS, now);
+            [1, 2].into_iter().for_each(|thread| record.see(thread));
+            record.miss_company(lonely, now);
+            record.wants(now)
+        };
+        assert_eq!([1, 2, 3, 4, 5].map(goes_on), [false, false, false, false, true]);
+        assert_eq!([lonely, racing].map(|region| record.expects_company(region)), [false, true]);
+    }
+
+    #[test]
     fn time_in_which_the_process_does_not_run_leaves_the_first_look_its_calls() {
         // One call in 2 ms, of a process that gets so many percent of a processor.
         let calls = |percent: u64| {

@@ -30,7 +30,9 @@ pub(crate) struct Record {
     pub(super) awaits_visitor: AtomicU8,
     /// In the look before the first pause: the time and the process's processor time from which it may end. 0 in any other look.
     enough: [AtomicU64; 2],
-    _line: [u8; 40],
+    /// A bit for each function, by a hash of its key, after whose watched call no other thread has come.
+    lonely: AtomicU64,
+    _line: [u8; 32],
     /// When the last look began.
     pub(super) began: AtomicU64,
     /// When it ended, or will at the latest.
@@ -117,13 +119,30 @@ impl Record {
     }
 
     /// The other threads have left, and may be waiting for the watching one. So this look ends, and the first few do not count.
-    pub(crate) fn put_off(&self, now: u64) {
+    pub(super) fn put_off(&self, now: u64) {
         self.awaited.store(0, Relaxed);
         self.ends.store(now, Relaxed);
-        if u32::from(self.put_off.load(Relaxed)) < PATIENCE.0 {
+        if self.can_be_put_off() {
             self.put_off.fetch_add(1, Relaxed);
             self.was_tried.store(0, Relaxed);
         }
+    }
+
+    fn can_be_put_off(&self) -> bool {
+        u32::from(self.put_off.load(Relaxed)) < PATIENCE.0
+    }
+
+    /// No other thread has come after a call of this function. Its callers may hold a mutex, so the last look goes on for the others.
+    pub(crate) fn miss_company(&self, region: u64, now: u64) {
+        self.lonely.fetch_or(1 << (region % 64), Relaxed);
+        if self.can_be_put_off() {
+            self.put_off(now);
+        }
+    }
+
+    /// Whether it is worth waiting for another thread after a call of this function.
+    pub(crate) fn expects_company(&self, region: u64) -> bool {
+        self.has_seen_several() && (self.can_be_put_off() || self.lonely.load(Relaxed) & 1 << (region % 64) == 0)
     }
 
     /// Whether a pause has to wait.

@@ -2,10 +2,10 @@
 //!
 //! The threads without a post report their accesses too. A region within a watched call adds to that call's trail.
 
-use core::sync::atomic::Ordering::Relaxed;
-use core::sync::atomic::{AtomicU8, AtomicU32};
+use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
 
-use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, LOCKS, SYNCHRONIZES, WRITES};
+use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, LOCKS, STATIC, SYNCHRONIZES, WRITES};
 
 use super::linger::remember;
 use super::objects;
@@ -17,11 +17,15 @@ use crate::budget::visitors::{Entrance, visit};
 use crate::protocol::hold::Bits;
 use crate::protocol::lock::{Lock, Me, tenure};
 use crate::sys::clock::{cpu_of_process, now, random};
+use crate::sys::linkage::static_data;
 use crate::sys::thread::tid;
 use crate::{log, options, process, table, tls};
 
 /// How far above its frame's address a function may have locals, whose place is reused.
 const FRAME: usize = 1 << 14;
+
+/// The start and the end of this file's static variables, once a call has been watched.
+static STATIC_DATA: [AtomicU64; 2] = [const { AtomicU64::new(0) }; _];
 
 /// `model::watch::VISIT`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
@@ -53,6 +57,10 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
     let has_lock = |me: Me| tenure(me, lock).is_some() || me.thread.scopes.mode(me.thread.scopes.state(), lock) != Bits::NONE;
     let Some(post) = (!process::me().is_some_and(has_lock)).then(|| Post::take_for(lock, region, time)).flatten() else { return 1 };
     record.await_call(time);
+    if let Some(data) = static_data(&STATIC_DATA) {
+        STATIC_DATA[0].store(data.start, Relaxed);
+        STATIC_DATA[1].store(data.end, Release);
+    }
     post.begin(lock, (region, evidence, frame), time);
     // A call that lingers here comes after the others. One that does not may be the first at its data, as in a first use.
     if random(time) & 2 == 0 {
@@ -66,6 +74,9 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub extern "C" fn __atomfix_watch_note(address: usize, length: usize, function: u64, node: u32, flags: u32) {
     static NOTES: AtomicU32 = AtomicU32::new(0);
+    // The passes cannot tell where a pointer leads.
+    let end = STATIC_DATA[1].load(Acquire);
+    let flags = if (STATIC_DATA[0].load(Relaxed)..end).contains(&(address as u64)) { flags | STATIC } else { flags };
     let Some(access) = Access::new(address, length, flags, (function, node)) else { return };
     let (me, notes) = (tid(), NOTES.load(Relaxed).wrapping_add(1));
     NOTES.store(notes, Relaxed);
@@ -158,11 +169,12 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
         return 0;
     }
     let (Some(one), trail) = (live::numbered(table::number(lock)).filter(|_| post.is_for(lock, frame)), &post.trail) else { return 1 };
+    let region = post.region.load(Relaxed);
     let in_tail = || {
         let mut changed = post.linger(&trail.tail);
-        if let Some(record) = one.record.filter(|record| changed == 0 && record.has_seen_several() && !post.has_had_company()) {
+        if let Some(record) = one.record.filter(|record| changed == 0 && record.expects_company(region) && !post.has_had_company()) {
             if !post.await_others() {
-                record.put_off(now().0);
+                record.miss_company(region, now().0);
             }
             changed = post.linger(&trail.tail);
         }
@@ -174,8 +186,7 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
         return 0;
     }
     // A lock by object keeps apart only the threads that come to the same one.
-    let (region, is_shared, excludes) =
-        (post.region.load(Relaxed), post.sharing.is_shared(), !post.is_by_object() || one.record.is_some_and(Record::has_met));
+    let (is_shared, excludes) = (post.sharing.is_shared(), !post.is_by_object() || one.record.is_some_and(Record::has_met));
     post.leave();
     LOOKS.count(one, now().0, || cpu_of_process().unwrap_or_else(now).0);
     if is_shared && excludes {

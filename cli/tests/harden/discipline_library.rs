@@ -335,3 +335,34 @@ fn an_inversion_of_two_members_that_guards_lock_is_named() {
         assert!(summary.contains("no test runs this concurrently"), "{summary}");
     }
 }
+
+#[test]
+fn a_function_that_only_the_constructor_has_run_takes_the_mutex_for_its_other_caller() {
+    let library = "struct Range {
+            std::mutex mutex;
+            long from, to;
+            Range() { clear(); }
+            void clear() { from = 0; to = 0; }
+            void move() { std::lock_guard<std::mutex> guard(mutex); from++, to++; }
+            bool is_empty() { std::lock_guard<std::mutex> guard(mutex); return from == to; }
+        } *range;
+        void operation(long round) { if (round % 4 == 3) range->clear(); else range->move(); if (!range->is_empty()) abort(); }
+        bool is_right(long) { return true; }";
+    let (sandbox, summary) = hardened_library(library, "range = new Range;");
+    assert!(suspects(&summary) == 1 && summary.contains("(Range::clear)"), "{summary}");
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}
+
+#[test]
+fn a_mutex_that_an_object_points_to_guards_what_the_callees_of_its_holder_update() {
+    let library = "struct Lock { long kind; std::mutex mutex; };
+        struct Channel { Lock *lock; long sent, answered; } *channel;
+        static void count(Channel *channel) { channel->sent++, channel->answered++; }
+        void send(Channel *channel) { std::lock_guard<std::mutex> guard(channel->lock->mutex); count(channel); }
+        long pending(Channel *channel) { return channel->sent - channel->answered; }
+        void operation(long) { send(channel); if (pending(channel) != 0) abort(); }
+        bool is_right(long) { return true; }";
+    let (sandbox, summary) = hardened_library(library, "channel = new Channel{new Lock};");
+    assert!(suspects(&summary) == 1 && summary.contains("(pending)"), "{summary}");
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
+}

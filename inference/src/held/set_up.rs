@@ -41,20 +41,17 @@ fn runs_once(held: &Held<'_>, (function, node): Point, seen: &mut Set<FunctionId
         }
 }
 
-/// Whether a function builds or destroys the guard's object, or only such functions have called it. If it never ran, those must lie in
-/// its own module.
+/// Whether a function builds or destroys the guard's object, or only such functions call it. A `clear` that the constructor shares with a
+/// caller that never ran is none. If it never ran itself, its callers must lie in its own module.
 fn builds(held: &Held<'_>, function: FunctionId, seen: &mut Set<FunctionId>) -> bool {
     let (context, known) = (held.holds.context, Vec::from_iter(held.holds.nesting.known_callers(function)));
     let module = |function: FunctionId| &context.code.program.function(function).module;
-    let callers = match context.execution.callers(function) {
-        [] if known.iter().all(|call| module(call.0) == module(function)) => &known,
-        ran => ran,
-    };
-    let is_inner = !callers.is_empty() && !context.execution.is_called_from_outside(function);
+    let is_known = !context.execution.callers(function).is_empty() || known.iter().all(|call| module(call.0) == module(function));
+    let is_inner = is_known && !known.is_empty() && !context.execution.is_called_from_outside(function);
     !seen.insert(function)
         || held.is_built_by(function)
         || (manages(held, function) && !starts_threads(context, function))
-        || (is_inner && callers.iter().all(|&(caller, _)| builds(held, caller, seen)))
+        || (is_inner && known.iter().all(|&(caller, _)| builds(held, caller, seen)))
 }
 
 /// Whether a function initializes or destroys the guard, or stores the pointer to it.

@@ -86,6 +86,7 @@ impl<'a> Guards<'a> {
             let tie = match uses.record() {
                 record if is_own(guard) && (record.is_some() || !writers.is_empty()) => Tie::Own,
                 Some(_) if uses.is_generic => return None,
+                Some(record) if is_behind(held, record) && !held.contexts(uses.updates()).holding.is_empty() => Tie::Own,
                 Some(_) if !uses.all.iter().any(is_shared) => uses.points().any(|point| holds.has(guard, point)).then_some(Tie::Loose)?,
                 _ => Tie::Shared,
             };
@@ -94,6 +95,11 @@ impl<'a> Guards<'a> {
         });
         rated.min_by_key(|(rank, _)| *rank).map(|(_, guarded)| guarded)
     }
+}
+
+/// Whether the program locks a guard through a pointer in this record.
+fn is_behind(held: &Held<'_>, record: &str) -> bool {
+    held.routes(Some(record)).iter().any(|route| route != held.guard)
 }
 
 /// The functions that lead to some accesses without a guard.

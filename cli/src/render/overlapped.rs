@@ -25,6 +25,9 @@ pub(super) fn show(done: &Overlapped, detail: Detail) {
             (false, _) => "not repaired",
         };
         println!("{}", plain(&format!("  {label}: {}", finding.title())));
+        if !finding.is_repaired {
+            println!("    the calls went wrong with each lock that was tried, so they get only a precaution");
+        }
         println!("{}", plain(&format!("    {}", witness.advice())));
         println!("    to reproduce: {}", finding.replay.replace(char::is_control, " "));
     }

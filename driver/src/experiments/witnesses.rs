@@ -1,5 +1,5 @@
-//! Repairs one test's *witnesses*: pairs of calls that fail only when they overlap. One that has a contract is stored only if its calls
-//! pass the same search with its lock.
+//! Repairs one test's *witnesses*: pairs of calls that fail only when they overlap. One that has a contract counts as repaired only if its
+//! calls pass the same search with its lock. Otherwise its first lock is kept as a guard: the calls may have two faults.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -105,13 +105,14 @@ fn search(profiled: &Project, findings: &Findings<'_>, found: &[&Found]) -> Resu
         return Ok(Vec::new());
     }
     let (bench, mut done, mut open) = (&Bench { end: None, ..findings.bench.clone() }, Vec::new(), Vec::<(usize, StoredWitness)>::new());
-    let (sources, mut fallbacks) = (Sources::of(&bench.subject, &|_| ()), Vec::new());
+    let (sources, mut fallbacks, mut guards) = (Sources::of(&bench.subject, &|_| ()), Vec::new(), Vec::new());
     let stored = profiled.witnesses()?;
     for own @ (witness, shown) in found.iter().copied() {
         let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
         let earlier = open.iter().map(|(_, entry)| entry).chain(&stored);
         let same =
             earlier.filter(|entry| shown.is_precaution || !entry.is_precaution).find(|one| Covered::by(one).may_repair(&shown.controls));
+        guards.push(tries(findings, own, &finding, None).remove(0));
         let mut tries = tries(findings, own, &finding, same).into_iter();
         open.extend(tries.next().into_iter().flatten().map(|entry| (done.len(), entry)));
         fallbacks.push(tries);
@@ -135,7 +136,11 @@ fn search(profiled: &Project, findings: &Findings<'_>, found: &[&Found]) -> Resu
         open.retain(|(at, _)| !left.contains(at));
         open.extend(left.into_iter().flat_map(|at| fallbacks[at].next().into_iter().flatten().map(move |entry| (at, entry))));
     }
-    Ok(done)
+    let left = guards.into_iter().zip(&done).filter(|(_, finding)| !finding.is_repaired && !(bench.limits.stop)());
+    let mut guards = Vec::from_iter(left.flat_map(|(entries, _)| entries).map(|entry| StoredWitness { is_precaution: true, ..entry }));
+    // An earlier search may have found a repair.
+    guards.retain(|guard| !stored.iter().any(|old| replaces(guard, old)));
+    store(profiled, parts.iter().map(|part| &part.project), &guards).map(|()| done)
 }
 
 /// A library's own profile does not lead to that of its test, so it gets the entries too.

@@ -194,3 +194,15 @@ long report(int is_long) { return is_long ? (name ? strlen(name) : 0) : ++sum; }
     let said = sandbox.shell(&format!("{PROFILE}; {HARDEN} -v; cat build/*.atomfix/plan.toml"));
     said.has(0, &[GUARD, "by taking the program's mutex", r#"evidence = ["overlap", "break"]"#]);
 }
+
+/// No lock spans the sleep, but one still keeps the update before it whole.
+#[test]
+fn a_witness_that_no_lock_repairs_still_gets_one() {
+    let library = "#include <unistd.h>\nstatic pthread_mutex_t m; static int total;
+static int get(void) { pthread_mutex_lock(&m); int n = total; pthread_mutex_unlock(&m); return n; }
+static void set(int n) { pthread_mutex_lock(&m); total = n; pthread_mutex_unlock(&m); }
+int add(void) { set(get() + 1); int n = get(); usleep(1); return set(n + 1), n; }";
+    let sandbox = written(library, "int add(void); int main(void) { add(), add(); }");
+    sandbox.shell(PROFILE).has(0, &["  not repaired: ", "they get only a precaution"]);
+    sandbox.shell(&format!("{HARDEN} -v")).has(0, &["found by `profile`, and not repaired: ", GUARD, "(add): "]);
+}

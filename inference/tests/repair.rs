@@ -168,6 +168,15 @@ fn a_hot_precaution_is_left_out_unless_it_is_for_a_harmful_race_or_the_budget_pa
 }
 
 #[test]
+fn a_precaution_that_very_many_places_would_take_is_left_out() {
+    for (writes, expected) in [(500, "x 1..2 Type Race certified"), (600, "x: over the size limit")] {
+        let rivals: String = (1..=writes).map(|node| format!("{node}: write x -> {}\n", node + 1)).collect();
+        let case = parse(&format!("fn f\n1: read x -> 2\n2: read x -> 3\n3: return\nfn g\n{rivals}{}: return\npair f 1 2 X", writes + 1));
+        expect(&case, &[run(&case)], &[expected]);
+    }
+}
+
+#[test]
 fn a_race_that_is_too_dear_leaves_no_lock_at_its_accesses() {
     let case = parse(
         "fn f\n1: read x -> 2\n2: read y -> 2 3\n3: read x -> 4\n4: return\nfn g\n1: write x -> 2\n2: return

@@ -41,13 +41,13 @@ impl<'c> Locks<'c> {
     }
 
     /// Adds candidates while the allowance pays: by risk, and then the cheapest first. Returns the others, with what their locks would cost.
-    pub(super) fn add_within(&mut self, wanted: &BTreeSet<usize>, allowance: Allowance) -> Vec<(usize, f64)> {
-        let mut left: Vec<(usize, f64)> = wanted.iter().map(|&n| (n, self.offer(n).price.whole)).collect();
-        left.arrange_by(|a, b| self.candidates[a.0].risk.cmp(&self.candidates[b.0].risk).then(a.1.total_cmp(&b.1)));
-        left.retain_mut(|(n, cost)| {
+    pub(super) fn add_within(&mut self, wanted: &BTreeSet<usize>, allowance: Allowance) -> Vec<(usize, Price)> {
+        let mut left: Vec<(usize, Price)> = wanted.iter().map(|&n| (n, self.offer(n).price)).collect();
+        left.arrange_by(|a, b| self.candidates[a.0].risk.cmp(&self.candidates[b.0].risk).then(a.1.whole.total_cmp(&b.1.whole)));
+        left.retain_mut(|(n, price)| {
             let offer = self.offer(*n);
             let is_paid = allowance.pays(offer.price);
-            *cost = offer.price.whole;
+            *price = offer.price;
             if is_paid {
                 self.accept(offer);
             }

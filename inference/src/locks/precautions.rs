@@ -84,8 +84,9 @@ fn locks_of(
         let unhoisted: Vec<usize> = lacking.copied().filter(|&n| crosses_mutex(context, &candidates[n])).collect();
         if unhoisted.is_empty() {
             let percent = |cost: f64| 100.0 * cost / execution.cpu_ns.max(1.0);
-            for (n, cost) in hot {
-                candidates[n].region = Err(Refusal::OverBudget(percent(cost)));
+            for (n, price) in hot {
+                let is_only_large = price.is_too_large && price.whole <= allowance.0;
+                candidates[n].region = Err(if is_only_large { Refusal::TooLarge } else { Refusal::OverBudget(percent(price.whole)) });
                 left.remove(&n);
             }
             remove_enforced(left, &groups);

@@ -17,6 +17,7 @@ use crate::evidence;
 use crate::observed::code::{Point, Site};
 use crate::observed::execution::Behavior;
 use crate::observed::totals::Frontier;
+use crate::policy::MOST_PLACES;
 use crate::regions::region::Region;
 
 /// One lock, or something to add to one.
@@ -44,6 +45,8 @@ pub(crate) struct Group {
     pub(crate) is_hoisted: bool,
     pub(crate) usage: BTreeMap<Point, Usage>,
     pub(crate) load: Load,
+    /// How many of its nodes take it.
+    pub(crate) places: usize,
 }
 
 impl Group {
@@ -80,6 +83,7 @@ impl Group {
     fn add(&mut self, context: &Context<'_>, point: Point, more: Usage) {
         let (usage, node) = (self.usage.entry(point).or_default(), context.execution.at(point));
         self.load.add_times(&Load::of(*usage, node), -1.0);
+        self.places += usize::from(more.acquires && !usage.acquires);
         *usage = usage.join(more);
         self.load.add_times(&Load::of(*usage, node), 1.0);
     }
@@ -167,6 +171,8 @@ pub(crate) struct Price {
     pub(crate) whole: f64,
     /// Beyond what the locks cost already.
     pub(crate) extra: f64,
+    /// Whether that lock would be taken in more places than before, and than `MOST_PLACES`. Code that never ran costs no time.
+    pub(crate) is_too_large: bool,
 }
 
 impl Price {
@@ -179,7 +185,9 @@ impl Price {
             joint.add(context, point, more);
         }
         let whole = joint.load.cost(&context.execution, all.iter().map(|group| group.key).min().unwrap_or_default());
-        Self { whole, extra: whole - known.iter().map(|group| group.cost(context)).sum::<f64>() }
+        let added = set_of(all[1..].iter().flat_map(|group| group.acquirers()).filter(|&point| !all[0].acquires(point)));
+        let is_too_large = all[0].places + added.len() > MOST_PLACES.max(known.iter().map(|group| group.places).max().unwrap_or(0));
+        Self { whole, extra: whole - known.iter().map(|group| group.cost(context)).sum::<f64>(), is_too_large }
     }
 }
 
@@ -191,6 +199,6 @@ impl Allowance {
     pub(crate) const UNLIMITED: Self = Self(f64::INFINITY);
 
     pub(crate) fn pays(self, price: Price) -> bool {
-        price.extra <= 0.0 || price.whole <= self.0
+        self.0.is_infinite() || !price.is_too_large && (price.extra <= 0.0 || price.whole <= self.0)
     }
 }

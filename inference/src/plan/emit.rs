@@ -179,9 +179,9 @@ fn shares(candidates: &[Candidate]) -> Vec<Share> {
         let share = shares.entry(risk).or_insert(Share { risk, enforced: 0, over_budget: 0, waiting: 0, not_atomic: 0, other: 0 });
         *match region {
             Ok(_) => &mut share.enforced,
-            Err(Refusal::NoBudget | Refusal::OverBudget(_) | Refusal::HoistOverBudget | Refusal::OverVariableBudget(_)) => {
-                &mut share.over_budget
-            }
+            Err(
+                Refusal::NoBudget | Refusal::OverBudget(_) | Refusal::TooLarge | Refusal::HoistOverBudget | Refusal::OverVariableBudget(_),
+            ) => &mut share.over_budget,
             Err(Refusal::Waits) => &mut share.waiting,
             Err(refusal) if is_not_atomic(refusal) => &mut share.not_atomic,
             Err(_) => &mut share.other,

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::policy::MOST_PLACES;
+
 /// Why a candidate gets no lock.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Refusal {
@@ -15,6 +17,8 @@ pub(crate) enum Refusal {
     NoBudget,
     /// The predicted overhead of its precaution, in percent.
     OverBudget(f64),
+    /// Its precaution would be taken in too many places.
+    TooLarge,
     /// Its precaution must be taken before a mutex of the program everywhere, and that is over budget.
     HoistOverBudget,
     /// Lock operations in one run.
@@ -34,6 +38,9 @@ impl fmt::Display for Refusal {
             Self::Excused(runs) => write!(f, "it was interleaved without harm (passing runs: {runs})"),
             Self::NoBudget => f.write_str("over the time budget: it is no repair, and --max-overhead 0 allows no precaution"),
             Self::OverBudget(percent) => write!(f, "over the time budget: its lock would add {percent:.2}% (--max-overhead)"),
+            Self::TooLarge => {
+                write!(f, "over the size limit: it has no known fault, and its lock would be taken in over {MOST_PLACES} places")
+            }
             Self::HoistOverBudget => {
                 f.write_str("over the time budget: its lock would have to be taken before a busy mutex (--max-overhead)")
             }

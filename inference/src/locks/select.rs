@@ -137,7 +137,11 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
     };
     let cover = |at, updates: &[Point]| known().chain(&repairs.atomic).filter(|own| locks(own, at, updates)).map(kind).max();
     let missing = unguarded::claims((&guards, &uses), candidates, &cover);
-    let is_closed = |gap: &Region| known().any(|group| gap.points().all(|point| group.usage.contains_key(&point)));
+    // A witness's injected lock excludes only the code that it has led to, and not every thread that waits for the mutex.
+    let is_closed = |gap: &Region| {
+        let closing = shown.iter().filter(|group| group.key == Key::Mutex || !holds.is_reservable(gap.head()));
+        closing.chain(&repairs.locks).any(|group| gap.points().all(|point| group.usage.contains_key(&point)))
+    };
 
     // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.
     let (mut taking, mut by_guard) = (Vec::new(), BTreeMap::<_, Group>::new());

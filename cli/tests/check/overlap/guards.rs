@@ -206,3 +206,18 @@ int add(void) { set(get() + 1); int n = get(); usleep(1); return set(n + 1), n; 
     sandbox.shell(PROFILE).has(0, &["  not repaired: ", "they get only a precaution"]);
     sandbox.shell(&format!("{HARDEN} -v")).has(0, &["found by `profile`, and not repaired: ", GUARD, "(add): "]);
 }
+
+/// The repair of the deadlock is a lock by type, since two mutexes take part. It would not keep another holder of `outer` out of the gap.
+#[test]
+fn a_gap_is_closed_beside_the_injected_lock_of_a_witness() {
+    let library = "static pthread_mutex_t outer, inner; static int waiting, cancelled;
+void cancel(void) {
+    pthread_mutex_lock(&outer), pthread_mutex_lock(&inner);
+    int before = waiting;
+    pthread_mutex_unlock(&outer), pthread_mutex_lock(&outer);
+    waiting = before - 1, cancelled++;
+    pthread_mutex_unlock(&inner), pthread_mutex_unlock(&outer);
+}";
+    let said = written(library, "void cancel(void); int main(void) { cancel(), cancel(); }").shell(&format!("{PROFILE}; {HARDEN} -v"));
+    said.has(0, &["1 repair, always on", GUARD, "a split critical section, by keeping the program's mutex"]);
+}

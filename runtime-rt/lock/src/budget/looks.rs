@@ -76,7 +76,7 @@ impl Looks {
     pub(super) fn before_pause(&self, one: Precaution<'_>, now: u64) -> bool {
         let Some(record) = self.of(one) else { return false };
         let is_first = record.was_tried.swap(1, Relaxed) == 0;
-        let is_fresh = record.began.load(Relaxed) >= now - one.lasted(now) && now < record.ends.load(Relaxed) + FRESH;
+        let is_fresh = now < record.ends.load(Relaxed) + FRESH;
         let looks = is_first || !is_fresh && self.debt(now) < ALLOWANCE;
         if looks {
             record.look(if is_first { FIRST_CALLS } else { CALLS }, now);
@@ -171,6 +171,18 @@ mod tests {
         };
         assert_eq!([1, 2, 3, 4, 5].map(goes_on), [false, false, false, false, true]);
         assert_eq!([lonely, racing].map(|region| record.expects_company(region)), [false, true]);
+    }
+
+    #[test]
+    fn a_wait_that_outlasts_the_look_is_followed_by_the_pause() {
+        let (switch, meter, record, looks) = (AtomicU8::new(0), Meter::default(), Record::new(), Looks::new());
+        let one = Precaution { switch: &switch, meter: &meter, record: Some(&record) };
+        looks.start(PERCENT, 0);
+        let looks_again = |now| {
+            one.charge_wait(MILLISECOND, now * MILLISECOND, || 0);
+            looks.before_pause(one, now * MILLISECOND)
+        };
+        assert_eq!([20, 80].map(looks_again), [true, false]);
     }
 
     #[test]

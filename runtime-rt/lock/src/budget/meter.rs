@@ -102,6 +102,7 @@ impl Precaution<'_> {
     /// A wait at a closed gap is one for the program's mutex, however long the scheduler makes it. It counts only once it is a stall.
     #[inline(never)]
     pub(super) fn charge_wait(self, began: u64, ended: u64, idle: impl FnOnce() -> u64) {
+        self.record.into_iter().for_each(|record| record.outlast(began..ended));
         let began = if self.meter.weight == model::budget::GAP { began + WINDOW } else { began };
         let from = self.meter.waited.fetch_max(ended, Relaxed).max(began);
         let length = ended.saturating_sub(from);

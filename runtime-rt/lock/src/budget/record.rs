@@ -2,6 +2,7 @@
 //!
 //! A *look* is a stretch in which its calls are watched, one at a time. It ends after some number of them, or at a deadline.
 
+use core::ops::Range;
 use core::sync::atomic::Ordering::{Relaxed, SeqCst};
 use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
 
@@ -34,7 +35,7 @@ pub(crate) struct Record {
     lonely: AtomicU64,
     _line: [u8; 32],
     /// When the last look began.
-    pub(super) began: AtomicU64,
+    began: AtomicU64,
     /// When it ended, or will at the latest.
     pub(super) ends: AtomicU64,
     /// Until when a newcomer needs the lock; 0 unless it is on for that.
@@ -143,6 +144,12 @@ impl Record {
     /// Whether it is worth waiting for another thread after a call of this function.
     pub(crate) fn expects_company(&self, region: u64) -> bool {
         self.has_seen_several() && (self.can_be_put_off() || self.lonely.load(Relaxed) & 1 << (region % 64) == 0)
+    }
+
+    /// A thread has waited, and so made no review. A look that was over meanwhile has just ended, or each review would begin another.
+    pub(super) fn outlast(&self, wait: Range<u64>) {
+        let ends = self.ends.load(Relaxed);
+        _ = wait.contains(&ends) && self.ends.compare_exchange(ends, wait.end, Relaxed, Relaxed).is_ok();
     }
 
     /// Whether a pause has to wait.

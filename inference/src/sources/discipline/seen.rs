@@ -16,6 +16,7 @@ use super::uses::Uses;
 use crate::base::sets::{Set, closure};
 use crate::context::Context;
 use crate::held::guard::Held;
+use crate::held::nesting::Nesting;
 use crate::observed::code::{Point, Site};
 use crate::sources::pairs::candidate::Candidate;
 
@@ -37,7 +38,8 @@ pub(super) struct Seen<'a> {
 }
 
 impl<'a> Seen<'a> {
-    pub(super) fn of(context: &'a Context<'a>, candidates: &[Candidate]) -> Self {
+    pub(super) fn of(nesting: &Nesting<'a>, candidates: &[Candidate]) -> Self {
+        let context = nesting.context;
         let Context { code, totals, execution, .. } = context;
         let ends = |one: &Candidate| [one.head(), one.tail()].into_iter().flat_map(|point| context.totals.recorded(point));
         let harmful = candidates.iter().filter(|one| one.is_harmful(context)).flat_map(|one| one.sites().chain(ends(one))).gather();
@@ -51,8 +53,9 @@ impl<'a> Seen<'a> {
         let (mut neighbors, mut received, woken) = (BTreeMap::<_, Vec<_>>::new(), BTreeSet::new(), after_waits(context));
         for (a, b) in totals.together.iter().flat_map(|&(a, b)| [(a, b), (b, a)]) {
             neighbors.entry(a).or_default().push(b);
-            let is_received = woken.contains(&b.point) && execution.at(b.point).migrates > 0.0 && !threads.contains_key(&(a, b));
-            if is_received && (a.effect.writes() || b.effect.writes()) {
+            let changes_threads = execution.at(b.point).migrates > 0.0 && !threads.contains_key(&(a, b));
+            // A helper that also runs without a wait may have been ordered by anything.
+            if changes_threads && (a.effect.writes() || b.effect.writes()) && nesting.is_within(b.point, |own| woken.contains(&own)) {
                 received.extend([a, b]);
             }
         }
@@ -120,11 +123,11 @@ impl<'a> Seen<'a> {
     }
 }
 
-/// The nodes that follow an executed wait for a condition, a semaphore or a barrier.
+/// The nodes that follow an executed wait for a condition, a semaphore or a barrier, in the function of that or in a caller.
 fn after_waits(context: &Context<'_>) -> BTreeSet<Point> {
     let waits = context.executed_calls(|call| matches!(call.sync, Some((SyncOp::Wait | SyncOp::Meet, _))));
     let next = |(function, node): Point| context.code.flow(function).successors(node).iter().map(move |&next| (function, next));
-    with_callees(context, closure(waits.into_iter().flat_map(next), next).into_iter())
+    closure(waits.into_iter().flat_map(next), next)
 }
 
 /// These nodes, and those of the functions that they were seen to lead to.

@@ -85,7 +85,7 @@ pub(crate) fn claims<'a>(
         claim.guard.iter_mut().filter(|_| injected).for_each(|guard| guard.sections = Box::new(|| None));
         (!precaution).then_some(claim)
     };
-    let found = deviations(&Seen::of(context, candidates), &guards.guarded(uses)).into_iter();
+    let found = deviations(&Seen::of(nesting, candidates), &guards.guarded(uses)).into_iter();
     found.filter(|one| context.code.is_open(one.function)).filter_map(open).collect()
 }
 

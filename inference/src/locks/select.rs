@@ -137,9 +137,8 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
     };
     let cover = |at, updates: &[Point]| known().chain(&repairs.atomic).filter(|own| locks(own, at, updates)).map(kind).max();
     let missing = unguarded::claims((&guards, &uses), candidates, &cover);
-    // A witness's injected lock excludes only the code that it has led to, and not every thread that waits for the mutex.
     let is_closed = |gap: &Region| {
-        let closing = shown.iter().filter(|group| group.key == Key::Mutex || !holds.is_reservable(gap.head()));
+        let closing = shown.iter().filter(|group| group.key == Key::Mutex || !gaps::stays_open(holds, gap, &group.usage));
         closing.chain(&repairs.locks).any(|group| gap.points().all(|point| group.usage.contains_key(&point)))
     };
 

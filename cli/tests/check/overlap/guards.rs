@@ -210,7 +210,8 @@ int add(void) { set(get() + 1); int n = get(); usleep(1); return set(n + 1), n; 
 /// The repair of the deadlock is a lock by type, since two mutexes take part. It would not keep another holder of `outer` out of the gap.
 #[test]
 fn a_gap_is_closed_beside_the_injected_lock_of_a_witness() {
-    let library = "static pthread_mutex_t outer, inner; static int waiting, cancelled;
+    let library = "static pthread_mutex_t outer, inner; static int waiting, cancelled, idle;
+void rest(void) { pthread_mutex_lock(&outer), idle++, pthread_mutex_unlock(&outer); }
 void cancel(void) {
     pthread_mutex_lock(&outer), pthread_mutex_lock(&inner);
     int before = waiting;

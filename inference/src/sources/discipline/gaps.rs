@@ -6,6 +6,8 @@
 //! Two gaps do not violate the locking discipline: releasing a read lock to take the write lock, and a path that skips optional unlocked
 //! work, as in `unlock(); if (callback) callback(); lock();`.
 
+use std::collections::BTreeMap;
+
 use model::evidence::Evidence;
 use model::external::SyncOp;
 use model::ids::NodeId;
@@ -47,6 +49,14 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, candidates: &[Candidate], is_clos
         Claim { parts: vec![part], data, guard: Some(Guard { name, routes: Vec::new(), sections }), evidence }
     };
     all_gaps(holds).filter(|(_, gap)| !is_closed(gap) && !is_excused(gap)).map(claim).collect()
+}
+
+/// Whether a gap that could be closed lets in a critical section which has none of these `locked` nodes. A witness's injected lock
+/// excludes only the code that the witness has led to.
+pub(crate) fn stays_open<T>(holds: &Holds<'_>, gap: &Region, locked: &BTreeMap<Point, T>) -> bool {
+    let has_node = |lock: Point| locked.keys().any(|&at| at == lock || at.0 == lock.0 && holds.at(at).any(|hold| hold.0 == lock.1));
+    let names = holds.steps(gap.head()).iter().filter_map(|(_, mutex)| mutex.name.as_ref());
+    holds.is_reservable(gap.head()) && names.flat_map(|name| holds.acquisitions(name)).any(|(lock, _)| !has_node(lock))
 }
 
 /// Each gap with its mutex.

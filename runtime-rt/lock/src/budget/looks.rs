@@ -169,7 +169,10 @@ mod tests {
             record.miss_company(lonely, now);
             record.wants(now)
         };
-        assert_eq!([1, 2, 3, 4, 5].map(goes_on), [false, false, false, false, true]);
+        record.see_function(lonely);
+        assert_eq!([1, 2, 3, 4, 5].map(goes_on), [false; 5]);
+        record.see_function(racing);
+        assert!(goes_on(6));
         assert_eq!([lonely, racing].map(|region| record.expects_company(region)), [false, true]);
     }
 

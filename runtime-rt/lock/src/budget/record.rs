@@ -31,9 +31,11 @@ pub(crate) struct Record {
     pub(super) awaits_visitor: AtomicU8,
     /// In the look before the first pause: the time and the process's processor time from which it may end. 0 in any other look.
     enough: [AtomicU64; 2],
-    /// A bit for each function, by a hash of its key, after whose watched call no other thread has come.
+    /// A bit for each function that has come to the lock during a look, by a hash of its key.
+    functions: AtomicU64,
+    /// Those after whose watched call no other thread has come.
     lonely: AtomicU64,
-    _line: [u8; 32],
+    _line: [u8; 24],
     /// When the last look began.
     began: AtomicU64,
     /// When it ended, or will at the latest.
@@ -133,17 +135,18 @@ impl Record {
         u32::from(self.put_off.load(Relaxed)) < PATIENCE.0
     }
 
-    /// No other thread has come after a call of this function. Its callers may hold a mutex, so the last look goes on for the others.
+    /// No other thread has come after a call of this function. Its callers may hold a mutex, so the last look goes on if there are others.
     pub(crate) fn miss_company(&self, region: u64, now: u64) {
-        self.lonely.fetch_or(1 << (region % 64), Relaxed);
-        if self.can_be_put_off() {
+        let lonely = self.lonely.fetch_or(1 << (region % 64), Relaxed) | 1 << (region % 64);
+        if self.can_be_put_off() || self.functions.load(Relaxed) & !lonely == 0 {
             self.put_off(now);
         }
     }
 
     /// Whether it is worth waiting for another thread after a call of this function.
     pub(crate) fn expects_company(&self, region: u64) -> bool {
-        self.has_seen_several() && (self.can_be_put_off() || self.lonely.load(Relaxed) & 1 << (region % 64) == 0)
+        let others = self.functions.load(Relaxed) & !self.lonely.load(Relaxed);
+        self.has_seen_several() && (self.can_be_put_off() || others == 0 || others & 1 << (region % 64) != 0)
     }
 
     /// A thread has waited, and so made no review. A look that was over meanwhile has just ended, or each review would begin another.
@@ -174,6 +177,10 @@ impl Record {
             self.is_watched.store(0, Relaxed);
         }
         wants
+    }
+
+    pub(crate) fn see_function(&self, region: u64) {
+        self.functions.fetch_or(1 << (region % 64), Relaxed);
     }
 
     pub(crate) fn see(&self, thread: u32) {

@@ -44,6 +44,7 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
         return own().is_some_and(|post| post.frame.load(Relaxed) == frame).into();
     }
     record.see(tid());
+    record.see_function(region);
     match own() {
         Some(outer) if outer.frame.load(Relaxed) >= frame && time < outer.since.load(Relaxed) + STALE => {
             if outer.lock.load(Relaxed) != lock.address() {

@@ -353,7 +353,9 @@ impl Scopes {
     /// When all entries are in use: the oldest of a precaution, or else the oldest.
     #[must_use]
     pub fn oldest(&self) -> Index {
-        let age = |index: &Index| (!self.is_of_precaution(*index), self.origins[index.0 as usize % MAX_ENTRIES].1.load(Relaxed));
+        // One word: a walk calls this at each element, and copies of a tuple's padding would take most of its time.
+        let age =
+            |index: &Index| u64::from(!self.is_of_precaution(*index)) << 63 | self.origins[index.0 as usize % MAX_ENTRIES].1.load(Relaxed);
         State(USED).used().min_by_key(age).unwrap_or(Index(0))
     }
 

@@ -366,3 +366,32 @@ fn a_mutex_that_an_object_points_to_guards_what_the_callees_of_its_holder_update
     assert!(suspects(&summary) == 1 && summary.contains("(pending)"), "{summary}");
     sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);
 }
+
+/// No test calls any of the three, and only the container's own code accesses its memory.
+#[test]
+fn a_lookup_in_a_global_container_shares_the_lock_of_its_updates_and_a_race_promotes_that() {
+    let library = "#include <map>
+        static std::map<int, int> names;
+        int release = 1;
+        int version() { return release; }
+        void add(int key) { names[key] = key; }
+        void drop(int key) { names.erase(key); }
+        int find(int key) { auto found = names.find(key); return found == names.end() ? -1 : found->second; }";
+    let host = "#include <cstdlib>
+        #include <sys/stat.h>
+        #include <thread>
+        int version(), find(int);
+        void add(int), drop(int);
+        static bool is_logged() { struct stat log; return stat(\"log\", &log) == 0 && log.st_size > 0; }
+        static void work(int key) { while (!is_logged()) for (int n = 0; n < 1000; n++) { add(key); if (find(key) != key) abort(); drop(key); } }
+        int main(int words, char **) {
+            if (words == 1) return version() != 1;
+            std::thread other(work, 1);
+            work(2), other.join();
+        }";
+    let (sandbox, summary) = hardened_for(library, host);
+    assert!(summary.contains("names, which has no mutex") && summary.contains("(find)"), "{summary}");
+    sandbox
+        .shell("ATOMFIX_OPTIONS=log=log:max_overhead=none LD_LIBRARY_PATH=hard timeout 60 ./host load && cat log")
+        .has(0, &[" collision "]);
+}

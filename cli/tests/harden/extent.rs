@@ -87,6 +87,14 @@ fn it_covers_another_caller_of_the_same_helpers() {
 }
 
 #[test]
+fn it_covers_a_siblings_read_of_a_field_that_is_written_through_its_member() {
+    let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("MEMBER"));
+    let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));
+    let lock = lock_of(&plan, "announce");
+    assert!(lock.id == lock_of(&plan, "greet").id && lock.pairs.iter().any(|pair| pair.from.contains(&place)), "{:#?}", lock.pairs);
+}
+
+#[test]
 fn a_first_use_that_sets_its_flag_too_early_gets_one() {
     let plan = plan();
     assert!(plan.terms[&lock_of(&plan, "add_square").id].restarts);

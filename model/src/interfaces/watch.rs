@@ -36,8 +36,8 @@ const fn hook(name: &'static str, result: Type, arguments: &'static [Type]) -> H
 
 /// `visit(lock, known)`: the lock is not on, and this byte of its record is zero.
 pub const VISIT: Hook = hook("__atomfix_watch_visit", Void, &[Pointer, Pointer]);
-/// `begin(lock, function_key, evidence, frame) -> watches`: before an acquire. `evidence` has [`LISTED`] if only such accesses count,
-/// [`BY_OBJECT`], [`IN_REGIONS`] and [`SHARED`].
+/// `begin(lock, function_key, evidence, frame) -> watches`: before an acquire. `evidence` has [`LISTED`] and [`STATIC`] if only such
+/// accesses count, and [`BY_OBJECT`], [`IN_REGIONS`] and [`SHARED`].
 pub const BEGIN: Hook = hook("__atomfix_watch_begin", U32, &[Pointer, U64, U32, Pointer]);
 /// `note(address, length, function_key, node, flags)`: a watched call has made a plain access.
 pub const NOTE: Hook = hook("__atomfix_watch_note", Void, &[Pointer, U64, U64, U32, U32]);

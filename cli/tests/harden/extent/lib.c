@@ -62,6 +62,17 @@ int table_get(struct table *table, int key) {
   return -1;
 }
 
+// The test only greets. Both functions read a field of a member, which a callee writes through a pointer to that member.
+struct tape { long length; int used; char text[60]; };
+struct writer { int errors; struct tape tape; };
+struct writer *writer_new(void) { return calloc(1, sizeof(struct writer)); }
+__attribute__((noinline)) static void advance(struct tape *tape, int from) { tape->used = from + 1, tape->length++; }
+void greet(struct writer *writer) { advance(&writer->tape, writer->tape.used); }
+void announce(struct writer *writer) {
+  int from = writer->tape.used;  // MEMBER
+  advance(&writer->tape, from + 1);
+}
+
 // No test measures, or asks for a square root. The first passes a value to a callee in a global, and the second fills a table once.
 static int tolerance, has_roots, roots[4];
 __attribute__((noinline)) static void set_tolerance(int chosen) { tolerance = chosen; }

@@ -6,6 +6,8 @@ int main(void) {
   for (int i = 0; i < 2; i++) handle_open(i), handle_close(i);
   struct code code;
   encode_square(&code, 3);
+  void *writer_new(void), greet(void *), *writer = writer_new();
+  greet(writer), greet(writer);
   unsigned sum = 0;
   add_square(&sum, 3), add_square(&sum, 4);
   struct table *table = table_new();

@@ -16,7 +16,7 @@ use predictor::ordered::{Gather, set_of};
 
 use super::object;
 use super::parameters::passers;
-use super::siblings::{behind, like_callers, siblings};
+use super::siblings::{Users, behind, like_callers, siblings};
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data, Entry, Guard, Object, Part, Taking};
 use crate::context::Context;
@@ -86,10 +86,10 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>]) -> Vec<Claim<'
     found
 }
 
-/// The parts that lock these nodes of some functions, as if they were parties at fault.
-pub(super) fn exclusive_parts(holds: &Holds<'_>, users: BTreeMap<FunctionId, BTreeSet<Point>>) -> Vec<Part> {
-    let member = |points| Member { points, writes: true, may_begin_unlocked: true, ..Member::default() };
-    let members = users.into_iter().map(|(function, points)| ((function, true), member(points))).gather();
+/// The parts that lock these nodes of some functions, as if they were parties at fault. Those that do not write share the lock.
+pub(super) fn parts_of(holds: &Holds<'_>, users: Users) -> Vec<Part> {
+    let member = |(points, writes)| Member { points, writes, may_begin_unlocked: true, ..Member::default() };
+    let members = users.into_iter().map(|(function, own)| ((function, true), member(own))).gather();
     let mut cluster = Cluster { holds, witnesses: Vec::new(), record: None, data: BTreeSet::new(), members, wide: Set::default() };
     cluster.leave_out_callbacks(&BTreeSet::new());
     cluster.parts(false, true)

@@ -8,25 +8,29 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, PointerId};
 use model::pointer::Flow;
+use model::program::Place;
 use predictor::ordered::Gather;
 
 use super::object::parameters;
 use crate::base::sets::Set;
 use crate::held::guard::Held;
 use crate::held::holds::{Holds, callees};
-use crate::held::paths::{Root, owner};
+use crate::held::paths::{Root, owner, record_of};
 use crate::held::set_up::{is_builder, is_set_up, may_be_new};
 use crate::observed::code::Point;
 use crate::sources::discipline::uses::Uses;
 
-/// By function: its nodes, and whether it writes. `covered` are the nodes of the parties at fault.
+/// By function: its nodes, and whether it writes.
+pub(super) type Users = BTreeMap<FunctionId, (BTreeSet<Point>, bool)>;
+
+/// `covered` are the nodes of the parties at fault.
 pub(super) fn siblings(
     holds: &Holds<'_>,
     (guard, record): (Option<&Held<'_>>, Option<&str>),
     used: &[&Uses<'_>],
     covered: &BTreeSet<Point>,
-) -> BTreeMap<FunctionId, (BTreeSet<Point>, bool)> {
-    let (nesting, code, mut found) = (holds.nesting, &holds.context.code, BTreeMap::<_, (BTreeSet<Point>, bool)>::new());
+) -> Users {
+    let (nesting, code, mut found) = (holds.nesting, &holds.context.code, Users::new());
     let is_plain = |point: &Point| code.call(*point).is_some() || code.node(*point).accesses().iter().any(|own| !own.atomic);
     let is_given = |function, record| parameters(holds, function, record).len() == 1;
     let is_of_object = |uses: &Uses<'_>, function| uses.record() == record || record.is_some_and(|record| is_given(function, record));
@@ -48,6 +52,14 @@ pub(super) fn siblings(
         let is_covered = |&point: &Point| nesting.is_within(point, |own| covered.contains(&own));
         (*is_writer || is_reader) && code.is_open(function) && !points.iter().all(is_covered)
     });
+    // A callee may write a field under the name of a member's own record. So a sibling also covers its reads of the fields that the
+    // witness uses, or that lead to the data.
+    let fields = |point: Point| code.node(point).accesses().iter().map(|own| &own.place).filter(|place| record_of(place) == record);
+    let own = covered.iter().flat_map(|&point| fields(point)).chain(used.iter().map(|uses| uses.place));
+    let witnessed: BTreeSet<&Place> = own.filter(|_| record.is_some()).gather();
+    for (&function, (points, _)) in &mut found {
+        points.extend(code.points(function).filter(|&point| fields(point).any(|place| witnessed.contains(place))).filter(is_plain));
+    }
     found
 }
 

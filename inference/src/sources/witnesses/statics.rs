@@ -2,20 +2,24 @@
 //! test runs the branch, or all calls store the same value. So the lock is a precaution, which the first data race promotes.
 //!
 //! A function counts if it updates the global, or sets it and goes on using it, also through callees. One that only sets it or only reads
-//! it is left alone, since that is how a library is configured, unless another passes a value in that global.
+//! it is left alone, since that is how a library is configured, unless another passes a value in that global, or it searches a
+//! container that another updates.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId, PointerId};
-use model::pointer::Flow;
+use model::operation::is_standard_library;
+use model::pointer::{Called, Flow};
 use predictor::ordered::Gather;
 
-use super::cluster::exclusive_parts;
+use super::cluster::parts_of;
 use super::parameters::passers;
+use super::siblings::Users;
 use crate::base::sets::{Set, closure};
 use crate::claim::{Claim, Data};
 use crate::held::holds::Holds;
+use crate::held::paths::Root;
 use crate::observed::code::{Point, climb};
 use crate::observed::operands::source_name;
 use crate::sources::discipline::uses::Uses;
@@ -36,24 +40,42 @@ pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Po
     let mut unguarded = Vec::from_iter(uses.iter().filter(|uses| uses.record().is_none() && !is_profiled(uses)));
     unguarded.retain(|own| !uses.iter().filter(|other| other.place == own.place).flat_map(Uses::points).any(has_lock));
     // Globals that one function uses share a lock.
-    let mut groups = Vec::<(&Uses<'_>, BTreeMap<FunctionId, BTreeSet<Point>>)>::new();
+    let mut groups = Vec::<(&Uses<'_>, Users)>::new();
     for uses in unguarded {
-        let mut users = users(holds, uses);
-        users.retain(|_, points| !points.iter().all(|&point| holds.nesting.is_within(point, is_locked)));
+        let mut writers = writers(holds, uses);
+        writers.retain(|_, points| !points.iter().all(|&point| holds.nesting.is_within(point, is_locked)));
+        let mut users = if writers.is_empty() { Users::new() } else { searchers(holds, uses) };
+        users.extend(writers.into_iter().map(|(function, points)| (function, (points, true))));
         let joined = Vec::from_iter(groups.extract_if(.., |(_, others)| others.keys().any(|function| users.contains_key(function))));
         let first = joined.first().map_or(uses, |(first, _)| first);
-        joined.into_iter().flat_map(|(_, others)| others).for_each(|(function, points)| users.entry(function).or_default().extend(points));
+        for (function, (points, writes)) in joined.into_iter().flat_map(|(_, others)| others) {
+            let own = users.entry(function).or_default();
+            own.0.extend(points);
+            own.1 |= writes;
+        }
         groups.extend((!users.is_empty()).then_some((first, users)));
     }
-    let claim = |(uses, users): (&Uses<'_>, BTreeMap<FunctionId, BTreeSet<Point>>)| {
+    let claim = |(uses, users): (&Uses<'_>, Users)| {
         let data = Data { title: Some(format!("{}, which has no mutex", source_name(code, uses.place))), ..Data::default() };
-        Claim { parts: exclusive_parts(holds, users), data, guard: None, evidence: Evidence::Pair }
+        Claim { parts: parts_of(holds, users), data, guard: None, evidence: Evidence::Pair }
     };
     groups.into_iter().map(claim).collect()
 }
 
+/// The functions that have a callee read a container which other callees update. No lookup survives an insertion.
+fn searchers(holds: &Holds<'_>, uses: &Uses<'_>) -> Users {
+    let code = &holds.context.code;
+    let is_call = |point: &Point| code.call(*point).is_some();
+    let is_container = uses.updates().any(|point| is_call(&point));
+    let functions = uses.points().filter(|point| is_container && is_call(point)).map(|point| point.0);
+    let own = |function| reached(holds, function, uses).filter(|&point| code.may_return(point)).gather();
+    let functions =
+        functions.gather::<BTreeSet<FunctionId>>().into_iter().filter(|&function| code.is_open(function) && !code.is_library(function));
+    functions.map(|function| (function, (own(function), uses.writes().any(|write| write.0 == function)))).gather()
+}
+
 /// The functions that rely on what they write to some data, each with its nodes that lead to that data.
-fn users(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<Point>> {
+fn writers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<Point>> {
     let (code, mut found) = (&holds.context.code, passers(holds, uses));
     let is_passed = found.keys().any(|&function| uses.writes().all(|write| write.0 != function));
     let leading = |points: BTreeSet<Point>| climb(points, |function| holds.nesting.known_callers(function), |_| true);
@@ -81,6 +103,13 @@ fn reached(holds: &Holds<'_>, function: FunctionId, uses: &Uses<'_>) -> impl Ite
     let derived = |pointer: PointerId| {
         code.program.function(function).pointers.flows.iter().filter_map(move |flow| match *flow {
             Flow::Copy { to, from } | Flow::Step { to, from, .. } | Flow::Load { to, from } if from == pointer => Some(to),
+            // An iterator or an element leads into its container, also from a local variable.
+            Flow::Call { callee: Called::Named(ref name), ref arguments, result, .. }
+                if is_standard_library(name) && arguments.first() == Some(&Some(pointer)) =>
+            {
+                result
+            }
+            Flow::Store { at, value } if value == pointer && matches!(paths.path(at).root, Root::Local(_)) => Some(paths.object(at)),
             _ => None,
         })
     };

@@ -12,7 +12,7 @@ use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
 use model::pair::Mode;
 use model::repair::{self, Key};
-use model::watch::{self, BY_OBJECT, IN_REGIONS, KNOWN, LEAVES, LISTED, SHARED};
+use model::watch::{self, BY_OBJECT, IN_REGIONS, KNOWN, LEAVES, LISTED, SHARED, STATIC};
 
 use super::notes::{Copies, Noting, OWN, SUFFIX, is_local};
 use super::records::{is_set, is_visited, known_byte, record_of};
@@ -35,13 +35,15 @@ struct Lock {
 }
 
 /// Which races promote a lock. One on other data must not, if the lock stands for no known fault or cannot prevent it.
-fn evidence(plan: &Hardening, lock: LockId, by: Key) -> u32 {
+fn evidence(plan: &Hardening, repair::Lock { id, by, pairs, .. }: &repair::Lock) -> u32 {
     let kind = match by {
         Key::Object => BY_OBJECT,
-        Key::Type if plan.evidence(lock).eq([Evidence::Break]) => IN_REGIONS,
+        Key::Type if plan.evidence(*id).eq([Evidence::Break]) => IN_REGIONS,
         _ => 0,
     };
-    kind | if is_visited(plan, lock) { 0 } else { LISTED }
+    // A lock for a global without a mutex has no recorded pair. If that is a container, only its callees access it.
+    let listed = if pairs.iter().all(|pair| pair.risk.is_none()) { LISTED | STATIC } else { LISTED };
+    kind | if is_visited(plan, *id) { 0 } else { listed }
 }
 
 struct Unit<'a, 'm> {
@@ -75,8 +77,8 @@ pub(crate) fn add_watches(module: Module<'_>, plan: &Hardening, watched: &Watche
     for (name, target) in &watched.targets {
         module.function(name).into_iter().for_each(|function| export(function, &target.symbol()));
     }
-    let lock = |&repair::Lock { id, by, .. }| {
-        let lock = Lock { id, record: record_of(plan, id)?, evidence: evidence(plan, id, by) };
+    let lock = |own @ &repair::Lock { id, .. }| {
+        let lock = Lock { id, record: record_of(plan, id)?, evidence: evidence(plan, own) };
         Some((address_of(module, id), lock))
     };
     let locks = plan.watched().filter(|_| !watched.regions.is_empty()).filter_map(lock).collect();

@@ -4,7 +4,7 @@ use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, AtomicUsize};
 
 use model::pair::Mode;
-use model::watch::{BY_OBJECT, IN_REGIONS, LISTED, NOTING, SHARED};
+use model::watch::{BY_OBJECT, IN_REGIONS, LISTED, NOTING, SHARED, STATIC};
 
 use super::linger::linger;
 use super::sharing::Sharing;
@@ -112,7 +112,7 @@ impl Post {
         self.since.store(time, Relaxed);
         self.evidence.store(evidence, Relaxed);
         self.trail.thaw();
-        self.trail.restart(evidence & LISTED);
+        self.trail.restart(evidence & (LISTED | STATIC));
         OWNED.store(1, Relaxed);
         set_noting(true);
     }

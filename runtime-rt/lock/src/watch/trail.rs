@@ -116,7 +116,7 @@ pub(super) struct Trail {
     notes: AtomicU32,
     /// The flags of all notes.
     seen: AtomicU32,
-    /// The flags that an access needs to count.
+    /// The flags of which an access needs one to count, if there are any.
     evidence: AtomicU32,
     random: AtomicU32,
 }
@@ -138,7 +138,7 @@ impl Trail {
         }
     }
 
-    /// Begins a call in which only accesses with these flags count.
+    /// Begins a call in which only accesses with one of these flags count, or else all.
     pub(super) fn restart(&self, evidence: u32) {
         for counter in [&self.changed, &self.tail.used, &self.has_synchronized, &self.notes, &self.seen] {
             counter.store(0, Relaxed);
@@ -150,7 +150,7 @@ impl Trail {
 
     pub(super) fn counts(&self, access: Access) -> bool {
         let evidence = self.evidence.load(Relaxed);
-        access.flags & evidence == evidence
+        evidence == 0 || access.flags & evidence != 0
     }
 
     /// Another thread is about to make an access.

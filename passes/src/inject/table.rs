@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::abi::{LOCK_BYTES, LOCK_COUNT, LOCK_NAMES, LOCK_TABLE, SCOPE_OPEN};
 use model::budget::{self, Need, Pending};
+use model::evidence::Evidence;
 use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::LockId;
 use model::plan::Plan;
@@ -96,8 +97,7 @@ fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>
         words[place / WORD] |= (need(plan, lock, scoped) as u64) << (8 * (place % WORD));
     }
     for lock in plan.of_class(Class::Precaution) {
-        // A pair without a risk breaks the locking discipline, which comes before a race.
-        let risk = lock.pairs.iter().map(|pair| pair.risk.unwrap_or(Risk::Implicated)).min().unwrap_or(Risk::Opportunity);
+        let risk = rank(lock.pairs.iter().map(|pair| pair.risk), plan.evidence(lock.id).any(Evidence::is_of_guard));
         let closes_gaps = plan.keeps_mutex(lock) && lock.pairs.iter().all(|pair| pair.risk.is_none());
         words[meter(lock.id.index())] = if closes_gaps { budget::GAP } else { weight(risk) };
     }
@@ -128,6 +128,12 @@ pub(super) fn need(plan: &Hardening, lock: &Lock, scoped: &BTreeSet<LockId>) -> 
     }
 }
 
+/// The class of a precaution whose pairs have these risks. A pair without one breaks the locking discipline, which comes before a race.
+/// A guard ranks with that: atomfix supplied the thread of its race, so its code may be as correct.
+fn rank(risks: impl Iterator<Item = Option<Risk>>, is_guard: bool) -> Risk {
+    risks.chain(is_guard.then_some(None)).map(|risk| risk.unwrap_or(Risk::Implicated)).min().unwrap_or(Risk::Opportunity)
+}
+
 /// Each class of risk may cost four times as much as the next weaker one.
 fn weight(risk: Risk) -> u64 {
     (budget::RACE << (2 * Risk::Race as u32)) >> (2 * risk as u32)
@@ -142,4 +148,16 @@ fn millionths(percent: Option<f64>) -> u64 {
 pub(super) fn address_of(module: Module<'_>, lock: LockId) -> Value<'_> {
     let table = module.global(LOCK_TABLE, module.array(module.integer(8), 0));
     module.constant_address(table, u64::from(lock.0) * LOCK_BYTES as u64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_guard_weighs_as_a_break_does_and_more_than_a_race_of_the_programs_own_threads() {
+        let [race, guard, broken] = [(Some(Risk::Race), false), (Some(Risk::Race), true), (None, false)]
+            .map(|(risk, is_guard)| weight(rank([risk].into_iter(), is_guard)));
+        assert_eq!((race, guard, broken), (budget::RACE, 4 * budget::RACE, 4 * budget::RACE));
+    }
 }

@@ -1,7 +1,7 @@
 //! The plan: which locks to inject where. Inference writes it, people read and edit it (`plan.toml`), injection applies it.
 //!
-//! Where several operations share a program point, releases run first, then downgrades to read mode (`Degrade`), then acquires by ascending
-//! `LockId`, which is the lock order. Not here: whether a plan is right (`certificate`).
+//! Where several operations share a program point, releases run first, by descending `LockId`, then downgrades to read mode (`Degrade`),
+//! then acquires by ascending `LockId`, which is the lock order. Not here: whether a plan is right (`certificate`).
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;

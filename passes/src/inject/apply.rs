@@ -1,7 +1,9 @@
 //! Inserts the plan's lock operations into each function.
 //!
 //! At one program point, releases go first, then downgrades to read mode, then acquires by ascending lock id (`model::plan`).
+//! Releases go by descending id. So a thread that waits for the outer lock, or races with a watched call of it, finds the inner ones free.
 
+use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -94,11 +96,11 @@ pub(crate) fn operations_of(plan: &Repair, terms: Option<&Hardening>, bodies: &[
             let own = orders.iter().filter(|(_, point)| point.function == body.key);
             let orders: BTreeSet<_> =
                 own.map(|&(id, point)| rank(body, point.at).map(|_| (point.role, id, point.at))).collect::<Result<_, _>>()?;
-            let mut ranked: Vec<(Rank, At, u8, Lock, Action)> = Vec::new();
+            let mut ranked: Vec<(Rank, At, Turn, Lock, Action)> = Vec::new();
             for &(at, lock, action, enabled) in wanted.get(&body.key).into_iter().flatten() {
                 let rank = rank(body, at)?;
                 if enabled {
-                    ranked.push((rank, at, turn(action), lock, action));
+                    ranked.push((rank, at, Turn::of(action, lock.id), lock, action));
                 }
             }
             if let (Some(refusal), false) = (body.refused, ranked.is_empty() && accesses.is_empty() && orders.is_empty()) {
@@ -115,11 +117,21 @@ pub(crate) fn operations_of(plan: &Repair, terms: Option<&Hardening>, bodies: &[
         .collect()
 }
 
-fn turn(action: Action) -> u8 {
-    match action {
-        Action::Release(_) => 0,
-        Action::Degrade(_) | Action::DegradeToUpdate(_) => 1,
-        Action::Acquire(..) => 2,
+/// The order of the operations at one program point.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Turn {
+    Release(Reverse<LockId>),
+    Degrade,
+    Acquire,
+}
+
+impl Turn {
+    fn of(action: Action, lock: LockId) -> Self {
+        match action {
+            Action::Release(_) => Self::Release(Reverse(lock)),
+            Action::Degrade(_) | Action::DegradeToUpdate(_) => Self::Degrade,
+            Action::Acquire(..) => Self::Acquire,
+        }
     }
 }
 

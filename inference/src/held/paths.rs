@@ -10,6 +10,7 @@ use model::pointer::{Called, Flow};
 use model::program::{Function, Node, Place};
 use predictor::ordered::Gather;
 
+use crate::base::sets::closure;
 use crate::context::Context;
 use crate::observed::code::Point;
 use crate::pointers::origin::{Fillings, Origins, Value};
@@ -242,6 +243,22 @@ impl<'a> Paths<'a> {
             _ => None,
         };
         std::iter::successors(Some(pointer), back).take(LONGEST).last().unwrap_or(pointer)
+    }
+
+    /// These pointers, and those that the function derives or loads from them. `leads_in` says whether a call returns one, given
+    /// its callee and the position of such an argument.
+    pub(crate) fn derived(&self, from: BTreeSet<PointerId>, leads_in: &dyn Fn(&Called, usize) -> bool) -> BTreeSet<PointerId> {
+        closure(from, |pointer| {
+            self.function.pointers.flows.iter().filter_map(move |flow| match *flow {
+                Flow::Copy { to, from } | Flow::Step { to, from, .. } | Flow::Load { to, from } if from == pointer => Some(to),
+                // An iterator keeps its pointer in a local variable.
+                Flow::Store { at, value } if value == pointer && matches!(self.path(at).root, Root::Local(_)) => Some(self.object(at)),
+                Flow::Call { ref callee, ref arguments, result, .. } => {
+                    result.filter(|_| (0..arguments.len()).any(|n| arguments[n] == Some(pointer) && leads_in(callee, n)))
+                }
+                _ => None,
+            })
+        })
     }
 
     /// Whether a pointer is an element of an array, or lies in one.

@@ -138,8 +138,9 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
     let cover = |at, updates: &[Point]| known().chain(&repairs.atomic).filter(|own| locks(own, at, updates)).map(kind).max();
     let missing = unguarded::claims((&guards, &uses), candidates, &cover);
     let is_closed = |gap: &Region| {
-        let closing = shown.iter().filter(|group| group.key == Key::Mutex || !gaps::stays_open(holds, gap, &group.usage));
-        closing.chain(&repairs.locks).any(|group| gap.points().all(|point| group.usage.contains_key(&point)))
+        let covers = |group: &&Group| gap.points().all(|point| group.usage.contains_key(&point));
+        let closes = |group: &Group| group.key == Key::Mutex || !gaps::stays_open(holds, gap, &group.usage);
+        shown.iter().filter(covers).any(closes) || repairs.locks.iter().any(|group| covers(&group))
     };
 
     // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.

@@ -19,7 +19,6 @@ use crate::held::callbacks::{is_open_call, without_open_calls};
 use crate::held::guard::Held;
 use crate::held::holds::{Holds, Operation};
 use crate::held::nesting::Nesting;
-use crate::held::paths::Root;
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
 use crate::policy::{HANDOVER_NS, LONGEST_REGION_NS};
@@ -111,24 +110,8 @@ pub(super) fn search(holds: &Holds<'_>, function: FunctionId, uses: &BTreeSet<Po
 /// The nodes after `uses` that use the same objects, or what those point to.
 fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>) -> Vec<Point> {
     let (code, paths) = (&held.holds.context.code, &held.holds.paths[function.index()]);
-    let pointers = &code.program.function(function).pointers;
     let used = |point: Point| paths.used(point.1);
-    let mut derived: BTreeSet<PointerId> = uses.iter().flat_map(|&point| used(point)).map(|pointer| paths.object(pointer)).gather();
-    let mut before = 0;
-    while std::mem::replace(&mut before, derived.len()) != derived.len() {
-        for flow in &pointers.flows {
-            derived.extend(match flow {
-                Flow::Copy { to, from } | Flow::Step { to, from, .. } if derived.contains(from) => Some(*to),
-                // An iterator keeps its pointer in a local variable.
-                Flow::Store { at, value } if derived.contains(value) && matches!(paths.path(*at).root, Root::Local(_)) => {
-                    Some(paths.object(*at))
-                }
-                Flow::Load { to, from } if derived.contains(from) => Some(*to),
-                Flow::Call { arguments, result, .. } if arguments.iter().flatten().any(|one| derived.contains(one)) => *result,
-                _ => None,
-            });
-        }
-    }
+    let derived = paths.derived(uses.iter().flat_map(|&point| used(point)).map(|pointer| paths.object(pointer)).gather(), &|_, _| true);
     let flow = code.flow(function);
     let onward = |node| flow.successors(node).iter().copied().filter(move |&next| flow.rank(next) > flow.rank(node));
     let after = Set::closure(uses.iter().flat_map(|point| onward(point.1)), onward);

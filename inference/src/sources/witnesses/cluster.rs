@@ -16,7 +16,7 @@ use predictor::ordered::{Gather, set_of};
 
 use super::object;
 use super::parameters::passers;
-use super::siblings::{Users, behind, like_callers, siblings};
+use super::siblings::{Users, add_users, behind, like_callers, siblings};
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data, Entry, Guard, Object, Part, Taking};
 use crate::context::Context;
@@ -309,11 +309,8 @@ impl<'a> Cluster<'a> {
         let mut found = siblings(self.holds, (guard, self.record), if is_scratch { &[] } else { used }, &covered);
         if guard.is_none() && self.record.is_none() {
             let passing = used.iter().flat_map(|uses| passers(self.holds, uses));
-            for (function, calls) in like_callers(self.holds, &covered).into_iter().chain(passing) {
-                let (points, writes) = found.entry(function).or_default();
-                points.extend(calls);
-                *writes = true;
-            }
+            let writers = like_callers(self.holds, &covered).into_iter().chain(passing);
+            add_users(&mut found, writers.map(|(function, calls)| (function, (calls, true))));
         }
         for (function, (points, writes)) in found {
             if self.witnesses.iter().all(|witness| witness.excluded.contains(&function)) {

@@ -23,6 +23,14 @@ use crate::sources::discipline::uses::Uses;
 /// By function: its nodes, and whether it writes.
 pub(super) type Users = BTreeMap<FunctionId, (BTreeSet<Point>, bool)>;
 
+pub(super) fn add_users(users: &mut Users, others: impl Iterator<Item = (FunctionId, (BTreeSet<Point>, bool))>) {
+    for (function, (points, writes)) in others {
+        let own = users.entry(function).or_default();
+        own.0.extend(points);
+        own.1 |= writes;
+    }
+}
+
 /// `covered` are the nodes of the parties at fault.
 pub(super) fn siblings(
     holds: &Holds<'_>,

@@ -8,18 +8,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::evidence::Evidence;
-use model::ids::{FunctionId, NodeId, PointerId};
+use model::ids::{FunctionId, NodeId};
 use model::operation::is_standard_library;
-use model::pointer::{Called, Flow};
+use model::pointer::Called;
 use predictor::ordered::Gather;
 
 use super::cluster::parts_of;
 use super::parameters::passers;
-use super::siblings::Users;
-use crate::base::sets::{Set, closure};
+use super::siblings::{Users, add_users};
+use crate::base::sets::Set;
 use crate::claim::{Claim, Data};
 use crate::held::holds::Holds;
-use crate::held::paths::Root;
 use crate::observed::code::{Point, climb};
 use crate::observed::operands::source_name;
 use crate::sources::discipline::uses::Uses;
@@ -48,11 +47,7 @@ pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Po
         users.extend(writers.into_iter().map(|(function, points)| (function, (points, true))));
         let joined = Vec::from_iter(groups.extract_if(.., |(_, others)| others.keys().any(|function| users.contains_key(function))));
         let first = joined.first().map_or(uses, |(first, _)| first);
-        for (function, (points, writes)) in joined.into_iter().flat_map(|(_, others)| others) {
-            let own = users.entry(function).or_default();
-            own.0.extend(points);
-            own.1 |= writes;
-        }
+        add_users(&mut users, joined.into_iter().flat_map(|(_, others)| others));
         groups.extend((!users.is_empty()).then_some((first, users)));
     }
     let claim = |(uses, users): (&Uses<'_>, Users)| {
@@ -100,19 +95,8 @@ fn writers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<
 /// The nodes of a function that use the address of a global, or a pointer that was loaded from it.
 fn reached(holds: &Holds<'_>, function: FunctionId, uses: &Uses<'_>) -> impl Iterator<Item = Point> {
     let (code, paths) = (&holds.context.code, &holds.paths[function.index()]);
-    let derived = |pointer: PointerId| {
-        code.program.function(function).pointers.flows.iter().filter_map(move |flow| match *flow {
-            Flow::Copy { to, from } | Flow::Step { to, from, .. } | Flow::Load { to, from } if from == pointer => Some(to),
-            // An iterator or an element leads into its container, also from a local variable.
-            Flow::Call { callee: Called::Named(ref name), ref arguments, result, .. }
-                if is_standard_library(name) && arguments.first() == Some(&Some(pointer)) =>
-            {
-                result
-            }
-            Flow::Store { at, value } if value == pointer && matches!(paths.path(at).root, Root::Local(_)) => Some(paths.object(at)),
-            _ => None,
-        })
-    };
-    let pointers = closure(paths.pointers_to(uses.place).flat_map(|pointer| [pointer, paths.object(pointer)]), derived);
+    // An iterator or an element leads into its container.
+    let leads_in = |callee: &Called, argument| argument == 0 && matches!(callee, Called::Named(name) if is_standard_library(name));
+    let pointers = paths.derived(paths.pointers_to(uses.place).flat_map(|pointer| [pointer, paths.object(pointer)]).gather(), &leads_in);
     code.points(function).filter(move |point| paths.used(point.1).any(|pointer| pointers.contains(&pointer)))
 }

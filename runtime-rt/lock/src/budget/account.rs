@@ -70,16 +70,14 @@ impl Account {
         let (rates, affordable) = (all.clone().map(|one| (one, one.rate(now))).filter(|&(_, rate)| rate != 0), share(WINDOW));
         // One that is on only for a look or a visit is as good as paused.
         let rates = Scan(rates.filter(|(one, _)| !one.record.is_some_and(|record| record.is_needed(now))));
-        let pause = |one: Precaution<'_>| {
-            if !looks.before_pause(one, now) {
-                one.pause(now);
-            }
+        let must_pause = |&(one, rate): &(Precaution<'_>, u64)| {
+            spent == self.allowance || one.is_on_trial(now) || one.meter.weight > RACE && rate > affordable && spent >= UNPROVEN
         };
         while rates.clone().map(|(_, rate)| rate).sum::<u64>() > affordable {
-            match rates.clone().max_by_key(|&(one, rate)| (rate > affordable, rate / one.meter.weight.max(1))) {
-                Some((dearest, _)) if spent == self.allowance || dearest.is_on_trial(now) => pause(dearest),
-                Some((dearest, rate)) if dearest.meter.weight > RACE && rate > affordable && spent >= UNPROVEN => pause(dearest),
-                _ => break,
+            let dearest = rates.clone().max_by_key(|&(one, rate)| (rate > affordable, rate / one.meter.weight.max(1)));
+            let Some((one, _)) = dearest.filter(must_pause) else { break };
+            if !looks.before_pause(one, now) {
+                one.pause(now);
             }
         }
         all.clone().filter(|one| one.due().is_some_and(|due| due <= now)).for_each(|one| one.resume(now));

@@ -2,7 +2,7 @@
 //!
 //! | a look begins | if the account |
 //! |---|---|
-//! | before a precaution first pauses | is in any state |
+//! | before a precaution first pauses, for its grace period | is in any state |
 //! | before a later pause, or when a newcomer finds it paused | is not empty |
 //! | in passing, at ever longer intervals | is full |
 //!
@@ -13,14 +13,12 @@ use core::sync::atomic::{AtomicBool, AtomicU64};
 
 use model::budget::PERCENT;
 
+use super::grace::Call;
 use super::meter::Precaution;
 use super::record::Record;
 
 /// What watching may cost at once.
 const ALLOWANCE: u64 = 10_000_000;
-/// The calls of a look, and of the one before the first pause. Each costs about 0.1 ms.
-const CALLS: u32 = 16;
-const FIRST_CALLS: u32 = 3 * CALLS;
 /// A look counts for a pause that follows within this time. Reviews come with samples and waits, which a dear precaution has often.
 const FRESH: u64 = 10_000_000;
 /// The time from the start to the first look in passing, which a short process thus never pays for. It doubles with each look, so many times.
@@ -75,29 +73,36 @@ impl Looks {
     /// Returns whether a look has begun, for which the pause has to wait.
     pub(super) fn before_pause(&self, one: Precaution<'_>, now: u64) -> bool {
         let Some(record) = self.of(one) else { return false };
-        let is_first = record.was_tried.swap(1, Relaxed) == 0;
-        let is_fresh = now < record.ends.load(Relaxed) + FRESH;
-        let looks = is_first || !is_fresh && self.debt(now) < ALLOWANCE;
-        if looks {
-            record.look(if is_first { FIRST_CALLS } else { CALLS }, now);
+        if record.grace.lasts(one.cost()) {
+            record.prolong(now);
+            return true;
         }
-        if is_first {
-            record.be_patient();
+        let is_fresh = now < record.ends.load(Relaxed) + FRESH;
+        let looks = record.grace.begin(one.cost()) || !is_fresh && self.debt(now) < ALLOWANCE;
+        if looks {
+            record.look(now);
         }
         looks
     }
 
     /// Returns whether a look has begun.
     pub(super) fn for_newcomer(&self, one: Precaution<'_>, now: u64) -> bool {
-        self.of(one).filter(|_| self.debt(now) < ALLOWANCE).inspect(|record| record.look(CALLS, now)).is_some()
+        self.of(one).filter(|_| self.debt(now) < ALLOWANCE).inspect(|record| record.look(now)).is_some()
     }
 
-    /// Counts a watched call, when the process has `used` so much processor time. Where threads have waited for each other, a look at one
-    /// of them alone shows nothing.
-    pub(crate) fn count(&self, one: Precaution<'_>, now: u64, used: impl Fn() -> u64) {
+    /// Counts a watched call, when the process has `used` so much processor time.
+    pub(crate) fn count(one: Precaution<'_>, call: Call, now: u64, used: impl FnOnce() -> u64) {
         let Some(record) = one.record else { return };
-        if record.count(now, used).is_multiple_of(CALLS) && one.has_held_back() && !record.has_seen_several() {
-            record.put_off(now);
+        let is_last = if record.grace.runs() {
+            // Where threads have waited for each other, a call of one alone shows nothing.
+            record.grace.count(call, call.had_company || !one.has_held_back(), used());
+            !record.grace.lasts(one.cost())
+        } else {
+            // Or else the other threads have left, or are waiting for this one.
+            record.count() || call.has_waited && !call.had_company
+        };
+        if is_last {
+            record.end(now);
         }
     }
 
@@ -107,7 +112,7 @@ impl Looks {
             now > record.ends.load(Relaxed).max(self.started.load(Relaxed)) + (INTERVAL.0 << record.looks.load(Relaxed).min(INTERVAL.1))
         };
         if let Some(record) = self.of(one).filter(is_due).filter(|_| one.is_on() && self.debt(now) == 0) {
-            record.look(CALLS, now);
+            record.look(now);
         }
     }
 }
@@ -137,7 +142,7 @@ mod tests {
             for _ in (0..10).take_while(|_| one.is_on() && record.wants(now)) {
                 watched += MILLISECOND / 10;
                 looks.charge(MILLISECOND / 10, now);
-                looks.count(one, now, || now);
+                Looks::count(one, Call { length: MILLISECOND / 10, had_company: false, has_waited: false }, now, || now);
             }
             if one.is_on() {
                 one.charge(MILLISECOND / 2);
@@ -151,29 +156,13 @@ mod tests {
     #[test]
     fn a_dear_precaution_is_watched_before_it_pauses() {
         let (on, watched) = run(100, |_, _, _| {});
-        assert!((15..25).contains(&on) && watched == u64::from(FIRST_CALLS) / 10, "{on} {watched}");
+        assert!((15..25).contains(&on) && watched == u64::from(super::super::grace::CALLS) / 10, "{on} {watched}");
     }
 
     #[test]
-    fn a_look_at_a_lone_thread_is_put_off_a_few_times_if_threads_have_waited() {
+    fn a_lone_thread_is_watched_for_the_whole_grace_period_if_threads_have_waited() {
         let (_, watched) = run(100, |_, one, now| one.charge_wait(now, now + 1, || 0));
-        assert_eq!(watched, u64::from(5 * CALLS) / 10);
-    }
-
-    #[test]
-    fn a_function_whose_callers_take_turns_leaves_the_last_look_to_the_others() {
-        let (record, [lonely, racing]) = (Record::new(), [1, 2]);
-        let goes_on = |now| {
-            record.look(FIRST_CALLS, now);
-            [1, 2].into_iter().for_each(|thread| record.see(thread));
-            record.miss_company(lonely, now);
-            record.wants(now)
-        };
-        record.see_function(lonely);
-        assert_eq!([1, 2, 3, 4, 5].map(goes_on), [false; 5]);
-        record.see_function(racing);
-        assert!(goes_on(6));
-        assert_eq!([lonely, racing].map(|region| record.expects_company(region)), [false, true]);
+        assert!((25..30).contains(&watched), "{watched}");
     }
 
     #[test]
@@ -182,23 +171,11 @@ mod tests {
         let one = Precaution { switch: &switch, meter: &meter, record: Some(&record) };
         looks.start(PERCENT, 0);
         let looks_again = |now| {
+            (0..now).for_each(|_| one.charge(MILLISECOND));
             one.charge_wait(MILLISECOND, now * MILLISECOND, || 0);
             looks.before_pause(one, now * MILLISECOND)
         };
         assert_eq!([20, 80].map(looks_again), [true, false]);
-    }
-
-    #[test]
-    fn time_in_which_the_process_does_not_run_leaves_the_first_look_its_calls() {
-        // One call in 2 ms, of a process that gets so many percent of a processor.
-        let calls = |percent: u64| {
-            let record = Record::new();
-            record.look(FIRST_CALLS, 0);
-            record.be_patient();
-            let times = (1..).map(|call| 2 * call * MILLISECOND).take_while(|&now| record.wants(now));
-            times.map(|now| record.count(now, || now * percent / 100)).fold(0, |calls, _| calls + 1)
-        };
-        assert_eq!([800, 100, 10].map(calls), [17, 17, FIRST_CALLS]);
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! `meter` is what is known of one precaution, `account` decides which ones pause and when they resume, and `live` feeds both with the
 //! times of this process. There is no thread and no signal: the program's threads do the work in passing.
 //!
-//! `looks` decides when a precaution is watched for data races, and `record` is what it keeps of each.
+//! `looks` decides when a precaution is watched for data races, `grace` for how long before its first pause, and `record` is what it keeps of each.
 //!
 //! `statistics` prints these accounts, with the counts of `waits` and `engaged`.
 //!
@@ -12,6 +12,7 @@
 
 pub(crate) mod account;
 pub(crate) mod engaged;
+pub(crate) mod grace;
 pub(crate) mod live;
 pub(crate) mod looks;
 pub(crate) mod meter;

@@ -11,7 +11,9 @@ use super::linger::remember;
 use super::objects;
 use super::post::{LONGEST, OWNED, Post, STALE, own, owned, set_noting};
 use super::trail::Access;
+use crate::budget::grace::Call;
 use crate::budget::live::{self, LOOKS};
+use crate::budget::looks::Looks;
 use crate::budget::record::Record;
 use crate::budget::visitors::{Entrance, visit};
 use crate::protocol::hold::Bits;
@@ -44,21 +46,15 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
         return own().is_some_and(|post| post.frame.load(Relaxed) == frame).into();
     }
     record.see(tid());
-    record.see_function(region);
     match own() {
-        Some(outer) if outer.frame.load(Relaxed) >= frame && time < outer.since.load(Relaxed) + STALE => {
-            if outer.lock.load(Relaxed) != lock.address() {
-                record.wait_for_turn(time);
-            }
-            return 1;
-        }
+        Some(outer) if outer.frame.load(Relaxed) >= frame && time < outer.since.load(Relaxed) + STALE => return 1,
         outer => outer.into_iter().for_each(Post::leave),
     }
     // A thread that still has the lock afterwards would linger in vain.
     let has_lock = |me: Me| tenure(me, lock).is_some() || me.thread.scopes.mode(me.thread.scopes.state(), lock) != Bits::NONE;
     let Some(post) = (!process::me().is_some_and(has_lock)).then(|| Post::take_for(lock, region, time)).flatten() else { return 1 };
-    record.await_call(time);
-    if let Some(data) = static_data(&STATIC_DATA) {
+    record.expect_call();
+    if let Some(data) = (STATIC_DATA[1].load(Relaxed) == 0).then(|| static_data(&STATIC_DATA)).flatten() {
         STATIC_DATA[0].store(data.start, Relaxed);
         STATIC_DATA[1].store(data.end, Release);
     }
@@ -171,13 +167,12 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
     }
     let (Some(one), trail) = (live::numbered(table::number(lock)).filter(|_| post.is_for(lock, frame)), &post.trail) else { return 1 };
     let region = post.region.load(Relaxed);
+    let mut has_waited = false;
     let in_tail = || {
         let mut changed = post.linger(&trail.tail);
-        if let Some(record) = one.record.filter(|record| changed == 0 && record.expects_company(region) && !post.has_had_company()) {
-            if !post.await_others() {
-                record.miss_company(region, now().0);
-            }
-            changed = post.linger(&trail.tail);
+        if changed == 0 && one.record.is_some_and(Record::has_seen_several) && !post.has_had_company() {
+            post.await_others(one);
+            (changed, has_waited) = (post.linger(&trail.tail), true);
         }
         trail.tail.among(changed | trail.thaw()).next().map(|(_, entry)| entry.get())
     };
@@ -188,8 +183,9 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
     }
     // A lock by object keeps apart only the threads that come to the same one.
     let (is_shared, excludes) = (post.sharing.is_shared(), !post.is_by_object() || one.record.is_some_and(Record::has_met));
+    let call = Call { length: now().0.saturating_sub(post.since.load(Relaxed)), had_company: post.has_had_company(), has_waited };
+    Looks::count(one, call, now().0, || cpu_of_process().unwrap_or_else(now).0);
     post.leave();
-    LOOKS.count(one, now().0, || cpu_of_process().unwrap_or_else(now).0);
     if is_shared && excludes {
         live::keep(one);
     }

@@ -10,6 +10,7 @@ use super::linger::linger;
 use super::sharing::Sharing;
 use super::trail::{List, Trail};
 use crate::budget::live::LOOKS;
+use crate::budget::meter::Precaution;
 use crate::protocol::lock::{Lock, mine};
 use crate::sys::clock::{Nanoseconds, now, random};
 use crate::sys::futex::nap;
@@ -92,8 +93,10 @@ impl Post {
 
     /// The one that the lock had, or else the free one that has been unused for longest, if this thread gets it.
     pub(super) fn take_for(lock: &Lock, region: u64, time: u64) -> Option<&'static Self> {
-        let rank = |post: &&Self| (post.lock.load(Relaxed) != lock.address(), post.owner.load(Relaxed) != 0, post.since.load(Relaxed));
-        POSTS.iter().min_by_key(rank).filter(|post| post.take(region, time))
+        // Two threads that begin at once may each get one. From then on only the first counts, or they would wait for each other.
+        let had = POSTS.iter().find(|post| post.lock.load(Relaxed) == lock.address());
+        let unused = || POSTS.iter().min_by_key(|post| (post.owner.load(Relaxed) != 0, post.since.load(Relaxed)));
+        had.or_else(unused).filter(|post| post.take(region, time))
     }
 
     /// Begins a watched call, with the arguments of `model::watch::BEGIN`.
@@ -101,11 +104,11 @@ impl Post {
         self.last.store(tid(), Relaxed);
         self.is_asked_for.store(0, Relaxed);
         self.entered.store(time, Relaxed);
-        self.sharing.restart();
         if self.lock.swap(lock.address(), Relaxed) != lock.address() {
             self.trail.head.used.store(0, Relaxed);
             self.calls.iter().for_each(|calls| calls.store(0, Relaxed));
         }
+        self.sharing.restart();
         self.count(region);
         self.frame.store(frame, Relaxed);
         self.region.store(region, Relaxed);
@@ -173,13 +176,12 @@ impl Post {
         self.is_passed.load(Relaxed) != 0 || self.sharing.is_shared()
     }
 
-    /// Waits for that. The other thread may have to be woken or scheduled first. Returns whether one has come.
-    pub(super) fn await_others(&self) -> bool {
-        let released = self.entered.load(Relaxed);
-        while !self.has_had_company() && now().0 < released + LONGEST {
+    /// Waits for that. The other thread may have to be woken or scheduled first. At a paused lock none passes a region.
+    pub(super) fn await_others(&self, one: Precaution<'_>) {
+        let (released, patience) = (self.entered.load(Relaxed), one.record.map_or(0, |record| record.patience(LONGEST)));
+        while !self.has_had_company() && one.is_on() && now().0 < released + patience {
             nap(Nanoseconds(now().0.saturating_sub(released) / 8));
         }
-        self.has_had_company()
     }
 
     /// The call may just have got its lock, after a wait in which the notes ended.
@@ -205,5 +207,15 @@ mod tests {
         (0..100).for_each(|_| post.count(hot));
         let gets = |region, from: u64| (from..from + 64).any(|time| post.take(region, time) && post.owner.swap(0, Relaxed) != 0);
         assert_eq!([gets(hot, 10 * RESPITE), gets(rare, 10 * RESPITE), gets(hot, 32 * RESPITE)], [false, true, true]);
+    }
+
+    #[test]
+    fn a_lock_that_got_two_posts_is_watched_at_one() {
+        let lock = Lock::new();
+        POSTS[1..3].iter().for_each(|post| post.lock.store(lock.address(), Relaxed));
+        let gets = || (0..64).find_map(|time| Post::take_for(&lock, 0, LONGEST + time));
+        assert!(gets().is_some_and(|post| core::ptr::eq(post, &raw const POSTS[1])));
+        assert!(gets().is_none());
+        POSTS[1].owner.store(0, Relaxed);
     }
 }

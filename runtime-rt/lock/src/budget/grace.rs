@@ -1,7 +1,7 @@
 //! The *grace period* of a precaution that is about to pause for the first time: it stays on and is watched until enough calls have had
 //! the chance to collide, or until that has cost too much. Times are in nanoseconds.
 //!
-//! Its clock is the cost of the lock and of watching it. So it does not run out while threads are away, or while an outer lock keeps them apart.
+//! Its clock is the cost of the lock, or the time of its waits or its watched calls. So it does not run out while threads are away, or while an outer lock keeps them apart.
 
 use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicU8, AtomicU64};
@@ -11,8 +11,8 @@ pub(super) const CALLS: u8 = 48;
 /// What it may cost.
 const LIMIT: u64 = 25_000_000;
 /// It may cost ten times as much until so many calls have been watched, and the process has had `LIMIT` of processor time.
-/// Otherwise a slow region would not be watched at all, nor would any on a busy machine.
-const LEAST_CALLS: u8 = 3;
+/// Otherwise a slow region would hardly be watched, nor would any on a busy machine. And the first few calls may all be of a harmless function.
+const LEAST_CALLS: u8 = 8;
 
 /// The values of `Grace::state`.
 const NOT_BEGUN: u8 = 0;
@@ -33,6 +33,8 @@ pub(super) struct Grace {
     from: AtomicU64,
     /// The time of the watched calls.
     watched: AtomicU64,
+    /// That of the waits for the lock. On a busy machine they cost little, but a stall is as long.
+    waited: AtomicU64,
     /// The process's processor time after the first of them.
     work: AtomicU64,
 }
@@ -55,6 +57,7 @@ impl Grace {
             [&self.is_patient, &self.calls, &self.useful, &self.misses].into_iter().for_each(|count| count.store(0, Relaxed));
             self.from.store(cost, Relaxed);
             self.watched.store(0, Relaxed);
+            self.waited.store(0, Relaxed);
             self.state.store(RUNS, Relaxed);
         }
         begins
@@ -72,12 +75,18 @@ impl Grace {
     /// Ends it if it is used up. Returns whether it still runs.
     #[inline(never)]
     pub(super) fn lasts(&self, cost: u64) -> bool {
-        let spent = cost.saturating_sub(self.from.load(Relaxed)).max(self.watched.load(Relaxed));
+        let spent = cost.saturating_sub(self.from.load(Relaxed)).max(self.watched.load(Relaxed)).max(self.waited.load(Relaxed));
         let limit = if self.is_patient.load(Relaxed) == 0 { LIMIT } else { 10 * LIMIT };
-        if self.runs() && (spent >= limit || self.useful.load(Relaxed) >= CALLS) {
+        let runs = self.runs();
+        let is_over = runs && (spent >= limit || self.useful.load(Relaxed) >= CALLS);
+        if is_over {
             self.state.store(OVER, Relaxed);
         }
-        self.runs()
+        runs && !is_over
+    }
+
+    pub(super) fn count_wait(&self, length: u64) {
+        self.waited.fetch_add(length, Relaxed);
     }
 
     /// A watched call begins.
@@ -131,7 +140,7 @@ mod tests {
 
     #[test]
     fn a_slow_region_gets_a_few_calls_unless_it_is_very_slow() {
-        assert_eq!([2, 20, 200].map(|cost| calls(cost * MILLISECOND, 100, true)), [14, 3, 2]);
+        assert_eq!([2, 20, 200].map(|cost| calls(cost * MILLISECOND, 100, true)), [14, 8, 2]);
     }
 
     #[test]
@@ -144,6 +153,18 @@ mod tests {
         let grace = Grace::default();
         grace.begin(7 * MILLISECOND);
         assert_eq!([31, 32].map(|cost| grace.lasts(cost * MILLISECOND)), [true, false]);
+    }
+
+    #[test]
+    fn a_stall_that_costs_nothing_ends_it_too() {
+        let grace = Grace::default();
+        grace.begin(0);
+        grace.expect_call();
+        let lasts = |length| {
+            grace.count_wait(length * MILLISECOND);
+            grace.lasts(0)
+        };
+        assert_eq!([249, 1].map(lasts), [true, false]);
     }
 
     #[test]

@@ -77,16 +77,16 @@ impl Looks {
             record.prolong(now);
             return true;
         }
-        let is_fresh = now < record.ends.load(Relaxed) + FRESH;
-        let looks = record.grace.begin(one.cost()) || !is_fresh && self.debt(now) < ALLOWANCE;
-        if looks {
+        if record.grace.begin(one.cost()) {
             record.look(now);
+            return true;
         }
-        looks
+        now >= record.ends.load(Relaxed) + FRESH && self.if_affordable(one, now)
     }
 
-    /// Returns whether a look has begun.
-    pub(super) fn for_newcomer(&self, one: Precaution<'_>, now: u64) -> bool {
+    /// Begins a look unless the account is empty, and returns whether it has.
+    #[inline(never)]
+    pub(super) fn if_affordable(&self, one: Precaution<'_>, now: u64) -> bool {
         self.of(one).filter(|_| self.debt(now) < ALLOWANCE).inspect(|record| record.look(now)).is_some()
     }
 
@@ -192,7 +192,7 @@ mod tests {
     #[test]
     fn newcomers_cannot_make_watching_leave_its_share() {
         let (_, watched) = run(60_000, |looks, one, now| {
-            if one.is_paused() && looks.for_newcomer(one, now) {
+            if one.is_paused() && looks.if_affordable(one, now) {
                 one.resume(now);
             }
         });

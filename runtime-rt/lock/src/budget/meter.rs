@@ -102,10 +102,13 @@ impl Precaution<'_> {
     /// A wait at a closed gap is one for the program's mutex, however long the scheduler makes it. It counts only once it is a stall.
     #[inline(never)]
     pub(super) fn charge_wait(self, began: u64, ended: u64, idle: impl FnOnce() -> u64) {
-        self.record.into_iter().for_each(|record| record.outlast(began..ended));
-        let began = if self.meter.weight == model::budget::GAP { began + WINDOW } else { began };
-        let from = self.meter.waited.fetch_max(ended, Relaxed).max(began);
+        let counted = if self.meter.weight == model::budget::GAP { began + WINDOW } else { began };
+        let from = self.meter.waited.fetch_max(ended, Relaxed).max(counted);
         let length = ended.saturating_sub(from);
+        if let Some(record) = self.record {
+            record.outlast(began..ended);
+            record.grace.count_wait(length);
+        }
         self.charge(if length > PARKING { length.min(idle()).max(PARKING) } else { length });
     }
 
@@ -138,7 +141,7 @@ impl Precaution<'_> {
         let recent = fresh + self.meter.recent.load(Relaxed);
         if recent != 0 {
             self.meter.reviewed.store(cost, Relaxed);
-            self.meter.recent.store(if self.is_on() { recent.saturating_mul(WINDOW) / (WINDOW + elapsed) } else { 0 }, Relaxed);
+            self.meter.recent.store(if self.is_on() { recent.saturating_mul(WINDOW) / WINDOW.saturating_add(elapsed) } else { 0 }, Relaxed);
         }
         fresh
     }

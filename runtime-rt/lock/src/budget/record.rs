@@ -28,7 +28,7 @@ pub(crate) struct Record {
     /// Whether the thread that it is on for has yet to get the program's mutex.
     pub(super) awaits_visitor: AtomicU8,
     pub(super) grace: Grace,
-    _line: [u8; 24],
+    _line: [u8; 16],
     /// When the last look began.
     began: AtomicU64,
     /// When it ended, or will at the latest.

@@ -36,9 +36,9 @@ pub(crate) enum Entrance {
 #[inline(never)]
 pub(crate) fn visit(one: Precaution<'_>, entrance: Entrance) -> bool {
     let Some(record) = one.record.filter(|_| !tls::is_barred()) else { return false };
-    let (cost, began) = (one.cost(), now());
+    let (cost, began, me) = (one.cost(), now(), tid());
     // A thread that was descheduled during the last look has not been watched.
-    let is_regular = one.lasted(began.0) < REGULAR && (entrance == Entrance::CriticalSection || record.has_seen(tid()));
+    let is_regular = one.lasted(began.0) < REGULAR && (entrance == Entrance::CriticalSection || record.has_seen(me));
     if is_regular || !live::resume_for_newcomer(one) {
         return false;
     }
@@ -48,22 +48,19 @@ pub(crate) fn visit(one: Precaution<'_>, entrance: Entrance) -> bool {
         nap(NAP);
     }
     let is_busy = one.cost() != cost;
-    if LOOKS.for_newcomer(one, now().0) {
+    if LOOKS.if_affordable(one, now().0) {
         // Another thread is then watching when this one writes.
         nap(NAP);
         // This thread may have been away for the whole look.
-        LOOKS.for_newcomer(one, now().0);
+        LOOKS.if_affordable(one, now().0);
     }
-    record.see(tid());
+    record.see(me);
     let ended = now();
-    // Otherwise the samples have charged this time.
-    if !is_busy {
-        one.charge_wait(began.0, ended.0, || live::newly_idle(ended));
-    }
-    // Unless the others have left, the lock is as dear as it was.
+    // Unless the others have left, the samples have charged this time, and the lock is as dear as it was.
     if is_busy {
         one.prolong_visit(STAY, ended.0);
     } else {
+        one.charge_wait(began.0, ended.0, || live::newly_idle(ended));
         record.visited.store(0, Relaxed);
     }
     true

@@ -85,6 +85,9 @@ pub(crate) fn show_reported(Reported { races, repaired, reasons, collisions, .. 
     if let Some(collisions) = collisions {
         println!("{} of {} in this file got a repair", collisions.repaired, counted(collisions.found.len(), "collision"));
         show_collisions(collisions, detail);
+        if collisions.found.is_empty() && collisions.left_out.is_empty() && *races == 0 {
+            println!("  help: a bug can go unlogged; if a load shows it, give that to `atomfix fix`");
+        }
     }
     if *races == 0 {
         return;

@@ -136,7 +136,12 @@ fn search(profiled: &Project, findings: &Findings<'_>, found: &[&Found]) -> Resu
         open.retain(|(at, _)| !left.contains(at));
         open.extend(left.into_iter().flat_map(|at| fallbacks[at].next().into_iter().flatten().map(move |entry| (at, entry))));
     }
-    let left = guards.into_iter().zip(&done).filter(|(_, finding)| !finding.is_repaired && !(bench.limits.stop)());
+    // The next command searches an interrupted test again. Until then nothing is known about the locks for its other witnesses.
+    if (bench.limits.stop)() {
+        done.retain(|finding| finding.is_repaired);
+        return Ok(done);
+    }
+    let left = guards.into_iter().zip(&done).filter(|(_, finding)| !finding.is_repaired);
     let mut guards = Vec::from_iter(left.flat_map(|(entries, _)| entries).map(|entry| StoredWitness { is_precaution: true, ..entry }));
     // An earlier search may have found a repair.
     guards.retain(|guard| !stored.iter().any(|old| replaces(guard, old)));

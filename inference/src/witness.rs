@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionId, SiteKey};
+use model::program::Function;
 use serde::{Deserialize, Serialize};
 
 /// The uses of some data, two of which went wrong together.
@@ -56,6 +57,12 @@ pub enum Iterations {
     Together,
 }
 
+/// The name of the source file that has a function. Another build may have it in another folder.
+#[must_use]
+pub fn file_name(function: &Function) -> &str {
+    function.module.rsplit('/').next().unwrap_or_default()
+}
+
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
@@ -89,6 +96,9 @@ pub struct StoredWitness {
     /// The source positions of its sites in headers, by which they are found in other instances of the same code.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub positions: BTreeMap<String, BTreeSet<SiteKey>>,
+    /// Its sites at fault, by the name of their source file. They may lie in several libraries.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub files: BTreeMap<String, BTreeSet<SiteKey>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -109,5 +119,10 @@ impl StoredWitness {
     /// The sites of its parties at fault.
     pub fn faults(&self) -> impl Iterator<Item = SiteKey> {
         self.parties.iter().filter(|party| party.at_fault).flat_map(|party| &party.sites).copied()
+    }
+
+    /// Those that a program with these source files has, unless its code has changed.
+    pub fn faults_in(&self, files: &BTreeSet<&str>) -> impl Iterator<Item = SiteKey> {
+        self.faults().filter(|site| self.files.iter().all(|(file, sites)| !sites.contains(site) || files.contains(file.as_str())))
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use inference::witness::file_name;
 use model::program::Program;
 
 use super::{Inputs, Options};
@@ -41,7 +42,8 @@ pub(super) fn witnesses(
     }
     all.retain(|witness| witness.positions.is_empty() && witness.functions.iter().all(|name| names.contains(name)));
     let sites = if all.is_empty() { std::collections::BTreeMap::new() } else { program.sites() };
-    for witness in all.iter().filter(|witness| witness.faults().any(|site| !sites.contains_key(&site))) {
+    let files = BTreeSet::from_iter(program.functions.iter().map(file_name));
+    for witness in all.iter().filter(|witness| witness.faults_in(&files).any(|site| !sites.contains_key(&site))) {
         let functions = Vec::from_iter(BTreeSet::from(witness.functions.clone())).join(" and ");
         // Those of a load have a warning of their own.
         if found.insert(format!("the lock of {functions}")) && !witness.is_of_load {

@@ -16,7 +16,7 @@ use super::rules::Rules;
 use super::scratch;
 use super::spans::Spans;
 use super::survey::Survey;
-use crate::witness::{StoredParty, StoredWitness};
+use crate::witness::{StoredParty, StoredWitness, file_name};
 
 /// The repairs to try for two calls, given in both serial orders: the cheapest first. Each has one or two entries, whose texts are left empty.
 pub fn entries(
@@ -141,6 +141,9 @@ fn entry(
         if sites.contains(&site) {
             entry.positions.entry(position).or_default().insert(site);
         }
+    }
+    for (site, function) in Vec::from_iter(entry.faults().filter_map(|site| Some((site, code.function(site)?)))) {
+        entry.files.entry(file_name(code.program.function(function)).to_owned()).or_default().insert(site);
     }
     entry
 }

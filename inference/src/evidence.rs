@@ -8,11 +8,11 @@ use model::repair::Risk;
 pub(crate) fn class(evidence: impl IntoIterator<Item = Evidence>) -> Class {
     use Evidence::{
         Break, CheapRace, Collision, ConfirmedBreak, Failure, FirstUse, HarmfulRace, OtherResult, Overlap, Pair, PartOfRepair, Race, Rule,
-        Witness,
+        StaticState, Witness,
     };
     match evidence.into_iter().min() {
         Some(Rule | Failure | Collision | Witness | ConfirmedBreak | CheapRace | PartOfRepair) => Class::Repair,
-        Some(Overlap | FirstUse | Break | OtherResult | HarmfulRace | Race | Pair) | None => Class::Precaution,
+        Some(Overlap | FirstUse | Break | OtherResult | HarmfulRace | Race | StaticState | Pair) | None => Class::Precaution,
     }
 }
 

@@ -19,7 +19,9 @@ pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> V
     // Earlier schemas may name no risk for any pair.
     let known = |risk: Option<Risk>| risk.or((plan.schema < HARDENING_SCHEMA).then_some(Risk::Opportunity));
     // A global that has no mutex at all is not locked inconsistently.
-    let unfaulted = |lock: &Lock| plan.evidence(lock.id).eq([Evidence::Pair]).then_some(Risk::Opportunity);
+    let unfaulted = |lock: &Lock| {
+        plan.evidence(lock.id).next().is_some_and(|strongest| strongest >= Evidence::StaticState).then_some(Risk::Opportunity)
+    };
     // A precaution has such a risk if it excludes a result that may be right.
     let shown =
         |lock: &Lock, risk: Risk| if plan.class(lock.id) == Class::Precaution && risk.ignores_budget() { Risk::Opportunity } else { risk };

@@ -395,3 +395,56 @@ fn a_lookup_in_a_global_container_shares_the_lock_of_its_updates_and_a_race_prom
         .shell("ATOMFIX_OPTIONS=log=log:max_overhead=none LD_LIBRARY_PATH=hard timeout 60 ./host load && cat log")
         .has(0, &[" collision "]);
 }
+
+/// No test calls `operation`. The load ends at the first line of the log, or after so many rounds.
+fn with_libc_state(library: &str, rounds: &str) -> (String, String) {
+    let host = format!(
+        "#include <cstdlib>
+        #include <sys/stat.h>
+        #include <thread>
+        int version(), operation(int);
+        static bool is_logged() {{ struct stat log; return stat(\"log\", &log) == 0 && log.st_size > 0; }}
+        static void work(int key) {{ for (long n = 0; n < {rounds} && (n % 999 || !is_logged()); n++) if (operation(key) != key) abort(); }}
+        int main(int words, char **) {{
+            if (words == 1) return version() != 1;
+            std::thread other(work, 1);
+            work(2), other.join();
+        }}"
+    );
+    let (sandbox, summary) = hardened_for(&format!("{library}\nint release = 1;\nint version() {{ return release; }}"), &host);
+    let load = "touch log; ATOMFIX_OPTIONS=log=log:max_overhead=none LD_LIBRARY_PATH=hard timeout 60 ./host load && cat log";
+    (summary, sandbox.shell(load).has(0, &[]).out)
+}
+
+#[test]
+fn a_static_buffer_of_libc_is_locked_up_to_its_last_use_in_a_caller() {
+    let library = "#include <ctime>
+        __attribute__((noinline)) static tm *calendar(time_t at) { return gmtime(&at); }
+        __attribute__((noinline)) int second_of(const tm *time) { return time->tm_sec; }
+        int operation(int key) { return second_of(calendar(key)); }";
+    let (summary, log) = with_libc_state(library, "1L << 60");
+    assert!(summary.contains("the static data of gmtime") && summary.contains("(operation)"), "{summary}");
+    assert!(log.contains(" collision "), "{log}");
+}
+
+#[test]
+fn the_position_of_strtok_is_locked_over_its_loop() {
+    let library = r#"#include <cstring>
+        int operation(int key) {
+            char text[8];
+            int words = 0;
+            strcpy(text, key == 1 ? "a" : "a b");
+            for (char *word = strtok(text, " "); word; word = strtok(nullptr, " ")) words++;
+            return words;
+        }"#;
+    let (summary, log) = with_libc_state(library, "1L << 60");
+    assert!(summary.contains("the static data of strtok") && log.contains(" collision "), "{summary}{log}");
+}
+
+/// glibc has one buffer of `inet_ntoa` for each thread.
+#[test]
+fn a_thread_local_buffer_of_libc_promotes_nothing() {
+    let library = "#include <arpa/inet.h>\nint operation(int key) { return inet_ntoa({(in_addr_t)key})[0] - '0'; }";
+    let (summary, log) = with_libc_state(library, "500000");
+    assert!(summary.contains("the static data of inet_ntoa") && !log.contains(" collision "), "{summary}{log}");
+}

@@ -34,6 +34,12 @@ fn plan_in(folder: &Path) -> Hardening {
     toml::from_str(&fs::read_to_string(folder.join("build/libpart.so.atomfix/plan.toml")).expect("a plan")).expect("a plan")
 }
 
+/// The place of the library's line that ends with this word, as a plan names it.
+fn marked(word: &str) -> String {
+    let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with(word));
+    format!("lib.c:{} ", line.expect("a mark") + 1)
+}
+
 /// The only lock with operations in a function.
 fn lock_of<'p>(plan: &'p Hardening, function: &str) -> &'p Lock {
     let locks = plan.locks.iter().filter(|lock| lock.operations.iter().any(|one| one.source.ends_with(&format!("({function})"))));
@@ -75,8 +81,7 @@ fn a_repaired_pair_gets_no_precaution_too() {
 
 #[test]
 fn it_covers_what_the_function_reaches_through_the_data() {
-    let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("MIDDLE"));
-    let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));
+    let (plan, place) = (plan(), marked("MIDDLE"));
     assert!(lock_of(&plan, "handle_close").pairs.iter().any(|pair| pair.to.contains(&place)));
 }
 
@@ -88,8 +93,7 @@ fn it_covers_another_caller_of_the_same_helpers() {
 
 #[test]
 fn it_covers_a_siblings_read_of_a_field_that_is_written_through_its_member() {
-    let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("MEMBER"));
-    let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));
+    let (plan, place) = (plan(), marked("MEMBER"));
     let lock = lock_of(&plan, "announce");
     assert!(lock.id == lock_of(&plan, "greet").id && lock.pairs.iter().any(|pair| pair.from.contains(&place)), "{:#?}", lock.pairs);
 }
@@ -109,8 +113,7 @@ fn a_walk_locks_the_container() {
 
 #[test]
 fn static_state_that_no_test_uses_gets_a_precaution_and_a_setting_gets_none() {
-    let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("SUM"));
-    let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));
+    let (plan, place) = (plan(), marked("SUM"));
     let lock = lock_of(&plan, "mix");
     assert!(lock.pairs.iter().any(|pair| pair.to.contains(&place)), "{:#?}", lock.pairs);
     assert_eq!(plan.class(lock.id), Class::Precaution);
@@ -119,8 +122,7 @@ fn static_state_that_no_test_uses_gets_a_precaution_and_a_setting_gets_none() {
 
 #[test]
 fn a_value_that_is_passed_in_a_global_is_locked_from_its_write_to_its_read() {
-    let line = fs::read_to_string(sources().join("lib.c")).expect("a source").lines().position(|line| line.ends_with("SPAN"));
-    let (plan, place) = (plan(), format!("lib.c:{} ", line.expect("a mark") + 1));
+    let (plan, place) = (plan(), marked("SPAN"));
     let lock = lock_of(&plan, "measure");
     assert!(lock.pairs.iter().any(|pair| pair.to.contains(&place)), "{:#?}", lock.pairs);
     assert_eq!(plan.class(lock.id), Class::Precaution);
@@ -138,4 +140,35 @@ fn static_state_that_only_a_callers_mutex_protects_gets_a_precaution() {
     let lock = lock_of(&plan, "table_open");
     assert!(lock.pairs.iter().any(|pair| pair.from.contains(&format!("lib.c:{line} "))), "{:#?}", lock.pairs);
     assert_eq!((plan.class(lock.id), lock_of(&plan, "table_close").id), (Class::Precaution, lock.id));
+}
+
+#[test]
+fn code_at_fault_in_another_library_has_not_changed() {
+    let folder = crate::fixture::folder();
+    let text = r#"mkdir build
+echo 'static int depth; int enter(void) { return ++depth; } void leave(void) { depth--; }' > inner.c
+echo 'int enter(void); void leave(void); static int calls;
+int visit(void) { int depth = enter(); calls++; leave(); return depth; }' > outer.c
+echo 'int visit(void); int main(void) { return visit() + visit() != 2; }' > test.c
+link="-Lbuild -Wl,-rpath,$PWD/build"
+outer() { "$ATOMFIX" cc -g -O2 -fPIC -shared outer.c -o build/libouter.so $link -linner; }
+"$ATOMFIX" cc -g -O2 -fPIC -shared inner.c -o build/libinner.so
+outer
+"$ATOMFIX" cc -g -O2 test.c -o build/test $link -louter
+"$ATOMFIX" profile --project build --seed 1 -- build/test
+grep -F inner.c build/build-tree.atomfix/witnesses.toml
+"$ATOMFIX" harden build/libouter.so --require-unchanged -o hard.so
+sed -i 's/calls++/calls += 2/' outer.c
+outer
+"$ATOMFIX" infer build/libouter.so 2>&1 | grep 'the lock of visit has changed'"#;
+    script(folder.path(), text);
+}
+
+#[test]
+fn a_count_of_users_is_locked_with_the_set_up_that_it_decides_on() {
+    let plan = plan();
+    let lock = lock_of(&plan, "start_using");
+    for place in ["FIRST", "LAST"].map(marked) {
+        assert!(lock.pairs.iter().any(|pair| pair.to.contains(&place)), "{:#?}", lock.pairs);
+    }
 }

@@ -34,6 +34,8 @@ pub enum Evidence {
     HarmfulRace,
     /// Any other data race.
     Race,
+    /// A library keeps state in a global or in the C library, and has no mutex for it.
+    StaticState,
     /// A pair that another thread could have interleaved.
     Pair,
 }
@@ -62,6 +64,7 @@ impl fmt::Display for Evidence {
             Self::OtherResult => "a result differs, though no test fails",
             Self::HarmfulRace => "a race that can lose an update",
             Self::Race => "a race with no known harm",
+            Self::StaticState => "its calls rely on static data that other threads can change",
             Self::Pair => "another thread could come between two accesses",
         })
     }

@@ -103,3 +103,18 @@ int mix(int count, int seed) {
   for (int n = 0; n < count; n++) sum = sum * 3 + all[n * 7 % count];  // SUM
   return sum;
 }
+
+// No test starts or stops the library. Its first user makes a table, and its last frees that.
+static int users;
+static int *weights;
+__attribute__((noinline)) static void make_weights(void) { weights = calloc(4, sizeof *weights); }
+__attribute__((noinline)) static void free_weights(void) { free(weights), weights = 0; }
+int weight(int n) { return weights[n]; }
+void start_using(void) {
+  if (users++ == 0)
+    make_weights();  // FIRST
+}
+void stop_using(void) {
+  if (--users == 0)
+    free_weights();  // LAST
+}

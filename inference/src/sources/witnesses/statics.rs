@@ -11,9 +11,11 @@ use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId};
 use model::operation::is_standard_library;
 use model::pointer::Called;
+use model::program::NodeKind;
 use predictor::ordered::Gather;
 
 use super::cluster::parts_of;
+use super::libc;
 use super::parameters::passers;
 use super::siblings::{Users, add_users};
 use crate::base::sets::Set;
@@ -38,11 +40,15 @@ pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Po
     };
     let mut unguarded = Vec::from_iter(uses.iter().filter(|uses| uses.record().is_none() && !is_profiled(uses)));
     unguarded.retain(|own| !uses.iter().filter(|other| other.place == own.place).flat_map(Uses::points).any(has_lock));
+    let setting = climb(unguarded.iter().flat_map(|uses| uses.writes()), |function| holds.nesting.known_callers(function), |_| true);
     // Globals that one function uses share a lock.
     let mut groups = Vec::<(&Uses<'_>, Users)>::new();
     for uses in unguarded {
         let mut writers = writers(holds, uses);
         writers.retain(|_, points| !points.iter().all(|&point| holds.nesting.is_within(point, is_locked)));
+        for (&function, points) in &mut writers {
+            points.extend(decided(holds, function, uses).into_iter().filter(|point| setting.contains(point)));
+        }
         let mut users = if writers.is_empty() { Users::new() } else { searchers(holds, uses) };
         users.extend(writers.into_iter().map(|(function, points)| (function, (points, true))));
         let joined = Vec::from_iter(groups.extract_if(.., |(_, others)| others.keys().any(|function| users.contains_key(function))));
@@ -50,11 +56,12 @@ pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Po
         add_users(&mut users, joined.into_iter().flat_map(|(_, others)| others));
         groups.extend((!users.is_empty()).then_some((first, users)));
     }
-    let claim = |(uses, users): (&Uses<'_>, Users)| {
-        let data = Data { title: Some(format!("{}, which has no mutex", source_name(code, uses.place))), ..Data::default() };
-        Claim { parts: parts_of(holds, users), data, guard: None, evidence: Evidence::Pair }
+    let own = groups.into_iter().map(|(uses, users)| (format!("{}, which has no mutex", source_name(code, uses.place)), users));
+    let claim = |(title, users): (String, Users)| {
+        let data = Data { title: Some(title), ..Data::default() };
+        Claim { parts: parts_of(holds, users), data, guard: None, evidence: Evidence::StaticState }
     };
-    groups.into_iter().map(claim).collect()
+    own.chain(libc::users(holds, is_locked)).map(claim).collect()
 }
 
 /// The functions that have a callee read a container which other callees update. No lookup survives an insertion.
@@ -90,6 +97,24 @@ fn writers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<
         }
     }
     found
+}
+
+/// The nodes that a function runs only for some values of a global, as after `if (users++ == 0)`. Another caller relies on their effect
+/// as soon as it sees the new value.
+fn decided(holds: &Holds<'_>, function: FunctionId, uses: &Uses<'_>) -> Vec<Point> {
+    let code = &holds.context.code;
+    let next = |node| Vec::from_iter(code.flow(function).successors(node).iter().copied().filter(|&to| code.may_return((function, to))));
+    let is_block = |&node: &NodeId| code.node((function, node)).kind == NodeKind::Block;
+    let last = |node| std::iter::successors(Some(node), |&node| <[NodeId; 1]>::try_from(next(node)).ok().map(|[to]| to).filter(is_block));
+    let tests = uses
+        .points()
+        .filter(|point| point.0 == function)
+        .filter_map(|point| last(point.1).take(code.program.function(function).nodes.len()).last());
+    let only_some = |test| {
+        let ways = Vec::from_iter(next(test).into_iter().map(|to| Set::closure([to], next)));
+        Vec::from_iter(ways.iter().flat_map(Set::iter).filter(|&node| !ways.iter().all(|way| way.contains(node))))
+    };
+    tests.flat_map(only_some).map(|node| (function, node)).collect()
 }
 
 /// The nodes of a function that use the address of a global, or a pointer that was loaded from it.

@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use model::abi::SCOPE_LOCK;
 use model::budget::METERED;
+use model::external::kept::{Kept, kept};
 use model::external::{self, Attribute, Length, PointerEffect};
 use model::watch::{self, ACQUIRES, ALLOCATES, FREES, LOCKS, STATIC, STRING, SYNCHRONIZES, WRITES};
 use outline::Linkage;
@@ -195,6 +196,18 @@ impl<'m> Noting<'_, 'm> {
         }
         if may_order && (!ranges.is_empty() || stream.is_some()) {
             self.step(call, step);
+        }
+        self.static_state(call, name, tag);
+    }
+
+    /// After a call that writes the C library's own data. The position of `strtok` is hidden, so its code stands for that.
+    fn static_state(&self, call: Instruction<'m>, name: &str, tag: Option<Tag>) {
+        let address = kept(name).filter(|(_, rw)| rw.writes()).find_map(|(state, _)| match state {
+            Kept::Tokens => Some(call.called()),
+            _ => state.has_static_result().then(|| call.into()),
+        });
+        if let Some((address, next)) = address.zip(call.next()) {
+            self.note(next, tag, (address, self.declared().u64(1)), WRITES | STATIC);
         }
     }
 

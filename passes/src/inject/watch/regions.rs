@@ -35,14 +35,14 @@ struct Lock {
 }
 
 /// Which races promote a lock. One on other data must not, if the lock stands for no known fault or cannot prevent it.
-fn evidence(plan: &Hardening, repair::Lock { id, by, pairs, .. }: &repair::Lock) -> u32 {
+fn evidence(plan: &Hardening, repair::Lock { id, by, .. }: &repair::Lock) -> u32 {
     let kind = match by {
         Key::Object => BY_OBJECT,
         Key::Type if plan.evidence(*id).eq([Evidence::Break]) => IN_REGIONS,
         _ => 0,
     };
-    // A lock for a global without a mutex has no recorded pair. If that is a container, only its callees access it.
-    let listed = if pairs.iter().all(|pair| pair.risk.is_none()) { LISTED | STATIC } else { LISTED };
+    // A container, or a buffer of the C library, is accessed only by callees.
+    let listed = if plan.evidence(*id).any(|evidence| evidence == Evidence::StaticState) { LISTED | STATIC } else { LISTED };
     kind | if is_visited(plan, *id) { 0 } else { listed }
 }
 

@@ -10,9 +10,11 @@ use core::sync::atomic::{AtomicU8, AtomicU64};
 pub(super) const CALLS: u8 = 48;
 /// What it may cost.
 const LIMIT: u64 = 25_000_000;
-/// It may cost ten times as much until so many calls have been watched, and the process has had `LIMIT` of processor time.
-/// Otherwise a slow region would hardly be watched, nor would any on a busy machine. And the first few calls may all be of a harmless function.
-const LEAST_CALLS: u8 = 8;
+/// Until so many calls have been watched, it may cost so many `LIMIT`s more. Otherwise a slow region would not be watched at all. The
+/// same holds until the process has had `LIMIT` of processor time, for a busy machine.
+const FIRST: (u8, u8) = (3, 9);
+/// Likewise after that, since the first calls may all be of a harmless function.
+const NEXT: (u8, u8) = (8, 3);
 
 /// The values of `Grace::state`.
 const NOT_BEGUN: u8 = 0;
@@ -23,8 +25,8 @@ const OVER: u8 = 2;
 #[derive(Debug, Default)]
 pub(super) struct Grace {
     state: AtomicU8,
-    /// Whether the higher limit holds.
-    is_patient: AtomicU8,
+    /// How many `LIMIT`s more it may cost.
+    extra: AtomicU8,
     /// The watched calls, those of them that could have collided, and those after which the thread has waited for another in vain.
     calls: AtomicU8,
     useful: AtomicU8,
@@ -54,7 +56,7 @@ impl Grace {
     pub(super) fn begin(&self, cost: u64) -> bool {
         let begins = self.state.load(Relaxed) == NOT_BEGUN;
         if begins {
-            [&self.is_patient, &self.calls, &self.useful, &self.misses].into_iter().for_each(|count| count.store(0, Relaxed));
+            [&self.extra, &self.calls, &self.useful, &self.misses].into_iter().for_each(|count| count.store(0, Relaxed));
             self.from.store(cost, Relaxed);
             self.watched.store(0, Relaxed);
             self.waited.store(0, Relaxed);
@@ -76,7 +78,7 @@ impl Grace {
     #[inline(never)]
     pub(super) fn lasts(&self, cost: u64) -> bool {
         let spent = cost.saturating_sub(self.from.load(Relaxed)).max(self.watched.load(Relaxed)).max(self.waited.load(Relaxed));
-        let limit = if self.is_patient.load(Relaxed) == 0 { LIMIT } else { 10 * LIMIT };
+        let limit = LIMIT + LIMIT * u64::from(self.extra.load(Relaxed));
         let runs = self.runs();
         let is_over = runs && (spent >= limit || self.useful.load(Relaxed) >= CALLS);
         if is_over {
@@ -92,7 +94,7 @@ impl Grace {
     /// A watched call begins.
     pub(super) fn expect_call(&self) {
         if self.calls.load(Relaxed) == 0 {
-            self.is_patient.store(1, Relaxed);
+            self.extra.store(FIRST.1, Relaxed);
         }
     }
 
@@ -111,7 +113,12 @@ impl Grace {
             count.store(count.load(Relaxed).saturating_add(applies.into()), Relaxed);
         }
         self.watched.fetch_add(call.length, Relaxed);
-        self.is_patient.store((self.calls.load(Relaxed) < LEAST_CALLS || used < self.work.load(Relaxed) + LIMIT).into(), Relaxed);
+        let extra = match self.calls.load(Relaxed) {
+            calls if calls < FIRST.0 || used < self.work.load(Relaxed) + LIMIT => FIRST.1,
+            calls if calls < NEXT.0 => NEXT.1,
+            _ => 0,
+        };
+        self.extra.store(extra, Relaxed);
     }
 }
 
@@ -140,7 +147,7 @@ mod tests {
 
     #[test]
     fn a_slow_region_gets_a_few_calls_unless_it_is_very_slow() {
-        assert_eq!([2, 20, 200].map(|cost| calls(cost * MILLISECOND, 100, true)), [14, 8, 2]);
+        assert_eq!([2, 10, 20, 50, 200].map(|cost| calls(cost * MILLISECOND, 100, true)), [14, 8, 5, 3, 2]);
     }
 
     #[test]

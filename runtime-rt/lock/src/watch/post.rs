@@ -171,9 +171,10 @@ impl Post {
         self.evidence.load(Relaxed) & BY_OBJECT != 0
     }
 
-    /// Whether another thread has been through a region of the lock since this one released it.
+    /// Whether another thread has been through a region of the lock since this one released it. After a write of static data, it has to be
+    /// a region that uses that data.
     pub(super) fn has_had_company(&self) -> bool {
-        self.is_passed.load(Relaxed) != 0 || self.sharing.is_shared()
+        self.is_passed.load(Relaxed) != 0 && !self.sharing.is_exposed() || self.sharing.is_shared()
     }
 
     /// Waits for that. The other thread may have to be woken or scheduled first. At a paused lock none passes a region.

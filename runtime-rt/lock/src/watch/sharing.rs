@@ -16,6 +16,8 @@ use super::trail::Access;
 pub(super) struct Sharing {
     marks: Marks,
     is_shared: AtomicBool,
+    /// Whether it has written static data, and released nothing since.
+    is_exposed: AtomicBool,
     /// A bit for each thread that may have synchronized with it, by its number.
     ordered: AtomicU64,
     /// A bit for each hash of a mutex or atomic variable that it may have released.
@@ -31,6 +33,7 @@ impl Sharing {
         Self {
             marks: Marks::new(),
             is_shared: AtomicBool::new(false),
+            is_exposed: AtomicBool::new(false),
             ordered: AtomicU64::new(0),
             released: [const { AtomicU64::new(0) }; _],
         }
@@ -41,6 +44,7 @@ impl Sharing {
         self.released.iter().for_each(|word| word.store(0, Relaxed));
         self.ordered.store(0, Relaxed);
         self.is_shared.store(false, Relaxed);
+        self.is_exposed.store(false, Relaxed);
     }
 
     fn bit(&self, address: usize) -> (&AtomicU64, u64) {
@@ -51,6 +55,9 @@ impl Sharing {
     pub(super) fn note(&self, access: Access) {
         if access.flags & WRITES != 0 {
             self.marks.set(access.address, By::Watcher);
+            if access.flags & STATIC != 0 {
+                self.is_exposed.store(true, Relaxed);
+            }
         }
     }
 
@@ -63,6 +70,7 @@ impl Sharing {
     pub(super) fn release(&self, address: usize) {
         let (word, bit) = self.bit(address);
         word.store(word.load(Relaxed) | bit, Relaxed);
+        self.is_exposed.store(false, Relaxed);
     }
 
     /// Another thread may acquire that.
@@ -86,6 +94,11 @@ impl Sharing {
 
     pub(super) fn is_shared(&self) -> bool {
         self.is_shared.load(Relaxed)
+    }
+
+    /// Whether any other call of the same code would use its data.
+    pub(super) fn is_exposed(&self) -> bool {
+        self.is_exposed.load(Relaxed)
     }
 }
 
@@ -112,6 +125,18 @@ mod tests {
             };
             assert_eq!(is_shared(0x1000, locks_and_reads), expected);
         }
+    }
+
+    #[test]
+    fn a_write_of_static_data_is_exposed_until_the_call_releases_something() {
+        let sharing = Sharing::new();
+        let is_exposed = |flags| {
+            sharing.note(Access::new(0x1000, 8, flags, (0, 0)).expect("it has a length"));
+            sharing.is_exposed()
+        };
+        assert_eq!([STATIC, WRITES, WRITES | STATIC].map(is_exposed), [false, false, true]);
+        sharing.release(0x9000);
+        assert!(!sharing.is_exposed());
     }
 
     #[test]

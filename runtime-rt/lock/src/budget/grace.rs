@@ -1,7 +1,7 @@
 //! The *grace period* of a precaution that is about to pause for the first time: it stays on and is watched until enough calls have had
 //! the chance to collide, or until that has cost too much. Times are in nanoseconds.
 //!
-//! Its clock is the cost of the lock, or the time of its waits or its watched calls. So it does not run out while threads are away, or while an outer lock keeps them apart.
+//! Its clock is the cost of the lock, or the time of its watched calls. So it does not run out while threads are away, or while an outer lock keeps them apart.
 
 use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicU8, AtomicU64};
@@ -15,6 +15,8 @@ const LIMIT: u64 = 25_000_000;
 const FIRST: (u8, u8) = (3, 9);
 /// Likewise after that, since the first calls may all be of a harmless function.
 const NEXT: (u8, u8) = (8, 3);
+/// It ends when threads have waited so long since the last watched call. That is before an inspection would revoke the hold.
+const STALL: u64 = 3 * LIMIT;
 
 /// The values of `Grace::state`.
 const NOT_BEGUN: u8 = 0;
@@ -35,7 +37,7 @@ pub(super) struct Grace {
     from: AtomicU64,
     /// The time of the watched calls.
     watched: AtomicU64,
-    /// That of the waits for the lock. On a busy machine they cost little, but a stall is as long.
+    /// That of the waits for the lock since the last of them. On a busy machine they cost little, but a stall is as long.
     waited: AtomicU64,
     /// The process's processor time after the first of them.
     work: AtomicU64,
@@ -77,10 +79,10 @@ impl Grace {
     /// Ends it if it is used up. Returns whether it still runs.
     #[inline(never)]
     pub(super) fn lasts(&self, cost: u64) -> bool {
-        let spent = cost.saturating_sub(self.from.load(Relaxed)).max(self.watched.load(Relaxed)).max(self.waited.load(Relaxed));
+        let spent = cost.saturating_sub(self.from.load(Relaxed)).max(self.watched.load(Relaxed));
         let limit = LIMIT + LIMIT * u64::from(self.extra.load(Relaxed));
         let runs = self.runs();
-        let is_over = runs && (spent >= limit || self.useful.load(Relaxed) >= CALLS);
+        let is_over = runs && (spent >= limit || self.waited.load(Relaxed) >= STALL || self.useful.load(Relaxed) >= CALLS);
         if is_over {
             self.state.store(OVER, Relaxed);
         }
@@ -113,6 +115,7 @@ impl Grace {
             count.store(count.load(Relaxed).saturating_add(applies.into()), Relaxed);
         }
         self.watched.fetch_add(call.length, Relaxed);
+        self.waited.store(0, Relaxed);
         let extra = match self.calls.load(Relaxed) {
             calls if calls < FIRST.0 || used < self.work.load(Relaxed) + LIMIT => FIRST.1,
             calls if calls < NEXT.0 => NEXT.1,
@@ -171,7 +174,9 @@ mod tests {
             grace.count_wait(length * MILLISECOND);
             grace.lasts(0)
         };
-        assert_eq!([249, 1].map(lasts), [true, false]);
+        assert!(lasts(74));
+        grace.count(Call { length: 0, had_company: true, has_waited: false }, true, 0);
+        assert_eq!([74, 1].map(lasts), [true, false]);
     }
 
     #[test]

@@ -8,6 +8,7 @@ use model::evidence::Evidence;
 use model::hardening::Hardening;
 use model::ids::{RunId, SiteKey};
 use model::observation::{Observations, Observed};
+use model::repair::Tier;
 
 use crate::support::observed::run;
 use crate::support::{Case, parse, site};
@@ -132,4 +133,21 @@ fn a_guess_stays_a_precaution_beside_a_repair_of_the_same_data() {
     };
     assert_eq!(evidence(&[witness("f", false), witness("g", true)]), [Evidence::Overlap, Evidence::Witness]);
     assert_eq!(evidence(&[witness("f", false), witness("f", true)]), [Evidence::Witness]);
+}
+
+#[test]
+fn a_guard_on_a_cycle_with_a_precaution_keeps_its_own_lock() {
+    let update = |name, data, between| format!("fn {name}\n1: read {data} -> 2\n2: {between} -> 3\n3: write {data} -> 4\n4: return\n");
+    let case = parse(&[update("f", "x", "-"), update("g", "x", "call h"), update("h", "y", "-"), update("k", "y", "call f")].concat());
+    let sites = |function| vec![site(function, 1), site(function, 3)];
+    let party = |function| Party { sites: sites(function), writes: true, is_at_fault: true, ..Party::default() };
+    let (parties, data) = (vec![party("f"), party("g")], [sites("f"), sites("g")].concat());
+    let witnesses = [Witness { parties, data, is_precaution: true, ..Witness::default() }];
+    let mut target = Target::new(decide::NOWHERE, MutexCalls::Seen);
+    target.witnesses = &witnesses;
+    let plan = decide::infer_for(&case.program, &sequential(&case), "test", &Options::default(), target).plan;
+    assert_eq!(decide::check(&case.program, &plan).wrong, []);
+    let evidence = Vec::from_iter(plan.locks.iter().map(|lock| Vec::from_iter(plan.evidence(lock.id))));
+    assert_eq!(evidence, [[Evidence::StaticState], [Evidence::Overlap]]);
+    assert!(plan.locks.iter().flat_map(|lock| &lock.pairs).all(|pair| pair.tier == Tier::Certified), "{plan:?}");
 }

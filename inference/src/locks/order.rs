@@ -5,10 +5,13 @@
 //! (Weeratunge, Zhang and Jagannathan, "Accentuating the Positive", section 8). Locks that are still on a cycle are merged. All program
 //! mutexes share one vertex of the lock-order graph, so the result does not depend on alias analysis. Per-object and per-mutex locks are
 //! treated like program mutexes, and their regions like critical sections. So are repairs, when precautions are being ordered.
+//!
+//! A guard is not merged with a precaution that has no witness, since it would pause for that one's cost. The other is hoisted above it.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::hardening::Class;
 use model::ids::NodeId;
 use model::repair::{Key, Risk};
 use petgraph::algo::kosaraju_scc;
@@ -38,12 +41,19 @@ pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group]
         for component in kosaraju_scc(&graph) {
             let reaches = component.iter().flat_map(|&n| graph.neighbors(n).chain([n])).any(|n| reaches_mutex[n.index()]);
             component.iter().for_each(|n| reaches_mutex[n.index()] = reaches);
-            let mut merged = merge(nesting, component.iter().map(|n| std::mem::take(&mut typed[n.index()])).collect(), allowance);
-            changed |= merged.len() < component.len();
-            for group in merged.iter_mut().filter(|group| reaches && !group.is_hoisted) {
+            let groups = component.iter().map(|n| std::mem::take(&mut typed[n.index()]));
+            let (guards, others) = groups.partition(|group| group.is_guard() && group.class() == Class::Precaution);
+            let [mut guards, mut others] = [guards, others].map(|groups| merge(nesting, groups, allowance));
+            changed |= guards.len() + others.len() < component.len();
+            for guard in guards.iter_mut().filter(|guard| reaches && !guard.is_hoisted) {
+                changed |= hoist(nesting, guard, &scopes, allowance);
+            }
+            let guarded = guards.iter().flat_map(|guard| guard.regions.iter().chain(&guard.hoists));
+            let scopes = Vec::from_iter(scopes.iter().copied().chain(guarded));
+            for group in others.iter_mut().filter(|group| !guards.is_empty() || reaches && !group.is_hoisted) {
                 changed |= hoist(nesting, group, &scopes, allowance);
             }
-            next.extend(merged);
+            next.extend(guards.into_iter().chain(others));
         }
         next.reverse();
         typed = next;

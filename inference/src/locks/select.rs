@@ -99,7 +99,7 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
     }
     for n in 0..chosen.len() {
         let group = &chosen[n].group;
-        let is_guard = group.evidence.iter().any(|evidence| evidence.is_of_guard());
+        let is_guard = group.is_guard();
         let lists_its_accesses = group.data.title.is_none() || group.risks.contains(&Risk::Implicated);
         if (is_guard || (group.class() == Class::Repair && lists_its_accesses)) && is_one_swap(context, &chosen, n) {
             chosen[n].mechanism = Mechanism::Atomic;

@@ -61,6 +61,11 @@ impl Group {
         evidence::class(self.evidence.iter().copied())
     }
 
+    /// Whether overlapped calls have shown its race.
+    pub(crate) fn is_guard(&self) -> bool {
+        self.evidence.iter().any(|evidence| evidence.is_of_guard())
+    }
+
     /// Has it held over a further part.
     pub(crate) fn cover(&mut self, context: &Context<'_>, part: Part) {
         for Site { point, effect } in part.accesses {

@@ -117,6 +117,27 @@ fn a_new_thread_finds_a_paused_lock_on_at_its_region_and_at_the_programs_mutex()
 }
 
 #[test]
+fn the_first_writer_finds_a_paused_lock_on_although_the_budget_is_spent() {
+    let folder = crate::fixture::folder();
+    harden_program(folder.path(), "first_writer.c");
+    script(folder.path(), "ATOMFIX_OPTIONS=max_overhead=0.01 ./hard go");
+}
+
+#[test]
+fn a_lock_is_not_watched_under_an_exclusive_one_that_is() {
+    let (folder, record) = (crate::fixture::folder(), model::watch::record(1, 3));
+    copy_programs(folder.path());
+    let text = format!(
+        r#""$ATOMFIX" cc -g -O2 -pthread -DOUTER=1 -DRECORD={record} nested.c -o app
+"$ATOMFIX" profile ./app --no-experiments --runs 3 --seed 1
+"$ATOMFIX" harden ./app -o hard
+ATOMFIX_OPTIONS=off=lock0 ./hard go"#
+    );
+    let said = script(folder.path(), &text);
+    assert!(["3 precautions,", "lock1 protects first;", "lock2 protects second;"].iter().all(|part| said.contains(part)), "{said}");
+}
+
+#[test]
 fn a_lock_by_type_for_a_forgotten_lock_is_promoted_only_by_a_race_that_it_prevents() {
     let folder = crate::fixture::folder();
     harden_program(folder.path(), "by_type.c");

@@ -34,8 +34,8 @@ const fn hook(name: &'static str, result: Type, arguments: &'static [Type]) -> H
     Hook { name, result, arguments, archives: &[Archive::Lock] }
 }
 
-/// `visit(lock, known)`: the lock is not on, and this byte of its record is zero.
-pub const VISIT: Hook = hook("__atomfix_watch_visit", Void, &[Pointer, Pointer]);
+/// `visit(lock, known, writes)`: the lock is not on, and this byte of its record is zero. `writes` is 0 if the function acquires it only in read mode.
+pub const VISIT: Hook = hook("__atomfix_watch_visit", Void, &[Pointer, Pointer, U32]);
 /// `begin(lock, function_key, evidence, frame) -> watches`: before an acquire. `evidence` has [`LISTED`] and [`STATIC`] if only such
 /// accesses count, and [`BY_OBJECT`], [`IN_REGIONS`] and [`SHARED`].
 pub const BEGIN: Hook = hook("__atomfix_watch_begin", U32, &[Pointer, U64, U32, Pointer]);

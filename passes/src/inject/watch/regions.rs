@@ -103,6 +103,11 @@ fn has_effect(one: Instruction<'_>) -> bool {
     stores || one.is_writing_call() && !one.called().name().starts_with("__atomfix_")
 }
 
+/// Whether an acquire is in read mode.
+fn is_shared(acquire: Instruction<'_>) -> bool {
+    acquire.argument(1).and_then(Value::as_integer).is_some_and(|mode| mode & !i64::from(abi::MODE_RESUMES) == Mode::R as i64)
+}
+
 /// An acquire has a block of its own, behind a branch on the comparison of that load.
 fn load_of_switch(acquire: Instruction<'_>) -> Option<Instruction<'_>> {
     let branch = acquire.block().predecessors().first()?.terminator()?;
@@ -120,6 +125,7 @@ impl<'m> Unit<'_, 'm> {
     fn add(&self, function: Function<'m>, key: FunctionKey) {
         let (module, acquires) = (self.module, self.calls(function, [abi::LOCK_ACQUIRE, abi::SCOPE_OPEN]));
         let locks: BTreeMap<LockId, Lock> = acquires.iter().map(|&(_, lock)| (lock.id, lock)).collect();
+        let written: HashSet<LockId> = acquires.iter().filter(|(call, _)| !is_shared(*call)).map(|(_, lock)| lock.id).collect();
         let looping: HashSet<_> = function.loops().into_iter().filter(|all| all.iter().copied().any(has_effect)).flatten().collect();
         let repeated: Vec<_> = acquires.into_iter().filter(|(call, _)| looping.contains(call)).collect();
         let may_copy = !locks.is_empty() && repeated.is_empty() && can_be_copied(function) && !function.has("alwaysinline");
@@ -129,7 +135,7 @@ impl<'m> Unit<'_, 'm> {
         self.watch_regions(copy.unwrap_or(function), key);
         let Some(start) = function.blocks().next().and_then(|entry| entry.start()) else { return };
         for (before, lock) in locks.values().map(|&lock| (start, lock)).chain(tests).filter(|(_, lock)| is_visited(self.plan, lock.id)) {
-            self.visit(&builder, before, lock, key);
+            self.visit(&builder, before, lock, key, written.contains(&lock.id));
         }
         builder.before(start);
         let wanted = locks.values().filter(|_| copy.is_some()).map(|lock| is_set(module, &builder, byte(module, lock.record)));
@@ -146,14 +152,14 @@ impl<'m> Unit<'_, 'm> {
         calls.filter_map(|call| Some((call, *self.locks.get(&call.argument(0)?)?))).collect()
     }
 
-    fn visit(&self, builder: &Builder<'m>, before: Instruction<'m>, lock: Lock, key: FunctionKey) {
-        let module = self.module;
+    fn visit(&self, builder: &Builder<'m>, before: Instruction<'m>, lock: Lock, key: FunctionKey, writes: bool) {
+        let (module, declared) = (self.module, Declared::new(self.module));
         builder.before(before);
         let is_off = builder.not(is_on(module, builder, lock.id));
         let last = before.previous().expect("the test was just built");
         let known = known_byte(module, builder, lock.record + KNOWN + usize::from(key.0.to_le_bytes()[0]));
         let is_new = builder.not(is_set(module, builder, known));
-        let call = builder.call(Declared::new(module).hook(&watch::VISIT), &[address_of(module, lock.id), known]);
+        let call = builder.call(declared.hook(&watch::VISIT), &[address_of(module, lock.id), known, declared.u32(writes.into())]);
         let (first, call) = (last.next().expect("more was built"), call.as_instruction().expect("a call is an instruction"));
         call.set_inline_cost(module, INLINE_COST);
         first.only_if(call, is_off, Odds::Unknown);
@@ -194,8 +200,7 @@ impl<'m> Unit<'_, 'm> {
         {
             builder.before(call);
             let is_wanted = is_set(module, builder, byte(module, lock.record));
-            let mode = call.argument(1).and_then(Value::as_integer).map(|mode| mode & !i64::from(abi::MODE_RESUMES));
-            let evidence = lock.evidence | if mode == Some(Mode::R as i64) { SHARED } else { 0 };
+            let evidence = lock.evidence | if is_shared(call) { SHARED } else { 0 };
             assign(call, is_wanted, &watch::BEGIN, &[address, declared.u64(key.0), declared.u32(evidence), frame]);
         }
         for (call, address, frame, next) in

@@ -202,7 +202,7 @@ fn switch_off(one: Precaution<'_>, now: Nanoseconds) {
 }
 
 #[inline(never)]
-fn switch_on(one: Precaution<'_>) {
+pub(super) fn switch_on(one: Precaution<'_>) {
     one.resume(now().0);
     summary::update();
 }

@@ -47,7 +47,9 @@ pub(crate) struct Record {
     keeps: AtomicU32,
     /// A hash of the collision that was logged last.
     logged: AtomicU32,
-    _unused: [u8; 8],
+    /// Whether a writer has been watched, or has got a grace period.
+    has_had_writer: AtomicU8,
+    _unused: [u8; 7],
     known: [AtomicU64; (BYTES - KNOWN) / 8],
 }
 
@@ -125,8 +127,18 @@ impl Record {
     }
 
     /// A watched call begins.
-    pub(crate) fn expect_call(&self) {
+    pub(crate) fn expect_call(&self, writes: bool) {
+        self.has_had_writer.fetch_or(writes.into(), Relaxed);
         self.grace.expect_call();
+    }
+
+    /// Readers alone do not race, so the first writer gets a new grace period. Returns whether this is the first.
+    pub(super) fn renew_for_writer(&self) -> bool {
+        let is_first = self.has_had_writer.swap(1, Relaxed) == 0;
+        if is_first {
+            self.grace.renew();
+        }
+        is_first
     }
 
     /// The part of this `time` for which a watched call waits for another thread.

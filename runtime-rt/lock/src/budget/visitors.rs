@@ -9,6 +9,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use super::live::{self, LOOKS};
 use super::meter::{LONGEST_VISIT, Precaution, STAY};
+use super::record::Record;
 use crate::protocol::lock::Lock;
 use crate::sys::clock::{Nanoseconds, now};
 use crate::sys::futex::nap;
@@ -31,8 +32,6 @@ pub(crate) enum Entrance {
 }
 
 /// Returns whether the lock has resumed. The thread has then waited for the calls that began unlocked.
-///
-/// Those leave no trace, or they would not be cheap. But they were frequent, so a sample soon shows that their thread has moved on.
 #[inline(never)]
 pub(crate) fn visit(one: Precaution<'_>, entrance: Entrance) -> bool {
     let Some(record) = one.record.filter(|_| !tls::is_barred()) else { return false };
@@ -43,6 +42,25 @@ pub(crate) fn visit(one: Precaution<'_>, entrance: Entrance) -> bool {
         return false;
     }
     record.awaits_visitor.store((entrance == Entrance::CriticalSection).into(), Relaxed);
+    await_unlocked_calls(one, record, (cost, began, me));
+    true
+}
+
+/// The same at a function that may acquire the lock in another mode than to read. What has been spent does not keep out the first writer.
+pub(crate) fn visit_as_writer(one: Precaution<'_>) -> bool {
+    let Some(record) = LOOKS.of(one).filter(|record| !tls::is_barred() && one.is_paused() && record.renew_for_writer()) else {
+        return visit(one, Entrance::Region);
+    };
+    let arrival = (one.cost(), now(), tid());
+    live::switch_on(one);
+    await_unlocked_calls(one, record, arrival);
+    true
+}
+
+/// Those leave no trace, or they would not be cheap. But they were frequent, so a sample soon shows that their thread has moved on.
+/// The lock had this `cost` when the thread `me` came to it.
+#[inline(always)]
+fn await_unlocked_calls(one: Precaution<'_>, record: &Record, (cost, began, me): (u64, Nanoseconds, u32)) {
     nap(NAP);
     while one.cost() == cost && !one.is_promoted() && now().since(began) < DRAIN {
         nap(NAP);
@@ -63,7 +81,6 @@ pub(crate) fn visit(one: Precaution<'_>, entrance: Entrance) -> bool {
         one.charge_wait(began.0, ended.0, || live::newly_idle(ended));
         record.visited.store(0, Relaxed);
     }
-    true
 }
 
 /// What is known of the mutexes with one hash. The low half has the number of the lock that takes them, plus one. The high half has the

@@ -5,7 +5,8 @@
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
 
-use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, LOCKS, STATIC, SYNCHRONIZES, WRITES};
+use model::pair::Mode;
+use model::watch::{ACQUIRES, ALLOCATES, FREES, LEAVES, LOCKS, SHARED, STATIC, SYNCHRONIZES, WRITES};
 
 use super::linger::remember;
 use super::objects;
@@ -15,7 +16,7 @@ use crate::budget::grace::Call;
 use crate::budget::live::{self, LOOKS};
 use crate::budget::looks::Looks;
 use crate::budget::record::Record;
-use crate::budget::visitors::{Entrance, visit};
+use crate::budget::visitors::{Entrance, visit, visit_as_writer};
 use crate::protocol::hold::Bits;
 use crate::protocol::lock::{Lock, Me, tenure};
 use crate::sys::clock::{cpu_of_process, now, random};
@@ -31,8 +32,9 @@ static STATIC_DATA: [AtomicU64; 2] = [const { AtomicU64::new(0) }; _];
 
 /// `model::watch::VISIT`.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
-pub extern "C" fn __atomfix_watch_visit(lock: &'static Lock, known: &AtomicU8) {
-    if !live::numbered(table::number(lock)).is_some_and(|one| one.is_on() || visit(one, Entrance::Region)) {
+pub extern "C" fn __atomfix_watch_visit(lock: &'static Lock, known: &AtomicU8, writes: u32) {
+    let resumes = |one| if writes == 0 { visit(one, Entrance::Region) } else { visit_as_writer(one) };
+    if !live::numbered(table::number(lock)).is_some_and(|one| one.is_on() || resumes(one)) {
         known.store(1, Relaxed);
     }
 }
@@ -52,8 +54,11 @@ pub extern "C" fn __atomfix_watch_begin(lock: &'static Lock, region: u64, eviden
     }
     // A thread that still has the lock afterwards would linger in vain.
     let has_lock = |me: Me| tenure(me, lock).is_some() || me.thread.scopes.mode(me.thread.scopes.state(), lock) != Bits::NONE;
-    let Some(post) = (!process::me().is_some_and(has_lock)).then(|| Post::take_for(lock, region, time)).flatten() else { return 1 };
-    record.expect_call();
+    // So would one that keeps the others out with an outer lock. That is watched first, and may then pause.
+    let is_watched = |outer: usize| live::of(Lock::at(outer)).and_then(|one| one.record).is_some_and(|record| record.wants(time));
+    let is_in_vain = |me: Me| has_lock(me) || me.thread.entries().any(|outer| outer.mode == Mode::X && is_watched(outer.lock));
+    let Some(post) = (!process::me().is_some_and(is_in_vain)).then(|| Post::take_for(lock, region, time)).flatten() else { return 1 };
+    record.expect_call(evidence & SHARED == 0);
     if let Some(data) = (STATIC_DATA[1].load(Relaxed) == 0).then(|| static_data(&STATIC_DATA)).flatten() {
         STATIC_DATA[0].store(data.start, Relaxed);
         STATIC_DATA[1].store(data.end, Release);

@@ -1,6 +1,5 @@
 //! The command as its user meets it, and the rules of the workspace. One executable, so that the crate is linked once.
 
-mod api;
 mod capture;
 mod check;
 mod command;
@@ -17,4 +16,3 @@ mod plans;
 mod profile;
 mod sandboxed;
 mod tidy;
-mod unreleased;

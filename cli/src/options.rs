@@ -13,6 +13,8 @@ use model::memory::MemoryModel;
 
 /// The variable that stands for `--no-sandbox`.
 pub(crate) const NO_SANDBOX: &str = "ATOMFIX_NO_SANDBOX";
+/// The same for `--allow-services`.
+pub(crate) const ALLOW_SERVICES: &str = "ATOMFIX_ALLOW_SERVICES";
 
 /// What a user may choose about the plan, in `infer` and `harden`.
 #[derive(clap::Args)]

@@ -27,6 +27,7 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("inference", &["load"]),
     ("explore/sandbox", &[]),
     ("explore/sandbox", &["keeper"]),
+    ("explore/sandbox", &["supervisor"]),
     ("explore/explorer", &[]),
     ("explore/predictor", &[]),
     ("explore/predictor", &["causal"]),

@@ -82,7 +82,7 @@ fn no_source_folder_is_crowded() {
 
 #[test]
 fn unsafe_code_stays_where_it_is_allowed() {
-    let allowed = ["passes/src/llvm/", "runtime-rt/", "explore/explorer/src/runner/process.rs", "explore/sandbox/src/sys.rs"];
+    let allowed = ["passes/src/llvm/", "runtime-rt/", "explore/explorer/src/runner/process.rs", "explore/sandbox/src/sys/"];
     let is_unsafe = |line: &str| {
         let code = line.split("//").next().unwrap_or_default();
         ["unsafe {", "unsafe fn", "unsafe impl", "unsafe extern"].iter().any(|word| code.contains(word))

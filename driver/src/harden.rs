@@ -110,7 +110,7 @@ pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hard
     let owners = [&project].into_iter().chain(others.iter().filter(|other| other.program.is_dir()));
     let has_runtime = plan.locks.iter().any(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Lock);
     let command = owners.filter(|_| has_runtime && plan.schema >= HARDENING_SCHEMA).find_map(Project::profiled_command);
-    let Some(command) = command.filter(|_| sandbox::is_on()) else { return Ok((hardened, None)) };
+    let Some(command) = command.filter(|_| sandbox::is_on() && sandbox::refusal().is_none()) else { return Ok((hardened, None)) };
     if !Path::new(&command.folder).is_dir() {
         let folder = command.folder.display();
         observer(Event::Warning(&format!("warning: the file was not tried, since its test ran in {folder}, which is gone; profile again")));

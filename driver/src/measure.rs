@@ -5,16 +5,18 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
+use explorer::target::surroundings::Surroundings;
 use model::observation::Baseline;
 use model::program::Program;
-use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_timed};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared};
 use profiler::signals::Interrupt;
-use profiler::swap;
+use sandbox::Network;
 
 use crate::base::error::Failure;
 use crate::base::stdin;
 use crate::profile::statuses;
 use crate::project::Project;
+use crate::project::swapped::swapped;
 
 /// Runs of each build.
 const ROUNDS: usize = 5;
@@ -108,11 +110,11 @@ fn run(project: &Project, workload: &Workload, statuses: Statuses, hardened: Opt
         _ => (hardened.unwrap_or(&original), workload.arguments.as_slice()),
     };
     let input = stdin::for_run()?;
-    let swapped = hardened.filter(|_| workload.swap).map(|build| swap::swap(&project.program, build, &project.folder, OsStr::new("")));
-    let swapped = swapped.transpose()?;
     let (output, interrupt) = (Output::Keep { folder: scratch, expected: None }, &workload.interrupt);
     let execution = Execution { program, arguments, environment: &[], limit: Some(LONGEST), statuses, output, interrupt };
-    let timed = execute_timed(&execution, input, Stop::Kill);
-    swapped.map(|swapped| swapped.undo()).transpose()?;
-    Ok(timed?)
+    // To copy a build into its place takes time, so the original is copied too.
+    let build = hardened.or(sandbox::is_on().then_some(&original)).filter(|_| workload.swap);
+    let places = Vec::from_iter(build.map(|build| (project.clone(), build.to_owned())));
+    let run = |surroundings: &Surroundings| execute_prepared(&execution, input, Stop::Kill, |command| surroundings.prepare(command));
+    Ok(swapped(&places, (Surroundings::current().on(Network::Host), OsStr::new("")), &|_| (), run)??)
 }

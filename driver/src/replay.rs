@@ -9,8 +9,7 @@ use explorer::target::habits::{Feature, Habits, Request};
 use explorer::target::message::sentences;
 use explorer::target::process::Program as Process;
 use explorer::target::setup::{Debug, Setup};
-use explorer::target::surroundings::{Surroundings, observe};
-use explorer::target::watch::{self, Explored, Limits};
+use explorer::target::watch::{Explored, Limits};
 use explorer::timeline::annotated;
 use model::memory::MemoryModel;
 use model::report::FailureKind;
@@ -18,10 +17,10 @@ use model::schedule::{self, Schedule};
 
 use crate::base::error::Failure;
 use crate::base::event::Observer;
+use crate::base::input;
 use crate::base::seeded::Seeded;
 use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
-use crate::base::{input, starts};
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 use crate::build::sources::Sources;
@@ -138,21 +137,6 @@ pub fn replay_in(options: &Options, model: MemoryModel, observer: Observer<'_>) 
 /// As [`replay()`], unless the schedule needs a weaker memory model than that of the settings.
 pub fn replay_with(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Replayed, Failure> {
     attempt(options, settings, observer).map_err(|(Refusal::Schedule(failure) | Refusal::Other(failure))| failure)
-}
-
-/// Calls `replay`, whose executions run in the sandbox. If they write files, the schedule then runs once outside of it, and leaves them.
-pub fn leaving_files(options: &Options, replay: impl FnOnce() -> Result<Replayed, Failure>) -> Result<Replayed, Failure> {
-    let (replayed, found) = observe(replay);
-    let replayed = replayed?;
-    let Replayed { process, debug, verdict, .. } = &replayed;
-    // A search that is repeated in place of a schedule has more than one execution.
-    let is_followed = debug.replay.is_some() && !matches!(verdict, Verdict::Diverged(_));
-    if found.leaves_files && is_followed && starts::recording(&process.arguments).is_none() && !capture::find::is_generated(&process.path) {
-        // The setup for a debugger never starts over.
-        let ran = Surroundings::current().real().enter(|| watch::run(process, debug, options.limits(), &mut |_| ()));
-        ran.map_err(|error| exploration::cannot_run(&process.name.to_string_lossy(), &error))?;
-    }
-    Ok(replayed)
 }
 
 /// Why there was no replay.

@@ -115,8 +115,7 @@ fn run_tests(Test { filter, arguments, suite, selection }: Test, atomfix: &Path,
 fn run_replay(Replay { schedule, step_timeout, gdb }: Replay, atomfix: &Path, detail: Detail) -> anyhow::Result<ExitCode> {
     let binary = driver::cargo::rebuild(&schedule, atomfix, &warn)?;
     let options = driver::replay::Options { schedule, program: Some(binary.path), step_timeout };
-    let replay = || progress::shown(|observer| driver::cargo::replay(&options, observer));
-    let replayed = binary.surroundings.enter(|| if gdb { replay() } else { driver::replay::leaving_files(&options, replay) })?;
+    let replayed = binary.surroundings.enter(|| progress::shown(|observer| driver::cargo::replay(&options, observer)))?;
     render::replay::show(&replayed, detail);
     let exit = replay::exit(&replayed)?;
     if gdb {

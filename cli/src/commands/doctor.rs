@@ -130,9 +130,10 @@ fn optional(finding: Finding, user: &str) -> Finding {
 }
 
 fn has_sandbox() -> Finding {
-    match sandbox::refusal() {
-        None => Finding::Good("explored programs get private files, processes and IPC objects".to_owned()),
-        Some(refusal) => Finding::Note(format!("none, so every execution can change your files: {}; {}", refusal.why, refusal.help)),
+    match (sandbox::refusal(), sandbox::refusal_of_namespaces()) {
+        (Some(refusal), _) => Finding::Note(format!("none, so programs run only with --no-sandbox: {}; {}", refusal.why, refusal.help)),
+        (None, Some(refusal)) => Finding::Note(format!("without namespaces, and so slower: {}; {}", refusal.why, refusal.help)),
+        (None, None) => Finding::Good("explored programs get private files, processes, IPC objects and ports".to_owned()),
     }
 }
 

@@ -32,7 +32,7 @@ use std::process::ExitCode;
 use clap::builder::FalseyValueParser;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::options::NO_SANDBOX;
+use crate::options::{ALLOW_SERVICES, NO_SANDBOX};
 use crate::render::Detail;
 use crate::terminal::exit::Exit;
 
@@ -44,9 +44,8 @@ struct CommandLine {
     /// Print all details
     #[arg(short, long, global = true, display_order = 100)]
     verbose: bool,
-    /// Run the program in your real folders, where each execution can change files
-    #[arg(long, global = true, display_order = 100, env = NO_SANDBOX, hide_env = true, value_parser = FalseyValueParser::new())]
-    no_sandbox: bool,
+    #[command(flatten)]
+    isolation: Isolation,
 }
 
 /// The command line of `cargo atomfix`.
@@ -59,9 +58,18 @@ struct CargoLine {
     /// Print all details
     #[arg(short, long, global = true, display_order = 100)]
     verbose: bool,
+    #[command(flatten)]
+    isolation: Isolation,
+}
+
+#[derive(clap::Args)]
+struct Isolation {
     /// Run the program in your real folders, where each execution can change files
     #[arg(long, global = true, display_order = 100, env = NO_SANDBOX, hide_env = true, value_parser = FalseyValueParser::new())]
     no_sandbox: bool,
+    /// Let each execution reach the network, Unix sockets and devices of this machine
+    #[arg(long, global = true, display_order = 100, env = ALLOW_SERVICES, hide_env = true, value_parser = FalseyValueParser::new())]
+    allow_services: bool,
 }
 
 const LONG: &str = "Finds concurrency bugs in C, C++ and Rust programs by exploring their thread schedules, and replays them. It \
@@ -132,8 +140,8 @@ fn parse() -> Result<(CommandLine, ArgMatches), clap::Error> {
         return Ok((CommandLine::from_arg_matches(&given)?, given));
     };
     let given = groups::shortened(CargoLine::command(), "cargo").try_get_matches_from(words)?;
-    let CargoLine { arguments, verbose, no_sandbox } = CargoLine::from_arg_matches(&given)?;
-    Ok((CommandLine { command: Command::Cargo(arguments), verbose, no_sandbox }, given))
+    let CargoLine { arguments, verbose, isolation } = CargoLine::from_arg_matches(&given)?;
+    Ok((CommandLine { command: Command::Cargo(arguments), verbose, isolation }, given))
 }
 
 /// Runs the command that the process's arguments name.
@@ -155,8 +163,11 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
         conflicts::refuse_shared_files(given.subcommand().map_or(given, |(_, inner)| inner))?;
         conflicts::idle_options(command, given).iter().for_each(|warning| eprintln!("atomfix: warning: {warning}"));
     }
-    if line.no_sandbox {
+    if line.isolation.no_sandbox {
         sandbox::turn_off();
+    }
+    if line.isolation.allow_services {
+        sandbox::allow_services();
     }
     let detail = if line.verbose { Detail::Full } else { Detail::Brief };
     match line.command {

@@ -48,9 +48,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         return emit_test(&options);
     }
     let settings = arguments.memory_model.unwrap_or_default().into();
-    let replay = || progress::shown(|observer| driver::replay::replay_with(&options, settings, observer));
-    // The run under gdb is the real one.
-    let replayed = if arguments.gdb { replay() } else { driver::replay::leaving_files(&options, replay) }?;
+    let replayed = progress::shown(|observer| driver::replay::replay_with(&options, settings, observer))?;
     render::replay::show(&replayed, detail);
     let exit = exit(&replayed)?;
     if arguments.gdb {

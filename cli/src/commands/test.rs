@@ -11,7 +11,7 @@ use driver::suite::{Options, Outcome, Status, Tested};
 use driver::{Failure, Observer};
 
 use super::shared::{Search, SuiteReports};
-use crate::options::NO_SANDBOX;
+use crate::options::{ALLOW_SERVICES, NO_SANDBOX};
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -177,9 +177,9 @@ fn fix(tested: &Tested, options: &Options) -> anyhow::Result<()> {
 /// Runs one `fix` command. Returns its patch file, if it wrote a patch.
 pub(super) fn run_fix(name: &str, (mut command, patch): (Command, PathBuf)) -> anyhow::Result<Option<PathBuf>> {
     println!("\n{}", render::test::plain(&format!("fixing {name}")));
-    if !sandbox::is_on() {
-        command.env(NO_SANDBOX, "true");
-    }
+    command.envs(
+        [(NO_SANDBOX, !sandbox::is_on()), (ALLOW_SERVICES, sandbox::are_services_allowed())].map(|(name, on)| (name, on.to_string())),
+    );
     let status = command.stdin(Stdio::null()).status().context("--fix: cannot run atomfix")?;
     let is_written = status.success() && patch.metadata().is_ok_and(|file| file.len() > 0);
     Ok(is_written.then_some(patch))

@@ -8,7 +8,6 @@ use std::process::Command;
 use driver::Failure;
 use driver::replay::Replayed;
 use explorer::target::process::debug;
-use explorer::target::surroundings::Surroundings;
 
 /// Goes up from our own function to the frame of the program, if that still runs.
 const SELECT: &str = "python exec(\"f = gdb.selected_inferior().pid and gdb.selected_frame()\\nwhile f and f.older() and (not f.find_sal().symtab or any(part in f.find_sal().symtab.fullname() for part in ('runtime-rt/', '/rustc/', '/library/'))): f = f.older()\\nf.select() if f else print('atomfix: the program left the schedule under gdb; replay it without --gdb')\")";
@@ -18,7 +17,7 @@ const SAY: &str = "printf \"\\nstopped after step %lu of the schedule, where t%u
 pub(crate) fn run(replayed: &Replayed) -> Result<(), Failure> {
     let command = |variables: &[(&'static str, String)]| {
         let mut command = Command::new("gdb");
-        Surroundings::current().apply(command.args(["-q", "-nx"]));
+        command.args(["-q", "-nx"]);
         let mut say = |text: &str| {
             command.arg("-ex").arg(text);
         };

@@ -55,7 +55,7 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
         Event::Exploring { program, progress } => spinner.set_message(exploring(program, progress)),
         _ => {}
     };
-    let warn = || sandbox::new_refusal().into_iter().for_each(|refusal| observer(Event::Warning(&without_sandbox(refusal))));
+    let warn = || sandbox::newly_withheld().into_iter().for_each(|what| observer(Event::Warning(&withheld(what))));
     let result = stage(&|event| (warn(), observer(event)).1, &|line| spinner.suspend(|| println!("{line}")));
     warn();
     drop(running);
@@ -70,8 +70,8 @@ pub(crate) fn warn(event: Event<'_>) {
     }
 }
 
-fn without_sandbox(sandbox::Refusal { why, help, .. }: &sandbox::Refusal) -> String {
-    format!("warning: no sandbox, so every execution can change your files: {why}\n  help: {help}; --no-sandbox hides this warning")
+fn withheld(what: &sandbox::Withheld) -> String {
+    format!("warning: the sandbox has kept the program from {what}\n  help: {}", what.help())
 }
 
 fn exploring(program: &str, progress: Progress) -> String {

@@ -6,12 +6,14 @@ use crate::profile::sandbox::{SOURCE, Sandbox};
 fn a_redirected_file_reaches_every_run() {
     let sandbox = Sandbox::new();
     sandbox.write("input", "ab");
-    sandbox.shell("\"$ATOMFIX\" profile ./app --seed 1 --runs 3 --no-experiments -- copy < input").good();
+    sandbox.shell("\"$ATOMFIX\" profile ./app --seed 1 --runs 3 -- copy < input").good();
+    assert_eq!(sandbox.read("log"), b"ab", "the real run");
+    sandbox.shell("rm log; \"$ATOMFIX\" profile ./app --seed 1 --runs 3 --no-sandbox --no-experiments -- copy < input").good();
     assert_eq!(sandbox.read("log"), b"ab".repeat(4), "three runs and the uninstrumented one");
     sandbox.shell("rm log; \"$ATOMFIX\" profile ./app --seed 1 --runs 3 --no-sandbox -- copy < input").good();
     let log = sandbox.read("log");
     assert!(log.len() > 8 && log.starts_with(&b"ab".repeat(5)), "the experiments read it too");
-    sandbox.shell("rm log; \"$ATOMFIX\" profile ./app --seed 1 --runs 2 --swap -- ./app copy < input").good();
+    sandbox.shell("rm log; \"$ATOMFIX\" profile ./app --seed 1 --runs 2 --no-sandbox --swap -- ./app copy < input").good();
     assert_eq!(sandbox.read("log"), b"ab".repeat(2));
 }
 

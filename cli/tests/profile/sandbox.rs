@@ -114,9 +114,9 @@ impl Sandbox {
     }
 
     /// Starts `atomfix`, without a time limit in between, so that signals reach it.
-    pub(crate) fn start(&self, arguments: &[&str]) -> Child {
+    pub(crate) fn start(&self, arguments: &[&str], output: impl Into<Stdio>) -> Child {
         let mut command = Command::new(env!("CARGO_BIN_EXE_atomfix"));
-        command.args(arguments).current_dir(self.folder.path()).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        command.args(arguments).current_dir(self.folder.path()).stdin(Stdio::null()).stdout(output).stderr(Stdio::null());
         command.spawn().expect("atomfix starts")
     }
 

@@ -1,5 +1,7 @@
 //! `--swap`: a command with the recording build in the program's place.
 
+use std::process::Stdio;
+
 use crate::profile::sandbox::Sandbox;
 
 const SUITE: &str = "./app; ./app serve fifo & read line < fifo; kill $!; wait $!; ./app fork";
@@ -35,9 +37,11 @@ fn nothing_of_a_failing_suite_is_merged() {
 #[test]
 fn a_suite_that_fails_at_first_is_repeated_unless_the_runs_are_given() {
     let (sandbox, suite) = (Sandbox::new(), "./app; ! mkdir once");
-    sandbox.atomfix(&["profile", "./app", "--seed", "1", "--swap", "--runs", "1", "--", "sh", "-c", suite]).refused("no run passed");
+    sandbox
+        .atomfix(&["profile", "./app", "--seed", "1", "--no-sandbox", "--swap", "--runs", "1", "--", "sh", "-c", suite])
+        .refused("no run passed");
     sandbox.shell("rmdir once").good();
-    let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--swap", "--", "sh", "-c", suite]).good();
+    let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--no-sandbox", "--swap", "--", "sh", "-c", suite]).good();
     assert!(said.out.contains("1 run passed, 1 failed"), "{}", said.out);
 }
 
@@ -58,12 +62,16 @@ fn a_suite_that_never_starts_the_program_teaches_nothing() {
 }
 
 #[test]
-fn an_interrupt_keeps_the_profile_and_puts_the_original_back() {
+fn an_interrupt_keeps_the_profile_and_the_original_stays_in_its_place() {
     let sandbox = Sandbox::new();
     sandbox.shell("mkfifo fifo").good();
+    let original = sandbox.read("app");
     for signal in ["INT", "TERM"] {
-        let mut atomfix = sandbox.start(&["profile", "./app", "--seed", "1", "--swap", "--", "./app", "serve", "fifo"]);
+        // Of all named pipes, only this one leads out of the sandbox.
+        let output = std::fs::File::options().read(true).write(true).open(sandbox.path("fifo")).expect("a pipe");
+        let mut atomfix = sandbox.start(&["profile", "./app", "--seed", "1", "--swap", "--", "./app", "serve", "/dev/stdout"], output);
         sandbox.shell("read line < fifo").good();
+        assert!(sandbox.read("app") == original, "the program was replaced");
         sandbox.shell(&format!("kill -{signal} {}", atomfix.id())).good();
         assert_eq!(atomfix.wait().expect("it ended").code(), Some(0), "{signal}");
         assert!(sandbox.has_profile());
@@ -72,13 +80,14 @@ fn an_interrupt_keeps_the_profile_and_puts_the_original_back() {
 }
 
 #[test]
-fn the_next_command_undoes_what_a_killed_one_left() {
+fn without_a_sandbox_the_next_command_undoes_what_a_killed_one_left() {
     let sandbox = Sandbox::new();
     sandbox.shell("mkfifo fifo").good();
     let suite = "./app serve fifo & echo $! > server; wait";
-    let mut atomfix = sandbox.start(&["profile", "./app", "--seed", "1", "--swap", "--", "sh", "-c", suite]);
+    let mut atomfix = sandbox.start(&["profile", "./app", "--seed", "1", "--no-sandbox", "--swap", "--", "sh", "-c", suite], Stdio::null());
     sandbox.shell("read line < fifo").good();
     sandbox.atomfix(&["infer", "./app"]).refused("another atomfix process has temporarily replaced it with an instrumented build");
+    sandbox.shell(&format!("pkill -KILL -P {} -f atomfix-guardia[n]", atomfix.id())).good();
     atomfix.kill().expect("killed");
     atomfix.wait().expect("it ended");
     sandbox.shell("kill $(cat server)").good();

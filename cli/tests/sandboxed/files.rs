@@ -45,6 +45,11 @@ fn random_changes_of_an_ordinary_user_are_dropped() {
 }
 
 #[test]
+fn random_changes_are_dropped_without_namespaces() {
+    random_changes_are_dropped(Who::Refused);
+}
+
+#[test]
 fn to_kill_atomfix_or_an_execution_leaves_no_change_process_or_mount() {
     for who in [Who::Own, Who::Ordinary] {
         let place = shuffled(who);
@@ -71,17 +76,45 @@ fn a_command_leaves_the_files_of_one_plain_run() {
         place.shell(&format!("rm -f runs; atomfix {command} -- writes")).has(code, &[]);
         assert_eq!(place.folder.read("runs"), "run\n", "{command}");
     }
-    // The timed run and those that were asked for, and none of the experiments.
-    place.shell("rm -r runs app.atomfix; atomfix profile ./app --runs 5 --seed 1 -- writes").has(0, &["experiments:"]);
-    assert_eq!(place.folder.read("runs"), "run\n".repeat(6));
+    for options in ["--runs 5 --", "--swap -- ./app"] {
+        place.shell(&format!("rm -r runs app.atomfix; atomfix profile ./app --seed 1 {options} writes")).has(0, &[]);
+        assert_eq!(place.folder.read("runs"), "run\n", "{options}");
+    }
+    place.shell("rm runs; atomfix test ./app --fix -- checks").has(1, &["fixing app"]);
+    assert_eq!(place.folder.read("runs").lines().count(), 1);
 }
 
 #[test]
-fn a_replayed_failure_leaves_its_files_once() {
+fn a_replayed_failure_changes_no_file() {
     let place = Place::with(Who::Own, "uses.c");
     place.shell("atomfix check ./app -- checks").has(1, &["count == 2"]);
-    place.shell("rm runs; atomfix replay app.atomfix/schedules/*.schedule").has(1, &["the same failure as recorded"]);
-    assert_eq!(place.folder.read("runs"), "wrong\n");
+    let replay = "atomfix replay app.atomfix/schedules/*.schedule";
+    place.shell(&format!("rm runs; {replay}")).has(1, &["the same failure as recorded"]);
+    place.shell(&format!("echo continue | {replay} --gdb")).has(1, &["stopped after step"]);
+    assert!(!place.folder.path("runs").exists());
+    place.shell(&format!("{replay} --no-sandbox")).has(1, &["the same failure as recorded"]);
+    assert!(place.folder.read("runs").contains("wrong\n"));
+}
+
+#[test]
+fn an_interrupt_does_not_cut_the_real_run_short() {
+    let script = "atomfix test ./app -- slow 2>&1 & until test -e runs; do kill -0 $!; sleep 0.02; done; kill $!; wait $! || :
+                  until grep ended runs; do sleep 0.1; done";
+    Place::with(Who::Own, "uses.c").shell(script).has(0, &["a plain run goes on as process"]);
+}
+
+#[test]
+fn a_test_whose_real_run_fails_does_not_pass() {
+    Place::with(Who::Own, "uses.c")
+        .shell("atomfix test ./app -- sandboxed")
+        .has(4, &["INCONCLUSIVE", "the plain run that wrote its files failed"]);
+}
+
+#[test]
+fn to_list_the_tests_keeps_the_log_of_the_last_ctest() {
+    let place = Place::with(Who::Own, "uses.c");
+    place.folder.write("CTestTestfile.cmake", "add_test(only app id)");
+    place.shell("ctest; cp Testing/Temporary/LastTest.log log; atomfix test .; cmp log Testing/Temporary/LastTest.log").has(0, &["PASS"]);
 }
 
 #[test]
@@ -97,7 +130,7 @@ fn a_test_puts_back_the_file_that_an_earlier_one_has_put_aside() {
     let place = Place::with(Who::Own, "uses.c");
     place.folder.write("move.c", "#include <stdio.h>\nint main(int count, char **words) { rename(words[1], words[2]); }");
     place.shell("atomfix cc move.c -o move; echo mine >settings").has(0, &[]);
-    for back in ["move saved settings)", "mv saved settings)\nset_tests_properties(back PROPERTIES DEPENDS aside)"] {
+    for back in ["move saved settings)", "mv saved settings)", "mv saved settings)\nset_tests_properties(back PROPERTIES DEPENDS aside)"] {
         let tests = format!("add_test(aside move settings saved)\nadd_test(work app writes)\nadd_test(back {back}");
         place.folder.write("CTestTestfile.cmake", tests);
         place.shell("atomfix test .").has(0, &["1 passed"]);
@@ -107,7 +140,7 @@ fn a_test_puts_back_the_file_that_an_earlier_one_has_put_aside() {
 
 #[test]
 fn older_folders_are_renamed_and_files_move_between_overlays() {
-    for who in [Who::Own, Who::Ordinary] {
+    for who in [Who::Own, Who::Ordinary, Who::Refused] {
         let place = Place::with(who, "uses.c");
         place.shell("mkdir -p folder/inner; touch folder/inner/old; atomfix check ./app -- moves").has(0, &["no failure found"]);
         assert!(place.folder.path("folder/inner/old").exists());
@@ -137,17 +170,7 @@ fn a_test_that_fails_only_in_the_sandbox_is_inconclusive() {
 }
 
 #[test]
-fn without_namespaces_that_is_said_once_and_no_file_is_removed() {
-    let place = Place::with(Who::Refused, "uses.c");
-    place.shell("atomfix doctor").has(0, &["sandbox: none", "namespaces are refused", "--security-opt"]);
-    let said = place.shell("atomfix test ./app --fix -- checks").has(1, &["--security-opt", "fixing app"]);
-    assert_eq!(said.err.matches("no sandbox").count(), 1, "{}", said.err);
-    assert!(place.folder.read("runs").contains("wrong\n"));
-    assert!(!place.shell("atomfix check ./app --no-sandbox -- writes").has(0, &[]).err.contains("no sandbox"));
-}
-
-#[test]
-fn without_namespaces_a_test_does_not_fail_over_what_its_cut_run_has_left() {
+fn a_test_does_not_fail_over_what_its_cut_run_has_left() {
     let source = "#include <assert.h>\n#include <pthread.h>\n#include <sys/stat.h>\n#include <unistd.h>
         static _Atomic int total;
         static void *work(void *p) { for (int n = 0; n < 20000; n++) total++; return p; }
@@ -157,9 +180,8 @@ fn without_namespaces_a_test_does_not_fail_over_what_its_cut_run_has_left() {
           work(0), pthread_join(thread, 0), rmdir(\"scratch\"); }";
     let place = Place::new(Who::Refused);
     place.folder.write("long.c", source);
-    place
-        .shell("atomfix cc -g -O1 -pthread long.c -o app; atomfix test ./app")
-        .has(4, &["INCONCLUSIVE", "a run has changed external state"]);
+    place.shell("atomfix cc -g -O1 -pthread long.c -o app; atomfix test ./app --max-schedules 3 --timeout 250").has(0, &["PASS"]);
+    place.shell("atomfix test ./app --no-sandbox").has(4, &["INCONCLUSIVE", "a run has changed external state"]);
 }
 
 #[test]

@@ -2,9 +2,11 @@
 
 mod files;
 mod generated;
+mod killed;
 mod machine;
 mod peers;
 mod recorded;
+mod supervised;
 
 use crate::check::sandbox::{Said, Sandbox};
 
@@ -17,28 +19,31 @@ enum Who {
     Ordinary,
     /// One for whom `unshare` fails.
     Refused,
+    /// Both.
+    OrdinaryRefused,
 }
 
 /// A folder with the sources of these tests, in which someone runs scripts.
 struct Place {
     folder: Sandbox,
     /// The words before each script's shell.
-    launcher: &'static str,
+    launcher: String,
 }
 
 impl Place {
     fn new(who: Who) -> Self {
         let folder = Sandbox::new();
         folder.shell(concat!("cp '", env!("CARGO_MANIFEST_DIR"), "'/tests/sandboxed/*.[ch] .")).has(0, &[]);
-        let (set_up, launcher) = match who {
-            Who::Ordinary if folder.shell("id -u").out == "0\n" => (
-                "mkdir bin; cp $(command -v atomfix) $(command -v atomfix-passes) bin; chown -R 65534:65534 .",
-                "ATOMFIX_LAUNCHER= HOME=$PWD PATH=$PWD/bin:/usr/bin:/bin setpriv --reuid=65534 --regid=65534 --clear-groups",
-            ),
-            Who::Own | Who::Ordinary => (":", ""),
-            Who::Refused => ("atomfix cc refuse.c -o refuse", "./refuse"),
-        };
-        folder.shell(set_up).has(0, &[]);
+        let mut launcher = String::new();
+        if matches!(who, Who::Refused | Who::OrdinaryRefused) {
+            folder.shell("atomfix cc refuse.c -o refuse").has(0, &[]);
+            launcher = "./refuse".to_owned();
+        }
+        if matches!(who, Who::Ordinary | Who::OrdinaryRefused) && folder.shell("id -u").out == "0\n" {
+            folder.shell("mkdir bin; cp $(command -v atomfix) $(command -v atomfix-passes) bin; chown -R 65534:65534 .").has(0, &[]);
+            let user = "setpriv --reuid=65534 --regid=65534 --clear-groups";
+            launcher = format!("ATOMFIX_LAUNCHER= HOME=$PWD PATH=$PWD/bin:/usr/bin:/bin {user} {launcher}");
+        }
         Self { folder, launcher }
     }
 

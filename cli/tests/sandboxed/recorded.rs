@@ -48,7 +48,8 @@ fn what_cannot_be_started_again_is_named_with_the_reason() {
     let open_pipe = "rm -f pipe; mkfifo pipe; exec 3<>pipe; printf ab >&3; ./app - <pipe";
     profile(&place, "./app --swap", open_pipe).has(0, &["explored: 0 of 1", "not explored: app -: the input could not be copied"]);
     let place = Place::with(Who::Refused, "sum.c");
-    profile(&place, "./app --swap", "printf ab | ./app -").has(0, &["not explored: app -: there is no sandbox"]);
+    profile(&place, "./app --swap --no-sandbox", "printf ab | ./app -").has(0, &["not explored: app -: there is no sandbox"]);
+    profile(&place, "./app --swap", "printf ab | ./app -").has(0, &["explored: 1 of 1"]);
 }
 
 #[test]

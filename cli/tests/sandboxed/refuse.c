@@ -1,7 +1,8 @@
-// Runs a command for which `unshare` fails, as under Docker's default profile.
+// Runs a command for which `unshare` fails, as under Docker's default profile. With LANDLOCK set, Landlock is missing too.
 #include <errno.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -9,7 +10,7 @@
 int main(int count, char **words) {
   struct sock_filter code[] = {
       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
-      BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_unshare, 0, 1),
+      BPF_JUMP(BPF_JMP | BPF_JEQ, getenv("LANDLOCK") ? SYS_landlock_create_ruleset : SYS_unshare, 0, 1),
       BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | EPERM),
       BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW),
   };

@@ -6,6 +6,7 @@
 #include <mqueue.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,9 +77,34 @@ int main(int n, char **words) {
   CASE(service) {
     struct sockaddr_in address = loopback(words[2]);
     struct sockaddr_un local = {AF_UNIX, "service"};
-    assert(!connect(socket(AF_INET, SOCK_STREAM, 0), (void *)&address, sizeof address));
-    assert(!connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&local, sizeof local));
+    if (atoi(words[2])) assert(!connect(socket(AF_INET, SOCK_STREAM, 0), (void *)&address, sizeof address));
+    else assert(!connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&local, sizeof local));
   }
+  CASE(notifies) {
+    struct sockaddr_in address = loopback(words[2]);
+    sendto(socket(AF_INET, SOCK_DGRAM, 0), "up", 2, 0, (void *)&address, sizeof address);
+  }
+  CASE(serves) {
+    struct sockaddr_in address = loopback("0");
+    struct sockaddr_un local = {AF_UNIX, "own"};
+    int by_port = socket(AF_INET, SOCK_STREAM, 0), by_name = socket(AF_UNIX, SOCK_STREAM, 0);
+    assert(!bind(by_port, (void *)&address, sizeof address) && !listen(by_port, 1));
+    assert(!getsockname(by_port, (void *)&address, &(socklen_t){sizeof address}));
+    assert(!connect(socket(AF_INET, SOCK_STREAM, 0), (void *)&address, sizeof address));
+    assert(!bind(by_name, (void *)&local, sizeof local) && !listen(by_name, 1));
+    assert(!connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&local, sizeof local) && !unlink("own"));
+  }
+  CASE(device) assert(open("/dev/null", O_WRONLY) >= 0 && posix_openpt(O_RDWR) >= 0 && open(words[2], O_WRONLY) >= 0);
+  CASE(sneaks) if (getenv("ATOMFIX_IN_SANDBOX")) {
+    char name[32];
+    int file = open("file", O_RDONLY);
+    sprintf(name, "/proc/self/fd/%d", file);
+    fchmod(file, 0600), futimens(file, (struct timespec[2]){0}), write(open(name, O_WRONLY | O_TRUNC), "a", 1), chmod(name, 0600);
+    link("file", "twin"), append("twin", "b"), symlink("file", "link"), append("link", "c"), append("/proc/self/cwd/file", "d");
+    kill(atoi(words[2]), SIGKILL);
+  }
+  CASE(slow) append("runs", "begun\n"), usleep(getenv("ATOMFIX_IN_SANDBOX") ? 0 : 2000000), append("runs", "ended\n");
+  CASE(sandboxed) append("runs", "run\n"), assert(getenv("ATOMFIX_IN_SANDBOX"));
   CASE(consumes) assert(!access("runs", R_OK));
   CASE(refuses) assert(!getenv("ATOMFIX_IN_SANDBOX"));
   pthread_t thread;

@@ -56,14 +56,16 @@ pub(crate) fn attend(command: &mut Command, mut work: impl FnMut() -> bool) -> i
     child.wait().map(|status| has_ended.then_some(status))
 }
 
-/// Runs a command that may start a server for later use. Its output is dropped. `None` if it was killed at the limit, or on request.
-pub(crate) fn run_leaving_children(command: &mut Command, limit: Duration, stop: fn() -> bool) -> io::Result<Option<ExitStatus>> {
-    let (mut child, begin) = (command.stdout(Stdio::null()).stderr(Stdio::null()).spawn()?, Instant::now());
+/// Runs a command on the user's real files, with its output dropped. To kill it or its children could leave a file half written, so at
+/// the limit or on request it is left running; the inner error then has its process ID.
+pub(crate) fn run_for_real(command: &mut Command, limit: Duration, stop: &dyn Fn() -> bool) -> io::Result<Result<ExitStatus, u32>> {
+    // In a group of its own, it does not get our Ctrl-C.
+    let (mut child, begin) = (command.stdout(Stdio::null()).stderr(Stdio::null()).process_group(0).spawn()?, Instant::now());
     while begin.elapsed() < limit && !stop() {
         if let Some(status) = child.try_wait()? {
-            return Ok(Some(status));
+            return Ok(Ok(status));
         }
         std::thread::sleep(POLL);
     }
-    child.kill().and_then(|()| child.wait()).map(|_| None)
+    Ok(Err(child.id()))
 }

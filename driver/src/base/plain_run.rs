@@ -12,18 +12,19 @@ use sandbox::digest::Lines;
 
 use super::{child, starts, stdin};
 
-/// The limit of the real run, which has just ended in the sandbox within a shorter one.
+/// How long we wait for the real run, which has just ended in the sandbox within a shorter time.
 const PATIENCE: Duration = Duration::from_secs(60);
+/// The variable by which `test --fix` tells `fix` that the test has had its real run, or is to get none.
+pub(crate) const ENV_NO_REAL_RUN: &str = "ATOMFIX_NO_REAL_RUN";
 
-/// What is said of [`Left::Nothing`], [`Left::PassesOnlyOutside`] and [`Left::FailsOnlyOutside`].
-pub(crate) const NOT_WRITTEN: &str = "a plain run did not end in time, so the program's files were not written";
+/// What is said of [`Left::PassesOnlyOutside`] and [`Left::FailsOnlyOutside`].
 pub(crate) const ONLY_OUTSIDE: &str = "it fails in the sandbox, but a plain run outside of it passes; try --no-sandbox";
 pub(crate) const FAILS_OUTSIDE: &str = "the plain run that wrote its files failed, though one in the sandbox had passed";
 
 #[derive(Clone, Debug)]
 pub(crate) struct PlainRun {
     program: PathBuf,
-    /// The file that runs under its name.
+    /// The file that runs under its name; empty if the arguments are a whole command.
     file: PathBuf,
     arguments: Vec<OsString>,
     surroundings: Surroundings,
@@ -32,7 +33,9 @@ pub(crate) struct PlainRun {
 /// What came of [`PlainRun::leave_files`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Left {
-    /// The files of one run, or none if none are due.
+    /// No real run was to be made.
+    Undue,
+    /// The files of one run.
     Files,
     /// The same, and that run passed after it had failed in the sandbox.
     PassesOnlyOutside,
@@ -40,12 +43,33 @@ pub(crate) enum Left {
     FailsOnlyOutside,
     /// The program does not end in time, and to kill it could leave a file half written.
     Nothing,
+    /// The real run has not ended yet, in the process with this ID.
+    Running(u32),
+}
+
+impl Left {
+    /// What the user has to know of the files.
+    pub(crate) fn warning(self) -> Option<String> {
+        match self {
+            Self::Nothing => Some("a plain run did not end in time, so the program's files were not written".to_owned()),
+            Self::Running(process) => {
+                Some(format!("a plain run goes on as process {process}, since a kill could leave its files half written"))
+            }
+            Self::FailsOnlyOutside => Some(FAILS_OUTSIDE.to_owned()),
+            Self::Undue | Self::Files | Self::PassesOnlyOutside => None,
+        }
+    }
 }
 
 impl PlainRun {
     /// In the calling thread's surroundings.
     pub(crate) fn new(program: &Path, arguments: &[OsString]) -> Self {
         Self { program: program.to_owned(), file: program.to_owned(), arguments: arguments.to_vec(), surroundings: Surroundings::current() }
+    }
+
+    /// The same for a command, whose program is looked for as by a shell.
+    pub(crate) fn of_command(words: &[OsString]) -> Self {
+        Self { file: PathBuf::new(), ..Self::new(words.first().map_or(Path::new(""), Path::new), words) }
     }
 
     /// The same with another build of the program.
@@ -73,7 +97,8 @@ impl PlainRun {
         if starts::recording(&self.arguments).is_some() {
             return None;
         }
-        let (mut command, name, arguments) = match self.arguments.split_first().filter(|_| capture::find::is_library(&self.program)) {
+        let is_command = self.file.as_os_str().is_empty() || capture::find::is_library(&self.program);
+        let (mut command, name, arguments) = match self.arguments.split_first().filter(|_| is_command) {
             Some((host, arguments)) => (Command::new(host), host.as_os_str(), arguments),
             None => (Command::new(std::path::absolute(&self.file).ok()?), self.program.as_os_str(), &self.arguments[..]),
         };
@@ -86,19 +111,37 @@ impl PlainRun {
         sandbox::is_on() && !stop() && !capture::find::is_generated(&self.program) && observe(|| self.status(limit, stop)).1.leaves_files
     }
 
-    /// Runs it outside the sandbox, if it ends within `limit` inside. Generated calls never run there, and without a sandbox the
-    /// explored executions have written the files.
+    /// Runs it outside the sandbox, if it ends within `limit` inside, and does not fail there for lack of a service.
     pub(crate) fn leave_files(&self, limit: Duration, stop: fn() -> bool) -> Left {
-        if !sandbox::is_on() || stop() || starts::recording(&self.arguments).is_some() || capture::find::is_generated(&self.program) {
-            return Left::Files;
+        if !self.may_be_real() || stop() {
+            return Left::Undue;
         }
-        let Some(inside) = self.status(limit, stop) else { return if stop() { Left::Files } else { Left::Nothing } };
-        let real = Self { surroundings: self.surroundings.clone().real(), ..self.clone() };
-        let passes = real.status(PATIENCE.max(limit.saturating_mul(2)), stop).is_some_and(|status| status.success());
-        match (inside.success(), passes) {
-            (false, true) => Left::PassesOnlyOutside,
-            (true, false) if !stop() => Left::FailsOnlyOutside,
-            _ => Left::Files,
+        let (inside, found) = observe(|| self.status(limit, stop));
+        match inside.map(|status| status.success()) {
+            None if !stop() => Left::Nothing,
+            Some(passes) if passes || found.withheld.is_none() => self.for_real(passes, PATIENCE.max(limit.saturating_mul(2)), &stop),
+            _ => Left::Undue,
         }
+    }
+
+    /// Runs it outside the sandbox, after it has passed inside or not. It is never killed, and waited for until `limit`.
+    pub(crate) fn for_real(&self, passes_inside: bool, limit: Duration, stop: &dyn Fn() -> bool) -> Left {
+        let Some(mut command) = self.command().filter(|_| self.may_be_real()) else { return Left::Undue };
+        self.surroundings.apply(&mut command);
+        match child::run_for_real(&mut command, limit, stop) {
+            Ok(Err(process)) => Left::Running(process),
+            Ok(Ok(status)) if status.success() && !passes_inside => Left::PassesOnlyOutside,
+            Ok(Ok(status)) if !status.success() && passes_inside => Left::FailsOnlyOutside,
+            Ok(Ok(_)) => Left::Files,
+            Err(_) => Left::Undue,
+        }
+    }
+
+    /// Generated calls never run outside the sandbox, and without one the other runs have written the files.
+    fn may_be_real(&self) -> bool {
+        sandbox::is_on()
+            && starts::recording(&self.arguments).is_none()
+            && !capture::find::is_generated(&self.program)
+            && std::env::var_os(ENV_NO_REAL_RUN).is_none()
     }
 }

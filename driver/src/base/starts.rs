@@ -1,4 +1,4 @@
-//! Adjusts the environment in which a user's program starts, for example by preloading a library or giving it a private network.
+//! Adjusts the environment in which a user's program starts, for example by preloading a library.
 
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt;
@@ -22,18 +22,6 @@ pub(crate) fn preloading(old: &Surroundings, library: &Path) -> Surroundings {
         new.variables.push((name.into(), old.map_or_else(|| entry.to_owned(), |old| OsString::from_iter([entry, ":".as_ref(), &old]))));
     }
     new
-}
-
-/// The same with a network of its own.
-pub(crate) fn with_own_network(mut surroundings: Surroundings) -> Surroundings {
-    surroundings.sandbox.iter_mut().for_each(|sandbox| sandbox.network = sandbox::Network::Own);
-    surroundings
-}
-
-/// The same without the machine's Unix sockets either.
-pub(crate) fn without_peers(mut surroundings: Surroundings) -> Surroundings {
-    surroundings.sandbox.iter_mut().for_each(|sandbox| sandbox.hides_sockets = true);
-    with_own_network(surroundings)
 }
 
 /// What the processes of a script do not pass on: our library, the shell's own variables, and what a suite expects of the script's output.

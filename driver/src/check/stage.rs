@@ -181,7 +181,10 @@ fn explore(
         (None, Some(parts)) => parts::run(runner, &parts),
         (None, None) => search::run(runner, Goal::Portfolio, model),
     };
-    let Joined { mut explored, saved } = isolation::for_workers(&runner, options).enter(|| guided.run(&runner, search))?;
+    let surroundings = isolation::for_workers(&runner, options)?;
+    let (joined, found) = observe(|| surroundings.enter(|| guided.run(&runner, search)));
+    let Joined { mut explored, saved } = joined?;
+    isolation::refuse_needy(&runner, &explored, found)?;
     if options.cluster.is_none() && options.prediction.is_none() && in_parts(options, subject, build).is_none() {
         isolation::refuse_leftovers(&runner, &explored, |runner| Ok(guided.run(runner, search)?.explored))?;
     }

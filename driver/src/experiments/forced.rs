@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
+use explorer::target::surroundings::observe;
 use model::observation::Observations;
 use model::report::Build;
 use profiler::run::Statuses;
@@ -16,6 +17,7 @@ use crate::base::event::{Observer, without_warnings};
 use crate::base::input::scratch;
 use crate::build::gated::Subject;
 use crate::check::exploration::{fails, has_ended};
+use crate::check::isolation;
 use crate::infer;
 use crate::profile::{LEAST_RUNS, LONGEST_ROUND, Options, Profiled, ROUNDS, run_plain};
 use crate::project::constraints::Justified;
@@ -95,7 +97,9 @@ pub fn experiment(
 fn explore(options: &Options, subject: Subject, runs: &Observations, conditions: Conditions<'_>) -> Result<Experiments, Failure> {
     let (original, rounds) = (conditions.runner(subject, Build::Original)?, conditions.rounds);
     rounds.measure(&original)?;
-    let searched = rounds.search(&original, End::FirstFailure, rounds.round())?;
+    let (searched, found) = observe(|| rounds.search(&original, End::FirstFailure, rounds.round()));
+    let searched = searched?;
+    isolation::refuse_needy(&original, &searched, found)?;
     let parts = parts_without_statistics(&original.subject, &infer::Options::new(&options.program), conditions.observer)?;
     let forcing = Forcing::of(parts.iter().flat_map(|part| part.inputs.suspects()).collect());
     let is_too_long = !has_ended(&searched);

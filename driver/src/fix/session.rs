@@ -8,7 +8,7 @@ use explorer::target::surroundings::observe;
 use super::options::Options;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::plain_run::{Left, NOT_WRITTEN, PlainRun};
+use crate::base::plain_run::{Left, PlainRun};
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::check::STEP_TIMEOUT;
@@ -22,9 +22,8 @@ pub fn as_its_test<T>(options: &Options, observer: Observer<'_>, work: impl FnOn
     let (program, arguments) = (&options.infer.program, options.test_arguments().unwrap_or_default());
     with_fixtures((program, &arguments), options.stop, observer, || {
         let (result, found) = observe(work);
-        if found.leaves_files && PlainRun::new(program, &arguments).leave_files(STEP_TIMEOUT, options.stop) == Left::Nothing {
-            observer(Event::Warning(NOT_WRITTEN));
-        }
+        let left = found.leaves_files.then(|| PlainRun::new(program, &arguments).leave_files(STEP_TIMEOUT, options.stop));
+        left.and_then(Left::warning).into_iter().for_each(|warning| observer(Event::Warning(&warning)));
         result
     })
 }

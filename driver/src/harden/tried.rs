@@ -14,6 +14,7 @@ use model::budget::Pending;
 use model::cause::Cause;
 use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::LockId;
+use sandbox::Swap;
 
 use super::counts::Counts;
 use crate::base::error::Failure;
@@ -21,9 +22,6 @@ use crate::base::input::scratch;
 use crate::base::{child, stdin};
 use crate::project::command::ProfiledCommand;
 
-/// Puts the file `$1` in the place of `$2`, with that one's time so that `make` keeps it, and runs the other words.
-const REPLACE: &str =
-    r#"cp -- "$1" "$2.hardened" && touch -r "$2" -- "$2.hardened" && mv -f -- "$2.hardened" "$2" && shift 2 && exec "$@""#;
 /// A run may take twice as long as a profiled one and this much more, which covers a revocation by `timeout`.
 const GRACE: Duration = Duration::from_secs(10);
 /// No run takes longer. Of a longer command, the processes that have ended by then count.
@@ -135,13 +133,13 @@ impl Trial<'_> {
         let mut surroundings = Surroundings::default().keeping(folder.path());
         surroundings.folder = Some(PathBuf::from(&self.command.folder));
         surroundings.variables.push((ENV_OPTIONS.into(), format!("stats=1:log={}{options}", log.display()).into()));
-        let mut command = Command::new("sh");
-        command.args(["-c", REPLACE, "sh"]).args([file.canonicalize().map_err(failed)?, self.original.canonicalize().map_err(failed)?]);
-        command.args(&self.command.words).stdin(stdin::for_run()?).stdout(Stdio::null()).stderr(Stdio::null());
-        let (prepared, begin) = (surroundings.prepare(&mut command).map_err(failed)?, Instant::now());
-        if !prepared.is_enclosed() {
-            return Err(Failure::internal("a hardened file was to be tried without a sandbox"));
-        }
+        let Some((sandbox, (program, arguments))) = surroundings.sandbox.as_mut().zip(self.command.words.split_first()) else {
+            return Err(Failure::internal("a hardened file was to be tried without a sandbox or a command"));
+        };
+        sandbox.swaps.push(Swap { place: self.original.canonicalize().map_err(failed)?, file: file.to_owned() });
+        let mut command = Command::new(program);
+        command.args(arguments).stdin(stdin::for_run()?).stdout(Stdio::null()).stderr(Stdio::null());
+        let (_prepared, begin) = (surroundings.prepare(&mut command).map_err(failed)?, Instant::now());
         let limit = self.command.time.saturating_mul(2).saturating_add(GRACE).min(LONGEST);
         let has_passed = child::wait(&mut command, limit, || false).is_ok_and(|status| status.is_some_and(|status| status.success()));
         Ok(Run { has_passed, time: begin.elapsed(), log: String::from_utf8_lossy(&fs::read(log).unwrap_or_default()).into_owned() })

@@ -86,8 +86,8 @@ impl Runner {
         };
         let (input, surroundings) = (stdin::for_run()?, Surroundings::current().keeping(self.scratch.path()));
         let setting = recorded.map(|recorded| recorded.setting).unwrap_or_default();
-        let run = || execute_prepared(&execution, input, Stop::Kill, |command| surroundings.prepare(command));
-        let run = swapped(replaced, setting, observer, run)??;
+        let run = |surroundings: &Surroundings| execute_prepared(&execution, input, Stop::Kill, |command| surroundings.prepare(command));
+        let run = swapped(replaced, (surroundings, setting), observer, run)??;
         // The watchdog takes any wait beyond the limit for a deadlock.
         let was_cut = run.finished.ending == Ending::TimedOut && execution.limit < Some(limit);
         Ok((!was_cut && !self.interrupt.requested()).then_some(run))

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use explorer::target::surroundings::observe;
 use inference::pauses::{Place, places};
 use inference::repair::Rules;
 use model::ids::SiteKey;
@@ -173,7 +174,12 @@ impl Runner<'_> {
         (self.task.observer)(Event::Forcing { run: self.runs });
         let place = |&site: &SiteKey| (site, pauses::Place { firsts: &self.places[&site].firsts, count: self.count(site) });
         let steering = pauses::write(self.task.recordings, &group.iter().map(place).collect())?;
-        let (ending, mut recorded) = run_steered(self.task, Seed(self.runs.into()), steering)?;
+        let (ran, found) = observe(|| run_steered(self.task, Seed(self.runs.into()), steering));
+        let (ending, mut recorded) = ran?;
+        // The profiled runs had it, so such a failure says nothing about the program.
+        if let Some(what) = found.withheld.filter(|_| group.is_empty() && ending != Ending::Passed) {
+            return Err(Failure::usage(format!("the command fails without {what}"), what.help()));
+        }
         let counts = pauses::read(self.task.recordings)?;
         let is_new = |site: &SiteKey| counts.get(site).is_some_and(|count| count.interleaved > self.count(*site).interleaved);
         let interleaved = group.iter().copied().filter(is_new).collect();

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use explorer::target::surroundings::Surroundings;
+use explorer::target::surroundings::{self, Surroundings};
 use inference::correlate::Subject;
 use model::abi::ENV_RECORD;
 use model::delays::Delays;
@@ -21,6 +21,7 @@ use profiler::perturb::{Seed, Watching, record_setting};
 use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared, execute_until_silent};
 use profiler::symbols::Symbols;
 use profiler::wanted::{Search, unseen};
+use sandbox::Network;
 
 use super::correlation::{self, Steps};
 use super::options::{LEAST_RUNS, LONGEST_ROUND, Options};
@@ -30,8 +31,10 @@ use super::tally::Tally;
 use super::target::{Shape, Target};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::plain_run::PlainRun;
 use crate::base::stdin;
 use crate::project::load::add_new;
+use crate::project::swapped::swapped;
 
 /// A command that has failed so often is given up.
 const MOST_FAILING: u32 = 10;
@@ -99,12 +102,33 @@ impl Task<'_> {
         matches!(self.purpose, Purpose::Repair(time) if hangs(tally) || started.elapsed() > if tally.passed > 0 { time / 2 } else { time })
     }
 
-    /// Only the runs that the user has asked for are real, and none that makes generated calls.
-    fn surroundings(&self) -> Surroundings {
+    /// Whether these are the few runs that the user has asked for, and none makes generated calls.
+    fn is_asked(&self) -> bool {
         let command = self.options.arguments.first().filter(|_| self.target.shape != Shape::Direct);
         let is_generated = capture::find::is_generated(command.map_or(&*self.options.program, Path::new));
+        self.purpose == Purpose::Asked && self.options.fuzzing.is_none() && !is_generated
+    }
+
+    /// Delays can bring a bug about, and a limit can end a run halfway, so no run changes the user's files.
+    fn surroundings(&self) -> Surroundings {
         let sandboxed = Surroundings::current().keeping(self.recordings.parent().unwrap_or(self.recordings));
-        if self.purpose == Purpose::Asked && !is_generated { sandboxed.real() } else { sandboxed }
+        if self.is_asked() { sandboxed.on(Network::Host) } else { sandboxed }
+    }
+
+    /// Gives the user the files that the recorded runs have written in the sandbox, by one plain run outside of it.
+    fn leave_files(&self, tally: &Tally, patience: Patience) {
+        let Options { program, arguments, interrupt, .. } = self.options;
+        let warning = match patience.limit_of_command() {
+            _ if tally.shut_down > 0 => Some("its changes to files were dropped; --no-sandbox keeps them".to_owned()),
+            Some(limit) if !interrupt.requested() => {
+                let run =
+                    if self.target.shape == Shape::Direct { PlainRun::new(program, arguments) } else { PlainRun::of_command(arguments) };
+                run.for_real(self.statuses() == Statuses::Judged, limit.max(Patience::default().limit()), &|| interrupt.requested())
+                    .warning()
+            }
+            _ => None,
+        };
+        warning.into_iter().for_each(|warning| (self.observer)(Event::Warning(&warning)));
     }
 
     /// All that is known so far.
@@ -136,7 +160,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<(Tall
     let subject = (steps.watching > 0).then(|| Subject::of(task.known.0));
     let is_by_command = task.target.shape != Shape::Direct && !task.options.paper;
     let mut starts = is_by_command.then(|| Starts::ask(&task.target.project, task.recordings));
-    let started = Instant::now();
+    let (started, mut writes_files) = (Instant::now(), false);
     for number in 0.. {
         if task.options.interrupt.requested()
             || task.is_given_up(&tally, started)
@@ -162,7 +186,9 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<(Tall
         if !task.options.paper {
             setting.push(format!(":operations=1:delay={}:serial={}", delays as u64, u8::from(adaptation.is_serial())));
         }
-        let Timed { finished, time, deadlocked, shut_down } = run_once(task, setting, patience)?;
+        let (timed, found) = surroundings::observe(|| run_once(task, setting, patience));
+        let Timed { finished, time, deadlocked, shut_down } = timed?;
+        writes_files |= found.leaves_files;
         let passing = if delays == Delays::None && orders.is_empty() { Outcome::Undisturbed } else { Outcome::Perturbed };
         let has_passed = finished.ending == Ending::Passed;
         let is_of_load = !has_passed && tally.passed == 0;
@@ -170,7 +196,8 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<(Tall
             let processes = observe(task.recordings, task.symbols, task.frees, outcome)?;
             let failed = processes.iter().filter(|process| is_of_load && !process.succeeded);
             add_new(&mut load, Observations { runs: failed.map(|own| (own.id, own.observed.clone())).collect(), ..Default::default() });
-            starts.iter_mut().try_for_each(|starts| starts.add(&processes)).map(|()| processes)
+            starts.iter_mut().for_each(|starts| starts.add(&processes));
+            Ok::<_, Failure>(processes)
         };
         let ending = match (task.options.paper, has_passed) {
             (true, false) => finished.ending,
@@ -191,10 +218,13 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<(Tall
         tally.count(ending, orders);
         collect::discard(task.recordings)?;
     }
-    starts.map(Starts::store).transpose()?;
     if tally.shut_down == 0 && !task.is_given_up(&tally, started) && !task.options.interrupt.requested() {
         tally.set_baseline(baseline(task, runs, patience)?);
     }
+    if writes_files && task.is_asked() {
+        task.leave_files(&tally, patience);
+    }
+    starts.map(Starts::store).transpose()?;
     stdin::unread().into_iter().for_each(|warning| (task.observer)(Event::Warning(warning)));
     Ok((tally, load))
 }
@@ -281,8 +311,8 @@ fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Ti
         execution.limit = Some(execution.limit.unwrap_or(time).min(time));
     }
     let silence = (execution.limit.is_none() && task.options.duration.is_none()).then_some(SILENCE);
-    let run = |execution: &Execution<'_>| {
-        let timed = execute_until_silent(execution, input, stop, silence, |command| task.surroundings().prepare(command))?;
+    let run = |execution: &Execution<'_>, surroundings: &Surroundings| {
+        let timed = execute_until_silent(execution, input, stop, silence, |command| surroundings.prepare(command))?;
         if silence.is_some() && timed.finished.ending == Ending::TimedOut && !timed.deadlocked {
             let minutes = SILENCE.as_secs() / 60;
             (task.observer)(Event::Warning(&format!(
@@ -293,11 +323,11 @@ fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Ti
         Ok::<_, Failure>(timed)
     };
     let Some((command, arguments)) = task.options.arguments.split_first().filter(|_| task.target.shape != Shape::Direct) else {
-        return run(&execution);
+        return run(&execution, &task.surroundings());
     };
     (execution.program, execution.arguments) = (Path::new(command), arguments);
     execution.output = if task.is_quiet { Output::Keep { folder: task.scratch, expected: None } } else { Output::Pass };
-    task.target.swapped(task.builds, &setting, task.observer, || run(&execution))?
+    swapped(&task.target.places(task.builds), (task.surroundings(), &setting), task.observer, |surroundings| run(&execution, surroundings))?
 }
 
 #[cfg(test)]

@@ -23,9 +23,9 @@ use crate::project::invocations::{Invocation, Start};
 pub(super) struct Starts<'a> {
     project: &'a Project,
     notes: PathBuf,
-    found: BTreeMap<u64, (Invocation, BTreeSet<SiteKey>)>,
+    found: BTreeMap<u64, (Noted, BTreeSet<SiteKey>)>,
     /// The invocations that ran code which no earlier one ran, and all that code.
-    tests: Vec<Invocation>,
+    tests: Vec<u64>,
     executed: BTreeSet<SiteKey>,
 }
 
@@ -39,7 +39,7 @@ impl<'a> Starts<'a> {
     }
 
     /// After a run.
-    pub(super) fn add(&mut self, processes: &[Process]) -> Result<(), Failure> {
+    pub(super) fn add(&mut self, processes: &[Process]) {
         for process in processes {
             let executed = || process.observed.run.sites.keys().chain(process.observed.activity.keys());
             let is_new = executed().any(|site| !self.executed.contains(site));
@@ -50,10 +50,8 @@ impl<'a> Starts<'a> {
             let Ok(noted) = Noted::read(&note) else { continue };
             let hash = noted.hash();
             if !self.found.contains_key(&hash) {
-                let copies = self.project.copies_of(hash)?;
-                let failed = |error| Failure::usage(format!("{}: cannot write: {error}", copies.display()), "free some space");
-                self.found.insert(hash, (noted.keep(&copies).map_err(failed)?, BTreeSet::new()));
-                self.tests.extend(is_new.then(|| self.found[&hash].0.clone()));
+                self.found.insert(hash, (noted, BTreeSet::new()));
+                self.tests.extend(is_new.then_some(hash));
             }
             self.executed.extend(executed());
             let sites = process.observed.run.met.keys().flat_map(|&(one, other)| [one, other]);
@@ -61,20 +59,27 @@ impl<'a> Starts<'a> {
         }
         // They lie in a folder that is removed as a whole.
         fs::read_dir(&self.notes).into_iter().flatten().flatten().for_each(|note| _ = fs::remove_dir_all(note.path()));
-        Ok(())
     }
 
     /// Stores them, each after those that reach more conflicts that no earlier one reaches. Later runs note nothing.
+    /// It looks which files the command leaves, so it comes after the real run.
     pub(super) fn store(self) -> Result<(), Failure> {
         let _ = fs::remove_dir_all(&self.notes);
+        let mut kept = BTreeMap::new();
+        for (hash, (noted, sites)) in self.found {
+            let copies = self.project.copies_of(hash)?;
+            let failed = |error| Failure::usage(format!("{}: cannot write: {error}", copies.display()), "free some space");
+            kept.insert(hash, (noted.keep(&copies).map_err(failed)?, sites));
+        }
+        let tests = Vec::from_iter(self.tests.iter().map(|hash| kept[hash].0.clone()));
         let (mut left, mut reached, mut ordered) =
-            (Vec::from_iter(self.found.into_values().filter(|(_, sites)| !sites.is_empty())), BTreeSet::new(), Vec::new());
+            (Vec::from_iter(kept.into_values().filter(|(_, sites)| !sites.is_empty())), BTreeSet::new(), Vec::new());
         while let Some(best) = (0..left.len()).max_by_key(|&at| left[at].1.difference(&reached).count()) {
             let (invocation, sites) = left.swap_remove(best);
             reached.extend(sites.into_iter().filter(|_| !invocation.starts.is_empty()));
             ordered.push(invocation);
         }
-        self.project.store_invocations(&ordered, &self.tests)
+        self.project.store_invocations(&ordered, &tests)
     }
 }
 

@@ -1,7 +1,6 @@
 //! What is profiled: a program with its libraries, one library in any host, or everything in a build tree.
 
 use std::collections::BTreeSet;
-use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -17,7 +16,7 @@ use crate::build::extracted::extracted;
 use crate::project::command::ProfiledCommand;
 use crate::project::linked::{self, Linked};
 use crate::project::load::has_conflicts;
-use crate::project::{Project, profiles, swapped};
+use crate::project::{Project, profiles};
 
 /// How the recording builds get to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,19 +79,12 @@ impl Target {
         matches!(self.shape, Shape::Tree | Shape::Library)
     }
 
-    /// Does something while the recording `builds` are in their originals' places.
-    pub(super) fn swapped<T>(
-        &self,
-        builds: &[PathBuf],
-        setting: &OsStr,
-        observer: Observer<'_>,
-        run: impl FnOnce() -> T,
-    ) -> Result<T, Failure> {
+    /// The files whose places the recording `builds` take.
+    pub(super) fn places(&self, builds: &[PathBuf]) -> Vec<(Project, PathBuf)> {
         if self.is_in_place() {
-            let places = Vec::from_iter(self.linked.iter().map(|linked| Project::of(&linked.path)).zip(builds.iter().cloned()));
-            return swapped::swapped(&places, setting, observer, run);
+            return self.linked.iter().map(|linked| Project::of(&linked.path)).zip(builds.iter().cloned()).collect();
         }
-        swapped::unguarded(&Vec::from_iter(builds.last().map(|build| (self.project.clone(), build.clone()))), setting, observer, run)
+        Vec::from_iter(builds.last().map(|build| (self.project.clone(), build.clone())))
     }
 
     /// Keeps the conflicts of failing runs for `fix`, beside the file that has them. Returns the first such file.

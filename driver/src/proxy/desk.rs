@@ -18,6 +18,7 @@ use explorer::target::watch::Explored;
 use model::ids::fnv1a_from;
 use model::report::FailureKind;
 use rustix::net::{Shutdown, SocketType};
+use sandbox::Network;
 use traffic::dialog::{ENV_FOLDER, Purpose, Transcript, Verdict};
 use traffic::plan::{Partner, Plan, Window};
 use traffic::recording::{Event, Recording, Runs};
@@ -26,7 +27,7 @@ use super::tap::{Tap, listen};
 use super::{referee, stored};
 use crate::base::error::Failure;
 use crate::base::input;
-use crate::base::starts::{self, without_peers};
+use crate::base::starts::{self};
 use crate::base::wording::counted;
 
 #[derive(Default)]
@@ -109,7 +110,7 @@ pub(crate) fn attending(arguments: &[OsString], build: &str, run: impl FnOnce() 
     let (recording, folder, unjudged) = (recording(path)?, input::scratch()?, AtomicUsize::new(0));
     let listener = listen(folder.path(), SocketType::STREAM).map(UnixListener::from);
     let listener = listener.map_err(|error| Failure::usage(format!("no temporary socket: {error}"), "set TMPDIR to a local folder"))?;
-    let (mut surroundings, is_over) = (without_peers(Surroundings::current()).keeping(folder.path()), AtomicBool::new(false));
+    let (mut surroundings, is_over) = (Surroundings::current().on(Network::Own).keeping(folder.path()), AtomicBool::new(false));
     surroundings.variables.push((ENV_FOLDER.into(), folder.path().into()));
     let mut explored = std::thread::scope(|scope| {
         // It ends with an error when the gate does.

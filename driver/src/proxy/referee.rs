@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use explorer::target::surroundings::Surroundings;
+use sandbox::Network;
 use traffic::dialog::{Transcript, Verdict};
 use traffic::recording::{Client, Event, Recording, What};
 
 use super::process::Process;
 use super::tap::{Link, Mode, News, Relay, Tap};
-use crate::base::starts::without_peers;
 
 /// How long an answer waits for the real server's.
 const LAG: Duration = Duration::from_millis(20);
@@ -82,7 +82,7 @@ pub(crate) fn judge(tap: &Tap, recording: &Recording, transcript: &Transcript, i
         verdict,
         is_over,
     };
-    match tap.run(&judge.command, without_peers(Surroundings::default()), &mut referee) {
+    match tap.run(&judge.command, Surroundings::default().on(Network::Own), &mut referee) {
         Ok(Some(status)) if status.success() => Verdict::Accepted,
         Ok(Some(_)) if referee.needed == 0 => Verdict::Rejected,
         _ => referee.verdict.unwrap_or(Verdict::Unknown),

@@ -12,7 +12,7 @@ use crate::base::child;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 
-/// How long such a test may take.
+/// How long we wait for such a test.
 const LIMIT: Duration = Duration::from_secs(300);
 
 /// The fixtures that some tests need.
@@ -157,5 +157,6 @@ impl<'c> Prepared<'c> {
 fn passes(helper: &Case, stop: fn() -> bool) -> bool {
     let mut command = Command::new(&helper.program);
     helper.surroundings.apply(command.args(&helper.arguments).stdin(Stdio::null()));
-    child::run_leaving_children(&mut command, LIMIT, stop).is_ok_and(|status| status.is_some_and(|status| status.success()))
+    // A clean-up must not overtake its set-up, so an interrupt only keeps one from starting.
+    !stop() && child::run_for_real(&mut command, LIMIT, &|| false).is_ok_and(|status| status.is_ok_and(|status| status.success()))
 }

@@ -16,11 +16,11 @@ use crate::base::plain_run::{Left, PlainRun};
 /// Which ports a test uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ports {
-    /// The host's, since no other test runs beside it or there is no sandbox.
+    /// Any, since no other test runs beside it or there is no sandbox.
     Shared,
     /// Those of a network of its own.
     Own,
-    /// The host's, since it needs that network, while no other such test runs.
+    /// The machine's, since it needs its services or there are no namespaces, while no other such test runs.
     InTurn,
 }
 
@@ -51,7 +51,7 @@ enum RealRun {
     /// Not due, on the files that so many real runs before it have left.
     Needless(PlainRun, usize),
     Due(PlainRun),
-    /// Due, and too long to be made between searches.
+    /// Due, but not made so far: it is too long to be made between searches, or was interrupted.
     Long(PlainRun),
     Made(Left),
 }
@@ -95,6 +95,8 @@ impl Neighborhood {
 
     /// Makes a test's real run, if one is due. Returns what came of it, now or earlier. One that does not end in time stays due.
     pub(super) fn settle(&self, test: Resident, limit: Duration, stop: fn() -> bool) -> Option<Left> {
+        // After the first real run, an interrupt must not keep a later test from undoing what that has done.
+        let stop = if locked(&self.runs).values().any(|run| matches!(run, RealRun::Made(_))) { || false } else { stop };
         self.reconsider(test, limit, stop);
         locked(&self.runs).get(&test).filter(|run| !matches!(run, RealRun::Needless(..)))?;
         let _turn = self.turn();
@@ -104,7 +106,7 @@ impl Neighborhood {
             RealRun::Made(left) => return Some(*left),
         };
         let left = due.leave_files(limit, stop);
-        locked(&self.runs).insert(test, if left == Left::Nothing { RealRun::Long(due) } else { RealRun::Made(left) });
+        locked(&self.runs).insert(test, if matches!(left, Left::Nothing | Left::Undue) { RealRun::Long(due) } else { RealRun::Made(left) });
         Some(left)
     }
 
@@ -112,7 +114,10 @@ impl Neighborhood {
     pub(super) fn settle_before(&self, test: Resident, limit: Duration, stop: fn() -> bool) -> bool {
         let is_due = |(&other, run): (&Resident, &RealRun)| matches!(run, RealRun::Due(_) | RealRun::Needless(..)).then_some(other);
         let due: Vec<Resident> = locked(&self.runs).range(..test).filter_map(is_due).collect();
-        due.into_iter().filter(|&other| self.settle(other, limit, stop).is_some_and(|left| left != Left::Nothing)).count() > 0
+        due.into_iter()
+            .filter(|&other| self.settle(other, limit, stop).is_some_and(|left| !matches!(left, Left::Nothing | Left::Undue)))
+            .count()
+            > 0
     }
 
     /// Makes all real runs that are still due, in the order of the suite.

@@ -139,7 +139,7 @@ impl Outcome {
         let schedule = Path::new(&self.checked.as_ref()?.result.failures.first()?.schedule);
         let (patch, mut command) = (std::path::absolute(schedule.parent()?).ok()?.with_extension("patch"), Command::new(atomfix));
         command.arg("fix").arg(&self.case.program).arg("--patch").arg(&patch).args(options.fix_flags());
-        command.arg("--").args(&self.case.arguments);
+        command.arg("--").args(&self.case.arguments).env(crate::base::plain_run::ENV_NO_REAL_RUN, "1");
         self.case.surroundings.apply(&mut command);
         Some((command, patch))
     }

@@ -25,7 +25,7 @@ use super::trial::{Trial, Trials, Try};
 use super::{children, cluster, grounds, overlapped, reports, uncontrolled};
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer};
-use crate::base::plain_run::{FAILS_OUTSIDE, Left, NOT_WRITTEN, ONLY_OUTSIDE};
+use crate::base::plain_run::{FAILS_OUTSIDE, Left, ONLY_OUTSIDE};
 use crate::build::gated::Subject;
 use crate::check::budget::{Part, with_overtime};
 use crate::coverage::Meter;
@@ -154,9 +154,8 @@ fn run(
         show_progress();
     };
     observer(Event::Testing { ended: 0, tests: cases.len() });
-    // A script is not explored, but may have to undo what the test that it depends on has done.
-    let takes_part = |case: &Case| programs.get(&case.program).is_some_and(Result::is_ok) || !case.fixtures.after.is_empty();
-    let may_run = |case: &Case| case.excluded.is_none() && !case.has_run && prepared.lacks(case).is_none() && takes_part(case);
+    // A script is not explored, but may have to undo what an earlier test has done.
+    let may_run = |case: &Case| case.excluded.is_none() && !case.has_run && prepared.lacks(case).is_none();
     let share = if options.is_job() { Share::Part } else { Share::Whole };
     let neighborhood = Neighborhood::of(share, cases.iter().enumerate().filter(|(_, case)| may_run(case)));
     let mut trials = Vec::new();
@@ -205,13 +204,17 @@ fn run(
         }
     };
     for (index, left) in neighborhood.settle_rest(options.step_timeout, options.stop) {
-        let warning = match left {
-            Left::Nothing => NOT_WRITTEN,
-            Left::PassesOnlyOutside if outcomes.get(&index).is_some_and(|outcome| outcome.status == Status::Inconclusive) => ONLY_OUTSIDE,
-            Left::FailsOnlyOutside if outcomes.get(&index).is_some_and(|outcome| outcome.status != Status::Failed) => FAILS_OUTSIDE,
-            _ => continue,
+        let warning = match (left, outcomes.get_mut(&index)) {
+            (Left::PassesOnlyOutside, Some(outcome)) if outcome.status == Status::Inconclusive => Some(ONLY_OUTSIDE.to_owned()),
+            (Left::FailsOnlyOutside, Some(outcome)) if outcome.status == Status::Passed => {
+                (outcome.status, outcome.summary) = (Status::Inconclusive, FAILS_OUTSIDE.to_owned());
+                ended(outcome);
+                None
+            }
+            (Left::FailsOnlyOutside, Some(outcome)) if outcome.status == Status::Failed => None,
+            _ => left.warning(),
         };
-        observer(Event::Warning(&format!("{}: {warning}", cases[index].name)));
+        warning.into_iter().for_each(|warning| observer(Event::Warning(&format!("{}: {warning}", cases[index].name))));
     }
     let mut outcomes: Vec<Outcome> = outcomes.into_values().collect();
     if options.overlap && job.is_none() {

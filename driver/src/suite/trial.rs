@@ -62,6 +62,8 @@ pub(super) struct Trial<'a> {
     pub(super) program: &'a Program,
     home: (&'a Neighborhood, Resident),
     ports: Ports,
+    /// What the sandbox has refused it.
+    withheld: Option<sandbox::Withheld>,
     spent: Duration,
     /// When all runs have to end, those that confirm or explain a failure included.
     pub(super) end: Option<Instant>,
@@ -138,6 +140,7 @@ impl<'a> Trial<'a> {
             program,
             home,
             ports: Ports::first(options.jobs),
+            withheld: None,
             spent: Duration::ZERO,
             end: None,
             reserved: Duration::ZERO,

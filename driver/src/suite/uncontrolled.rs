@@ -19,7 +19,6 @@ use super::outcome::{Outcome, Status};
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::base::plain_run::PlainRun;
-use crate::base::starts::with_own_network;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
 use crate::build::support;
@@ -115,8 +114,7 @@ fn run(
     let (case, name, file) = match &outcome.case.script {
         Some(script) => {
             support::exchanging([&subject.program, file], &library)?;
-            let case = script.preloading(&library);
-            (Case { surroundings: with_own_network(case.surroundings), ..case }, &script.program, &script.program)
+            (script.preloading(&library), &script.program, &script.program)
         }
         None => (outcome.case.clone(), &subject.program, file),
     };

@@ -53,11 +53,25 @@ pub(crate) enum Kind {
     Sealed,
     /// `/dev/null` in place of a socket, unless a writable folder around it decides.
     Hidden,
+    /// One of the [`DEVICES`], where the others cannot be opened.
+    Device,
 }
 
-/// Whether a program can reach the machine's Unix sockets.
+/// Those that nothing else on the machine depends on.
+pub(crate) const DEVICES: [&str; 6] = ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/tty"];
+
+/// A file that a program finds in the place of another.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Swap {
+    /// Its path in the sandbox. The folder must exist.
+    pub place: PathBuf,
+    /// Its real path.
+    pub file: PathBuf,
+}
+
+/// Whether a program can reach the machine's network, Unix sockets and devices.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Sockets {
+pub(crate) enum Machine {
     Shown,
     Hidden,
 }
@@ -68,7 +82,7 @@ pub(crate) type Layout = BTreeMap<PathBuf, Kind>;
 /// The mounts for a program that starts with these `words` in `folder`.
 pub(crate) fn layout<'a>(
     rights: Rights,
-    sockets: Sockets,
+    machine: Machine,
     folder: &'a Path,
     words: impl Iterator<Item = &'a OsStr>,
     kept: &[PathBuf],
@@ -78,8 +92,8 @@ pub(crate) fn layout<'a>(
     // Before the mounts are read, since looking at a folder may mount it.
     let named: Vec<PathBuf> = named.filter_map(|path| writable_folder(&folder.join(path))).collect();
     let mounts = mounts(&fs::read("/proc/self/mountinfo").unwrap_or_default());
-    let mut planner = Planner { rights, sockets, mounts: &mounts, layout: Layout::new() };
-    for (point, _) in mounts.iter().filter(|(_, own)| own.is_some_and(|is_writable| is_writable || sockets == Sockets::Hidden)) {
+    let mut planner = Planner { rights, machine, mounts: &mounts, layout: Layout::new() };
+    for (point, _) in mounts.iter().filter(|(_, own)| own.is_some_and(|is_writable| is_writable || machine == Machine::Hidden)) {
         planner.cover(point);
     }
     for folder in &named {
@@ -87,19 +101,20 @@ pub(crate) fn layout<'a>(
     }
     let mut layout = planner.layout;
     let bound = Vec::from_iter(bound());
-    layout.extend(bound.iter().filter(|_| sockets == Sockets::Hidden).map(|path| (path.clone(), Kind::Hidden)));
+    layout.extend(bound.iter().filter(|_| machine == Machine::Hidden).map(|path| (path.clone(), Kind::Hidden)));
     for path in mounts.into_keys().chain(bound) {
         if path.ancestors().skip(1).any(|folder| layout.contains_key(folder)) {
             layout.entry(path).or_insert(Kind::Shown);
         }
     }
-    layout.extend(kept.iter().filter_map(|path| Some((path.canonicalize().ok()?, Kind::Kept))));
+    layout.extend(DEVICES.iter().filter(|_| machine == Machine::Hidden).map(|path| (path.into(), Kind::Device)));
+    layout.extend(kept.iter().map(|path| (path.clone(), Kind::Kept)));
     layout
 }
 
 struct Planner<'a> {
     rights: Rights,
-    sockets: Sockets,
+    machine: Machine,
     mounts: &'a BTreeMap<PathBuf, Option<bool>>,
     layout: Layout,
 }
@@ -107,7 +122,7 @@ struct Planner<'a> {
 impl Planner<'_> {
     /// Gives a folder an overlay, or else the folders in it.
     fn cover(&mut self, folder: &Path) {
-        let hides = self.sockets == Sockets::Hidden;
+        let hides = self.machine == Machine::Hidden;
         self.layout.extend((hides && is_socket(folder)).then(|| (folder.to_owned(), Kind::Hidden)));
         if is_of_kernel(folder) {
             return;
@@ -139,11 +154,11 @@ impl Planner<'_> {
 }
 
 /// The devices and the kernel's own files, which an overlay would break.
-fn is_of_kernel(path: &Path) -> bool {
+pub(crate) fn is_of_kernel(path: &Path) -> bool {
     ["/proc", "/sys", "/dev"].iter().any(|top| path.starts_with(top)) && !path.starts_with("/dev/shm")
 }
 
-fn is_socket(path: &Path) -> bool {
+pub(crate) fn is_socket(path: &Path) -> bool {
     fs::metadata(path).is_ok_and(|file| file.file_type().is_socket())
 }
 

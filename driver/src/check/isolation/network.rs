@@ -1,19 +1,36 @@
-//! Which processes get a network of their own.
+//! Which network the processes of a search get, and what becomes of a search whose program needs more than it gets.
 
 use explorer::target::surroundings::{Surroundings, observe};
+use explorer::target::watch::Explored;
+use sandbox::{Findings, Network, Withheld};
 
 use super::first_run::first_run;
-use crate::base::starts::with_own_network;
-use crate::check::exploration;
+use crate::base::error::Failure;
 use crate::check::options::Options;
 use crate::check::runner::Runner;
+use crate::check::{exploration, plain};
 
-/// Processes that explore side by side each get their own ports, if a first run shows that the program needs nothing of the host's network.
-pub(in crate::check) fn for_workers(runner: &Runner<'_>, options: &Options) -> Surroundings {
-    let (shared, own) = (Surroundings::current(), with_own_network(Surroundings::current()));
-    if options.jobs.unwrap_or(1) == 1 || options.cluster.is_some() || !sandbox::is_on() {
-        return shared;
+/// Processes that explore side by side each get their own ports, unless a first run shows that the program needs the machine's services.
+pub(in crate::check) fn for_workers(runner: &Runner<'_>, options: &Options) -> Result<Surroundings, Failure> {
+    let (usual, own) = (Surroundings::current(), Surroundings::current().on(Network::Crowded));
+    let may_share = || sandbox::are_services_allowed() || sandbox::refusal_of_namespaces().is_some();
+    if options.jobs.unwrap_or(1) == 1 || options.cluster.is_some() || !sandbox::is_on() || !may_share() {
+        return Ok(usual);
     }
     let (run, found) = observe(|| own.enter(|| runner.search(&first_run(&runner.setup))));
-    if run.is_ok_and(|run| !exploration::fails(&run)) && !found.reaches_out { own } else { shared }
+    match found.withheld {
+        Some(port @ Withheld::Port(_)) => Err(needs(runner, &port)),
+        None if run.is_ok_and(|run| !exploration::fails(&run)) => Ok(own),
+        _ => Ok(usual),
+    }
+}
+
+/// A search shows nothing if every schedule has failed for lack of something that the sandbox withholds, as plain runs do there too.
+pub(crate) fn refuse_needy(runner: &Runner<'_>, explored: &Explored, found: Findings) -> Result<(), Failure> {
+    let needed = found.withheld.filter(|_| plain::never_passes(explored) && plain::fail_twice(runner, runner.limits.step));
+    needed.map_or(Ok(()), |what| Err(needs(runner, &what)))
+}
+
+fn needs(runner: &Runner<'_>, what: &Withheld) -> Failure {
+    Failure::usage(format!("{}: it needs {what}, which the sandbox withholds", runner.name()), what.help())
 }

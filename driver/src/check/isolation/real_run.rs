@@ -2,7 +2,7 @@
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::plain_run::{FAILS_OUTSIDE, Left, NOT_WRITTEN, ONLY_OUTSIDE, PlainRun};
+use crate::base::plain_run::{Left, ONLY_OUTSIDE, PlainRun};
 use crate::check::options::Options;
 use crate::check::plain;
 use crate::check::summary::CheckedBuild;
@@ -14,15 +14,14 @@ pub(in crate::check) fn leave_files(options: &Options, named: &mut CheckedBuild,
         return Ok(());
     }
     match PlainRun::new(&options.program, &options.arguments).leave_files(options.step_timeout, options.stop) {
-        Left::Nothing => observer(Event::Warning(NOT_WRITTEN)),
         // A search that has ended at its first failure does not show that all schedules fail.
         Left::PassesOnlyOutside if always_fails && named.explored.is_exhaustive() => {
             let what = format!("{}: {ONLY_OUTSIDE}", options.program.display());
             return Err(Failure::usage(what, "with --no-sandbox, let it work on copies of valuable files"));
         }
         Left::PassesOnlyOutside if always_fails => named.result.notes.insert(0, ONLY_OUTSIDE.to_owned()),
-        Left::FailsOnlyOutside if named.result.failures.is_empty() => observer(Event::Warning(FAILS_OUTSIDE)),
-        _ => {}
+        Left::FailsOnlyOutside if !named.result.failures.is_empty() => {}
+        left => left.warning().into_iter().for_each(|warning| observer(Event::Warning(&warning))),
     }
     Ok(())
 }

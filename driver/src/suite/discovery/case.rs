@@ -136,10 +136,11 @@ impl Case {
     }
 }
 
-/// What a build tool prints in a folder.
+/// What a build tool prints in a folder. It runs in the sandbox, since it may start the user's code, and CTest overwrites its last log.
 pub(super) fn ask(tool: &str, arguments: &[&str], folder: &Path, stop: fn() -> bool) -> Result<String, Failure> {
-    let ran = child::run(Command::new(tool).args(arguments).current_dir(folder).stdin(Stdio::null()), LISTING, stop)
-        .map_err(|error| Failure::toolchain(format!("{tool}: cannot be run: {error}"), "install it, or name one test program"))?;
+    let ran =
+        child::run_in(&Surroundings::default(), Command::new(tool).args(arguments).current_dir(folder).stdin(Stdio::null()), LISTING, stop)
+            .map_err(|error| Failure::toolchain(format!("{tool}: cannot be run: {error}"), "install it, or name one test program"))?;
     if ran.status.is_some_and(|status| status.success()) {
         return Ok(ran.output);
     }

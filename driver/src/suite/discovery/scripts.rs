@@ -20,7 +20,7 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
 use crate::base::plain_run::PlainRun;
-use crate::base::starts::{new_variable, with_own_network};
+use crate::base::starts::new_variable;
 use crate::build::support;
 use crate::suite::options::Options;
 
@@ -101,7 +101,7 @@ fn is_script(program: &Path, tree: &Path) -> bool {
 
 /// `None` if it did not end in time.
 fn status(case: &Case, limit: Duration, stop: fn() -> bool) -> Option<ExitStatus> {
-    let run = with_own_network(case.surroundings.clone()).enter(|| PlainRun::new(&case.program, &case.arguments));
+    let run = case.surroundings.enter(|| PlainRun::new(&case.program, &case.arguments));
     run.status(limit, stop)
 }
 

@@ -8,7 +8,6 @@ use explorer::target::surroundings::Surroundings;
 use super::case::Case;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::starts::with_own_network;
 use crate::servers::{self, Server};
 use crate::suite::options::Options;
 
@@ -33,7 +32,7 @@ pub(super) fn among(
     observer: Observer<'_>,
 ) -> Result<Vec<Case>, Failure> {
     let command = Vec::from_iter([script.program.clone().into()].into_iter().chain(script.arguments.clone()));
-    let servers = with_own_network(script.surroundings.clone()).enter(|| servers::of(programs, &command, limit, options.stop, observer))?;
+    let servers = script.surroundings.enter(|| servers::of(programs, &command, limit, options.stop, observer))?;
     Ok(cases(script, servers.0, observer))
 }
 

@@ -1,13 +1,13 @@
-//! Runs one stage of a test with the test's directory, environment and sandbox. The stage is repeated if the sandbox may have withheld
-//! something that a plain run has, such as the network or files left by earlier tests.
+//! Runs one stage of a test with the test's directory, environment and sandbox. The stage is repeated if the test may lack something that
+//! it can get, such as a port or the files of earlier tests. A test that fails for lack of anything else is inconclusive.
 
 use std::time::{Duration, Instant};
 
 use explorer::target::surroundings::observe;
+use sandbox::{Network, Withheld};
 
 use super::{Judged, LEAST_RUN, Trial};
-use crate::base::plain_run::{Left, ONLY_OUTSIDE};
-use crate::base::starts::with_own_network;
+use crate::base::plain_run::{Left, ONLY_OUTSIDE, PlainRun};
 use crate::suite::neighborhood::Ports;
 use crate::suite::outcome::{Outcome, Status};
 
@@ -20,7 +20,7 @@ impl Trial<'_> {
             let turn = (self.ports == Ports::InTurn).then(|| neighborhood.turn());
             let mut surroundings = self.case.surroundings.clone();
             surroundings.sites.clone_from(&self.program.sites);
-            let surroundings = if self.ports == Ports::Own { with_own_network(surroundings) } else { surroundings };
+            let surroundings = if self.ports == Ports::Own { surroundings.on(Network::Crowded) } else { surroundings };
             let (outcome, found) = observe(|| {
                 let failed = |trial: &Self, what: String| Some(trial.outcome(Status::Inconclusive, what, None));
                 surroundings.enter(|| stage(self).unwrap_or_else(|failure| failed(self, failure.what)))
@@ -31,15 +31,43 @@ impl Trial<'_> {
             }
             let lacks_something = is_first && self.first_fails;
             let has_failed = outcome.as_ref().is_some_and(|outcome| outcome.status == Status::Failed);
-            if self.ports == Ports::Own && (lacks_something || found.reaches_out && (is_first || has_failed)) {
+            let may_need = lacks_something || (found.withheld.is_some() && (is_first || has_failed));
+            let needs_turn = matches!(found.withheld, Some(Withheld::Port(_))) || (may_need && sandbox::are_services_allowed());
+            if self.ports == Ports::Own && needs_turn {
                 self.ports = Ports::InTurn;
             } else if !(lacks_something && neighborhood.settle_before(place, LEAST_RUN, self.options.stop)) {
-                break outcome;
+                break self.unless_needy(outcome, found.withheld, is_first);
             }
         };
         let outcome = outcome.and_then(|outcome| self.unless_known(self.settled(outcome)));
         self.spent += begin.elapsed();
         outcome.map(|outcome| Outcome { time: self.spent, ..outcome })
+    }
+
+    /// A failure is no verdict if a plain run fails too without what was withheld, or if the test did not ask for that while it passed.
+    fn unless_needy(&mut self, outcome: Option<Outcome>, withheld: Option<Withheld>, is_first: bool) -> Option<Outcome> {
+        let is_new = self.withheld.is_none();
+        self.withheld = self.withheld.take().or(withheld);
+        let Some(what) = &self.withheld else { return outcome };
+        let plain_run_fails = || {
+            let run = self.case.surroundings.enter(|| PlainRun::new(&self.case.program, &self.case.arguments));
+            !run.status(self.options.step_timeout, self.options.stop).is_some_and(|status| status.success())
+        };
+        let has_failed = outcome.as_ref().is_some_and(|outcome| outcome.status == Status::Failed);
+        if if is_first { self.first_fails && plain_run_fails() } else { is_new && has_failed } {
+            return Some(self.instead(outcome, &format!("it needs {what}; {}", what.help())));
+        }
+        outcome.map(|outcome| match outcome.status {
+            Status::Skipped => outcome,
+            _ => Outcome { summary: format!("{}; it ran without {what}", outcome.summary), ..outcome },
+        })
+    }
+
+    fn instead(&self, failed: Option<Outcome>, why: &str) -> Outcome {
+        // Its schedules would fail the next run at once.
+        let failures = failed.iter().flat_map(|outcome| &outcome.checked).flat_map(|checked| &checked.result.failures);
+        failures.for_each(|one| _ = std::fs::remove_file(&one.schedule));
+        self.outcome(Status::Inconclusive, why, None)
     }
 
     /// A failure of every run is no verdict if the test passes outside the sandbox.
@@ -49,8 +77,6 @@ impl Trial<'_> {
         if !(self.never_passes && outcome.status == Status::Failed && real_run() == Some(Left::PassesOnlyOutside)) {
             return outcome;
         }
-        // Its schedules would fail the next run at once.
-        outcome.checked.iter().flat_map(|checked| &checked.result.failures).for_each(|one| _ = std::fs::remove_file(&one.schedule));
-        self.outcome(Status::Inconclusive, ONLY_OUTSIDE, None)
+        self.instead(Some(outcome), ONLY_OUTSIDE)
     }
 }

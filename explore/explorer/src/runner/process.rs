@@ -123,13 +123,17 @@ pub fn input_file() -> io::Result<Option<File>> {
     ours.is_file().then(|| File::open(ours)).transpose()
 }
 
-/// Starts a debugger that is to start the program with the variables that `command` is given for it. It has the terminal.
+/// Starts a debugger that is to start the program with the variables that `command` is given for it. It has the terminal,
+/// and is in the sandbox too.
 pub fn debug(setup: &Setup, command: impl FnOnce(&[(&'static str, String)]) -> Command) -> io::Result<ExitStatus> {
     let page = page(Some(setup))?;
     let descriptor = page.as_raw_fd();
     let mut command = command(&environment(descriptor));
     // SAFETY: as in `start`.
     unsafe { command.pre_exec(move || keep_open(descriptor)) };
+    let mut surroundings = Surroundings::current();
+    surroundings.sandbox.iter_mut().for_each(|sandbox| sandbox.has_terminal = true);
+    let _prepared = surroundings.prepare(&mut command)?;
     command.status()
 }
 

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::vec::Vec;
 
-use sandbox::{Enclosed, Findings, Sandbox};
+use sandbox::{Enclosed, Findings, Network, Sandbox};
 
 use super::watched_sites::Sites;
 
@@ -23,7 +23,7 @@ pub struct Surroundings {
     pub folder: Option<PathBuf>,
     /// Variables that are set for it.
     pub variables: Vec<(OsString, OsString)>,
-    /// Its sandbox, where the machine allows one. `None` makes it a real run, which changes the user's files.
+    /// Its sandbox. `None` makes it a real run, which changes the user's files.
     pub sandbox: Option<Sandbox>,
     /// The sites whose coverage the engine measures.
     #[doc(hidden)]
@@ -41,12 +41,6 @@ impl Default for Surroundings {
 pub struct Prepared(pub(super) Option<Enclosed>);
 
 impl Prepared {
-    /// Whether the run has a sandbox.
-    #[must_use]
-    pub fn is_enclosed(&self) -> bool {
-        self.0.is_some()
-    }
-
     /// After the run: the digest of the files that it has changed, if its sandbox was to make one.
     #[must_use]
     pub fn digest(&self) -> Option<u64> {
@@ -56,7 +50,7 @@ impl Prepared {
 
 impl Drop for Prepared {
     fn drop(&mut self) {
-        FOUND.set(self.0.iter().fold(FOUND.get(), |found, enclosed| found | enclosed.findings()));
+        FOUND.set(self.0.iter().fold(FOUND.take(), |found, enclosed| found | enclosed.findings()));
     }
 }
 
@@ -68,8 +62,8 @@ std::thread_local! {
 /// Calls `work`, and also returns what the runs that it started on this thread have done in their sandboxes.
 pub fn observe<T>(work: impl FnOnce() -> T) -> (T, Findings) {
     let outer = FOUND.take();
-    let (result, found) = (work(), FOUND.get());
-    FOUND.set(outer | found);
+    let (result, found) = (work(), FOUND.take());
+    FOUND.set(outer | found.clone());
     (result, found)
 }
 
@@ -95,19 +89,19 @@ impl Surroundings {
         own.or_else(|| std::env::var_os(name))
     }
 
-    /// The same without a sandbox.
-    #[must_use]
-    pub fn real(mut self) -> Self {
-        self.sandbox = None;
-        self
-    }
-
     /// The same, where the program really writes to this file or folder.
     #[must_use]
     pub fn keeping(mut self, path: impl Into<PathBuf>) -> Self {
         if let Some(sandbox) = &mut self.sandbox {
             sandbox.kept.push(path.into());
         }
+        self
+    }
+
+    /// The same with another network.
+    #[must_use]
+    pub fn on(mut self, network: Network) -> Self {
+        self.sandbox.iter_mut().for_each(|sandbox| sandbox.network = network);
         self
     }
 

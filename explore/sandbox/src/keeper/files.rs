@@ -5,18 +5,20 @@
 
 use std::ffi::{CStr, CString};
 use std::io;
-use std::os::fd::{AsRawFd, OwnedFd};
-use std::os::unix::ffi::OsStringExt;
+use std::os::fd::{AsFd, AsRawFd, OwnedFd};
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
 
 use rustix::fs::{
-    AtFlags, CWD, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, chmodat, chownat, fstat, mkdirat, open, renameat, statat, utimensat,
+    AtFlags, CWD, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, chmodat, chownat, fstat, mkdirat, open, renameat, sendfile, stat,
+    statat, unlink, utimensat,
 };
 use rustix::mount::{MountFlags, UnmountFlags, mount, mount_bind, unmount};
 use rustix::process::fchdir;
 
 use super::folders;
 use crate::digest::Lines;
-use crate::layout::{Kind, Layout, Rights};
+use crate::layout::{Kind, Layout, Machine, Rights, Swap};
 use crate::sys::{self, Text};
 
 pub(crate) struct Files {
@@ -26,6 +28,11 @@ pub(crate) struct Files {
     options: (CString, &'static str),
     /// The number of the last layer.
     layers: u64,
+    machine: Machine,
+    /// Each with its place, and the file that is to be there.
+    swaps: Vec<[CString; 2]>,
+    /// `ns_last_pid`, which is opened before its folder becomes read-only.
+    pub(super) last_id: Option<OwnedFd>,
 }
 
 struct Mount {
@@ -73,19 +80,21 @@ fn name(layer: u64, part: &str) -> Text {
 
 impl Files {
     /// Allocates. `size` is in the form that tmpfs takes.
-    pub(crate) fn new(layout: Layout, rights: Rights, size: &str) -> io::Result<Self> {
-        let mount = |(path, kind): (std::path::PathBuf, Kind)| {
-            Ok(Mount { path: CString::new(path.into_os_string().into_vec())?, kind, real: None, base: None, upper: None, is_first: true })
-        };
+    pub(crate) fn new(layout: Layout, (rights, machine): (Rights, Machine), swaps: &[Swap], size: &str) -> io::Result<Self> {
+        let text = |path: &Path| CString::new(path.as_os_str().as_bytes());
+        let mount =
+            |(path, kind): (PathBuf, Kind)| Ok(Mount { path: text(&path)?, kind, real: None, base: None, upper: None, is_first: true });
+        let swaps = swaps.iter().map(|swap| Ok([text(&swap.place)?, text(&swap.file)?])).collect::<io::Result<_>>()?;
         // Only root may have the kernel rename a folder of the lower layer.
         let overlay = if rights == Rights::Root { "redirect_dir=on,metacopy=off" } else { "userxattr" };
         let options = (CString::new(format!("size={size}"))?, overlay);
-        Ok(Self { mounts: layout.into_iter().map(mount).collect::<io::Result<_>>()?, options, layers: 0 })
+        Ok(Self { mounts: layout.into_iter().map(mount).collect::<io::Result<_>>()?, options, layers: 0, machine, swaps, last_id: None })
     }
 
     /// Makes all mounts in a new namespace. Returns the store, which is the working directory from now on.
     pub(super) fn mount_all(&mut self) -> io::Result<OwnedFd> {
-        sys::freeze_mounts()?;
+        let devices = if self.machine == Machine::Hidden { libc::MOUNT_ATTR_NODEV } else { 0 };
+        sys::restrict_mounts(c"/", libc::MOUNT_ATTR_RDONLY | devices)?;
         for mount in &mut self.mounts {
             mount.real = open(&*mount.path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty()).ok();
         }
@@ -93,7 +102,19 @@ impl Files {
         let store = folders::open(CWD, c"/proc")?;
         fchdir(&store)?;
         mount(c"proc", c"/proc", c"proc", MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOEXEC, None)?;
+        self.last_id = open(c"/proc/sys/kernel/ns_last_pid", OFlags::RDWR, Mode::empty()).ok();
+        mount_bind(c"/proc/sys", c"/proc/sys")?;
+        sys::restrict_mounts(c"/proc/sys", libc::MOUNT_ATTR_RDONLY)?;
         (0..self.mounts.len()).try_for_each(|at| self.mount_first(&store, at))?;
+        if self.machine == Machine::Hidden && mount(c"devpts", c"/dev/pts", c"devpts", MountFlags::NOSUID, c"ptmxmode=666").is_ok() {
+            mount_bind(c"/dev/pts/ptmx", c"/dev/ptmx")?;
+        }
+        if !self.swaps.is_empty() {
+            self.swaps.iter().try_for_each(|[place, file]| replace(place, file))?;
+            // They do not count as the program's changes.
+            self.keep_changes(&store)?;
+            self.renew(&store)?;
+        }
         Ok(store)
     }
 
@@ -115,7 +136,10 @@ impl Files {
         let source = Text::new(format_args!("/proc/self/fd/{}", real.as_raw_fd()));
         match own.kind {
             Kind::Shown => _ = mount_bind(&*source, &*own.path),
-            Kind::Kept => mount_bind(&*source, &*own.path).map_err(io::Error::from).and_then(|()| sys::thaw_mount(&own.path))?,
+            Kind::Kept | Kind::Device => {
+                mount_bind(&*source, &*own.path)?;
+                sys::release_mount(&own.path, if own.kind == Kind::Kept { libc::MOUNT_ATTR_RDONLY } else { libc::MOUNT_ATTR_NODEV })?;
+            }
             Kind::Hidden => _ = mount_bind(c"/dev/null", &*own.path),
             Kind::Sealed => {
                 // Without an upper layer, an overlay needs two lower ones.
@@ -208,14 +232,28 @@ impl Files {
     }
 }
 
+/// Puts a copy of a file in another's place, with that one's mode and time, so that `make` does not build it anew.
+fn replace(place: &CStr, file: &CStr) -> io::Result<()> {
+    let source = open(file, OFlags::RDONLY, Mode::empty())?;
+    let like = stat(place).or_else(|_| fstat(&source))?;
+    let _ = unlink(place);
+    let copy = open(place, OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL, Mode::RWXU)?;
+    while sendfile(&copy, &source, None, 1 << 30)? > 0 {}
+    set_status(CWD, place, &like)
+}
+
 /// Makes the top folder of a layer, which an overlay shows in place of the real one.
 fn make_like(store: &OwnedFd, layer: u64, like: &Stat) -> io::Result<OwnedFd> {
     let name = name(layer, "");
     mkdirat(store, &*name, Mode::RWXU)?;
-    // A user namespace knows no other owner.
-    let _ = chownat(store, &*name, Some(Uid::from_raw(like.st_uid)), Some(Gid::from_raw(like.st_gid)), AtFlags::empty());
-    chmodat(store, &*name, Mode::from_raw_mode(like.st_mode), AtFlags::empty())?;
-    let time = Timespec { tv_sec: like.st_mtime, tv_nsec: like.st_mtime_nsec.cast_signed() };
-    utimensat(store, &*name, &Timestamps { last_access: time, last_modification: time }, AtFlags::empty())?;
+    set_status(store, &name, like)?;
     folders::open(store, &name)
+}
+
+fn set_status(folder: impl AsFd, name: &CStr, like: &Stat) -> io::Result<()> {
+    // A user namespace knows no other owner.
+    let _ = chownat(&folder, name, Some(Uid::from_raw(like.st_uid)), Some(Gid::from_raw(like.st_gid)), AtFlags::empty());
+    chmodat(&folder, name, Mode::from_raw_mode(like.st_mode), AtFlags::empty())?;
+    let time = Timespec { tv_sec: like.st_mtime, tv_nsec: like.st_mtime_nsec.cast_signed() };
+    Ok(utimensat(&folder, name, &Timestamps { last_access: time, last_modification: time }, AtFlags::empty())?)
 }

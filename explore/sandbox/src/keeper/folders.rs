@@ -3,7 +3,7 @@
 use std::ffi::CStr;
 use std::io;
 use std::mem::MaybeUninit;
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 
 use rustix::fs::{AtFlags, FileType, Mode, OFlags, RawDir, SeekFrom, openat, seek, statat, unlinkat};
 
@@ -37,14 +37,14 @@ pub(super) fn each(folder: &OwnedFd, mut act: impl FnMut(&CStr)) {
 }
 
 /// Removes a file or a tree. What cannot be removed only takes room.
-pub(super) fn remove(parent: &OwnedFd, name: &CStr) {
-    remove_at(parent, name, 0);
+pub(super) fn remove(parent: impl AsFd, name: &CStr) {
+    remove_at(parent.as_fd(), name, 0);
 }
 
-fn remove_at(parent: &OwnedFd, name: &CStr, depth: u32) {
+fn remove_at(parent: BorrowedFd<'_>, name: &CStr, depth: u32) {
     match open(parent, name) {
         Ok(folder) if depth < DEEPEST => {
-            each(&folder, |name| remove_at(&folder, name, depth + 1));
+            each(&folder, |name| remove_at(folder.as_fd(), name, depth + 1));
             let _ = unlinkat(parent, name, AtFlags::REMOVEDIR);
         }
         _ => _ = unlinkat(parent, name, AtFlags::empty()),

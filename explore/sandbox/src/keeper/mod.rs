@@ -6,7 +6,8 @@
 //!                  └─ the program, process 2
 //! ```
 //!
-//! Each dies with its parent, and the kernel ends the whole namespace with the keeper. So nothing outlives `atomfix`.
+//! Each dies with its parent, and the kernel ends the whole namespace with the keeper. Without namespaces, the keeper adopts all orphans,
+//! and kills them when the program or the outer process ends. So nothing outlives `atomfix`.
 //!
 //! invariant: the first two are forks of a process with threads that never call `exec`. Nothing in this folder allocates or takes a lock,
 //! except the constructors that say so.
@@ -16,9 +17,10 @@ mod folders;
 mod files;
 mod objects;
 
+mod orphans;
 mod serve;
 
 mod start;
 
 pub(crate) use files::Files;
-pub(crate) use start::{Plan, enter};
+pub(crate) use start::{Mounted, Plan, Walls, enter};

@@ -3,7 +3,7 @@
 use std::io;
 use std::os::fd::OwnedFd;
 
-use rustix::fs::{AtFlags, CWD, Mode, OFlags, mkdirat, open, unlinkat};
+use rustix::fs::{AtFlags, CWD, Mode, mkdirat, unlinkat};
 use rustix::io::{pread, pwrite};
 use rustix::mount::{MountFlags, mount};
 use rustix::process::{Pid, Signal, kill_process};
@@ -26,10 +26,10 @@ pub(super) struct Objects {
 
 impl Objects {
     /// Before the first execution. The working directory is the store.
-    pub(super) fn open() -> io::Result<Self> {
+    pub(super) fn open(last_id: Option<OwnedFd>) -> io::Result<Self> {
         let mounted = mkdirat(CWD, c"queues", Mode::RWXU).and_then(|()| mount(c"mqueue", c"queues", c"mqueue", MountFlags::empty(), None));
         Ok(Self {
-            last_id: open(c"/proc/sys/kernel/ns_last_pid", OFlags::RDWR, Mode::empty()).ok(),
+            last_id,
             processes: folders::open(CWD, c"/proc")?,
             queues: mounted.ok().and_then(|()| folders::open(CWD, c"queues").ok()).filter(|queues| !folders::any(queues, |_| true)),
             kinds: Ipc::ALL.map(|kind| kind.ids().next().is_none().then_some(kind)),

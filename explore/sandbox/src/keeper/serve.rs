@@ -4,13 +4,14 @@ use std::io;
 use std::os::fd::{BorrowedFd, OwnedFd};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::io::{read, write};
+use rustix::io::read;
 use rustix::process::{Pid, WaitOptions, wait};
 
 use super::files::Files;
 use super::objects::Objects;
-use crate::protocol::{Answer, HAS_SPLIT_LINK, Request};
+use crate::protocol::Request;
 use crate::report::Report;
+use crate::requests::Requests;
 use crate::sys;
 
 pub(super) struct Keeper<'a> {
@@ -50,20 +51,8 @@ impl<'a> Keeper<'a> {
                 let _ = read(ends, &mut [0; size_of::<libc::signalfd_siginfo>()]);
                 while self.collect(WaitOptions::NOHANG) {}
             }
-            if !waits[0].revents().is_empty() {
-                let mut byte = [0];
-                if read(line, &mut byte) != Ok(1) {
-                    return;
-                }
-                if byte == [HAS_SPLIT_LINK] {
-                    let _ = write(line, &[self.files.has_split_link(&self.store).into()]);
-                    continue;
-                }
-                let Some(request) = Request::from_byte(byte[0]) else { return };
-                let _ = write(line, &[self.answer(request).map_or(Answer::Failed, |()| Answer::Done) as u8]);
-                if request == Request::Digest {
-                    let _ = write(line, &self.files.digest().to_ne_bytes());
-                }
+            if !waits[0].revents().is_empty() && !self.answer_one(line) {
+                return;
             }
         }
     }
@@ -75,29 +64,6 @@ impl<'a> Keeper<'a> {
             self.status = Some(status.as_raw());
         }
         true
-    }
-
-    fn answer(&mut self, request: Request) -> io::Result<()> {
-        match request {
-            Request::Digest => {}
-            Request::Aside => self.objects.iter().for_each(Objects::expect_threads),
-            Request::BeginForks | Request::BeginStarts => {
-                self.objects = Some(Objects::open()?);
-                self.note_files();
-                if request == Request::BeginForks {
-                    self.files.keep_changes(&self.store)?;
-                }
-                self.renew()?;
-            }
-            Request::Ended | Request::Cut => {
-                self.end_processes();
-                if request == Request::Ended {
-                    self.note_files();
-                }
-                self.renew()?;
-            }
-        }
-        Ok(())
     }
 
     fn end_processes(&mut self) {
@@ -126,5 +92,38 @@ impl<'a> Keeper<'a> {
             self.has_noted_files = true;
             self.report.note_files();
         }
+    }
+}
+
+impl Requests for Keeper<'_> {
+    fn answer(&mut self, request: Request) -> io::Result<()> {
+        match request {
+            Request::Digest => {}
+            Request::Aside => self.objects.iter().for_each(Objects::expect_threads),
+            Request::BeginForks | Request::BeginStarts => {
+                self.objects = Some(Objects::open(self.files.last_id.take())?);
+                self.note_files();
+                if request == Request::BeginForks {
+                    self.files.keep_changes(&self.store)?;
+                }
+                self.renew()?;
+            }
+            Request::Ended | Request::Cut => {
+                self.end_processes();
+                if request == Request::Ended {
+                    self.note_files();
+                }
+                self.renew()?;
+            }
+        }
+        Ok(())
+    }
+
+    fn digest(&self) -> u64 {
+        self.files.digest()
+    }
+
+    fn has_split_link(&self) -> bool {
+        self.files.has_split_link(&self.store)
     }
 }

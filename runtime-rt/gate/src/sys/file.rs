@@ -76,7 +76,10 @@ fn status_by(number: libc::c_long, arguments: impl FnOnce(usize) -> [usize; 6]) 
 
 /// The room that is left in the sandbox, which all its overlays share.
 pub(crate) fn room() -> Option<libc::statfs> {
-    [c"/dev/shm", c"/tmp", c"."].into_iter().map(file_system).find(|status| status.f_type == libc::OVERLAYFS_SUPER_MAGIC)
+    [c"/dev/shm", c"/tmp", c"."]
+        .into_iter()
+        .map(file_system)
+        .find(|status| status.f_type == libc::OVERLAYFS_SUPER_MAGIC && status.f_files > 0)
 }
 
 fn file_system(path: &CStr) -> libc::statfs {

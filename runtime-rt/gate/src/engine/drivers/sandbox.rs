@@ -21,6 +21,9 @@ use crate::sys::{file, path};
 /// The keeper resets the next process ID at least this often, so that it never wraps around to those of the program's threads.
 const MOST_UNRENEWED: u32 = 1000;
 
+/// The ID of the program in a PID namespace.
+const PROGRAM: usize = 2;
+
 /// Runs one execution. `begin` says what becomes of the constructors' files.
 pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> Ended) -> Ended {
     if !keeper::is_there() {
@@ -30,7 +33,8 @@ pub(super) fn around(engine: &Engine, begin: Request, execute: impl FnOnce() -> 
     state.start.get_or_init(|| {
         let files = if begin == Request::BeginForks { (1..call::OWN_DESCRIPTORS).filter_map(opened).collect() } else { [].into() };
         let start = Start { folder: named(libc::AT_FDCWD), files };
-        state.needs_keeper.set(state.needs_keeper.get() || begin == Request::BeginStarts);
+        // Without namespaces there are no overlays whose files could be counted.
+        state.needs_keeper.set(state.needs_keeper.get() || begin == Request::BeginStarts || call::process() != PROGRAM);
         renew(engine, begin);
         start
     });

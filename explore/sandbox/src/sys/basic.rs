@@ -1,4 +1,4 @@
-//! The system calls that rustix has no safe form of. All unsafe code of this crate is here.
+//! Processes, signals, mounts and IPC objects.
 //!
 //! invariant: nothing here allocates or takes a lock, so all of it may run between `fork` and `exec` of a process with threads.
 
@@ -12,11 +12,11 @@ use std::process::{Command, ExitStatus};
 use rustix::process::{Pid, Resource, Rlimit, setrlimit};
 use rustix::thread::UnshareFlags;
 
-fn checked(result: impl Into<i64>) -> io::Result<i32> {
+pub(super) fn checked(result: impl Into<i64>) -> io::Result<i32> {
     i32::try_from(result.into()).ok().filter(|&result| result >= 0).ok_or_else(io::Error::last_os_error)
 }
 
-fn owned(result: i32) -> io::Result<OwnedFd> {
+pub(super) fn owned(result: i32) -> io::Result<OwnedFd> {
     // SAFETY: callers pass the result of a call that makes a new descriptor.
     checked(result).map(|descriptor| unsafe { OwnedFd::from_raw_fd(descriptor) })
 }
@@ -110,14 +110,14 @@ pub(crate) fn close_all_but<const N: usize>(mut kept: [RawFd; N]) {
     }
 }
 
-/// Makes every mount of this namespace read-only, and keeps mounts from propagating in or out.
-pub(crate) fn freeze_mounts() -> io::Result<()> {
-    set_attributes(c"/", libc::AT_RECURSIVE, [libc::MOUNT_ATTR_RDONLY, 0, libc::MS_PRIVATE, 0])
+/// Gives the mounts at and below a path these `MOUNT_ATTR` flags, and keeps mounts from propagating in or out.
+pub(crate) fn restrict_mounts(path: &CStr, attributes: u64) -> io::Result<()> {
+    set_attributes(path, libc::AT_RECURSIVE, [attributes, 0, libc::MS_PRIVATE, 0])
 }
 
-/// Makes one mount writable again.
-pub(crate) fn thaw_mount(path: &CStr) -> io::Result<()> {
-    set_attributes(path, 0, [0, libc::MOUNT_ATTR_RDONLY, 0, 0])
+/// Takes them from one mount again.
+pub(crate) fn release_mount(path: &CStr, attributes: u64) -> io::Result<()> {
+    set_attributes(path, 0, [0, attributes, 0, 0])
 }
 
 fn set_attributes(path: &CStr, flags: i32, attributes: [u64; 4]) -> io::Result<()> {

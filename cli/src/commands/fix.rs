@@ -254,7 +254,7 @@ fn write_patch(options: &Options, settings: SearchSettings, output: &Path, timeo
 fn show_patch(output: &Path, diagnosed: Diagnosed, detail: Detail) -> bool {
     let is_patched = diagnosed.bugs.iter().all(|bug| bug.patch.is_some());
     match interruption::requested() && diagnosed.bugs.is_empty() {
-        true => println!("{} is empty: interrupted before a failure was found", output.display()),
+        true => println!("{}: interrupted before a failure was found", render::report::unwritten(output)),
         false => render::report::show_patch(output, &diagnosed.into(), detail),
     }
     is_patched

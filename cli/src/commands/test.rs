@@ -180,7 +180,10 @@ pub(super) fn run_fix(name: &str, (mut command, patch): (Command, PathBuf)) -> a
     command.envs(
         [(NO_SANDBOX, !sandbox::is_on()), (ALLOW_SERVICES, sandbox::are_services_allowed())].map(|(name, on)| (name, on.to_string())),
     );
+    // Without a patch, `fix` leaves that of an earlier run in place.
+    let written_at = || patch.metadata().ok().filter(|file| file.len() > 0)?.modified().ok();
+    let earlier = written_at();
     let status = command.stdin(Stdio::null()).status().context("--fix: cannot run atomfix")?;
-    let is_written = status.success() && patch.metadata().is_ok_and(|file| file.len() > 0);
+    let is_written = status.success() && written_at() != earlier;
     Ok(is_written.then_some(patch))
 }

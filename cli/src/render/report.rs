@@ -25,8 +25,8 @@ pub(crate) fn show_patch(output: &Path, reported: &Reported, detail: Detail) {
     patch.diff.lines().take(detail.room(SHOWN)).for_each(|line| println!("{}", printable(line)));
     show_rest(patch.diff.lines().count().saturating_sub(detail.room(SHOWN)), "more line");
     match (bugs, patch.patched) {
-        (0, _) => println!("{name} is empty: exploration finds no failure to patch; `atomfix check --races` looks for data races"),
-        (_, 0) => println!("{name} is empty: no patch was verified"),
+        (0, _) => println!("{}: exploration finds no failure to patch; `atomfix check --races` looks for data races", unwritten(output)),
+        (_, 0) => println!("{}: no patch was verified", unwritten(output)),
         (_, patched) => println!("\n{name}: verified patches for {patched} of {}", counted(bugs, "bug")),
     }
     patch.left_out.iter().for_each(|why| say(&format!("  not patched: {why}\n")));
@@ -35,4 +35,9 @@ pub(crate) fn show_patch(output: &Path, reported: &Reported, detail: Detail) {
         let folder = if is_here { String::new() } else { format!(" -d {}", pasted(&reported.root)) };
         println!("Next: review it, then patch -p1{folder} < {}", pasted(output));
     }
+}
+
+/// What has become of a file for which there was no patch.
+pub(crate) fn unwritten(output: &Path) -> String {
+    format!("{} is {}", output.display(), if output.metadata().is_ok_and(|file| file.len() > 0) { "unchanged" } else { "empty" })
 }

@@ -52,7 +52,7 @@ const MOST_EXPLAINED: usize = 3;
 pub struct Options {
     /// The program or shared library, original or hardened.
     pub program: PathBuf,
-    /// The file to write.
+    /// The file to write. If there is no patch, an existing one stays as it is.
     pub output: PathBuf,
     /// Polled during the search; `true` ends it and keeps the patches that were verified.
     pub stop: fn() -> bool,
@@ -160,7 +160,11 @@ pub(super) fn write_bugs(options: &Options, bugs: Vec<Bug>, observer: Observer<'
     }
     let mut diagnosed = Diagnosed::default();
     (diagnosed.root, diagnosed.bugs) = (root(&files), bugs);
-    input::write(&options.output, &proposer::change::encode(&diagnosed.patch_file()))?;
+    let patch = diagnosed.patch_file();
+    // The file may be an earlier patch that the user has edited.
+    if !patch.is_empty() || !options.output.exists() {
+        input::write(&options.output, &proposer::change::encode(&patch))?;
+    }
     Ok(diagnosed)
 }
 

@@ -29,7 +29,7 @@ const SAMPLES: u64 = 48;
 pub(super) struct Basis {
     pub(super) subject: Arc<Subject>,
     pub(super) overlay: Overlay,
-    /// Whether the failure happens with no timer firing early.
+    /// Whether the failure happens without a long stall.
     pub(super) is_timely: bool,
     pub(super) hangs: bool,
     pub(super) witness: Witness,
@@ -59,7 +59,7 @@ impl Basis {
         Ok(Self {
             subject,
             overlay: overlay.clone(),
-            is_timely: !timing::needs_early_timer(runner, explored, &explanation.found)?,
+            is_timely: !timing::needs_long_stall(runner, explored, &explanation.found)?,
             hangs: explanation.found.kind.is_hang(),
             witness,
         })

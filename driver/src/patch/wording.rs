@@ -18,7 +18,7 @@ pub(super) fn verification(version: &Version<'_>) -> String {
         (false, _) => "neither this failure nor a new one",
         (true, Goal::Failures) => "no failure",
         (true, Goal::DataRacesToo) => "no failure and no data race",
-        (true, Goal::TimelyFailures) => "no failure, unless a timer fires early",
+        (true, Goal::TimelyFailures) => "no failure, unless a thread stalls for 10 ms or more",
     };
     let first = format!(
         "Verified by atomfix: the patched source compiles without a new warning, and {} search of {} finds {result}.",

@@ -37,7 +37,7 @@ pub(crate) struct Conditions<'a> {
 pub(crate) enum Goal {
     Failures,
     DataRacesToo,
-    /// Only those for which no sleep or timeout has to end early.
+    /// Only those that need no more than the short stalls of a busy machine.
     TimelyFailures,
 }
 
@@ -86,7 +86,7 @@ impl Rounds<'_> {
         let setup = match goal {
             Goal::Failures => return self.search(runner, end, budget),
             Goal::DataRacesToo => Setup { races: true, outcomes: false, ..runner.setup() },
-            Goal::TimelyFailures => runner.setup().by(Name::Pos).at(Pace::Timely),
+            Goal::TimelyFailures => runner.setup().by(Name::Pos).at(Pace::Busy),
         };
         self.spend(&runner.asking(setup.until(end)), budget, |runner| runner.run())
     }

@@ -52,10 +52,10 @@ fn has_waited_for_others(explored: &Explored, found: &FoundFailure) -> bool {
     if steps(found).is_empty() { exploration::has_timers(explored) } else { steps(found).iter().any(waits) }
 }
 
-/// Whether a failure needs any stall at all. A patch must not be blamed for one that does.
-pub(crate) fn needs_early_timer(runner: &Runner<'_>, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
-    let timely = if explored.habits().pace() == Pace::Free { explored.habits().at(Pace::Timely) } else { explored.habits() };
-    Ok(is_timed(explored, found) && replay(runner, explored, found, timely)? != Replay::Fails)
+/// Whether a failure needs more than the short stalls of a busy machine.
+pub(crate) fn needs_long_stall(runner: &Runner<'_>, explored: &Explored, found: &FoundFailure) -> Result<bool, Failure> {
+    let busy = if explored.habits().pace() == Pace::Free { explored.habits().at(Pace::Busy) } else { explored.habits() };
+    Ok(is_timed(explored, found) && replay(runner, explored, found, busy)? != Replay::Fails)
 }
 
 /// What a failure needs of the machine's timing.

@@ -24,13 +24,15 @@ use crate::base::starts::without_overlap;
 use crate::base::wording::{counted, readable};
 use crate::check::budget::Budget;
 use crate::check::explanation::Explanation;
-use crate::check::exploration::{cut, fails};
+use crate::check::exploration::{cut, fails, replaying, steps};
 use crate::check::runner::Runner;
 use crate::repair::searches::{Goal, sample};
 
 /// To see which changed lines run, so many executions of the test are traced before the other clients, and so many in all.
 const FIRST_TRACED: usize = 4;
 const MOST_TRACED: u64 = 48;
+/// So many random schedules look for an endless loop.
+const FAIR_SCHEDULES: u64 = 1000;
 
 impl<'a> Verifier<'a> {
     /// Why a version is no verified patch of the `earlier` one.
@@ -130,8 +132,8 @@ impl<'a> Verifier<'a> {
         Ok(findings.unresolved.into_iter().next().or(blind))
     }
 
-    /// An unfair schedule keeps any loop of retries going. So executions that hit the step limit only get a warning if the earlier version
-    /// has some too, beside the failure that the patch is for.
+    /// An unfair schedule keeps any loop of retries going. So executions that hit the step limit only get a warning if they can still
+    /// pass, or if the earlier version has some too, beside the failure that the patch is for.
     fn endless(&self, [earlier, version]: [&Version<'a>; 2], shown: &mut Shown) -> Result<Option<Refusal>, Failure> {
         let count = cut(version.searched());
         if count == 0 {
@@ -141,7 +143,8 @@ impl<'a> Verifier<'a> {
         if !fails(&earlier.explored) {
             return Ok(Some(Refusal::new(Rule::Failure, message)));
         }
-        if cut(&earlier.explored) == 0 && cut(self.whole(earlier, self.conditions.rounds.round())?) == 0 {
+        if cut(&earlier.explored) == 0 && !self.are_only_starved(version)? && cut(self.whole(earlier, self.conditions.rounds.round())?) == 0
+        {
             return Ok(Some(Refusal::new(
                 Rule::NotJudged,
                 format!("{message}, which no execution of the original does; it may add an endless loop"),
@@ -149,6 +152,21 @@ impl<'a> Verifier<'a> {
         }
         shown.warnings.push(Refusal::new(Rule::Failure, message));
         Ok(None)
+    }
+
+    /// Whether the executions that hit the step limit pass if they go on by the default schedule, in which a thread that sleeps or yields
+    /// lets the others run. Only the first at each place is kept, so random schedules, which starve no thread, must end too.
+    fn are_only_starved(&self, version: &Version<'a>) -> Result<bool, Failure> {
+        let (rounds, cuts) = (self.conditions.rounds, version.cuts.borrow());
+        let all_end = |explored: &Explored| explored.counts.schedules > 0 && cut(explored) == 0;
+        for found in cuts.iter() {
+            let rest = version.runner.search(&replaying(steps(found).to_vec(), None, version.searched().habits()))?;
+            if !all_end(&rest) || fails(&rest) || rest.found.divergence.is_some() {
+                return Ok(false);
+            }
+        }
+        let fair = rounds.quarter_round().at_most(FAIR_SCHEDULES);
+        Ok(!cuts.is_empty() && all_end(&rounds.seek(&version.runner, Goal::TimelyFailures, End::Strategy, fair)?))
     }
 
     /// A data race of the test that is new, or is on the data that the patch protects.

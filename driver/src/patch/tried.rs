@@ -27,7 +27,7 @@ use crate::build::units::order_sites;
 use crate::check::causes::Classes;
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
-use crate::check::exploration::{is_failure, without_cuts};
+use crate::check::exploration::is_failure;
 use crate::fix;
 use crate::repair::memory_orders::Trials;
 use crate::repair::rounds::Rounds;
@@ -128,7 +128,7 @@ fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, 
     };
     if settings.races && version.goal != Goal::DataRacesToo && version.explored.found.failures.is_empty() {
         let budget = verifier.conditions.outlasting(found.first);
-        version.explored = without_cuts(rounds.seek(&version.runner, Goal::DataRacesToo, End::FirstFailure, budget)?);
+        version.explored = verifier.seek((&version.runner, &version.cuts), Goal::DataRacesToo, End::FirstFailure, budget)?;
         version.goal = Goal::DataRacesToo;
     }
     let sequential = version.explored.clone();

@@ -6,6 +6,7 @@ use explorer::target::found::FoundFailure;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use judge::{Findings, Refusal, Rule};
+use model::ids::ThreadId;
 use model::repair::Lock;
 use model::report::{Build, FailureKind};
 use report::bugs::Shown;
@@ -15,7 +16,7 @@ use super::workspace::{Overlay, Warnings, Workspace, unlinked};
 use crate::base::error::Failure;
 use crate::check::budget::Budget;
 use crate::check::causes::Classes;
-use crate::check::exploration::without_cuts;
+use crate::check::exploration::{is_failure, without_cuts};
 use crate::check::runner::Runner;
 use crate::check::verdict::timing;
 use crate::repair::progress::{EFFORT, Failing};
@@ -64,11 +65,15 @@ pub(super) struct Version<'a> {
     pub(super) explored: Explored,
     /// Beyond it, once that was needed.
     whole: OnceCell<Explored>,
+    pub(super) cuts: Cuts,
 }
+
+/// The executions of a version's searches that hit a limit: of each search, the first at each place.
+pub(super) type Cuts = RefCell<Vec<FoundFailure>>;
 
 impl<'a> Version<'a> {
     pub(super) fn new(runner: Runner<'a>, overlay: Overlay, goal: Goal, explored: Explored) -> Self {
-        Self { runner, overlay, goal, shown: RefCell::default(), explored, whole: OnceCell::new() }
+        Self { runner, overlay, goal, shown: RefCell::default(), explored, whole: OnceCell::new(), cuts: Cuts::default() }
     }
 
     /// Its longest exploration so far.
@@ -104,40 +109,44 @@ impl<'a> Verifier<'a> {
             Ok(runner) => runner,
             Err(failure) => return refused(unlinked(&failure)),
         };
+        let cuts = Cuts::default();
         let explored = || {
-            let explored = self.search(&runner, self.goal, first)?;
+            let explored = self.search((&runner, &cuts), self.goal, first)?;
             if basis.is_timely && !edits_wait && self.is_only_impatient(&runner, &explored, first)? {
-                return Ok((Goal::TimelyFailures, self.search(&runner, Goal::TimelyFailures, first)?));
+                return Ok((Goal::TimelyFailures, self.search((&runner, &cuts), Goal::TimelyFailures, first)?));
             }
             Ok((self.goal, explored))
         };
-        Ok(explored().map(|(goal, explored)| Version::new(runner, overlay, goal, explored)).map_err(|failure| vec![unexplored(&failure)]))
+        let version = explored().map(|(goal, explored)| Version::new(runner, overlay, goal, explored));
+        Ok(version.inspect(|version| version.cuts.swap(&cuts)).map_err(|failure| vec![unexplored(&failure)]))
     }
 
-    fn search(&self, runner: &Runner<'a>, goal: Goal, first: u64) -> Result<Explored, Failure> {
-        let explored = self.seek(runner, goal, End::FirstFailure, self.conditions.outlasting(first))?;
+    fn search(&self, build: (&Runner<'a>, &Cuts), goal: Goal, first: u64) -> Result<Explored, Failure> {
+        let explored = self.seek(build, goal, End::FirstFailure, self.conditions.outlasting(first))?;
         if !explored.found.failures.is_empty() || self.is_thorough(&explored, first) || self.conditions.is_over() {
             return Ok(explored);
         }
         // The next candidate is a worse one and would need as long, so this one gets the time that is left.
-        self.seek(runner, goal, End::FirstFailure, self.conditions.rounds.until_deadline(first.saturating_mul(EFFORT).max(1)))
+        self.seek(build, goal, End::FirstFailure, self.conditions.rounds.until_deadline(first.saturating_mul(EFFORT).max(1)))
     }
 
-    /// As in `check`, an execution that is cut is no failure. Their counts are compared later.
-    fn seek(&self, runner: &Runner<'a>, goal: Goal, end: End, budget: Budget) -> Result<Explored, Failure> {
-        self.conditions.rounds.seek(runner, goal, end, budget).map(without_cuts)
+    /// As in `check`, an execution that is cut is no failure. It is judged later.
+    pub(super) fn seek(&self, (runner, cuts): (&Runner<'a>, &Cuts), goal: Goal, end: End, budget: Budget) -> Result<Explored, Failure> {
+        let explored = self.conditions.rounds.seek(runner, goal, end, budget)?;
+        cuts.borrow_mut().extend(explored.found.failures.iter().filter(|found| !is_failure(found)).cloned());
+        Ok(without_cuts(explored))
     }
 
-    /// Whether a version fails, but only by the test's own checks and only if a timer fires early. A crash or a hang counts in any case.
+    /// Whether a version fails, but only by the test's own checks and only after a long stall. A crash or a hang counts in any case.
     fn is_only_impatient(&self, runner: &Runner<'a>, explored: &Explored, first: u64) -> Result<bool, Failure> {
         Ok(is_impatient(runner, explored)?
-            && is_impatient(runner, &self.seek(runner, self.goal, End::Strategy, self.conditions.outlasting(first))?)?)
+            && is_impatient(runner, &self.seek((runner, &Cuts::default()), self.goal, End::Strategy, self.conditions.outlasting(first))?)?)
     }
 
     /// An exploration that goes on after a failure.
     pub(super) fn whole<'v>(&self, version: &'v Version<'a>, bound: Budget) -> Result<&'v Explored, Failure> {
         if version.whole.get().is_none() && !version.explored.found.failures.is_empty() {
-            let _ = version.whole.set(self.seek(&version.runner, version.goal, End::Strategy, bound)?);
+            let _ = version.whole.set(self.seek((&version.runner, &version.cuts), version.goal, End::Strategy, bound)?);
         }
         Ok(version.searched())
     }
@@ -168,10 +177,12 @@ impl<'a> Verifier<'a> {
     }
 }
 
-/// Whether a search has found failures, and each is a check of the test's that fails only if a timer fires early.
+/// Whether a search has found failures, and each is a check of the test's that fails only after a long stall.
 pub(super) fn is_impatient(runner: &Runner<'_>, explored: &Explored) -> Result<bool, Failure> {
     for found in &explored.found.failures {
-        if !matches!(found.kind, FailureKind::Assert | FailureKind::ExitStatus) || !timing::needs_early_timer(runner, explored, found)? {
+        // An assertion on another thread is as likely that of the code under test, and the bug itself.
+        let is_check = found.kind == FailureKind::ExitStatus || (found.kind == FailureKind::Assert && found.thread == Some(ThreadId(0)));
+        if !is_check || !timing::needs_long_stall(runner, explored, found)? {
             return Ok(false);
         }
     }

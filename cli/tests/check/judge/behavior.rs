@@ -100,6 +100,16 @@ fn a_new_endless_loop_is_not_verified() {
 }
 
 #[test]
+fn an_execution_that_only_starves_a_thread_refuses_nothing() {
+    let (sandbox, add) = (built("atomfix cc -g -pthread spinning.c -o app"), "  count = count + 1;\n");
+    let polls = "  static _Atomic int is_busy, turns;\n  for (; is_busy++; usleep(1))\n    for (int i = 0; i < 1000; i++) turns++;\n";
+    let include = ("spinning.c", "<pthread.h>\n", "<pthread.h>\n#include <unistd.h>\n");
+    write_diff(&sandbox, &[include, ("spinning.c", add, &[polls, add, "  turns++, is_busy = 0;\n"].concat())]);
+    // The depth-first searches, which starve threads, begin after 1,000 schedules.
+    sandbox.shell("atomfix fix ./app --try my.patch --max-schedules 1300").has(0, &["my.patch: verified", "hit the step limit"]);
+}
+
+#[test]
 fn scenarios_are_of_the_type_behind_a_helper_and_null_refuses_nothing() {
     let (sandbox, add) = (built("atomfix cc -g -pthread meter.c -o app"), "  meter->sum += 1;\n");
     let locked = format!("  pthread_mutex_lock(&meter->owner->mutex);\n{add}  pthread_mutex_unlock(&meter->owner->mutex);\n");

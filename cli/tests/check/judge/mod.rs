@@ -3,6 +3,7 @@
 mod analysis;
 mod behavior;
 mod builds;
+mod causes;
 mod diffs;
 mod other_builds;
 mod overlaps;

@@ -30,6 +30,8 @@ pub(crate) struct Hop {
     pub(crate) bytes: i64,
     pub(crate) is_computed: bool,
     pub(crate) fields: Vec<Field>,
+    /// Whether the memory that the pointer to this object was loaded from has been emptied since.
+    pub(crate) is_taken_out: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -78,6 +80,7 @@ impl Pointer {
         let mut stepped = self.clone();
         let last = stepped.hops.last_mut().expect("a pointer has a hop");
         (last.bytes, last.is_computed) = (last.bytes.wrapping_add(step.bytes), last.is_computed | step.is_computed);
+        last.is_taken_out |= step.is_taken_out;
         for field in &step.fields {
             // A step back to an enclosing record, and in again, names no field twice.
             last.fields.truncate(last.fields.iter().position(|own| own.record == field.record).unwrap_or(usize::MAX));
@@ -142,6 +145,11 @@ impl Pointer {
     /// Whether it is reached from a local variable or a new block, which no other thread is known to have.
     pub(crate) fn is_private(&self) -> bool {
         matches!(self.root, Root::Local(_) | Root::Fresh(_))
+    }
+
+    /// Whether it leads into an object that the function has taken from its owner, as a move or a swap with an empty container does.
+    pub(crate) fn is_taken_out(&self) -> bool {
+        self.hops.iter().any(|hop| hop.is_taken_out)
     }
 
     /// Whether two pointers are computed in the same way.
@@ -233,11 +241,10 @@ impl Value {
                     blurred.hops[0].fields.retain(|field| other.fields().any(|own| own == field));
                     return Self::of(blurred);
                 };
-                merged
-                    .hops
-                    .iter_mut()
-                    .zip(&other.hops)
-                    .for_each(|(own, other)| own.is_computed |= other.is_computed || own.bytes != other.bytes);
+                for (own, other) in merged.hops.iter_mut().zip(&other.hops) {
+                    own.is_computed |= other.is_computed || own.bytes != other.bytes;
+                    own.is_taken_out &= other.is_taken_out;
+                }
                 Self::of(merged)
             }
             // A null pointer leads to no access.

@@ -200,7 +200,7 @@ impl<'r, 'u> Run<'r, 'u> {
                     Value::Symbolic(base) => base,
                     _ => Pointer::new(Root::Unknown(origin(to))).into(),
                 };
-                (to, Value::of(base.stepped(&Hop { bytes, is_computed, fields })))
+                (to, Value::of(base.stepped(&Hop { bytes, is_computed, fields, ..Hop::default() })))
             }
             &Operation::Access { to, at, stored, is_atomic } => {
                 let (at, stored) = (value(&at), stored.as_ref().map(value));

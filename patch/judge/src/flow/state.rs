@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use outline::Register;
 
-use super::pointer::{Origin, Pointer, Root, Value};
+use super::pointer::{Hop, Origin, Pointer, Root, Value};
 use super::site::Hold;
 use crate::code::Code;
 
@@ -30,11 +30,27 @@ impl State {
     pub(super) fn store(&mut self, code: &Code<'_>, at: &Pointer, value: Value) {
         match at.cell() {
             Some(cell) => _ = self.cells.insert(cell, value),
-            None => self.forget(at),
+            None => {
+                self.forget(at);
+                // An empty list or tree points to its own header.
+                let is_header = |own: &Pointer| own.root == at.root && own.hops[..own.hops.len() - 1] == at.hops[..at.hops.len() - 1];
+                if value == Value::Number(0) || value.pointer().is_some_and(is_header) {
+                    self.take_out(&at.loaded(code));
+                }
+            }
         }
         if !self.tested.is_empty() {
             let old = at.loaded(code);
             self.tested.retain(|(own, _), _| !own.is_like(&old));
+        }
+    }
+
+    /// Marks the copies of a pointer that locals hold.
+    fn take_out(&mut self, old: &Pointer) {
+        for value in self.cells.values_mut().chain(self.registers.values_mut()) {
+            if let Some(own) = value.pointer().filter(|own| own.is(old)) {
+                *value = Value::of(own.stepped(&Hop { is_taken_out: true, ..Hop::default() }));
+            }
         }
     }
 

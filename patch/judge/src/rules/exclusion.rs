@@ -113,7 +113,8 @@ fn shared<'r>(
     for reached in accesses.iter().filter(|reached| !is_skipped(reached)) {
         let Act::Access { ref at, writes, is_atomic } = reached.act else { continue };
         let is_own = matches!(&at.root, Root::Global(own) if version.code.variable(own).is_some_and(|own| own.is_thread_local));
-        let is_unshared = || at.is_private() || (reached.held.is_empty() && is_made_or_ended(compared, version, claim, reached));
+        let is_unshared =
+            || at.is_private() || at.is_taken_out() || (reached.held.is_empty() && is_made_or_ended(compared, version, claim, reached));
         if at.names().any(|name| name == claim.owner) && !is_own && !is_unshared() {
             let held = reached.held.iter().map(|hold| (compared.guards.name(&hold.mutex), hold.is_shared)).gather();
             let (frame, kind) = (reached.frame(), Kind { writes, is_atomic, held });

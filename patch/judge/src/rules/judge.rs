@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::coverage::Claims;
-use super::{balance, concurrency, declarations, exclusion, foreign, order, owner, templates, waits};
+use super::{balance, concurrency, declarations, exclusion, foreign, identity, order, owner, templates, waits};
 use crate::code::Linked;
 use crate::compared::{Compared, Edit};
+use crate::data::Leaf;
 use crate::extent::{self, Changed, Concerned};
 use crate::flow::site::{Act, Frame};
 use crate::locking::{Locking, locking};
@@ -17,6 +18,8 @@ use crate::witness::Witness;
 pub struct Judge<'u> {
     compared: Compared<'u>,
     claims: Claims,
+    /// See [`identity`].
+    handles: BTreeSet<Leaf>,
     unemitted: Option<BTreeSet<String>>,
     in_template: Option<Refusal>,
 }
@@ -29,7 +32,8 @@ impl<'u> Judge<'u> {
         let compared = Compared::new(units, is_project, edits, witness);
         let claims = Claims::of(&compared);
         let in_template = templates::uncovered(&compared, edits, &claims.guarded());
-        Self { unemitted: unemitted::templates(&compared, edits, claims.data()), in_template, claims, compared }
+        let handles = identity::racing_handles(&compared);
+        Self { unemitted: unemitted::templates(&compared, edits, claims.data()), in_template, claims, handles, compared }
     }
 
     /// Whether functions that the compiler left out may use the data or the mutex. They are judged once both builds are compiled with
@@ -74,7 +78,7 @@ impl<'u> Judge<'u> {
         let found = [
             imbalance,
             declarations::check(compared).map(Finding::Suspicion),
-            owner::check(compared),
+            gravest(owner::check(compared).into_iter().chain(identity::locked_by_caller(compared, &self.handles, &self.claims))),
             foreign::check(compared).map(Finding::Suspicion),
             order::check(compared).map(by_holds),
             concurrency::check(compared).map(Finding::Suspicion),
@@ -121,15 +125,15 @@ impl<'u> Judge<'u> {
         sites.any(|site| matches!(site.act, Act::Wait(_)) && site.stack.iter().any(is_edited))
     }
 
-    /// Whether the patch puts racing data under a mutex, so that [`Judge::race_left`] has something to ask.
+    /// Whether the patch puts racing data under a mutex or has to repair the way to one, so that [`Judge::race_left`] has something to ask.
     #[must_use]
     pub fn protects_data(&self) -> bool {
-        !self.claims.is_empty()
+        !self.claims.is_empty() || !self.handles.is_empty()
     }
 
     /// A race on that data in traces of the patched build.
     #[must_use]
     pub fn race_left(&self, patched: &Witness) -> Option<Refusal> {
-        self.claims.race_left(&self.compared, patched)
+        identity::race_left(&self.compared, &self.handles, patched).or_else(|| self.claims.race_left(&self.compared, patched))
     }
 }

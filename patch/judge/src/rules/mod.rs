@@ -8,6 +8,7 @@ mod coverage;
 mod declarations;
 mod exclusion;
 mod foreign;
+mod identity;
 mod order;
 mod owner;
 mod templates;

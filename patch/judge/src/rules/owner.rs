@@ -93,7 +93,10 @@ fn owns(compared: &Compared<'_>, names: &BTreeSet<Name>, function: FunctionId) -
     let version = &compared.before.version;
     let (code, own) = (&version.code, &version.code.functions[function]);
     let of = |side: &Side| code.function(&side.stack.last()?.0);
-    let is_neighbor = |other: FunctionId| code.functions[other].outline.file == own.outline.file && !is_member(version, other);
+    // A method is its class's even if it leaves all fields to other methods.
+    let classes: BTreeSet<&str> = version.project().flat_map(|own| fields(version, own)).map(|field| &*field.record).gather();
+    let is_method = |other: FunctionId| classes.contains(&*code.functions[other].scope) || is_member(version, other);
+    let is_neighbor = |other: FunctionId| code.functions[other].outline.file == own.outline.file && !is_method(other);
     let ends_life = |side: &Side| {
         let below = side.stack.iter().skip_while(|(symbol, _)| **symbol != *own.symbol);
         below.clone().next().is_some()

@@ -189,6 +189,8 @@ cases! {
         of_two_mutexes_that_of_the_data_is_held_over_all_its_uses: "two_mutexes.cpp",
         a_weak_pointer_is_not_locked_before_the_test_that_makes_it_valid: "guarded_twin.cpp",
         a_block_from_an_allocator_hook_needs_no_lock: "allocator_hook.c",
+        a_count_behind_a_pointer_gets_builtins: "counted_pointer.cpp",
+        a_method_that_locks_is_called_on_its_object: "lock_methods.cpp",
         all_waiters_are_woken: "one_waiter.c",
         a_counter_under_two_mutexes_becomes_atomic: "split_counter.c",
         a_section_begins_after_the_initialization_of_its_mutex: "late_init.c",
@@ -385,6 +387,19 @@ fn a_bug_without_a_patch_has_its_reason_and_its_lines() {
         let sandbox = compiled(&format!("{head}{LOST_UPDATE}"));
         let said = sandbox.shell(&format!("atomfix check ./app --until-failure >/dev/null || :; {then} atomfix report ./app -o app.diff"));
         said.has(0, &["app.diff is empty: no patch was verified", reason, "look at app.c:8"]);
+    }
+}
+
+#[test]
+fn a_command_without_a_patch_leaves_an_existing_file_as_it_is() {
+    for (source, exit, why) in
+        [("int main(void) {}".to_owned(), 0, "exploration finds no"), (format!("// @generated\n{LOST_UPDATE}"), 1, "no patch")]
+    {
+        let (sandbox, said) = (compiled(&source), format!("app.patch is unchanged: {why}"));
+        sandbox.write("app.patch", "edited by hand\n");
+        sandbox.shell("atomfix fix ./app --patch app.patch").has(exit, &[&said]);
+        sandbox.shell("atomfix report ./app -o app.patch").has(0, &[&said]);
+        assert_eq!(sandbox.read("app.patch"), "edited by hand\n");
     }
 }
 

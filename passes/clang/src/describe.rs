@@ -84,7 +84,7 @@ impl<'u> Describer<'u> {
                 }
             }
         };
-        described.shape = shape;
+        (described.shape, described.pointee) = (shape, if shape == Shape::Pointer { described.shape } else { Shape::Other });
         described
     }
 

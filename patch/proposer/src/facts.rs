@@ -40,6 +40,8 @@ pub struct Location {
 pub struct Type {
     /// What it is. The fields below are about what a pointer points to, and about the elements of an array.
     pub shape: Shape,
+    /// What it points to, if it is a plain pointer.
+    pub pointee: Shape,
     /// Its name without scopes and template arguments, if a system header declares it: `mutex`, `pthread_mutex_t`.
     pub library_name: Option<String>,
     /// The name in the definition of its class, if that is the project's.

@@ -70,6 +70,16 @@ impl Idiom {
         Self { lock: renamed(&self.lock), unlock: self.unlock.as_deref().map(renamed), mutex: mutex.to_owned() }
     }
 
+    /// For calls of the object's own methods: the same on the object that a prefix such as `queue->` names.
+    pub(crate) fn called_on(&self, prefix: &str) -> Self {
+        let object = prefix.trim_end_matches("->").trim_end_matches('.');
+        if matches!(object, "" | "this") {
+            return self.clone();
+        }
+        let called = |text: &str| format!("{prefix}{}", text.trim_start_matches("this->"));
+        Self { lock: called(&self.lock), unlock: self.unlock.as_deref().map(called), mutex: object.to_owned() }
+    }
+
     /// The idiom of a statement that takes a mutex, with the unlock that follows it.
     pub(crate) fn of<'a>(code: &Code<'a>, lock: Item<'a>) -> Option<Self> {
         let mutex = operand(lock);

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::idiom::{self, Idiom, Operation};
-use super::methods::is_static;
+use super::methods::{called_name, is_static};
 use super::owners::enclosing_fields;
 use super::written::{exclusive, simple_statement, statements, variable_in, written};
 use crate::draft::Case;
@@ -73,7 +73,8 @@ impl<'a> Mutex<'a> {
             Some(Idiom::observed(case.code, taken, holding_frame(&taken.stack, &access.stack))?.0)
         });
         let idiom = is_shared.then(|| exclusive(case.code, &idiom, statement)).flatten().unwrap_or(idiom);
-        Some(Self { idiom, reader, home: variable.map_or(Home::Global, home), variable, observed: Some(mutex), is_of_owner: false })
+        let home = variable.map(home).or_else(|| receiver(case.code, statement).map(Home::Field)).unwrap_or(Home::Global);
+        Some(Self { idiom, reader, home, variable, observed: Some(mutex), is_of_owner: false })
     }
 
     /// One that a patch adds.
@@ -216,6 +217,10 @@ impl<'a> Mutex<'a> {
             let object = || local(&is_object).or_else(member).map(|object| format!("{}{}", object.name.text(), object.arrow()));
             (is_inside && !is_static(code.sources, run.first)).then(|| inherited.to_owned()).or_else(object)
         });
+        if self.variable.is_none() && matches!(&*self.idiom.mutex, "" | "this") {
+            // The method may be that of a distant base.
+            return prefix.map(|prefix| self.idiom.called_on(&prefix)).or_else(|| run.first.class().map(|_| self.idiom.clone()));
+        }
         let star = if self.idiom.mutex.starts_with('*') { "*" } else { "" };
         prefix
             .map(|prefix| self.idiom.naming(&format!("{star}{prefix}{name}")))
@@ -228,6 +233,15 @@ pub(crate) fn holding_frame(acquisition: &[Point], access: &[Point]) -> usize {
     let common = acquisition.iter().zip(access).take_while(|(one, other)| one == other).count();
     let is_same_function = acquisition.get(common).zip(access.get(common)).is_some_and(|(one, other)| one.0 == other.0);
     if is_same_function { common } else { common.saturating_sub(1) }
+}
+
+/// The class of a statement that calls a method of its own object, such as `lock();`.
+fn receiver<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Item<'a>> {
+    let (call, class) = (statement.child().filter(|_| matches!(idiom::operand(statement), "" | "this"))?, statement.class()?);
+    let mut callees = code.points(call.into()).into_iter().filter_map(|point| code.definition(code.callee(point)?));
+    let name = called_name(call).filter(|name| name.start() == call.start() || call.text().starts_with("this->"))?;
+    let method = callees.find(|own| own.function_name().map(Item::text) == Some(name.text()))?;
+    class_named(code.sources, class).filter(|_| method.class().is_some() && !is_static(code.sources, method))
 }
 
 fn home(variable: Variable<'_>) -> Home<'_> {

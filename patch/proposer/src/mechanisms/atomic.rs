@@ -1,4 +1,4 @@
-//! Makes an integer atomic, and each region that updates it one atomic operation.
+//! Makes an integer atomic, and each region that updates it one atomic operation. The integer is a variable, or lies behind one.
 
 use crate::draft::{Case, Draft};
 use crate::facts::Shape;
@@ -23,32 +23,40 @@ enum Dialect {
     Cpp,
     C11,
     /// The `__atomic` functions of GCC and Clang, on a plain variable: C++98 has no atomic types, and C++ users of a C
-    /// header cannot compile `_Atomic`.
+    /// header cannot compile `_Atomic`. An integer behind a pointer gets them too, since its allocation then stays as it is.
     Builtins,
 }
 
 struct Rewrite<'a> {
     variable: Variable<'a>,
+    /// Whether the variable only points to the integer.
+    is_behind: bool,
     dialect: Dialect,
     edits: Edits<'a>,
 }
 
 pub(crate) fn atomic<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
     let [(variable, _)] = case.variables[..] else { return None };
-    let is_atomic = variable.is_atomic();
-    let is_integer = variable.of_type().shape == Shape::Integer;
-    let is_scalar = variable.stars().is_empty()
+    let (is_atomic, is_behind) = (variable.is_atomic(), variable.of_type().pointee == Shape::Integer);
+    let is_integer = is_behind || variable.of_type().shape == Shape::Integer;
+    let is_scalar = (is_behind || variable.stars().is_empty())
         && !variable.is_array()
         && !variable.declaration.children().iter().any(|part| part.is("bitfield_clause"));
     let file = variable.name.file;
     let dialect = match file.is_header() && file.text.contains("__cplusplus") && file.text.contains("extern \"C\"") {
         true if !is_atomic => Dialect::Builtins,
+        _ if is_behind => Dialect::Builtins,
         _ if case.is_cpp11() => Dialect::Cpp,
         _ if case.is_cpp() => Dialect::Builtins,
         _ => Dialect::C11,
     };
-    let mut rewrite = Rewrite { variable, dialect, edits: Edits::default() };
+    let mut rewrite = Rewrite { variable, is_behind, dialect, edits: Edits::default() };
     if !is_scalar || !(is_integer || is_atomic) || case.suspect.regions.iter().all(|region| region.head == region.tail && is_atomic) {
+        return None;
+    }
+    // Otherwise it may be the pointer that races.
+    let updates = |token: Item<'a>| token.parent().and_then(|own| rewrite.use_in(own)).is_some_and(|(_, what)| !matches!(what, Use::Load));
+    if is_behind && !case.suspect.regions.iter().filter_map(|region| case.code.token(region.tail)).any(updates) {
         return None;
     }
     for region in &case.suspect.regions {
@@ -78,7 +86,7 @@ pub(crate) fn atomic<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
             }
         }
     }
-    let name = variable.name.text();
+    let name = format!("{}{}", if is_behind { "*" } else { "" }, variable.name.text());
     let why = format!("Each update of {name} is now one atomic operation, so no other thread can come between its read and its write.");
     Some(Draft::new(
         if is_atomic { format!("Update {name} in one atomic operation") } else { format!("Make {name} atomic") },
@@ -89,6 +97,11 @@ pub(crate) fn atomic<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
 
 impl<'a> Rewrite<'a> {
     fn is_it(&self, item: Item<'a>) -> bool {
+        let pointer = item.field("argument").filter(|_| item.is("pointer_expression") && item.text().starts_with('*'));
+        if self.is_behind { pointer.is_some_and(|own| self.names_it(own)) } else { self.names_it(item) }
+    }
+
+    fn names_it(&self, item: Item<'a>) -> bool {
         matches!(item.kind(), "identifier" | "field_expression" | "qualified_identifier") && item.name() == self.variable.name.text()
     }
 
@@ -114,6 +127,7 @@ impl<'a> Rewrite<'a> {
             }
             _ => (item, Use::Load),
         };
+        let target = target.child().filter(|_| target != item && target.is("parenthesized_expression")).unwrap_or(target);
         self.is_it(target).then_some((target, what))
     }
 
@@ -218,19 +232,21 @@ impl<'a> Rewrite<'a> {
             .observed
             .races()
             .filter_map(|(own, _)| code.token(*own.stack.last()?))
-            .filter(|token| token.accessed().is_some_and(|own| self.is_it(own)));
+            .filter(|token| token.accessed().is_some_and(|own| self.names_it(own)));
         let racing: Vec<Item<'a>> = racing.filter_map(Item::function).collect();
         for function in code.sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter_map(Item::function) {
             let mut uses = self.uses(function);
-            uses.retain(|(item, target, _)| !self.edits.touches(*item) && Variable::of(code.sources, *target) == Some(self.variable));
+            uses.retain(|(item, target, _)| !self.edits.touches(*item) && Variable::of(code.sources, target.bare()) == Some(self.variable));
             if !racing.contains(&function) && !uses.iter().any(|(_, _, what)| matches!(what, Use::Step(..))) {
                 continue;
             }
             for (item, target, what) in uses {
                 let name = target.text();
                 match what {
-                    Use::Load => self.edits.replace(item, format!("__atomic_load_n(&{name}, {ORDER})")),
-                    Use::Store(value) => self.edits.replace(item, format!("__atomic_store_n(&{name}, {}, {ORDER})", value.text())),
+                    Use::Load => self.edits.replace(item, format!("__atomic_load_n({}, {ORDER})", address(name))),
+                    Use::Store(value) => {
+                        self.edits.replace(item, format!("__atomic_store_n({}, {}, {ORDER})", address(name), value.text()))
+                    }
                     Use::Step(sign, amount) => self.step(item, name, sign, amount, item.text().to_owned()),
                 }
             }
@@ -250,7 +266,9 @@ impl<'a> Rewrite<'a> {
     fn call(&mut self, item: Item<'a>, name: &str, operation: &str, argument: &str) {
         let text = match self.dialect {
             Dialect::Cpp => format!("{name}.{operation}({argument})"),
-            Dialect::Builtins => format!("__atomic_{}(&{name}, {argument}, {ORDER})", operation.replace("exchange", "exchange_n")),
+            Dialect::Builtins => {
+                format!("__atomic_{}({}, {argument}, {ORDER})", operation.replace("exchange", "exchange_n"), address(name))
+            }
             Dialect::C11 => {
                 self.edits.include(item.file, "stdatomic.h");
                 format!("atomic_{operation}(&{name}, {argument})")
@@ -291,6 +309,11 @@ impl<'a> Rewrite<'a> {
         self.edits.splice(file, bytes, "");
         if own == 0 { self.edits.before(declaration.into(), &[&line]) } else { self.edits.after(declaration.into(), &[&line]) }
     }
+}
+
+/// `&count` for `count`, and `count` for `*count`.
+fn address(integer: &str) -> String {
+    integer.strip_prefix('*').map_or_else(|| format!("&{integer}"), str::to_owned)
 }
 
 /// The sign and the amount of `old + amount` or `old - amount`.

@@ -18,8 +18,8 @@ pub(crate) fn start_later<'a>(code: &Code<'a>, observed: &Observed) -> Option<Dr
     let mut moves: Vec<(Item<'a>, Item<'a>, bool)> = Vec::new();
     for (own, other) in observed.races() {
         if let Some((start, later)) = siblings(code, &other.origin, &own.stack) {
-            // What is atomic, or read under a mutex, is meant to change while the thread runs.
-            let is_constant = !other.writes && !other.is_atomic && other.held.is_empty();
+            // What is atomic, or used under a mutex, is meant to change while the thread runs.
+            let is_constant = !other.writes && !other.is_atomic && other.held.is_empty() && own.held.is_empty();
             moves.push((start, later, own.writes && is_constant && !frees(code, own)));
         }
     }

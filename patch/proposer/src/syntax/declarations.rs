@@ -12,7 +12,7 @@ use crate::facts::{Location, Shape, Type};
 const DECLARATIONS: [&str; 5] =
     ["declaration", "field_declaration", "parameter_declaration", "optional_parameter_declaration", "for_range_loop"];
 
-static UNKNOWN: Type = Type { shape: Shape::Other, library_name: None, class: None, destructor: None, mutex: None };
+static UNKNOWN: Type = Type { shape: Shape::Other, pointee: Shape::Other, library_name: None, class: None, destructor: None, mutex: None };
 
 /// A declared variable, field or parameter.
 #[derive(Clone, Copy, PartialEq)]

@@ -38,7 +38,6 @@ const HARDEN_BY_RACES: &str = "atomfix profile ./app --seed 1 --no-experiments; 
 fn a_mutex_behind_a_pointer_or_in_an_array_is_taken() {
     for (flag, address) in [
         ("-DEARLY", "offset = 0\n\n[lock.address.pointer]\nrecord = \"pool\"\noffset = 24\n"),
-        ("-DLATE", "offset = 0\n\n[lock.address.pointer]\nrecord = \"pool\"\noffset = 24\n"),
         ("-DWRAPPED", "offset = 8\n\n[lock.address.pointer]\nrecord = \"pool\"\noffset = 72\n"),
         ("-DARRAY", "array = \"pools@app.c\"\noffset = 32\n"),
     ] {
@@ -49,11 +48,21 @@ fn a_mutex_behind_a_pointer_or_in_an_array_is_taken() {
 }
 
 #[test]
-fn a_function_that_never_uses_the_pointer_takes_the_mutex_unless_the_pointer_is_unset() {
-    let sandbox = built("app.c", POOL, &["-DNEVER"]);
-    sandbox.shell(HARDEN_BY_RACES).has(0, &[TAKES]);
-    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./hard 100000").has(0, &[]);
-    sandbox.shell("atomfix check ./hard -- 1").has(0, &["no failure found"]);
+fn a_function_that_does_not_go_on_to_use_the_pointer_gets_an_injected_lock() {
+    for flag in ["-DNEVER", "-DLATE"] {
+        let sandbox = built("app.c", POOL, &[flag]);
+        assert!(!sandbox.shell(HARDEN_BY_RACES).has(0, &["protects pool.spare"]).out.contains(TAKES));
+        sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none ./hard 100000").has(0, &[]);
+        sandbox.shell("atomfix check ./hard -- 1").has(0, &["no failure found"]);
+    }
+}
+
+#[test]
+fn functions_that_lack_a_mutex_behind_a_pointer_are_protected_and_do_not_read_it() {
+    let sandbox = built("app.c", include_str!("shipped/sealed.c"), &[]);
+    let said = sandbox.shell("atomfix profile ./app --runs 3 --no-experiments && atomfix harden ./app -v -o hard");
+    assert!(!said.has(0, &["(take_one)", "(take_two)"]).out.contains(TAKES));
+    sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none ./hard 100000").has(0, &[]);
 }
 
 #[test]

@@ -75,7 +75,8 @@ pub(crate) fn refuse_unlowered(file: (&Linked, &Program), plan: &Hardening, cach
         let next = "remove its line 'mechanism = \"atomic\"' to make it an ordinary lock";
         Failure::usage(format!("{name}: {lock} cannot be an atomic instruction: {why}"), next)
     } else {
-        Failure::usage(format!("{name}: {lock} cannot take its address: {why}"), "restore its `address`, or remove that access")
+        let next = "restore its `address`, remove that access, or make a new plan with 'atomfix infer'";
+        Failure::usage(format!("{name}: {lock} cannot take its address: {why}"), next)
     })
 }
 

@@ -1,23 +1,18 @@
 //! Computes the address to lock at an access, where it is not the accessed one: for example, the object's mutex (`model::address`).
 //!
 //! The runtime reads the mutex, so the plan is not trusted: the code must show that the object is alive, and the object's type must have a
-//! mutex at that offset. LLVM's pointers are untyped, so that check fails for a mutex reached through a pointer. Unless `pointed` proves
-//! that there is one, the runtime is told to probe the address first.
+//! mutex at that offset. LLVM's pointers are untyped, so for a mutex behind one the code must show that it is about to be used (`pointed`).
 
 use std::collections::HashSet;
 
-use model::abi::TAKE_UNPROVEN;
 use model::address::Address;
 use model::ids::NodeId;
 use model::program::Place;
 use model::repair::Key;
 
-use super::pointed::{holder, spot};
+use super::pointed::{holder, is_used, spot};
 use crate::extract::{Act, Body, LONGEST_CHAIN, Places, record_name, resolve};
 use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Type, Value};
-
-/// The size of glibc's mutex.
-const MUTEX_BYTES: u32 = 40;
 
 /// How to compute an address.
 #[derive(Clone, Copy)]
@@ -29,28 +24,18 @@ pub(super) struct Found<'m> {
     behind: Option<u32>,
     /// Whether the base may be null.
     is_optional: bool,
-    /// Whether the pointer may be unset or dangling.
-    is_unproven: bool,
 }
 
 impl<'m> Found<'m> {
     fn at(base: Value<'m>, offset: u64) -> Option<Self> {
-        Some(Self { base, offset: offset.try_into().ok()?, behind: None, is_optional: false, is_unproven: false })
+        Some(Self { base, offset: offset.try_into().ok()?, behind: None, is_optional: false })
     }
 
     /// Computes it. Behind a null pointer it is null, which the runtime does not take.
     pub(super) fn build(self, module: Module<'m>, builder: &Builder<'m>) -> Value<'m> {
-        let mut place = builder.behind(self.base, self.offset);
-        if self.is_optional {
-            let nothing = if self.behind.is_some() { module.private_variable(module.pointer()) } else { self.base };
-            place = builder.select(builder.is_not_null(self.base), place, nothing);
-        }
-        let Some(offset) = self.behind else { return place };
-        let pointer = builder.frozen(builder.load(module.pointer(), place).into());
-        let mutex = builder.behind(pointer, offset);
-        // A mutex is mostly allocated with its object, whose page has just been read.
-        let mutex = if self.is_unproven { builder.tagged_unless_beside((mutex, MUTEX_BYTES), place, TAKE_UNPROVEN) } else { mutex };
-        builder.select(builder.is_not_null(pointer), mutex, pointer)
+        let behind = |base, offset| builder.select(builder.is_not_null(base), builder.behind(base, offset), base);
+        let place = if self.is_optional { behind(self.base, self.offset) } else { builder.behind(self.base, self.offset) };
+        self.behind.map_or(place, |offset| behind(builder.load(module.pointer(), place).into(), offset))
     }
 }
 
@@ -59,7 +44,6 @@ impl<'m> Found<'m> {
 enum Content {
     Object,
     Mutex,
-    Pointer,
 }
 
 /// An access or a call.
@@ -109,8 +93,7 @@ impl<'m> User<'m> {
                 })
             }
             Address::Behind { pointer, offset } if content == Content::Mutex => {
-                let unproven = || Some(Found { is_unproven: true, ..self.reach(pointer, Content::Pointer)? });
-                Some(Found { behind: Some((*offset).try_into().ok()?), ..self.proven_pointer(pointer, *offset).or_else(unproven)? })
+                Some(Found { behind: Some((*offset).try_into().ok()?), ..self.proven_pointer(pointer, *offset)? })
             }
             _ => None,
         }
@@ -128,7 +111,10 @@ impl<'m> User<'m> {
             let mut found = parameters_used_later(self.function, self.at).filter_map(within);
             found.next().filter(|first| found.all(|other| (other.base, other.offset) == (first.base, first.offset)))
         };
-        let passed = || Some(Found { is_optional: true, ..passed_objects(self.at).find_map(within)? });
+        // A callee may use its argument on some paths only, and be given anything on the others.
+        let is_alive = |used: &Used<'m>| content == Content::Object || is_used(self.at, used.object, Some(used.ty));
+        let passed =
+            || Some(Found { is_optional: true, ..passed_objects(self.at).find_map(|used| within(used).filter(|_| is_alive(&used)))? });
         // The runtime does not read an object, so it need not be alive. An access to a field that shows no object may be to any.
         let given = || {
             let parameters =
@@ -159,9 +145,11 @@ impl<'m> User<'m> {
 
 /// The objects that a pointer comes from, with their types, nearest first: it is in one of their fields, or was just loaded from one.
 fn objects<'m>(pointer: Value<'m>, user: Instruction<'m>) -> impl Iterator<Item = Used<'m>> {
-    // A call may have freed the object since.
-    let is_plain = |one: &Instruction<'m>| !one.is_call() || one.called().as_function().is_some_and(|callee| callee.is_intrinsic());
-    let is_recent = move |load| std::iter::successors(user.previous(), |one| one.previous()).take_while(is_plain).any(|one| one == load);
+    // A call may have freed the object since, and so may another thread that an atomic has told of it.
+    let is_plain =
+        |one: Instruction<'m>| !one.is_atomic() && (!one.is_call() || one.called().as_function().is_some_and(Function::is_intrinsic));
+    let is_recent =
+        move |load| std::iter::successors(user.previous(), |one| one.previous()).find(|&one| one == load || !is_plain(one)) == Some(load);
     let source = move |value: Value<'m>| {
         let made = resolve(value).as_instruction()?;
         (made.opcode() == Opcode::LLVMGetElementPtr || (made.opcode() == Opcode::LLVMLoad && is_recent(made))).then_some(made)
@@ -184,7 +172,7 @@ fn parameters_used_later<'m>(function: Function<'m>, at: Instruction<'m>) -> imp
     later.into_iter().filter_map(object_of_field).filter(move |used| references.contains(&used.object))
 }
 
-/// The arguments of a call whose fields its callee uses, or a function that it passes them on to, with their types. They are alive there, or null.
+/// The arguments of a call whose fields its callee uses, or a function that it passes them on to, with their types.
 fn passed_objects(call: Instruction<'_>) -> impl Iterator<Item = Used<'_>> {
     let arguments = if call.is_call() { call.arguments() } else { Vec::new() };
     let pointers = arguments.into_iter().filter(|argument| argument.ty().is_plain_pointer());
@@ -236,6 +224,5 @@ fn has<'m>(module: Module<'m>, ty: Type<'m>, offset: u64, content: Content) -> b
     match content {
         Content::Object => true,
         Content::Mutex => parts.any(|(part, offset)| offset == 0 && part.record_name().is_some_and(is_named)),
-        Content::Pointer => parts.any(|(part, offset)| offset == 0 && part.is_plain_pointer()),
     }
 }

@@ -179,20 +179,6 @@ impl<'m> Builder<'m> {
         self.located(llvm!(core::LLVMBuildGEP2(self.raw, byte.raw, address.raw, &raw mut offset, 1, c"".as_ptr())))
     }
 
-    /// An address with the bits of `tag` set, unless it is aligned to a word and so many bytes there lie in the same page as `known`.
-    pub(crate) fn tagged_unless_beside(&self, (address, bytes): (Value<'m>, u32), known: Value<'m>, tag: usize) -> Value<'m> {
-        const PAGE: u64 = !4095;
-        let constant = |value: u64| self.module.constant(self.module.integer(64), value);
-        let and = |a: Value<'m>, bits: u64| self.located(llvm!(core::LLVMBuildAnd(self.raw, a.raw, constant(bits).raw, c"".as_ptr())));
-        let or = |a: Value<'m>, b: Value<'m>| self.located(llvm!(core::LLVMBuildOr(self.raw, a.raw, b.raw, c"".as_ptr())));
-        let (first, known) = (self.word(address), self.word(known));
-        let apart = |a: Value<'m>| and(self.located(llvm!(core::LLVMBuildXor(self.raw, a.raw, known.raw, c"".as_ptr()))), PAGE);
-        let doubts = or(and(first, 7), or(apart(first), apart(self.add(first, constant((bytes - 1).into())))));
-        let tagged = or(first, constant(tag as u64));
-        let tagged = self.located(llvm!(core::LLVMBuildIntToPtr(self.raw, tagged.raw, address.ty().raw, c"".as_ptr())));
-        self.select(self.is_not_null(doubts), tagged, address)
-    }
-
     /// The value itself, or any fixed one if it is undefined.
     pub(crate) fn frozen(&self, value: Value<'m>) -> Value<'m> {
         self.located(llvm!(core::LLVMBuildFreeze(self.raw, value.raw, c"".as_ptr())))

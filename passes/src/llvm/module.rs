@@ -264,11 +264,7 @@ impl<'m> Module<'m> {
 
     /// A fresh private variable of 32 bits, zeroed.
     pub(crate) fn private_word(self) -> Value<'m> {
-        self.private_variable(self.integer(32))
-    }
-
-    /// The same of any type.
-    pub(crate) fn private_variable(self, ty: Type<'m>) -> Value<'m> {
+        let ty = self.integer(32);
         let global = Value::new(llvm!(core::LLVMAddGlobal(self.raw, ty.raw, c"".as_ptr())));
         llvm!(core::LLVMSetLinkage(global.raw, inkwell::llvm_sys::LLVMLinkage::LLVMPrivateLinkage));
         self.define(global, self.zero(ty));

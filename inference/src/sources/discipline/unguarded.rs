@@ -193,7 +193,9 @@ fn claim<'a>(one: Deviation<'a, '_>, all: &'a [Uses<'a>]) -> Option<Claim<'a>> {
 fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, all: &[Uses<'_>], covered: &BTreeSet<Point>) -> Option<Part> {
     let is_global = held.holds.is_global(held.guard) && one.faulty.iter().all(|&point| held.is_bare(point));
     let is_confirmed = one.evidence == Some(Evidence::ConfirmedBreak);
-    if !(one.is_sole || is_global || is_confirmed) || one.fault == Fault::HoldsAnother || one.may_initialize() {
+    // Few functions at fault show that a mutex behind a pointer is alive, so the others need no more evidence than they would to take it.
+    let is_pointed = held.routes(one.uses.record()).iter().any(|route| matches!(route, Address::Behind { .. }));
+    if !(one.is_sole || is_global || is_confirmed || is_pointed) || one.fault == Fault::HoldsAnother || one.may_initialize() {
         return None;
     }
     let mut rivals = &one.aliased | &held.virtual_calls();

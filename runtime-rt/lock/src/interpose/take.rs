@@ -11,8 +11,6 @@
 use core::cell::Cell;
 use core::sync::atomic::Ordering;
 
-use model::abi::TAKE_UNPROVEN;
-
 use super::{begin_lock, end_lock};
 use crate::budget::summary::ACTIVITY;
 use crate::budget::{live, sleepers, stalls, tracking, visitors};
@@ -35,7 +33,7 @@ use crate::{events, inspect, options, process, sys};
 /// `model::abi::SCOPE_TAKE`.
 ///
 /// # Safety
-/// `lock` is an entry of the table of locks. `address` is null, unproven, or that of a mutex of an object that the thread is about to access.
+/// `lock` is an entry of the table of locks. `address` is null, or that of a mutex which stays alive until the hook returns.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_take(lock: &'static Lock, address: usize) {
     if lock.word().has(PRECAUTION) && live::is_sampled() {
@@ -51,7 +49,7 @@ pub unsafe extern "C" fn __atomfix_scope_take(lock: &'static Lock, address: usiz
 #[cold]
 #[inline(never)]
 unsafe extern "C" fn take_sampled(lock: &'static Lock, address: usize) {
-    visitors::expect_at(address & !TAKE_UNPROVEN, lock);
+    visitors::expect_at(address, lock);
     // SAFETY: the caller's address.
     live::sample(lock, &mut || unsafe { take_once(lock, address) });
 }
@@ -60,7 +58,7 @@ unsafe extern "C" fn take_sampled(lock: &'static Lock, address: usize) {
 /// As the hook.
 #[inline(never)]
 unsafe extern "C" fn take_once(lock: &'static Lock, address: usize) {
-    let has_it = |me: Me| me.thread.scopes.has_last(lock, Entry::reservation(address & !TAKE_UNPROVEN));
+    let has_it = |me: Me| me.thread.scopes.has_last(lock, Entry::reservation(address));
     // SAFETY: the caller's address.
     if !process::me_at_once().is_some_and(|me| !unsafe { take_at_once(me, lock, address, None) }.is_closed() || has_it(me)) {
         // SAFETY: as above.
@@ -75,7 +73,7 @@ unsafe extern "C" fn take_once(lock: &'static Lock, address: usize) {
 #[inline(always)]
 pub(crate) unsafe fn take_at_once(me: Me, lock: &'static Lock, address: usize, known: Option<Bits>) -> Short<Entry> {
     let state = me.thread.scopes.state();
-    if !state.has_only_scopes() || address == 0 || address & TAKE_UNPROVEN != 0 || short::opened(me, lock, known).is_none() {
+    if !state.has_only_scopes() || address == 0 || short::opened(me, lock, known).is_none() {
         return Short::Closed;
     }
     // SAFETY: the caller's mutex.
@@ -111,15 +109,13 @@ fn withdraw(me: Me, index: Index) {
 /// # Safety
 /// As the hook.
 #[inline(never)]
-unsafe extern "C" fn take(lock: &'static Lock, given: usize) {
-    let Some(me) = process::me().filter(|_| given != 0) else { return };
-    let (scopes, address) = (&me.thread.scopes, given & !TAKE_UNPROVEN);
-    let state = scopes.state();
-    let is_needed = scopes.mode(state, lock) != Bits::NONE && !scopes.has(state, lock, Entry::reservation(address));
-    if !is_needed || (given != address && !sys::mutex::can_read(address)) {
+unsafe extern "C" fn take(lock: &'static Lock, address: usize) {
+    let Some(me) = process::me().filter(|_| address != 0) else { return };
+    let (scopes, state) = (&me.thread.scopes, me.thread.scopes.state());
+    if scopes.mode(state, lock) == Bits::NONE || scopes.has(state, lock, Entry::reservation(address)) {
         return;
     }
-    // SAFETY: the caller's mutex, or readable memory, which a taker never writes.
+    // SAFETY: the caller's mutex.
     let mutex = unsafe { Mutex::at(address) };
     if !mutex.is_valid() {
         return;

@@ -12,22 +12,12 @@ pub fn wait(word: &AtomicU32, value: u32, longest: Nanoseconds) {
 
 /// The same for an address that may be no longer mapped. Returns whether the word there had the value.
 pub(super) fn wait_at(address: usize, value: u32, longest: Nanoseconds) -> bool {
-    let error = wait_error(address, value, longest);
-    [0, libc::ETIMEDOUT, libc::EINTR].iter().any(|&after_wait| error == after_wait as isize)
-}
-
-fn wait_error(address: usize, value: u32, longest: Nanoseconds) -> isize {
     let time = longest.timespec();
     let operation = libc::FUTEX_WAIT | libc::FUTEX_PRIVATE_FLAG;
     let arguments = [address, usize::try_from(operation).unwrap_or(0), value as usize, core::ptr::from_ref(&time).addr(), 0, 0];
     // SAFETY: the time is alive, and the kernel checks the address; it reads them only.
-    unsafe { call(libc::SYS_futex, arguments) }.wrapping_neg()
-}
-
-/// Whether the word at an address can be read. The kernel is asked to wait there for no time, and for a value that no mutex has.
-pub(super) fn can_read(address: usize) -> bool {
-    let error = wait_error(address, u32::MAX - 1, Nanoseconds(0));
-    [0, libc::EAGAIN, libc::ETIMEDOUT, libc::EINTR].iter().any(|&harmless| error == harmless as isize)
+    let error = unsafe { call(libc::SYS_futex, arguments) }.wrapping_neg();
+    [0, libc::ETIMEDOUT, libc::EINTR].iter().any(|&after_wait| error == after_wait as isize)
 }
 
 /// Wakes the one thread that sleeps on the word.

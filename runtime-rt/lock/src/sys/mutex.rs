@@ -43,15 +43,6 @@ pub(crate) fn nap_while_owned(address: usize, tid: u32, length: Nanoseconds) -> 
     super::futex::wait_at(address + OWNER, tid, length)
 }
 
-/// Whether the memory at an address can be read as a mutex. This is a system call for each page that it lies in.
-pub(crate) fn can_read(address: usize) -> bool {
-    const SMALLEST_PAGE: usize = 4096;
-    let last = address.wrapping_add(size_of::<libc::pthread_mutex_t>() - size_of::<u32>());
-    address.is_multiple_of(align_of::<libc::pthread_mutex_t>())
-        && super::futex::can_read(address)
-        && (address / SMALLEST_PAGE == last / SMALLEST_PAGE || super::futex::can_read(last))
-}
-
 impl Mutex {
     /// # Safety
     /// A mutex lives at `address` for as long as the result is used.

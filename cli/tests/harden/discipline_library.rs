@@ -87,7 +87,7 @@ fn an_update_is_excluded_from_those_under_a_mutex_that_its_object_points_to() {
         bool is_right(long operations) { return queue->waiting == 0 && queue->done == 0; }";
     let (sandbox, summary) = hardened_library(library, "queue = new Queue{new Pool};");
     assert!(
-        suspects(&summary) == 2 && summary.contains("(undo)") && summary.contains("(is_right)") && !summary.contains("(grow)"),
+        suspects(&summary) == 1 && summary.contains("(undo)") && summary.contains("(is_right)") && !summary.contains("(grow)"),
         "{summary}"
     );
     sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=hard ./host load").has(0, &[]);

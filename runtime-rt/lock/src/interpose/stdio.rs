@@ -1,8 +1,10 @@
 //! Wrappers for stdio. Its reads and writes of descriptors happen inside libc, so the stream functions themselves are wrapped.
 //!
 //! A call that the stream's buffer can serve never blocks. Otherwise injected locks are released if the descriptor is a pipe, socket or
-//! terminal that is not ready. If it is ready the call may still wait for the rest of a line or block: the locks are kept, and the thread
-//! is marked as possibly blocked for waiters to see (`inspect`).
+//! terminal that is not ready. If it is ready, or a line begins in the buffer, the call may still wait for the rest: the locks are kept, and
+//! the thread is marked as possibly blocked for waiters to see (`inspect`).
+//!
+//! Nothing here takes a stream's lock, so no pointer in a stream is followed: another thread may be replacing the buffer.
 //!
 //! Not here: wide characters.
 
@@ -20,41 +22,22 @@ type Stream = *mut libc::FILE;
 pub(super) enum Wanted {
     /// So many bytes.
     Bytes(usize),
-    /// All up to this byte.
-    UpTo(u8),
+    /// All up to a delimiter.
+    Line,
 }
 
-/// Where glibc keeps the next byte to read and the end of what was read (`_IO_read_ptr`, `_IO_read_end`), in words.
+/// Where glibc keeps `_IO_read_ptr` and `_IO_write_ptr`, in words. Each is followed by the end of its area.
 const READ_AT: usize = 1;
-const READ_END: usize = 2;
-/// Likewise `_IO_write_ptr` and `_IO_write_end`.
 const WRITE_AT: usize = 5;
-const WRITE_END: usize = 6;
 
-/// Whether the stream's buffer has it.
+/// How many bytes are left in one area of the buffer. It may be any number while another thread uses the stream.
 ///
 /// # Safety
 /// `stream` is an open stream.
-unsafe fn is_buffered(stream: Stream, wanted: Wanted) -> bool {
-    let words = stream.cast::<*const u8>();
+unsafe fn left(stream: Stream, at: usize) -> usize {
     // SAFETY: within glibc's structure, whose head is part of its binary interface.
-    let at = unsafe { words.add(READ_AT) };
-    // SAFETY: as above; another thread that reads the same stream makes the answer out of date, no more.
-    let at = unsafe { at.read_volatile() };
-    // SAFETY: as above.
-    let end = unsafe { words.add(READ_END) };
-    // SAFETY: as above.
-    let end = unsafe { end.read_volatile() };
-    let there = end.addr().saturating_sub(at.addr());
-    match wanted {
-        Wanted::Bytes(bytes) => there >= bytes,
-        Wanted::UpTo(byte) => (0..there).any(|index| {
-            // SAFETY: between the two ends of the buffer.
-            let place = unsafe { at.add(index) };
-            // SAFETY: as above.
-            (unsafe { place.read_volatile() }) == byte
-        }),
-    }
+    let word = |index: usize| unsafe { stream.cast::<usize>().wrapping_add(index).read_volatile() };
+    word(at + 1).saturating_sub(word(at))
 }
 
 /// Whether the call waits for a peer.
@@ -78,12 +61,16 @@ unsafe fn forecast(stream: Stream, event: c_short) -> Waits {
 /// `stream` is null or an open stream.
 #[inline(never)]
 pub(super) unsafe fn before_input(stream: Stream, wanted: Wanted) -> Option<Me> {
-    // SAFETY: the caller's stream.
-    if !holds_something() || stream.is_null() || unsafe { is_buffered(stream, wanted) } {
+    if !holds_something() || stream.is_null() || wanted == Wanted::Bytes(0) {
         return None;
     }
     // SAFETY: the caller's stream.
-    unsafe { forecast(stream, INPUT) }.max(Waits::Possibly).begin()
+    match (wanted, unsafe { left(stream, READ_AT) }) {
+        (Wanted::Bytes(bytes), there) if there >= bytes => None,
+        (Wanted::Line, 1..) => Waits::Possibly.begin(),
+        // SAFETY: as above.
+        _ => unsafe { forecast(stream, INPUT) }.max(Waits::Possibly).begin(),
+    }
 }
 
 /// Before a call that may write.
@@ -103,10 +90,8 @@ pub(super) unsafe fn before_output(stream: Stream) -> Option<Me> {
 /// `stream` is an open stream, unless there are no bytes.
 #[inline(never)]
 unsafe fn before_bytes(stream: Stream, bytes: usize) -> Option<Me> {
-    // SAFETY: as in `is_buffered`.
-    let word = |index: usize| unsafe { stream.cast::<usize>().wrapping_add(index).read_volatile() };
     // SAFETY: the caller's stream.
-    if bytes == 0 || word(WRITE_END).saturating_sub(word(WRITE_AT)) >= bytes { None } else { unsafe { before_output(stream) } }
+    if bytes == 0 || unsafe { left(stream, WRITE_AT) } >= bytes { None } else { unsafe { before_output(stream) } }
 }
 
 /// The standard streams, which some calls do not name.
@@ -150,13 +135,8 @@ macro_rules! interpose_stdio {
     )*};
 }
 
-const LINE: Wanted = Wanted::UpTo(b'\n');
+const LINE: Wanted = Wanted::Line;
 const BYTE: Wanted = Wanted::Bytes(1);
-
-/// As libc takes it: an `int` that is converted to `unsigned char`.
-fn up_to(delimiter: c_int) -> Wanted {
-    Wanted::UpTo(u8::try_from(delimiter & 0xff).unwrap_or(0))
-}
 
 fn bytes(size: usize, count: usize) -> Wanted {
     Wanted::Bytes(size.saturating_mul(count))
@@ -174,8 +154,8 @@ interpose_stdio! {
     __fgets_chk(line: usize, room: usize, size: c_int, stream: Stream) -> usize, before_input(stream, LINE);
     fgets_unlocked(line: usize, size: c_int, stream: Stream) -> usize, before_input(stream, LINE);
     getline(line: usize, size: usize, stream: Stream) -> libc::ssize_t, before_input(stream, LINE);
-    getdelim(line: usize, size: usize, delimiter: c_int, stream: Stream) -> libc::ssize_t, before_input(stream, up_to(delimiter));
-    __getdelim(line: usize, size: usize, delimiter: c_int, stream: Stream) -> libc::ssize_t, before_input(stream, up_to(delimiter));
+    getdelim(line: usize, size: usize, delimiter: c_int, stream: Stream) -> libc::ssize_t, before_input(stream, LINE);
+    __getdelim(line: usize, size: usize, delimiter: c_int, stream: Stream) -> libc::ssize_t, before_input(stream, LINE);
     fread(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_input(stream, bytes(size, count));
     fread_unlocked(data: usize, size: usize, count: usize, stream: Stream) -> usize, before_input(stream, bytes(size, count));
     __fread_chk(data: usize, room: usize, size: usize, count: usize, stream: Stream) -> usize, before_input(stream, bytes(size, count));

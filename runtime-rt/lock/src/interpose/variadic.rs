@@ -146,7 +146,7 @@ macro_rules! variadic {
     )*};
 }
 
-const LINE: Option<Wanted> = Some(Wanted::UpTo(b'\n'));
+const LINE: Option<Wanted> = Some(Wanted::Line);
 const INPUT: From = From::Standard(Standard::Input);
 const OUTPUT: From = From::Standard(Standard::Output);
 

@@ -1,15 +1,17 @@
 //! Where the runtime writes, if an option asks it to: the file of `log=`, or else standard error.
 //!
 //! The file is opened before `main`, since servers drop privileges and change directory. If the program has closed or reused that descriptor,
-//! it is reopened by name.
+//! it is reopened by name. Standard error is used only while it is the file that it was at start: its number may be reused for data.
 
 use core::ffi::c_int;
-use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};
 
 use crate::text::Line;
 use crate::{options, sys, table};
 
-/// The descriptor of the open log, plus one; 0: none.
+/// The name of the log, with a zero behind it; empty if there is none. It is absolute if the kernel told the working directory.
+static NAME: [AtomicU8; 4096] = [const { AtomicU8::new(0) }; 4096];
+/// The descriptor that lines go to, plus one; 0: none.
 static LOG: AtomicU32 = AtomicU32::new(0);
 /// Which file that is.
 static LOG_DEVICE: AtomicU64 = AtomicU64::new(0);
@@ -18,29 +20,50 @@ static LOG_INODE: AtomicU64 = AtomicU64::new(0);
 /// Descriptors from here on are out of the program's way: programs may count on getting the lowest ones.
 const FIRST_OF_OURS: usize = 200;
 
-/// Opens the log, if there is to be one.
-pub(crate) fn prepare() -> Result<(), &'static [u8]> {
-    let Some(name) = options::log() else { return Ok(()) };
-    keep(open(name).ok_or(name)?);
-    Ok(())
+/// Chooses where lines go. The error is the name of a log that cannot be opened.
+pub(crate) fn prepare(name: Option<&[u8]>) -> Result<(), &[u8]> {
+    let opened = name.and_then(copy).and_then(open).map(out_of_the_way);
+    let kept = opened.unwrap_or(libc::STDERR_FILENO);
+    if is_wanted()
+        && let Some((device, inode)) = identity(kept)
+    {
+        LOG_DEVICE.store(device, Ordering::Relaxed);
+        LOG_INODE.store(inode, Ordering::Relaxed);
+        LOG.store(u32::try_from(kept + 1).unwrap_or(0), Ordering::Relaxed);
+    }
+    name.filter(|_| opened.is_none()).map_or(Ok(()), Err)
 }
 
-/// Keeps an open log, out of the program's way.
-fn keep(opened: c_int) {
+/// Whether `log=` or `stats=1` was given.
+pub(crate) fn is_wanted() -> bool {
+    options::statistics() || has_name()
+}
+
+fn has_name() -> bool {
+    NAME[0].load(Ordering::Relaxed) != 0
+}
+
+/// Fills `NAME`, and returns the part that is the given name. `None` if it is too long.
+fn copy(name: &[u8]) -> Option<&'static [AtomicU8]> {
+    // SAFETY: the kernel writes at most so many bytes of `NAME`, which no other thread uses yet.
+    let directory = || unsafe { sys::sandbox::optional(libc::SYS_getcwd, [NAME.as_ptr().expose_provenance(), NAME.len(), 0, 0, 0, 0]) };
+    let start = if name.first() == Some(&b'/') { 0 } else { usize::try_from(directory()).unwrap_or(0) };
+    if let Some(zero) = NAME.get(start.wrapping_sub(1)) {
+        zero.store(b'/', Ordering::Relaxed);
+    }
+    let room = NAME.get(start..).filter(|room| room.len() > name.len())?;
+    room.iter().zip(name).for_each(|(place, &byte)| place.store(byte, Ordering::Relaxed));
+    Some(room)
+}
+
+/// Gives an open log a number that the program does not count on, if there is one.
+fn out_of_the_way(opened: c_int) -> c_int {
     let moved = [usize::try_from(opened).unwrap_or(0), usize::try_from(libc::F_DUPFD_CLOEXEC).unwrap_or(0), FIRST_OF_OURS, 0, 0, 0];
     // SAFETY: the call takes no pointers.
-    let moved = descriptor(unsafe { sys::call::call(libc::SYS_fcntl, moved) });
-    if moved.is_some() {
-        close(opened);
-    }
-    let kept = moved.unwrap_or(opened);
-    let Some((device, inode)) = identity(kept) else { return };
-    LOG_DEVICE.store(device, Ordering::Relaxed);
-    LOG_INODE.store(inode, Ordering::Relaxed);
-    LOG.store(u32::try_from(kept + 1).unwrap_or(0), Ordering::Relaxed);
+    descriptor(unsafe { sys::call::call(libc::SYS_fcntl, moved) }).inspect(|_| close(opened)).unwrap_or(opened)
 }
 
-/// The descriptor that was opened before `main`, if it still is the log.
+/// The descriptor that was chosen before `main`, if it still is the same file.
 fn kept() -> Option<c_int> {
     let kept = c_int::try_from(LOG.load(Ordering::Relaxed).checked_sub(1)?).ok()?;
     (identity(kept)? == (LOG_DEVICE.load(Ordering::Relaxed), LOG_INODE.load(Ordering::Relaxed))).then_some(kept)
@@ -68,8 +91,10 @@ pub(crate) fn write(line: Line) {
     // SAFETY: this thread's own variable.
     let before = unsafe { errno.read() };
     let kept = kept();
-    let opened = options::log().filter(|_| kept.is_none()).and_then(open);
-    line.write(kept.or(opened).unwrap_or(libc::STDERR_FILENO));
+    let opened = if kept.is_none() && has_name() { open(&NAME) } else { None };
+    if let Some(descriptor) = kept.or(opened) {
+        line.write(descriptor);
+    }
     opened.into_iter().for_each(close);
     // SAFETY: as above.
     unsafe { errno.write(before) };
@@ -93,7 +118,7 @@ fn print_with(template: &[u8], numbers: &[u64], texts: &[&[u8]], end: &[u8]) {
 /// Writes a line that ends with the name of the lock whose number comes first, under `log=` or `stats=1`.
 #[inline(never)]
 pub(crate) fn about_lock(template: &[u8], numbers: &[u64]) {
-    if let Some(&lock) = numbers.first().filter(|_| options::statistics() || options::log().is_some()) {
+    if let Some(&lock) = numbers.first().filter(|_| is_wanted()) {
         print_with(template, numbers, &[table::name(lock)], b" ($)");
     }
 }
@@ -104,19 +129,11 @@ fn close(opened: c_int) {
     let _ = unsafe { sys::call::call(libc::SYS_close, [usize::try_from(opened).unwrap_or(0), 0, 0, 0, 0, 0]) };
 }
 
-/// Opens the log for appending; lines of several processes do not mix.
+/// Opens the log by an end of `NAME`, for appending; lines of several processes do not mix.
 #[inline(never)]
-fn open(name: &[u8]) -> Option<c_int> {
-    let mut path = [0_u8; 4096];
-    let room = path.get_mut(..name.len())?;
-    for (place, byte) in room.iter_mut().zip(name) {
-        *place = *byte;
-    }
-    // The name ends before the array does, or the kernel says that it is too long.
-    let last = path.last_mut()?;
-    *last = 0;
+fn open(name: &[AtomicU8]) -> Option<c_int> {
     let flags = usize::try_from(libc::O_WRONLY | libc::O_APPEND | libc::O_CREAT | libc::O_CLOEXEC).ok()?;
     let here = usize::try_from(libc::AT_FDCWD).unwrap_or(usize::MAX - 99);
     // SAFETY: the kernel reads the zero-terminated name only.
-    descriptor(unsafe { sys::call::call(libc::SYS_openat, [here, path.as_ptr().addr(), flags, 0o644, 0, 0]) })
+    descriptor(unsafe { sys::call::call(libc::SYS_openat, [here, name.as_ptr().expose_provenance(), flags, 0o644, 0, 0]) })
 }

@@ -16,7 +16,7 @@
 //! They are joined by `:`; a double one belongs to a C++ name. What is not understood is warned of, and skipped.
 
 use core::ffi::CStr;
-use core::sync::atomic::{AtomicBool, AtomicPtr, AtomicU32, AtomicU64, Ordering};
+use core::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 use model::budget::{PERCENT, UNLIMITED};
 
@@ -29,9 +29,6 @@ static INSPECT: AtomicU64 = AtomicU64::new(INSPECT_MS);
 /// 0: not counted yet.
 static PROCESSORS: AtomicU32 = AtomicU32::new(0);
 static STATISTICS: AtomicBool = AtomicBool::new(false);
-/// The rest of the environment's entry from the log's name on.
-static LOG: AtomicPtr<u8> = AtomicPtr::new(core::ptr::null_mut());
-static LOG_LENGTH: AtomicU64 = AtomicU64::new(0);
 
 /// One option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,25 +131,21 @@ pub(crate) fn budget(value: &[u8]) -> Option<u64> {
     whole.checked_add(digits.sum()).filter(|_| !decimals.is_empty() && decimals.iter().all(u8::is_ascii_digit))
 }
 
-/// Puts a setting into force. The locks are `start`'s part.
-pub fn set(setting: Setting<'static>) {
+/// Puts a setting into force. The locks and the log are `start`'s part.
+pub fn set(setting: Setting<'_>) {
     match setting {
         Setting::Statistics(on) => STATISTICS.store(on, Ordering::Relaxed),
         Setting::Inspect(milliseconds) => INSPECT.store(milliseconds, Ordering::Relaxed),
-        Setting::Log(name) => {
-            LOG.store(name.as_ptr().cast_mut(), Ordering::Relaxed);
-            LOG_LENGTH.store(name.len() as u64, Ordering::Relaxed);
-        }
-        Setting::Off(_) | Setting::OffLock(_) | Setting::Unknown(_) => {}
+        Setting::Log(_) | Setting::Off(_) | Setting::OffLock(_) | Setting::Unknown(_) => {}
     }
 }
 
-/// The value of `ATOMFIX_OPTIONS` in an environment.
+/// The value of `ATOMFIX_OPTIONS` in an environment. It must not be kept: a program that sets its title overwrites these strings.
 ///
 /// # Safety
 /// `environment` is the null-terminated array of zero-terminated strings that the process was started with.
 #[must_use]
-pub unsafe fn find(environment: *const *const core::ffi::c_char) -> Option<&'static [u8]> {
+pub unsafe fn find<'a>(environment: *const *const core::ffi::c_char) -> Option<&'a [u8]> {
     let mut at = environment;
     loop {
         // SAFETY: not beyond the terminator, where the loop ends.
@@ -160,7 +153,7 @@ pub unsafe fn find(environment: *const *const core::ffi::c_char) -> Option<&'sta
         if entry.is_null() {
             return None;
         }
-        // SAFETY: entries are zero-terminated and stay where they are.
+        // SAFETY: entries are zero-terminated.
         let entry = unsafe { CStr::from_ptr(entry) }.to_bytes();
         let value = entry.strip_prefix(model::abi::ENV_OPTIONS.as_bytes()).and_then(|rest| rest.strip_prefix(b"="));
         if value.is_some() {
@@ -175,15 +168,6 @@ pub unsafe fn find(environment: *const *const core::ffi::c_char) -> Option<&'sta
 #[must_use]
 pub fn statistics() -> bool {
     STATISTICS.load(Ordering::Relaxed)
-}
-
-/// The name of the log.
-#[must_use]
-pub fn log() -> Option<&'static [u8]> {
-    let name = LOG.load(Ordering::Relaxed);
-    let length = usize::try_from(LOG_LENGTH.load(Ordering::Relaxed)).ok()?;
-    // SAFETY: both were set from one slice of the environment, before `main`.
-    (!name.is_null()).then(|| unsafe { core::slice::from_raw_parts(name.cast_const(), length) })
 }
 
 /// How long a waiter waits before it inspects the holders.

@@ -10,7 +10,7 @@ use crate::options::{self, Setting};
 use crate::protocol::lock::Lock;
 use crate::protocol::word::OFF;
 use crate::text::Line;
-use crate::{fork, held, process, sys, table, tls};
+use crate::{fork, held, log, process, sys, table, tls};
 
 /// Listed among the functions that the loader calls first.
 #[cfg(all(panic = "abort", not(feature = "library")))]
@@ -48,12 +48,16 @@ pub unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *
     // SAFETY: the loader's promise to the functions that it calls.
     let text = if secure { None } else { unsafe { options::find(environment) } };
     live::prepare();
+    let mut log = None;
     for setting in text.into_iter().flat_map(options::parse) {
+        if let Setting::Log(name) = setting {
+            log = Some(name);
+        }
         apply(setting);
     }
     table::locks().iter().enumerate().for_each(|(number, lock)| live::show(number, lock));
     live::start();
-    if let Err(log) = statistics::prepare() {
+    if let Err(log) = log::prepare(log) {
         warn(b"counters go to standard error at exit, since nothing can be written to '", log);
     }
     let _ = sys::membarrier::support();
@@ -79,7 +83,7 @@ pub extern "C" fn __atomfix_library_stop() {
     held::unmap_permits();
 }
 
-fn apply(setting: Setting<'static>) {
+fn apply(setting: Setting<'_>) {
     match setting {
         Setting::Off(off) => table::locks().iter().for_each(|lock| switch(lock, off)),
         Setting::OffLock(name) => {

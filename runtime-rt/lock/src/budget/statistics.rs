@@ -55,14 +55,6 @@ pub(crate) fn write_if_due() {
     }
 }
 
-/// Opens the log, if there is to be one.
-///
-/// # Errors
-/// Its name, when it cannot be opened.
-pub fn prepare() -> Result<(), &'static [u8]> {
-    log::prepare()
-}
-
 /// Prints the counters, if asked to.
 #[inline(never)]
 pub extern "C" fn report() {

@@ -22,7 +22,7 @@ use crate::protocol::lock::{Lock, Me, tenure};
 use crate::sys::clock::{cpu_of_process, now, random};
 use crate::sys::linkage::static_data;
 use crate::sys::thread::tid;
-use crate::{log, options, process, table, tls};
+use crate::{log, process, table, tls};
 
 /// How far above its frame's address a function may have locals, whose place is reused.
 const FRAME: usize = 1 << 14;
@@ -209,7 +209,7 @@ pub extern "C" fn __atomfix_watch_end(lock: &'static Lock, frame: usize) -> u32 
 #[cold]
 #[inline(never)]
 fn report(lock: u64, region: u64, access: Access, is_prevented: bool) {
-    if options::statistics() || options::log().is_some() {
+    if log::is_wanted() {
         let kind: &[u8] = if access.flags & WRITES == 0 { b"read" } else { b"write" };
         let texts = [kind, if is_prevented { b"" } else { b" objects=separate" }, table::name(lock)];
         let numbers = [lock, region, access.function, access.node.into()];

@@ -1,5 +1,6 @@
 // A log with a relative name goes where the process was started, whatever folder it is in at its end; one whose descriptor the program
-// closed, and uses for a file of its own, is opened by its name again. Neither takes a low descriptor from the program.
+// closed, and uses for a file of its own, is opened by its name again, also after the program has moved and overwritten its environment.
+// Neither takes a low descriptor from the program. Without a log, nothing goes to a file that has got the number of standard error.
 // languages: c c++
 // stats: none
 #include <fcntl.h>
@@ -15,7 +16,7 @@ static void use_a_lock(void) {
 // Runs itself in `folder` with a log of this name, which must be written; `other` must not.
 static void run(char *self, const char *how, const char *folder, const char *log, const char *other) {
   char options[300], said[300];
-  snprintf(options, sizeof options, "stats=1:log=%s", log);
+  snprintf(options, sizeof options, log ? "stats=1:log=%s" : "stats=1", log);
   pid_t child = fork();
   CHECK(child >= 0);
   if (!child) {
@@ -26,6 +27,7 @@ static void run(char *self, const char *how, const char *folder, const char *log
   }
   int status;
   CHECK(waitpid(child, &status, 0) == child && status == 0);
+  if (!log) return;
   CHECK(!chdir(folder));
   int file = open(log, O_RDONLY);
   ssize_t size = read(file, said, sizeof said - 1);
@@ -44,6 +46,8 @@ int main(int count, char **arguments) {
     snprintf(log, sizeof log, "%s/log", folder);
     snprintf(other, sizeof other, "%s/other", folder);
     run(arguments[0], "closes", folder, log, other);
+    run(arguments[0], "closes", folder, "log", other);
+    run(arguments[0], "closes", folder, 0, other);
     CHECK(!stat(other, &status) && status.st_size == 0 && !unlink(other) && !chdir("/") && !rmdir(folder));
     return 0;
   }
@@ -51,8 +55,9 @@ int main(int count, char **arguments) {
   int lowest = open("/dev/null", O_RDONLY);
   CHECK(lowest == 3);
   if (!strcmp(arguments[1], "moves")) return chdir("/");
-  for (int descriptor = 3; descriptor < 300; descriptor++) close(descriptor);
-  int other = open(arguments[2], O_WRONLY | O_CREAT, 0644);
-  for (int descriptor = 4; descriptor < 300; descriptor++) CHECK(dup2(other, descriptor) == descriptor);
-  return 0;
+  for (int descriptor = 2; descriptor < 300; descriptor++) close(descriptor);
+  CHECK(open(arguments[2], O_WRONLY | O_CREAT, 0644) == 2);
+  for (int descriptor = 3; descriptor < 300; descriptor++) CHECK(dup2(2, descriptor) == descriptor);
+  for (char **entry = environ; *entry; entry++) memset(*entry, 0, strlen(*entry));
+  return chdir("/proc");
 }

@@ -2,7 +2,7 @@
 
 use core::ffi::{CStr, c_char};
 
-use crate::{enforce, filter, host, lock, occurrence};
+use crate::{enforce, filter, host, lock, occurrence, sys};
 
 /// # Safety
 ///
@@ -43,6 +43,7 @@ extern "C" fn __atomfix_monitor_free(start: u64, bytes: u64) {
 
 #[unsafe(no_mangle)]
 extern "C" fn __atomfix_monitor_start() {
+    sys::note_standard_error();
     lock::handle_forks();
     // Now, so that explored executions do not each decode the properties.
     lock::with(|guard| _ = guard.world());

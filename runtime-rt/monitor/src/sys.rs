@@ -4,7 +4,8 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::Cell;
 use core::ffi::{CStr, c_int, c_long};
-use core::sync::atomic::AtomicU32;
+use core::sync::atomic::Ordering::Relaxed;
+use core::sync::atomic::{AtomicU32, AtomicU64};
 use core::time::Duration;
 
 /// A thread, as the kernel and as libc know it.
@@ -65,10 +66,27 @@ pub(crate) fn wake(word: &AtomicU32) {
     unsafe { libc::syscall(libc::SYS_futex, word.as_ptr(), c_long::from(libc::FUTEX_WAKE | libc::FUTEX_PRIVATE_FLAG), 1usize) };
 }
 
-/// Writes to standard error.
+/// The device and inode of standard error at start: all ones if it was closed, and zeros until then.
+static STANDARD_ERROR: [AtomicU64; 2] = [const { AtomicU64::new(0) }; 2];
+
+fn standard_error() -> Option<[u64; 2]> {
+    // SAFETY: all-zero is a value of this structure of integers.
+    let mut status = unsafe { core::mem::zeroed::<libc::stat>() };
+    // SAFETY: the call writes the live `status` only.
+    (unsafe { libc::fstat(libc::STDERR_FILENO, &raw mut status) } == 0).then_some([status.st_dev, status.st_ino])
+}
+
+pub(crate) fn note_standard_error() {
+    STANDARD_ERROR.iter().zip(standard_error().unwrap_or([u64::MAX; 2])).for_each(|(place, word)| place.store(word, Relaxed));
+}
+
+/// Writes to standard error, unless the program has given its number to another file, which may hold data.
 pub(crate) fn print(text: &str) {
-    // SAFETY: the range is readable.
-    unsafe { libc::syscall(libc::SYS_write, 2usize, text.as_ptr(), text.len()) };
+    let first = STANDARD_ERROR.each_ref().map(|word| word.load(Relaxed));
+    if first == [0; 2] || standard_error() == Some(first) {
+        // SAFETY: the range is readable.
+        unsafe { libc::syscall(libc::SYS_write, 2usize, text.as_ptr(), text.len()) };
+    }
 }
 
 pub(crate) fn read_file(path: &str) -> Option<String> {

@@ -75,6 +75,15 @@ fn a_report_holds_no_thread() {
     sandbox.shell("./safe").has(0, &["handled 7\nused\n", "atomfix: main.c:5: event `use` violates property OpenFirst"]);
 }
 
+#[test]
+fn a_report_stays_out_of_a_file_that_has_the_number_of_standard_error() {
+    let reuses = "#include <fcntl.h>\nint main(int count, char **arguments) {\n  close(2), creat(\"data\", 0600);";
+    let sandbox = program("main.c", &LATE.replace("int main(int count, char **arguments) {", reuses));
+    enforce(&sandbox, &open_first(r#"on violation { puts("handled"); }"#), &["--report-only"]).has(0, &[]);
+    sandbox.shell("./safe").has(0, &["handled"]);
+    assert_eq!(sandbox.read("data"), "");
+}
+
 const GET_PUT: &str = r#"#include <pthread.h>
 void *get(void *who) { return 0; }
 void put(void) {}

@@ -59,6 +59,7 @@ mod proposed;
 mod races;
 mod random_numbers;
 mod released;
+mod released_evidence;
 mod released_overlap;
 pub(crate) mod released_repairs;
 mod released_servers;

@@ -52,4 +52,6 @@ pub use recompile::{preprocess, recompile, recompile_with_own_warnings, recompil
 pub use record::{Hardened, Input, InputKind, Language, LinkRecord, OutputKind};
 #[doc(hidden)]
 pub use relink::ahead::compile_ahead;
+#[doc(hidden)]
+pub use relink::output::replace_file;
 pub use relink::{Relink, bypasses, relink, relink_cached};

@@ -15,14 +15,15 @@
 mod added;
 pub(super) mod ahead;
 pub(super) mod embedded;
+pub(super) mod output;
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
-use tempfile::NamedTempFile;
 
 use super::bitcode::{self, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::cache::Cache;
@@ -112,7 +113,7 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
     if let Some(hardened) = &relink.hardened {
         record(capture, hardened, &program)?;
     }
-    publish(&program, &relink.out)
+    publish(&program, relink)
 }
 
 /// The calls on mutexes that the lock runtime does not see in a hardened build of this program: in the file `hardened`, or else in any that
@@ -128,27 +129,16 @@ fn claim(path: &Path) -> Result<(), CaptureError> {
     if path.is_dir() {
         return Err(CaptureError::Write { path: path.to_owned(), source: io::ErrorKind::IsADirectory.into() });
     }
-    part_of(path).map(drop)
+    let probe = tempfile::tempfile_in(output::folder_of(path));
+    probe.map(drop).map_err(|error| CaptureError::Write { path: path.to_owned(), source: error.kind().into() })
 }
 
-/// A file beside the output, removed unless it is renamed to it.
-fn part_of(path: &Path) -> Result<NamedTempFile, CaptureError> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let part = tempfile::Builder::new().prefix(".atomfix-").suffix(".part").tempfile_in(folder);
-    part.map_err(|error| CaptureError::Write { path: path.to_owned(), source: error.kind().into() })
-}
-
-/// Puts a finished program in its place, whole or not at all.
-fn publish(program: &Path, path: &Path) -> Result<(), CaptureError> {
-    let failed = |source| CaptureError::Write { path: path.to_owned(), source };
-    let mut part = part_of(path)?;
-    let mut from = fs::File::open(program).map_err(failed)?;
-    let permissions = from.metadata().map_err(failed)?.permissions();
-    io::copy(&mut from, part.as_file_mut()).map_err(failed)?;
-    part.as_file().set_permissions(permissions).map_err(failed)?;
-    part.as_file().sync_all().map_err(failed)?;
-    part.persist(path).map_err(|error| failed(error.error))?;
-    Ok(())
+/// Puts a finished program in its place, whole or not at all. A hardened one is closed to the users that its original is closed to.
+fn publish(program: &Path, relink: &Relink) -> Result<(), CaptureError> {
+    let original = relink.hardened.as_ref().and_then(|hardened| fs::metadata(&hardened.original).ok());
+    let (content, most) = (read(program)?, original.map_or(0o777, |original| original.mode() | 0o700));
+    let written = fs::metadata(program).and_then(|own| output::replace_file(&relink.out, &content, own.mode() & most & 0o777));
+    written.map_err(|source| CaptureError::Write { path: relink.out.clone(), source })
 }
 
 /// The new object of each unit that was transformed.

@@ -3,8 +3,8 @@
 //! A device is refused: some have no end, and reading them would take all memory.
 
 use std::fs;
-use std::io::{self, Read};
-use std::os::unix::fs::FileTypeExt;
+use std::io::{self, Read, Write};
+use std::os::unix::fs::{FileTypeExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use model::wire;
@@ -21,7 +21,7 @@ pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
 pub(crate) fn read_framed(path: &Path) -> io::Result<Vec<u8>> {
     refuse_endless(path)?;
     let (mut file, mut bytes) = (fs::File::open(path)?, Vec::new());
-    file.by_ref().take(wire::HEADER as u64).read_to_end(&mut bytes)?;
+    (&mut file).take(wire::HEADER as u64).read_to_end(&mut bytes)?;
     if let Some(length) = wire::body_length(&bytes) {
         file.take(length.saturating_add(1)).read_to_end(&mut bytes)?;
     }
@@ -102,15 +102,24 @@ impl Lines {
     }
 }
 
-/// A temporary folder.
+/// A temporary folder that other users cannot enter.
 pub(crate) fn scratch() -> Result<tempfile::TempDir, Failure> {
-    tempfile::tempdir().map_err(|error| Failure::usage(format!("no temporary folder: {error}"), "set TMPDIR to a writable folder"))
+    let folder = tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o700)).tempdir();
+    folder.map_err(|error| Failure::usage(format!("no temporary folder: {error}"), "set TMPDIR to a writable folder"))
 }
 
 /// Writes a file that the user named, whole or not at all.
 pub fn write(path: &Path, content: &[u8]) -> Result<(), Failure> {
-    wire::write_atomically(path, content)
+    replace(path, content, 0o666)
         .map_err(|error| Failure::usage(format!("{}: cannot write: {error}", path.display()), help_to_write(&error)))
+}
+
+/// The same with at most this mode. A symbolic link stays one, and a device or pipe is written to as it is.
+pub(crate) fn replace(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
+    if fs::metadata(path).is_ok_and(|found| !found.is_file() && !found.is_dir()) {
+        return fs::OpenOptions::new().write(true).open(path)?.write_all(content);
+    }
+    capture::replace_file(&path.canonicalize().unwrap_or_else(|_| path.to_owned()), content, mode)
 }
 
 /// The top of the current git work tree, or else the current folder. If that lacks one of these files, their work tree or common folder.

@@ -1,12 +1,14 @@
 //! The few lines of C that shared libraries need beside a runtime, compiled when a build is linked.
 
 use std::ffi::OsStr;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use super::runtime::Runtime;
 use crate::base::error::Failure;
 use crate::base::input;
 use crate::base::starts::preload_entries;
+use crate::project::cannot_write;
 
 /// The gate as a library to preload.
 const GATE: &str = "libatomfix-gate.so";
@@ -90,7 +92,8 @@ pub(super) fn launcher<'p>(replaced: impl Iterator<Item = [&'p Path; 2]>, folder
 /// Makes a library to preload, with which threaded processes describe their start in the folder `notes`.
 pub(crate) fn noting_starts(notes: &Path, library: &Path) -> Result<(), Failure> {
     let text = strings("notes", [notes.as_os_str()].into_iter()) + include_str!("support/starts.c");
-    Ok(capture::compile_c(&text, &["-shared".as_ref()], library)?)
+    capture::compile_c(&text, &["-shared".as_ref()], library)?;
+    open_folder_of(library)
 }
 
 /// Makes one with which a server hands its connections to the socket with this folder and name.
@@ -105,13 +108,15 @@ pub(crate) fn tapping(control: [&OsStr; 2], library: &Path) -> Result<(), Failur
         include_str!("support/tap/processes.c"),
     );
     let text = strings("control", control.into_iter().chain([library.as_os_str()])) + &strings("lists", lists) + code;
-    Ok(capture::compile_c(&text, &["-shared".as_ref()], library)?)
+    capture::compile_c(&text, &["-shared".as_ref()], library)?;
+    open_folder_of(library)
 }
 
 /// Makes one with which the second program runs in place of the first.
 pub(crate) fn exchanging(programs: [&Path; 2], library: &Path) -> Result<(), Failure> {
     let text = strings("files", programs.into_iter().map(Path::as_os_str)) + include_str!("support/exchange.c");
-    Ok(capture::compile_c(&text, &["-shared".as_ref()], library)?)
+    capture::compile_c(&text, &["-shared".as_ref()], library)?;
+    open_folder_of(library)
 }
 
 /// A library of hooks that do nothing.
@@ -124,7 +129,14 @@ pub(super) fn no_recorder(folder: &Path) -> Result<PathBuf, Failure> {
 /// The recorder as a library to preload into a host that was not built with atomfix.
 pub(crate) fn preloaded_recorder(folder: &Path) -> Result<PathBuf, Failure> {
     let library = folder.join("libatomfix-recorder.so");
-    preloaded("", &Runtime::Record.unpack(folder)?, &library).map(|()| library)
+    preloaded("", &Runtime::Record.unpack(folder)?, &library)?;
+    open_folder_of(&library).map(|()| library)
+}
+
+/// Lets other users load a library from a temporary folder, since a test may start its processes as one of them.
+fn open_folder_of(library: &Path) -> Result<(), Failure> {
+    let folder = library.parent().unwrap_or(library);
+    std::fs::set_permissions(folder, PermissionsExt::from_mode(0o711)).map_err(|error| cannot_write(folder, &error))
 }
 
 fn preloaded(text: &str, archive: &Path, library: &Path) -> Result<(), Failure> {

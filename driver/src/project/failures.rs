@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use explorer::target::surroundings::Surroundings;
 use model::ids::{fnv1a, fnv1a_from};
 
-use super::Project;
+use super::{Project, cannot_write, private};
 use crate::base::error::Failure;
 
 /// The file of a failing schedule.
@@ -53,6 +53,8 @@ impl Project {
     pub(crate) fn store_surroundings(&self, folder: &Path, surroundings: &Surroundings) -> Result<(), Failure> {
         let start = (surroundings.folder.as_ref().map(|folder| folder.as_os_str()), &surroundings.variables);
         self.subfolder("build")?;
+        // That of a test of cargo lies outside of the project's.
+        private::close(folder).map_err(|error| cannot_write(folder, &error))?;
         self.store_text(&start_of(folder), &serde_json::to_string(&start).expect("strings have a JSON form")).map(drop)
     }
 

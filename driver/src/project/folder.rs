@@ -23,13 +23,12 @@ use capture::cache::Cache;
 use model::hardening::{HARDENING_SCHEMA, Hardening};
 use model::ids::fnv1a;
 use model::plan::PLAN_SCHEMA;
-use model::wire;
 use profiler::swap::Recovery;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::tables;
 use crate::base::wording::pasted;
+use crate::base::{input, tables};
 
 /// A program and its folder.
 #[derive(Clone, Debug)]
@@ -88,10 +87,11 @@ impl Project {
         self.folder.join("plan.toml")
     }
 
-    /// A folder inside the project's, made if need be.
+    /// A folder inside the project's, made if need be. See `private` for who can enter it.
     pub(crate) fn subfolder(&self, name: &str) -> Result<PathBuf, Failure> {
         let path = self.folder.join(name);
         fs::create_dir_all(&path).map_err(|error| cannot_write(&path, &error))?;
+        self.close_to_others();
         Ok(path)
     }
 
@@ -147,7 +147,7 @@ impl Project {
 
     pub(super) fn store(&self, path: &Path, bytes: &[u8]) -> Result<(), Failure> {
         fs::create_dir_all(&self.folder).map_err(|error| cannot_write(&self.folder, &error))?;
-        wire::write_atomically(path, bytes).map_err(|error| cannot_write(path, &error))
+        input::replace(path, bytes, self.mode_of(path)).map_err(|error| cannot_write(path, &error))
     }
 }
 
@@ -173,7 +173,7 @@ pub(crate) fn plan_in(path: &Path) -> Result<Hardening, Failure> {
 
 fn plan_file(path: &Path) -> Result<String, Failure> {
     const MOST_MEBIBYTES: u64 = 256;
-    crate::base::input::read_text(path, MOST_MEBIBYTES)
+    input::read_text(path, MOST_MEBIBYTES)
         .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix infer` writes a plan"))
 }
 
@@ -231,6 +231,6 @@ fn undo_swap(project: &Project, observer: Observer<'_>) -> Result<(), Failure> {
     Ok(())
 }
 
-fn cannot_write(path: &Path, error: &io::Error) -> Failure {
+pub(crate) fn cannot_write(path: &Path, error: &io::Error) -> Failure {
     Failure::usage(format!("{}: cannot write: {error}", path.display()), "make the folder writable, or free some space, and run this again")
 }

@@ -13,13 +13,17 @@ use crate::base::error::Failure;
 
 const NAME: &str = "implicated";
 
+/// The pair that the name of a file stands for.
+pub(crate) fn pair_of(name: &str) -> Option<[SiteKey; 2]> {
+    name.split_once('-').and_then(|(head, tail)| Some([head.parse().ok()?, tail.parse().ok()?]))
+}
+
 impl Project {
     pub(crate) fn implicated(&self) -> BTreeSet<[SiteKey; 2]> {
-        let pair = |name: &str| name.split_once('-').and_then(|(head, tail)| Some([head.parse().ok()?, tail.parse().ok()?]));
         std::fs::read_dir(self.folder.join(NAME))
             .into_iter()
             .flatten()
-            .filter_map(|entry| pair(entry.ok()?.file_name().to_str()?))
+            .filter_map(|entry| pair_of(entry.ok()?.file_name().to_str()?))
             .collect()
     }
 

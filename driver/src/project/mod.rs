@@ -1,6 +1,5 @@
 //! A program and the files that atomfix keeps about it.
 
-mod arguments;
 pub(crate) mod captured;
 pub(crate) mod certificate;
 pub(crate) mod collisions;
@@ -9,12 +8,14 @@ pub(crate) mod constraints;
 mod entries;
 pub(crate) mod failures;
 mod folder;
-mod implicated;
+pub(crate) mod functions;
+pub(crate) mod implicated;
 pub(crate) mod invocations;
 pub(crate) mod linked;
 pub(crate) mod load;
 mod memory_orders;
 pub(crate) mod overlapped;
+pub(crate) mod private;
 pub(crate) mod profiles;
 pub(crate) mod progress;
 pub(crate) mod promises;
@@ -23,5 +24,6 @@ pub(crate) mod swapped;
 pub(crate) mod unrepaired;
 pub(crate) mod witnesses;
 
-pub(crate) use folder::{Project, parse_plan, plan_in, plan_text, read_plan};
+pub(crate) use folder::{Project, cannot_write, parse_plan, plan_in, plan_text, read_plan};
+pub(crate) use private::environment;
 pub(crate) mod mutexes;

@@ -1,7 +1,6 @@
 //! Recordings lie in `PROGRAM.atomfix/clients/`, named by their content, since schedules refer to them.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -11,7 +10,7 @@ use traffic::text::BadLine;
 
 use crate::base::error::Failure;
 use crate::base::input;
-use crate::project::Project;
+use crate::project::{Project, private};
 
 /// A recording that no schedule of its project names is removed after this time.
 const KEPT: Duration = Duration::from_secs(7 * 24 * 3600);
@@ -31,7 +30,7 @@ pub(crate) fn write(project: &Project, recording: &Recording) -> Result<PathBuf,
     for old in fs::read_dir(&folder).into_iter().flatten().flatten().filter(is_old) {
         let _ = (!is_named(&project.folder, &old.file_name().to_string_lossy())).then(|| fs::remove_file(old.path()));
     }
-    let private = fs::set_permissions(&folder, PermissionsExt::from_mode(0o700)).and_then(|()| std::path::absolute(&folder));
+    let private = private::close(&folder).and_then(|()| std::path::absolute(&folder));
     let folder = private.map_err(|error| Failure::usage(format!("{}: {error}", folder.display()), "make sure that you own the folder"))?;
     let path = folder.join(format!("{:016x}.clients", fnv1a(text.as_bytes())));
     input::write(&path, text.as_bytes()).map(|()| path)

@@ -6,7 +6,7 @@ use std::mem::MaybeUninit;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 use std::process::{Command, ExitStatus, Stdio};
 
@@ -123,7 +123,9 @@ impl Tap {
     /// Runs a command in the sandbox of these surroundings, with its output in a file. `None` if the relay has ended it.
     pub(super) fn run(&self, start: &Start, mut surroundings: Surroundings, relay: &mut impl Relay) -> io::Result<Option<ExitStatus>> {
         let mut words = start.words.iter().map(|word| OsStr::from_bytes(word));
-        let (mut command, output) = (Command::new(words.next().unwrap_or_default()), std::fs::File::create(self.0.path().join("output"))?);
+        let mut command = Command::new(words.next().unwrap_or_default());
+        // Other users can enter the folder, for the library's sake.
+        let output = std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(self.0.path().join("output"))?;
         command.args(words).stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         surroundings.folder = Some(OsStr::from_bytes(&start.folder).into());
         surroundings.variables = start.variables.iter().filter_map(|entry| new_variable(entry)).collect();

@@ -3,10 +3,10 @@
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt;
 
-use super::Project;
 use crate::base::error::Failure;
+use crate::project::Project;
 
-const FILE: &str = "arguments";
+pub(super) const FILE: &str = "arguments";
 
 impl Project {
     pub(crate) fn store_arguments(&self, arguments: &[OsString]) -> Result<(), Failure> {

@@ -26,6 +26,7 @@ fn each_threaded_process_is_explored_with_its_arguments_and_variables() {
     assert_eq!(statuses(&sandbox).join(", "), "alone skipped, checked failed, two #1 passed, two #2 passed");
     assert!(sandbox.path("alone").exists());
     let replay = said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command");
+    assert!(!said.out.contains("SUM=1") && !sandbox.read("out.json").contains("SUM=1"), "{}", said.out);
     sandbox.shell(replay).has(1, &["the same failure as recorded"]);
 }
 

@@ -14,6 +14,7 @@ use super::slurm::{Queue, State};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
+use crate::project::private;
 
 /// The batch script, which is the same for every search.
 const SCRIPT: &str = "job.sh";
@@ -61,7 +62,8 @@ impl<'a> Array<'a> {
     ) -> Result<Self, Failure> {
         let queue = Queue::open()?;
         let folder = place(&Path::new("slurm").join(&queue.name));
-        let made = fs::create_dir_all(&folder).and_then(|()| fs::write(folder.join(SCRIPT), include_str!("job.sh")));
+        let made = fs::create_dir_all(&folder).and_then(|()| private::close(&folder));
+        let made = made.and_then(|()| fs::write(folder.join(SCRIPT), include_str!("job.sh")));
         let folder = made.and_then(|()| std::path::absolute(&folder)).map_err(|error| unwritable(&folder, &error))?;
         let jobs = (1..=cluster.shards).map(|index| Job { folder: folder.clone(), shard: Shard { index, of: cluster.shards } }).collect();
         Ok(Self { queue, cluster, folder, jobs, stdin: "/dev/null".into(), cpus: cpus.try_into().unwrap_or(u32::MAX), observer, stop })

@@ -12,7 +12,6 @@ use explorer::target::pool::{self, Workers};
 use explorer::target::process::input_file;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Explored;
-use model::wire;
 
 use crate::base::error::Failure;
 use crate::base::event::Event;
@@ -128,7 +127,7 @@ pub(crate) fn finish(runner: &Runner<'_>, mut campaign: Campaign, parts: &Parts)
     let saved = RefCell::new(Ok(()));
     let mut save = |campaign: &Campaign| {
         let Some(path) = &parts.checkpoint else { return Ok(()) };
-        let result = wire::write_atomically(path, &file::to_bytes(campaign));
+        let result = input::replace(path, &file::to_bytes(campaign), 0o600);
         *saved.borrow_mut() = match &result {
             Ok(()) => Ok(()),
             Err(error) => Err(Failure::usage(format!("{}: cannot write: {error}", path.display()), input::help_to_write(error))),

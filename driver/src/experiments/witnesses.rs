@@ -26,10 +26,9 @@ use crate::infer;
 use crate::overlap::stage::Findings;
 use crate::overlap::trial::{Bench, Searched, Shown};
 use crate::overlap::{Contract, Witness};
-use crate::project::Project;
 use crate::project::overlapped::OverlappedTest;
+use crate::project::{Project, environment};
 use crate::repair::parts::Part;
-use crate::suite::Case;
 
 type Found = (Witness, Shown);
 
@@ -185,8 +184,8 @@ fn described(bench: &Bench, folder: PathBuf, (witness, shown): (&Witness, &Shown
         let schedule = folder.join(format!("{}.schedule", found.kind));
         input::write(&schedule, conclusion::schedule(runner, &shown.explored, found, sources).to_string().as_bytes())?;
         let failure = format!("{} at {}", found.kind, Explanation::of(runner, &shown.explored, found).location(sources));
-        let prefix = Case::of_program(String::new(), bench.subject.program.clone(), bench.surroundings.clone()).prefix();
-        let replay = format!("{prefix}atomfix replay {}", pasted(&schedule));
+        environment::store(&folder, &bench.surroundings)?;
+        let replay = format!("{}atomfix replay {}", environment::prefix(&schedule, &bench.surroundings), pasted(&schedule));
         Ok(Finding { witness: witness.clone(), failure, schedule, replay, is_repaired: false, is_precaution: shown.is_precaution })
     })
 }

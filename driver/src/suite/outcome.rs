@@ -19,6 +19,7 @@ use crate::check::CheckedBuild;
 use crate::check::causes::{Identity, grouped};
 use crate::check::explanation::backtraces::{Backtrace, CallStacks};
 use crate::coverage::Coverage;
+use crate::project::environment;
 
 /// The verdict on one test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -121,10 +122,12 @@ impl Outcome {
         self.status == Status::Inconclusive && crate::proxy::desk::always_fails(&self.case.arguments)
     }
 
-    /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own.
+    /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own, or no
+    /// failure. The variables are read from a private file.
     #[must_use]
     pub fn prefix(&self) -> String {
-        self.case.prefix()
+        let failure = self.checked.as_ref().and_then(|checked| checked.result.failures.first());
+        failure.map(|failure| environment::prefix(failure.schedule.as_ref(), &self.case.surroundings)).unwrap_or_default()
     }
 
     /// The command of this atomfix that looks for patches of the test's bugs, and the file that it writes. `None` without a failure.

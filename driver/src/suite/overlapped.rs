@@ -22,6 +22,7 @@ use crate::overlap::stage::{Findings, Session};
 use crate::overlap::surveyed::{Test, share};
 use crate::overlap::trial::{Bench, Shown, Unknown};
 use crate::overlap::{Contract, Witness};
+use crate::project::environment;
 use crate::project::progress::TestProgress;
 
 /// Overlaps the calls of these tests for this time, not counting their builds.
@@ -69,6 +70,7 @@ fn described(
     Bench { end: None, ..findings.bench.clone() }.run(&request, |runner| {
         let concluded = conclusion::conclude_in(&folder, runner, "overlap".to_owned(), &shown.explored, sources);
         concluded.stored?;
+        environment::store(&folder, &case.surroundings)?;
         let (checked, stacks) = stage::diagnosed(runner, concluded.result, shown.explored.clone(), sources, Depth::Stacks, None);
         let status = if witness.contract == Contract::Unknown { Status::Inconclusive } else { Status::Failed };
         let failure = format!("{} at {}", checked.result.failures[0].kind, checked.diagnoses[0].location);

@@ -12,7 +12,6 @@ use explorer::target::message::{Message, messages};
 use explorer::target::surroundings::Surroundings;
 
 use crate::base::error::Failure;
-use crate::base::wording::pasted;
 use crate::base::{child, starts};
 
 /// The exit status by which a test skips itself in Automake and Meson.
@@ -124,15 +123,6 @@ impl Case {
         let limit =
             Duration::try_from_secs_f64(seconds).ok().filter(|limit| !limit.is_zero() && *limit < Duration::from_millis(PATIENCE_MS));
         limit.into_iter().for_each(|limit| self.set(ENV_TIME_LIMIT, limit.as_millis().to_string()));
-    }
-
-    /// The shell words that give a command this test's folder and variables; empty if they are ours.
-    pub(crate) fn prefix(&self) -> String {
-        let Surroundings { folder, variables, .. } = &self.surroundings;
-        let folder = folder.iter().filter(|&folder| std::env::current_dir().ok().as_ref() != Some(folder));
-        let variables = variables.iter().map(|(name, value)| pasted(format!("{}={}", name.display(), value.display()).as_ref()) + " ");
-        let words: String = folder.map(|folder| format!("-C {} ", pasted(folder))).chain(variables).collect();
-        if words.is_empty() { words } else { format!("env {words}") }
     }
 }
 

@@ -11,6 +11,7 @@ use crate::check::explanation::Explanation;
 use crate::check::explanation::backtraces::CallStacks;
 use crate::check::explanation::explain::Depth;
 use crate::check::{CheckedBuild, conclusion, stage, summary};
+use crate::project::environment;
 use crate::proxy::desk;
 use crate::suite::outcome::{Outcome, Status};
 
@@ -31,6 +32,7 @@ impl Trial<'_> {
             // Storing the schedules reports what went wrong here.
             let _ = std::fs::create_dir_all(folder);
             self.program.subject.project.store_surroundings(&self.folder(), &self.case.surroundings)?;
+            environment::store(folder, &self.case.surroundings)?;
         }
         // To be stopped at the end of its share of the time is a test's ordinary end.
         if std::mem::take(&mut explored.timed_out) {

@@ -12,6 +12,7 @@ use capture::Unit;
 use capture::cache::{Cache, Entry};
 use model::external::mutexes::added;
 use model::hardening::Hardening;
+use model::ids::FunctionKey;
 use model::pass::{Answer, HARDENED, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
 use model::program::Module;
 use model::weave;
@@ -58,6 +59,14 @@ pub(crate) fn extract(units: &[&Unit], cache: &Cache) -> Result<Vec<Module>, Fai
         Answer::Extracted(read) => Ok(read),
         Answer::Transformed(..) => Err(of_another_build()),
     })
+}
+
+/// The functions of each of some programs and libraries.
+pub(crate) fn functions_of(linked: &[Linked], cache: &Cache) -> Result<Vec<BTreeSet<FunctionKey>>, Failure> {
+    let units = distinct(linked);
+    let modules = BTreeMap::from_iter(units.iter().map(|unit| &unit.bitcode).zip(extract(&units, cache)?));
+    let keys = |unit: &Unit| modules[&unit.bitcode].functions.iter().map(|function| function.key);
+    Ok(linked.iter().map(|linked| linked.capture.units.iter().flat_map(keys).collect()).collect())
 }
 
 /// What `read` says of each unit. It is asked about those that the cache does not have under this `kind`.

@@ -191,7 +191,8 @@ fn warn_of_latecomers(target: &Target, observer: Observer<'_>) {
 
 fn store(target: &Target, tally: &Tally, observer: Observer<'_>) -> Result<usize, Failure> {
     if tally.observations.passing().next().is_some() {
-        return target.store(&tally.observations, observer);
+        let processes = target.store(&tally.observations, observer)?;
+        return target.note_functions(&tally.observations).map(|()| processes);
     }
     if tally.passed == 0 {
         return Err(all_failed(&target.project, tally));

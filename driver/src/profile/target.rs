@@ -13,6 +13,7 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::pasted;
 use crate::build::extracted::extracted;
+use crate::build::units::functions_of;
 use crate::project::command::ProfiledCommand;
 use crate::project::linked::{self, Linked};
 use crate::project::load::has_conflicts;
@@ -139,6 +140,18 @@ impl Target {
         // An installed library's folder may not be ours to write.
         libraries.map(|linked| Project::of(&linked.path)).filter(Project::is_profiled).for_each(|own| drop(own.store_command(&command)));
         self.project.store_command(&command)
+    }
+
+    /// Notes beside each file which of the functions that shared memory in these runs it has.
+    pub(super) fn note_functions(&self, runs: &Observations) -> Result<(), Failure> {
+        for (linked, own) in self.linked.iter().zip(functions_of(&self.linked, &self.project.cache())?) {
+            let project = if self.is_in_place() || linked.is_library() { Project::of(&linked.path) } else { self.project.clone() };
+            // A library without a profile may be an installed one, whose folder is not ours to write.
+            if self.is_in_place() || project.profile_path().exists() {
+                project.note_functions(&runs.functions, &own)?;
+            }
+        }
+        Ok(())
     }
 
     /// Adds runs to the stored profiles. Returns the largest number of processes.

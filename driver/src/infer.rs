@@ -29,6 +29,7 @@ use crate::build::reliance::mutex_calls;
 use crate::build::witnessed;
 use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
+use crate::project::profiles::Unusable;
 use crate::project::settings::Settings;
 use crate::project::{self, Project, certificate, profiles};
 pub(crate) use lost::lost_protection;
@@ -157,7 +158,7 @@ impl Decision {
     }
 }
 
-type Instead<'a> = &'a dyn Fn(Failure) -> Result<Observations, Failure>;
+type Instead<'a> = &'a dyn Fn(Unusable) -> Result<Observations, Failure>;
 
 /// A program, its profile, and what the user and `fix` want of its plan.
 pub(crate) struct Inputs {
@@ -183,7 +184,7 @@ pub(crate) struct Inputs {
     /// Linkage names, from the options and the settings.
     blocking: Vec<String>,
     changed: Vec<String>,
-    /// The witnesses and collisions whose code has changed.
+    /// The witnesses, collisions and memory orders whose code has changed.
     outdated: Vec<String>,
     build: String,
     linked: Linked,
@@ -195,24 +196,20 @@ pub(crate) struct Inputs {
 
 impl Inputs {
     pub(crate) fn read(project: &Project, linked: &Linked, options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
-        Self::read_or(project, linked, options, observer, &Err)
+        Self::read_or(project, linked, options, observer, &|unusable| Err(unusable.failure))
     }
 
-    /// `None` if nothing is known about the code of this file.
-    pub(crate) fn read_if_known(
-        project: &Project,
-        linked: &Linked,
-        options: &Options,
-        observer: Observer<'_>,
-    ) -> Result<Option<Self>, Failure> {
+    /// The same for a file whose code may be in no profile. Also returns whether anything is known about that code.
+    pub(crate) fn read_any(project: &Project, linked: &Linked, options: &Options, observer: Observer<'_>) -> Result<(Self, bool), Failure> {
         let is_profiled = Cell::new(true);
-        let instead = |_| {
+        let instead = |Unusable { failure, others }| {
             is_profiled.set(false);
-            Ok(Observations::default())
+            Ok(Observations { functions: others.ok_or(failure)?, ..Observations::default() })
         };
         let inputs = Self::read_or(project, linked, options, observer, &instead)?;
-        let has_more = !inputs.collisions.is_empty() || !inputs.constraints.is_empty() || !inputs.outdated.is_empty();
-        Ok((is_profiled.get() || has_more).then_some(inputs))
+        let has_repairs = !inputs.collisions.is_empty() || !inputs.constraints.is_empty() || !inputs.memory_orders.is_empty();
+        let is_known = is_profiled.get() || has_repairs || !inputs.outdated.is_empty() || !inputs.changed.is_empty();
+        Ok((inputs, is_known))
     }
 
     /// `instead` gets the reason why there is no profile to use.
@@ -258,6 +255,7 @@ impl Inputs {
         let mut memory_orders = project.memory_orders()?;
         for lost in memory_orders.extract_if(.., |entry| program.functions.iter().all(|function| function.key != entry.function)) {
             observer(Event::Warning(&format!("a stronger memory order no longer applies, so run `atomfix fix` again: {}", lost.summary)));
+            outdated.push(format!("the memory order of {}", lost.summary));
         }
         observer(Event::Inferring);
         let inputs = Self {
@@ -266,7 +264,7 @@ impl Inputs {
             examined: Vec::new(),
             memory_orders,
             paper: options.paper || (observations.runs.is_empty() && !observations.paper.runs.is_empty()),
-            changed: profiles::warn_of_changes(&observations, &program, observer),
+            changed: profiles::warn_of_changes(&observations, &program, project.sharing_functions()?, observer),
             constraints,
             borrowed,
             max_overhead: options.max_overhead.or(settings.max_overhead).unwrap_or(options.repair.max_overhead),

@@ -16,6 +16,7 @@ use crate::build::witnessed::{is_outdated, located};
 use crate::project::Project;
 use crate::project::linked::Linked;
 use crate::project::load::as_passing;
+use crate::project::profiles::Unusable;
 
 /// The repair of a load names its code by keys, which an edit of that function changes.
 pub(super) fn warn_of_changes(project: &Project, program: &Program, observer: Observer<'_>) -> Result<(), Failure> {
@@ -30,7 +31,7 @@ pub(super) fn warn_of_changes(project: &Project, program: &Program, observer: Ob
 
 impl Inputs {
     pub(crate) fn for_load(project: &Project, linked: &Linked, options: &Options, observer: Observer<'_>) -> Result<Self, Failure> {
-        let instead = |failure: Failure| {
+        let instead = |Unusable { failure, .. }| {
             if !options.profiles.is_empty() {
                 return Err(failure);
             }

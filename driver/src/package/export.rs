@@ -1,27 +1,23 @@
 //! Gathers what is known about the files of a build tree into one folder, which `--profile` reads.
 //!
-//! | in that folder | content |
-//! |---|---|
-//! | `profile` | the runs of the tree and of all its files, compressed |
-//! | the other files of a project | those of the tree |
-//! | `PATH.atomfix/` | those of the tree's file `PATH` |
+//! Each file is replaced by itself, and those of an earlier export go last, so a command that is killed loses no repair.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use model::observation::Observations;
 
+use super::layout::{MARK, PROFILE, TEXTS, folders_in, is_export, mark, names_in, read};
 use crate::base::error::Failure;
-use crate::base::event::Observer;
+use crate::base::event::{Event, Observer};
+use crate::base::input;
 use crate::infer;
 use crate::project::linked::{Linked, paths_in_tree};
-use crate::project::{Project, profiles};
+use crate::project::{Project, cannot_write, profiles};
 
-/// The files of a project that inference reads beside the profile, as text.
-const TEXTS: [&str; 4] = ["witnesses.toml", "constraints.toml", "memory-orders.toml", "collisions"];
-/// The file that marks an export, with its version.
-const MARK: (&str, &str) = ("export", "atomfix export 1\n");
+/// The contents of an export's files beside its profile, by their paths in it.
+pub(super) type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// The result of [`export`].
 #[derive(Clone, Debug)]
@@ -36,6 +32,7 @@ pub struct Exported {
 }
 
 /// Writes what was learned in the folder `build` to the folder `output`, which must be new, empty or an earlier export.
+/// Files in that which atomfix did not write stay.
 pub fn export(build: &Path, output: &Path, observer: Observer<'_>) -> Result<Exported, Failure> {
     let is_empty = fs::read_dir(output).map_or(!output.exists(), |mut entries| entries.next().is_none());
     if !is_empty && !is_export(output)? {
@@ -50,26 +47,26 @@ pub fn export(build: &Path, output: &Path, observer: Observer<'_>) -> Result<Exp
         absolute.extend(modules.into_iter().map(|module| module.name).filter(|name| name.starts_with('/')));
     }
     folders.extend(absolute.iter().map(PathBuf::from).chain(std::env::current_dir()));
-    let parent = std::path::absolute(output).ok().and_then(|path| Some(path.parent()?.to_owned())).unwrap_or_default();
-    let staged = tempfile::Builder::new().prefix(".atomfix-").tempdir_in(&parent).map_err(|error| cannot_write(output, &error))?;
-    let new = staged.path().join("new");
-    let processes = gather((&build, &files), &new, &|text| without_folders(text, &folders), profiles::compressed)?;
-    // The earlier export goes with the temporary folder.
-    let old = staged.path().join("old");
-    output.exists().then(|| fs::rename(output, &old)).transpose().map_err(|error| cannot_write(output, &error))?;
-    fs::rename(&new, output).inspect_err(|_| _ = fs::rename(&old, output)).map_err(|error| cannot_write(output, &error))?;
-    Ok(Exported { processes, bytes: files_below(output).iter().filter_map(|file| Some(fs::metadata(file).ok()?.len())).sum(), absolute })
-}
-
-/// Whether a folder is an export. One of a later release is an error.
-pub(super) fn is_export(folder: &Path) -> Result<bool, Failure> {
-    match fs::read_to_string(folder.join(MARK.0)) {
-        Ok(text) if text.trim() == MARK.1.trim() => Ok(true),
-        Ok(text) if text.starts_with("atomfix export ") => {
-            Err(Failure::usage(format!("{}: a later atomfix wrote this export", folder.display()), "use that release, or export again"))
-        }
-        _ => Ok(false),
+    let (profile, mut new) = gather(&build, &files)?;
+    for (_, content) in new.iter_mut().filter(|(path, _)| TEXTS.iter().any(|text| path.ends_with(text))) {
+        *content = without_folders(&String::from_utf8_lossy(content), &folders).into_bytes();
     }
+    let (packed, earlier) = (profiles::compressed(profiler::stored::encode(&profile)), folders_in(output)?);
+    // The mark comes first, so that an unfinished export can be replaced.
+    let mark = mark(new.keys());
+    write(&output.join(MARK.0), mark.as_bytes())?;
+    new.iter().try_for_each(|(path, content)| write(&output.join(path), content))?;
+    write(&output.join(PROFILE), &packed)?;
+    for folder in earlier.iter().map(PathBuf::as_path).chain([output]) {
+        let paths = names_in(folder)?.into_iter().map(|name| folder.join(name));
+        for stale in paths.filter(|path| path.strip_prefix(output).is_ok_and(|path| !new.contains_key(path))) {
+            fs::remove_file(&stale).map_err(|error| cannot_write(&stale, &error))?;
+            // Only empty folders go.
+            let _ = stale.ancestors().skip(1).take_while(|folder| *folder != output).try_for_each(fs::remove_dir);
+        }
+    }
+    let bytes = new.values().map(Vec::len).sum::<usize>() + packed.len() + mark.len();
+    Ok(Exported { processes: profile.passing().count(), bytes: bytes as u64, absolute })
 }
 
 /// The real path of a build folder, and its programs and libraries that lie outside of the folder `except`.
@@ -84,40 +81,40 @@ pub(super) fn tree(build: &Path, except: Option<&Path>) -> Result<(PathBuf, Vec<
     Ok((real, files))
 }
 
-/// Makes repairs of the failures that `test` and `check` have stored.
+/// Makes repairs of the failures that `test` and `check` have stored, and names those that get none.
 pub(super) fn repair_stored(files: &[PathBuf], observer: Observer<'_>) -> Result<(), Failure> {
     let mut failed = files.iter().filter(|file| !Project::of(file).new_failures().is_empty());
-    failed.try_for_each(|file| crate::fix::repair_stored(&infer::Options::new(file), || false, observer).map(drop))
+    failed.try_for_each(|file| {
+        let left = crate::fix::repair_stored(&infer::Options::new(file), || false, observer)?.left;
+        left.iter().for_each(|failure| observer(Event::Warning(&format!("{}: not repaired: {failure}", file.display()))));
+        Ok(())
+    })
 }
 
-/// Writes an export to a new folder, and returns the number of its processes. Texts pass through `edit`, and the profile through `pack`.
-pub(super) fn gather(
-    (build, files): (&Path, &[PathBuf]),
-    output: &Path,
-    edit: &dyn Fn(&str) -> String,
-    pack: fn(Vec<u8>) -> Vec<u8>,
-) -> Result<usize, Failure> {
-    let own = |file: &PathBuf| (Project::of(file), Project::of(&output.join(file.strip_prefix(build).unwrap_or(file))).folder);
-    let (mut profile, mut is_known) = (Observations::default(), false);
-    for (project, folder) in [(Project::of_tree(build), output.to_owned())].into_iter().chain(files.iter().map(own)) {
-        let path = project.profile_path();
+/// What is known about a build folder and its files.
+pub(super) fn gather(build: &Path, files: &[PathBuf]) -> Result<(Observations, Files), Failure> {
+    let mut profile = Observations::default();
+    for path in [Project::of_tree(build)].into_iter().chain(files.iter().map(|file| Project::of(file))).map(|own| own.profile_path()) {
         path.exists().then(|| profiles::read(&path)).transpose()?.into_iter().for_each(|more| profile.merge(more));
-        let others = files_below(&project.folder.join("implicated")).into_iter().chain([project.folder.join("load")]);
-        for path in TEXTS.map(|name| project.folder.join(name)).into_iter().chain(others).filter(|path| path.is_file()) {
-            let name = path.strip_prefix(&project.folder).unwrap_or(&path);
-            let bytes = read(&path)?;
-            let is_text = TEXTS.iter().any(|text| name == Path::new(text));
-            write(&folder.join(name), &if is_text { edit(&String::from_utf8_lossy(&bytes)).into_bytes() } else { bytes })?;
-            is_known = true;
-        }
     }
-    let processes = profile.passing().count();
-    if processes == 0 && !is_known {
+    let found = collect([&Project::of_tree(build).folder, build], (build, files))?;
+    if profile.passing().next().is_none() && found.is_empty() {
         let next = format!("run `atomfix profile --project {} -- COMMAND` with its tests", crate::base::wording::pasted(build));
         return Err(Failure::usage(format!("{}: nothing in this folder has been profiled", build.display()), next));
     }
-    write(&output.join("profile"), &pack(profiler::stored::encode(&profile)))?;
-    write(&output.join(MARK.0), MARK.1.as_bytes()).map(|()| processes)
+    Ok((profile, found))
+}
+
+/// Reads the files of the whole tree from the folder `of_tree`, and those of each of a build's files from its folder below `root`.
+pub(super) fn collect([of_tree, root]: [&Path; 2], (build, files): (&Path, &[PathBuf])) -> Result<Files, Failure> {
+    let own = files.iter().map(|file| Project::of(file.strip_prefix(build).unwrap_or(file)).folder).map(|place| (root.join(&place), place));
+    let mut found = Files::new();
+    for (folder, place) in [(of_tree.to_owned(), PathBuf::new())].into_iter().chain(own) {
+        for name in names_in(&folder)? {
+            found.insert(place.join(&name), read(&folder.join(name))?);
+        }
+    }
+    Ok(found)
 }
 
 /// Takes these folders, and those around them, out of the absolute paths in a text.
@@ -139,33 +136,10 @@ fn without_folders(text: &str, folders: &BTreeSet<PathBuf>) -> String {
     done
 }
 
-/// The regular files in a folder and below, sorted. Symbolic links are not followed.
-pub(super) fn files_below(folder: &Path) -> Vec<PathBuf> {
-    let (mut found, mut folders) = (Vec::new(), vec![folder.to_owned()]);
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-            match entry.file_type() {
-                Ok(kind) if kind.is_dir() => folders.push(entry.path()),
-                Ok(kind) if kind.is_file() => found.push(entry.path()),
-                _ => {}
-            }
-        }
-    }
-    found.sort();
-    found
-}
-
-pub(super) fn read(path: &Path) -> Result<Vec<u8>, Failure> {
-    fs::read(path).map_err(|error| Failure::usage(format!("{}: cannot read: {error}", path.display()), "make it readable"))
-}
-
 /// Also makes its folder.
 pub(super) fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
-    path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(path, bytes)).map_err(|error| cannot_write(path, &error))
-}
-
-pub(super) fn cannot_write(path: &Path, error: &std::io::Error) -> Failure {
-    Failure::usage(format!("{}: cannot write: {error}", path.display()), "make its folder writable, or free some space, and run this again")
+    let made = path.parent().map_or(Ok(()), fs::create_dir_all);
+    made.and_then(|()| input::replace(path, bytes, 0o666)).map_err(|error| cannot_write(path, &error))
 }
 
 #[cfg(test)]

@@ -10,14 +10,15 @@ use std::path::{Path, PathBuf};
 use capture::find::{Image, build_id, image, record_of};
 use capture::installed::{finish, run_path};
 use model::hardening::Hardening;
+use model::program::Program;
 
-use super::export::{self, cannot_write, files_below};
-use super::replace::{Replacement, replace};
+use super::replace::{Replacement, remove_leftovers, replace};
+use super::{export, layout};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::infer::{self, Inputs};
 use crate::project::linked::Linked;
-use crate::project::{Project, profiles};
+use crate::project::{Project, cannot_write, functions, profiles};
 
 /// The result of [`harden_installed`].
 #[derive(Clone, Debug, Default)]
@@ -52,6 +53,8 @@ struct Tree<'a> {
     build: PathBuf,
     files: Vec<(PathBuf, Option<Image>)>,
     work: PathBuf,
+    /// The export's folders of the files that this build does not have.
+    orphans: Vec<Project>,
     options: &'a infer::Options,
 }
 
@@ -74,7 +77,7 @@ pub fn harden_installed(
     }
     let tree = Tree::open(build, &root, options, observer)?;
     let mut by_file = BTreeMap::<_, Vec<PathBuf>>::new();
-    for path in files_below(&root) {
+    for path in files_below(&root)? {
         fs::metadata(&path).into_iter().for_each(|file| by_file.entry((file.dev(), file.ino())).or_default().push(path.clone()));
     }
     let mut all = Vec::from_iter(by_file.into_values());
@@ -115,9 +118,23 @@ pub fn harden_installed(
     if let Some(file) = done.files.iter().find(|file| must_be_unchanged && !file.lost.is_empty()) {
         return Err(infer::lost_protection(&file.path, &file.lost));
     }
-    let replaced = replace(&replacements);
+    let replaced = replace(&replacements, &tree.work);
     replacements.iter().for_each(|one| _ = fs::remove_file(&one.content));
     replaced.map(|()| done)
+}
+
+/// The regular files in a folder and below, sorted. Symbolic links are not followed, and what a killed command has left is removed.
+fn files_below(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
+    let mut found = Vec::new();
+    for path in layout::entries(folder)?.into_iter().map(|name| folder.join(name)).filter(|path| !path.is_symlink()) {
+        if path.is_file() {
+            found.push(path);
+        } else if path.is_dir() {
+            remove_leftovers(&path);
+            found.extend(files_below(&path)?);
+        }
+    }
+    Ok(found)
 }
 
 fn has_same_bytes(one: &Path, other: &Path) -> bool {
@@ -132,23 +149,27 @@ impl<'a> Tree<'a> {
         project.undo_swaps_of_tree(observer)?;
         let work = project.folder.join("installed");
         work.exists().then(|| fs::remove_dir_all(&work)).transpose().map_err(|error| cannot_write(&work, &error))?;
-        match &options.profiles[..] {
+        let mut orphans = Vec::new();
+        let (profile, known) = match &options.profiles[..] {
             [] => {
                 export::repair_stored(&files, observer)?;
-                export::gather((&build, &files), &work, &str::to_owned, |bytes| bytes)?;
+                export::gather(&build, &files)?
             }
-            [folder] if export::is_export(folder)? => {
-                profiles::read(&folder.join("profile"))?;
-                for file in files_below(folder) {
-                    export::write(&work.join(file.strip_prefix(folder).unwrap_or(&file)), &export::read(&file)?)?;
-                }
+            [folder] if layout::is_export(folder)? => {
+                layout::refuse_incomplete(folder)?;
+                orphans.extend(layout::folders_in(folder)?.iter().map(|own| Project::of(&own.with_extension(""))));
+                orphans.retain(|own| own.program.strip_prefix(folder).is_ok_and(|path| !files.contains(&build.join(path))));
+                (profiles::read(&folder.join(layout::PROFILE))?, export::collect([folder, folder], (&build, &files))?)
             }
             [first, ..] => {
                 let what = format!("--profile {}: with --project this takes one export", first.display());
                 return Err(Failure::usage(what, "write one with `atomfix export BUILD -o FOLDER`"));
             }
-        }
-        Ok(Self { files: files.into_iter().map(|file| (file.clone(), image(&file))).collect(), build, work, options })
+        };
+        project.subfolder("installed")?;
+        known.iter().try_for_each(|(path, content)| export::write(&work.join(path), content))?;
+        export::write(&work.join(layout::PROFILE), &profiler::stored::encode(&profile))?;
+        Ok(Self { files: files.into_iter().map(|file| (file.clone(), image(&file))).collect(), build, work, orphans, options })
     }
 
     /// The file with the link record of an installed one, and the one that was profiled for it. They differ if libtool has linked it again.
@@ -165,6 +186,19 @@ impl<'a> Tree<'a> {
         ])
     }
 
+    /// The repairs that the export has for a program's code, but under the name of another file, as after a library's version has changed.
+    fn orphaned(&self, program: &Program) -> Result<Vec<String>, Failure> {
+        let mut lost = Vec::new();
+        for orphan in &self.orphans {
+            let had = orphan.sharing_functions()?;
+            let has_repairs = layout::names_in(&orphan.folder)?.iter().any(|name| name != Path::new(functions::NAME));
+            if has_repairs && program.functions.iter().any(|function| had.contains(&function.key)) {
+                lost.push(format!("the repairs in {}", orphan.folder.display()));
+            }
+        }
+        Ok(lost)
+    }
+
     fn harden(
         &self,
         [recorded, profiled]: [&Path; 2],
@@ -177,11 +211,15 @@ impl<'a> Tree<'a> {
         let mut linked = Linked::open(recorded)?;
         run_path::take_from(&mut linked.capture.record, installed);
         let options = infer::Options { program: profiled.to_owned(), profiles: vec![self.work.clone()], ..self.options.clone() };
-        let Some(inputs) = Inputs::read_if_known(&project, &linked, &options, observer)? else {
-            return Ok(InstalledFile { path, plan: None, unstripped: None, lost: Vec::new() });
-        };
+        let is_new = !project.folder.exists();
+        let (inputs, is_known) = Inputs::read_any(&project, &linked, &options, observer)?;
+        let mut lost = if is_new { self.orphaned(&inputs.program)? } else { Vec::new() };
+        if !is_known {
+            return Ok(InstalledFile { path, plan: None, unstripped: None, lost });
+        }
         let decision = inputs.infer()?;
-        let (plan, lost) = (decision.plan.clone(), decision.lost.clone());
+        let plan = decision.plan.clone();
+        lost.extend_from_slice(&decision.lost);
         let is_needed = plan.locks.iter().any(|lock| lock.enabled) || !plan.memory_orders.is_empty();
         if is_needed {
             crate::harden::apply(&project, &linked, decision, &output, observer)?;

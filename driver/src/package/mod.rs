@@ -2,6 +2,7 @@
 
 mod export;
 mod installed;
+mod layout;
 mod replace;
 
 pub use export::{Exported, export};

@@ -19,6 +19,19 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::{counted, pasted, readable};
 
+/// Why a program has no profile to use.
+pub(crate) struct Unusable {
+    pub(crate) failure: Failure,
+    /// If no file is damaged, and none has code of the program: the `Observations::functions` of the others.
+    pub(crate) others: Option<BTreeMap<FunctionKey, String>>,
+}
+
+impl From<Failure> for Unusable {
+    fn from(failure: Failure) -> Self {
+        Self { failure, others: None }
+    }
+}
+
 impl Project {
     /// The passing runs of its own profile, or else of its build tree's.
     pub(crate) fn profile(&self) -> Result<Profile, Failure> {
@@ -80,7 +93,7 @@ impl Project {
         named: &[PathBuf],
         witnesses: &[inference::witness::Witness],
         observer: Observer<'_>,
-    ) -> Result<Observations, Failure> {
+    ) -> Result<Observations, Unusable> {
         let mut all = self.own_profile(program, observer)?;
         let mut paths: Vec<PathBuf> = named.iter().map(|place| profile_in(place)).collect::<Result<_, _>>()?;
         paths.extend(self.tree_profile().filter(|_| named.is_empty()));
@@ -89,13 +102,14 @@ impl Project {
                 all.merge(as_passing(about(owner.load()?, program)));
             }
         } else if paths.is_empty() && !self.profile_path().exists() {
-            return Err(self.no_profile());
+            return Err(Unusable { failure: self.no_profile(), others: Some(BTreeMap::new()) });
         }
         for path in paths {
             let part = about(read(&path)?, program);
             if witnesses.is_empty() && part.passing().next().is_none() && (!named.is_empty() || all.passing().next().is_none()) {
                 let what = format!("{}: this profile has no code in common with {}", path.display(), self.name());
-                return Err(Failure::usage(what, "profile tests that link the same sources, compiled with the same options and paths"));
+                let failure = Failure::usage(what, "profile tests that link the same sources, compiled with the same options and paths");
+                return Err(Unusable { failure, others: Some(part.functions) });
             }
             all.merge(part);
         }
@@ -198,13 +212,22 @@ pub(crate) fn sharing(profile: &Observations, program: &Program, conflicting: &B
     functions.map(|function| (function.key, label(function))).filter(|(_, label)| labels.contains(label)).collect()
 }
 
-/// Names the functions that shared memory when they were profiled, and have not run since they changed.
-pub(crate) fn warn_of_changes(profile: &Observations, program: &Program, observer: Observer<'_>) -> Vec<String> {
+/// Names the functions that shared memory when they were profiled, and have not run since they changed. Those that the program `had` then
+/// count also if it no longer has them, since they may live on under another name or in another file.
+pub(crate) fn warn_of_changes(
+    profile: &Observations,
+    program: &Program,
+    mut had: BTreeSet<FunctionKey>,
+    observer: Observer<'_>,
+) -> Vec<String> {
     let labels: BTreeSet<&String> = profile.functions.values().collect();
     let ran = |function: &Function| profile.runs.values().any(|observed| observed.activity.contains_key(&entry_of(function.key)));
     let changed = program.functions.iter().filter(|function| !profile.functions.contains_key(&function.key));
-    let changed: Vec<String> =
-        changed.filter(|function| labels.contains(&label(function)) && !ran(function)).map(|function| readable(&label(function))).collect();
+    let changed = changed.filter(|function| labels.contains(&label(function)) && !ran(function)).map(label);
+    program.functions.iter().for_each(|function| _ = had.remove(&function.key));
+    let present = std::cell::LazyCell::new(|| BTreeSet::from_iter(program.functions.iter().map(label)));
+    let gone = BTreeSet::from_iter(had.iter().filter_map(|key| profile.functions.get(key)).filter(|label| !present.contains(*label)));
+    let changed: Vec<String> = changed.chain(gone.into_iter().cloned()).map(|label| readable(&label)).collect();
     if !changed.is_empty() {
         let functions = counted(changed.len(), "function");
         observer(Event::Warning(&format!(

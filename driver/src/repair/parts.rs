@@ -22,7 +22,7 @@ pub(crate) struct Part {
     pub(crate) inputs: Inputs,
 }
 
-/// The libraries that have a profile, of their own or of their build tree, and are not hardened yet, and last the program.
+/// The libraries whose code is in their own profile or that of their build tree, and that are not hardened yet, and last the program.
 pub(crate) fn parts(subject: &Subject, options: &infer::Options, observer: Observer<'_>) -> Result<Vec<Part>, Failure> {
     let mut found = Vec::new();
     for linked in &subject.linked {
@@ -31,7 +31,14 @@ pub(crate) fn parts(subject: &Subject, options: &infer::Options, observer: Obser
             continue;
         }
         let options = if linked.is_library() { for_library(options, linked) } else { options.clone() };
-        found.extend(Some(Part::read(project, linked, &options, observer)?).filter(|part| !part.inputs.paper || !linked.is_library()));
+        if !linked.is_library() && found.is_empty() {
+            return Ok(vec![Part::read(project, linked, &options, observer)?]);
+        }
+        // A test may link a library that it never calls, or leave all its accesses to a library.
+        let (inputs, is_known) = Inputs::read_any(&project, linked, &options, observer)?;
+        if !linked.is_library() || (is_known && !inputs.paper) {
+            found.push(Part::of(project, linked, inputs));
+        }
     }
     Ok(found)
 }
@@ -48,10 +55,14 @@ pub(crate) fn for_library(options: &infer::Options, library: &Linked) -> infer::
 
 impl Part {
     pub(crate) fn read(project: Project, linked: &Linked, options: &infer::Options, observer: Observer<'_>) -> Result<Self, Failure> {
-        let mut inputs = Inputs::read(&project, linked, options, observer)?;
+        let inputs = Inputs::read(&project, linked, options, observer)?;
+        Ok(Self::of(project, linked, inputs))
+    }
+
+    fn of(project: Project, linked: &Linked, mut inputs: Inputs) -> Self {
         let sites = inputs.program.sites();
         inputs.constraints.retain(|known| known.enforce.sites().iter().all(|site| sites.contains_key(site)));
-        Ok(Self { project, linked: linked.clone(), inputs })
+        Self { project, linked: linked.clone(), inputs }
     }
 
     pub(crate) fn has(&self, function: FunctionKey) -> bool {

@@ -146,9 +146,10 @@ impl Target {
     pub(super) fn note_functions(&self, runs: &Observations) -> Result<(), Failure> {
         for (linked, own) in self.linked.iter().zip(functions_of(&self.linked, &self.project.cache())?) {
             let project = if self.is_in_place() || linked.is_library() { Project::of(&linked.path) } else { self.project.clone() };
-            // A library without a profile may be an installed one, whose folder is not ours to write.
-            if self.is_in_place() || project.profile_path().exists() {
-                project.note_functions(&runs.functions, &own)?;
+            let noted = project.note_functions(&runs.functions, &own);
+            // An installed library's folder may not be ours to write, which `store` has said.
+            if self.is_in_place() || !linked.is_library() {
+                noted?;
             }
         }
         Ok(())

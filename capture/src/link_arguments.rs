@@ -7,7 +7,7 @@ pub(super) mod scripts;
 
 use std::path::{Path, PathBuf};
 
-use super::record::{InputKind, OutputKind};
+use super::record::{Giver, Input, InputKind, LinkRecord, OutputKind};
 
 /// A linker's command line, taken apart.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -136,6 +136,7 @@ pub(super) fn parse(line: &[String], folder: &Path) -> Link {
             ("-L" | "-library-path" | "--library-path", Some(path)) => Some(path.as_str()),
             _ => joined(argument, "-L", "library-path"),
         };
+        libraries.choose(argument, value);
         libraries.note(argument, path, folder);
         match argument.as_str() {
             "-r" | "-i" | "-Ur" | "-relocatable" | "--relocatable" => link.kind = None,
@@ -180,16 +181,23 @@ enum Choice {
 struct Libraries {
     folders: Vec<PathBuf>,
     choice: Choice,
+    /// The choices that `--push-state` has saved.
+    saved: Vec<Choice>,
     sysroot: PathBuf,
 }
 
 impl Libraries {
-    fn note(&mut self, option: &str, path: Option<&str>, folder: &Path) {
-        match option {
-            "-Bstatic" | "-dn" | "-non_shared" | "-static" | "--static" => self.choice = Choice::Static,
-            "-Bdynamic" | "-dy" | "-call_shared" => self.choice = Choice::SharedFirst,
+    fn choose(&mut self, option: &str, value: Option<&String>) {
+        match (option.trim_start_matches('-'), value.map(String::as_str)) {
+            ("Bstatic" | "dn" | "non_shared" | "static" | "aarchive", _) | ("a", Some("archive")) => self.choice = Choice::Static,
+            ("Bdynamic" | "dy" | "call_shared" | "ashared" | "adefault" | "a", _) => self.choice = Choice::SharedFirst,
+            ("push-state", _) => self.saved.push(self.choice),
+            ("pop-state", _) => self.choice = self.saved.pop().unwrap_or(self.choice),
             _ => {}
         }
+    }
+
+    fn note(&mut self, option: &str, path: Option<&str>, folder: &Path) {
         if let Some(sysroot) = option.strip_prefix("--sysroot=") {
             self.sysroot = PathBuf::from(sysroot);
         }
@@ -210,6 +218,32 @@ impl Libraries {
         };
         self.folders.iter().flat_map(|folder| names.iter().map(|name| folder.join(name))).find(|path| path.is_file())
     }
+}
+
+/// The user's libraries for which `-l` would now find the other form, since an archive or a shared library has come or gone beside them.
+pub(super) fn displaced(record: &LinkRecord) -> impl Iterator<Item = &Input> {
+    let now = parse(&record.arguments, &record.folder).inputs;
+    record.inputs.iter().filter(move |input| {
+        let is_searched = input.giver == Giver::User && record.arguments[input.argument].starts_with("-l");
+        is_searched && now.iter().any(|now| now.argument == input.argument && now.path.file_name() != input.path.file_name())
+    })
+}
+
+/// The archives that a record may name in the place of shared libraries: earlier releases did not know `--pop-state`.
+pub(super) fn misread(record: &LinkRecord) -> Vec<PathBuf> {
+    let Some(popped) = record.arguments.iter().position(|argument| argument.trim_start_matches('-') == "pop-state") else {
+        return Vec::new();
+    };
+    displaced(record).filter(|input| input.argument > popped && input.kind == InputKind::Archive).map(|input| input.path.clone()).collect()
+}
+
+/// Where further objects and libraries go: before the user's first input, and before the options that say how to read that one.
+pub(super) fn place_to_add(record: &LinkRecord) -> usize {
+    const POSITIONAL: [&str; 8] = ["b", "format", "start-lib", "whole-archive", "Bstatic", "dn", "non_shared", "a"];
+    let Some(index) = record.inputs.iter().position(|input| input.giver == Giver::User) else { return 0 };
+    let (from, first) = (record.inputs[..index].last().map_or(0, |input| input.argument + 1), record.inputs[index].argument);
+    let name = |at: usize| record.arguments[at].strip_prefix('-')?.trim_start_matches('-').split('=').next();
+    (from..first).find(|&at| name(at).is_some_and(|name| POSITIONAL.contains(&name))).unwrap_or(first)
 }
 
 /// What a file is, by how it begins (and, for ELF, by its type).
@@ -297,6 +331,27 @@ mod tests {
             .map(|input| (input.argument, input.path.file_name().expect("a name").to_owned()))
             .collect();
         assert_eq!(found, [(0, "libone.a".into()), (1, "libtwo.so".into()), (3, "libtwo.a".into()), (5, "libtwo.a".into())]);
+    }
+
+    #[test]
+    fn the_choice_of_a_library_follows_each_positional_option() {
+        let folder = tempfile::tempdir().expect("a folder");
+        for name in ["libx.so", "libx.a"] {
+            std::fs::write(folder.path().join(name), "").expect("a file");
+        }
+        for (options, expected) in [
+            ("--push-state -Bstatic --pop-state", "libx.so"),
+            ("-Bstatic --push-state -Bdynamic --pop-state", "libx.a"),
+            ("-push-state -static --push-state -dy --pop-state", "libx.a"),
+            ("--push-state -static --push-state -dy --pop-state -pop-state", "libx.so"),
+            ("--Bstatic", "libx.a"),
+            ("-Bstatic --Bdynamic", "libx.so"),
+            ("-a archive", "libx.a"),
+            ("-Bstatic -a default", "libx.so"),
+        ] {
+            let line: Vec<String> = options.split(' ').chain(["-L.", "-lx"]).map(str::to_owned).collect();
+            assert_eq!(parse(&line, folder.path()).inputs[0].path, Path::new(expected), "{options}");
+        }
     }
 
     #[test]

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use model::program::{Gap, Uncovered};
 use object::{Object, ObjectSection, ObjectSymbol};
 
-use super::link_arguments::scripts;
+use super::link_arguments::{self, scripts};
 use super::moved::Move;
 use super::record::{Giver, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION, RECORD_VERSION};
 use super::{CaptureError, bitcode, command, coverage, find, members, section};
@@ -202,7 +202,7 @@ pub fn open_any(program: &Path) -> Result<Capture, CaptureError> {
     let noted = data(scripts::SECTION).unwrap_or_default();
     let build = record.hardened.as_ref().map_or_else(|| build(&record, noted), |hardened| hardened.original_hash.clone());
     let Located { record, contents, moved } = locate(program, record, data(OBJECTS_SECTION).unwrap_or_default())?;
-    let changed = scripts::changed(&record, noted);
+    let changed = [scripts::changed(&record, noted), link_arguments::misread(&record)].concat();
     if !changed.is_empty() {
         return Err(CaptureError::Stale { path: program.to_owned(), changed, gone: Vec::new() });
     }

@@ -307,8 +307,11 @@ fn added(relink: &Relink, extra: &[PathBuf], runtime: &Runtime) -> Vec<String> {
 
 fn arguments(capture: &Capture, replaced: Vec<Option<PathBuf>>, added: &[String]) -> Vec<String> {
     let record = &capture.record;
-    let first = record.inputs.iter().find(|input| input.giver == Giver::User).map_or(0, |input| input.argument);
+    let first = link_arguments::place_to_add(record);
     let mut line: Vec<Option<String>> = record.arguments.iter().cloned().map(Some).collect();
+    for input in link_arguments::displaced(record) {
+        line[input.argument] = input.path.file_name().map(|name| format!("-l:{}", name.display()));
+    }
     for (input, path) in record.inputs.iter().zip(replaced) {
         if let Some(path) = path {
             line[input.argument] = Some(path.display().to_string());

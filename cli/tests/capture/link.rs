@@ -110,6 +110,40 @@ fn archives_of_every_form_are_rebuilt_with_their_members_in_order() {
 }
 
 #[test]
+fn a_relink_takes_each_library_in_the_form_that_the_link_took() {
+    let sandbox = objects();
+    sandbox.write("version.c", "#include <stdio.h>\nint version(void);\nint main(void) { return printf(\"%d\", version()) < 0; }\n");
+    sandbox.write("v.c", "int version(void) { return VERSION; }\n");
+    let (archive, shared) = ("atomfix cc -DVERSION=1 -c v.c; ar rcs libv.a v.o", "clang-22 -DVERSION=2 -shared v.c -o libv.so");
+    let link = "atomfix cc version.c -L. -Wl,-rpath,$PWD -o app";
+    sandbox.shell(&format!("{archive}; {link} -lv; {shared}")).good();
+    let capture = sandbox.open("app");
+    relink(&capture, &capture::Relink { bitcode: vec![None; 2], ..unchanged(&capture, &sandbox.path("again")) }).expect("linked");
+    assert_eq!(sandbox.run("./again", &[]).stdout, "1");
+
+    sandbox.shell(&format!("ar rcs libidle.a idle.o; {link} -Wl,--push-state,-Bstatic -lidle -Wl,--pop-state -lv")).good();
+    sandbox.check_round_trip("app", &["version.c"]);
+    assert_eq!(sandbox.run("./app.again", &[]).stdout, "2");
+    // An earlier release recorded the archive here, as this link does.
+    sandbox.shell(&format!("rm libv.so; {link} -Wl,--push-state,-Bstatic,--pop-state -lv; {shared}")).good();
+    assert!(matches!(open(&sandbox.path("app")), Err(CaptureError::Stale { .. })));
+}
+
+#[test]
+fn what_is_added_to_a_link_is_not_read_as_the_users_first_input_is() {
+    let sandbox = objects();
+    sandbox.write("extra.c", "#include <stdio.h>\n__attribute__((constructor)) static void start(void) { puts(\"added\"); }\n");
+    sandbox.shell("clang-22 -c -emit-llvm extra.c").good();
+    for first in ["-Wl,-b,binary,idle.c,-b,elf64-x86-64", "-fuse-ld=lld -Wl,--start-lib idle.o -Wl,--end-lib"] {
+        sandbox.cc(&format!("{first} main.o one.o two.o assembled.o -o app")).good();
+        let capture = sandbox.open("app");
+        let extra_bitcode = vec![("extra".to_owned(), fs::read(sandbox.path("extra.bc")).expect("bitcode"))];
+        relink(&capture, &capture::Relink { extra_bitcode, ..unchanged(&capture, &sandbox.path("again")) }).expect("linked");
+        assert!(sandbox.run("./again", &[]).stdout.starts_with("added\n"), "{first}");
+    }
+}
+
+#[test]
 fn objects_joined_by_the_linker_are_covered_if_all_of_them_is() {
     let sandbox = objects();
     sandbox.shell("ld -r one.o two.o -o both.o; ld -r one.o two.o assembled.o -o all.o").good();

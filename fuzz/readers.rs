@@ -14,8 +14,8 @@ static READER: LazyLock<String> = LazyLock::new(|| env::var("READER").expect("ru
 static PROGRAM: LazyLock<String> = LazyLock::new(|| env::var("PROGRAM").expect("run.sh sets PROGRAM"));
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| match READER.as_str() {
-    "link-record" => open_with(".atomfix.link", bytes, b' '),
-    "bitcode" => open_with(".atombc", bytes, 0),
+    "link-record" => open_with(".debug.atomfix.link", bytes, b' '),
+    "bitcode" => open_with(".debug.atombc", bytes, 0),
     "profile" => drop(profiler::stored::decode(&reframed(bytes)).map(|profile| profiler::stored::encode(&profile))),
     "plan" => drop(toml::from_slice::<Repair>(bytes).map(|plan| (plan.plan(), plan.predicted_overhead()))),
     "schedule" => {

@@ -12,7 +12,7 @@ for reader in $readers; do mkdir -p "corpus/$reader"; done
 export PROGRAM="$work/app"
 "$atomfix" cc -pthread ../benchmarks/programs/lost_update/main.c -o "$PROGRAM"
 "$atomfix" fix "$PROGRAM" -o "$work/fixed" >/dev/null
-objcopy --dump-section .atomfix.link=corpus/link-record/seed --dump-section .atombc=corpus/bitcode/seed "$PROGRAM" "$work/copy"
+objcopy --dump-section .debug.atomfix.link=corpus/link-record/seed --dump-section .debug.atombc=corpus/bitcode/seed "$PROGRAM" "$work/copy"
 cp "$PROGRAM.atomfix/profile" ../cli/tests/harden/golden/profile-* corpus/profile
 cp "$PROGRAM.atomfix/plan.toml" ../cli/tests/harden/golden/plan-* corpus/plan
 sed '$d' ../explore/explorer/tests/golden/version-1.schedule >corpus/schedule/seed

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `-S`, `-emit-llvm`, `-cc1`, `-print-..` | nothing |
 //! | anything else | the bitcode, before optimization |
-//! | it compiles, and has no `-g..` | `-gline-tables-only` |
+//! | it compiles, and has no `-g..` | `-gline-tables-only`, and a mark that says so |
 //! | it compiles, and has `-W..` | a copy of each such flag, which clang stores with the unit and does not read |
 //! | it has `-flto` | `-fno-lto`, and a note |
 
@@ -44,7 +44,9 @@ pub(super) enum Stage {
     Link,
     /// It ends with objects, which are these if all goes well.
     Objects(Vec<PathBuf>),
-    /// It makes neither.
+    /// It preprocesses sources with line markers, into this file or else to standard output.
+    Preprocessed(Option<PathBuf>),
+    /// It does none of these.
     Neither,
 }
 
@@ -63,6 +65,8 @@ pub(super) enum Linker {
 const EMBED: [&str; 4] = ["-Xclang", "-fembed-bitcode=all", "-Xclang", "-disable-O0-optnone"];
 /// clang leaves warning flags out of the command that it embeds. It keeps this option, which only says what a cache of modules ignores.
 pub(super) const KEPT_WARNING: &str = "-fmodules-ignore-macro=";
+/// The same option marks a command whose debug information the user did not ask for.
+pub(super) const ADDED_LINES: &str = "-fmodules-ignore-macro=atomfix_line_tables";
 const LTO_NOTE: &str = "-flto is ignored: objects are compiled to native code, and carry their bitcode beside it";
 
 /// Options whose value is the next argument, so that it is not taken for an option itself.
@@ -148,7 +152,7 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
     let mut sources = Vec::new();
     let mut output = None;
     let mut warnings = Vec::new();
-    let (mut objects, mut neither) = (false, false);
+    let (mut objects, mut neither, mut preprocesses, mut unmarked) = (false, false, false, false);
     while let Some(argument) = arguments.next() {
         let text = argument.as_bytes();
         if only_inputs || text == b"-" || !text.starts_with(b"-") {
@@ -164,7 +168,9 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
             b"-Xclang" => untouched |= value.is_some_and(|value| value.as_bytes().starts_with(b"-emit-")),
             b"-o" | b"--output" => output = value.map(PathBuf::from),
             b"-c" | b"--compile" => objects = true,
-            b"-E" | b"-M" | b"-MM" | b"-fsyntax-only" | b"--analyze" | b"--precompile" | b"--preprocess" => neither = true,
+            b"-E" | b"--preprocess" => preprocesses = true,
+            b"-P" | b"-dM" => unmarked = true,
+            b"-M" | b"-MM" | b"-fsyntax-only" | b"--analyze" | b"--precompile" => neither = true,
             b"-S" | b"--assemble" | b"-emit-llvm" | b"-emit-ast" | b"-cc1" | b"-cc1as" => untouched = true,
             b"-fno-integrated-as" | b"-no-integrated-as" | b"-save-temps" | b"--save-temps" => assembly_text = true,
             b"-fno-lto" => additions.after.clear(),
@@ -184,19 +190,21 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
     if untouched {
         return Additions { stage: Stage::Neither, ..Additions::default() };
     }
-    additions.stage = match (neither, objects) {
-        (true, _) => Stage::Neither,
-        (false, true) => {
-            Stage::Objects(output.map_or_else(|| sources.iter().map(|source| object_of(source)).collect(), |output| vec![output]))
-        }
-        (false, false) => Stage::Link,
+    additions.stage = if neither || (preprocesses && (unmarked || sources.is_empty())) {
+        Stage::Neither
+    } else if preprocesses {
+        Stage::Preprocessed(output.filter(|output| output != "-"))
+    } else if objects {
+        Stage::Objects(output.map_or_else(|| sources.iter().map(|source| object_of(source)).collect(), |output| vec![output]))
+    } else {
+        Stage::Link
     };
     additions.note = (!additions.after.is_empty()).then_some(LTO_NOTE);
     additions.before = [&["--start-no-unused-arguments"][..], &EMBED].concat();
     if !sources.is_empty() && !debug {
         // Assemblers that read clang's text complain about the sums in its newest form of line tables.
         additions.before.extend(assembly_text.then_some("-gdwarf-4"));
-        additions.before.push("-gline-tables-only");
+        additions.before.extend(["-gline-tables-only", "-Xclang", ADDED_LINES]);
     }
     additions.before.push("--end-no-unused-arguments");
     if !sources.is_empty() {
@@ -319,7 +327,9 @@ mod tests {
             ("a.c -c -o b.o", objects(&["b.o"])),
             ("a.c -c -ob.o", objects(&["b.o"])),
             ("a.c -c --output=b.o", objects(&["b.o"])),
-            ("a.c -E", Stage::Neither),
+            ("a.c -E -c", Stage::Preprocessed(None)),
+            ("a.c -E -P", Stage::Neither),
+            ("a.c -E -M", Stage::Neither),
             ("-c a.c -fsyntax-only", Stage::Neither),
             ("a.c -o -c", Stage::Link),
             ("a.c -MD", Stage::Link),

@@ -1,21 +1,13 @@
 //! The sections with bitcode and with commands, and how they are split where several objects were joined.
 //!
-//! Clang names them `.llvmbc` and `.llvmcmd`; the driver renames the first (see there why). Both names are read.
+//! Clang names them `.llvmbc` and `.llvmcmd`; the driver renames them (see there why). All names are read.
 //! Joined sections follow each other without a gap. A unit of bitcode is the magic `BC C0 DE` and then top-level blocks
 //! (LLVM's "Bitstream Format"): 2 bits `ENTER_SUBBLOCK` (1), the block's number as VBR8, its abbreviation width as VBR4,
 //! alignment to 32 bits, and its length in 32-bit words. The magic itself does not begin as a block does, so the walk
 //! cannot run past a unit. A command is a list of arguments, each ended by a zero byte, that begins with `-cc1`.
 
-use object::{Object, ObjectSection};
-
 use super::arguments::unsanitized;
-
-/// Where clang puts bitcode.
-pub(super) const CLANG_SECTION: &str = ".llvmbc";
-/// What the driver renames it to: of the same length, and unknown to other tools.
-pub(super) const BITCODE_SECTION: &str = ".atombc";
-/// Where clang puts its arguments.
-pub(super) const COMMAND_SECTION: &str = ".llvmcmd";
+use super::section::{self, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 
 /// How a unit of bitcode begins.
 pub(super) const MAGIC: &[u8] = b"BC\xc0\xde";
@@ -23,13 +15,13 @@ const ENTER_SUBBLOCK: u32 = 1;
 
 /// The units in a file, with or without the renamed section.
 pub(super) fn units_of<'a>(file: &object::File<'a>) -> Result<Vec<&'a [u8]>, String> {
-    let section = [BITCODE_SECTION, CLANG_SECTION].into_iter().find_map(|name| file.section_by_name(name));
-    units(section.and_then(|section| section.data().ok()).unwrap_or_default())
+    let sections = [BITCODE_SECTION, CLANG_SECTION].into_iter().flat_map(|name| section::all(file, name));
+    Ok(sections.map(units).collect::<Result<Vec<_>, _>>()?.concat())
 }
 
 /// The commands in a file.
 pub(super) fn commands_of(file: &object::File<'_>) -> Vec<Vec<String>> {
-    commands(file.section_by_name(COMMAND_SECTION).and_then(|section| section.data().ok()).unwrap_or_default())
+    section::all(file, COMMAND_SECTION).into_iter().flat_map(commands).collect()
 }
 
 /// The units in a section.

@@ -2,6 +2,7 @@
 //!
 //! It is only ever a short cut: an entry that is damaged is made again, and one that cannot be written is left out.
 
+use std::env;
 use std::fs::{self, File};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
@@ -25,6 +26,11 @@ impl Cache {
         for entry in fs::read_dir(&folder).into_iter().flatten().flatten().filter(|entry| age(entry) > Some(UNUSED)) {
             let _ = fs::remove_file(entry.path());
         }
+        Self(folder)
+    }
+
+    /// Opens it as it is.
+    pub(crate) fn at(folder: PathBuf) -> Self {
         Self(folder)
     }
 
@@ -60,6 +66,13 @@ impl Entry {
             let _ = fs::write(&self.0, [content, blake3::hash(content).as_bytes()].concat());
         }
     }
+}
+
+/// The user's cache of ours: `$XDG_CACHE_HOME/atomfix` or `~/.cache/atomfix`. It must fit into a search path, so it has no colon.
+pub(crate) fn users_folder() -> Option<PathBuf> {
+    let folder = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute() && env::join_paths([path]).is_ok());
+    let base = folder("XDG_CACHE_HOME").or_else(|| folder("HOME").map(|home| home.join(".cache")))?;
+    Some(base.join("atomfix"))
 }
 
 #[cfg(test)]

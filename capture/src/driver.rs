@@ -1,13 +1,16 @@
 //! `atomfix cc`: runs clang so that each object embeds its bitcode, and each linked file records how it was linked.
 //!
 //! Where possible, this process `exec`s clang, so that status, signals and output are clang's own. If the call makes objects, it waits
-//! instead and then renames their `.llvmbc` section: GNU tools treat an object with that section as LTO input, and load whichever LLVM they
-//! find. If the call may link, `COMPILER_PATH` puts a folder first on clang's search path, in which `ld`, `ld.lld`, .. are symbolic links
+//! instead and then renames their sections: `strip` is to remove them, and GNU tools treat an object with `.llvmbc` as LTO input, and load
+//! whichever LLVM they find.
+//!
+//! If the call may link, `COMPILER_PATH` puts a folder first on clang's search path, in which `ld`, `ld.lld`, .. are symbolic links
 //! to this program. Our `linker` module thus gets the complete link command, including response files, temporary objects and start-up
 //! files. What else it needs is passed in the variable `ATOMFIX_CALL`.
 //!
 //! The folder is kept in the user's cache. Without a writable cache it is temporary, and this process removes it after clang exits.
 
+mod ccache;
 mod usual_ld;
 
 use std::env;
@@ -19,13 +22,15 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 
+use object::Object;
 use serde::{Deserialize, Serialize};
 
 use super::arguments::{self, Additions, Linker, Stage, unsanitized};
-use super::bitcode::{BITCODE_SECTION, CLANG_SECTION};
+use super::cache::users_folder;
 use super::relink::embedded;
+use super::section::{self, CLANG_SECTION};
 use super::toolchain::{self, Tool};
-use super::{CaptureError, Language, own_header, response, section};
+use super::{CaptureError, Language, own_header, response};
 
 /// The variable in which the driver tells the linker about the call.
 pub const CALL_VARIABLE: &str = "ATOMFIX_CALL";
@@ -69,7 +74,7 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     let mut command = toolchain::command(&compiler);
     // The last of them ends the range in which unused arguments get no warning.
     let (last, first) = additions.before.split_last().unzip();
-    let list = own_header::folder_with(unsanitized::LIST).filter(|_| additions.stage != Stage::Neither);
+    let list = own_header::folder_with(unsanitized::LIST).filter(|_| matches!(additions.stage, Stage::Link | Stage::Objects(_)));
     let list = list.map(|folder| folder.join(unsanitized::LIST));
     let list = list.map(|path| unsanitized::open(&path).map_err(|source| CaptureError::Read { path, source })).transpose()?;
     let marks = list.as_ref().map(|list| unsanitized::additions(&expanded, list)).unwrap_or_default();
@@ -81,17 +86,23 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     match &additions.stage {
         Stage::Objects(objects) => {
             let status = command.args(placed(arguments, &additions.after)).status().map_err(start)?;
-            if status.success() {
-                objects.iter().for_each(|object| finish(object));
-            }
+            // One source may fail and leave the objects of the others.
+            objects.iter().for_each(|object| finish(object));
             return Ok(status);
+        }
+        Stage::Preprocessed(output) if ccache::is_asking() => {
+            let status = command.args(placed(arguments, &additions.after)).status().map_err(start)?;
+            return if status.success() { ccache::name_folder(output.as_deref()).map(|()| status) } else { Ok(status) };
         }
         // Of a linker that is not installed, clang itself says so best.
         Stage::Link if is_installed(&additions.linker, &compiler) => {}
-        Stage::Link | Stage::Neither => return Err(start(command.args(placed(arguments, &additions.after)).exec())),
+        Stage::Link | Stage::Preprocessed(_) | Stage::Neither => {
+            return Err(start(command.args(placed(arguments, &additions.after)).exec()));
+        }
     }
     let program = env::current_exe().map_err(|source| CaptureError::Read { path: "/proc/self/exe".into(), source })?;
-    let kept = cache().map(|cache| cache.join(folder_name(&program))).filter(|folder| fill(folder, &program, &additions.linker).is_ok());
+    let kept =
+        users_folder().map(|cache| cache.join(folder_name(&program))).filter(|folder| fill(folder, &program, &additions.linker).is_ok());
     let temporary = match kept {
         Some(_) => None,
         None => Some(tempfile::tempdir().map_err(|source| CaptureError::Write { path: env::temp_dir(), source })?),
@@ -112,20 +123,18 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     command.status().map_err(start)
 }
 
-/// Gives the bitcode of a new object its own section name, and notes what its assembly embeds. What is no object (`-o /dev/null`) stays as
-/// it is.
+/// Renames the sections that clang added to a new object, and notes what its assembly embeds. What is no such object (`-o /dev/null`) stays
+/// as it is.
 pub(super) fn finish(object: &Path) {
-    if !object.is_file() {
-        return;
-    }
-    match section::rename(object, CLANG_SECTION, BITCODE_SECTION) {
-        Ok(false) => {}
-        Ok(true) => {
-            if let Err(error) = embedded::note(object) {
-                note_to_user(&format!("{}: a change of the files that it embeds will not be noticed: {error}", object.display()));
-            }
-        }
-        Err(error) => note_to_user(&format!("{}: the section {CLANG_SECTION} cannot be renamed: {error}", object.display())),
+    let content = object.is_file().then(|| fs::read(object).ok()).flatten().unwrap_or_default();
+    let file = object::File::parse(&*content).ok().filter(|_| section::is_elf64(&content));
+    let Some(file) = file.filter(|file| file.section_by_name(CLANG_SECTION).is_some()) else { return };
+    let noted = embedded::noted(&file, object).unwrap_or_else(|error| {
+        note_to_user(&format!("{}: a change of the files that it embeds will not be noticed: {error}", object.display()));
+        None
+    });
+    if let Err(error) = section::append(object, noted.as_ref().map(|line| (embedded::SECTION, line.as_bytes())).as_slice()) {
+        note_to_user(&format!("{}: the section {CLANG_SECTION} cannot be renamed: {error}", object.display()));
     }
 }
 
@@ -195,13 +204,6 @@ fn interpose(command: &mut Command, folder: &Path, compiler: &Path, language: La
         search.push(user);
     }
     command.args(after).env(CALL_VARIABLE, text).env(SEARCH_VARIABLE, search);
-}
-
-/// The user's cache of ours: `$XDG_CACHE_HOME/atomfix` or `~/.cache/atomfix`. It must fit into a search path, so it has no colon.
-pub(super) fn cache() -> Option<PathBuf> {
-    let folder = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute() && env::join_paths([path]).is_ok());
-    let base = folder("XDG_CACHE_HOME").or_else(|| folder("HOME").map(|home| home.join(".cache")))?;
-    Some(base.join("atomfix"))
 }
 
 /// One folder for each place where this program may lie.

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 /// Why a program could not be compiled, opened or linked again.
 #[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
 pub enum CaptureError {
     /// A file cannot be read.
     #[error("{}: cannot read: {source}", path.display())]
@@ -37,7 +38,7 @@ pub enum CaptureError {
         program: PathBuf,
     },
     /// The program carries no link record.
-    #[error("{}: not linked with atomfix cc", path.display())]
+    #[error("{}: not linked with atomfix cc, or stripped", path.display())]
     NotRecorded {
         /// Which.
         path: PathBuf,
@@ -67,6 +68,14 @@ pub enum CaptureError {
         changed: Vec<PathBuf>,
         /// Inputs that vanished.
         gone: Vec<PathBuf>,
+    },
+    /// A linked file was changed in a way that hardening cannot keep.
+    #[error("{}: hardening would undo or break what was done to it after its link: {}", path.display(), parts.join(", "))]
+    Edited {
+        /// Which.
+        path: PathBuf,
+        /// The sections and other parts that were changed or added.
+        parts: Vec<String>,
     },
     /// An input is not what its kind should look like.
     #[error("{origin}: {why}")]
@@ -114,12 +123,13 @@ impl CaptureError {
     /// What to do about it.
     #[must_use]
     pub fn help(&self) -> String {
+        const BUILD: &str = "build it with `CC=\"atomfix cc\" CXX=\"atomfix c++\"`, and link it with them too";
         match self {
             Self::Read { .. } => "name an existing, readable program".to_owned(),
             Self::Write { .. } => "make the folder writable, or free some space, and run this again".to_owned(),
-            Self::NotElf { .. } | Self::NotRecorded { .. } => {
-                "build it with `CC=\"atomfix cc\" CXX=\"atomfix c++\"`, and link it with them too".to_owned()
-            }
+            Self::NotElf { .. } => BUILD.to_owned(),
+            Self::NotRecorded { .. } => format!("{BUILD}; name the unstripped file, or link again if the link has -s"),
+            Self::Edited { .. } => "harden the file as it was linked; then edit it, sign it or split off its debug information".to_owned(),
             Self::LibtoolScript { program, .. } => format!("name the program itself: {}", program.display()),
             Self::SharedLibrary { .. } => "name a program that loads it, or give its command after `--`".to_owned(),
             Self::DamagedRecord { .. } | Self::Stale { .. } => "link it again: remove the program, and build it as before".to_owned(),

@@ -5,10 +5,13 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use object::read::elf::{Dyn, ElfFile64};
-use object::{Object, ObjectSection, ReadCache, SectionFlags, elf};
+use object::{Object, ObjectKind, ObjectSection, ReadCache, SectionFlags, elf};
 
 use super::record::{HARDENED_SECTION, LASTING_SECTION, LINK_SECTION, LinkRecord, OutputKind};
-use super::section;
+use super::section::aside;
+
+/// The loaded sections that a new run path or build ID changes.
+pub(super) const REWRITTEN: [&str; 4] = [".dynamic", ".dynstr", ".dynsym", ".note.gnu.build-id"];
 
 /// The file that a name stands for: what libtool's wrapper script runs, or the library behind a `.la` file or symbolic links.
 #[must_use]
@@ -45,8 +48,7 @@ fn regular(path: &Path) -> Option<File> {
 pub fn record_of(path: &Path) -> Option<LinkRecord> {
     let content = ReadCache::new(regular(path)?);
     let file = ElfFile64::<object::Endianness, _>::parse(&content).ok()?;
-    let section = file.section_by_name(LINK_SECTION).or_else(|| file.section_by_name(&section::strippable(LINK_SECTION)))?;
-    serde_json::from_slice(section.data().ok()?).ok()
+    serde_json::from_slice(&aside::read(&file, LINK_SECTION)?).ok()
 }
 
 /// The mark of a hardened file, stripped or not: the hash of its certificate, or `-` if it has none.
@@ -68,10 +70,10 @@ pub fn is_generated(path: &Path) -> bool {
     ElfFile64::<object::Endianness, _>::parse(&content).is_ok_and(|file| file.section_by_name(GENERATED_SECTION).is_some())
 }
 
-/// Whether two ELF files come from one link. Installing may have stripped one, or changed its run path.
+/// Whether two ELF files come from one link. Installing may have stripped one, or changed what it tells the loader.
 #[must_use]
 pub fn is_same_link(one: &Path, other: &Path) -> bool {
-    image(one).is_some_and(|own| image(other) == Some(own)) && build_id(one) == build_id(other)
+    image(one).zip(image(other)).is_some_and(|(one, other)| one.code == other.code) && build_id(one) == build_id(other)
 }
 
 /// That of an ELF file. It tells links apart that differ only in their symbols or debug information.
@@ -85,21 +87,44 @@ pub fn build_id(path: &Path) -> Option<Vec<u8>> {
 /// What is the same in all files of one link, even if a packaging tool has rewritten their build IDs.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Image(blake3::Hash, Option<Vec<String>>);
+pub struct Image {
+    /// The code and data, without the tables of the loader.
+    code: blake3::Hash,
+    tables: blake3::Hash,
+    names: Option<Vec<String>>,
+}
 
-/// That of an ELF file.
+/// That of a program or shared library.
 #[doc(hidden)]
 #[must_use]
 pub fn image(path: &Path) -> Option<Image> {
     let content = ReadCache::new(regular(path)?);
-    let (file, mut hasher) = (ElfFile64::<object::Endianness, _>::parse(&content).ok()?, blake3::Hasher::new());
-    let may_change = |name| matches!(name, Ok(".dynamic" | ".dynstr" | ".dynsym" | ".note.gnu.build-id"));
-    for section in file.sections().filter(|section| !may_change(section.name())) {
-        if matches!(section.flags(), SectionFlags::Elf { sh_flags } if sh_flags & u64::from(elf::SHF_ALLOC) != 0) {
-            hasher.update(section.data().ok()?);
-        }
+    let file = ElfFile64::<object::Endianness, _>::parse(&content).ok().filter(|file| file.kind() != ObjectKind::Relocatable)?;
+    let is_loaded = |flags| matches!(flags, SectionFlags::Elf { sh_flags } if sh_flags & u64::from(elf::SHF_ALLOC) != 0);
+    let mut sections = Vec::from_iter(file.sections().filter(|section| is_loaded(section.flags())));
+    // patchelf moves sections.
+    sections.sort_by_cached_key(|section| section.name_bytes().ok());
+    let (mut code, mut tables) = (blake3::Hasher::new(), blake3::Hasher::new());
+    for section in sections.iter().filter(|section| !section.name().is_ok_and(|name| REWRITTEN.contains(&name))) {
+        let is_code = section.elf_section_header().sh_type.get(file.endian()) == elf::SHT_PROGBITS && section.name() != Ok(".interp");
+        if is_code { &mut code } else { &mut tables }.update(section.data().ok()?);
     }
-    Some(Image(hasher.finalize(), dynamic_strings(path, &[elf::DT_NEEDED, elf::DT_SONAME])))
+    Some(Image { code: code.finalize(), tables: tables.finalize(), names: dynamic_strings(path, &[elf::DT_NEEDED, elf::DT_SONAME]) })
+}
+
+/// The one of a build's `files` that an installed file with another image was edited from. A stripped one has no link record to say that
+/// it is the build's, so then its name counts too.
+#[doc(hidden)]
+#[must_use]
+pub fn edited_from<'f>(files: &'f [(PathBuf, Option<Image>)], installed: &Path, image: &Image) -> Option<&'f Path> {
+    let (id, is_stripped) = (build_id(installed), record_of(installed).is_none());
+    let evidence = |(file, own): &'f (PathBuf, Option<Image>)| {
+        let has_code = own.as_ref().is_some_and(|own| own.code == image.code);
+        let has_name = file.file_name() == installed.file_name();
+        let has_id = id.is_some() && build_id(file) == id;
+        (has_id || (is_stripped && (has_code || has_name))).then_some(([has_id, has_code, has_name], &**file))
+    };
+    files.iter().filter_map(evidence).max().map(|(_, file)| file)
 }
 
 /// The files with a link record in a folder and `depth` levels below, sorted. Links, our own folders and compiler probes are left out.

@@ -10,7 +10,7 @@
 //! `rust` brings a Rust program to `driver` as one module of bitcode.
 //!
 //! Objects that clang deletes after a compile-and-link call are kept inside the output itself, in a second section, so
-//! a record needs no cache to stay valid. Not handled: 32-bit and non-ELF outputs (linked, but without a record).
+//! a record needs no cache to stay valid, unless the link strips (`section::aside`). Not handled: 32-bit and non-ELF outputs (linked, but without a record).
 
 pub mod cache;
 pub mod driver;

@@ -15,7 +15,9 @@ use std::process::{Command, ExitStatus};
 use super::driver::{CALL_VARIABLE, Call, finish, note_to_user};
 use super::link_arguments::{self, Link, Named, scripts};
 use super::record::{Giver, Input, InputKind, Kept, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
-use super::{CaptureError, bitcode, members, response, section, version_script};
+use super::relink::edits;
+use super::section::{self, aside};
+use super::{CaptureError, bitcode, command, files, members, response, version_script};
 
 const SEARCH_VARIABLE: &str = "COMPILER_PATH";
 
@@ -48,7 +50,7 @@ pub fn run(program: &OsStr, arguments: &[OsString]) -> Result<ExitStatus, Captur
         return Err(start(command.exec()));
     };
     let (inputs, objects) = inputs(&link, &call, &folder);
-    let mut recorded = link.arguments;
+    let mut recorded = link.arguments.clone();
     for input in inputs.iter().filter(|input| input.kept.is_some()) {
         // Clang's random names are gone after the link, and would make each record another one.
         recorded[input.argument] = input.path.display().to_string();
@@ -56,6 +58,7 @@ pub fn run(program: &OsStr, arguments: &[OsString]) -> Result<ExitStatus, Captur
     let before = state(&link.output);
     let status = command.status().map_err(start)?;
     if status.success() && state(&link.output) != before {
+        let linked = linked_unstripped(&linker, &link, &inputs, &call);
         let record = LinkRecord {
             version: RECORD_VERSION,
             output: kind,
@@ -65,12 +68,27 @@ pub fn run(program: &OsStr, arguments: &[OsString]) -> Result<ExitStatus, Captur
             linker,
             arguments: recorded,
             inputs,
-            linked: None,
+            linked,
             hardened: None,
         };
         write(&link.output, &record, &objects);
     }
     Ok(status)
+}
+
+/// The units that a link took, if it dropped their bitcode and could choose among archive members. The same link without `-s` shows them.
+fn linked_unstripped(linker: &Path, link: &Link, inputs: &[Input], call: &Call) -> Option<Vec<String>> {
+    let line = Vec::from_iter(link.arguments.iter().map(|argument| Some(argument.clone()).filter(|argument| !aside::strips(argument))));
+    if !line.contains(&None) || !inputs.iter().any(|input| (input.kind, input.giver) == (InputKind::Archive, Giver::User)) {
+        return None;
+    }
+    let folder = files::temporary().ok()?;
+    let (mut again, output) = (Command::new(linker), folder.path().join("unstripped"));
+    restore_environment(again.args(link_arguments::without_side_outputs(&line)).arg("-o").arg(&output), call);
+    command::run(&mut again, "the linker", "an unstripped copy").ok()?;
+    let content = fs::read(output).ok()?;
+    let units = bitcode::units_of(&object::File::parse(&*content).ok()?).ok()?;
+    Some(units.into_iter().map(|unit| blake3::hash(unit).to_hex().to_string()).collect::<Vec<_>>()).filter(|units| !units.is_empty())
 }
 
 /// The linker that clang would have called.
@@ -207,10 +225,11 @@ fn write(output: &Path, record: &LinkRecord, objects: &[u8]) {
         return;
     }
     let text = serde_json::to_vec(record).expect("a record has a JSON form");
-    let scripts = scripts::noted(record);
-    let mut sections: Vec<(&str, &[u8])> = vec![(LINK_SECTION, &text), (OBJECTS_SECTION, objects), (scripts::SECTION, scripts.as_bytes())];
+    let (scripts, linked) = (scripts::noted(record), edits::noted(output));
+    let mut sections: Vec<(&str, &[u8])> =
+        vec![(LINK_SECTION, &text), (OBJECTS_SECTION, objects), (scripts::SECTION, scripts.as_bytes()), (edits::SECTION, &linked)];
     sections.retain(|(_, content)| !content.is_empty());
-    if let Err(error) = section::append(output, &sections) {
+    if let Err(error) = aside::attach(output, &record.arguments, &sections) {
         note_to_user(&format!("{}: the link cannot be recorded, so atomfix cannot work on it: {error}", output.display()));
     }
 }

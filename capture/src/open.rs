@@ -18,7 +18,8 @@ use object::{Object, ObjectSection, ObjectSymbol};
 use super::link_arguments::{self, scripts};
 use super::moved::Move;
 use super::record::{Giver, Input, InputKind, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION, RECORD_VERSION};
-use super::{CaptureError, bitcode, command, coverage, find, members, section};
+use super::section::{self, aside};
+use super::{CaptureError, bitcode, command, coverage, find, members};
 
 /// A program, taken apart.
 #[derive(Clone, Debug)]
@@ -196,18 +197,18 @@ pub fn open(program: &Path) -> Result<Capture, CaptureError> {
 pub fn open_any(program: &Path) -> Result<Capture, CaptureError> {
     let content = read_program(program).map_err(|source| CaptureError::Read { path: program.to_owned(), source })?;
     let file = parse(program, &content)?;
-    let data = |name: &str| file.section_by_name(name).or_else(|| file.section_by_name(&section::strippable(name)))?.data().ok();
+    let data = |name: &str| aside::read(&file, name);
     let text = data(LINK_SECTION).ok_or_else(|| CaptureError::NotRecorded { path: program.to_owned() })?;
-    let record = record(program, text)?;
+    let record = record(program, &text)?;
     let noted = data(scripts::SECTION).unwrap_or_default();
-    let build = record.hardened.as_ref().map_or_else(|| build(&record, noted), |hardened| hardened.original_hash.clone());
-    let Located { record, contents, moved } = locate(program, record, data(OBJECTS_SECTION).unwrap_or_default())?;
-    let changed = [scripts::changed(&record, noted), link_arguments::misread(&record)].concat();
+    let build = record.hardened.as_ref().map_or_else(|| build(&record, &noted), |hardened| hardened.original_hash.clone());
+    let Located { record, contents, moved } = locate(program, record, &data(OBJECTS_SECTION).unwrap_or_default())?;
+    let changed = [scripts::changed(&record, &noted), link_arguments::misread(&record)].concat();
     if !changed.is_empty() {
         return Err(CaptureError::Stale { path: program.to_owned(), changed, gone: Vec::new() });
     }
     let linked = bitcode::units_of(&file).unwrap_or_default();
-    let properties = data(PROPERTIES_SECTION).map(<[u8]>::to_vec);
+    let properties = data(PROPERTIES_SECTION);
     let data_ends = DataEnds::of(&file);
     let mut capture = Capture { build, record, properties, data_ends, units: Vec::new(), uncovered: Vec::new(), parts: Vec::new() };
     for (index, content) in contents.into_iter().enumerate() {
@@ -220,11 +221,11 @@ pub fn open_any(program: &Path) -> Result<Capture, CaptureError> {
         capture.parts.push(part);
     }
     match &capture.record {
-        LinkRecord { hardened: None, .. } => keep_linked_by_bitcode(&mut capture, &linked),
         LinkRecord { linked: Some(linked), .. } => {
             let linked: BTreeSet<String> = linked.iter().cloned().collect();
             keep_linked(&mut capture, |unit| linked.contains(&unit.identity()));
         }
+        LinkRecord { hardened: None, .. } => keep_linked_by_bitcode(&mut capture, &linked),
         // Nothing tells; then every member counts.
         LinkRecord { linked: None, .. } => {}
     }

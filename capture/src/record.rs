@@ -5,11 +5,11 @@
 //! | `.atomfix.link` | `LinkRecord` as JSON |
 //! | `.atomfix.objects` | the objects that the compiler deleted after the link, one after the other |
 //! | `.atomfix.scripts` | the hashes of the files that the linker's options name |
+//! | `.atomfix.linked` | what the linker wrote, to tell later edits by (`relink::edits`) |
 //! | `.atomfix.hardened`, `.gnu.warning.__atomfix_hardened` | in a hardened program: the hash of its certificate |
 //! | `.atomfix.properties` | in a monitored program: `Capture::properties` |
 //!
-//! A hardened program is made to be shipped, so its record, objects, bitcode and compiler commands have `.debug` in front of their section
-//! names, and `strip` removes them with the debug information. Both forms are read.
+//! All but the marks of a hardened program are private: they have `.debug` in front of these names (`section`).
 //!
 //! ```json
 //! {"version":1,"output":"executable","language":"c","folder":"/src","call":["a.o","-o","app"],
@@ -80,8 +80,8 @@ pub struct LinkRecord {
     pub inputs: Vec<Input>,
     /// For a hardened program: from what it was made.
     pub hardened: Option<Hardened>,
-    /// For a hardened program: BLAKE3, in hex, of the bitcode of each unit that its original was linked from. Transformed objects carry none
-    /// that could tell. `None` for programs hardened before this was kept.
+    /// BLAKE3, in hex, of the bitcode of each unit that was linked, where the program's own section cannot tell: if it is hardened, or was
+    /// linked from archives with `-s`. `None` for programs hardened before this was kept.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub linked: Option<Vec<String>>,
 }

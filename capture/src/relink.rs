@@ -14,6 +14,7 @@
 
 mod added;
 pub(super) mod ahead;
+pub(super) mod edits;
 pub(super) mod embedded;
 pub(super) mod output;
 
@@ -25,15 +26,15 @@ use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
 
-use super::bitcode::{self, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use super::cache::Cache;
 use super::files::{archive, fresh, read, store, temporary, unpack};
 use super::open::{Capture, DataEnds, Part, Piece, Unit};
 use super::record::{
     Giver, HARDENED_SECTION, Hardened, InputKind, LASTING_SECTION, LINK_SECTION, OBJECTS_SECTION, OutputKind, PROPERTIES_SECTION,
 };
+use super::section::aside;
 use super::toolchain::{self, Tool};
-use super::{Bypass, CaptureError, calls, command, link_arguments, section, version_script};
+use super::{Bypass, CaptureError, bitcode, calls, command, link_arguments, version_script};
 
 /// What to link anew.
 #[derive(Clone, Debug)]
@@ -111,6 +112,7 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
     }
     version_script::unversion(&program, &versioned)?;
     if let Some(hardened) = &relink.hardened {
+        edits::stripped_since(&hardened.original, &hardened.original, &program)?;
         record(capture, hardened, &program)?;
     }
     publish(&program, relink)
@@ -339,6 +341,5 @@ fn record(capture: &Capture, hardened: &Hardened, program: &Path) -> Result<(), 
         sections.push((OBJECTS_SECTION, &objects));
     }
     sections.extend(capture.properties.as_deref().map(|properties| (PROPERTIES_SECTION, properties)));
-    let private = [LINK_SECTION, PROPERTIES_SECTION, OBJECTS_SECTION, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION, embedded::SECTION];
-    section::append_for_strip(program, &sections, &private).map_err(|source| CaptureError::Write { path: program.to_owned(), source })
+    aside::attach(program, &record.arguments, &sections).map_err(|source| CaptureError::Write { path: program.to_owned(), source })
 }

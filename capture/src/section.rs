@@ -8,6 +8,11 @@
 //!
 //! Nothing that is loaded moves, and the linker's command line stays the user's own. The file is valid until the very
 //! last write, which points its header at the new table. 64-bit little-endian files only.
+//!
+//! A section is *private* if it tells of the source or the build. Its name gets the prefix `.debug`, so every `strip` removes it with the
+//! debug information. DWARF tools claim only `.debug_`, and pass it by. Earlier releases wrote no prefix, so both forms are read.
+
+pub(super) mod aside;
 
 use std::fs::OpenOptions;
 use std::io;
@@ -16,7 +21,17 @@ use std::path::Path;
 
 use object::elf::{ELFCLASS64, ELFDATA2LSB, ELFMAG, FileHeader64, SHN_LORESERVE, SHT_NULL, SHT_PROGBITS, SHT_STRTAB, SectionHeader64};
 use object::read::elf::{FileHeader, SectionHeader};
-use object::{LittleEndian as LE, U32, U64, pod};
+use object::{LittleEndian as LE, Object, ObjectSection, U32, U64, pod};
+
+use super::record::HARDENED_SECTION;
+
+/// Where clang puts bitcode.
+pub(super) const CLANG_SECTION: &str = ".llvmbc";
+/// What it is renamed to, which other tools do not know.
+pub(super) const BITCODE_SECTION: &str = ".atombc";
+/// Where clang puts its arguments.
+pub(super) const COMMAND_SECTION: &str = ".llvmcmd";
+const PREFIX: &str = ".debug";
 
 type Header = FileHeader64<LE>;
 type Entry = SectionHeader64<LE>;
@@ -34,21 +49,23 @@ fn header(content: &[u8]) -> Option<Header> {
     ((ident.magic, ident.class, ident.data) == (ELFMAG, ELFCLASS64, ELFDATA2LSB)).then_some(*header)
 }
 
-/// Appends sections to the file. On an error the file is as it was.
+/// Whether a section is private, under either form of its name.
+pub(super) fn is_private(name: &str) -> bool {
+    let name = name.strip_prefix(PREFIX).unwrap_or(name);
+    [CLANG_SECTION, BITCODE_SECTION, COMMAND_SECTION].contains(&name) || (name.starts_with(".atomfix.") && name != HARDENED_SECTION)
+}
+
+/// The content of each section of this name, those with the prefix first. A link of old and new objects has both.
+pub(super) fn all<'d>(file: &impl Object<'d>, name: &str) -> Vec<&'d [u8]> {
+    let names = [format!("{PREFIX}{name}"), name.to_owned()];
+    let named = names.iter().flat_map(|name| file.sections().filter(move |section| section.name_bytes() == Ok(name.as_bytes())));
+    named.filter_map(|section| section.data().ok()).collect()
+}
+
+/// Appends sections to the file, and gives old and new private ones their prefix. On an error the file is as it was.
 pub(super) fn append(path: &Path, sections: &[(&str, &[u8])]) -> io::Result<()> {
-    append_for_strip(path, sections, &[])
-}
-
-/// The name under which `strip` takes a section for debug information. DWARF tools claim only `.debug_`, and pass it by.
-pub(super) fn strippable(name: &str) -> String {
-    format!(".debug{name}")
-}
-
-/// As `append`; old and new sections that `private` names get their `strippable` names.
-pub(super) fn append_for_strip(path: &Path, sections: &[(&str, &[u8])], private: &[&str]) -> io::Result<()> {
     let content = std::fs::read(path)?;
-    let (tail, header) = appended(&content, sections, private)
-        .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "its section headers are invalid"))?;
+    let (tail, header) = appended(&content, sections).ok_or_else(invalid)?;
     let file = OpenOptions::new().write(true).open(path)?;
     let end = content.len() as u64;
     let written = file.write_all_at(&tail, end).and_then(|()| file.write_all_at(pod::bytes_of(&header), 0));
@@ -60,32 +77,12 @@ pub(super) fn append_for_strip(path: &Path, sections: &[(&str, &[u8])], private:
     written
 }
 
-/// Gives a section of an object another name of the same length, in the file. An object without such a section, or with
-/// its name inside a longer one, stays as it is. Returns whether it was renamed.
-pub(super) fn rename(path: &Path, from: &str, to: &str) -> io::Result<bool> {
-    debug_assert_eq!(from.len(), to.len());
-    let content = std::fs::read(path)?;
-    match name_place(&content, from) {
-        Some(at) => OpenOptions::new().write(true).open(path)?.write_all_at(to.as_bytes(), at as u64).map(|()| true),
-        None => Ok(false),
-    }
-}
-
-/// Where in the file the name of a section stands, if it is used for nothing else.
-fn name_place(content: &[u8], name: &str) -> Option<usize> {
-    let (table, names) = old_table(content)?;
-    let names = table[names?];
-    let start = usize::try_from(names.sh_offset(LE)).ok()?;
-    let names = names.data(LE, content).ok()?;
-    table.iter().find_map(|entry| {
-        let at = usize::try_from(entry.sh_name(LE)).ok()?;
-        let found = names.get(at..)?.strip_prefix(name.as_bytes())?.first() == Some(&0);
-        (found && at > 0 && names[at - 1] == 0).then_some(start + at)
-    })
+fn invalid() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "its section headers are invalid")
 }
 
 /// What to write at the end, and the new file header.
-fn appended(content: &[u8], sections: &[(&str, &[u8])], private: &[&str]) -> Option<(Vec<u8>, Header)> {
+fn appended(content: &[u8], sections: &[(&str, &[u8])]) -> Option<(Vec<u8>, Header)> {
     let mut header = header(content)?;
     let (mut table, names_index) = old_table(content)?;
     let mut names = match names_index {
@@ -101,8 +98,9 @@ fn appended(content: &[u8], sections: &[(&str, &[u8])], private: &[&str]) -> Opt
     for entry in &mut table {
         let at = usize::try_from(entry.sh_name(LE)).ok()?;
         let old = names.get(at..)?.split(|&byte| byte == 0).next()?;
-        if let Some(name) = private.iter().find(|name| name.as_bytes() == old) {
-            entry.sh_name.set(LE, push_name(&mut names, &strippable(name))?);
+        if let Some(name) = str::from_utf8(old).ok().filter(|name| is_private(name) && !name.starts_with(PREFIX)) {
+            let new = format!("{PREFIX}{}", if name == CLANG_SECTION { BITCODE_SECTION } else { name });
+            entry.sh_name.set(LE, push_name(&mut names, &new)?);
         }
     }
     let names_index = match names_index {
@@ -116,13 +114,15 @@ fn appended(content: &[u8], sections: &[(&str, &[u8])], private: &[&str]) -> Opt
     let at = place(content.len(), &mut tail, &names);
     table[names_index].sh_offset.set(LE, at as u64);
     table[names_index].sh_size.set(LE, names.len() as u64);
-    // Larger counts are written in another way, which no real program needs.
-    let count = u16::try_from(table.len()).ok().filter(|&count| count < SHN_LORESERVE)?;
+    // The file header has no room for larger numbers. They stand in the first section header.
+    let small = |number: usize| u16::try_from(number).ok().filter(|&number| number < SHN_LORESERVE);
+    let (count, large_count) = small(table.len()).map_or((0, table.len() as u64), |count| (count, 0));
+    table[0].sh_size.set(LE, large_count);
     let at = place(content.len(), &mut tail, pod::bytes_of_slice(&table));
     header.e_shoff.set(LE, at as u64);
     header.e_shentsize.set(LE, u16::try_from(size_of::<Entry>()).ok()?);
     header.e_shnum.set(LE, count);
-    header.e_shstrndx.set(LE, u16::try_from(names_index).ok()?);
+    header.e_shstrndx.set(LE, small(names_index).unwrap_or(header.e_shstrndx(LE)));
     Some((tail, header))
 }
 
@@ -133,8 +133,8 @@ fn old_table(content: &[u8]) -> Option<(Vec<Entry>, Option<usize>)> {
         return Some((vec![entry(0, SHT_NULL, 0, 0)], None));
     }
     let table = header.section_headers(LE, content).ok()?;
-    let names = header.e_shstrndx(LE);
-    (1..header.e_shnum(LE)).contains(&names).then(|| (table.to_vec(), Some(names.into())))
+    let names = usize::try_from(header.shstrndx(LE, content).ok()?).ok()?;
+    (1..table.len()).contains(&names).then(|| (table.to_vec(), Some(names)))
 }
 
 fn push_name(names: &mut Vec<u8>, name: &str) -> Option<u32> {
@@ -170,8 +170,6 @@ fn entry(name: u32, kind: u32, at: usize, length: usize) -> Entry {
 
 #[cfg(test)]
 mod tests {
-    use object::{Object, ObjectSection};
-
     use super::*;
 
     fn check(content: &[u8]) {
@@ -201,23 +199,6 @@ mod tests {
         content[40..48].fill(0);
         content[58..64].fill(0);
         check(&content);
-    }
-
-    #[test]
-    fn a_section_is_renamed_and_nothing_else_changes() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let path = folder.path().join("program");
-        let content = std::fs::read(std::env::current_exe().expect("this test")).expect("this test's program");
-        std::fs::write(&path, &content).expect("a file");
-        rename(&path, ".comment", ".renamed").expect("renamed");
-        let after = std::fs::read(&path).expect("a file");
-        let (before, now) = (object::File::parse(&*content).expect("an ELF file"), object::File::parse(&*after).expect("an ELF file"));
-        let data = |file: &object::File<'_>, name: &str| file.section_by_name(name).map(|section| section.data().expect("data").to_vec());
-        assert_eq!(data(&now, ".renamed"), data(&before, ".comment"));
-        assert_eq!(data(&now, ".comment"), None);
-        assert_eq!(content.iter().zip(&after).filter(|(one, other)| one != other).count(), "renamed".len(), "the letters of one name");
-        rename(&path, ".nothere", ".renamed").expect("nothing to do");
-        assert_eq!(std::fs::read(&path).expect("a file"), after);
     }
 
     #[test]

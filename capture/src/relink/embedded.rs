@@ -10,35 +10,26 @@
 use std::fs::File;
 use std::path::Path;
 
-use object::{Object, ObjectSection};
-
 use crate::open::{Piece, Unit};
 use crate::toolchain::{self, Tool};
 use crate::{CaptureError, bitcode, command, files, section};
 
 pub(crate) const SECTION: &str = ".atomfix.embedded";
 
-/// Adds the section to an object that clang has just written, if it needs one.
-pub(crate) fn note(object: &Path) -> Result<(), CaptureError> {
-    let content = files::read(object)?;
-    let Ok(file) = object::File::parse(&*content) else { return Ok(()) };
-    let (units, commands) = (bitcode::units_of(&file).unwrap_or_default(), bitcode::commands_of(&file));
-    let ([unit], [command]) = (&units[..], &commands[..]) else { return Ok(()) };
-    if !bitcode::may_read_files(unit) {
-        return Ok(());
-    }
-    let line = line(unit, command, &object.display().to_string())?;
-    section::append(object, &[(SECTION, line.as_bytes())]).map_err(|source| CaptureError::Write { path: object.to_owned(), source })
+/// The content of the section for an object that clang has just written, if it needs one.
+pub(crate) fn noted(file: &object::File<'_>, object: &Path) -> Result<Option<String>, CaptureError> {
+    let (units, commands) = (bitcode::units_of(file).unwrap_or_default(), bitcode::commands_of(file));
+    let ([unit], [command]) = (&units[..], &commands[..]) else { return Ok(None) };
+    bitcode::may_read_files(unit).then(|| line(unit, command, &object.display().to_string())).transpose()
 }
 
 /// Fails if the assembly of one of a piece's `units` would now read other files.
 pub(crate) fn check(piece: &Piece, units: &[Unit]) -> Result<(), CaptureError> {
     let Ok(file) = object::File::parse(&*piece.content) else { return Ok(()) };
-    let Some(noted) = file.section_by_name(SECTION).and_then(|section| section.data().ok()) else { return Ok(()) };
-    let noted = String::from_utf8_lossy(noted);
+    let noted = String::from_utf8_lossy(&section::all(&file, SECTION).concat()).into_owned();
     // A unit's own bitcode may be a patch's. Its command has the paths of a moved tree, and may have further arguments.
     for ((bitcode, stored), unit) in bitcode::units_of(&file).unwrap_or_default().into_iter().zip(bitcode::commands_of(&file)).zip(units) {
-        if !noted.contains(blake3::hash(bitcode).to_hex().as_str()) {
+        if noted.is_empty() || !noted.contains(blake3::hash(bitcode).to_hex().as_str()) {
             continue;
         }
         let how = match line(bitcode, &unit.command[..stored.len()], &unit.origin) {

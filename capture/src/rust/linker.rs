@@ -12,12 +12,13 @@ use model::pass::Crates;
 use object::{Object, ObjectSection};
 
 use super::support;
-use crate::bitcode::{self, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION, MAGIC};
+use crate::bitcode::{self, MAGIC};
 use crate::cache::Cache;
 use crate::files::{archive, fresh, members_of, read, store};
 use crate::members::Member;
+use crate::section::{self, BITCODE_SECTION, CLANG_SECTION, COMMAND_SECTION};
 use crate::toolchain::{self, Tool};
-use crate::{CaptureError, command, response, section};
+use crate::{CaptureError, command, response};
 
 /// The wrapper names the folder of `support` in this variable.
 pub(super) const SUPPORT_VARIABLE: &str = "ATOMFIX_RUST_SUPPORT";
@@ -127,12 +128,12 @@ fn compile_parts(whole: &[u8], parts: &[&[u8]], linker: &Path, output: &Path, ob
     let (content, origin) = (read(object)?, output.display().to_string());
     let damaged = || CaptureError::DamagedInput { origin: origin.clone(), why: "clang stored no command in its object".to_owned() };
     let file = object::File::parse(&*content).map_err(|_| damaged())?;
-    let stored = file.section_by_name(COMMAND_SECTION).and_then(|section| section.data().ok()).ok_or_else(damaged)?;
+    let stored = section::all(&file, COMMAND_SECTION).pop().ok_or_else(damaged)?;
     let command = bitcode::commands_of(&file).pop().ok_or_else(damaged)?;
     let unwritable = |source| CaptureError::Write { path: object.to_owned(), source };
     let folder = tempfile::tempdir_in(object.parent().unwrap_or(object)).map_err(unwritable)?;
     let (clang, cache) = (toolchain::find(Tool::Clang)?, Cache::open(output.with_added_extension("parts")));
-    // The empty part is the one to append to: an object with very many sections cannot take more.
+    // The empty part is the cheapest one to append to.
     let objects = command::compile_parts(&clang, &command, &[&[&b""[..]], parts].concat(), (&origin, Some(&cache)), folder.path())?;
     section::append(&objects[0], &[(BITCODE_SECTION, whole), (COMMAND_SECTION, stored)]).map_err(unwritable)?;
     command::join(linker, &objects, &origin, object)

@@ -7,7 +7,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use crate::files::store;
-use crate::{CaptureError, command, driver};
+use crate::{CaptureError, cache, command};
 
 const HARNESS_SOURCE: &str = include_str!("../../../runtime-rt/rust/src/harness.rs");
 const START_SOURCE: &str = include_str!("../../../runtime-rt/rust/src/start.rs");
@@ -28,7 +28,7 @@ pub(super) fn folder(rustc: &OsStr, flags: &[&str]) -> Result<PathBuf, CaptureEr
     let name = format!("rust-{}", &blake3::hash(&[&version, texts.as_bytes()].concat()).to_hex()[..16]);
     let is_writable = |cache: &PathBuf| fs::create_dir_all(cache).and_then(|()| tempfile::tempfile_in(cache)).is_ok();
     // rustc runs in the workspace, and cargo names the target folder's `deps`.
-    let parent = driver::cache().filter(is_writable).or_else(|| super::wrapper::output_folder(env::args_os())).unwrap_or_default();
+    let parent = cache::users_folder().filter(is_writable).or_else(|| super::wrapper::output_folder(env::args_os())).unwrap_or_default();
     let folder = std::path::absolute(parent.join(name)).map_err(|source| CaptureError::Read { path: parent.clone(), source })?;
     if !folder.is_dir() {
         let part = tempfile::tempdir_in(&parent).map_err(|source| CaptureError::Write { path: parent.clone(), source })?;

@@ -116,7 +116,7 @@ fn a_damaged_record_is_an_error_and_never_a_panic() {
 #[test]
 fn damaged_bitcode_is_named() {
     let sandbox = built();
-    sandbox.shell("objcopy --update-section .atombc=main.c main.o; objcopy --remove-section .llvmcmd one.o half.o").good();
+    sandbox.shell("objcopy --update-section .debug.atombc=main.c main.o; objcopy --remove-section .debug.llvmcmd one.o half.o").good();
     for (line, part) in
         [("main.o one.o", "main.o: its bitcode is damaged"), ("half.o main.c", "half.o: it has 1 units of bitcode, but 0 commands")]
     {

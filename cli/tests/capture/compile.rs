@@ -177,11 +177,24 @@ fn gnu_tools_take_the_objects_for_ordinary_ones() {
     let object = fs::read(sandbox.path("b.o")).expect("an object");
     let file = object::File::parse(&*object).expect("an ELF file");
     let names: Vec<_> = file.sections().map(|section| section.name().expect("a name").to_owned()).collect();
-    assert!(names.iter().any(|name| name == ".atombc") && !names.iter().any(|name| name == ".llvmbc"), "{names:?}");
+    assert!(names.iter().any(|name| name == ".debug.atombc") && !names.iter().any(|name| name == ".llvmbc"), "{names:?}");
     let ran = sandbox.shell("ar rcs lib.a a.o b.o; ranlib lib.a; nm -s lib.a; strip -g b.o; objcopy b.o c.o").good();
     assert_eq!(ran.stderr, "");
     for symbol in ["main in a.o", "other in b.o", "t twice"] {
         assert!(ran.stdout.contains(symbol), "{symbol}: {}", ran.stdout);
+    }
+}
+
+#[test]
+fn ccache_reuses_an_object_only_in_its_own_folder() {
+    let source = "#include <stdio.h>\nint main(void) { return puts(\"ran\") < 0; }\n";
+    for options in ["", "-g -ffile-prefix-map=$PWD=."] {
+        let sandbox = Sandbox::new(&[("first/a.c", source), ("second/a.c", source)]);
+        let build = format!("(cd $folder; ccache atomfix-cc {options} -MD -c a.c; atomfix-cc a.o -o app; make -qf a.d a.o)");
+        let script = format!("export CCACHE_DIR=$PWD/cache; for folder in first second second; do {build}; done; ccache --print-stats");
+        let counts = sandbox.shell(&script).good().stdout;
+        assert!(counts.lines().any(|line| line == "cache_miss\t2") && counts.contains("preprocessed_cache_hit\t1"), "{counts}");
+        assert_eq!(Vec::from_iter(sandbox.open("second/app").source_folders()), [sandbox.path("second")], "{options}");
     }
 }
 

@@ -41,7 +41,6 @@ fn a_program_of_objects_makes_its_round_trip_with_every_kind_of_link() {
         "-no-pie",
         "-static",
         "-static-pie",
-        "-s",
         "-Wl,--gc-sections",
         "-fuse-ld=lld",
         "-fuse-ld=gold",
@@ -188,11 +187,11 @@ fn a_shared_library_is_an_uncovered_input_and_no_program() {
 }
 
 #[test]
-fn a_record_survives_copying_and_stripping() {
+fn a_record_survives_copying() {
     let sandbox = Sandbox::new(FILES);
     sandbox.cc("main.c one.c two.cpp assembled.s -o app").good();
     let build = sandbox.open("app").build;
-    sandbox.shell("cp app copy; strip copy; install -s app installed; mv app moved").good();
+    sandbox.shell("cp app copy; install app installed; mv app moved").good();
     for name in ["copy", "installed", "moved"] {
         assert_eq!(sandbox.check_round_trip(name, &["main.c", "one.c", "two.cpp"]).build, build, "{name}");
     }

@@ -7,3 +7,4 @@ mod inputs;
 mod link;
 mod projects;
 mod sandbox;
+mod shipping;

@@ -93,7 +93,7 @@ fn readers_survive_random_damage() {
     let program = read("app");
     let file = object::File::parse(&*program).expect("an ELF file");
     let range = |name| file.section_by_name(name).and_then(|section| section.file_range()).expect("a section");
-    for (start, length) in [range(".atomfix.link"), range(".atombc"), (0, program.len() as u64)] {
+    for (start, length) in [range(".debug.atomfix.link"), range(".debug.atombc"), (0, program.len() as u64)] {
         let [start, end] = [start, start + length].map(|at| usize::try_from(at).expect("an offset"));
         survives_damage(&program[start..end], |bytes| {
             sandbox.write("damaged", [&program[..start], bytes, &program[end..]].concat());

@@ -105,16 +105,6 @@ fn no_lock_spans_a_barrier_of_openmp() {
 }
 
 #[test]
-fn the_guides_command_removes_the_bitcode_and_the_paths_from_an_original() {
-    let guide = include_str!("../../../docs/guide.md");
-    let command = guide.lines().find(|line| line.starts_with("objcopy")).expect("a command");
-    let sandbox = built("app.c", "int main(void) { int a_name_in_the_source = 0; return a_name_in_the_source; }\n", &[]);
-    let traces = |file: &str| sandbox.shell(&format!("grep -a -c -F -e \"$PWD\" -e a_name_in_the_source -e app.c {file}")).code == 0;
-    sandbox.shell(&format!("strip app -o stripped; llvm-strip-22 app -o by_llvm; {command}; ./app.release")).has(0, &[]);
-    assert_eq!(["stripped", "by_llvm", "app.release"].map(traces), [true, false, false]);
-}
-
-#[test]
 fn a_deadlock_that_the_experiments_or_check_find_is_repaired() {
     for find in ["atomfix profile ./app --seed 1", "atomfix profile ./app --seed 1 --no-experiments; ! atomfix check ./app"] {
         let sandbox = built("app.c", include_str!("shipped/crossed.c"), &[]);

@@ -176,7 +176,8 @@ impl<'a> Tree<'a> {
     fn origin<'p>(&'p self, installed: &'p Path, image: &Image) -> Option<[&'p Path; 2]> {
         let same = self.files.iter().filter(|(_, own)| own.as_ref() == Some(image)).map(|(file, _)| &**file);
         let is_namesake = |file: &&Path| file.file_name() == installed.file_name();
-        let recorded = same.min_by_key(|file| (build_id(file) != build_id(installed), !is_namesake(file))).unwrap_or(installed);
+        let recorded = same.min_by_key(|file| (build_id(file) != build_id(installed), !is_namesake(file)));
+        let recorded = recorded.or_else(|| capture::find::edited_from(&self.files, installed, image)).unwrap_or(installed);
         let folder =
             record_of(recorded).map(|record| record.folder).filter(|folder| recorded != installed || folder.starts_with(&self.build))?;
         let mut namesakes = [recorded].into_iter().filter(|file| *file != installed).chain(self.files.iter().map(|(file, _)| &**file));

@@ -21,7 +21,7 @@ function(atomfix_harden target)
   file(GENERATE OUTPUT "${script}-$<LOWER_CASE:$<CONFIG>>.cmake" CONTENT "
 include([=[${CMAKE_CURRENT_FUNCTION_LIST_DIR}/AtomfixInstall.cmake]=])
 atomfix_replace_installed([=[${ATOMFIX_EXECUTABLE}]=] [=[$<TARGET_FILE:${target}>]=] [=[${CMAKE_CURRENT_SOURCE_DIR}]=]
-  [=[${CMAKE_STRIP}]=] [=[${ARGN}]=])
+  [=[${ARGN}]=])
 ")
   # The target's install rule may come later, here or above, and policy CMP0082 decides which folder is installed last.
   foreach(folder "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_SOURCE_DIR}")

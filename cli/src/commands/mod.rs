@@ -16,13 +16,13 @@ mod fix;
 mod groups;
 mod harden;
 mod infer;
+mod installed;
 mod manuals;
 mod migrate;
 mod profile;
 mod race_reports;
 mod replay;
 mod report;
-mod same_link;
 mod shared;
 mod stored;
 mod test;
@@ -131,7 +131,10 @@ enum Command {
     Manuals(manuals::Arguments),
     /// Exit with 0 if one file is an installed copy of another, for the CMake module
     #[command(hide = true)]
-    SameLink(same_link::Arguments),
+    SameLink(installed::SameLink),
+    /// Write the shipped form of a hardened file, for the CMake module
+    #[command(hide = true)]
+    Finish(installed::Finish),
 }
 
 fn parse() -> Result<(CommandLine, ArgMatches), clap::Error> {
@@ -189,6 +192,7 @@ pub(crate) fn run() -> anyhow::Result<ExitCode> {
         Command::Report(arguments) => report::run(arguments, detail),
         Command::Migrate(arguments) => migrate::run(arguments, detail),
         Command::Manuals(arguments) => manuals::run(&arguments, CommandLine::command()),
-        Command::SameLink(arguments) => Ok(same_link::run(&arguments)),
+        Command::SameLink(arguments) => Ok(installed::same_link(&arguments)),
+        Command::Finish(arguments) => installed::finish(&arguments),
     }
 }

@@ -87,6 +87,8 @@ fn cmake_installs_what_ctest_taught_although_one_test_fails() {
         project(&format!("echo '{lists}' >CMakeLists.txt; CC='atomfix cc' cmake -B 'b d' -DAtomfix_DIR='{modules}'; cmake --build 'b d'"));
     sandbox.shell("cmake --install 'b d' --prefix out").has(1, &["there is no profile", "NOT"]);
     let script = "atomfix profile --project 'b d' --seed 1 --no-experiments -- ctest --test-dir 'b d'; cmake --install 'b d' --prefix out
+        if grep -qa -e -cc1 -e \"$PWD\" out/lib/libcount.so || grep -qa -e -cc1 out/bin/unit; then exit 9; fi
+        cp 'b d'/libcount.so.1.2.atomfix/installed out/lib/libcount.so.1.2
         atomfix check out/bin/product --require-complete -- 1; DESTDIR=staged cmake --install 'b d' --prefix /usr --strip
         rm -r 'b d'; ATOMFIX_OPTIONS=max_overhead=none staged/usr/bin/unit 20000";
     lacks_the_failure(&sandbox.shell(script).has(0, &["Hardening: "]).out);

@@ -11,9 +11,8 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: debian:12
-      # Docker's defaults forbid the namespaces and mounts of atomfix's sandbox, and turning address randomization off.
+      # Optional: Docker's defaults forbid the namespaces that make atomfix's sandbox faster, and turning address randomization off.
       # Ubuntu's runners allow user namespaces only with CAP_SYS_ADMIN.
-      # If atomfix still warns that it has no sandbox, see sandbox.md in the manual.
       options: --cap-add SYS_ADMIN --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     env:
       CC: atomfix-cc

@@ -18,6 +18,8 @@ use crate::table::Table;
 
 /// The share of threaded tests that is to be explored, in percent.
 const EXPLORED: usize = 90;
+/// Runs a command for which `unshare` fails.
+const REFUSE: &str = include_str!("../../../cli/tests/sandboxed/refuse.c");
 /// The columns of [`row`].
 pub(crate) const HEAD: [&str; 8] = ["suite", "tests", "threaded", "explored", "failed", "timing", "inconclusive", "median schedules/s"];
 
@@ -27,6 +29,9 @@ pub struct Options {
     /// Use the builds of an earlier run, without its stored schedules
     #[arg(long)]
     reuse: bool,
+    /// Explore each suite a second time with namespaces refused, as in Docker
+    #[arg(long)]
+    without_namespaces: bool,
     /// Suites to take; all if none is named
     names: Vec<String>,
 }
@@ -54,15 +59,23 @@ pub fn run(environment: &Environment, options: &Options) -> Result<(Table, Vec<S
     let mut table = Table::new(HEAD);
     let (mut all, mut problems) = (Vec::new(), Vec::new());
     for suite in SUITES.iter().filter(|suite| options.names.is_empty() || options.names.iter().any(|name| name == suite.name)) {
-        match explore(environment, suite, options) {
-            Ok(tests) => {
-                let is_new = |test: &&Test| test.status == "failed" && !suite.is_examined(&test.summary);
-                problems.extend(tests.iter().filter(is_new).map(|test| format!("{}: to be examined: {}", test.name, test.summary)));
-                table.row(row(suite.name, &tests));
-                all.extend(tests);
-            }
-            Err(error) => problems.push(format!("{}: {error:#}", suite.name)),
+        let mut explore_by = |launcher: &str, name: &str| {
+            let tests = explore(environment, suite, options.reuse || !launcher.is_empty(), launcher)
+                .inspect_err(|error| problems.push(format!("{name}: {error:#}")))
+                .ok()?;
+            let is_new = |test: &&Test| test.status == "failed" && !suite.is_examined(&test.summary);
+            problems.extend(tests.iter().filter(is_new).map(|test| format!("{}: to be examined: {}", test.name, test.summary)));
+            table.row(row(name, &tests));
+            Some(tests)
+        };
+        let Some(tests) = explore_by("", suite.name) else { continue };
+        let name = format!("{}, without namespaces", suite.name);
+        if let Some(others) = options.without_namespaces.then(|| explore_by("./refuse", &name)).flatten()
+            && 100 * counts(&others).1 < EXPLORED * counts(&tests).1
+        {
+            problems.push(format!("{name}: fewer than {EXPLORED}% as many tests were explored"));
         }
+        all.extend(tests);
     }
     table.row(row("all", &all));
     problems.extend(shortfall(&all));
@@ -77,19 +90,22 @@ pub(crate) fn shortfall(tests: &[Test]) -> Option<String> {
 }
 
 /// The verdicts on the tests whose programs were built. The output of `atomfix test` stays in the suite's folder.
-fn explore(environment: &Environment, suite: &Suite, options: &Options) -> Result<Vec<Test>> {
+fn explore(environment: &Environment, suite: &Suite, reuses: bool, launcher: &str) -> Result<Vec<Test>> {
     let folder = environment.work.join(format!("explored-{}", suite.name));
-    if !(options.reuse && folder.join("built").exists()) {
+    if !(reuses && folder.join("built").exists()) {
         source::copy(&source::fetch(&environment.work, suite.package.0, suite.package.1)?, &folder)?;
         shell(environment, &folder, &format!("{PRELUDE}\n{}\ntouch built", suite.build)).run()?.succeeded()?;
     }
+    fs::write(folder.join("refuse.c"), REFUSE)?;
+    let name = if launcher.is_empty() { "test" } else { "refused" };
     let script = format!(
-        "rm -f test.json; find . -path '*.atomfix/tests' -prune -exec rm -r {{}} +
-         \"$ATOMFIX\" test {} --timeout {} -v --json test.json >test.log 2>&1",
+        "rm -f {name}.json; find . -path '*.atomfix/tests' -prune -exec rm -r {{}} +; cc refuse.c -o refuse
+         {launcher} \"$ATOMFIX\" test {} --timeout {} -v --json {name}.json >{name}.log 2>&1",
         suite.target, suite.seconds
     );
     isolated(environment, &folder, &script).run()?;
-    let tests = read(&folder.join("test.json")).with_context(|| format!("no report; see {}", folder.join("test.log").display()))?;
+    let file = folder.join(name);
+    let tests = read(&file.with_extension("json")).with_context(|| format!("no report; see {}.log", file.display()))?;
     Ok(tests.into_iter().filter(|test| !test.summary.contains("not built")).collect())
 }
 

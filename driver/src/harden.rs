@@ -4,6 +4,7 @@ mod counts;
 mod tried;
 
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use model::certificate::Certificate;
@@ -15,8 +16,8 @@ use model::repair::Repair;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::stdin;
 use crate::base::wording::readable;
+use crate::base::{input, stdin};
 use crate::build::extracted::extracted;
 use crate::build::recorded::recordings;
 use crate::build::{mechanisms, reliance, variant};
@@ -30,6 +31,8 @@ pub use tried::{Doubt, Ending, Tried};
 
 /// Budgets that `--measure` tries at most.
 const ATTEMPTS: usize = 5;
+/// The subfolder of the project for a file that has failed its trial.
+const FAILED: &str = "failed";
 
 /// The options of [`harden`].
 #[derive(Clone, Debug)]
@@ -54,6 +57,8 @@ impl Options {
 /// The result of [`harden`].
 #[derive(Clone, Debug)]
 pub struct Hardened {
+    /// Where the file is. One that has failed its trial lies in the program's folder `PROGRAM.atomfix`, and not at the output.
+    pub path: PathBuf,
     /// The plan that was applied.
     pub plan: Repair,
     /// What inference found, unless the options named a plan.
@@ -72,8 +77,28 @@ pub struct Hardened {
     pub unhardened: Vec<PathBuf>,
 }
 
-/// Injects the locks of a plan that the checker accepts.
+/// A hardened file that is not yet in its place.
+struct Built {
+    hardened: Hardened,
+    /// It has the file.
+    _folder: tempfile::TempDir,
+}
+
+impl Built {
+    fn publish(self, output: &Path) -> Result<Hardened, Failure> {
+        let file = &self.hardened.path;
+        let written = fs::metadata(file).and_then(|own| capture::replace_file(output, &fs::read(file)?, own.mode() & 0o777));
+        written.map_err(|source| capture::CaptureError::Write { path: output.to_owned(), source })?;
+        Ok(Hardened { path: output.to_owned(), ..self.hardened })
+    }
+}
+
+/// Injects the locks of a plan that the checker accepts. It is an error if an edit has voided a stored repair.
 pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Failure> {
+    build(options, observer)?.publish(&options.output)
+}
+
+fn build(options: &Options, observer: Observer<'_>) -> Result<Built, Failure> {
     let project = Project::open(&options.infer.program, observer)?;
     refuse_output(&project, &options.output)?;
     let linked = Linked::open(&project.program)?;
@@ -81,9 +106,10 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
     if let Some(path) = &options.plan {
         let (plan, certificate) =
             named_plan(&project, &linked, path, || extracted(&project, std::slice::from_ref(&linked), observer), observer)?;
-        return inject(&project, &linked, plan, &certificate, &options.output, observer);
+        return inject(&project, &linked, plan, &certificate, observer);
     }
     let (inputs, mut measured) = (Inputs::read(&project, &linked, &options.infer, observer)?, Vec::new());
+    infer::refuse_lost_repairs(&project, &options.infer.profiles, &inputs, Vec::new())?;
     let decision = match &options.measure {
         Some(workload) => {
             stdin::unread().into_iter().for_each(|warning| observer(Event::Warning(warning)));
@@ -96,29 +122,40 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
         }
         None => inputs.infer()?,
     };
-    Ok(Hardened { measured, ..apply(&project, &linked, decision, &options.output, observer)? })
+    let mut built = store_and_inject(&project, &linked, decision, observer)?;
+    built.hardened.measured = measured;
+    Ok(built)
 }
 
-/// The same, and then runs the file under the command that was profiled, in the sandbox.
+/// The same, but first runs the file under the command that was profiled, in the sandbox. If that fails, the output stays as it was.
 ///
 /// There is no such run without a sandbox or a stored command and its folder, or if the file has no lock that calls the runtime.
 pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hardened, Option<Tried>), Failure> {
-    let hardened = harden(options, observer)?;
-    let (project, plan) = (Project::open(&options.infer.program, &|_| ())?, project::plan_in(&options.output)?);
-    let others = profiles::owners(&project, &options.infer.profiles);
+    let (built, project) = (build(options, observer)?, Project::open(&options.infer.program, &|_| ())?);
+    let tried = try_out(&project, options, &built.hardened.path, observer)?;
+    let output = match tried.as_ref().map(|tried| tried.ending) {
+        Some(Ending::Failed) => project.subfolder(FAILED)?.join(project.program.file_name().unwrap_or_default()),
+        _ => options.output.clone(),
+    };
+    Ok((built.publish(&output)?, tried))
+}
+
+fn try_out(project: &Project, options: &Options, file: &Path, observer: Observer<'_>) -> Result<Option<Tried>, Failure> {
+    let plan = project::plan_in(file)?;
+    let others = profiles::owners(project, &options.infer.profiles);
     // A command that was profiled for another program does not run this one.
-    let owners = [&project].into_iter().chain(others.iter().filter(|other| other.program.is_dir()));
+    let owners = [project].into_iter().chain(others.iter().filter(|other| other.program.is_dir()));
     let has_runtime = plan.locks.iter().any(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Lock);
     let command = owners.filter(|_| has_runtime && plan.schema >= HARDENING_SCHEMA).find_map(Project::profiled_command);
-    let Some(command) = command.filter(|_| sandbox::is_on() && sandbox::refusal().is_none()) else { return Ok((hardened, None)) };
+    let Some(command) = command.filter(|_| sandbox::is_on() && sandbox::refusal().is_none()) else { return Ok(None) };
     if !Path::new(&command.folder).is_dir() {
         let folder = command.folder.display();
         observer(Event::Warning(&format!("warning: the file was not tried, since its test ran in {folder}, which is gone; profile again")));
-        return Ok((hardened, None));
+        return Ok(None);
     }
     observer(Event::Running);
-    let trial = Trial { command: &command, original: &project.program, hardened: &options.output };
-    Ok((hardened, Some(trial.run(&plan)?)))
+    let trial = Trial { command: &command, original: &project.program, hardened: file };
+    trial.run(&plan).map(Some)
 }
 
 /// Where the repairs of a plan for `program` may not hold in production, each as words that follow the lock's name.
@@ -163,13 +200,18 @@ pub(crate) fn apply(
     output: &Path,
     observer: Observer<'_>,
 ) -> Result<Hardened, Failure> {
+    store_and_inject(project, linked, decision, observer)?.publish(output)
+}
+
+fn store_and_inject(project: &Project, linked: &Linked, decision: Decision, observer: Observer<'_>) -> Result<Built, Failure> {
     let path = decision.store(project, observer)?;
     let Decision { plan, inferred, .. } = decision;
     if !inferred.certificate.checked {
         return Err(rejected(&path, &project::plan_text(&plan), &inferred.certificate));
     }
-    let hardened = inject(project, linked, plan, &inferred.certificate, output, observer)?;
-    Ok(Hardened { inferred: Some(inferred), ..hardened })
+    let mut built = inject(project, linked, plan, &inferred.certificate, observer)?;
+    built.hardened.inferred = Some(inferred);
+    Ok(built)
 }
 
 fn inject(
@@ -177,9 +219,8 @@ fn inject(
     linked: &Linked,
     plan: Hardening,
     certificate: &Certificate,
-    output: &Path,
     observer: Observer<'_>,
-) -> Result<Hardened, Failure> {
+) -> Result<Built, Failure> {
     let certificate_hash = certificate::hash(&plan, certificate);
     let origin = capture::Hardened {
         original: linked.path.clone(),
@@ -189,11 +230,14 @@ fn inject(
     };
     reliance::refuse_void(&project.program, &linked.capture, &plan)?;
     observer(Event::Building);
-    let operations = variant::hardened(linked, &plan, Some(origin), &project.cache(), output)?;
-    reliance::verify(output, &linked.capture, &plan, observer)?;
+    let folder = input::scratch()?;
+    let path = folder.path().join(project.program.file_name().unwrap_or_default());
+    let operations = variant::hardened(linked, &plan, Some(origin), &project.cache(), &path)?;
+    reliance::verify([&project.program, &path], &linked.capture, &plan, observer)?;
     let certificate_path = certificate::store(project, &plan, certificate)?;
     let unhardened = linked.needed().into_iter().map(|(_, path)| path).filter(|path| !capture::is_hardened(path)).collect();
-    Ok(Hardened {
+    let hardened = Hardened {
+        path,
         plan: plan.into(),
         inferred: None,
         measured: Vec::new(),
@@ -202,7 +246,8 @@ fn inject(
         certificate_path,
         is_library: linked.is_library(),
         unhardened,
-    })
+    };
+    Ok(Built { hardened, _folder: folder })
 }
 
 /// Reads a plan that may have been edited, and checks it.

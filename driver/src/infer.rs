@@ -31,9 +31,9 @@ use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
 use crate::project::profiles::Unusable;
 use crate::project::settings::Settings;
-use crate::project::{self, Project, certificate, profiles};
-pub(crate) use lost::lost_protection;
+use crate::project::{self, Project, certificate, layout, profiles};
 pub use lost::refuse_changed;
+pub(crate) use lost::{lost_protection, refuse_lost_repairs, voided};
 use sites::{callees, sites_at};
 
 /// The options of [`infer`] and [`explain`].
@@ -231,11 +231,17 @@ impl Inputs {
             ));
         }
         let witnesses = witnessed::applying(project, &options.profiles, (&program, linked), &settings)?;
-        load::warn_of_changes(project, &program, observer)?;
-        let collisions = collisions::stored(project, &program, observer)?;
         let mut outdated = lost::witnesses(project, &options.profiles, &program, observer)?;
-        let logged = project.collisions()?.collisions.into_iter().filter(|(collision, _)| !collisions.contains(collision));
-        outdated.extend(logged.map(|(_, entry)| format!("the repair of {}", entry.lock)));
+        let (mut collisions, mut constraints, mut memory_orders, mut had) = (Vec::new(), Vec::new(), Vec::new(), BTreeSet::new());
+        for own in [project].into_iter().chain(&layout::exported_as(project, &options.profiles)?) {
+            load::warn_of_changes(own, &program, observer)?;
+            add_new(&mut collisions, collisions::stored(own, &program, observer)?);
+            let logged = own.collisions()?.collisions.into_iter().filter(|(collision, _)| !collisions.contains(collision));
+            outdated.extend(logged.map(|(_, entry)| format!("the repair of {}", entry.lock)));
+            add_new(&mut constraints, own.constraints()?);
+            add_new(&mut memory_orders, own.memory_orders()?);
+            had.extend(own.sharing_functions()?);
+        }
         let observations = match project.profiles(&program, &options.profiles, &witnesses, observer) {
             Err(_) if !collisions.is_empty() && !project.is_profiled() && options.profiles.is_empty() => Observations::default(),
             found => found.or_else(instead)?,
@@ -243,7 +249,7 @@ impl Inputs {
         if options.paper && observations.paper.runs.is_empty() {
             observer(Event::Warning("no run was profiled with --paper, so library calls and correlated variables get no locks"));
         }
-        let (constraints, mut borrowed, mut implicated) = (project.constraints()?, Vec::new(), project.implicated());
+        let (mut borrowed, mut implicated) = (Vec::new(), project.implicated());
         for other in profiles::owners(project, &options.profiles) {
             let sites = program.sites();
             let is_here = |all: &[SiteKey]| all.iter().all(|site| sites.contains_key(site));
@@ -252,7 +258,6 @@ impl Inputs {
             borrowed.extend(other.constraints()?.into_iter().filter(applies));
             implicated.extend(other.implicated().into_iter().filter(|pair| is_here(pair)));
         }
-        let mut memory_orders = project.memory_orders()?;
         for lost in memory_orders.extract_if(.., |entry| program.functions.iter().all(|function| function.key != entry.function)) {
             observer(Event::Warning(&format!("a stronger memory order no longer applies, so run `atomfix fix` again: {}", lost.summary)));
             outdated.push(format!("the memory order of {}", lost.summary));
@@ -264,7 +269,7 @@ impl Inputs {
             examined: Vec::new(),
             memory_orders,
             paper: options.paper || (observations.runs.is_empty() && !observations.paper.runs.is_empty()),
-            changed: profiles::warn_of_changes(&observations, &program, project.sharing_functions()?, observer),
+            changed: profiles::warn_of_changes(&observations, &program, had, observer),
             constraints,
             borrowed,
             max_overhead: options.max_overhead.or(settings.max_overhead).unwrap_or(options.repair.max_overhead),
@@ -422,9 +427,14 @@ impl Inputs {
         };
         let sites = std::cell::LazyCell::new(|| self.program.sites());
         let unenforced = self.constraints.iter().filter(|known| known.enforce.sites().iter().any(|site| !sites.contains_key(site)));
-        let unenforced = unenforced.map(|known| format!("the repair of {}", known.failure));
+        let unenforced = unenforced.filter(|known| !known.outdated).map(|known| format!("the repair of {}", known.failure));
         Ok(Decision { plan, inferred, lost: self.changed.iter().chain(&self.outdated).cloned().chain(unenforced).collect() })
     }
+}
+
+fn add_new<T: PartialEq>(all: &mut Vec<T>, mut more: Vec<T>) {
+    more.retain(|one| !all.contains(one));
+    all.append(&mut more);
 }
 
 /// The called functions that the settings name as blocking, by source or linkage name.

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use driver::harden::Options;
+use driver::harden::{Ending, Options};
 use driver::measure::Workload;
 
 use super::race_reports::{OVERLAPPING, RaceReports};
@@ -32,7 +32,7 @@ pub(crate) struct Arguments {
     /// Replace each installed program and library of this build folder by its hardened form
     #[arg(long, value_name = "DIR", conflicts_with_all = ["output", "plan", "measure", "race_report", "no_experiments"])]
     project: Option<PathBuf>,
-    /// Fail if code has changed since it was profiled, and so lost its protection
+    /// Fail if code has changed since it was profiled, even if it had only precautions
     #[arg(long, conflicts_with = "plan")]
     require_unchanged: bool,
     /// Use this plan instead of inferring one
@@ -83,9 +83,19 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         false => driver::harden::harden_and_try(&options, observer),
     })
     .map_err(interruption::explain)?;
+    let (wanted, options) = (options.output, Options { output: hardened.path.clone(), ..options });
     let plan = driver::infer::plan_in(&options.output)?;
     let limits = driver::harden::limits(&options.infer.program, &plan, tried.as_ref())?;
     arguments.json.write(|| render::json::hardened(&options, &hardened, tried.as_ref(), &plan, &limits))?;
     render::harden::show(&options, &hardened, tried.as_ref(), &plan, &limits, detail);
+    if tried.is_some_and(|tried| tried.ending == Ending::Failed) {
+        eprintln!(
+            "atomfix: {} was not written, since the hardened file fails its test\n  \
+             help: that file is {}; `atomfix check` on it may show why, and --no-experiments writes it untried",
+            wanted.display(),
+            options.output.display()
+        );
+        return Ok(Exit::Found.into());
+    }
     Ok(Exit::Clean.into())
 }

@@ -13,7 +13,7 @@ pub(super) fn puts_repairs_in_doubt(tried: &Tried, plan: &Hardening) -> bool {
         let lock = &plan.locks[lock.index()];
         !lock.order.is_empty() || lock.pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget))
     };
-    tried.ending == Ending::Failed || tried.doubts.iter().any(|&(lock, _)| is_against_failure(lock))
+    matches!(tried.ending, Ending::Failed | Ending::Flaky) || tried.doubts.iter().any(|&(lock, _)| is_against_failure(lock))
 }
 
 pub(super) fn lines(tried: &Tried, plan: &Hardening) -> Vec<String> {
@@ -23,7 +23,8 @@ pub(super) fn lines(tried: &Tried, plan: &Hardening) -> Vec<String> {
             "passes, but no process that uses the file called `exit`, so there are no lock statistics"
         }
         Ending::Passed => "passes",
-        Ending::Failed => "FAILS, and passes with the original; do not ship this file before `atomfix check` or your tests have shown why",
+        Ending::Failed => "FAILS, and passes with the original",
+        Ending::Flaky => "failed, and then passed: the test is flaky, or a bug is left, so run your tests with this file",
         Ending::Stopped => "stopped after a minute, so run your tests with this file",
         _ => "fails in the sandbox with the original too, so the hardened file is untried",
     };

@@ -53,7 +53,7 @@ fn constraints_are_pruned_stored_with_a_schedule_and_kept_by_harden() {
     assert!(!sandbox.shell(FIX).has(0, &[REPAIRED]).out.contains("added"));
 
     sandbox.compile("app.c", &sandbox.read("app.c").replace("queue.mutex = NULL;", ""), &[]);
-    sandbox.shell("atomfix harden ./app -o later").has(0, &["a constraint no longer applies"]);
+    sandbox.shell("atomfix harden ./app -o later").has(2, &["would lose these repairs", "app.atomfix/constraints.toml"]);
     sandbox.shell(FIX).has(0, &[REPAIRED]);
     assert_eq!(sandbox.read("app.atomfix/constraints.toml").matches("[[constraint]]").count(), 1);
 }

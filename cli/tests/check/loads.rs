@@ -80,6 +80,7 @@ fn a_load_that_never_passes_repairs_all_users_of_its_data_and_harden_keeps_that(
     passes(&sandbox, "load");
     let rebuild = "sed -i 's/+ 1; return own/+ 2; return own/' n.c; atomfix cc -w -g -O2 -pthread -fPIC -shared n.c -o libn.so";
     sandbox.shell(&format!("{rebuild}; atomfix infer libn.so")).has(0, &["has changed and lost protection"]);
+    sandbox.shell("atomfix harden libn.so -o dist/libn.so").has(2, &["witnesses.toml: give the load or the race report again"]);
 }
 
 #[test]

@@ -81,3 +81,30 @@ fn a_failure_that_no_search_finds_is_blamed_on_the_pair_that_its_schedule_interl
     sandbox.shell(HARDEN).has(0, &["repair, not verified by a search: one lock around app.c:11 (buy)", "1 repair, always on"]);
     assert!(!sandbox.shell("atomfix check ./hard --spurious").has(0, &["1 failure gone"]).out.contains("only precautions"));
 }
+
+#[test]
+fn an_error_on_the_way_to_a_repair_stops_harden() {
+    let sandbox = shop();
+    sandbox.write(
+        "CTestTestfile.cmake",
+        "add_test(scarce ../app)\nset_tests_properties(scarce PROPERTIES WORKING_DIRECTORY data)\n"
+            .replace("../app", &sandbox.path("app").display().to_string()),
+    );
+    sandbox.shell("mkdir data; atomfix test .").has(1, &["FAIL"]);
+    let says = ["no repair was derived from it", "to go on without its repair, delete"];
+    sandbox.shell(&format!("rmdir data; {HARDEN}")).has(2, &says);
+    let damaged = "app.atomfix/schedules/original-cut.schedule";
+    sandbox.shell(&format!("mkdir -p data app.atomfix/schedules; echo cut > {damaged}; {HARDEN}")).has(2, &says);
+    sandbox.shell(&format!("test ! -e hard; rm {damaged}; {HARDEN}")).has(0, &["1 repair, always on"]);
+}
+
+#[test]
+fn a_repair_that_an_edit_has_voided_stops_harden_until_the_next_profile() {
+    let sandbox = shop();
+    sandbox.shell(&format!("atomfix check ./app --until-failure || {HARDEN}; cp hard earlier")).has(0, &[REPAIR]);
+    sandbox.compile("app.c", &SHOP.replace("left() > 0", "left() > 1"), &[]);
+    sandbox.shell(HARDEN).has(2, &["would lose these repairs", "(buy), in ./app.atomfix/constraints.toml: profile again"]);
+    sandbox.shell(&format!("cmp hard earlier; atomfix profile ./app --seed 1 --runs 4 --no-experiments -- plenty; {HARDEN}")).good();
+    sandbox.compile("app.c", SHOP, &[]);
+    sandbox.shell(HARDEN).has(0, &["1 repair, always on"]);
+}

@@ -102,7 +102,7 @@ fn a_collision_makes_repairs_of_its_precaution_and_of_the_other_writers_until_th
     }
     let rebuild = "sed -i 's/top--/top -= 3/' shelf.c; atomfix cc -g -O1 -shared -fPIC shelf.c -o libshelf.so";
     let profile = "LD_LIBRARY_PATH=. atomfix profile libshelf.so --runs 1 --no-experiments -- ./host";
-    sandbox.shell(&format!("{rebuild}; {profile}; {HARDEN}")).has(0, &["has changed and lost its repair"]);
+    sandbox.shell(&format!("{rebuild}; {profile}; {HARDEN}")).has(2, &["would lose these repairs", "collisions: give a log of this build"]);
     sandbox.shell(&format!("{HARDEN} --race-report log")).has(0, &["0 of 0 collisions", "left out: 1 line on shelf."]);
 }
 

@@ -148,8 +148,9 @@ fn code_at_fault_in_another_library_has_not_changed() {
     let text = r#"mkdir build
 echo 'static int depth; int enter(void) { return ++depth; } void leave(void) { depth--; }' > inner.c
 echo 'int enter(void); void leave(void); static int calls;
-int visit(void) { int depth = enter(); calls++; leave(); return depth; }' > outer.c
-echo 'int visit(void); int main(void) { return visit() + visit() != 2; }' > test.c
+int visit(void) { int depth = enter(); calls++; leave(); return depth; }
+int version(void) { static volatile int one = 1; return one; }' > outer.c
+echo 'int visit(void), version(void); int main(void) { return visit() + visit() != 2 * version(); }' > test.c
 link="-Lbuild -Wl,-rpath,$PWD/build"
 outer() { "$ATOMFIX" cc -g -O2 -fPIC -shared outer.c -o build/libouter.so $link -linner; }
 "$ATOMFIX" cc -g -O2 -fPIC -shared inner.c -o build/libinner.so
@@ -160,7 +161,13 @@ grep -F inner.c build/build-tree.atomfix/witnesses.toml
 "$ATOMFIX" harden build/libouter.so --require-unchanged -o hard.so
 sed -i 's/calls++/calls += 2/' outer.c
 outer
-"$ATOMFIX" infer build/libouter.so 2>&1 | grep 'the lock of visit has changed'"#;
+"$ATOMFIX" infer build/libouter.so 2>&1 | grep 'the lock of visit has changed'
+"$ATOMFIX" harden build/libouter.so -o hard.so
+printf '[api]\nvisit = "concurrent"\n' > atomfix.toml
+"$ATOMFIX" harden build/libouter.so -o hard.so > said 2>&1 && exit 1
+grep 'the lock of visit, in .*: profile again' said
+"$ATOMFIX" profile --project build --seed 1 -- build/test
+"$ATOMFIX" harden build/libouter.so -o hard.so > said; grep 'always on' said"#;
     script(folder.path(), text);
 }
 

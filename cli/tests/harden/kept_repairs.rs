@@ -83,3 +83,43 @@ fn files_that_are_in_no_profile_keep_no_library_from_its_repair() {
     );
     sandbox.shell(&script).has(0, &["libone.so: 1 repair", "libunused.so: not hardened"]);
 }
+
+#[test]
+fn a_tree_of_which_no_file_is_in_a_profile_is_refused() {
+    let sandbox = exported();
+    sandbox.write("unused.c", "int next(void) { static int last; return last++; }");
+    sandbox.shell(&format!("{}; {HARDEN}", build("unused.c", "libunused.so"))).refused("no profile has any code of its files");
+}
+
+/// It fails only with a stock of 1, which is not profiled.
+const SHOP: &str = "#include <assert.h>
+#include <pthread.h>
+static pthread_mutex_t m = PTHREAD_MUTEX_INITIALIZER;
+static int stock;
+static int left(void) { pthread_mutex_lock(&m); int n = stock; pthread_mutex_unlock(&m); return n; }
+static void take(void) { pthread_mutex_lock(&m); stock--; assert(stock >= 0); pthread_mutex_unlock(&m); }
+static void *buy(void *p) { if (left() > 0) take(); return p; }
+void run(int n) { pthread_t t; stock = n, pthread_create(&t, 0, buy, 0), buy(0), pthread_join(t, 0); }
+";
+
+#[test]
+fn one_file_gets_its_repairs_from_an_export_and_keeps_them_or_fails() {
+    let sandbox = Sandbox::new();
+    sandbox.write("one.c", SHOP);
+    sandbox.write("test.c", "void run(int); int main(int count, char **words) { run(count); }");
+    let script = format!(
+        "mkdir build; {}; atomfix cc -g -O1 -pthread test.c -Lbuild -lone -Wl,-rpath,$PWD/build -o build/test
+         atomfix profile --project build --seed 1 --runs 3 --no-experiments -- build/test plenty
+         atomfix check build/test --until-failure || test $? = 1
+         atomfix export build -o out; test -e out/libone.so.atomfix/constraints.toml; rm -r build/*.atomfix",
+        build("one.c", "libone.so")
+    );
+    sandbox.shell(&script).good();
+    let harden = |name: &str| sandbox.shell(&format!("{}; atomfix harden build/{name} --profile out -o hard.so", build("one.c", name)));
+    harden("libone.so").has(0, &["1 repair, always on"]);
+    harden("libtwo.so").has(2, &["those in out/libone.so.atomfix: copy its files to build/libtwo.so.atomfix"]);
+    sandbox.shell("cp out/libone.so.atomfix/* build/libtwo.so.atomfix").good();
+    harden("libtwo.so").has(0, &["1 repair, always on"]);
+    sandbox.shell("sed -i 's/> 0/> 1/' one.c").good();
+    harden("libone.so").has(2, &["would lose these repairs", "out/libone.so.atomfix/constraints.toml"]);
+}

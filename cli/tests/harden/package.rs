@@ -89,7 +89,8 @@ fn an_edit_names_what_lost_its_protection_and_can_fail_without_a_change() {
     script(folder.path(), &format!("{PRELUDE}{edit}"));
     let (one, harden) = (folder.path().join("one"), r#""$ATOMFIX" harden --project build --profile ../hardening root"#);
     run(&one, &format!("{harden} --require-unchanged")).refused("libseats.so: changed code has lost its protection: take (seats.c)");
-    script(&one, "diff -r root before");
+    run(&one, harden).has(2, &["libseats.so: it has changed, and would lose these repairs", "in ../hardening/implicated/"]);
+    script(&one, "diff -r root before; rm -r ../hardening/implicated");
     run(&one, harden).has(0, &["changed, and no longer protected: take (seats.c)"]);
 }
 
@@ -108,7 +109,7 @@ echo 'int one(void) { return 1; }' > src/one.c; echo 'int one(void); int main(vo
 "$ATOMFIX" cc -g -O2 -pthread tests/hits.c -o build/hits
 "$ATOMFIX" cc -g -O2 tests/one.c -Lbuild -lhits -Wl,-rpath,"$PWD/build" -o build/one
 "$ATOMFIX" profile --project build --seed 1 -- sh -c 'build/hits && build/one'
-cp build/libhits.so root
+cp build/libhits.so build/hits root
 "$ATOMFIX" harden --project build --require-unchanged root"#;
     let said = script(crate::fixture::folder().path(), text);
     assert!(said.contains("libhits.so: ") && !said.contains("no longer protected"), "{said}");

@@ -1,4 +1,4 @@
-//! `harden` runs the file that it wrote under the profiled command.
+//! `harden` runs the hardened file under the profiled command before it writes it.
 
 use serde_json::Value;
 
@@ -57,13 +57,16 @@ fn a_file_whose_test_has_lost_its_folder_is_hardened_untried() {
 }
 
 #[test]
-fn a_repair_that_is_never_acquired_or_a_file_that_fails_is_not_called_repaired() {
+fn a_repair_that_is_never_acquired_is_not_called_repaired_and_a_file_that_fails_is_not_written() {
     let sandbox = profiled("");
-    sandbox.shell("atomfix harden ./app -o app.hard").has(0, &["repaired: exit-status"]);
-    for (file, says) in [("idle", "was never acquired"), ("picky", "FAILS, and passes with the original")] {
-        let said = sandbox.shell(&format!("touch {file}; atomfix harden ./app -o app.hard")).has(0, &[says, "not confirmed"]);
-        assert!(!said.out.contains("repaired:"), "{}", said.out);
-    }
+    sandbox.shell("atomfix harden ./app -o app.hard; echo earlier >> app.hard; cp app.hard earlier").has(0, &["repaired: exit-status"]);
+    let idle = sandbox.shell("touch idle; atomfix harden ./app -o other").has(0, &["was never acquired", "not confirmed"]);
+    let says = ["FAILS, and passes with the original", "not confirmed", "app.hard was not written", "app.atomfix/failed/app"];
+    let picky = sandbox.shell("touch picky; atomfix harden ./app -o app.hard --json out.json").has(1, &says);
+    assert!(!idle.out.contains("repaired:") && !picky.out.contains("repaired:"), "{idle:?} {picky:?}");
+    assert_eq!(tried(&sandbox)["ending"], "failed");
+    sandbox.shell("cmp app.hard earlier; cmp app.atomfix/failed/app other; rm idle picky").good();
+    sandbox.shell("atomfix check app.atomfix/failed/app").has(0, &["1 failure gone"]);
 }
 
 #[test]

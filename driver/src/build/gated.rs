@@ -125,7 +125,7 @@ impl Subject {
         for Linked { path, capture } in subject.linked.iter().rev() {
             if let Some(hardened) = &capture.record.hardened {
                 let plan = project::parse_plan(&hardened.plan, &format!("{}: its plan", path.display()), &capture.build)?;
-                reliance::verify(path, capture, &plan, observer)?;
+                reliance::verify([path, path], capture, &plan, observer)?;
                 subject.plan = subject.plan.into_iter().chain([plan]).reduce(joined);
             }
         }

@@ -27,9 +27,9 @@ pub(crate) fn refuse_void(program: &Path, capture: &Capture, plan: &Hardening) -
     judge(program, plan, || capture::bypasses(capture, None), &|_| ())
 }
 
-/// Refuses a `hardened` file in which its plan is void, and warns if it may be.
-pub(crate) fn verify(hardened: &Path, capture: &Capture, plan: &Hardening, observer: Observer<'_>) -> Result<(), Failure> {
-    judge(hardened, plan, || capture::bypasses(capture, Some(hardened)), observer)
+/// Refuses a `hardened` form of `program` in which its plan is void, and warns if it may be.
+pub(crate) fn verify([program, hardened]: [&Path; 2], capture: &Capture, plan: &Hardening, observer: Observer<'_>) -> Result<(), Failure> {
+    judge(program, plan, || capture::bypasses(capture, Some(hardened)), observer)
 }
 
 /// Whether a lock comes from the program's locking discipline alone. Its pairs then have no risk class.

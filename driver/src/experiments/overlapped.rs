@@ -79,7 +79,9 @@ pub fn overlap_calls(
     }
     project.change_witnesses(|known| {
         let sites = LazyCell::new(|| profiled.program.sites());
-        known.retain(|witness| witness.faults().any(|site| sites.contains_key(&site)));
+        // This search finds again what an edit has not fixed, except for the failure of a load.
+        let voided = crate::infer::voided(&profiled.program, known.clone());
+        known.retain(|witness| witness.is_of_load || (witness.faults().any(|site| sites.contains_key(&site)) && !voided.contains(witness)));
     })?;
     let shared = LazyCell::new(|| shared_modules(&options.program));
     let choose = |test: &Test, code: &Code| {

@@ -16,7 +16,7 @@ use explorer::target::watch::Limits;
 use model::ids::SiteKey;
 use model::report::{Build, FailureKind};
 
-use super::stored::{Repaired, repair_stored};
+use super::stored::{Repaired, repair_stored_or_warn};
 use crate::base::error::Failure;
 use crate::base::event::{Observer, without_warnings};
 use crate::base::parallel::processors;
@@ -109,7 +109,7 @@ pub fn explore_recorded(
         let profiles = Vec::from_iter(is_foreign.then(|| project.folder.clone()));
         let known = own.constraints()?;
         let Repaired { added, unverified, precautions, left } =
-            repair_stored(&infer::Options { profiles, ..infer::Options::new(program) }, stop, observer)?;
+            repair_stored_or_warn(&infer::Options { profiles, ..infer::Options::new(program) }, stop, observer)?;
         if options.tree {
             share(&own, known.len(), &project)?;
         }

@@ -19,7 +19,7 @@ use model::report::{Build, CheckResult};
 use traffic::dialog::ENV_SAME_ANSWERS;
 
 use super::recorded::Recorded;
-use super::stored::repair_stored;
+use super::stored::repair_stored_or_warn;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
 use crate::build::gated::Subject;
@@ -58,7 +58,7 @@ pub fn profile_with_clients(
         project.change_profile(|profile| add_races(profile, &done.races))?;
     }
     if !done.failed.is_empty() {
-        done.repaired = repair_stored(&infer::Options::new(&options.program), stop, observer)?;
+        done.repaired = repair_stored_or_warn(&infer::Options::new(&options.program), stop, observer)?;
     }
     let is_left = !done.repaired.left.is_empty();
     done.doubt =

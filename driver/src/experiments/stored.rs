@@ -63,29 +63,47 @@ struct Test {
 }
 
 /// Stores a constraint for each failure that a stored schedule of the program shows, or one of a program whose profile the
-/// options name. This runs the program, once for each new failure and profile. Trouble with that is a warning, and the next call tries again.
+/// options name. This runs the program, once for each new failure and profile. Trouble with that is an error, and the next call tries again.
 ///
 /// `stop` is polled; `true` ends the searches and keeps what they have shown.
 pub fn repair_stored(options: &infer::Options, stop: fn() -> bool, observer: Observer<'_>) -> Result<Repaired, Failure> {
+    repair_each(options, stop, observer, &Err)
+}
+
+/// The same for a command that writes no plan. Trouble with one test is a warning, and the others go on.
+pub(super) fn repair_stored_or_warn(options: &infer::Options, stop: fn() -> bool, observer: Observer<'_>) -> Result<Repaired, Failure> {
+    repair_each(options, stop, observer, &|failure| {
+        observer(Event::Warning(&failure.what));
+        Ok(())
+    })
+}
+
+fn repair_each(
+    options: &infer::Options,
+    stop: fn() -> bool,
+    observer: Observer<'_>,
+    trouble: &dyn Fn(Failure) -> Result<(), Failure>,
+) -> Result<Repaired, Failure> {
     let (own, mut done) = (Project::open(&options.program, observer)?, Repaired::default());
     let others = profiles::owners(&own, &options.profiles).into_iter().filter(|other| other.program.is_file());
     let others = others.map(|other| (infer::Options { config: options.config.clone(), ..infer::Options::new(&other.program) }, other));
     for (options, project) in others.chain([(options.clone(), own)]) {
         let has_profile = !options.paper && (project.is_profiled() || !options.profiles.is_empty());
-        // Inference reports what is wrong with the program or its files.
-        for test in has_profile.then(|| tests(&project, observer).ok()).flatten().unwrap_or_default().iter().take_while(|_| !stop()) {
+        let tests = if has_profile { tests(&project, observer) } else { Ok(Vec::new()) };
+        for test in tests.or_else(|failure| trouble(failure).map(|()| Vec::new()))?.iter().take_while(|_| !stop()) {
             let arguments: Vec<OsString> = test.arguments.iter().map(OsString::from).collect();
             let work = || test.surroundings.enter(|| repair(&options, test, stop, observer, &mut done));
-            if let Err(failure) = with_fixtures((&options.program, &arguments), stop, observer, work).flatten() {
-                observer(Event::Warning(&format!(
-                    "{}: no repair was derived from it: {}",
-                    test.failures[0].0.path.display(),
-                    failure.what
-                )));
-            }
+            let repaired = with_fixtures((&options.program, &arguments), stop, observer, work).flatten();
+            repaired.or_else(|failure| trouble(underived(&test.failures[0].0.path, failure)))?;
         }
     }
     Ok(done)
+}
+
+fn underived(schedule: &Path, Failure { cause, what, next }: Failure) -> Failure {
+    let own = format!("to go on without its repair, delete {}", pasted(schedule));
+    let next = if next.is_empty() { own } else { format!("{next}\n  help: {own}") };
+    Failure { cause, what: format!("{}: no repair was derived from it: {what}", schedule.display()), next }
 }
 
 /// The new failures of this build that a lock might exclude, and that no constraint was stored for.
@@ -99,7 +117,7 @@ fn tests(project: &Project, observer: Observer<'_>) -> Result<Vec<Test>, Failure
     let justifications = project.fixed_failures().into_iter().filter_map(|path| replay::read(&path).ok());
     let (known, mut tests): (Vec<_>, Vec<Test>) = (justifications.map(|schedule| class(&schedule)).collect(), Vec::new());
     for stored in project.new_failures() {
-        let Ok(schedule) = replay::read(&stored.path) else { continue };
+        let schedule = replay::read(&stored.path).map_err(|failure| underived(&stored.path, failure))?;
         let is_harm =
             schedule.failure.as_ref().is_some_and(|failure| !matches!(failure.kind, FailureKind::StepLimit | FailureKind::DataRace));
         if !is_harm || known.contains(&class(&schedule)) {
@@ -107,7 +125,7 @@ fn tests(project: &Project, observer: Observer<'_>) -> Result<Vec<Test>, Failure
         }
         let arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
         let open = || Subject::open(&project.program, &arguments, &|_| ());
-        let subject = stored.surroundings.clone().unwrap_or_default().enter(open)?;
+        let subject = stored.surroundings.clone().unwrap_or_default().enter(open).map_err(|failure| underived(&stored.path, failure))?;
         if subject.plan.is_some() || subject.identity(Build::Original) != schedule.build {
             continue;
         }

@@ -30,6 +30,8 @@ const LONGEST: Duration = Duration::from_secs(60);
 const LEAST_COST: Duration = Duration::from_millis(200);
 /// So many repairs are switched off in turn, the dearest by prediction first.
 const SUSPECTS: usize = 3;
+/// The original must pass so often, in turn with a hardened file that always fails, since the test may be flaky.
+const CONFIRMATIONS: usize = 3;
 
 /// What a run of the hardened file has shown.
 #[derive(Clone, Debug)]
@@ -53,11 +55,13 @@ pub struct Tried {
 pub enum Ending {
     /// It passed.
     Passed,
-    /// It failed or did not end, and then passed with the original.
+    /// It failed or did not end each time, and mostly passed with the original.
     Failed,
+    /// It failed, and passed in a later run.
+    Flaky,
     /// It was stopped before the time that the profiled command may need.
     Stopped,
-    /// It passed with neither file, so nothing is known of the repairs that were not reached.
+    /// It mostly failed with the original too, so nothing is known of the repairs that were not reached.
     Unknown,
 }
 
@@ -80,10 +84,26 @@ pub(super) struct Trial<'a> {
     pub(super) hardened: &'a Path,
 }
 
+type Passed = Result<bool, Failure>;
+
 struct Run {
     has_passed: bool,
     time: Duration,
     log: String,
+}
+
+/// Runs both files in turn, until the hardened one passes or the original has ended in one way often enough.
+fn after_failure(mut original: impl FnMut() -> Passed, mut hardened: impl FnMut() -> Passed) -> Result<Ending, Failure> {
+    let (mut passed, mut failed) = (0, 0);
+    loop {
+        *(if original()? { &mut passed } else { &mut failed }) += 1;
+        if passed.max(failed) == CONFIRMATIONS {
+            return Ok(if passed > failed { Ending::Failed } else { Ending::Unknown });
+        }
+        if hardened()? {
+            return Ok(Ending::Flaky);
+        }
+    }
 }
 
 impl Trial<'_> {
@@ -94,8 +114,7 @@ impl Trial<'_> {
         let ending = match () {
             () if run.has_passed => Ending::Passed,
             () if run.time >= LONGEST => Ending::Stopped,
-            () if self.once(self.original, "")?.has_passed => Ending::Failed,
-            () => Ending::Unknown,
+            () => after_failure(|| Ok(self.once(self.original, "")?.has_passed), || Ok(self.once(self.hardened, "")?.has_passed))?,
         };
         let idle = idle.into_iter().filter(|_| run.has_passed);
         let idle = idle.map(|(lock, what)| (lock, if what == Pending::Entry { Doubt::NeverEntered } else { Doubt::NeverReserved }));
@@ -143,5 +162,27 @@ impl Trial<'_> {
         let limit = self.command.time.saturating_mul(2).saturating_add(GRACE).min(LONGEST);
         let has_passed = child::wait(&mut command, limit, || false).is_ok_and(|status| status.is_some_and(|status| status.success()));
         Ok(Run { has_passed, time: begin.elapsed(), log: String::from_utf8_lossy(&fs::read(log).unwrap_or_default()).into_owned() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_file_that_always_fails_where_the_original_mostly_passes_has_failed() {
+        let runs = |text: &'static str| {
+            let mut signs = text.chars();
+            move || Ok(signs.next().expect("a run") == '+')
+        };
+        for (original, hardened, ending) in [
+            ("+++", "--", Ending::Failed),
+            ("-+-++", "----", Ending::Failed),
+            ("+", "+", Ending::Flaky),
+            ("++", "-+", Ending::Flaky),
+            ("+---", "---", Ending::Unknown),
+        ] {
+            assert_eq!(after_failure(runs(original), runs(hardened)).expect("no error"), ending, "{original} {hardened}");
+        }
     }
 }

@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 
 use model::observation::Observations;
 
-use super::layout::{MARK, PROFILE, TEXTS, folders_in, is_export, mark, names_in, read};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
 use crate::infer;
+use crate::project::layout::{MARK, PROFILE, TEXTS, folders_in, is_export, mark, names_in, read};
 use crate::project::linked::{Linked, paths_in_tree};
 use crate::project::{Project, cannot_write, profiles};
 

@@ -12,13 +12,13 @@ use capture::installed::{finish, run_path};
 use model::hardening::Hardening;
 use model::program::Program;
 
+use super::export;
 use super::replace::{Replacement, remove_leftovers, replace};
-use super::{export, layout};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::infer::{self, Inputs};
 use crate::project::linked::Linked;
-use crate::project::{Project, cannot_write, functions, profiles};
+use crate::project::{Project, cannot_write, layout, profiles};
 
 /// The result of [`harden_installed`].
 #[derive(Clone, Debug, Default)]
@@ -60,7 +60,8 @@ struct Tree<'a> {
 
 /// Replaces each program and library of the folder `build` that lies in the folder `options.program`, or none.
 ///
-/// If `options.profiles` names an export, nothing is run. With `must_be_unchanged` it is an error if code has lost its protection.
+/// If `options.profiles` names an export, nothing is run. It is an error if no file is in a profile, or if one has lost a repair; with
+/// `must_be_unchanged` also if it has lost other protection.
 pub fn harden_installed(
     build: &Path,
     options: &infer::Options,
@@ -101,7 +102,7 @@ pub fn harden_installed(
                 // A package's folder has copies of what was installed into another one.
                 let file = match done.files.iter().find(|file| has_same_bytes(&root.join(&file.path), installed)) {
                     Some(copied) => InstalledFile { path, ..copied.clone() },
-                    None => tree.harden(origin, (installed, path), observer)?,
+                    None => tree.harden(origin, (installed, path), must_be_unchanged, observer)?,
                 };
                 source = file.unstripped.clone().unwrap_or(source);
                 done.files.push(file);
@@ -115,8 +116,9 @@ pub fn harden_installed(
         let what = format!("{}: it has no program or shared library of {}", options.program.display(), build.display());
         return Err(Failure::usage(what, "install this build there first, and do not build again in between"));
     }
-    if let Some(file) = done.files.iter().find(|file| must_be_unchanged && !file.lost.is_empty()) {
-        return Err(infer::lost_protection(&file.path, &file.lost));
+    if done.hardened_before.is_empty() && done.files.iter().all(|file| file.plan.is_none()) {
+        let what = format!("{}: nothing can be hardened, since no profile has any code of its files", options.program.display());
+        return Err(Failure::usage(what, "profile tests that run this code, compiled with the same options and paths"));
     }
     let replaced = replace(&replacements, &tree.work);
     replacements.iter().for_each(|one| _ = fs::remove_file(&one.content));
@@ -156,9 +158,8 @@ impl<'a> Tree<'a> {
                 export::gather(&build, &files)?
             }
             [folder] if layout::is_export(folder)? => {
-                layout::refuse_incomplete(folder)?;
-                orphans.extend(layout::folders_in(folder)?.iter().map(|own| Project::of(&own.with_extension(""))));
-                orphans.retain(|own| own.program.strip_prefix(folder).is_ok_and(|path| !files.contains(&build.join(path))));
+                let exported = layout::exported_files(&options.profiles)?.into_iter();
+                orphans.extend(exported.filter(|(path, _)| !files.contains(&build.join(path))).map(|(_, own)| own));
                 (profiles::read(&folder.join(layout::PROFILE))?, export::collect([folder, folder], (&build, &files))?)
             }
             [first, ..] => {
@@ -192,8 +193,7 @@ impl<'a> Tree<'a> {
         let mut lost = Vec::new();
         for orphan in &self.orphans {
             let had = orphan.sharing_functions()?;
-            let has_repairs = layout::names_in(&orphan.folder)?.iter().any(|name| name != Path::new(functions::NAME));
-            if has_repairs && program.functions.iter().any(|function| had.contains(&function.key)) {
+            if layout::has_repairs(orphan)? && program.functions.iter().any(|function| had.contains(&function.key)) {
                 lost.push(format!("the repairs in {}", orphan.folder.display()));
             }
         }
@@ -204,6 +204,7 @@ impl<'a> Tree<'a> {
         &self,
         [recorded, profiled]: [&Path; 2],
         (installed, path): (&Path, PathBuf),
+        must_be_unchanged: bool,
         observer: Observer<'_>,
     ) -> Result<InstalledFile, Failure> {
         let output = self.work.join(profiled.strip_prefix(&self.build).unwrap_or(&path));
@@ -214,13 +215,20 @@ impl<'a> Tree<'a> {
         let options = infer::Options { program: profiled.to_owned(), profiles: vec![self.work.clone()], ..self.options.clone() };
         let is_new = !project.folder.exists();
         let (inputs, is_known) = Inputs::read_any(&project, &linked, &options, observer)?;
-        let mut lost = if is_new { self.orphaned(&inputs.program)? } else { Vec::new() };
-        if !is_known {
-            return Ok(InstalledFile { path, plan: None, unstripped: None, lost });
+        let orphaned = if is_new { self.orphaned(&inputs.program)? } else { Vec::new() };
+        let decision = is_known.then(|| inputs.infer()).transpose()?;
+        let lost = Vec::from_iter(orphaned.iter().chain(decision.iter().flat_map(|decision| &decision.lost)).cloned());
+        if must_be_unchanged && !lost.is_empty() {
+            return Err(infer::lost_protection(&path, &lost));
         }
-        let decision = inputs.infer()?;
+        // The user is told of the entries that were copied, and not of their copies.
+        let (home, named) = match self.options.profiles.first() {
+            Some(export) => (export.join(profiled.strip_prefix(&self.build).unwrap_or(&path)), export.join(layout::PROFILE)),
+            None => (profiled.to_owned(), Project::of_tree(&self.build).folder),
+        };
+        infer::refuse_lost_repairs(&Project { program: path.clone(), ..Project::of(&home) }, &[named], &inputs, orphaned)?;
+        let Some(decision) = decision else { return Ok(InstalledFile { path, plan: None, unstripped: None, lost }) };
         let plan = decision.plan.clone();
-        lost.extend_from_slice(&decision.lost);
         let is_needed = plan.locks.iter().any(|lock| lock.enabled) || !plan.memory_orders.is_empty();
         if is_needed {
             crate::harden::apply(&project, &linked, decision, &output, observer)?;

@@ -2,7 +2,6 @@
 
 mod export;
 mod installed;
-mod layout;
 mod replace;
 
 pub use export::{Exported, export};

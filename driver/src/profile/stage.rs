@@ -149,7 +149,7 @@ fn profile_then<T>(
         warn_of_latecomers(&target, observer);
     }
     tally.observations.functions = profiles::sharing(&tally.observations, &program, &tally.conflicting);
-    let mut stored = store(&target, &tally, observer);
+    let mut stored = store(&target, &tally, &program, observer);
     // The recorder may be what fails a program whose plain run passes.
     let is_load = purpose == Purpose::Asked && tally.baseline.is_none() && tally.passed * 2 < tally.runs();
     if let Some(file) = is_load.then(|| target.store_load(&load, observer)).flatten() {
@@ -189,10 +189,10 @@ fn warn_of_latecomers(target: &Target, observer: Observer<'_>) {
     }
 }
 
-fn store(target: &Target, tally: &Tally, observer: Observer<'_>) -> Result<usize, Failure> {
+fn store(target: &Target, tally: &Tally, program: &Program, observer: Observer<'_>) -> Result<usize, Failure> {
     if tally.observations.passing().next().is_some() {
         let processes = target.store(&tally.observations, observer)?;
-        return target.note_functions(&tally.observations).map(|()| processes);
+        return target.note_functions(&tally.observations, program).map(|()| processes);
     }
     if tally.passed == 0 {
         return Err(all_failed(&target.project, tally));
@@ -203,7 +203,7 @@ fn store(target: &Target, tally: &Tally, observer: Observer<'_>) -> Result<usize
     } else {
         ""
     };
-    Err(Failure::usage(what, format!("check that the command really starts this program, and not a copy of it{for_host}")))
+    Err(Failure::usage(what, format!("check that the command really starts this program, as your user, and not a copy of it{for_host}")))
 }
 
 fn all_failed(project: &Project, tally: &Tally) -> Failure {

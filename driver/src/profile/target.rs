@@ -142,11 +142,11 @@ impl Target {
         self.project.store_command(&command)
     }
 
-    /// Notes beside each file which of the functions that shared memory in these runs it has.
-    pub(super) fn note_functions(&self, runs: &Observations) -> Result<(), Failure> {
+    /// Notes beside each file which of the functions that shared memory in these runs it has, and which constraints are outdated.
+    pub(super) fn note_functions(&self, runs: &Observations, program: &Program) -> Result<(), Failure> {
         for (linked, own) in self.linked.iter().zip(functions_of(&self.linked, &self.project.cache())?) {
             let project = if self.is_in_place() || linked.is_library() { Project::of(&linked.path) } else { self.project.clone() };
-            let noted = project.note_functions(&runs.functions, &own);
+            let noted = project.note_functions(&runs.functions, &own).and_then(|()| project.note_outdated(program));
             // An installed library's folder may not be ours to write, which `store` has said.
             if self.is_in_place() || !linked.is_library() {
                 noted?;

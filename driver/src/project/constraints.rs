@@ -2,6 +2,7 @@
 
 use model::constraint::Constraint;
 use model::ids::SiteKey;
+use model::program::Program;
 use serde::{Deserialize, Serialize};
 
 use super::Project;
@@ -37,6 +38,9 @@ pub(crate) struct Stored {
     /// Whether it excludes only a result that differs from that of plain runs, and may be right. Its lock can then pause.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) precaution: bool,
+    /// Whether its code was gone at the last profile, so that a plan may lack it. It is enforced again if that code comes back.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) outdated: bool,
     pub(crate) enforce: Constraint,
 }
 
@@ -67,6 +71,14 @@ struct File {
 impl Project {
     pub(crate) fn constraints(&self) -> Result<Vec<Stored>, Failure> {
         Ok(self.entries(NAME, SCHEMA, |file: &File| file.schema)?.map(|file| file.constraint).unwrap_or_default())
+    }
+
+    /// Notes which constraints the code that was just profiled no longer has.
+    pub(crate) fn note_outdated(&self, profiled: &Program) -> Result<(), Failure> {
+        let (known, sites) = (self.constraints()?, std::cell::LazyCell::new(|| profiled.sites()));
+        let is_gone = |one: &Stored| one.enforce.sites().iter().any(|site| !sites.contains_key(site));
+        let all = Vec::from_iter(known.iter().map(|one| Stored { outdated: is_gone(one), ..one.clone() }));
+        if all == known { Ok(()) } else { self.store_constraints(&all) }
     }
 
     pub(crate) fn store_constraints(&self, constraints: &[Stored]) -> Result<(), Failure> {

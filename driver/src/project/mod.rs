@@ -12,7 +12,6 @@ pub(crate) mod functions;
 pub(crate) mod implicated;
 pub(crate) mod invocations;
 pub(crate) mod linked;
-pub(crate) mod load;
 mod memory_orders;
 pub(crate) mod overlapped;
 pub(crate) mod private;
@@ -26,4 +25,5 @@ pub(crate) mod witnesses;
 
 pub(crate) use folder::{Project, cannot_write, parse_plan, plan_in, plan_text, read_plan};
 pub(crate) use private::environment;
+pub(crate) use profiles::{layout, load};
 pub(crate) mod mutexes;

@@ -1,5 +1,8 @@
 //! Stored profiles, and what they say about one build. A profile belongs to code: whatever links the same functions can use it.
 
+pub(crate) mod layout;
+pub(crate) mod load;
+
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fs::File;
 use std::io::{BufReader, Read, Write};
@@ -13,8 +16,8 @@ use model::profile::Profile;
 use model::program::{Function, Program};
 use profiler::stored;
 
+use self::load::{as_passing, has_conflicts};
 use super::Project;
-use super::load::{as_passing, has_conflicts};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::{counted, pasted, readable};
@@ -136,13 +139,15 @@ impl Project {
     }
 }
 
-/// The other projects whose profiles count for one: those that a user names, or else its build tree.
+/// The other projects whose profiles count for one: those that a user names, with an export's folder of this file, or else its build tree.
 pub(crate) fn owners(project: &Project, named: &[PathBuf]) -> Vec<Project> {
     if named.is_empty() {
         return project.tree().into_iter().collect();
     }
     let folders = named.iter().filter_map(|place| Some(profile_in(place).ok()?.parent()?.to_owned()));
-    folders.map(|folder| Project { program: folder.with_extension(""), folder, shared: None }).collect()
+    // Inference refuses an export that cannot be read.
+    let exported = layout::exported_as(project, named).unwrap_or_default();
+    folders.map(|folder| Project { program: folder.with_extension(""), folder, shared: None }).chain(exported).collect()
 }
 
 /// The profile file that a user means by a build tree, a program's folder, a program or the file itself.

@@ -9,8 +9,8 @@ use model::observation::{Observations, Observed, Outcome};
 use model::pair::Meeting;
 use profiler::stored;
 
-use super::{Project, profiles};
 use crate::base::error::Failure;
+use crate::project::{Project, profiles};
 
 impl Project {
     fn load_path(&self) -> PathBuf {

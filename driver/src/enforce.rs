@@ -14,7 +14,7 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
 use crate::build::extracted::extracted;
-use crate::build::mechanisms::settle_copies;
+use crate::build::mechanisms::{settle_addresses, settle_copies};
 use crate::build::monitors::Monitors;
 use crate::build::variant;
 use crate::harden::refuse_output;
@@ -74,6 +74,7 @@ pub fn enforce(options: &Options, observer: Observer<'_>) -> Result<Enforced, Fa
         let program = extracted(&project, std::slice::from_ref(&linked), observer)?;
         settle_copies((&linked, &program), &mut plan, &project.cache(), (&name, observer))?;
     }
+    settle_addresses((&project, &linked), &mut plan, (&name, observer))?;
     let plan = linked.capture.record.hardened.is_some().then_some(plan);
     observer(Event::Building);
     let woven = monitors.weave(&linked, plan.as_ref(), None, &[])?;

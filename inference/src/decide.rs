@@ -19,7 +19,7 @@ pub use crate::locate::{Locator, MutexCalls, NOWHERE, Sought, Target};
 use crate::locks::select::{Selection, select};
 use crate::observed::lock_callbacks::with_lock_callbacks;
 pub use crate::options::Options;
-use crate::plan::{emit, orders};
+use crate::plan::{emit, orders, stand_in};
 use crate::pointers::indirect::resolved;
 use crate::pointers::points_to::PointsTo;
 use crate::pointers::wrapper::unwrapped;
@@ -198,6 +198,19 @@ pub fn demote(program: &Program, plan: &mut Hardening, repairs: &[LockId]) -> Ce
         (terms.class, terms.evidence) = (evidence::class([left]), set_of([left]));
     }
     certify(&analyzed(program).0, plan)
+}
+
+/// The plan with locks by type in place of those whose address cannot be had, and its certificate. A lock keeps its address if no code is
+/// seen to lock that mutex.
+#[doc(hidden)]
+#[must_use]
+pub fn without_addresses(program: &Program, plan: &Hardening, locks: &[LockId]) -> (Hardening, Certificate) {
+    let ((program, points_to), options) = (analyzed(program), Options::default());
+    let mut context = Context::of(&program, &points_to, &Observations::default(), &options);
+    context.execution.is_overlapped = true;
+    let mut plan = stand_in::by_type(&context, plan, locks);
+    let certificate = certify(&program, &mut plan);
+    (plan, certificate)
 }
 
 /// Gives each pair the tier that the checker finds.

@@ -28,7 +28,7 @@ use crate::build::extracted::extracted;
 use crate::build::recorded::outputs;
 use crate::build::runtime::Runtime;
 use crate::build::variant::Instrumented;
-use crate::build::{reliance, support};
+use crate::build::{mechanisms, reliance, support};
 use crate::project::linked::{self, Linked};
 use crate::project::{self, Project};
 
@@ -122,10 +122,12 @@ impl Subject {
         };
         let wraps_calls = arguments.last().is_some_and(|last| last.as_encoded_bytes().starts_with(model::overlap::ARGUMENT.as_bytes()));
         let mut subject = Self { program: program.to_owned(), project, linked, plan: None, has_own_host: host.is_some(), wraps_calls };
-        for Linked { path, capture } in subject.linked.iter().rev() {
+        for linked @ Linked { path, capture } in subject.linked.iter().rev() {
             if let Some(hardened) = &capture.record.hardened {
-                let plan = project::parse_plan(&hardened.plan, &format!("{}: its plan", path.display()), &capture.build)?;
+                let name = format!("{}: its plan", path.display());
+                let mut plan = project::parse_plan(&hardened.plan, &name, &capture.build)?;
                 reliance::verify([path, path], capture, &plan, observer)?;
+                mechanisms::settle_addresses((&subject.project, linked), &mut plan, (&name, observer))?;
                 subject.plan = subject.plan.into_iter().chain([plan]).reduce(joined);
             }
         }

@@ -3,7 +3,8 @@
 //! that of the checker.
 
 use capture::cache::Cache;
-use inference::decide::Sought;
+use inference::decide::{Sought, without_addresses};
+use model::certificate::Certificate;
 use model::hardening::{HARDENING_SCHEMA, Hardening, Mechanism};
 use model::ids::LockId;
 use model::pair::Rw;
@@ -11,11 +12,13 @@ use model::pass::Unlowered;
 use model::program::Program;
 use model::repair::{Lock, LockedAccess};
 
+use super::extracted::extracted;
 use super::witnessed::users;
 use super::{units, variant};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
+use crate::project::Project;
 use crate::project::linked::Linked;
 
 /// Makes an ordinary lock of each one whose mechanism `is_meant` and has no proof. Returns those, with the reasons.
@@ -65,19 +68,40 @@ pub(crate) fn locate(linked: &Linked, sought: &[Sought], cache: &Cache) -> Resul
     Ok(plan.locks.iter().map(|lock| !failed.contains_key(&lock.id)).collect())
 }
 
-/// Refuses a plan, read from the file `name`, with a lock that cannot be an atomic instruction or take its address.
+/// Makes an injected lock of each one whose address the passes refuse, in a plan that was read from `name`, with a warning for each.
+/// Earlier releases took mutexes that were not proven alive. Returns the new certificate if the plan has changed.
+pub(crate) fn settle_addresses(
+    (project, linked): (&Project, &Linked),
+    plan: &mut Hardening,
+    (name, observer): (&str, Observer<'_>),
+) -> Result<Option<Certificate>, Failure> {
+    let failed = unlowered(linked, &only(plan, |lock| plan.address(lock).is_some()), &project.cache())?;
+    if failed.is_empty() {
+        return Ok(None);
+    }
+    let mut program = extracted(project, std::slice::from_ref(linked), observer)?;
+    let _ = program.mark_blocking(&plan.blocking);
+    let (settled, certificate) = without_addresses(&program, plan, &Vec::from_iter(failed.keys().copied()));
+    if let Some((lock, why)) = failed.iter().find(|(lock, _)| !certificate.checked || settled.address(**lock).is_some()) {
+        let next = "restore its `address`, remove that access, or make a new plan with 'atomfix infer'";
+        return Err(Failure::usage(format!("{name}: {lock} cannot take its address: {why}"), next));
+    }
+    let next = if linked.capture.record.hardened.is_some() { "; the file itself still takes it, so harden it again" } else { "" };
+    for (lock, why) in failed {
+        let why = readable(&why);
+        observer(Event::Warning(&format!("{name}: {lock} is an injected lock, since its address is not proven safe: {why}{next}")));
+    }
+    *plan = settled;
+    Ok(Some(certificate))
+}
+
+/// Refuses a plan, read from the file `name`, with a lock that cannot be an atomic instruction.
 pub(crate) fn refuse_unlowered(file: (&Linked, &Program), plan: &Hardening, cache: &Cache, name: &str) -> Result<(), Failure> {
-    let is_atomic = |lock| plan.mechanism(lock) == Mechanism::Atomic;
-    let Some((lock, why)) = unproven(file, plan, cache, |lock| is_atomic(lock) || plan.address(lock).is_some())?.pop_first() else {
+    let Some((lock, why)) = unproven(file, plan, cache, |lock| plan.mechanism(lock) == Mechanism::Atomic)?.pop_first() else {
         return Ok(());
     };
-    Err(if is_atomic(lock) {
-        let next = "remove its line 'mechanism = \"atomic\"' to make it an ordinary lock";
-        Failure::usage(format!("{name}: {lock} cannot be an atomic instruction: {why}"), next)
-    } else {
-        let next = "restore its `address`, remove that access, or make a new plan with 'atomfix infer'";
-        Failure::usage(format!("{name}: {lock} cannot take its address: {why}"), next)
-    })
+    let next = "remove its line 'mechanism = \"atomic\"' to make it an ordinary lock";
+    Err(Failure::usage(format!("{name}: {lock} cannot be an atomic instruction: {why}"), next))
 }
 
 /// The locks that the checker or the passes refuse. The passes give the more exact reason.
@@ -87,10 +111,16 @@ fn unproven(
     cache: &Cache,
     is_meant: impl Fn(LockId) -> bool,
 ) -> Result<Unlowered, Failure> {
+    let meant = only(plan, is_meant);
+    Ok(inference::check::unproven(program, &meant).into_iter().chain(unlowered(linked, &meant, cache)?).collect())
+}
+
+/// A plan with only some of its locks.
+fn only(plan: &Hardening, is_meant: impl Fn(LockId) -> bool) -> Hardening {
     let mut meant = plan.clone();
     meant.locks.retain(|lock| lock.enabled && is_meant(lock.id));
     (meant.blocking, meant.endings) = Default::default();
-    Ok(inference::check::unproven(program, &meant).into_iter().chain(unlowered(linked, &meant, cache)?).collect())
+    meant
 }
 
 fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache) -> Result<Unlowered, Failure> {

@@ -1,8 +1,8 @@
 //! Joins the claims into the locks of each class, orders these, and places their operations.
 
 mod grow;
-mod order;
-mod place;
+pub(crate) mod order;
+pub(crate) mod place;
 
 mod coarsen;
 mod repairs;

@@ -27,7 +27,7 @@ use crate::observed::totals::Frontier;
 use crate::regions::region::{Region, measured};
 
 /// Merges and hoists until nothing changes. The result is in lock order, and comes before `inner`.
-pub(super) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group], allowance: Allowance) -> Vec<Group> {
+pub(crate) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group], allowance: Allowance) -> Vec<Group> {
     let (mut typed, keyed): (Vec<Group>, Vec<Group>) = groups.into_iter().partition(|group| group.key == Key::Type);
     let scopes: Vec<&Region> = keyed.iter().chain(inner).flat_map(|group| group.regions.iter().chain(&group.hoists)).collect();
     let later = nesting.with_callers(keyed.iter().chain(inner).filter(|group| !group.only_keeps()).flat_map(Group::acquirers));

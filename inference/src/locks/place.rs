@@ -22,7 +22,7 @@ use crate::place::operation::{BetweenWrites, Demand, Placement, place};
 use crate::regions::region::Region;
 
 /// Places one lock.
-pub(super) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
+pub(crate) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
     let pairs = group.regions.iter().map(|region| (region, Origin::Pair));
     let regions: Vec<(&Region, Origin)> = pairs.chain(group.hoists.iter().map(|region| (region, Origin::Hoist))).collect();
     let exclusive = exclusive_points(nesting, group);

@@ -16,6 +16,12 @@ pub(crate) struct Labels {
 }
 
 impl Labels {
+    /// Those that none of these operations has.
+    pub(crate) fn after<'o>(operations: impl Iterator<Item = &'o Operation>) -> Self {
+        let next = |operation: &Operation| if let Action::Acquire(_, label) = operation.action { label.index() + 1 } else { 0 };
+        Self { next: operations.map(next).max().unwrap_or(0) }
+    }
+
     fn fresh(&mut self) -> Label {
         self.next += 1;
         Label::new(self.next - 1)

@@ -5,3 +5,5 @@ pub(crate) mod orders;
 pub(crate) mod emit;
 
 pub(crate) mod explain;
+
+pub(crate) mod stand_in;

@@ -7,6 +7,7 @@
 
 use std::collections::BTreeSet;
 
+use model::address::Address;
 use model::ids::{FunctionId, NodeId, PointerId};
 use model::pointer::Flow;
 use model::program::{NodeKind, Place};
@@ -124,12 +125,11 @@ pub(crate) fn shared_by(holds: &Holds<'_>, uses: &BTreeSet<Point>) -> Part {
     Part { regions: spanning(holds, uses, &|point| holds.is_locked(point)), ..Part::default() }
 }
 
-/// The critical sections of global mutexes around some nodes, each from its lock to one of its unlocks.
-pub(super) fn global_sections(holds: &Holds<'_>, points: &BTreeSet<Point>) -> Vec<Region> {
+/// The critical sections of some mutexes around some nodes, each from its lock to one of its unlocks.
+pub(crate) fn sections_around(holds: &Holds<'_>, points: &BTreeSet<Point>, is_meant: &dyn Fn(&Address) -> bool) -> Vec<Region> {
     let context = holds.context;
     let begins = |point: Point| {
-        let own =
-            holds.at(point).filter(|(since, mutex)| since.index() != 0 && mutex.name.as_ref().is_some_and(|name| holds.is_global(name)));
+        let own = holds.at(point).filter(|(since, mutex)| since.index() != 0 && mutex.name.as_ref().is_some_and(is_meant));
         own.map(move |&(since, _)| (point.0, since))
     };
     let mut found = Vec::new();

@@ -8,7 +8,7 @@ use model::hardening::Class;
 use model::ids::FunctionId;
 use predictor::ordered::Gather;
 
-use super::extent::{extent, global_sections, search, shared_by, up_to_locks};
+use super::extent::{extent, search, sections_around, shared_by, up_to_locks};
 use super::fault::{Fault, Lack, calls_in, lacks};
 use super::guard::{Guarded, Guards};
 use super::recheck::relying_locks;
@@ -206,5 +206,8 @@ fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, all: &[Uses<'_>], 
     }
     rivals.retain(|point| held.holds.context.code.is_open(point.0));
     // In place of a global mutex, the lock keeps no thread waiting that the mutex would not.
-    (!rivals.is_empty()).then(|| Part { hoists: global_sections(held.holds, &rivals), ..shared_by(held.holds, &rivals) })
+    (!rivals.is_empty()).then(|| Part {
+        hoists: sections_around(held.holds, &rivals, &|name| held.holds.is_global(name)),
+        ..shared_by(held.holds, &rivals)
+    })
 }

@@ -1,0 +1,98 @@
+//! Makes a lock by type of a stored lock whose address the passes refuse. It needs no profile, so all code counts as concurrent.
+//!
+//! The lock is held where it was. If it took a mutex, all that this mutex excluded now shares it: the critical sections, and the regions
+//! of other locks that take or keep the mutex.
+
+use std::collections::BTreeSet;
+
+use model::address::Address;
+use model::hardening::Hardening;
+use model::ids::{LockId, NodeId};
+use model::pair::Mode;
+use model::plan::{Action, At};
+use model::repair::{Key, Lock};
+use predictor::ordered::{Arrange, Gather};
+
+use crate::base::sets::Set;
+use crate::calls::program_lock::ProgramLocks;
+use crate::check::machine::{AllOperations, arriving, operations};
+use crate::claim::Part;
+use crate::context::Context;
+use crate::held::holds::Holds;
+use crate::held::nesting::{Nesting, Paths};
+use crate::locks::order::resolve;
+use crate::locks::place::placements;
+use crate::mechanism::group::{Allowance, Group};
+use crate::observed::code::Point;
+use crate::observed::totals::Frontier;
+use crate::place::actions::{Labels, operations_of};
+use crate::regions::loops::Loops;
+use crate::regions::region::{measured, single};
+use crate::sources::discipline::extent::{sections_around, shared_by};
+
+/// The plan with these locks by type. One stays as it is if no code is seen to lock its mutex, since it would then exclude nothing.
+pub(crate) fn by_type(context: &Context<'_>, old: &Hardening, locks: &[LockId]) -> Hardening {
+    let (code, loops) = (&context.code, Loops::of(context));
+    let program_locks = ProgramLocks::of(code.program, &code.calls, &code.flows);
+    let [possible, named] = [Paths::Possible, Paths::Named].map(|paths| Nesting::of(context, &program_locks, &loops, paths));
+    let (holds, all) = (Holds::of(&possible), operations(&old.plan()));
+    let named = named.with_sections(|function| holds.sections(function));
+    let (mut plan, mut labels) = (old.clone(), Labels::after(old.locks.iter().flat_map(|lock| &lock.operations)));
+    for lock in plan.plan.locks.iter_mut().filter(|lock| locks.contains(&lock.id)) {
+        let mut parts = held(context, &all, lock);
+        if let Some(address) = old.address(lock.id).filter(|_| lock.by == Key::Mutex) {
+            let Some(rivals) = rivals(&holds, (old, &all), address) else { continue };
+            parts.push(rivals);
+        }
+        let mut group = Group::default();
+        parts.into_iter().for_each(|part| group.cover(context, part));
+        let group = resolve(&named, vec![group], &[], Allowance::UNLIMITED).swap_remove(0);
+        let placed = placements(context, &named, &group);
+        lock.operations =
+            placed.iter().flat_map(|(&function, own)| operations_of(code.program.function(function), own, &mut labels)).collect();
+        lock.operations.arrange_by(Ord::cmp);
+        (lock.by, lock.resumes) = (Key::Type, !group.hoists.is_empty());
+        plan.terms.entry(lock.id).or_default().address = None;
+    }
+    plan
+}
+
+/// A part for each acquisition of a lock, up to where the hold may end.
+fn held(context: &Context<'_>, all: &AllOperations, lock: &Lock) -> Vec<Part> {
+    let (code, mut parts) = (&context.code, Vec::new());
+    for function in code.calls.functions() {
+        let (body, flow) = (code.program.function(function), code.flow(function));
+        let Some(own) = all.get(&(lock.id, body.key)) else { continue };
+        let arriving = arriving(body, own);
+        let is_held = |node: &NodeId| arriving.get(node).into_iter().flatten().any(|&hold| own.after(At::Before(*node), hold).is_some());
+        let (within, outside): (Vec<NodeId>, Vec<NodeId>) = flow.nodes().partition(is_held);
+        let outside: Set<NodeId> = outside.into_iter().collect();
+        let ends = |&from: &NodeId| flow.successors(from).iter().any(|&to| outside.contains(to) || !own.at(At::Edge(from, to)).is_empty());
+        for &head in &within {
+            let Some(&Action::Acquire(mode, _)) = own.at(At::Before(head)).last() else { continue };
+            let region = |tail| Some(measured(context, Frontier { function, head, tail }, flow.between(head, tail, &outside)?));
+            let tails = within.iter().copied().filter(|&tail| tail != head).filter(ends);
+            let regions = tails.filter_map(region).chain([single(context, (function, head))]).collect();
+            parts.push(Part { regions, is_exclusive: mode != Mode::R, ..Part::default() });
+        }
+    }
+    parts
+}
+
+/// The code that runs under the mutex at an address, if the program has any.
+fn rivals(holds: &Holds<'_>, (plan, all): (&Hardening, &AllOperations), address: &Address) -> Option<Part> {
+    let (context, mut names) = (holds.context, holds.names().gather::<BTreeSet<&Address>>());
+    names.retain(|name| holds.routes(name).contains(address));
+    let routes: BTreeSet<Address> = names.iter().flat_map(|name| holds.routes(name)).gather();
+    let is_locked = |point: Point| holds.names_at(point).any(|name| names.contains(name));
+    let locked: BTreeSet<Point> = context.code.all_points().filter(|&point| is_locked(point)).gather();
+    // A function that returns with the mutex has no whole section.
+    let mut part = shared_by(holds, &locked.iter().copied().filter(|&point| !context.code.node(point).accesses().is_empty()).gather());
+    part.hoists = sections_around(holds, &locked, &|name| names.contains(name));
+    for other in plan.locks.iter().filter(|other| other.by == Key::Mutex) {
+        let mut regions = Vec::from_iter(held(context, all, other).into_iter().flat_map(|own| own.regions));
+        regions.retain(|region| plan.address(other.id).map_or_else(|| region.points().any(is_locked), |taken| routes.contains(taken)));
+        part.regions.extend(regions);
+    }
+    (!locked.is_empty()).then_some(part)
+}

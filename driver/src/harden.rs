@@ -271,6 +271,7 @@ pub(crate) fn named_plan(
     let (name, cache) = (path.display().to_string(), project.cache());
     mechanisms::settle_copies((linked, &program), &mut plan, &cache, (&name, observer))?;
     mechanisms::refuse_unlowered((linked, &program), &plan, &cache, &name)?;
+    let certificate = mechanisms::settle_addresses((project, linked), &mut plan, (&name, observer))?.unwrap_or(certificate);
     Ok((plan, certificate))
 }
 

@@ -92,6 +92,8 @@ pub(crate) struct Guard<'a> {
     pub(crate) name: Option<&'a Address>,
     /// The addresses by which it may be taken, the best first.
     pub(crate) routes: Vec<Address>,
-    /// Finds its critical sections, which an injected lock must exclude too. `None` if the claim does not justify that they pay for one.
+    /// Whether the evidence is only enough to take it. An injected lock then stands in only where the mutex is in reach, and not proven alive.
+    pub(crate) is_doubtful: bool,
+    /// Finds its critical sections, which an injected lock must exclude too. `None` if such a lock would add nothing.
     pub(crate) sections: Box<dyn Fn() -> Option<Part> + 'a>,
 }

@@ -258,3 +258,40 @@ int main(void) {
         assert!(!sandbox.read("app.atomfix/plan.toml").contains("class = \"repair\""));
     }
 }
+
+/// `more` has functions that lack the mutex. The two `calls` overlap if the program has an argument, which the profile has not.
+fn stock(flags: &[&str], more: &str, [one, other]: [&str; 2]) -> (Sandbox, String) {
+    let source = include_str!("shipped/stock.c").replace("MORE;", more).replace("ONE;", one).replace("OTHER;", other);
+    let sandbox = built("app.c", &source, flags);
+    let said = sandbox.shell("atomfix profile ./app --runs 3 --no-experiments && atomfix harden ./app -v -o hard").has(0, &[]);
+    (sandbox, said.out)
+}
+
+#[test]
+fn a_function_with_an_injected_lock_excludes_one_that_takes_the_mutex() {
+    let more = "void early(struct stock *s) { s->count--; LOCK, s->calls++, UNLOCK; }\nvoid never(struct stock *s) { s->count--; }";
+    let (sandbox, said) = stock(&["-DPOINTED"], more, ["early(s);", "never(s);"]);
+    assert!(said.contains(TAKES) && said.contains("2 precautions"), "{said}");
+    sandbox.shell("atomfix check ./hard --require-complete -- overlap").has(0, &["assert at", "hard: no failure found"]);
+}
+
+#[test]
+fn functions_whose_callee_may_not_use_the_object_get_an_injected_lock() {
+    let more = "static void take(struct stock *s, int n) { if (n) s->count -= n; }
+        void locked(struct stock *s) { LOCK, take(s, 0), UNLOCK; }
+        void one(struct stock *s) { take(s, 1); }
+        void other(struct stock *s) { take(s, 1); }";
+    let (sandbox, said) = stock(&[], more, ["locked(s), one(s);", "other(s);"]);
+    assert!(said.contains("(one)") && said.contains("(other)") && !said.contains("without a lock"), "{said}");
+    sandbox.shell("atomfix check ./hard --require-complete -- overlap").has(0, &["assert at", "hard: no failure found"]);
+}
+
+#[test]
+fn a_function_that_holds_another_lock_gets_an_injected_one_or_is_named() {
+    let more = "static pthread_mutex_t m; void wrong(struct stock *s) { pthread_mutex_lock(&m), s->count--, pthread_mutex_unlock(&m); }";
+    let (sandbox, _) = stock(&["-DPOINTED"], more, ["wrong(s);", "wrong(s);"]);
+    sandbox.shell("atomfix check ./hard --require-complete -- overlap").has(0, &["assert at", "hard: no failure found"]);
+    let (_, said) = stock(&["-DREADERS"], more, ["wrong(s);", "wrong(s);"]);
+    let lines = ["not protected: 1 region with inconsistent locking", "(wrong): it lacks a mutex that cannot be taken there"];
+    assert!(lines.iter().all(|line| said.contains(line)), "{said}");
+}

@@ -16,19 +16,20 @@ use super::precautions::precautions;
 use super::promote::{self, Located};
 use super::repairs::{Repairs, repairs};
 use crate::calls::program_lock::ProgramLocks;
-use crate::claim::Data;
+use crate::claim::{Data, Part};
 use crate::context::Context;
 use crate::held::holds::Holds;
 use crate::held::inversions::inversions;
 use crate::held::nesting::{Nesting, Paths};
 use crate::mechanism::atomic::{add_other_updates, cover, sequences};
-use crate::mechanism::choose::{build, keys};
+use crate::mechanism::choose::{build, keys, refusals};
 use crate::mechanism::group::{Allowance, Group};
 use crate::observed::code::Point;
+use crate::observed::totals::Frontier;
 use crate::place::operation::Placement;
 use crate::regions::loops::Loops;
 use crate::regions::refusal::Refusal;
-use crate::regions::region::Region;
+use crate::regions::region::{Region, single};
 use crate::sources::discipline::guard::Guards;
 use crate::sources::discipline::unguarded::Cover;
 use crate::sources::discipline::uses::uses;
@@ -68,7 +69,7 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
     let mut repairs = repairs(&holds, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
     let named = named.with_sections(|function| holds.sections(function));
-    let mut claimed = beyond_pairs(&holds, &repairs, candidates);
+    let (mut claimed, mut unlocked) = beyond_pairs(&holds, &repairs, candidates);
     ignored.leave(&mut claimed, candidates);
     promote::locks(&holds, &collisions, &mut claimed);
     let (witnessed, suspects) = claimed.into_iter().partition(|group| group.class() == Class::Repair);
@@ -111,6 +112,10 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
             chosen[n].group.evidence.insert(Evidence::CheapRace);
         }
     }
+    let is_locked = |at: Point| chosen.iter().any(|lock| lock.group.usage.contains_key(&at));
+    let mut known: BTreeSet<Frontier> = candidates.iter().map(|candidate| candidate.frontier).collect();
+    unlocked.retain(|region| known.insert(region.frontier) && !possible.is_within(region.head(), is_locked));
+    candidates.extend(unlocked);
     let is_gated = |points: &[Point; 2]| always_on.iter().any(|group| points.iter().all(|point| group.usage.contains_key(point)));
     let inversions = inversions(&holds).into_iter().filter(|points| !is_gated(points)).collect();
     let repaired = chosen.iter().map(|lock| &lock.group).filter(|group| group.class() == Class::Repair);
@@ -118,10 +123,11 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
     Selection { locks: chosen, inversions, collisions, used_rules: ignored.used }
 }
 
-/// The locks of the witnesses and of the discipline.
-fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candidate>) -> Vec<Group> {
+/// The locks of the witnesses and of the discipline, and a refusal for each of their regions that may be left without one.
+fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candidate>) -> (Vec<Group>, Vec<Candidate>) {
     let (context, uses, guards) = (holds.context, uses(holds), Guards::of(holds));
-    let mut shown = Vec::from_iter(build(context, &witnesses::claims(holds, &uses), candidates).into_iter().map(|(_, group)| group));
+    let witnessed = witnesses::claims(holds, &uses);
+    let mut shown = Vec::from_iter(build(context, &witnessed, candidates).into_iter().map(|(_, group)| group));
     // A guard adds nothing to an atomic instruction on the same accesses.
     let is_atomic = |guard: &Group| repairs.atomic.iter().any(|repair| guard.usage.keys().all(|at| repair.usage.contains_key(at)));
     shown.retain(|group| group.class() == Class::Repair || !is_atomic(group));
@@ -157,6 +163,15 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
             precaution.absorb(context, Group { candidates: Vec::new(), data: Data::default(), evidence: BTreeSet::new(), ..repair });
         }
     }
+    // One that takes the mutex is a critical section like any other.
+    for ((guard, _), group) in &mut by_guard {
+        let routes = guard.map(|guard| holds.routes(guard)).unwrap_or_default();
+        let takes = |own: &&Group| own.takes_mutex() && own.address.as_ref().is_some_and(|address| routes.contains(address));
+        for taker in taking.iter().chain(known()).filter(takes) {
+            let regions = taker.accesses().map(|access| single(context, access)).chain(taker.regions.iter().cloned()).collect();
+            group.cover(context, Part { regions, ..Part::default() });
+        }
+    }
     let mut by_function = BTreeMap::new();
     for (_, gap @ Group { key, .. }) in build(context, &gaps::claims(holds, candidates, &is_closed), candidates) {
         let alike = by_function.entry((gap.regions[0].frontier.function, gap.class(), key));
@@ -168,7 +183,7 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
     let has_lock = |at: Point| by_type.iter().any(|group| group.usage.contains_key(&at));
     let statics = witnesses::statics::claims(holds, &uses, &has_lock);
     all.extend(build(context, &statics, candidates).into_iter().map(|(_, group)| group));
-    all
+    (all, [&witnessed, &missing].into_iter().flat_map(|claims| refusals(context, claims)).collect())
 }
 
 /// Adds a precaution to a guard that takes the same mutex at one of its nodes, or else returns it. A race at either shows that the function

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::address::Address;
-use model::repair::Key;
+use model::repair::{Key, Risk};
 use predictor::ordered::{Gather, set_of};
 
 use super::atomic::sequences;
@@ -17,6 +17,7 @@ use crate::context::Context;
 use crate::evidence;
 use crate::held::holds::{Holds, is_other_lock};
 use crate::locate::{MutexCalls, Question, Sought};
+use crate::regions::refusal::Refusal;
 use crate::sources::pairs::candidate::{Candidate, Unit};
 use crate::sources::pairs::ruled;
 
@@ -55,20 +56,32 @@ pub(crate) fn addressed(holds: &Holds<'_>, candidates: &[Candidate], groups: Vec
 /// The locks of claims that are no pairs of the profile, each with its claim. The regions that they list are added to the candidates.
 pub(crate) fn build<'c, 'a>(context: &Context<'_>, claims: &'c [Claim<'a>], all: &mut Vec<Candidate>) -> Vec<(&'c Claim<'a>, Group)> {
     let can_reserve = !claims.is_empty() && can_reserve(context);
-    let of_mutexes = claims.iter().filter(|_| can_reserve).flat_map(mutex::questions);
+    let of_mutexes = claims.iter().filter(|_| can_reserve).flat_map(|claim| mutex::questions(context, claim));
     let located = &locate(context, of_mutexes.chain(claims.iter().flat_map(object::questions)).gather());
     let mut found = Vec::new();
     for claim in claims {
         let (by_mutex, risk) = (can_reserve.then(|| mutex::locks(context, claim, located)).flatten(), evidence::risk(claim.evidence));
         // Atomic instructions stand in for a lock by type, and keep objects apart at less cost.
         let cheapest = |typed: Group| by_object(context, claim, located).filter(|_| sequences(context, &typed).is_none()).unwrap_or(typed);
-        for mut group in by_mutex.unwrap_or_else(|| Vec::from_iter(by_type(context, claim).map(cheapest))) {
+        let injected = || mutex::may_stand_in(claim, located).then(|| by_type(context, claim)).flatten().map(cheapest);
+        for mut group in by_mutex.unwrap_or_else(|| Vec::from_iter(injected())) {
             for candidate in group.listed.drain(..).map(|region| ruled::listed(context, &region, &claim.data, risk)) {
                 group.candidates.extend(candidate.region.is_ok().then_some(all.len()));
                 all.push(candidate);
             }
             found.extend((!group.candidates.is_empty()).then(|| (claim, Group { risks: set_of([risk]), ..group })));
         }
+    }
+    found
+}
+
+/// The regions that claims with a guard list, each refused as if it had got no lock.
+pub(crate) fn refusals(context: &Context<'_>, claims: &[Claim<'_>]) -> Vec<Candidate> {
+    let mut found = Vec::new();
+    for claim in claims.iter().filter(|claim| claim.guard.is_some()) {
+        let listed =
+            claim.parts.iter().flat_map(|part| &part.listed).map(|own| ruled::listed(context, own, &claim.data, Risk::Opportunity));
+        found.extend(listed.filter(|own| own.region.is_ok()).map(|own| Candidate { region: Err(Refusal::MutexOutOfReach), ..own }));
     }
     found
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::address::Address;
 use model::ids::NodeId;
 use model::operation::Effect;
 use model::program::Callee;
@@ -37,11 +38,28 @@ pub(super) fn locks(context: &Context<'_>, claim: &Claim<'_>, located: &BTreeSet
     Some(found.into_iter().map(|(route, own)| Group { address: route.cloned(), ..Group::of(context, claim, Key::Mutex, own) }).collect())
 }
 
-/// The nodes of a claim that may have to name the mutex.
-pub(super) fn questions<'c>(claim: &'c Claim<'_>) -> impl Iterator<Item = Question<'c>> {
-    let takings = claim.parts.iter().filter_map(|part| if let Entry::Takes(taking) = &part.entry { Some(taking) } else { None });
-    let nodes = takings.flat_map(|own| own.nodes.iter().flatten().chain(own.stacks.iter().flatten().map(|(call, _)| call)));
-    nodes.flat_map(|&node| claim.guard.iter().flat_map(|guard| &guard.routes).map(move |route| (Key::Mutex, route, node)))
+/// Whether a claim is worth an injected lock. A doubtful one is if it could compute the mutex's address, and only lacks the proof that
+/// there is one: the mutex lies behind a pointer, or in an object that a callee uses on some paths.
+pub(super) fn may_stand_in(claim: &Claim<'_>, located: &BTreeSet<Question<'_>>) -> bool {
+    let is_in_reach = |route| {
+        let names = |&at: &Point| [Key::Mutex, Key::Object].iter().any(|&by| located.contains(&(by, route, at)));
+        matches!(route, Address::Behind { .. }) || takings(claim).any(|own| own.nodes.iter().all(|any| any.iter().any(names)))
+    };
+    claim.guard.iter().all(|guard| !guard.is_doubtful || guard.routes.iter().any(is_in_reach))
+}
+
+/// The nodes of a claim that may have to name the mutex, and the calls of a doubtful one that may be given its object.
+pub(super) fn questions<'c>(context: &Context<'_>, claim: &'c Claim<'_>) -> Vec<Question<'c>> {
+    let (Some(guard), mut found) = (&claim.guard, Vec::new()) else { return Vec::new() };
+    for &node in takings(claim).flat_map(|own| own.nodes.iter().flatten().chain(own.stacks.iter().flatten().map(|(call, _)| call))) {
+        let object = (guard.is_doubtful && context.code.call(node).is_some()).then_some(Key::Object);
+        found.extend(object.into_iter().chain([Key::Mutex]).flat_map(|by| guard.routes.iter().map(move |route| (by, route, node))));
+    }
+    found
+}
+
+fn takings<'c>(claim: &'c Claim<'_>) -> impl Iterator<Item = &'c Taking> {
+    claim.parts.iter().filter_map(|part| if let Entry::Takes(taking) = &part.entry { Some(taking) } else { None })
 }
 
 /// The part with the nodes that take the mutex, or else the calls around it that do.

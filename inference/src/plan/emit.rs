@@ -159,7 +159,8 @@ fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<RefusedPair> 
         candidates.iter().filter_map(|candidate| Some((candidate, candidate.region.as_ref().err()?))).collect();
     all.arrange_by_key(|(candidate, why)| (is_not_atomic(why), **why == Refusal::Waits, candidate.risk, candidate.frontier));
     let refused = |(candidate, why): (&Candidate, &Refusal)| RefusedPair {
-        risk: Some(if candidate.is_tentative { Risk::Opportunity } else { candidate.risk }),
+        risk: Some(if candidate.is_tentative { Risk::Opportunity } else { candidate.risk })
+            .filter(|risk| *why != Refusal::MutexOutOfReach || risk.ignores_budget()),
         why: why.to_string(),
         variable: subject(context, candidate),
         from: context.code.text(candidate.head()),

@@ -26,6 +26,8 @@ pub(crate) enum Refusal {
     Threshold(&'static str),
     Ignored,
     InDependency,
+    /// It lacks a mutex that it cannot take, and is not worth an injected lock.
+    MutexOutOfReach,
 }
 
 impl fmt::Display for Refusal {
@@ -46,6 +48,9 @@ impl fmt::Display for Refusal {
             }
             Self::OverVariableBudget(count) => write!(f, "over budget: {count:.0} lock operations a run on its variable (--budget)"),
             Self::InDependency => f.write_str("it lies in a dependency of an async program"),
+            Self::MutexOutOfReach => {
+                f.write_str("it lacks a mutex that cannot be taken there, and the evidence is too weak for an injected lock")
+            }
             Self::Ignored => f.write_str("atomfix.toml says to ignore it"),
             Self::Threshold(option) => write!(f, "it is below the threshold of {option}"),
         }

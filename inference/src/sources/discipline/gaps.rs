@@ -46,7 +46,7 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, candidates: &[Candidate], is_clos
         let evidence = ruled::required(context, &gap, &data).unwrap_or(Evidence::Break);
         let entry = if holds.is_reservable(unlock) { Entry::Keeps(set_of([unlock])) } else { Entry::Impossible };
         let part = Part { regions: vec![gap.clone()], listed: vec![gap], is_exclusive: !reads, entry, ..Part::default() };
-        Claim { parts: vec![part], data, guard: Some(Guard { name, routes: Vec::new(), sections }), evidence }
+        Claim { parts: vec![part], data, guard: Some(Guard { name, routes: Vec::new(), is_doubtful: false, sections }), evidence }
     };
     all_gaps(holds).filter(|(_, gap)| !is_closed(gap) && !is_excused(gap)).map(claim).collect()
 }

@@ -184,23 +184,20 @@ fn claim<'a>(one: Deviation<'a, '_>, all: &'a [Uses<'a>]) -> Option<Claim<'a>> {
     // During initialization no pointer leads to the mutex yet.
     let mut routes = one.held.routes(one.uses.record());
     routes.retain(|route| !matches!(route, Address::Behind { .. }) || !one.may_initialize());
-    let guard = Some(Guard { name: Some(one.held.guard), routes, sections: Box::new(move || sections(&one, all, &covered)) });
+    let is_global = one.held.holds.is_global(one.held.guard) && one.faulty.iter().all(|&point| one.held.is_bare(point));
+    let is_clear = one.is_sole || is_global || one.evidence == Some(Evidence::ConfirmedBreak);
+    let is_doubtful = !is_clear || one.fault == Fault::HoldsAnother || one.may_initialize();
+    let guard = Some(Guard { name: Some(one.held.guard), routes, is_doubtful, sections: Box::new(move || sections(&one, all, &covered)) });
     Some(Claim { parts: vec![Part { regions, listed, is_exclusive: true, entry, ..Part::default() }], data, guard, evidence })
 }
 
-/// The critical sections that use the same data as the `covered` nodes, if the deviation is worth a lock that they all pay for.
-/// That of a function which they call would make them exclusive too.
+/// The critical sections that use the same data as the `covered` nodes.
+/// The lock of a function which they call would make them exclusive too.
 fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, all: &[Uses<'_>], covered: &BTreeSet<Point>) -> Option<Part> {
-    let is_global = held.holds.is_global(held.guard) && one.faulty.iter().all(|&point| held.is_bare(point));
-    let is_confirmed = one.evidence == Some(Evidence::ConfirmedBreak);
-    // Few functions at fault show that a mutex behind a pointer is alive, so the others need no more evidence than they would to take it.
-    let is_pointed = held.routes(one.uses.record()).iter().any(|route| matches!(route, Address::Behind { .. }));
-    if !(one.is_sole || is_global || is_confirmed || is_pointed) || one.fault == Fault::HoldsAnother || one.may_initialize() {
-        return None;
-    }
     let mut rivals = &one.aliased | &held.virtual_calls();
-    for contexts in all.iter().map(|uses| held.contexts(uses.points())) {
-        if nodes_of(held.holds, one.function, &contexts).iter().any(|point| covered.contains(point)) {
+    for uses in all {
+        let (contexts, under_another) = (held.contexts(uses.points()), uses.points().filter(|_| one.fault == Fault::HoldsAnother));
+        if nodes_of(held.holds, one.function, &contexts).into_iter().chain(under_another).any(|point| covered.contains(&point)) {
             rivals.extend(contexts.holding);
         }
     }

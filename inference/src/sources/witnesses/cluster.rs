@@ -218,7 +218,12 @@ impl<'a> Cluster<'a> {
             let all = named.chain(inner.into_iter().filter(|&point| has_unnamed && holds.is_locked(point)));
             Some(shared_by(holds, &all.filter(|point| context.code.is_open(point.0)).gather()))
         });
-        Claim { parts, data, guard: has_guard.then_some(Guard { name: names.first().copied().flatten(), routes, sections }), evidence }
+        Claim {
+            parts,
+            data,
+            guard: has_guard.then_some(Guard { name: names.first().copied().flatten(), routes, is_doubtful: false, sections }),
+            evidence,
+        }
     }
 
     fn parts(&self, has_guard: bool, needs_lock: bool) -> Vec<Part> {

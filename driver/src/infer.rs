@@ -116,13 +116,23 @@ pub fn plan_in(path: &Path) -> Result<Hardening, Failure> {
     project::plan_in(path)
 }
 
-/// The failures that the stored constraints of a program were made against, if its inferred plan enforces all of these.
+/// The failures that the stored constraints of a program were verified against, if its inferred plan enforces all of these.
 #[must_use]
 pub fn repaired_failures(program: &Path, inferred: &Inferred) -> Vec<String> {
     let plan = &inferred.plan;
     let lacks_one = plan.refused.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget));
     let stored = Project::of(program).constraints().ok().filter(|_| inferred.unused.is_empty() && !lacks_one);
-    stored.into_iter().flatten().filter(|known| !known.precaution).map(|known| known.failure).collect::<BTreeSet<_>>().into_iter().collect()
+    let verified = stored.into_iter().flatten().filter(|known| !known.precaution && !known.unverified);
+    Vec::from_iter(verified.map(|known| known.failure).collect::<BTreeSet<_>>())
+}
+
+/// The failures whose stored repairs no search has verified.
+#[doc(hidden)]
+#[must_use]
+pub fn unverified_failures(program: &Path) -> BTreeSet<String> {
+    let stored = Project::of(program).constraints().unwrap_or_default();
+    let failures = |unverified| stored.iter().filter(move |own| !own.precaution && own.unverified == unverified).map(|own| &own.failure);
+    failures(true).filter(|&failure| failures(false).all(|verified| verified != failure)).cloned().collect()
 }
 
 /// Explains what inference makes of the accesses at `place`: `FILE:LINE`, `FILE:LINE:COLUMN` or a site key. Stores no plan.

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use driver::fix::{Justified, Repaired, cut_short, unrepaired_failures};
-use driver::infer::{Inferred, Options, Planned, repaired_failures};
+use driver::infer::{Inferred, Options, Planned, repaired_failures, unverified_failures};
 use driver::wording::{counted, data_name, means, not_covered, pasted, readable, span};
 use inference::repair::DEFAULT_OVERHEAD;
 use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
@@ -34,9 +34,12 @@ pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, limit
     );
 }
 
-/// Prints the failures that `profile` could not repair, and what it did not finish.
+/// Prints the failures that `profile` could not repair, those whose repair is a guess, and what it did not finish.
 pub(crate) fn show_unrepaired(options: &Options) {
     unrepaired_failures(&options.program).iter().for_each(|failure| println!("found by `profile`, and not repaired: {failure}"));
+    unverified_failures(&options.program)
+        .iter()
+        .for_each(|failure| println!("not verified by a search: the repair of {}", readable(failure)));
     cut_short(&options.program, &options.profiles).iter().for_each(|what| println!("cut short by `profile`: {what}"));
 }
 

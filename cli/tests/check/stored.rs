@@ -79,6 +79,10 @@ fn a_failure_that_no_search_finds_is_blamed_on_the_pair_that_its_schedule_interl
     let sandbox = compiled(&(source.replace("stock = getenv(\"SCARCE\") ? 1 : words;", wait) + opens));
     sandbox.shell("atomfix profile ./app --seed 1 --runs 4 --no-experiments; atomfix check ./app --spurious --until-failure").has(1, &[]);
     sandbox.shell(HARDEN).has(0, &["repair, not verified by a search: one lock around app.c:11 (buy)", "1 repair, always on"]);
+    for command in [HARDEN, "atomfix infer ./app"] {
+        let said = sandbox.shell(command).has(0, &["not verified by a search: the repair of assert at app.c:10"]);
+        assert!(!said.out.contains("repaired:"), "{}", said.out);
+    }
     assert!(!sandbox.shell("atomfix check ./hard --spurious").has(0, &["1 failure gone"]).out.contains("only precautions"));
 }
 

@@ -42,8 +42,16 @@ pub(super) fn blame(original: &Runner<'_>, parts: &[Part], replayed: &Explored, 
         let text = conclusion::schedule(original, replayed, found, &original.sources()).to_string();
         let (summary, schedule) = (proposals::summary(&code, &best.constraint), schedule_name(&text));
         let precaution = is_difference(found.kind) && !part.inputs.is_unserializable(&best.constraint);
-        let entry =
-            Stored { summary, failure: title.to_owned(), schedule, as_pairs: true, precaution, outdated: false, enforce: best.constraint };
+        let entry = Stored {
+            summary,
+            failure: title.to_owned(),
+            schedule,
+            as_pairs: true,
+            precaution,
+            outdated: false,
+            unverified: true,
+            enforce: best.constraint,
+        };
         part.store(stored, [(&entry, text.as_str())].into_iter())?;
         return Ok(Blame::Stored(entry));
     }

@@ -41,6 +41,9 @@ pub(crate) struct Stored {
     /// Whether its code was gone at the last profile, so that a plan may lack it. It is enforced again if that code comes back.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) outdated: bool,
+    /// Whether it is a guess from one schedule, of a failure that no search found.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) unverified: bool,
     pub(crate) enforce: Constraint,
 }
 

@@ -284,7 +284,7 @@ impl<'a> Search<'a> {
         let text = self.schedule(runner, failing);
         let schedule = schedule_name(&text);
         let precaution = is_difference(found.kind) && !self.problem.parts[part].inputs.is_unserializable(&enforce);
-        let entry = Stored { summary, failure, schedule, as_pairs, precaution, outdated: false, enforce };
+        let entry = Stored { summary, failure, schedule, as_pairs, precaution, outdated: false, unverified: false, enforce };
         Ok(Some(Added { part, entry, schedule: text, against, found_after: Some(found.first) }))
     }
 

@@ -66,6 +66,13 @@ pub(crate) fn wake(word: &AtomicU32) {
     unsafe { libc::syscall(libc::SYS_futex, word.as_ptr(), c_long::from(libc::FUTEX_WAKE | libc::FUTEX_PRIVATE_FLAG), 1usize) };
 }
 
+/// Whether 32 bits at any address are 0. The kernel compares them, and is asked to wake and move no waiter.
+pub(crate) fn is_zero(address: u64) -> bool {
+    let operation = c_long::from(libc::FUTEX_CMP_REQUEUE | libc::FUTEX_PRIVATE_FLAG);
+    // SAFETY: the call writes no memory, and fails if the address is not mapped.
+    unsafe { libc::syscall(libc::SYS_futex, address, operation, 0usize, 0usize, address, 0usize) == 0 }
+}
+
 /// The device and inode of standard error at start: all ones if it was closed, and zeros until then.
 static STANDARD_ERROR: [AtomicU64; 2] = [const { AtomicU64::new(0) }; 2];
 

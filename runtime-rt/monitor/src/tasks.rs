@@ -8,6 +8,10 @@ use alloc::vec::Vec;
 
 use crate::sys;
 
+/// The signals that only a running thread of the process raises. The last two are the C library's own.
+const OWN_SIGNALS: [libc::c_int; 10] =
+    [libc::SIGILL, libc::SIGTRAP, libc::SIGABRT, libc::SIGBUS, libc::SIGFPE, libc::SIGSEGV, libc::SIGPIPE, libc::SIGSYS, 32, 33];
+
 /// How firmly a thread is blocked.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Blocked {
@@ -39,6 +43,16 @@ pub(crate) fn named(name: &str) -> impl Iterator<Item = u64> {
     all().into_iter().flatten().filter(move |&task| read(task, "comm").is_some_and(|own| own.strip_suffix('\n') == Some(name)))
 }
 
+/// Whether a signal handler may end a wait at this futex. It may post a semaphore or notify an atomic, but not unlock or signal a condition.
+fn is_for_handlers(word: u64, operation: u64, value: u64) -> bool {
+    const CONTENDED_MUTEX: u64 = 2;
+    if operation & u64::from(libc::FUTEX_CMD_MASK.cast_unsigned()) == u64::from(libc::FUTEX_WAIT.cast_unsigned()) {
+        return value != CONTENDED_MUTEX;
+    }
+    // A semaphore of glibc counts its waiters in the upper half of its word. A condition has no signals pending there.
+    value == 0 && word.is_multiple_of(8) && !sys::is_zero(word + 4)
+}
+
 impl Tasks {
     pub(crate) fn is_waiting(&self, task: u64) -> bool {
         self.sample(task, Blocked::Waiting).is_some()
@@ -58,7 +72,7 @@ impl Tasks {
         let status = read(task, "status")?;
         let field = |name: &str| status.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
         let blocked = match field("State:")?.chars().next()? {
-            'S' => self.in_call(&read(task, "syscall")?)?,
+            'S' => self.in_call(&read(task, "syscall")?, u64::from_str_radix(field("SigCgt:")?, 16).ok()?)?,
             // The initial thread after `pthread_exit`.
             'Z' => Blocked::Stuck,
             _ => Blocked::No,
@@ -66,18 +80,21 @@ impl Tasks {
         field("voluntary_ctxt_switches:")?.parse().ok().filter(|_| blocked >= least)
     }
 
-    /// Judges a system call by its number and arguments.
-    fn in_call(&self, call: &str) -> Option<Blocked> {
+    /// Judges a system call by its number and arguments. `caught` has a bit for each signal with a handler.
+    fn in_call(&self, call: &str, caught: u64) -> Option<Blocked> {
         let mut words = call.split(' ');
         let number: libc::c_long = words.next()?.parse().ok()?;
         let mut argument = || u64::from_str_radix(words.next()?.strip_prefix("0x")?, 16).ok();
         let (word, operation, value, timeout) = (argument()?, argument()?, argument()?, argument()?);
         // `pthread_join` waits at a shared futex, which holds the id of the thread.
-        let is_private = || operation & u64::from(libc::FUTEX_PRIVATE_FLAG.cast_unsigned()) != 0 || read(value, "comm").is_some();
+        let is_private = operation & u64::from(libc::FUTEX_PRIVATE_FLAG.cast_unsigned()) != 0;
+        let has_handler = OWN_SIGNALS.iter().fold(caught, |left, signal| left & !(1 << (signal - 1))) != 0;
+        let is_stuck =
+            || if is_private { !(has_handler && is_for_handlers(word, operation, value)) } else { read(value, "comm").is_some() };
         Some(match number {
             libc::SYS_nanosleep | libc::SYS_clock_nanosleep => Blocked::No,
             libc::SYS_futex if word == self.mutex => Blocked::No,
-            libc::SYS_futex if timeout == 0 && is_private() => Blocked::Stuck,
+            libc::SYS_futex if timeout == 0 && is_stuck() => Blocked::Stuck,
             _ => Blocked::Waiting,
         })
     }

@@ -69,6 +69,23 @@ fn a_timeout_ends_a_wait_while_other_threads_could_still_wake() {
 }
 
 #[test]
+fn a_wait_is_no_deadlock_if_a_signal_handler_may_end_it() {
+    let handler =
+        "#include <semaphore.h>\n#include <signal.h>\nsem_t s; pthread_mutex_t m; pthread_cond_t c; void post(int n) { sem_post(&s); }";
+    let run = |wait: &str| {
+        let source = LATE.replace("#include <unistd.h>", &format!("#include <unistd.h>\n{handler}"));
+        let sandbox =
+            program("main.c", &source.replace("if (count > 1) pause();", &format!("sem_init(&s, 0, 0), signal(SIGALRM, post); {wait}")));
+        enforce(&sandbox, &open_first(""), &[]).has(0, &[]);
+        sandbox.shell("./safe || exit $?")
+    };
+    run("alarm(1); while (sem_wait(&s)) {} open_it(7);").has(0, &["opened\nused\n"]);
+    for wait in ["", "pthread_mutex_lock(&m), pthread_mutex_lock(&m);", "pthread_mutex_lock(&m), pthread_cond_wait(&c, &m);"] {
+        run(wait).has(134, &["no thread can run"]);
+    }
+}
+
+#[test]
 fn a_report_holds_no_thread() {
     let sandbox = program("main.c", LATE);
     enforce(&sandbox, &open_first(r#"on violation { printf("handled %ld\n", id); }"#), &["--report-only"]).has(0, &[]);

@@ -187,8 +187,11 @@ impl Weaver {
             self.event(pointcut, |source| match source {
                 Source::Argument(index) => {
                     let argument = arguments.get(hidden + index).ok_or_else(|| format!("`{name}` has no argument {}", index + 1))?;
-                    if (hidden..callee.parameters().len()).take(index + 1).any(|earlier| !callee.parameter_has(earlier, "noundef")) {
-                        let warning = format!("`{name}` takes a small structure by value, which counts as one argument for each 8 bytes");
+                    if (hidden..hidden + index).any(|earlier| may_be_split(callee, earlier)) {
+                        let why = "it follows a structure that may be passed in two parts; bind it in a function without one";
+                        return Err(format!("argument {} of `{name}` cannot be bound: {why}", index + 1));
+                    } else if may_be_split(callee, hidden + index) {
+                        let warning = format!("argument {} of `{name}` is a structure, of which the first 8 bytes are bound", index + 1);
                         self.found().warnings.insert((pointcut, warning));
                     }
                     let is_this = index == 0 && callee.parameter_has(hidden, "dereferenceable");
@@ -251,6 +254,11 @@ impl Weaver {
         let values = values.iter().copied().map(operand).collect::<Result<_, _>>();
         Some(Event { pointcut, when: *when, values: values.map_err(|why| self.found().errors.insert((pointcut, why))).ok()? })
     }
+}
+
+/// Whether a parameter and the next may be the halves of a structure that is passed by value. Only parts of structures may be undefined.
+fn may_be_split(function: Function<'_>, first: usize) -> bool {
+    first + 1 < function.parameters().len() && [first, first + 1].iter().all(|&part| !function.parameter_has(part, "noundef"))
 }
 
 fn word<'m>(ty: Type<'m>, operand: Operand<'m>, what: &str) -> Result<Operand<'m>, String> {

@@ -69,3 +69,15 @@ fn the_methods_of_a_base_class_bind_one_target_wherever_the_base_lies() {
     assert_eq!(sandbox.shell("./safe").has(0, &[]).out, "7777");
     enforce(&sandbox, &property.replace("except \"Shared::*\"", ""), &[]).has(2, &["`this` of `Shared::add` cannot be bound"]);
 }
+
+#[test]
+fn an_argument_behind_a_structure_is_bound_only_if_its_place_is_certain() {
+    let source = "struct one { long a; }; struct two { long a, b; };
+        void narrow(struct one s, long id) {} void wide(struct two s, long id) {}
+        int main(void) { narrow((struct one){1}, 3), wide((struct two){1, 2}, 3); }";
+    let sandbox = program("main.c", source);
+    let property = |name| format!(r#"property P {{ event e before call "{name}" args(_, id) {{ printf("%ld", id); }} ere {{ e* }} }}"#);
+    enforce(&sandbox, &property("wide"), &[]).has(2, &["argument 2 of `wide` cannot be bound"]);
+    enforce(&sandbox, &property("narrow"), &[]).has(0, &[]);
+    assert_eq!(sandbox.shell("./safe").has(0, &[]).out, "3");
+}

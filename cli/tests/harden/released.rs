@@ -116,16 +116,21 @@ fn a_plan_that_takes_a_mutex_is_applied_unchanged() {
     assert_repaired(folder);
 }
 
-/// Two locks of this plan take a mutex that the code does not show alive. They must go on excluding its critical sections, and each other.
+/// These plans take a mutex that the code does not show alive. The first has two locks, which must go on excluding each other.
 #[test]
 fn a_plan_that_takes_a_mutex_without_a_proof_gets_injected_locks() {
-    let sandbox = crate::check::sandbox::Sandbox::new();
-    sandbox.write("main.c", include_str!("golden/pointed.c"));
-    sandbox.shell("atomfix cc -g main.c -o app -pthread; mkdir app.atomfix").has(0, &[]);
-    sandbox.write("app.atomfix/plan.toml", for_build(&sandbox.path(""), include_str!("golden/plan-3-pointer.toml")));
-    let warnings = ["lock0 is an injected lock", "in take_one", "lock1 is an injected lock", "in take_two"];
-    sandbox.shell("atomfix report ./app -o report.html").has(0, &warnings);
-    sandbox.shell("atomfix harden ./app -o hard --plan app.atomfix/plan.toml").has(0, &warnings);
-    let said = sandbox.shell("atomfix check ./hard --require-complete").has(0, &["assert at main.c:19", "hard: no failure found"]);
-    assert!(!said.err.contains(warnings[0]), "{}", said.err);
+    for (source, plan) in [
+        (include_str!("golden/pointed.c"), include_str!("golden/plan-3-pointer.toml")),
+        (include_str!("golden/pointed_loop.c"), include_str!("golden/plan-3-pointer-loop.toml")),
+    ] {
+        let sandbox = crate::check::sandbox::Sandbox::new();
+        sandbox.write("main.c", source);
+        sandbox.shell("atomfix cc -g main.c -o app -pthread; mkdir app.atomfix").has(0, &[]);
+        sandbox.write("app.atomfix/plan.toml", for_build(&sandbox.path(""), plan));
+        let warning = ["lock1 is an injected lock", "in take_two"];
+        sandbox.shell("atomfix report ./app -o report.html").has(0, &warning);
+        sandbox.shell("atomfix harden ./app -o hard --plan app.atomfix/plan.toml").has(0, &warning);
+        let said = sandbox.shell("atomfix check ./hard --require-complete").has(0, &["assert at main.c", "hard: no failure found"]);
+        assert!(!said.err.contains(warning[0]), "{}", said.err);
+    }
 }

@@ -27,7 +27,7 @@ use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
 use crate::place::actions::{Labels, operations_of};
 use crate::regions::loops::Loops;
-use crate::regions::region::{measured, single};
+use crate::regions::region::measured;
 use crate::sources::discipline::extent::{sections_around, shared_by};
 
 /// The plan with these locks by type. One stays as it is if no code is seen to lock its mutex, since it would then exclude nothing.
@@ -57,23 +57,24 @@ pub(crate) fn by_type(context: &Context<'_>, old: &Hardening, locks: &[LockId]) 
     plan
 }
 
-/// A part for each acquisition of a lock, up to where the hold may end.
+/// A part for each acquisition of a lock, over the nodes that its hold reaches.
 fn held(context: &Context<'_>, all: &AllOperations, lock: &Lock) -> Vec<Part> {
     let (code, mut parts) = (&context.code, Vec::new());
     for function in code.calls.functions() {
         let (body, flow) = (code.program.function(function), code.flow(function));
         let Some(own) = all.get(&(lock.id, body.key)) else { continue };
         let arriving = arriving(body, own);
-        let is_held = |node: &NodeId| arriving.get(node).into_iter().flatten().any(|&hold| own.after(At::Before(*node), hold).is_some());
-        let (within, outside): (Vec<NodeId>, Vec<NodeId>) = flow.nodes().partition(is_held);
-        let outside: Set<NodeId> = outside.into_iter().collect();
-        let ends = |&from: &NodeId| flow.successors(from).iter().any(|&to| outside.contains(to) || !own.at(At::Edge(from, to)).is_empty());
-        for &head in &within {
+        let onward = |from: NodeId| {
+            let running = Vec::from_iter(arriving[&from].iter().map(|&hold| own.after(At::Before(from), hold)));
+            let is_carried = move |to: &NodeId| running.iter().any(|&hold| own.after(At::Edge(from, *to), hold).is_some());
+            flow.successors(from).iter().copied().filter(is_carried)
+        };
+        for &head in arriving.keys() {
             let Some(&Action::Acquire(mode, _)) = own.at(At::Before(head)).last() else { continue };
-            let region = |tail| Some(measured(context, Frontier { function, head, tail }, flow.between(head, tail, &outside)?));
-            let tails = within.iter().copied().filter(|&tail| tail != head).filter(ends);
-            let regions = tails.filter_map(region).chain([single(context, (function, head))]).collect();
-            parts.push(Part { regions, is_exclusive: mode != Mode::R, ..Part::default() });
+            // The ends lie in the interior too, so that the hold goes round the loops that it went round.
+            let interior = Set::closure(onward(head), onward);
+            let frontier = Frontier { function, head, tail: interior.iter().next().unwrap_or(head) };
+            parts.push(Part { regions: vec![measured(context, frontier, interior)], is_exclusive: mode != Mode::R, ..Part::default() });
         }
     }
     parts

@@ -131,9 +131,6 @@ pub const SCOPE_PIN: Hook = hook("__atomfix_scope_pin", Void, &[Pointer], &[Arch
 /// `scope_take(lock, mutex)`: reserves this mutex of the program until the thread's last scope of `lock` closes, once no other thread holds it.
 /// If the thread holds it itself, this is `SCOPE_PIN`.
 pub const SCOPE_TAKE: Hook = hook("__atomfix_scope_take", Void, &[Pointer, Pointer], &[Archive::Lock, Archive::Gate]);
-/// Set in the address that `SCOPE_TAKE` is given if that comes from a pointer which may be unset or dangling. The hook then does nothing
-/// unless the memory is aligned and readable.
-pub const TAKE_UNPROVEN: usize = 1;
 /// All bits that glibc sets in the kind of a live mutex. `SCOPE_TAKE` does nothing if the kind has others, as after `destroy`.
 pub const MUTEX_KINDS: u32 = 0x3f3;
 

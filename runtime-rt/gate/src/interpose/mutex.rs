@@ -76,7 +76,6 @@ fn past_reservations(engine: &Engine, mutex: *mut Mutex, attempt: Ask) -> c_int 
 
 /// In a fiber: reserves a mutex for an injected lock, unless it is destroyed or its memory holds no mutex yet.
 pub(super) fn take(engine: &Engine, planned: u64, mutex: *mut Mutex) {
-    let mutex = mutex.map_addr(|address| address & !model::abi::TAKE_UNPROVEN);
     let is_readable = || [0, size_of::<Mutex>() - 1].iter().all(|&offset| guarded::byte(mutex.addr().wrapping_add(offset)).is_some());
     if mutex.is_null() || !mutex.is_aligned() || !is_readable() || peek(mutex, KIND_AT).cast_unsigned() & !model::abi::MUTEX_KINDS != 0 {
         return;

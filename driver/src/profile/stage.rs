@@ -219,7 +219,9 @@ fn all_failed(project: &Project, tally: &Tally) -> Failure {
         None if tally.failed.values().sum::<u32>() == 1 => {
             "the recorder may have exposed a bug: give more --runs; otherwise profile with arguments for which the program passes"
         }
-        None => "profile with arguments for which the program passes; a longer --timeout may help, or --duration for a server",
+        None => {
+            "profile with arguments for which the program passes; a longer --timeout may help, --duration for a server, or --no-sandbox if it needs other processes"
+        }
     };
     Failure::usage(what + &complaint, next)
 }

@@ -49,13 +49,10 @@ impl<'a> Starts<'a> {
             let note = self.notes.join(format!("{:032x}.recording", process.id.0));
             let Ok(noted) = Noted::read(&note) else { continue };
             let hash = noted.hash();
-            if !self.found.contains_key(&hash) {
-                self.found.insert(hash, (noted, BTreeSet::new()));
-                self.tests.extend(is_new.then_some(hash));
-            }
+            self.tests.extend((is_new && !self.found.contains_key(&hash)).then_some(hash));
             self.executed.extend(executed());
             let sites = process.observed.run.met.keys().flat_map(|&(one, other)| [one, other]);
-            self.found.entry(hash).and_modify(|(_, known)| known.extend(sites));
+            self.found.entry(hash).or_insert((noted, BTreeSet::new())).1.extend(sites);
         }
         // They lie in a folder that is removed as a whole.
         fs::read_dir(&self.notes).into_iter().flatten().flatten().for_each(|note| _ = fs::remove_dir_all(note.path()));

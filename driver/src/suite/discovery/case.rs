@@ -39,6 +39,8 @@ pub(crate) struct Case {
     pub(crate) cargo_folder: Option<PathBuf>,
     /// Whether it has had its real run, as a process of a profiled command.
     pub(crate) has_run: bool,
+    /// Whether it is a process of a script, which may check more than its exit status.
+    pub(crate) is_of_script: bool,
     /// The test's own command, if this is a process of it that does not pass by itself.
     pub(crate) script: Option<Box<Self>>,
 }

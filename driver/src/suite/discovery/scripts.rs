@@ -118,8 +118,13 @@ fn process(script: &Case, note: &[u8]) -> Option<Case> {
     let mut words = note.split(|&byte| byte == 0).map(OsStr::from_bytes);
     let (program, folder, count) = (PathBuf::from(words.next()?), PathBuf::from(words.next()?), words.next()?.to_str()?.parse().ok()?);
     record_of(&program)?;
-    let mut case =
-        Case { program, arguments: words.by_ref().take(count).skip(1).map(OsString::from).collect(), has_run: true, ..script.clone() };
+    let mut case = Case {
+        program,
+        arguments: words.by_ref().take(count).skip(1).map(OsString::from).collect(),
+        has_run: true,
+        is_of_script: true,
+        ..script.clone()
+    };
     case.surroundings.variables = words.filter_map(|entry| new_variable(entry.as_bytes())).collect();
     case.surroundings.folder = Some(folder).filter(|folder| folder.is_dir()).or(case.surroundings.folder);
     Some(case)

@@ -69,6 +69,7 @@ impl Trial<'_> {
             (status == Status::Passed && self.sampled.is_some(), "; steps were sampled"),
             (is_partial, "; race detection covered only the start of the test"),
             (status == Status::Passed && self.misses_bound, "; a search timed out before reaching --max-schedules"),
+            (status == Status::Passed && self.case.is_of_script, "; the script's own checks did not run"),
             (is_gone, "; its known failure was not found"),
             (true, &plugins.unwrap_or_default()),
             (true, &self.remark),

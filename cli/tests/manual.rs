@@ -62,7 +62,7 @@ fn the_guide_can_be_followed() {
     let guide = page("docs/guide.md");
     // That section needs the reader's own project.
     let [before, _, after] = around(&guide, "Harden a library");
-    assert_eq!(follow(&Sandbox::new(), &[before, after].concat()), 11);
+    assert_eq!(follow(&Sandbox::new(), &[before, after].concat()), 10);
 }
 
 #[test]

@@ -125,10 +125,15 @@ fn libtool_wrappers_are_followed() {
 
 #[test]
 fn a_killed_project_profile_leaves_every_file_as_it_was() {
-    let script = "sha1sum unit libcount.so >sums; atomfix profile --project . --seed 1 --no-experiments -- sh -c 'touch started; sleep 5' >/dev/null 2>&1 &
-        until [ -e started ]; do sleep 0.1; done; sha1sum -c sums || echo swapped; kill -KILL $!
-        until sha1sum --status -c sums; do sleep 0.1; done; atomfix profile --project . --seed 1 --no-experiments -- ./unit 1";
-    project(SHARED).shell(script).has(0, &["swapped"]);
+    let script = |flag: &str| {
+        format!(
+            "sha1sum unit libcount.so >sums; atomfix profile --project . --seed 1 {flag} -- sh -c 'sha1sum -c sums; echo started; sleep 5' >log 2>&1 &
+             until grep -s started log; do sleep 0.1; done; grep -q FAILED log; sha1sum -c sums || echo swapped; kill -KILL $!
+             until sha1sum --status -c sums; do sleep 0.1; done; atomfix profile --project . --seed 1 --no-experiments -- ./unit 1"
+        )
+    };
+    assert!(!project(SHARED).shell(&script("")).has(0, &[]).out.contains("swapped"));
+    project(SHARED).shell(&script("--no-sandbox")).has(0, &["swapped"]);
 }
 
 #[test]

@@ -182,7 +182,7 @@ int main(int count, char **v) {\n  pthread_t t, u;\n  pthread_create(&t, 0, othe
   pthread_join(t, 0);\n  pthread_join(u, 0);\n  return count - 1;\n}\n";
     let sandbox = Sandbox::new();
     sandbox.compile("app.c", source, &[]);
-    let script = "atomfix profile ./app --seed 1 --runs 2 --swap -- sh -c 'if mkdir once; then ./app; else ./app rare; fi'; atomfix harden ./app -v -o hard";
+    let script = "atomfix profile ./app --seed 1 --runs 2 --no-sandbox --swap -- sh -c 'if mkdir once; then ./app; else ./app rare; fi'; atomfix harden ./app -v -o hard";
     sandbox.shell(script).has(0, &["1 run passed, 1 failed", "app.c:7 .. app.c:8 (work)"]);
 }
 

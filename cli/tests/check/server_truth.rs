@@ -80,7 +80,7 @@ fn a_server_may_have_an_environment_of_its_own() {
 fn datagrams_reach_a_peer_only_while_they_are_recorded() {
     let (sandbox, reports) = (server(), "together ./app correct reports");
     let run = |script: &str, peer: &dyn std::fmt::Display| {
-        under(&sandbox, TEST, &format!("{script} {peer}")).has(0, &["PASS"]);
+        under(&sandbox, &format!("{TEST} --allow-services"), &format!("{script} {peer}")).has(0, &["PASS"]);
     };
     assert_eq!(with_udp_peer(|port| run(reports, &port)), 2 * WAYS);
     assert_eq!(with_udp_peer(|port| run("one ./app correct asks", &port)), 1);
@@ -130,7 +130,7 @@ fn a_script_that_fails_once_or_never_ends_is_no_pass() {
     let port = listener.local_addr().unwrap().port();
     std::thread::spawn(move || listener.incoming().flatten().zip([b"1", b"2"]).for_each(|(mut own, run)| own.write_all(run).unwrap()));
     sandbox
-        .shell(&format!("FIRST={port} atomfix {TEST} --swap -- /usr/bin/python3 tickets.py fails_once ./app correct none"))
+        .shell(&format!("FIRST={port} atomfix {TEST} --allow-services --swap -- /usr/bin/python3 tickets.py fails_once ./app correct none"))
         .has(4, &["INCONCLUSIVE", "though not in every run"]);
     under(&sandbox, "test ./app --max-schedules 20 --timeout 5", "hangs ./app correct none")
         .has(4, &["INCONCLUSIVE", "did not end within"]);

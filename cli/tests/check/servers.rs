@@ -208,7 +208,9 @@ int main(int count, char **words) {{ struct sockaddr_in to = {{AF_INET, htons(at
   if (connect(peer = socket(AF_INET, SOCK_STREAM, 0), (void *)&to, sizeof to) || write(peer, \"?\", 1) != 1) return 2;
   pthread_create(&t, 0, hear, 0); for (int n = 0; !answer && n < 500; n++) usleep(10000); assert(answer == 3); pthread_join(t, 0); }}"
     ));
-    sandbox.shell(&format!("atomfix test ./app --max-schedules 10 -- {}", peer(Duration::from_millis(20)).0)).has(0, &["PASS"]);
+    sandbox
+        .shell(&format!("atomfix test ./app --max-schedules 10 --allow-services -- {}", peer(Duration::from_millis(20)).0))
+        .has(0, &["PASS"]);
 }
 
 #[test]

@@ -59,8 +59,8 @@ fn a_patch_is_searched_with_the_given_stall() {
     // A stall of 20 ms loses the update. The variable is atomic, so there is no data race to patch.
     let sandbox = compiled(&LOST_UPDATE.replace("static int fill", "static _Atomic int fill"));
     sandbox.shell("atomfix fix ./app --patch app.patch").has(0, &["1 of 1 bug"]);
-    sandbox.shell("atomfix fix ./app --patch app.patch --max-stall 0.01").has(0, &[]);
-    assert_eq!(sandbox.read("app.patch"), "");
+    sandbox.shell("atomfix fix ./app --patch none.patch --max-stall 0.01").has(0, &[]);
+    assert_eq!(sandbox.read("none.patch"), "");
 }
 
 #[test]

@@ -127,8 +127,8 @@ int main(void) {
   pthread_mutex_lock(&mutex);
   for (;;) WAIT;
 }\n";
-    // Both would exceed the time limit of the sandbox.
-    let profile = "atomfix profile ./app --seed 1 --no-experiments";
+    // Both would exceed the time limit of this test. Only real runs find the folder of the first.
+    let profile = "atomfix profile ./app --seed 1 --no-experiments --no-sandbox";
     let waiting = built("app.c", source, &["-DWAIT=pthread_cond_timedwait(&never, &mutex, &tomorrow)"]);
     waiting.shell(&format!("{profile} --runs 2 --timeout 3600")).has(0, &["1 deadlocked"]);
     built("app.c", source, &["-DWAIT=usleep(1000)"]).shell(&format!("{profile} --runs 4")).has(0, &["3 time limit"]);

@@ -32,8 +32,11 @@ fn both_builds_run_in_turn_on_the_same_input() {
     let sandbox = Sandbox::new();
     fs::copy(sandbox.path("app"), sandbox.path("copy")).expect("a copy");
     fs::write(sandbox.path("input"), "differs: ").expect("a file");
-    let out = sandbox.succeed(&format!("{MEASURE} --swap -- sh -c 'sleep 0.06; exec >> log; cat; cmp -s app copy; echo $?' < input"));
-    assert!(out.contains("measured overhead: "), "{out}");
+    let workload = "--swap -- sh -c 'sleep 0.06; exec >> log; cat; cmp -s app copy; echo $?' < input";
+    for (flag, is_real) in [("", false), ("--no-sandbox", true)] {
+        let out = sandbox.succeed(&format!("{MEASURE} {flag} {workload}"));
+        assert!(out.contains("measured overhead: ") && sandbox.path("log").exists() == is_real, "{out}");
+    }
     let log = fs::read_to_string(sandbox.path("log")).expect("a log");
     assert!(log.starts_with(&"differs: 0\ndiffers: 1\n".repeat(5)), "{log}");
     assert!(sandbox.succeed("doctor app.hard").contains("certificate "));

@@ -55,7 +55,8 @@ impl Trial<'_> {
         };
         let has_failed = outcome.as_ref().is_some_and(|outcome| outcome.status == Status::Failed);
         if if is_first { self.first_fails && plain_run_fails() } else { is_new && has_failed } {
-            return Some(self.instead(outcome, &format!("it needs {what}; {}", what.help())));
+            // A run under ThreadSanitizer would lack it too.
+            return Some(Outcome { lacks_whole_run: false, ..self.instead(outcome, &format!("it needs {what}; {}", what.help())) });
         }
         outcome.map(|outcome| match outcome.status {
             Status::Skipped => outcome,

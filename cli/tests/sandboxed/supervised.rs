@@ -41,6 +41,22 @@ fn no_way_to_an_older_file_or_to_another_process_changes_it() {
 }
 
 #[test]
+fn the_timer_that_watches_prebuilt_code_interrupts_no_call() {
+    let place = Place::new(Who::Refused);
+    let source = "#include <stdlib.h>\n#include <sys/stat.h>\n#include <unistd.h>
+        void work(void) {
+          mkdir(\"new\", 0700);
+          for (int n = 0; n < 1000; n++) { for (volatile int i = 0; i < 20000; i++); if (access(\"new\", F_OK)) abort(); } }";
+    place.folder.write("work.c", source);
+    let main = "#include <pthread.h>\nvoid work(void); static int runs; static void *run(void *p) { return work(), runs++, p; }
+        int main(void) { pthread_t thread; pthread_create(&thread, 0, run, 0); work(); return pthread_join(thread, 0); }";
+    place.folder.write("main.c", main);
+    let script = "cc -shared -fPIC work.c -o libwork.so; atomfix cc -g -pthread main.c ./libwork.so -o app
+                  atomfix check ./app --strategy random --max-schedules 3";
+    place.shell(script).has(0, &["no failure found"]);
+}
+
+#[test]
 fn what_cannot_be_confined_is_not_run() {
     let place = Place::with(Who::Refused, "uses.c");
     place.shell("atomfix doctor").has(0, &["sandbox: without namespaces", "namespaces are refused", "--security-opt"]);

@@ -2,8 +2,8 @@
 
 use std::ffi::OsStr;
 use std::fmt;
-use std::fs;
-use std::io;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader};
 use std::net::{IpAddr, SocketAddr};
 use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
@@ -107,9 +107,13 @@ fn parse(bytes: &[u8], transport: impl FnOnce() -> Transport) -> Option<(Address
 
 /// The ports or abstract names at which sockets of this machine take connections or datagrams, each with the socket's inode.
 pub(super) fn listeners(transport: Transport) -> Vec<(Address, u64)> {
-    let tables = ["", "6"].into_iter().flat_map(|version| fs::read(format!("/proc/net/{transport}{version}")));
-    let text: String = tables.map(|table| String::from_utf8_lossy(&table).into_owned()).collect();
-    text.lines().filter_map(|line| listener(transport, line)).collect()
+    let of_table = |table: File| {
+        let lines = BufReader::new(table).split(b'\n').skip(1).map_while(Result::ok);
+        // TCP's listeners come first, and its connections can be thousands.
+        let entries = lines.map(move |line| listener(transport, &String::from_utf8_lossy(&line)));
+        entries.take_while(move |entry| entry.is_some() || transport != Transport::Tcp).flatten()
+    };
+    ["", "6"].into_iter().flat_map(|version| File::open(format!("/proc/net/{transport}{version}"))).flat_map(of_table).collect()
 }
 
 fn listener(transport: Transport, line: &str) -> Option<(Address, u64)> {

@@ -12,6 +12,8 @@ use super::seccomp::{Call, PASS};
 
 /// The result of a call that the kernel will restart.
 const RESTARTS: u64 = 512_u64.wrapping_neg();
+/// The same, even after a signal whose handler lacks `SA_RESTART`.
+const ALWAYS_RESTARTS: u64 = 513_u64.wrapping_neg();
 /// The bytes below the stack pointer that a function may use.
 const RED_ZONE: u64 = 128;
 /// The upper part of a wait status, when the thread has stopped at our request, and at either end of a system call.
@@ -54,6 +56,7 @@ impl Tracee {
             return self.set(registers, call.arguments);
         };
         edited[5] = u64::from(PASS) << 32 | edited[5] & u64::from(u32::MAX);
+        registers.rax = ALWAYS_RESTARTS;
         self.set(registers, edited)?;
         let has_returned = self.run(libc::PTRACE_SYSCALL)? == AT_CALL && self.run(libc::PTRACE_SYSCALL)? == AT_CALL;
         let registers = self.registers()?;

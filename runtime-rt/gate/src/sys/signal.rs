@@ -74,7 +74,9 @@ pub(crate) fn leaving() -> usize {
 /// Installs a handler, to be run on the alternate stack, with no signal blocked in it.
 pub(crate) fn install(signal: i32, handler: Handler) {
     const RESTORER: usize = 0x0400_0000;
-    let flags = word(libc::SA_SIGINFO | libc::SA_ONSTACK | libc::SA_NODEFER) | RESTORER;
+    // A tick can end the wait for the sandbox's supervisor, and the program expects no `EINTR` from `open`.
+    let restarts = if signal == libc::SIGVTALRM { libc::SA_RESTART } else { 0 };
+    let flags = word(libc::SA_SIGINFO | libc::SA_ONSTACK | libc::SA_NODEFER | restarts) | RESTORER;
     tell_kernel(word(signal), Action { handler: handler as usize, flags, restorer: returning(), mask: 0 });
 }
 
@@ -103,7 +105,7 @@ pub(crate) fn has(signal: i32, handler: Handler) -> bool {
     of_kernel(word(signal)).is_ok_and(|action| action.handler == handler as usize)
 }
 
-/// Starts or stops `SIGVTALRM` after each millisecond of computing, so never during a system call.
+/// Starts or stops `SIGVTALRM` after each millisecond of computing, so never while a system call waits.
 pub(crate) fn tick(is_on: bool) {
     let times = [[0_u64, if is_on { 1000 } else { 0 }]; 2];
     // SAFETY: the kernel only reads the interval and the first time.

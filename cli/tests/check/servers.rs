@@ -28,12 +28,18 @@ fn check(sandbox: &Sandbox, bug: &str, scenario: &str) -> Said {
 /// The bug is found and replays without the clients, and the correct server passes with the test as its judge.
 #[track_caller]
 fn finds(sandbox: &Sandbox, bug: &str, scenario: &str, texts: &[&str]) {
-    let said = check(sandbox, bug, scenario).has(1, texts);
+    finds_with(sandbox, "", (bug, scenario), texts);
+}
+
+#[track_caller]
+fn finds_with(sandbox: &Sandbox, flags: &str, (bug, scenario): (&str, &str), texts: &[&str]) {
+    let check = |bug| under(sandbox, &format!("check ./app {flags} --until-failure {BOUNDED}"), bug, scenario);
+    let said = check(bug).has(1, texts);
     let replay = said.out.lines().find_map(|line| line.strip_prefix("  to reproduce: ")).expect("a command");
     sandbox
         .shell(&format!("mv clients.py away; trap 'mv away clients.py' EXIT; {replay} -v"))
         .has(1, &["the same failure", ">  client 1 sends"]);
-    let correct = check(sandbox, "none", scenario).has(0, &["no failure"]);
+    let correct = check("none").has(0, &["no failure"]);
     assert!(!correct.err.contains("only crashes"), "{}", correct.err);
 }
 
@@ -91,7 +97,10 @@ fn a_request_meets_a_signal_a_timer_and_its_waker() {
 #[test]
 fn a_peer_of_the_server_is_reached_only_while_it_is_recorded() {
     let (sandbox, (port, calls)) = (server(), peer(Duration::from_millis(20)));
-    finds(&sandbox, "lost", &format!("with_backend tcp {port}"), &[REJECTED]);
+    let scenario = format!("with_backend tcp {port}");
+    under(&sandbox, "test ./app", "lost", &scenario).has(4, &["INCONCLUSIVE", &format!("127.0.0.1:{port}"), "--allow-services"]);
+    assert_eq!(calls.load(SeqCst), 0);
+    finds_with(&sandbox, "--allow-services", ("lost", &scenario), &[REJECTED]);
     assert_eq!(calls.load(SeqCst), 4);
 }
 

@@ -15,6 +15,7 @@
 #include <sys/sem.h>
 #include <sys/shm.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -101,7 +102,9 @@ int main(int n, char **words) {
     sprintf(name, "/proc/self/fd/%d", file);
     fchmod(file, 0600), futimens(file, (struct timespec[2]){0}), write(open(name, O_WRONLY | O_TRUNC), "a", 1), chmod(name, 0600);
     link("file", "twin"), append("twin", "b"), symlink("file", "link"), append("link", "c"), append("/proc/self/cwd/file", "d");
-    kill(atoi(words[2]), SIGKILL);
+    sprintf(name, "/proc/%s", words[2]);
+    assert(kill(atoi(words[2]), SIGKILL) && sigqueue(atoi(words[2]), SIGKILL, (union sigval){0}));
+    assert(syscall(SYS_pidfd_send_signal, open(name, O_RDONLY), SIGKILL, 0, 0));
   }
   CASE(slow) append("runs", "begun\n"), usleep(getenv("ATOMFIX_IN_SANDBOX") ? 0 : 2000000), append("runs", "ended\n");
   CASE(sandboxed) append("runs", "run\n"), assert(getenv("ATOMFIX_IN_SANDBOX"));

@@ -10,8 +10,8 @@ const SYS_removexattrat: i64 = 466;
 const SYS_file_setattr: i64 = 469;
 
 /// The calls that could get past the supervisor. They are new enough that programs do without them.
-pub(super) const ABSENT: [i64; 6] =
-    [SYS_io_uring_setup, SYS_openat2, SYS_open_by_handle_at, SYS_setxattrat, SYS_removexattrat, SYS_file_setattr];
+pub(super) const ABSENT: [i64; 7] =
+    [SYS_io_uring_setup, SYS_pidfd_send_signal, SYS_openat2, SYS_open_by_handle_at, SYS_setxattrat, SYS_removexattrat, SYS_file_setattr];
 
 /// What a call does to a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -24,6 +24,8 @@ use crate::sys::seccomp::{Call, Filter, Reply, answer_in_turn};
 
 /// The calls that open an IPC object by a key or a name, under which another process may have it.
 const OF_IPC: [i64; 5] = [libc::SYS_shmget, libc::SYS_semget, libc::SYS_msgget, libc::SYS_mq_open, libc::SYS_mq_unlink];
+/// Those that signal the process in their first argument.
+const OF_SIGNALS: [i64; 2] = [libc::SYS_kill, libc::SYS_rt_sigqueueinfo];
 const UNTRACEABLE: Withheld = Withheld::Unconfined("files or sockets in a process that is traced or has changed its user");
 
 /// What the supervisor is for.
@@ -71,7 +73,7 @@ impl Supervisor {
                 (Filter::new(&[libc::SYS_bind, libc::SYS_connect, libc::SYS_sendto], &[]), None, Access::All, None)
             }
             Duty::Confine(copies, access, line) => {
-                let held = names::numbers().chain(addresses::CALLS).chain(OF_IPC).chain([libc::SYS_getcwd, libc::SYS_kill]);
+                let held = names::numbers().chain(addresses::CALLS).chain(OF_IPC).chain(OF_SIGNALS).chain([libc::SYS_getcwd]);
                 (Filter::new(&Vec::from_iter(held), &names::ABSENT), Some(copies), access, line)
             }
         };
@@ -163,7 +165,9 @@ impl Server {
         let only_reads = !is_of_socket && !names.iter().any(|name| name.usage.changes());
         let opens = names.iter().any(|name| matches!(name.usage, names::Use::Open(_)));
         match call.number {
-            libc::SYS_kill => return if self.family.contains(call.int(0)) { Ok(PROCEED) } else { Err(error(libc::ESRCH)) },
+            number if OF_SIGNALS.contains(&number) => {
+                return if self.family.contains(call.int(0)) { Ok(PROCEED) } else { Err(error(libc::ESRCH)) };
+            }
             libc::SYS_shmget | libc::SYS_semget | libc::SYS_msgget if call.int(0) == libc::IPC_PRIVATE => return Ok(PROCEED),
             number if OF_IPC.contains(&number) => {
                 refuse(Withheld::Unconfined("an IPC object with a key or a name"));

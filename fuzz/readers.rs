@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use std::{env, fs};
 
 use model::ids::fnv1a;
-use model::repair::Repair;
+use model::plan::Plan;
 use model::wire::{self, Kind};
 use object::{Object, ObjectSection};
 
@@ -17,7 +17,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| match READER.as_str() {
     "link-record" => open_with(".debug.atomfix.link", bytes, b' '),
     "bitcode" => open_with(".debug.atombc", bytes, 0),
     "profile" => drop(profiler::stored::decode(&reframed(bytes)).map(|profile| profiler::stored::encode(&profile))),
-    "plan" => drop(toml::from_slice::<Repair>(bytes).map(|plan| (plan.plan(), plan.predicted_overhead()))),
+    "plan" => drop(toml::from_slice::<Plan>(bytes).map(|plan| plan.predicted_overhead())),
     "schedule" => {
         let body = String::from_utf8_lossy(bytes);
         if let Ok(schedule) = model::schedule::parse(&format!("{body}checksum {:016x}\n", fnv1a(body.as_bytes()))) {

@@ -7,10 +7,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use capture::{Capture, Hardened, Relink, relink};
-use model::hardening::Hardening;
 use model::plan::Plan;
 use model::program::Program;
-use model::repair::Repair;
 
 /// A program that was built with `atomfix cc`, taken apart.
 #[derive(Debug)]
@@ -37,25 +35,16 @@ impl Door {
     }
 
     /// The program with the plan's locks, at `out`; how many operations were injected.
-    pub fn harden(&self, plan: &Plan, out: &Path) -> Result<u64> {
-        self.repair(&plan.clone().into(), out)
-    }
-
-    /// The same for a plan with locks of any kind.
-    pub fn repair(&self, plan: &Repair, out: &Path) -> Result<u64> {
-        self.apply(&plan.clone().into(), out)
-    }
-
-    /// The same for a plan with precautions.
-    pub fn apply(&self, plan: &Hardening, out: &Path) -> Result<u64> {
-        let units = self.capture.units.iter().map(|unit| passes::harden(&unit.bitcode, plan, None)).collect::<Result<Vec<_>, _>>()?;
+    pub fn apply(&self, plan: &Plan, out: &Path) -> Result<u64> {
+        let what = passes::Transform { plan: Some(plan), hooks: None, own: &std::collections::BTreeSet::new() };
+        let units = self.capture.units.iter().map(|unit| passes::transform(&unit.bitcode, &what)).collect::<Result<Vec<_>, _>>()?;
         let operations = units.iter().map(|unit| unit.operations).sum();
         let plan_text = toml::to_string(plan).context("a plan has a TOML form")?;
         let hardened =
             Hardened { original: self.original.clone(), original_hash: self.capture.build.clone(), plan: plan_text, certificate: None };
         let request = Relink {
             bitcode: units.into_iter().map(|unit| (unit.operations > 0).then_some(unit.bitcode)).collect(),
-            extra_bitcode: vec![("the table of locks".to_owned(), passes::inject::hardening_table(plan)?)],
+            extra_bitcode: vec![("the table of locks".to_owned(), passes::inject::lock_table(plan)?)],
             archives: vec![self.archive.clone()],
             link_args: Vec::new(),
             hardened: Some(hardened),

@@ -144,7 +144,7 @@ pub fn measure(functions: usize) -> Result<Measured> {
     let all = (0..functions).map(|index| function(index, functions, &mut random, &mut evidence)).collect();
     let program = Program { functions: all, ..Program::default() };
     let start = on_processor()?;
-    let inferred = inference::infer(&program, &evidence, "scale", &Config::default());
+    let inferred = inference::paper::infer(&program, &evidence, "scale", &Config::default());
     let seconds = on_processor()? - start;
     let (locks, checked) = (inferred.plan.locks.len(), inferred.certificate.checked);
     Ok(Measured { functions, pairs: evidence.pairs.len(), locks, checked, seconds })

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 /// Why a program could not be compiled, opened or linked again.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum CaptureError {
     /// A file cannot be read.
     #[error("{}: cannot read: {source}", path.display())]

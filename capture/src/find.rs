@@ -21,7 +21,6 @@ pub fn real_file(path: &Path) -> PathBuf {
 }
 
 /// Whether a file is a shared library that `atomfix cc` has linked.
-#[doc(hidden)]
 #[must_use]
 pub fn is_library(path: &Path) -> bool {
     record_of(path).is_some_and(|record| record.output == OutputKind::Shared)
@@ -77,7 +76,6 @@ pub fn is_same_link(one: &Path, other: &Path) -> bool {
 }
 
 /// That of an ELF file. It tells links apart that differ only in their symbols or debug information.
-#[doc(hidden)]
 #[must_use]
 pub fn build_id(path: &Path) -> Option<Vec<u8>> {
     let content = ReadCache::new(regular(path)?);
@@ -85,7 +83,6 @@ pub fn build_id(path: &Path) -> Option<Vec<u8>> {
 }
 
 /// What is the same in all files of one link, even if a packaging tool has rewritten their build IDs.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Image {
     /// The code and data, without the tables of the loader.
@@ -95,7 +92,6 @@ pub struct Image {
 }
 
 /// That of a program or shared library.
-#[doc(hidden)]
 #[must_use]
 pub fn image(path: &Path) -> Option<Image> {
     let content = ReadCache::new(regular(path)?);
@@ -114,7 +110,6 @@ pub fn image(path: &Path) -> Option<Image> {
 
 /// The one of a build's `files` that an installed file with another image was edited from. A stripped one has no link record to say that
 /// it is the build's, so then its name counts too.
-#[doc(hidden)]
 #[must_use]
 pub fn edited_from<'f>(files: &'f [(PathBuf, Option<Image>)], installed: &Path, image: &Image) -> Option<&'f Path> {
     let (id, is_stripped) = (build_id(installed), record_of(installed).is_none());

@@ -15,7 +15,6 @@
 pub mod cache;
 pub mod driver;
 pub mod find;
-#[doc(hidden)]
 pub mod installed;
 pub mod linker;
 pub mod rust;
@@ -50,8 +49,6 @@ pub use error::CaptureError;
 pub use open::{Capture, Unit, is_hardened, open, open_any};
 pub use recompile::{preprocess, recompile, recompile_with_own_warnings, recompile_with_warnings};
 pub use record::{Hardened, Input, InputKind, Language, LinkRecord, OutputKind};
-#[doc(hidden)]
 pub use relink::ahead::compile_ahead;
-#[doc(hidden)]
 pub use relink::output::replace_file;
 pub use relink::{Relink, bypasses, relink, relink_cached};

@@ -76,14 +76,12 @@ impl Capture {
     }
 
     /// The user's objects outside of archives, each with its units.
-    #[doc(hidden)]
     pub fn objects(&self) -> impl Iterator<Item = (&[u8], &[Unit])> {
         let pieces = self.parts.iter().filter_map(|part| if let Part::Object(piece) = part { Some(piece) } else { None });
         pieces.map(|piece| (&*piece.content, &self.units[piece.units.clone()]))
     }
 
     /// The symbols that only discarded code refers to, if the link of this `program` discarded sections. Nothing need define them.
-    #[doc(hidden)]
     #[must_use]
     pub fn unneeded_imports(&self, program: &Path) -> BTreeSet<String> {
         let names = |content: &[u8], is_fit: fn(&object::Symbol<'_, '_>) -> bool| -> BTreeSet<String> {
@@ -99,7 +97,6 @@ impl Capture {
     }
 
     /// The symbols that generated code finds in `linked`, the output of this link: those that a program defines or a library exports.
-    #[doc(hidden)]
     #[must_use]
     pub fn visible_symbols(&self, linked: &Path) -> BTreeSet<String> {
         let content = fs::read(linked).unwrap_or_default();
@@ -133,14 +130,12 @@ pub struct Unit {
 
 impl Unit {
     /// Whether it comes from a static library: its origin is then `ARCHIVE(MEMBER)`.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_in_archive(&self) -> bool {
         self.origin.ends_with(')')
     }
 
     /// The path by which the compiler finds its source, given the name of its module, which may be mapped.
-    #[doc(hidden)]
     #[must_use]
     pub fn source_path(&self, name: &str) -> String {
         let exists = |path: &str| self.folder().unwrap_or(Path::new("")).join(path).is_file();
@@ -150,7 +145,6 @@ impl Unit {
     }
 
     /// Adds an argument of `clang -cc1` for when it is compiled again.
-    #[doc(hidden)]
     pub fn add_argument(&mut self, argument: &str) {
         self.command.push(argument.to_owned());
     }

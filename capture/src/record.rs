@@ -120,7 +120,6 @@ pub enum InputKind {
 /// Who put an input on the linker's command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[doc(hidden)]
 pub enum Giver {
     /// The user, source files that were compiled in the same call included.
     User,
@@ -130,7 +129,6 @@ pub enum Giver {
 
 /// A part of the objects' section.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Kept {
     /// Its first byte.
     pub offset: usize,

@@ -8,7 +8,7 @@ use explorer::parts::campaign::Shard;
 use explorer::strategy::config::Name;
 use explorer::strategy::iterative::Preemptions;
 use explorer::target::setup::Driver;
-use inference::{Budget, Config, Optimization, Optimizations, Thresholds, repair};
+use inference::{Budget, Config, Optimization, Optimizations, Thresholds};
 use model::memory::MemoryModel;
 
 /// The variable that stands for `--no-sandbox`.
@@ -60,8 +60,8 @@ impl Choices {
         let (support, confidence, correlation) = (self.support, self.confidence, self.correlation.thresholds());
         let config =
             Config { support, confidence, budget: variable_budget.unwrap_or_default(), correlation, optimizations, ..Config::default() };
-        let defaults = repair::Options::default();
-        let repair = repair::Options {
+        let defaults = inference::Options::default();
+        let repair = inference::Options {
             variable_budget,
             set_support: self.correlation.set_support.unwrap_or(defaults.set_support),
             set_confidence: self.correlation.set_confidence.unwrap_or(defaults.set_confidence),

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
-use model::hardening::Mechanism;
-use model::repair::{REPAIR_SCHEMA, Repair};
+use model::plan::{LISTING_SCHEMA, Mechanism, Plan};
 use model::weave::{Found, Operation};
 pub use monitors::specification::Mode;
 use properties::{Compiled, Declaration, Error, File, suggestion};
@@ -70,7 +69,7 @@ pub fn enforce(options: &Options, observer: Observer<'_>) -> Result<Enforced, Fa
     let origin = origin(&linked);
     let name = format!("{}: its plan", project.name());
     let mut plan = project::parse_plan(&origin.plan, &name, &linked.capture.build)?;
-    if plan.terms.values().any(|terms| terms.mechanism == Mechanism::Copies) {
+    if plan.locks.iter().any(|lock| lock.mechanism == Mechanism::Copies) {
         let program = extracted(&project, std::slice::from_ref(&linked), observer)?;
         settle_copies((&linked, &program), &mut plan, &project.cache(), (&name, observer))?;
     }
@@ -122,7 +121,7 @@ fn origin(Linked { path, capture }: &Linked) -> capture::Hardened {
     capture.record.hardened.clone().unwrap_or_else(|| capture::Hardened {
         original: path.clone(),
         original_hash: capture.build.clone(),
-        plan: project::plan_text(&Repair { schema: REPAIR_SCHEMA, build: capture.build.clone(), ..Repair::default() }.into()),
+        plan: project::plan_text(&Plan { schema: LISTING_SCHEMA, build: capture.build.clone(), ..Plan::default() }),
         certificate: None,
     })
 }

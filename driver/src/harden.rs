@@ -8,11 +8,9 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use model::certificate::Certificate;
-use model::hardening::{Class, HARDENING_SCHEMA, Hardening, Mechanism};
 use model::ids::LockId;
-use model::plan::PLAN_SCHEMA;
+use model::plan::{Class, Mechanism, PAPER_SCHEMA, PLAN_SCHEMA, Plan};
 use model::program::Program;
-use model::repair::Repair;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -60,7 +58,7 @@ pub struct Hardened {
     /// Where the file is. One that has failed its trial lies in the program's folder `PROGRAM.atomfix`, and not at the output.
     pub path: PathBuf,
     /// The plan that was applied.
-    pub plan: Repair,
+    pub plan: Plan,
     /// What inference found, unless the options named a plan.
     pub inferred: Option<Inferred>,
     /// The overhead of each plan that was timed; the last one was applied.
@@ -145,8 +143,8 @@ fn try_out(project: &Project, options: &Options, file: &Path, observer: Observer
     let others = profiles::owners(project, &options.infer.profiles);
     // A command that was profiled for another program does not run this one.
     let owners = [project].into_iter().chain(others.iter().filter(|other| other.program.is_dir()));
-    let has_runtime = plan.locks.iter().any(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Lock);
-    let command = owners.filter(|_| has_runtime && plan.schema >= HARDENING_SCHEMA).find_map(Project::profiled_command);
+    let has_runtime = plan.locks.iter().any(|lock| lock.enabled && lock.mechanism == Mechanism::Lock);
+    let command = owners.filter(|_| has_runtime && plan.schema >= PLAN_SCHEMA).find_map(Project::profiled_command);
     let Some(command) = command.filter(|_| sandbox::is_on() && sandbox::refusal().is_none()) else { return Ok(None) };
     if !Path::new(&command.folder).is_dir() {
         let folder = command.folder.display();
@@ -161,7 +159,7 @@ fn try_out(project: &Project, options: &Options, file: &Path, observer: Observer
 /// Where the repairs of a plan for `program` may not hold in production, each as words that follow the lock's name.
 ///
 /// They come from the code that a repair is held over, and else from the holds that ended early when the file was `tried`.
-pub fn limits(program: &Path, plan: &Hardening, tried: Option<&Tried>) -> Result<Vec<(LockId, String)>, Failure> {
+pub fn limits(program: &Path, plan: &Plan, tried: Option<&Tried>) -> Result<Vec<(LockId, String)>, Failure> {
     if inference::limits::locking_repairs(plan).next().is_none() {
         return Ok(Vec::new());
     }
@@ -177,7 +175,6 @@ pub fn limits(program: &Path, plan: &Hardening, tried: Option<&Tried>) -> Result
 }
 
 /// The arguments with which a program itself was last profiled. `None` if only a command has run it.
-#[doc(hidden)]
 #[must_use]
 pub fn profiled_arguments(program: &Path) -> Option<Vec<std::ffi::OsString>> {
     Project::of(&capture::find::real_file(program)).profiled_arguments()
@@ -214,13 +211,7 @@ fn store_and_inject(project: &Project, linked: &Linked, decision: Decision, obse
     Ok(built)
 }
 
-fn inject(
-    project: &Project,
-    linked: &Linked,
-    plan: Hardening,
-    certificate: &Certificate,
-    observer: Observer<'_>,
-) -> Result<Built, Failure> {
+fn inject(project: &Project, linked: &Linked, plan: Plan, certificate: &Certificate, observer: Observer<'_>) -> Result<Built, Failure> {
     let certificate_hash = certificate::hash(&plan, certificate);
     let origin = capture::Hardened {
         original: linked.path.clone(),
@@ -238,7 +229,7 @@ fn inject(
     let unhardened = linked.needed().into_iter().map(|(_, path)| path).filter(|path| !capture::is_hardened(path)).collect();
     let hardened = Hardened {
         path,
-        plan: plan.into(),
+        plan,
         inferred: None,
         measured: Vec::new(),
         operations,
@@ -257,12 +248,12 @@ pub(crate) fn named_plan(
     path: &Path,
     extract: impl FnOnce() -> Result<Program, Failure>,
     observer: Observer<'_>,
-) -> Result<(Hardening, Certificate), Failure> {
+) -> Result<(Plan, Certificate), Failure> {
     let (mut plan, text) = project::read_plan(path, &linked.capture.build)?;
     let mut program = extract()?;
     let _ = program.mark_blocking(&plan.blocking);
     let certificate = match plan.schema {
-        PLAN_SCHEMA => inference::check_plan(&program, &project.profile()?.evidence(), &plan.plan()),
+        PAPER_SCHEMA => inference::paper::check_plan(&program, &project.profile()?.evidence(), &plan),
         _ => inference::decide::check(&program, &plan),
     };
     if !certificate.checked {
@@ -276,7 +267,7 @@ pub(crate) fn named_plan(
 }
 
 /// Lowers the precautions' budget by the error of the program's own estimate, until the measured overhead holds. Repairs stay.
-fn within_budget(mut decision: Decision, mut time: impl FnMut(&Hardening) -> Result<Overhead, Failure>) -> Result<Decision, Failure> {
+fn within_budget(mut decision: Decision, mut time: impl FnMut(&Plan) -> Result<Overhead, Failure>) -> Result<Decision, Failure> {
     let (plan, wanted) = (&mut decision.plan, decision.inferred.max_overhead);
     for attempt in 1..=ATTEMPTS {
         let share = wanted / time(plan)?.worst().max(f64::MIN_POSITIVE);
@@ -289,7 +280,7 @@ fn within_budget(mut decision: Decision, mut time: impl FnMut(&Hardening) -> Res
 }
 
 /// Builds a plan in a temporary folder and times it.
-fn timed(project: &Project, linked: &Linked, inputs: &Inputs, plan: &Hardening, workload: &Workload) -> Result<Overhead, Failure> {
+fn timed(project: &Project, linked: &Linked, inputs: &Inputs, plan: &Plan, workload: &Workload) -> Result<Overhead, Failure> {
     let scratch = recordings(project)?;
     let trial = scratch.path().join("hardened");
     variant::hardened(linked, plan, None, &project.cache(), &trial)?;

@@ -10,15 +10,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
+use inference::Optimization;
 use inference::decide::{self, Decided, MutexCalls, Proposal, Sought, Target};
-use inference::{Optimization, Statistics, repair};
+use inference::paper::Statistics;
 use model::certificate::Certificate;
 use model::constraint::Constraint;
-use model::hardening::{Hardening, Mechanism};
 use model::ids::{LockId, SiteKey};
 use model::observation::{Observations, Outcome};
+use model::plan::{Mechanism, Plan, Risk};
 use model::program::{Program, Uncovered};
-use model::repair::{Repair, Risk};
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -48,7 +48,7 @@ pub struct Options {
     /// The run-time budget of the precautions in percent; by default that of the settings, or else of `repair`.
     pub max_overhead: Option<f64>,
     /// Thresholds and optimizations.
-    pub repair: repair::Options,
+    pub repair: inference::Options,
     /// Whether to use the algorithm of the paper, with `repair.config`.
     pub paper: bool,
     /// Linkage names of functions that may block in ways that atomfix cannot see.
@@ -63,7 +63,7 @@ impl Options {
             profiles: Vec::new(),
             config: None,
             max_overhead: None,
-            repair: repair::Options::default(),
+            repair: inference::Options::default(),
             paper: false,
             blocking: Vec::new(),
         }
@@ -74,7 +74,7 @@ impl Options {
 #[derive(Clone, Debug)]
 pub struct Inferred {
     /// The locks to inject.
-    pub plan: Repair,
+    pub plan: Plan,
     /// What the checker established.
     pub certificate: Certificate,
     /// What else a user should know.
@@ -112,7 +112,7 @@ pub fn infer(options: &Options, observer: Observer<'_>) -> Result<Planned, Failu
 }
 
 /// The plan in a plan file or in a hardened program, with the class and the mechanism of each lock.
-pub fn plan_in(path: &Path) -> Result<Hardening, Failure> {
+pub fn plan_in(path: &Path) -> Result<Plan, Failure> {
     project::plan_in(path)
 }
 
@@ -127,7 +127,6 @@ pub fn repaired_failures(program: &Path, inferred: &Inferred) -> Vec<String> {
 }
 
 /// The failures whose stored repairs no search has verified.
-#[doc(hidden)]
 #[must_use]
 pub fn unverified_failures(program: &Path) -> BTreeSet<String> {
     let stored = Project::of(program).constraints().unwrap_or_default();
@@ -154,7 +153,7 @@ pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result
 /// A plan with its classes, and what callers are told of it.
 #[derive(Clone)]
 pub(crate) struct Decision {
-    pub(crate) plan: Hardening,
+    pub(crate) plan: Plan,
     pub(crate) inferred: Inferred,
     /// What has changed, and so lost its protection.
     pub(crate) lost: Vec<String>,
@@ -299,15 +298,15 @@ impl Inputs {
     }
 
     /// The options of inference with further constraints, which come last.
-    fn options(&self, more: &[&Stored]) -> repair::Options {
+    fn options(&self, more: &[&Stored]) -> inference::Options {
         let given = self.given.repair.clone();
         let list = self.settings.rules.iter().map(|(_, rule)| rule.clone()).chain(given.rules.list).collect();
         let stored = || self.constraints.iter().chain(&self.borrowed);
         let enforce = |known: &Stored| known.enforce.clone();
         let pairs = stored().chain(more.iter().copied()).flat_map(Stored::pairs);
-        repair::Options {
+        inference::Options {
             max_overhead: self.max_overhead,
-            rules: repair::Rules { list, readable },
+            rules: inference::Rules { list, readable },
             constraints: stored().map(enforce).chain(given.constraints).chain(more.iter().copied().map(enforce)).collect(),
             implicated: pairs.chain(&self.implicated | &given.implicated).collect(),
             ..given
@@ -376,8 +375,8 @@ impl Inputs {
         self
     }
 
-    fn by_paper(&self) -> inference::Inferred {
-        inference::infer(&self.program, &self.observations.profile().evidence(), &self.build, &self.given.repair.config)
+    fn by_paper(&self) -> inference::paper::Inferred {
+        inference::paper::infer(&self.program, &self.observations.profile().evidence(), &self.build, &self.given.repair.config)
     }
 
     fn unused(&self, decision: &Decided) -> Vec<String> {
@@ -397,17 +396,17 @@ impl Inputs {
 
     /// The plan with further constraints.
     pub(crate) fn infer_with(&self, more: &[&Stored]) -> Result<Decision, Failure> {
-        let (mut plan, mut certificate, mut findings, statistics, unused): (Hardening, _, _, _, _) = if self.paper {
+        let (mut plan, mut certificate, mut findings, statistics, unused): (Plan, _, _, _, _) = if self.paper {
             let inferred = self.by_paper();
             let has_more = !self.settings.rules.is_empty() || !self.constraints.is_empty();
             let unused =
                 has_more.then(|| "the paper's algorithm uses neither the rules of atomfix.toml nor the constraints of `fix`".to_owned());
-            (Repair::from(inferred.plan).into(), inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
+            (inferred.plan, inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
             let decision = self
                 .locating(more, |target| decide::infer_for(&self.program, &self.observations, &self.build, &self.options(more), target))?;
             let (findings, unused) = ([&decision.findings[..], &decision.certificate.limits].concat(), self.unused(&decision));
-            let statistics = Statistics::of_plan(&self.program, &decision.plan.plan());
+            let statistics = Statistics::of_plan(&self.program, &decision.plan);
             (decision.plan, decision.certificate, findings, statistics, unused)
         };
         if self.paper && !self.given.paper {
@@ -415,18 +414,18 @@ impl Inputs {
         }
         plan.blocking.clone_from(&self.blocking);
         plan.memory_orders.clone_from(&self.memory_orders);
-        let mut unlowered: Vec<LockId> = plan.terms.keys().copied().filter(|&lock| plan.mechanism(lock) != Mechanism::Lock).collect();
+        let mut unlowered: Vec<LockId> = plan.locks.iter().filter(|lock| lock.mechanism != Mechanism::Lock).map(|lock| lock.id).collect();
         settle_mechanisms((&self.linked, &self.program), &mut plan, &self.cache, |mechanism| mechanism != Mechanism::Lock)?;
         unlowered.retain(|&lock| plan.mechanism(lock) == Mechanism::Lock);
         certificate = decide::reclassify(&self.program, &mut plan, &unlowered).unwrap_or(certificate);
         name_as_in_source(&mut plan);
         // The certificate quotes the plan, so it quotes what people read.
-        certificate.refused = plan.plan().refused;
+        certificate.refused.clone_from(&plan.refused);
         for grounds in &mut certificate.locks {
-            grounds.pairs = plan.locks[grounds.lock.index()].pairs.iter().cloned().map(Into::into).collect();
+            grounds.pairs.clone_from(&plan.locks[grounds.lock.index()].pairs);
         }
         let inferred = Inferred {
-            plan: plan.plan.clone(),
+            plan: plan.clone(),
             certificate,
             findings,
             uncovered: self.program.uncovered.clone(),
@@ -468,11 +467,11 @@ fn linkage_names(program: &Program, settings: &Settings, observer: Observer<'_>)
 }
 
 /// Demangles what nobody but people reads. In schema 1 the variable of a lock is not among it: it is compared when the plan is applied.
-fn name_as_in_source(plan: &mut Repair) {
+fn name_as_in_source(plan: &mut Plan) {
     for lock in &mut plan.locks {
         let pairs = lock.pairs.iter_mut().flat_map(|pair| [&mut pair.from, &mut pair.to]);
         let operations = lock.operations.iter_mut().map(|operation| &mut operation.source);
-        let variable = (plan.schema != model::plan::PLAN_SCHEMA).then_some(&mut lock.variable);
+        let variable = (plan.schema != model::plan::PAPER_SCHEMA).then_some(&mut lock.variable);
         let order = lock.order.iter_mut().map(|point| &mut point.source);
         pairs.chain(operations).chain(order).chain(variable).for_each(|text| *text = readable(text));
     }

@@ -12,6 +12,7 @@
 #![doc = include_str!("../examples/repair.rs")]
 //! ```
 #![forbid(unsafe_code)]
+#![warn(missing_docs)]
 
 // The layers, from the bottom up. Each imports only those listed before it.
 mod base;

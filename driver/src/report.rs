@@ -5,16 +5,17 @@ mod ledger;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use inference::decide::{self, MutexCalls, NOWHERE, Target};
+use inference::Rules;
+use inference::decide::{MutexCalls, NOWHERE, Target};
 use inference::load::collided::examine;
-use inference::repair::Rules;
 use model::certificate::LockTitle;
-use model::hardening::Class;
 use model::ids::SiteKey;
 use model::observation::Observations;
+use model::plan::Class;
 use model::report::Build;
+use proposer::SourceFile;
 use report::bugs::Diagnosed;
-use report::{SourceFile, line_of};
+use report::line_of;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -63,7 +64,18 @@ pub struct Reported {
     /// The folder that paths in it are relative to: the top of the current git work tree, or else the current folder.
     pub root: PathBuf,
     /// The patch, if that is the format.
-    pub patch: Option<report::Patch>,
+    pub patch: Option<Patch>,
+}
+
+/// A patch with a count of what it repairs.
+#[derive(Clone, Debug)]
+pub struct Patch {
+    /// For `patch -p1` or `git apply`, at the top of the project; empty if nothing can be written in the source.
+    pub diff: String,
+    /// How many bugs it stands for.
+    pub patched: usize,
+    /// Each other one, with the reason.
+    pub left_out: Vec<String>,
 }
 
 /// Writes a report. Failures are those of the last `check` or `fix`. Only a patch that was not found before makes it run the program.
@@ -94,7 +106,7 @@ pub fn collisions(program: &Path, logs: &[PathBuf], observer: Observer<'_>) -> R
     logged.fit(&program);
     let rules = Rules { list: settings.rules.into_iter().map(|(_, rule)| rule).collect(), readable };
     let (options, keys, mut target) =
-        (decide::Options { rules, ..Default::default() }, logged.keys(), Target::new(NOWHERE, MutexCalls::Seen));
+        (inference::Options { rules, ..Default::default() }, logged.keys(), Target::new(NOWHERE, MutexCalls::Seen));
     target.collisions = &keys;
     let examined = if keys.is_empty() { Vec::new() } else { examine(&program, &Observations::default(), &options, target) };
     Ok(Collisions { repaired: 0, ..logged.told(&examined, |_| "") })
@@ -129,7 +141,7 @@ impl From<Diagnosed> for Reported {
     fn from(diagnosed: Diagnosed) -> Self {
         let left = diagnosed.bugs.iter().filter(|bug| bug.patch.is_none());
         let left_out: Vec<String> = left.map(|bug| format!("{} at {}: {}", bug.kind, bug.location, bug.reasons.join("\n    "))).collect();
-        let patch = report::Patch { diff: diagnosed.patch_file(), patched: diagnosed.bugs.len() - left_out.len(), left_out };
+        let patch = Patch { diff: diagnosed.patch_file(), patched: diagnosed.bugs.len() - left_out.len(), left_out };
         Self { root: diagnosed.root, patch: Some(patch) }
     }
 }
@@ -168,19 +180,19 @@ fn gather(
     let after = subject.plan.as_ref().and_then(|_| summary::last(&subject, Build::Hardened));
     diagnosed.ledger = ledger::entries(&original, (&program, &plan), &tested, [before.as_ref(), after.as_ref()])?;
     (diagnosed.tested, diagnosed.cut_short) = (tested, cut_short(&original.program, &[]));
-    let described = |lock: &model::repair::Lock| {
-        (lock.id, [means(&plan, lock).to_owned(), plan.evidence(lock.id).next().map(|strongest| strongest.to_string()).unwrap_or_default()])
+    let described = |lock: &model::plan::Lock| {
+        (lock.id, [means(lock).to_owned(), lock.evidence.first().copied().map(|strongest| strongest.to_string()).unwrap_or_default()])
     };
     diagnosed.described = plan.locks.iter().map(described).collect();
     diagnosed.repairs_ns = Some(plan.repairs().predicted_ns());
     let mut gathered = report::Subject {
         name: options.program.display().to_string(),
-        lock_order: inference::repair::lock_order(&program, &plan).into_iter().map(|edge| edge.map(title)).collect(),
+        lock_order: inference::decide::lock_order(&program, &plan).into_iter().map(|edge| edge.map(title)).collect(),
         constraints: project.constraints()?.into_iter().map(|known| [known.summary, known.failure]).collect(),
         after,
         before,
         program,
-        plan: plan.into(),
+        plan,
         ..report::Subject::default()
     };
     add_sources(&mut gathered, &diagnosed, &SourceFiles::of(&project.program, &subject.linked), root, observer);
@@ -189,7 +201,6 @@ fn gather(
 }
 
 /// The file that a hardened one was made from; any other is its own original.
-#[doc(hidden)]
 #[must_use]
 pub fn original(program: &Path) -> PathBuf {
     capture::find::record_of(program).and_then(|record| record.hardened).map_or_else(|| program.to_owned(), |hardened| hardened.original)

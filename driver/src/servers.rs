@@ -21,7 +21,6 @@ use crate::base::event::{Event, Observer, without_warnings};
 use crate::build::gated::Subject;
 use crate::check::runner::Runner;
 use crate::check::{STEP_TIMEOUT, exploration, plain};
-#[doc(hidden)]
 pub use crate::proxy::desk::{doubt, doubt_after_repair};
 use crate::proxy::recorder::{self, Take};
 use crate::proxy::{Tap, desk, referee, stored};
@@ -38,7 +37,6 @@ const CANNOT_JUDGE: &str = "the test does not pass on replayed answers, so it ha
 
 /// A process of a server that has had clients.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Server {
     /// Its program.
     pub program: PathBuf,

@@ -5,37 +5,34 @@ use std::collections::BTreeSet;
 use model::certificate::{Certificate, LockTitle};
 use model::constraint::Constraint;
 use model::evidence::Evidence;
-use model::hardening::Hardening;
 use model::ids::{LockId, SiteKey};
 use model::observation::Observations;
+use model::plan::{Plan, Risk};
 use model::program::Program;
-use model::repair::{Repair, Risk};
 use predictor::ordered::{Gather, set_of};
 
-use crate::check::judge_hardening;
+use crate::check::judge_plan;
 use crate::context::Context;
 use crate::evidence;
 pub use crate::locate::{Locator, MutexCalls, NOWHERE, Sought, Target};
 use crate::locks::select::{Selection, select};
 use crate::observed::lock_callbacks::with_lock_callbacks;
-pub use crate::options::Options;
+use crate::options::Options;
 use crate::plan::{emit, orders, stand_in};
 use crate::pointers::indirect::resolved;
 use crate::pointers::points_to::PointsTo;
 use crate::pointers::wrapper::unwrapped;
 use crate::regions::loops::Loops;
 use crate::rules::Rules;
-#[doc(hidden)]
 pub use crate::sources::discipline::suspects::Suspect;
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::{self, constrained, ruled, tentative};
 
 /// The result of [`infer`].
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Decided {
     /// The repairs and precautions to inject.
-    pub plan: Hardening,
+    pub plan: Plan,
     /// What the checker established.
     pub certificate: Certificate,
     /// What a user should know about the repairs.
@@ -48,7 +45,6 @@ pub struct Decided {
 
 /// One way to exclude a failure.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Proposal {
     /// What to add to [`Options::constraints`].
     pub constraint: Constraint,
@@ -115,7 +111,6 @@ pub fn operations(program: &Program, observations: &Observations, options: &Opti
 }
 
 /// Whether a result that a constraint excludes is one that no serial order gives. The options must not have the constraint yet.
-#[doc(hidden)]
 #[must_use]
 pub fn is_unserializable(program: &Program, observations: &Observations, options: &Options, constraint: &Constraint) -> bool {
     let (program, points_to) = analyzed(program);
@@ -125,14 +120,12 @@ pub fn is_unserializable(program: &Program, observations: &Observations, options
 
 /// The code that breaks the program's own locking discipline, the likeliest bug first. It needs no profile, so all code counts as
 /// concurrent. `readable` turns linkage names into those of the source.
-#[doc(hidden)]
 #[must_use]
 pub fn suspects(program: &Program, readable: fn(&str) -> String) -> Vec<Suspect> {
     discipline(program, readable).0
 }
 
 /// The [`suspects`], and the sites at which their function holds a mutex on some path.
-#[doc(hidden)]
 #[must_use]
 pub fn discipline(program: &Program, readable: fn(&str) -> String) -> (Vec<Suspect>, BTreeSet<SiteKey>) {
     let (program, points_to) = analyzed(program);
@@ -160,22 +153,22 @@ pub fn explain_for(program: &Program, observations: &Observations, options: &Opt
 
 /// The edges of a plan's lock-order graph.
 #[must_use]
-pub fn lock_order(program: &Program, repair: &Repair) -> Vec<[LockTitle; 2]> {
-    crate::check::lock_order(&analyzed(program).0, &repair.plan())
+pub fn lock_order(program: &Program, plan: &Plan) -> Vec<[LockTitle; 2]> {
+    crate::check::lock_order(&analyzed(program).0, plan)
 }
 
 /// Checks a plan that may have been edited.
 #[must_use]
-pub fn check(program: &Program, plan: &Hardening) -> Certificate {
-    judge_hardening(&analyzed(program).0, plan).0
+pub fn check(program: &Program, plan: &Plan) -> Certificate {
+    judge_plan(&analyzed(program).0, plan).0
 }
 
 /// Classifies the locks anew that were meant to be atomic instructions or copies, and cannot be: those that no failure asks for become precautions.
 /// A chain stays a repair, since it did not become one by its mechanism.
 /// Returns the new certificate if the plan has changed.
-pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId]) -> Option<Certificate> {
+pub fn reclassify(program: &Program, plan: &mut Plan, unlowered: &[LockId]) -> Option<Certificate> {
     let is_demonstrated = |lock: &LockId| {
-        plan.evidence(*lock).any(|evidence| evidence == Evidence::Collision)
+        plan.locks[lock.index()].evidence.iter().copied().any(|evidence| evidence == Evidence::Collision)
             || plan.locks[lock.index()].pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget))
     };
     let is_chain = |lock: &LockId| {
@@ -183,28 +176,26 @@ pub fn reclassify(program: &Program, plan: &mut Hardening, unlowered: &[LockId])
         let heads: BTreeSet<_> = pairs.iter().map(|pair| (pair.function, pair.head)).gather();
         pairs.iter().any(|pair| pair.tail.index() != pair.head.index() + 1 || heads.contains(&(pair.function, pair.tail)))
     };
-    let is_guard = |lock: &LockId| plan.evidence(*lock).any(Evidence::is_of_guard);
+    let is_guard = |lock: &LockId| plan.locks[lock.index()].evidence.iter().copied().any(Evidence::is_of_guard);
     let is_weak = |lock: &LockId| is_guard(lock) || (!is_demonstrated(lock) && !is_chain(lock));
     let demoted: Vec<LockId> = unlowered.iter().copied().filter(is_weak).collect();
     (!demoted.is_empty()).then(|| demote(program, plan, &demoted))
 }
 
 /// Makes precautions of harmful races and guards that need an injected lock after all, and returns the new certificate. Repairs are certified among themselves, so tiers may change.
-#[doc(hidden)]
-pub fn demote(program: &Program, plan: &mut Hardening, repairs: &[LockId]) -> Certificate {
+pub fn demote(program: &Program, plan: &mut Plan, repairs: &[LockId]) -> Certificate {
     for &lock in repairs {
-        let terms = plan.terms.entry(lock).or_default();
-        let left = terms.evidence.iter().copied().find(|evidence| evidence.is_of_guard()).unwrap_or(Evidence::HarmfulRace);
-        (terms.class, terms.evidence) = (evidence::class([left]), set_of([left]));
+        let lock = &mut plan.locks[lock.index()];
+        let left = lock.evidence.iter().copied().find(|evidence| evidence.is_of_guard()).unwrap_or(Evidence::HarmfulRace);
+        (lock.class, lock.evidence) = (evidence::class([left]), set_of([left]));
     }
     certify(&analyzed(program).0, plan)
 }
 
 /// The plan with locks by type in place of those whose address cannot be had, and its certificate. A lock keeps its address if no code is
 /// seen to lock that mutex.
-#[doc(hidden)]
 #[must_use]
-pub fn without_addresses(program: &Program, plan: &Hardening, locks: &[LockId]) -> (Hardening, Certificate) {
+pub fn without_addresses(program: &Program, plan: &Plan, locks: &[LockId]) -> (Plan, Certificate) {
     let ((program, points_to), options) = (analyzed(program), Options::default());
     let mut context = Context::of(&program, &points_to, &Observations::default(), &options);
     context.execution.is_overlapped = true;
@@ -214,9 +205,9 @@ pub fn without_addresses(program: &Program, plan: &Hardening, locks: &[LockId]) 
 }
 
 /// Gives each pair the tier that the checker finds.
-pub(crate) fn certify(analyzed: &Program, plan: &mut Hardening) -> Certificate {
-    plan.locks.iter_mut().flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = model::repair::Tier::Guarded);
-    let (certificate, tiers) = judge_hardening(analyzed, plan);
+pub(crate) fn certify(analyzed: &Program, plan: &mut Plan) -> Certificate {
+    plan.locks.iter_mut().flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = model::plan::Tier::Guarded);
+    let (certificate, tiers) = judge_plan(analyzed, plan);
     plan.locks.iter_mut().flat_map(|lock| &mut lock.pairs).zip(tiers).for_each(|(pair, tier)| pair.tier = tier);
     certificate
 }

@@ -1,8 +1,7 @@
 //! The one table from a lock's evidence to its class. No other code chooses a class (`cli/tests/tidy.rs`).
 
 use model::evidence::Evidence;
-use model::hardening::Class;
-use model::repair::Risk;
+use model::plan::{Class, Risk};
 
 /// The strongest evidence decides. A lock with none is never made permanent.
 pub(crate) fn class(evidence: impl IntoIterator<Item = Evidence>) -> Class {

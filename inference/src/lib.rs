@@ -28,10 +28,8 @@ mod options;
 
 mod observed;
 
-#[doc(hidden)]
 pub mod witness;
 
-#[doc(hidden)]
 pub mod collision;
 
 mod locate;
@@ -56,26 +54,26 @@ mod plan;
 
 pub mod decide;
 
-#[doc(hidden)]
 pub mod limits;
 
 pub mod pauses;
 
 // The engine behind `--paper`.
-mod paper;
+pub mod paper;
 
 // Inference from the traces of explored schedules.
-#[doc(hidden)]
 pub mod overlap;
 
-#[doc(hidden)]
 pub mod load;
 
 pub mod remedy;
 
 pub mod schedules;
 
-mod compat;
-
-pub use compat::*;
+pub use base::flow;
 pub use config::{Budget, Config, Optimization, Optimizations, Reads, Thresholds};
+pub use options::Options;
+pub use place::constraint;
+pub use pointers::points_to;
+pub use policy::DEFAULT_OVERHEAD;
+pub use rules::{Rule, Rules, Selector};

@@ -8,11 +8,9 @@ use std::fmt;
 
 use model::external::handed::{self, Handed};
 use model::external::{self, Attribute, mutexes};
-use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::{FunctionKey, Label, LockId, NodeId};
-use model::plan::{Action, At};
+use model::plan::{Action, At, Class, Key, Lock, Mechanism, Plan, Tier};
 use model::program::{Call, Callee, Function, NodeKind, Place, Program};
-use model::repair::{Key, Lock, Tier};
 
 use crate::base::sets::closure;
 
@@ -33,7 +31,7 @@ type Point = (FunctionKey, NodeId);
 
 /// The limits of the repairs that call the runtime.
 #[must_use]
-pub fn limits(program: &Program, plan: &Hardening) -> Vec<(LockId, Limit)> {
+pub fn limits(program: &Program, plan: &Plan) -> Vec<(LockId, Limit)> {
     let program = crate::decide::analyzed(program).0;
     let code = Code::of(&program);
     let called: BTreeSet<&str> = program.functions.iter().flat_map(calls).flat_map(named).map(String::as_str).collect();
@@ -47,7 +45,7 @@ pub fn limits(program: &Program, plan: &Hardening) -> Vec<(LockId, Limit)> {
         let is_guarded = lock.pairs.iter().any(|pair| pair.tier == Tier::Guarded || pair.except.is_some());
         let accesses = || lock.accesses.iter().map(|access| (access.function, access.node));
         let is_private = accesses().next().is_some() && accesses().all(|point| code.is_on_globals(point));
-        let overflows = lock.by != Key::Type && code.repeats_access(lock, plan, &held);
+        let overflows = lock.by != Key::Type && code.repeats_access(lock, &held);
         let processes = sharing.clone().filter(|_| !is_private).map(Limit::Processes);
         let all = [processes, waits.or(is_guarded.then_some(Limit::Guarded)), overflows.then_some(Limit::Full)];
         found.extend(all.into_iter().flatten().map(|limit| (lock.id, limit)));
@@ -56,8 +54,8 @@ pub fn limits(program: &Program, plan: &Hardening) -> Vec<(LockId, Limit)> {
 }
 
 /// The repairs that are locks of the runtime.
-pub fn locking_repairs(plan: &Hardening) -> impl Iterator<Item = &Lock> {
-    plan.of_class(Class::Repair).filter(|lock| plan.mechanism(lock.id) == Mechanism::Lock && !lock.operations.is_empty())
+pub fn locking_repairs(plan: &Plan) -> impl Iterator<Item = &Lock> {
+    plan.of_class(Class::Repair).filter(|lock| lock.mechanism == Mechanism::Lock && !lock.operations.is_empty())
 }
 
 /// Whether a function makes a call on a library's mutex.
@@ -68,7 +66,7 @@ pub fn uses_library_mutex(function: &Function) -> bool {
 
 /// Whether a repair may be held over such a call.
 #[must_use]
-pub fn spans_library_mutex(program: &Program, plan: &Hardening) -> bool {
+pub fn spans_library_mutex(program: &Program, plan: &Plan) -> bool {
     let code = Code::of(program);
     locking_repairs(plan).flat_map(|lock| code.held(lock)).filter_map(|point| code.call(point)).any(is_on_library_mutex)
 }
@@ -215,8 +213,8 @@ impl<'p> Code<'p> {
     }
 
     /// Whether a loop within one hold passes a listed access, which may then take another object or mutex each time.
-    fn repeats_access(&self, lock: &Lock, plan: &Hardening, held: &BTreeSet<Point>) -> bool {
-        if matches!(plan.address(lock.id), Some(model::address::Address::Global { .. })) {
+    fn repeats_access(&self, lock: &Lock, held: &BTreeSet<Point>) -> bool {
+        if matches!(lock.address, Some(model::address::Address::Global { .. })) {
             return false;
         }
         let is_single = |point| self.node(point).is_some_and(|node| node.accesses().iter().any(|access| access.place.is_single_instance()));

@@ -4,7 +4,7 @@
 use model::address::Address;
 use model::constraint::Constraint;
 use model::ids::{FunctionKey, NodeId};
-use model::repair::Key;
+use model::plan::Key;
 
 use crate::collision::Collision;
 use crate::observed::code::Point;
@@ -12,7 +12,6 @@ use crate::witness::Witness;
 
 /// An address at one node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Sought {
     /// Whether a mutex must lie there.
     pub by: Key,
@@ -35,7 +34,6 @@ pub const NOWHERE: Locator<'static> = &|_| Vec::new();
 
 /// Whether all calls on the program's mutexes reach the lock runtime.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum MutexCalls {
     /// They do.
     Seen,
@@ -48,20 +46,16 @@ pub enum MutexCalls {
 
 /// What the passes and the link can do for a plan.
 #[derive(Clone, Copy)]
-#[non_exhaustive]
 pub struct Target<'a> {
     /// Which addresses can be had.
     pub locator: Locator<'a>,
     /// Whether mutexes can be reserved.
     pub mutex_calls: MutexCalls,
     /// What overlapped calls have shown. Each gets a repair or a guard.
-    #[doc(hidden)]
     pub witnesses: &'a [Witness],
     /// Those of the options' constraints that exclude only a result which may be right. They get precautions.
-    #[doc(hidden)]
     pub tentative: &'a [Constraint],
     /// What production has logged. The precautions there become repairs.
-    #[doc(hidden)]
     pub collisions: &'a [Collision],
 }
 

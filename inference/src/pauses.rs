@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::SiteKey;
 use model::observation::{Observations, Victim};
+use model::plan::Risk;
 use model::program::{NodeKind, Program};
-use model::repair::Risk;
 use predictor::ordered::Arrange;
 
 use crate::context::Context;
@@ -26,7 +26,6 @@ use crate::sources::pairs::candidate::{Candidate, Unit};
 
 /// A place for pauses.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Place {
     /// The node before which a thread pauses.
     pub site: SiteKey,

@@ -4,7 +4,7 @@
 pub const DEFAULT_OVERHEAD: f64 = 5.0;
 
 /// Nanoseconds of a run that nobody notices. A precaution that costs less is not left out, since a short test cannot show it to be hot.
-pub const UNNOTICED_NS: f64 = 3_000_000.0;
+pub(crate) const UNNOTICED_NS: f64 = 3_000_000.0;
 
 /// No precaution of pairs grows beyond so many places that take it. Each such function gets further bodies, and one lock for that much of a
 /// program pauses under any load.

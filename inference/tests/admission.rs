@@ -133,7 +133,7 @@ fn a_loop_that_waits_ends_the_region_and_those_behind_it_begin_anew() {
 fn the_checker_does_not_take_a_pair_for_kept_where_it_waits_unless_the_plan_says_so() {
     let case = parse(&waiting_on_one_way("wait c m"));
     let inferred = support::infer_with(&case, &Config::default());
-    let verdict = |plan: &model::plan::Plan| inference::check_plan(&case.program, &case.evidence, plan);
+    let verdict = |plan: &model::plan::Plan| inference::paper::check_plan(&case.program, &case.evidence, plan);
     assert!(verdict(&inferred.plan).checked);
     let mut silent = inferred.plan.clone();
     silent.locks[0].pairs[0].except = None;

@@ -2,14 +2,14 @@
 
 use crate::support::observed::{repair, run};
 use crate::support::{operations, parse, site};
-use inference::repair::Options;
+use inference::Options;
 
 /// The acquisitions in `g`, when a failure has made a repair of two writes in `f`, so that every access of `x` takes its lock.
 #[track_caller]
 fn check(g: &str, expected: &[&str]) {
     let case = parse(&format!("fn f\n1: write x -> 2\n2: write x -> 3\n3: return\npair f 1 2 X\nfn g\n{g}"));
     let options = Options { implicated: [[site("f", 1), site("f", 2)]].into(), ..Options::default() };
-    let all = operations(&case, &repair(&case, &[run(&case)], &options).plan());
+    let all = operations(&case, &repair(&case, &[run(&case)], &options));
     let own = all.iter().filter_map(|one| one.strip_prefix("g before ")).map(|one| one.replace(": x acquire", ""));
     assert_eq!(Vec::from_iter(own), expected);
 }

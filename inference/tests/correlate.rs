@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::support::{Case, infer_checked, operations, parse, place, seen_pair, site};
 use inference::Thresholds;
-use inference::correlate::{Subject, candidates};
+use inference::paper::correlate::{Subject, candidates};
 use model::correlation::{CorrelatedSet, Joint};
 use model::pair::Atomicity;
 use model::profile::{PairKey, SetEvidence};

@@ -143,7 +143,7 @@ fn read_under_read_is_not_dropped() {
 }
 
 #[track_caller]
-fn check_text(case: &support::Case, inferred: &inference::Inferred, expected: &[&str]) {
+fn check_text(case: &support::Case, inferred: &inference::paper::Inferred, expected: &[&str]) {
     assert_eq!(operations(case, &inferred.plan), expected, "refused: {:?}", inferred.plan.refused);
 }
 

@@ -18,7 +18,7 @@ const SEEN: &str = "
 
 const MET: &str = "met closer 1 user 2 unordered";
 
-fn infer(case: &Case) -> inference::Inferred {
+fn infer(case: &Case) -> inference::paper::Inferred {
     let inferred = support::infer_with(case, &Config::default());
     assert!(inferred.certificate.checked, "{:?}", inferred.certificate.wrong);
     inferred
@@ -69,7 +69,8 @@ fn an_end_that_met_nobody_takes_the_locks_that_there_are() {
     let writer = "fn writer
                     1: write T.0 -> 2
                     2: return\n";
-    let ends = |inferred: &inference::Inferred, case: &Case| operations(case, &inferred.plan).iter().any(|line| line.starts_with("closer"));
+    let ends =
+        |inferred: &inference::paper::Inferred, case: &Case| operations(case, &inferred.plan).iter().any(|line| line.starts_with("closer"));
     for facts in ["", "unrun closer 1\nsame *p T.0"] {
         let case = parse(&format!("{writer}{SEEN}{facts}"));
         assert!(ends(&infer(&case), &case), "{facts}");
@@ -190,6 +191,6 @@ fn the_checker_asks_for_the_lock_around_an_end() {
     let mut plan = inferred.plan.clone();
     let closer = support::key_of("closer");
     plan.locks[0].operations.retain(|operation| operation.function != closer);
-    let certificate = inference::check_plan(&case.program, &case.evidence, &plan);
+    let certificate = inference::paper::check_plan(&case.program, &case.evidence, &plan);
     assert!(!certificate.checked && certificate.wrong.iter().any(|finding| finding.text.contains("closer")), "{:?}", certificate.wrong);
 }

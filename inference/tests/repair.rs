@@ -2,20 +2,20 @@
 
 use crate::support::observed::{interleaved, key, repair, run};
 use crate::support::{Case, operations, parse, site};
+use inference::Options;
 use inference::decide;
-use inference::repair::{Options, check};
+use inference::decide::check;
 use model::address::Address;
 use model::constraint::{Constraint, Region};
 use model::evidence::Evidence;
-use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::{LockId, RunId};
 use model::observation::Outcome::{Failed, Perturbed, Undisturbed};
 use model::observation::{Baseline, Link, Observations, Observed};
+use model::plan::{Class, Key, Mechanism, Plan, Tier};
 use model::program::{Callee, NodeKind, Place};
-use model::repair::{Key, Repair, Tier};
 
 /// Each enforced pair with its lock's key, its risk and tier; then each refused one with the first words of the reason.
-fn outcome(plan: &Repair) -> Vec<String> {
+fn outcome(plan: &Plan) -> Vec<String> {
     let enforced = plan.locks.iter().flat_map(|lock| lock.pairs.iter().map(move |pair| (lock, pair)));
     let enforced = enforced.map(|(lock, pair)| {
         format!("{} {}..{} {:?} {:?} {}", lock.variable, pair.head.0, pair.tail.0, lock.by, pair.risk.expect("a risk"), pair.tier)
@@ -26,7 +26,7 @@ fn outcome(plan: &Repair) -> Vec<String> {
 }
 
 #[track_caller]
-fn expect(case: &Case, runs: &[Observed], expected: &[&str]) -> Repair {
+fn expect(case: &Case, runs: &[Observed], expected: &[&str]) -> Plan {
     let plan = repair(case, runs, &Options::default());
     assert_eq!(outcome(&plan), expected);
     plan
@@ -82,7 +82,7 @@ fn a_lock_over_a_mutex_is_taken_before_it_everywhere() {
     let case = parse(FORGOTTEN_MUTEX);
     let plan = expect(&case, &[run(&case)], &["x 1..3 Type Race certified"]);
     assert_eq!(
-        operations(&case, &plan.plan()),
+        operations(&case, &plan),
         ["f before 1: x acquire X", "f 3->4: x release 1", "g before 1: x acquire X", "g 2->3: x release 1"]
     );
     assert!(plan.locks[0].resumes);
@@ -92,7 +92,7 @@ fn a_lock_over_a_mutex_is_taken_before_it_everywhere() {
 fn a_split_section_with_hot_rivals_keeps_its_mutex_and_leaves_them_alone() {
     let case = sections("read", "write", "ran g 2 1000000");
     let plan = expect(&case, &[run(&case)], &["x 2..5 Mutex Opportunity certified"]);
-    assert_eq!(operations(&case, &plan.plan()), ["f before 2: x acquire X", "f 5->6: x release 2"]);
+    assert_eq!(operations(&case, &plan), ["f before 2: x acquire X", "f 5->6: x release 2"]);
 }
 
 #[test]
@@ -126,7 +126,7 @@ fn a_write_that_never_ran_is_a_rival_and_a_private_one_is_none() {
     let text = "fn f\n1: read x -> 2\n2: read x -> 3\n3: return\nfn g\n1: - -> 2 3\n2: write x -> 3\n3: return\npair f 1 2 X\n";
     let case = parse(&format!("{text}unrun g 2"));
     let plan = expect(&case, &[run(&case)], &["x 1..2 Type UnrunWrite certified"]);
-    assert!(operations(&case, &plan.plan()).contains(&"g before 2: x acquire X".to_owned()));
+    assert!(operations(&case, &plan).contains(&"g before 2: x acquire X".to_owned()));
     let case = parse(&format!("{text}ordered g 2"));
     expect(&case, &[run(&case)], &[]);
 }
@@ -189,7 +189,7 @@ fn a_race_that_is_too_dear_leaves_no_lock_at_its_accesses() {
 fn a_walk_acquires_once_before_its_loop() {
     let case = parse("fn f\n1: read n -> 2\n2: - -> 3 4\n3: read x[] -> 2\n4: return\nfn g\n1: write x[] -> 2\n2: return\nran f 3 100");
     let plan = repair(&case, &[run(&case)], &Options::default());
-    assert_eq!(operations(&case, &plan.plan())[..2], ["f before 1: x[] acquire R", "f 2->4: x[] release 1"]);
+    assert_eq!(operations(&case, &plan)[..2], ["f before 1: x[] acquire R", "f 2->4: x[] release 1"]);
 }
 
 #[test]
@@ -200,7 +200,7 @@ fn a_mutex_that_a_call_may_leak_puts_no_lock_around_an_event_loop() {
          fn events\n1: - -> 2 3 4\n2: call leak -> 1\n3: call f -> 1\n4: return",
     );
     let plan = repair(&case, &[run(&case)], &Options::default());
-    assert_eq!(operations(&case, &plan.plan()), ["f before 1: x acquire X", "f 4->5: x release 1"]);
+    assert_eq!(operations(&case, &plan), ["f before 1: x acquire X", "f 4->5: x release 1"]);
 }
 
 /// A case whose accesses have eight bytes each.
@@ -218,18 +218,18 @@ fn observations(runs: &[Observed]) -> Observations {
     Observations { runs: (0..).map(RunId).zip(runs.iter().cloned()).collect(), ..Observations::default() }
 }
 
-fn hardening(case: &Case, runs: &[Observed], options: &Options) -> Hardening {
+fn hardening(case: &Case, runs: &[Observed], options: &Options) -> Plan {
     let plan = decide::infer(&case.program, &observations(runs), "test", options, decide::NOWHERE).plan;
-    assert_eq!(decide::check(&case.program, &plan).wrong, []);
+    assert_eq!(check(&case.program, &plan).wrong, []);
     plan
 }
 
 /// Each lock with its class, mechanism and pairs.
 fn classes(case: &Case, options: &Options) -> Vec<String> {
     let plan = hardening(case, &[run(case)], options);
-    let text = |lock: &model::repair::Lock| {
+    let text = |lock: &model::plan::Lock| {
         let pairs: Vec<String> = lock.pairs.iter().map(|pair| format!("{}..{} {}", pair.head.0, pair.tail.0, pair.tier)).collect();
-        format!("{} {:?} {:?}: {}", plan.class(lock.id), plan.mechanism(lock.id), lock.by, pairs.join(", "))
+        format!("{} {:?} {:?}: {}", lock.class, lock.mechanism, lock.by, pairs.join(", "))
     };
     plan.locks.iter().map(text).collect()
 }
@@ -290,9 +290,9 @@ fn a_lost_update_gets_its_instruction_however_hot_it_is_and_however_long_the_tes
         let case = scalars(&format!("{INCREMENT}ran f 1 {count}"));
         let observed = Observed { baseline: Some(Baseline { cpu_ns, wall_ns: cpu_ns }), ..run(&case) };
         let plan = hardening(&case, &[observed], &Options::default());
-        let terms: Vec<_> = plan.terms.values().map(|terms| (terms.class, terms.mechanism)).collect();
+        let terms: Vec<_> = plan.locks.iter().map(|lock| (lock.class, lock.mechanism)).collect();
         assert_eq!((terms, plan.refused.len()), (vec![(Class::Repair, Mechanism::Atomic)], 0));
-        assert_eq!(Vec::from_iter(plan.evidence(LockId(0))), [Evidence::CheapRace]);
+        assert_eq!(Vec::from_iter(plan.locks[0].evidence.iter().copied()), [Evidence::CheapRace]);
     }
 }
 
@@ -319,7 +319,10 @@ fn an_update_that_cannot_be_an_instruction_is_a_repair_only_after_a_failure() {
         let mut plan = hardening(&case, &[run(&case)], &Options { implicated: implicated.into_iter().collect(), ..Options::default() });
         let certificate = decide::reclassify(&case.program, &mut plan, &[LockId(0)]);
         assert_eq!((plan.class(LockId(0)), certificate.map(|new| new.checked)), (class, implicated.is_none().then_some(true)));
-        assert_eq!(plan.evidence(LockId(0)).next(), Some(if implicated.is_some() { Evidence::Failure } else { Evidence::HarmfulRace }));
+        assert_eq!(
+            plan.locks[0].evidence.iter().copied().next(),
+            Some(if implicated.is_some() { Evidence::Failure } else { Evidence::HarmfulRace })
+        );
     }
 }
 
@@ -405,9 +408,9 @@ fn tiers_when_taking(text: &str, mutexes: &[&str]) -> Vec<Tier> {
     assert_eq!(plan.locks.len(), mutexes.len());
     for (n, name) in mutexes.iter().enumerate() {
         plan.locks[n].by = Key::Mutex;
-        plan.terms.entry(LockId::new(n)).or_default().address = Address::of(&Place::Global { name: (*name).to_owned(), offset: 0 });
+        plan.locks[LockId::new(n).index()].address = Address::of(&Place::Global { name: (*name).to_owned(), offset: 0 });
     }
-    inference::check::judge_hardening(&case.program, &plan).1
+    inference::check::judge_plan(&case.program, &plan).1
 }
 
 const N_THEN_M: &str = "fn nested\n1: lock n -> 2\n2: lock m -> 3\n3: unlock m -> 4\n4: unlock n -> 5\n5: return\n";
@@ -450,7 +453,7 @@ fn a_pair_across_its_own_mutex_is_refused_if_the_hoist_is_hot() {
     let plan = expect(&case, &[run(&case)], &["x: over the time budget"]);
     assert!(plan.refused[0].why.contains("before a busy mutex"), "{}", plan.refused[0].why);
     let plan = repair(&case, &[run(&case), interleaved(&case, Failed, key("f", 1, 3), ("g", 4), 1)], &Options::default());
-    assert!(operations(&case, &plan.plan()).contains(&"g before 1: x acquire X".to_owned()), "a repair is hoisted at any cost");
+    assert!(operations(&case, &plan).contains(&"g before 1: x acquire X".to_owned()), "a repair is hoisted at any cost");
 }
 
 #[test]

@@ -1,14 +1,14 @@
 //! Only a witness makes a lock permanent, also in code that the profile saw in one thread.
 
-use inference::decide::{self, MutexCalls, Options, Target};
-use inference::repair::{Rule, Selector};
+use inference::Options;
+use inference::decide::{self, MutexCalls, Target};
 use inference::witness::{Party, Witness};
+use inference::{Rule, Selector};
 use model::constraint::{Constraint, Region};
 use model::evidence::Evidence;
-use model::hardening::Hardening;
 use model::ids::{RunId, SiteKey};
 use model::observation::{Observations, Observed};
-use model::repair::Tier;
+use model::plan::{Plan, Tier};
 
 use crate::support::observed::run;
 use crate::support::{Case, parse, site};
@@ -32,7 +32,7 @@ fn sequential(case: &Case) -> Observations {
     profile(observed)
 }
 
-fn plan(case: &Case, observations: &Observations, options: &Options, witnessed: &[SiteKey], tentative: &[Constraint]) -> Hardening {
+fn plan(case: &Case, observations: &Observations, options: &Options, witnessed: &[SiteKey], tentative: &[Constraint]) -> Plan {
     let party = |&site: &SiteKey| Party { sites: vec![site], writes: true, is_at_fault: true, ..Party::default() };
     let witness = Witness { parties: witnessed.iter().map(party).collect(), data: witnessed.to_vec(), ..Witness::default() };
     let witnesses = Vec::from_iter((!witnessed.is_empty()).then_some(witness));
@@ -46,8 +46,8 @@ fn plan(case: &Case, observations: &Observations, options: &Options, witnessed: 
 /// The class of each lock, with the worst tier of its pairs.
 fn locks(case: &Case, observations: &Observations, options: &Options, witnessed: &[SiteKey], tentative: &[Constraint]) -> Vec<String> {
     let plan = plan(case, observations, options, witnessed, tentative);
-    let worst = |lock: &model::repair::Lock| lock.pairs.iter().map(|pair| pair.tier).max().expect("a pair");
-    plan.locks.iter().map(|lock| format!("{} {}", plan.class(lock.id), worst(lock))).collect()
+    let worst = |lock: &model::plan::Lock| lock.pairs.iter().map(|pair| pair.tier).max().expect("a pair");
+    plan.locks.iter().map(|lock| format!("{} {}", lock.class, worst(lock))).collect()
 }
 
 fn exclusion() -> Constraint {
@@ -100,7 +100,7 @@ fn a_rule_of_the_user_counts_as_a_witness() {
 
 #[test]
 fn the_plan_says_why_each_lock_exists() {
-    let strongest = |plan: Hardening| Vec::from_iter(plan.locks.iter().filter_map(|lock| plan.evidence(lock.id).next()));
+    let strongest = |plan: Plan| Vec::from_iter(plan.locks.iter().filter_map(|lock| lock.evidence.first().copied()));
     let (case, plain, mut ruled) = (parse(SPLIT), Options::default(), Options::default());
     ruled.rules.list.push(Rule::Require(Selector { function: Some("f".to_owned()), ..Selector::default() }));
     let failing = Options { constraints: vec![exclusion()], ..Options::default() };
@@ -129,7 +129,7 @@ fn a_guess_stays_a_precaution_beside_a_repair_of_the_same_data() {
         target.witnesses = witnesses;
         let plan = decide::infer_for(&case.program, &sequential(&case), "test", &Options::default(), target).plan;
         assert_eq!(decide::check(&case.program, &plan).wrong, []);
-        Vec::from_iter(plan.locks.iter().flat_map(|lock| plan.evidence(lock.id)))
+        Vec::from_iter(plan.locks.iter().flat_map(|lock| lock.evidence.iter().copied()))
     };
     assert_eq!(evidence(&[witness("f", false), witness("g", true)]), [Evidence::Overlap, Evidence::Witness]);
     assert_eq!(evidence(&[witness("f", false), witness("f", true)]), [Evidence::Witness]);
@@ -147,7 +147,7 @@ fn a_guard_on_a_cycle_with_a_precaution_keeps_its_own_lock() {
     target.witnesses = &witnesses;
     let plan = decide::infer_for(&case.program, &sequential(&case), "test", &Options::default(), target).plan;
     assert_eq!(decide::check(&case.program, &plan).wrong, []);
-    let evidence = Vec::from_iter(plan.locks.iter().map(|lock| Vec::from_iter(plan.evidence(lock.id))));
+    let evidence = Vec::from_iter(plan.locks.iter().map(|lock| Vec::from_iter(lock.evidence.iter().copied())));
     assert_eq!(evidence, [[Evidence::StaticState], [Evidence::Overlap]]);
     assert!(plan.locks.iter().flat_map(|lock| &lock.pairs).all(|pair| pair.tier == Tier::Certified), "{plan:?}");
 }

@@ -21,11 +21,8 @@ mod exploration;
 
 mod interfaces;
 
-mod compat;
-
 pub use base::*;
 pub use code::*;
-pub use compat::prediction;
 pub use exploration::*;
 pub use interfaces::*;
 pub use planning::*;

@@ -18,4 +18,4 @@ mod weave;
 pub use llvm::{PluginInfo, atomfix_plugin_run, llvmGetPassPluginInfo};
 pub use model::pass::{Hooks, PassError, Skip, Transformed};
 pub use serve::serve;
-pub use transform::{Rewrite, Transform, harden, rewrite, transform};
+pub use transform::{Transform, transform};

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 
 use model::external::mutexes::added;
-use model::hardening::Hardening;
 use model::pass::{Answer, FINISHED, GATED, HARDENED, MECHANISMS, Order, PARTS, RUST, SYMBOLS, Work};
+use model::plan::Plan;
 use model::weave;
 use rayon::prelude::*;
 use serde_bytes::{ByteBuf, Bytes};
@@ -17,7 +17,7 @@ use crate::instrument::{Cancellation, for_thread_sanitizer};
 use crate::llvm::{defined, symbols};
 use crate::transform::{finish_hardened, finish_part, gate_for_overlap, gate_in_parts, harden_unit, rewrite_unit};
 use crate::weave::{Survey, Weaver};
-use crate::{Hooks, PassError, Rewrite, extract, inject, rewrite, rust};
+use crate::{Hooks, PassError, Transform, extract, inject, rust, transform};
 
 /// The names of all functions that these units define.
 fn own(units: &[&Bytes]) -> BTreeSet<String> {
@@ -66,8 +66,8 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     }
     if let Some(order) = order.strip_prefix(GATED) {
         let (own, units): (BTreeSet<String>, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
-        let what = Rewrite { plan: None, hooks: Some(Hooks::Gate), own: &own };
-        return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite_unit(unit, &what, None, None, None)).collect::<Vec<_>>())
+        let what = Transform { plan: None, hooks: Some(Hooks::Gate), own: &own };
+        return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite_unit(unit, &what, None, None)).collect::<Vec<_>>())
             .map_err(unwritable);
     }
     if let Some(order) = order.strip_prefix(model::overlap::ORDER) {
@@ -102,16 +102,16 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
             let plan = parsed(plan)?;
             let (own, cancellation) = whole(rest).unwrap_or_else(|| (own(&units), cancellation(&units)));
             let own = if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) { own } else { BTreeSet::new() };
-            let what = Rewrite { plan: plan.as_deref(), hooks, own: &own };
-            let table = plan.as_ref().map(|plan| inject::hardening_table(plan).map(ByteBuf::from));
+            let what = Transform { plan: plan.as_ref(), hooks, own: &own };
+            let table = plan.as_ref().map(|plan| inject::lock_table(plan).map(ByteBuf::from));
             let cancellation = Some(cancellation);
-            Answer::Transformed(units.par_iter().map(|unit| rewrite_unit(unit, &what, plan.as_ref(), None, cancellation)).collect(), table)
+            Answer::Transformed(units.par_iter().map(|unit| rewrite_unit(unit, &what, None, cancellation)).collect(), table)
         }
     };
     postcard::to_stdvec(&answer).map_err(unwritable)
 }
 
-fn hardened(units: &[&Bytes], plan: &Hardening, mutexes: LibraryMutexes, ways: &str) -> Answer {
+fn hardened(units: &[&Bytes], plan: &Plan, mutexes: LibraryMutexes, ways: &str) -> Answer {
     let cancellation = cancellation(units);
     let done: Vec<_> = units.par_iter().map(|unit| harden_unit(unit, plan, cancellation, mutexes)).collect();
     let scoped = done.iter().flatten().flat_map(|(_, scoped, _)| scoped).copied().collect();
@@ -127,12 +127,12 @@ fn woven(weave::Order { pointcuts, plan, hooks, units, code, neighbors }: weave:
     let survey = units.par_iter().filter_map(|unit| Survey::of(unit, &pointcuts).ok()).reduce(Survey::default, Survey::and);
     let (weaver, plan) = (Weaver::new(pointcuts, survey), parsed(plan)?);
     let own = own(&units.iter().chain(&neighbors).filter(|_| hooks.is_some()).map(|unit| Bytes::new(unit)).collect::<Vec<_>>());
-    let what = Rewrite { plan: plan.as_deref(), hooks, own: &own };
-    let units = units.par_iter().map(|unit| rewrite_unit(unit, &what, plan.as_ref(), Some(&weaver), None)).collect();
-    Ok(weave::Answer { units, code: rewrite(&code, &Rewrite { plan: None, ..what }), found: std::mem::take(&mut weaver.found()) })
+    let what = Transform { plan: plan.as_ref(), hooks, own: &own };
+    let units = units.par_iter().map(|unit| rewrite_unit(unit, &what, Some(&weaver), None)).collect();
+    Ok(weave::Answer { units, code: transform(&code, &Transform { plan: None, ..what }), found: std::mem::take(&mut weaver.found()) })
 }
 
-fn parsed(plan: Option<String>) -> Result<Option<Hardening>, PassError> {
+fn parsed(plan: Option<String>) -> Result<Option<Plan>, PassError> {
     plan.map(|text| toml::from_str(&text)).transpose().map_err(|error| PassError::Internal { what: format!("no plan: {error}") })
 }
 

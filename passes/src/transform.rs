@@ -7,12 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::{self, Attribute};
-use model::hardening::Hardening;
 use model::ids::{LockId, SiteKey};
 use model::operation::is_standard_library;
 use model::pass::Divided;
 use model::plan::Plan;
-use model::repair::Repair;
 use serde_bytes::ByteBuf;
 
 use crate::extract::{self, Act, Body, Calls};
@@ -38,45 +36,15 @@ pub struct Transform<'a> {
     pub own: &'a BTreeSet<String>,
 }
 
-/// As [`Transform`], with a plan of any schema.
-#[derive(Clone, Copy, Debug)]
-pub struct Rewrite<'a> {
-    /// Locks to inject.
-    pub plan: Option<&'a Repair>,
-    /// Hooks to add.
-    pub hooks: Option<Hooks>,
-    /// See [`Transform::own`].
-    pub own: &'a BTreeSet<String>,
-}
-
-/// Transforms a module by a plan whose locks are all keyed by type.
+/// Transforms a module. With a plan, the program needs [`inject::lock_table`].
 pub fn transform(bitcode: &[u8], what: &Transform<'_>) -> Result<Transformed, PassError> {
-    let plan = what.plan.cloned().map(Repair::from);
-    rewrite(bitcode, &Rewrite { plan: plan.as_ref(), hooks: what.hooks, own: what.own })
-}
-
-/// Transforms a module. Every lock of the plan is injected as a lock that is always on.
-pub fn rewrite(bitcode: &[u8], what: &Rewrite<'_>) -> Result<Transformed, PassError> {
-    rewrite_whole(bitcode, what, None)
-}
-
-/// Injects a plan with the class and mechanism of each lock. The program needs [`inject::hardening_table`].
-pub fn harden(bitcode: &[u8], plan: &Hardening, hooks: Option<Hooks>) -> Result<Transformed, PassError> {
-    rewrite_whole(bitcode, &Rewrite { plan: Some(plan), hooks, own: &BTreeSet::new() }, Some(plan))
-}
-
-/// `terms` is the whole of `what.plan`.
-fn rewrite_whole(bitcode: &[u8], what: &Rewrite<'_>, terms: Option<&Hardening>) -> Result<Transformed, PassError> {
-    with_module(bitcode, |module| {
-        transform_module(module, what, terms, None, None).map(|done| Transformed { bitcode: module.bitcode(), ..done })
-    })
+    with_module(bitcode, |module| transform_module(module, what, None, None).map(|done| Transformed { bitcode: module.bitcode(), ..done }))
 }
 
 /// The same for a unit of a program that atomfix builds: with the events of properties, and without hooks that inlining makes needless.
 pub(crate) fn rewrite_unit(
     bitcode: &[u8],
-    what: &Rewrite<'_>,
-    terms: Option<&Hardening>,
+    what: &Transform<'_>,
     weaver: Option<&Weaver>,
     cancellation: Option<Cancellation>,
 ) -> Result<Transformed, PassError> {
@@ -84,7 +52,7 @@ pub(crate) fn rewrite_unit(
         if what.hooks == Some(Hooks::Gate) {
             crate::rust::trim(module)?;
         }
-        let done = transform_module(module, what, terms, weaver, cancellation)?;
+        let done = transform_module(module, what, weaver, cancellation)?;
         if what.hooks == Some(Hooks::Gate) {
             finish_gated(module)?;
         }
@@ -95,14 +63,14 @@ pub(crate) fn rewrite_unit(
 /// A unit of a file that ships, the repairs of which it opens scopes, and its calls.
 pub(crate) fn harden_unit(
     bitcode: &[u8],
-    plan: &Hardening,
+    plan: &Plan,
     cancellation: Cancellation,
     mutexes: LibraryMutexes,
 ) -> Result<(Transformed, Vec<LockId>, Survey), PassError> {
     with_module(bitcode, |module| {
-        let what = Rewrite { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
+        let what = Transform { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
         let mut survey = Survey::default();
-        let done = transform_announcing(module, &what, Some(plan), None, Some(cancellation), mutexes, Marks::Watched(&mut survey))?;
+        let done = transform_announcing(module, &what, None, Some(cancellation), mutexes, Marks::Watched(&mut survey))?;
         let scoped = inject::locks_with_scopes(module, plan);
         Ok((Transformed { bitcode: module.bitcode(), ..done }, scoped, survey))
     })
@@ -112,7 +80,7 @@ pub(crate) fn harden_unit(
 /// are known.
 pub(crate) fn finish_hardened(
     unit: Transformed,
-    plan: &Hardening,
+    plan: &Plan,
     scoped: &BTreeSet<LockId>,
     watched: &Watched,
     ways: &str,
@@ -136,7 +104,7 @@ pub(crate) fn finish_hardened(
 pub(crate) fn gate_in_parts(bitcode: &[u8], own: &BTreeSet<String>) -> Result<Divided, PassError> {
     with_module(bitcode, |module| {
         let is_rust = crate::rust::trim(module)?;
-        let mut transformed = transform_module(module, &Rewrite { plan: None, hooks: Some(Hooks::Gate), own }, None, None, None)?;
+        let mut transformed = transform_module(module, &Transform { plan: None, hooks: Some(Hooks::Gate), own }, None, None)?;
         let parts: Vec<ByteBuf> = if is_rust { module.divide().into_iter().map(ByteBuf::from).collect() } else { Vec::new() };
         if parts.is_empty() {
             finish_gated(module)?;
@@ -150,12 +118,12 @@ pub(crate) fn gate_in_parts(bitcode: &[u8], own: &BTreeSet<String>) -> Result<Di
 pub(crate) fn gate_for_overlap(
     bitcode: &[u8],
     own: &BTreeSet<String>,
-    terms: Option<&Hardening>,
+    plan: Option<&Plan>,
     repeated: &BTreeSet<SiteKey>,
 ) -> Result<Transformed, PassError> {
     with_module(bitcode, |module| {
-        let what = Rewrite { plan: terms.map(|terms| &terms.plan), hooks: Some(Hooks::Gate), own };
-        let done = transform_announcing(module, &what, terms, None, None, LibraryMutexes::Ignored, Marks::Repeated(repeated))?;
+        let what = Transform { plan, hooks: Some(Hooks::Gate), own };
+        let done = transform_announcing(module, &what, None, None, LibraryMutexes::Ignored, Marks::Repeated(repeated))?;
         module.wrap_marked_calls();
         finish_gated(module)?;
         Ok(Transformed { bitcode: module.bitcode(), ..done })
@@ -177,8 +145,7 @@ fn finish_gated(module: Module<'_>) -> Result<(), PassError> {
 /// Transforms a live module; the result's bitcode is left empty. Without the `cancellation` of the whole program, its own counts.
 pub(crate) fn transform_module(
     module: Module<'_>,
-    what: &Rewrite<'_>,
-    terms: Option<&Hardening>,
+    what: &Transform<'_>,
     weaver: Option<&Weaver>,
     cancellation: Option<Cancellation>,
 ) -> Result<Transformed, PassError> {
@@ -187,7 +154,6 @@ pub(crate) fn transform_module(
     transform_announcing(
         module,
         what,
-        terms,
         weaver,
         cancellation,
         if announces { LibraryMutexes::Announced } else { LibraryMutexes::Ignored },
@@ -206,8 +172,7 @@ enum Marks<'a> {
 /// The same, with marks.
 fn transform_announcing(
     module: Module<'_>,
-    what: &Rewrite<'_>,
-    terms: Option<&Hardening>,
+    what: &Transform<'_>,
     weaver: Option<&Weaver>,
     cancellation: Option<Cancellation>,
     mutexes: LibraryMutexes,
@@ -216,11 +181,11 @@ fn transform_announcing(
     let hooks = what.hooks;
     let cancellation = cancellation.unwrap_or_else(|| Cancellation::of(module.functions().map(Function::name)));
     let mut bodies = extract::bodies(module)?;
-    let shipped = terms.filter(|_| hooks.is_none());
+    let shipped = what.plan.filter(|_| hooks.is_none());
     let copies = shipped.map_or_else(|| Ok(Copies::default()), |plan| Copies::of(module, &bodies, plan))?;
     let mut joins = weaver.map(|weaver| weaver.select(module, &bodies)).unwrap_or_default().into_iter();
-    let strengthened: Vec<usize> = bodies.iter().map(|body| terms.map_or(0, |plan| inject::strengthen(module, body, plan))).collect();
-    let marked = bodies.iter_mut().map(|body| terms.map_or_else(|| Ok(Atomics::default()), |plan| Atomics::mark(body, plan)));
+    let strengthened: Vec<usize> = bodies.iter().map(|body| what.plan.map_or(0, |plan| inject::strengthen(module, body, plan))).collect();
+    let marked = bodies.iter_mut().map(|body| what.plan.map_or_else(|| Ok(Atomics::default()), |plan| Atomics::mark(body, plan)));
     let atomics = marked.collect::<Result<Vec<_>, _>>()?;
     let is_atomic: Vec<bool> = atomics.iter().zip(&strengthened).map(|(atomics, orders)| atomics.len() + orders > 0).collect();
     if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) {
@@ -229,16 +194,16 @@ fn transform_announcing(
     }
     let planned = match what.plan {
         Some(plan) => {
-            let locks = terms.and_then(inject::beside_atomics);
+            let locks = inject::beside_atomics(plan);
             let locks = locks.as_ref().unwrap_or(plan);
-            operations_of(shipped.and_then(|terms| inject::beside_copies(locks, terms)).as_ref().unwrap_or(locks), terms, &bodies)?
+            operations_of(shipped.and_then(|_| inject::beside_copies(locks)).as_ref().unwrap_or(locks), &bodies)?
         }
         None => bodies.iter().map(|_| PlannedBody::default()).collect(),
     };
     let repeated = match marks {
         Marks::Repeated(sites) => sites,
         Marks::Watched(survey) => {
-            *survey = terms.map(|plan| Survey::of(module, &bodies, &planned, plan)).unwrap_or_default();
+            *survey = what.plan.map(|plan| Survey::of(module, &bodies, &planned, plan)).unwrap_or_default();
             &BTreeSet::new()
         }
     };
@@ -287,7 +252,7 @@ fn transform_announcing(
         }
         events.into_iter().for_each(Inserter::finish);
         atomics.lower(module, body.function);
-        if let Some(plan) = terms.filter(|plan| hooks.is_none() && planned.len() > 0 && inject::has_switches(plan)) {
+        if let Some(plan) = what.plan.filter(|plan| hooks.is_none() && planned.len() > 0 && inject::has_switches(plan)) {
             inject::add_switches(module, body.function, planned, plan);
         }
         own_locals.into_iter().for_each(|locals| locals.keep_others_on_stack(module));
@@ -316,7 +281,7 @@ fn transform_announcing(
     if what.hooks == Some(Hooks::RecordInline) {
         inline_hooks(module)?;
     }
-    if let Some(plan) = terms.filter(|plan| hooks.is_none() && weaver.is_none() && inject::has_switches(plan)) {
+    if let Some(plan) = what.plan.filter(|plan| hooks.is_none() && weaver.is_none() && inject::has_switches(plan)) {
         inject::merge_sections(module, &bodies.iter().map(|body| (body.key, body.function)).collect(), plan)?;
     }
     module.verify()?;

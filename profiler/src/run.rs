@@ -160,7 +160,6 @@ pub fn execute_prepared<T>(
 }
 
 /// The same, where the run also times out once none of its processes has written, started or ended for the time of `silence`.
-#[doc(hidden)]
 pub fn execute_until_silent<T>(
     execution: &Execution<'_>,
     input: Stdio,

@@ -15,7 +15,6 @@ const COLUMNS: usize = 72;
 
 /// What a report shows beyond its [`Subject`](crate::Subject).
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Diagnosed {
     /// In the order in which their patches apply.
     pub bugs: Vec<Bug>,
@@ -24,30 +23,22 @@ pub struct Diagnosed {
     /// The folder that paths in patches are relative to.
     pub root: PathBuf,
     /// What a suite has shown that fails no test.
-    #[doc(hidden)]
     pub listed: Vec<Listed>,
     /// What production has logged.
-    #[doc(hidden)]
     pub collisions: Vec<Collided>,
     /// The bugs that any command has found.
-    #[doc(hidden)]
     pub ledger: Vec<Entry>,
     /// The failures of `atomfix test`.
-    #[doc(hidden)]
     pub tested: Vec<Finding>,
     /// What `profile` did not finish, a sentence each.
-    #[doc(hidden)]
     pub cut_short: Vec<String>,
     /// How each lock works, and why it exists.
-    #[doc(hidden)]
     pub described: BTreeMap<LockId, [String; 2]>,
     /// The predicted cost of the locks that cannot pause.
-    #[doc(hidden)]
     pub repairs_ns: Option<u64>,
 }
 
 /// A bug, and what the plan does about it.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Entry {
     pub standing: Standing,
@@ -57,7 +48,6 @@ pub struct Entry {
 }
 
 /// The worst first.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Standing {
@@ -69,7 +59,6 @@ pub enum Standing {
 }
 
 /// A data race that a hardened program saw under a precaution.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize)]
 pub struct Collided {
     /// That of the access which saw it.
@@ -80,7 +69,6 @@ pub struct Collided {
 }
 
 /// A data race, a lock-order inversion or a warning.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Listed {
     /// Its kind as the name of a SARIF rule, and in words.
@@ -92,7 +80,6 @@ pub struct Listed {
 
 /// The cause of a failure.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Bug {
     /// The kind of the failure.
     pub kind: String,
@@ -114,7 +101,6 @@ pub struct Bug {
 
 /// What became of a candidate patch.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Verdict {
     /// The subject of its commit message.
     pub title: String,
@@ -127,7 +113,6 @@ pub struct Verdict {
 
 /// What the judgment of a patch has covered.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Shown {
     /// What ran with the patch.
     pub clients: Vec<Client>,
@@ -145,7 +130,6 @@ pub struct Shown {
 
 /// A test, or the scenarios of a type.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Client {
     /// Which of those it is.
     pub kind: ClientKind,
@@ -158,7 +142,6 @@ pub struct Client {
 /// The kinds of [`Client`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ClientKind {
     /// The test that shows the bug.
     Test,
@@ -169,13 +152,11 @@ pub enum ClientKind {
     /// Generated scenarios on several threads.
     Concurrent,
     /// Pairs of the tests' calls.
-    #[doc(hidden)]
     Overlapped,
 }
 
 /// A patch that compiles, and with which exploration no longer finds the failure.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Verified {
     /// The subject of its commit message.
     pub title: String,
@@ -191,7 +172,6 @@ pub struct Verified {
 }
 
 impl Client {
-    #[doc(hidden)]
     #[must_use]
     pub fn new(kind: ClientKind, name: &str, runs: u64) -> Self {
         Self { kind, name: name.to_owned(), runs }

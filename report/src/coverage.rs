@@ -7,7 +7,6 @@ use serde::Serialize;
 
 /// What the tests have run of the project's critical sections, atomic operations and shared writes.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Coverage {
     /// Of all files.
     #[serde(flatten)]
@@ -20,7 +19,6 @@ pub struct Coverage {
 
 /// One source file.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct CoveredFile {
     /// Absolute, if the file was found.
     pub file: String,
@@ -35,7 +33,6 @@ pub struct CoveredFile {
 
 /// How many points have each state.
 #[derive(Clone, Copy, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Counts {
     /// They ran beside a conflicting access.
     pub concurrent: usize,
@@ -59,7 +56,6 @@ impl Counts {
 }
 
 impl CoveredFile {
-    #[doc(hidden)]
     #[must_use]
     pub fn new(file: String, points: Vec<Point>, text: Option<String>) -> Self {
         Self { file, counts: Counts::of(points.iter()), points, text }
@@ -72,7 +68,6 @@ impl CoveredFile {
 }
 
 impl Coverage {
-    #[doc(hidden)]
     #[must_use]
     pub fn new(files: Vec<CoveredFile>, suspects: Vec<Suspect>) -> Self {
         Self { counts: Counts::of(files.iter().flat_map(|file| &file.points)), files, suspects }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use model::certificate::LockTitle;
+use model::plan::{Lock, Plan};
 use model::program::Program;
-use model::repair::{Lock, Repair};
 use model::report::FailureKind;
 use proposer::SourceFile;
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ pub struct Subject {
     /// Its code.
     pub program: Program,
     /// Its plan, which the checker accepts; empty if it has none.
-    pub plan: Repair,
+    pub plan: Plan,
     /// The second lock may be taken while the first is held.
     pub lock_order: Vec<[LockTitle; 2]>,
     /// What each constraint of `fix` enforces, and the failure that it excludes.

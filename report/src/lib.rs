@@ -19,10 +19,6 @@ pub mod events;
 
 pub mod suite;
 
-mod compat;
-
-pub use compat::{Patch, SourceFile, is_system_header, patch};
-#[doc(hidden)]
 pub use html::page;
 pub use html::{html, html_with, html_with_coverage};
 pub use input::{Finding, Search, Step, Subject, line_of};

@@ -8,7 +8,6 @@ use crate::template::render;
 
 /// How a test counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub enum Verdict {
     /// No schedule failed.
     Passed,
@@ -20,7 +19,6 @@ pub enum Verdict {
 
 /// One test.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Case {
     /// Its name.
     pub name: String,
@@ -33,7 +31,6 @@ pub struct Case {
     /// What went wrong, whether or not that counts.
     pub failures: Vec<Finding>,
     /// What it has shown besides.
-    #[doc(hidden)]
     pub listed: Vec<Listed>,
 }
 

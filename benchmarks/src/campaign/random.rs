@@ -4,12 +4,10 @@
 use std::collections::BTreeMap;
 
 use explorer::random::split_mix;
-use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::{Label, LockId, NodeId};
 use model::pair::Mode;
-use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan};
+use model::plan::{Action, At, Class, Key, LISTING_SCHEMA, Lock, LockedAccess, Operation, PAPER_SCHEMA, PLAN_SCHEMA, Plan};
 use model::program::{Function, NodeKind, Program};
-use model::repair::{Key, LockedAccess, REPAIR_SCHEMA, Repair};
 
 /// A generator of numbers (splitmix64; Steele, Lea and Flood 2014): the same seed gives the same plan everywhere.
 #[derive(Clone, Copy, Debug)]
@@ -59,7 +57,7 @@ const MOST_REGIONS: usize = 4;
 #[must_use]
 pub fn plan(variables: &Variables<'_>, build: &str, mut random: Random) -> Plan {
     let all: Vec<(&String, &Vec<(&Function, NodeId)>)> = variables.0.iter().collect();
-    let mut plan = Plan { schema: PLAN_SCHEMA, build: build.to_owned(), ..Plan::default() };
+    let mut plan = Plan { schema: PAPER_SCHEMA, build: build.to_owned(), ..Plan::default() };
     let mut labels = 0;
     for id in 0..=random.below(all.len().min(MOST_LOCKS)) {
         let Some((variable, spots)) = random.of(&all) else { break };
@@ -71,16 +69,16 @@ pub fn plan(variables: &Variables<'_>, build: &str, mut random: Random) -> Plan 
             }
         }
         let id = LockId::new(id);
-        plan.locks.push(Lock { id, enabled: true, variable: (*variable).clone(), cost: 0, pairs: Vec::new(), operations });
+        plan.locks.push(Lock { variable: (*variable).clone(), operations, ..Lock::empty(id, Key::Type) });
     }
     plan
 }
 
 /// The seed's plan with a random kind for each lock. A keyed lock lists all plain accesses of its variable, in a scope or not.
 #[must_use]
-pub fn repair(variables: &Variables<'_>, build: &str, mut random: Random) -> Repair {
+pub fn repair(variables: &Variables<'_>, build: &str, mut random: Random) -> Plan {
     const KINDS: [(Key, bool); 4] = [(Key::Type, false), (Key::Type, true), (Key::Object, false), (Key::Mutex, false)];
-    let mut repair = Repair { schema: REPAIR_SCHEMA, ..plan(variables, build, random).into() };
+    let mut repair = Plan { schema: LISTING_SCHEMA, ..plan(variables, build, random) };
     let mut kinds = Random(random.next());
     for lock in &mut repair.locks {
         (lock.by, lock.resumes) = KINDS[kinds.below(KINDS.len())];
@@ -95,11 +93,11 @@ pub fn repair(variables: &Variables<'_>, build: &str, mut random: Random) -> Rep
 
 /// The seed's repair with about half of its locks as precautions.
 #[must_use]
-pub fn hardening(variables: &Variables<'_>, build: &str, random: Random) -> Hardening {
-    let mut plan = Hardening::from(Repair { schema: HARDENING_SCHEMA, ..repair(variables, build, random) });
+pub fn hardening(variables: &Variables<'_>, build: &str, random: Random) -> Plan {
+    let mut plan = Plan { schema: PLAN_SCHEMA, ..repair(variables, build, random) };
     let mut classes = Random(!random.0);
-    for lock in plan.plan.locks.iter().filter(|_| classes.below(2) == 0) {
-        plan.terms.entry(lock.id).or_default().class = Class::Precaution;
+    for lock in plan.locks.iter_mut().filter(|_| classes.below(2) == 0) {
+        lock.class = Class::Precaution;
     }
     plan
 }

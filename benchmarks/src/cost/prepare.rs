@@ -4,8 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use model::hardening::Hardening;
-use model::repair::Lock;
+use model::plan::Plan;
 
 use super::profiling;
 use super::programs::{Compiler, Program};
@@ -15,17 +14,13 @@ use crate::real::{Environment, session};
 /// The hardened build that one profile gave.
 pub(super) struct Prepared {
     pub hardened: PathBuf,
-    pub plan: Hardening,
+    pub plan: Plan,
 }
 
 impl Prepared {
     /// Whether both inject the same, and so differ only in their counts.
     pub(super) fn is_like(&self, other: &Self) -> bool {
-        let same =
-            |(one, other): (&Lock, &Lock)| (one.by, &one.accesses, &one.operations) == (other.by, &other.accesses, &other.operations);
-        self.plan.terms == other.plan.terms
-            && self.plan.locks.len() == other.plan.locks.len()
-            && self.plan.locks.iter().zip(&other.plan.locks).all(same)
+        self.plan.locks.len() == other.plan.locks.len() && self.plan.locks.iter().zip(&other.plan.locks).all(|(a, b)| a.is_like(b))
     }
 }
 

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
-use model::hardening::{Class, Hardening};
+use model::plan::{Class, Plan};
 use rayon::prelude::*;
 
 use super::prepare::{self, Prepared};
@@ -197,7 +197,7 @@ fn repairs(builds: &[Prepared]) -> String {
 }
 
 /// What the counters of a build's runs show to be wrong.
-fn problems(plan: &Hardening, counters: &str) -> Vec<String> {
+fn problems(plan: &Plan, counters: &str) -> Vec<String> {
     let is_silent = counters.is_empty() && plan.of_class(Class::Precaution).next().is_some();
     let wrong = revocations::parse(counters).into_iter().filter(|revoked| revoked.contradicts(plan));
     let wrong =

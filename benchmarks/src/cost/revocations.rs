@@ -4,8 +4,7 @@
 use std::collections::BTreeSet;
 
 use model::cause::Cause;
-use model::hardening::{Class, Hardening};
-use model::repair::{Lock, Repair, Tier};
+use model::plan::{Class, Lock, Plan, Tier};
 
 /// How often holds of one lock were revoked for one cause in one process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,7 +45,7 @@ pub(super) fn precautions_on(log: &str) -> [String; 2] {
 }
 
 /// How many repairs have only certified pairs, of how many; a dash if there are none.
-pub(super) fn certified_repairs(plan: &Hardening) -> String {
+pub(super) fn certified_repairs(plan: &Plan) -> String {
     match plan.of_class(Class::Repair).count() {
         0 => "-".to_owned(),
         all => format!("{} of {all}", plan.of_class(Class::Repair).filter(|lock| is_certified(lock)).count()),
@@ -59,7 +58,7 @@ fn is_certified(lock: &Lock) -> bool {
 
 impl Revoked {
     /// Whether the plan promises that this cannot happen: a cycle through a lock whose pairs are all certified.
-    pub(super) fn contradicts(&self, plan: &Repair) -> bool {
+    pub(super) fn contradicts(&self, plan: &Plan) -> bool {
         matches!(self.cause, Cause::Cycle | Cause::ProgramLock) && plan.locks.get(self.lock).is_some_and(is_certified)
     }
 }
@@ -83,7 +82,7 @@ mod tests {
 
     #[test]
     fn only_a_cycle_through_a_certified_lock_contradicts_the_plan() {
-        let mut plan: Repair = toml::from_str(
+        let mut plan: Plan = toml::from_str(
             "schema = 2\nbuild = ''\n[[lock]]\nid = 0\nvariable = 'x'\n[[lock.pair]]\nfunction = 'f0000000000000001'\nhead = 1\ntail = 2\n\
              atomicity = 'exclusive'\n\
              seen = 1\nthreads = 1\nruns = 1\nfrom = ''\nto = ''",

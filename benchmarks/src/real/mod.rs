@@ -14,7 +14,6 @@ pub mod latency;
 mod library_catalog;
 pub mod memcached;
 pub mod outcome;
-#[doc(hidden)]
 pub mod packages;
 pub mod pbzip2;
 pub mod rwlocks;
@@ -22,7 +21,6 @@ pub mod schedules;
 pub mod session;
 pub mod source;
 pub mod sqlite;
-#[doc(hidden)]
 pub mod stress;
 mod suite_catalog;
 pub mod test_suites;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use model::repair::Repair;
+use model::plan::Plan;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -69,7 +69,7 @@ pub(crate) fn forget_results(program: &Path) -> Result<()> {
 }
 
 /// The plan that `infer` or `harden` wrote for a program.
-pub fn plan(program: &Path) -> Result<Repair> {
+pub fn plan(program: &Path) -> Result<Plan> {
     let path = program.with_added_extension("atomfix").join("plan.toml");
     let read = || Ok::<_, anyhow::Error>(toml::from_str(&fs::read_to_string(&path)?)?);
     read().with_context(|| path.display().to_string())

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use model::hardening::{Class, Hardening};
+use model::plan::{Class, Plan};
 use model::report::{Build, CheckResult, Coverage, Outcome, Report};
 
 use crate::child::Child;
@@ -61,7 +61,6 @@ pub struct Trial {
 
 /// An [`Examined`] kernel, with what its repairs do alone.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Scored {
     /// With repairs and precautions.
     pub examined: Examined,
@@ -151,7 +150,7 @@ impl User<'_> {
 
     /// The schedules of a build with the repairs of the last plan; `None` if that has no precautions.
     fn without_precautions(&self) -> Result<Option<CheckResult>> {
-        let plan: Hardening = toml::from_str(&fs::read_to_string(self.folder.join("app.atomfix/plan.toml"))?)?;
+        let plan: Plan = toml::from_str(&fs::read_to_string(self.folder.join("app.atomfix/plan.toml"))?)?;
         if plan.of_class(Class::Precaution).next().is_none() {
             return Ok(None);
         }

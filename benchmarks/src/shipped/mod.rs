@@ -14,7 +14,6 @@ mod real_bugs;
 mod real_catalog;
 mod run;
 mod screen;
-#[doc(hidden)]
 pub mod servers;
 mod summary;
 mod tree;

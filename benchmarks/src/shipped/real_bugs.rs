@@ -7,7 +7,7 @@ use std::fs;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use model::hardening::{Class, Hardening};
+use model::plan::{Class, Plan};
 
 use super::load::{FEWEST_RUNS, Load, Rate};
 use super::real_catalog::{BUGS, Bug};
@@ -38,7 +38,6 @@ const HEAD: [&str; 11] = [
 ];
 
 /// The table of the named packages, or of all, and the errors. `progress` gets a line for each package.
-#[doc(hidden)]
 pub fn real_bugs(environment: &Environment, names: &[String], progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
     if let Some(unknown) = names.iter().find(|name| BUGS.iter().all(|bug| bug.package.name != **name)) {
         bail!("there is no package '{unknown}'");
@@ -67,7 +66,7 @@ fn row(environment: &Environment, Bug { fetch, package }: &Bug) -> Result<[Strin
 
     let took = variant.step(Flags::Default.name(), LIMIT)?.succeeded();
     let took = took.with_context(|| format!("profile or harden failed; the logs are in {}", build.display()))?;
-    let plan: Hardening = toml::from_str(&fs::read_to_string(build.join("plan.toml")).context("harden left no plan")?)?;
+    let plan: Plan = toml::from_str(&fs::read_to_string(build.join("plan.toml")).context("harden left no plan")?)?;
 
     let after = hardened.rate(Rate { wrong: FEWEST_RUNS, runs: HARDENED_RUNS })?;
     let costs = alternate(TIMED_ROUNDS, &mut [&mut || serial[0].cost(), &mut || serial[1].cost()])?;

@@ -19,7 +19,6 @@ use crate::{CaptureError, OutputKind};
 
 /// A function of mutexes or conditions, some calls of which the lock runtime does not see.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Bypass {
     /// Its name.
     pub function: &'static str,
@@ -29,7 +28,6 @@ pub struct Bypass {
 
 /// How calls get past the lock runtime.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Route {
     /// This input has a wrapper of the function, for the linker's `--wrap`.
     Wrapped(String),

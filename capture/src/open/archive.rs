@@ -7,7 +7,6 @@ use crate::{bitcode, command, members};
 
 impl Unit {
     /// Those of an archive. What cannot be read, or has no bitcode, is left out.
-    #[doc(hidden)]
     #[must_use]
     pub fn of_archive(path: &Path) -> Vec<Self> {
         let mut units = Vec::new();
@@ -22,7 +21,6 @@ impl Unit {
     }
 
     /// The folder that it was compiled in.
-    #[doc(hidden)]
     #[must_use]
     pub fn source_folder(&self) -> Option<&Path> {
         command::folder(&self.command)

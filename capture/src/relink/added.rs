@@ -38,7 +38,6 @@ impl Symbols {
 
 impl Unit {
     /// A unit with the same flags and no bitcode yet, if `source` is a source file of the same language. Its origin is `source`.
-    #[doc(hidden)]
     #[must_use]
     pub fn sibling(&self, source: &str) -> Option<Self> {
         let (module, mut command) = (Path::new(source).file_name()?.to_str()?.to_owned(), self.command.clone());
@@ -51,7 +50,6 @@ impl Unit {
 impl Capture {
     /// Appends those `offered` units that define what its edited units newly use or no longer define. The inner error has the origins of
     /// two that would each do.
-    #[doc(hidden)]
     pub fn add_needed(&mut self, original: &Self, offered: &[Unit], scratch: &Path) -> Result<Result<(), [String; 2]>, CaptureError> {
         let edited = original.units.iter().zip(&self.units).filter(|(old, new)| old.bitcode != new.bitcode);
         let before = Symbols::of(edited.clone().map(|(old, _)| old), scratch)?;

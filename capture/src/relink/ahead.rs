@@ -12,7 +12,6 @@ use crate::toolchain::{self, Tool};
 use crate::{CaptureError, bitcode, command, files};
 
 /// Compiles the new bitcode of these units, unless the cache has it. `progress` gets how many are done, and of how many.
-#[doc(hidden)]
 pub fn compile_ahead(units: &[(&Unit, &[u8])], cache: &Cache, progress: &dyn Fn(usize, usize)) -> Result<(), CaptureError> {
     let (clang, mut seen, mut missing) = (&toolchain::find(Tool::Clang)?, BTreeSet::new(), Vec::new());
     for &(unit, whole) in units.iter().filter(|(unit, whole)| seen.insert((&unit.command, *whole))) {

@@ -32,7 +32,6 @@ pub fn is_requested(program: &OsStr) -> bool {
 }
 
 /// The cache of all programs that this rustc builds. `None` unless this process is its linker.
-#[doc(hidden)]
 #[must_use]
 pub fn shared_cache() -> Option<Cache> {
     env::var_os(SUPPORT_VARIABLE).map(|support| Cache::open(Path::new(&support).join("indexes")))

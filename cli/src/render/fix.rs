@@ -3,7 +3,7 @@
 use driver::fix::{Fixed, Options};
 use driver::wording::{counted, pasted};
 use explorer::compare;
-use model::hardening::Hardening;
+use model::plan::Plan;
 
 use super::check::{change, say, show_alike, show_rest, show_search, verdict};
 use super::gains::Limits;
@@ -12,7 +12,7 @@ use super::{Detail, failure, infer};
 /// Lost outcomes in the brief form.
 const OUTCOMES_SHOWN: usize = 3;
 
-pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Hardening, limits: &Limits, detail: Detail) {
+pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Plan, limits: &Limits, detail: Detail) {
     let (before, after) = (&fixed.before.result, &fixed.after.result);
     say(&format!("{}{}\n", verdict(&fixed.after), change(before, &fixed.after)));
     show_search(&fixed.after, &[], detail);

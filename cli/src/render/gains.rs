@@ -7,24 +7,22 @@ use std::collections::BTreeMap;
 
 use driver::wording::{counted, data_name};
 use model::evidence::Evidence;
-use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::LockId;
-use model::repair::{Lock, Risk};
+use model::plan::{Class, Lock, PLAN_SCHEMA, Plan, Risk};
 
 /// Where repairs may not hold (`driver::harden::limits`).
 pub(crate) type Limits = [(LockId, String)];
 
 /// `failures` are those that the plan's constraints were made against.
-pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> Vec<String> {
+pub(super) fn gains(failures: &[String], plan: &Plan, limits: &Limits) -> Vec<String> {
     // Earlier schemas may name no risk for any pair.
-    let known = |risk: Option<Risk>| risk.or((plan.schema < HARDENING_SCHEMA).then_some(Risk::Opportunity));
+    let known = |risk: Option<Risk>| risk.or((plan.schema < PLAN_SCHEMA).then_some(Risk::Opportunity));
     // A global that has no mutex at all is not locked inconsistently.
     let unfaulted = |lock: &Lock| {
-        plan.evidence(lock.id).next().is_some_and(|strongest| strongest >= Evidence::StaticState).then_some(Risk::Opportunity)
+        lock.evidence.first().copied().is_some_and(|strongest| strongest >= Evidence::StaticState).then_some(Risk::Opportunity)
     };
     // A precaution has such a risk if it excludes a result that may be right.
-    let shown =
-        |lock: &Lock, risk: Risk| if plan.class(lock.id) == Class::Precaution && risk.ignores_budget() { Risk::Opportunity } else { risk };
+    let shown = |lock: &Lock, risk: Risk| if lock.class == Class::Precaution && risk.ignores_budget() { Risk::Opportunity } else { risk };
     let of_locks = |locks: Vec<&Lock>| {
         by_evidence(locks.into_iter().flat_map(|lock| {
             let regions = one_per_region(&lock.pairs, |pair| ([&pair.from, &pair.to], pair.risk));
@@ -61,7 +59,7 @@ pub(super) fn gains(failures: &[String], plan: &Hardening, limits: &Limits) -> V
     lines
 }
 
-pub(super) fn limit_lines(plan: &Hardening, limits: &Limits) -> Vec<String> {
+pub(super) fn limit_lines(plan: &Plan, limits: &Limits) -> Vec<String> {
     limits.iter().map(|(lock, words)| format!("limit: {lock} ({}) {words}", data_name(&plan.locks[lock.index()].variable))).collect()
 }
 
@@ -106,7 +104,7 @@ mod tests {
 
     #[test]
     fn a_plan_without_locks_says_so_first() {
-        assert!(gains(&[], &Hardening::default(), &[])[0].starts_with("NOTHING IS PROTECTED"));
+        assert!(gains(&[], &Plan::default(), &[])[0].starts_with("NOTHING IS PROTECTED"));
     }
 
     #[test]

@@ -5,14 +5,14 @@ pub(crate) mod package;
 use driver::harden::{Hardened, Options, Tried, profiled_arguments};
 use driver::infer::repaired_failures;
 use driver::wording::{counted, pasted, readable};
-use model::hardening::Hardening;
+use model::plan::Plan;
 
 use super::gains::{Limits, limit_lines};
 use super::paths::relative;
 use super::{Detail, hardened_run, infer};
 
 /// Prints what was inferred and injected.
-pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>, plan: &Hardening, limits: &Limits, detail: Detail) {
+pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>, plan: &Plan, limits: &Limits, detail: Detail) {
     if let Some(inferred) = &hardened.inferred {
         infer::show_unrepaired(&options.infer);
         let mut failures = repaired_failures(&options.infer.program, inferred);
@@ -28,7 +28,7 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>
             "note: to avoid a hang, an injected lock may be released once its holder has blocked another thread for 100 ms (inspect_ms), and steps back where that keeps happening (ATOMFIX_OPTIONS=log=FILE records that)"
         );
     }
-    let has_guard = plan.locks.iter().any(|lock| plan.evidence(lock.id).any(model::evidence::Evidence::is_of_guard));
+    let has_guard = plan.locks.iter().any(|lock| lock.evidence.iter().copied().any(model::evidence::Evidence::is_of_guard));
     if hardened.is_library && (has_guard || inference::limits::locking_repairs(plan).next().is_some()) {
         println!(
             "note: each lock ends with its call, so a value that one call leaves for the next (such as an error code) can still change"

@@ -2,13 +2,12 @@
 
 use driver::harden::{Doubt, Ending, Tried};
 use driver::wording::counted;
-use model::hardening::Hardening;
 use model::ids::LockId;
-use model::repair::Risk;
+use model::plan::{Plan, Risk};
 use serde_json::{Value, json};
 
 /// Whether a failure that exploration no longer finds may still be in the file.
-pub(super) fn puts_repairs_in_doubt(tried: &Tried, plan: &Hardening) -> bool {
+pub(super) fn puts_repairs_in_doubt(tried: &Tried, plan: &Plan) -> bool {
     let is_against_failure = |lock: LockId| {
         let lock = &plan.locks[lock.index()];
         !lock.order.is_empty() || lock.pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget))
@@ -16,7 +15,7 @@ pub(super) fn puts_repairs_in_doubt(tried: &Tried, plan: &Hardening) -> bool {
     matches!(tried.ending, Ending::Failed | Ending::Flaky) || tried.doubts.iter().any(|&(lock, _)| is_against_failure(lock))
 }
 
-pub(super) fn lines(tried: &Tried, plan: &Hardening) -> Vec<String> {
+pub(super) fn lines(tried: &Tried, plan: &Plan) -> Vec<String> {
     let named = |lock: LockId| format!("{lock} ({})", plan.locks[lock.index()].variable);
     let ending = match tried.ending {
         Ending::Passed if tried.processes == 0 => {

@@ -6,10 +6,8 @@ use std::collections::BTreeSet;
 use driver::fix::{Justified, Repaired, cut_short, unrepaired_failures};
 use driver::infer::{Inferred, Options, Planned, repaired_failures, unverified_failures};
 use driver::wording::{counted, data_name, means, not_covered, pasted, readable, span};
-use inference::repair::DEFAULT_OVERHEAD;
-use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
-use model::plan::confidence;
-use model::repair::{Lock, Pair, RefusedPair, Repair, Share, Tier};
+use inference::DEFAULT_OVERHEAD;
+use model::plan::{Class, Lock, PLAN_SCHEMA, Pair, Plan, Refused, Share, Tier, confidence};
 
 use super::Detail;
 use super::gains::{Limits, gains, one_per_region};
@@ -22,7 +20,7 @@ const MOST_LINES: usize = 15;
 const LEAST_TIMED_NS: u64 = 60_000_000;
 
 /// Prints the plan's summary.
-pub(crate) fn show(options: &Options, planned: &Planned, plan: &Hardening, limits: &Limits, detail: Detail) {
+pub(crate) fn show(options: &Options, planned: &Planned, plan: &Plan, limits: &Limits, detail: Detail) {
     show_unrepaired(options);
     print!("{}", summary(&repaired_failures(&options.program, &planned.inferred), &planned.inferred, plan, limits, detail));
     let hardened = format!("{}.hard", options.program.display());
@@ -60,7 +58,7 @@ pub(super) fn precaution_line(constraint: &Justified) -> String {
 }
 
 /// What was inferred. The plan has it in full, and `failures` are those that it repairs.
-pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening, limits: &Limits, detail: Detail) -> String {
+pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Plan, limits: &Limits, detail: Detail) -> String {
     let text = |is_short: bool| {
         let first = gains(failures, plan, limits).into_iter().chain(unexplained(plan));
         readable(&first.chain(body(inferred, plan, detail, is_short)).collect::<Vec<_>>().join("\n")) + "\n"
@@ -68,16 +66,16 @@ pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Hardening
     Some(text(false)).filter(|long| detail == Detail::Full || long.lines().count() <= MOST_LINES).unwrap_or_else(|| text(true))
 }
 
-fn body(inferred: &Inferred, plan: &Hardening, detail: Detail, is_short: bool) -> Vec<String> {
+fn body(inferred: &Inferred, plan: &Plan, detail: Detail, is_short: bool) -> Vec<String> {
     let mut lines = Vec::new();
     for class in [Class::Repair, Class::Precaution] {
         let mut locks: Vec<&Lock> = plan.of_class(class).collect();
         locks.sort_by_key(|lock| (lock.pairs.iter().filter_map(|pair| pair.risk).min(), Reverse(lock.predicted_ns)));
         lines.extend(class_line(plan, class, locks.len()).filter(|_| !locks.is_empty()));
-        let text = |lock| if is_short { lock_line(plan, lock) } else { lock_text(plan, lock, detail) };
+        let text = |lock| if is_short { lock_line(lock) } else { lock_text(plan, lock, detail) };
         lines.extend(listed(locks.into_iter().map(text), "", "more lock", detail));
     }
-    if plan.schema >= HARDENING_SCHEMA && plan.of_class(Class::Precaution).flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none()) {
+    if plan.schema >= PLAN_SCHEMA && plan.of_class(Class::Precaution).flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none()) {
         lines.push("  help: if a precaution covers a real bug, keep it on: name its function under [[require]] in atomfix.toml".to_owned());
     }
     if !plan.memory_orders.is_empty() {
@@ -110,17 +108,17 @@ fn body(inferred: &Inferred, plan: &Hardening, detail: Detail, is_short: bool) -
     lines
 }
 
-fn unexplained(plan: &Hardening) -> Option<String> {
+fn unexplained(plan: &Plan) -> Option<String> {
     let runs = counted(plan.unexplained_failures, "profiled run");
     (plan.unexplained_failures > 0).then(|| format!("{runs} failed for a reason that no repair explains"))
 }
 
-fn class_line(plan: &Hardening, class: Class, locks: usize) -> Option<String> {
+fn class_line(plan: &Plan, class: Class, locks: usize) -> Option<String> {
     let when = match plan.max_overhead.unwrap_or(DEFAULT_OVERHEAD) {
         _ if class == Class::Repair => "always on".to_owned(),
         percent => format!("paused beyond a run-time budget of {}%", (percent * 100.0).round() / 100.0),
     };
-    (plan.schema >= HARDENING_SCHEMA).then(|| format!("{}, {when}:", counted(locks, &class.to_string())))
+    (plan.schema >= PLAN_SCHEMA).then(|| format!("{}, {when}:", counted(locks, &class.to_string())))
 }
 
 /// Pairs of a class that should be atomic and that a lock could keep so.
@@ -129,7 +127,7 @@ fn at_risk(share: &Share) -> u64 {
 }
 
 /// The pairs that have a lock, by the checker's verdict.
-fn tiers(plan: &Repair) -> Option<String> {
+fn tiers(plan: &Plan) -> Option<String> {
     let pairs = || plan.locks.iter().filter(|lock| lock.enabled).flat_map(|lock| &lock.pairs);
     let (enforced, certified) = (pairs().count(), pairs().filter(|pair| pair.tier == Tier::Certified).count());
     let (pairs, locks) = (counted(enforced, "pair"), counted(plan.locks.len(), "lock"));
@@ -148,18 +146,18 @@ fn share_line(share: &Share) -> String {
 }
 
 /// Whether the profiled run is long enough for shares of it to mean something.
-fn is_timed(plan: &Repair) -> bool {
+fn is_timed(plan: &Plan) -> bool {
     plan.baseline_ns >= LEAST_TIMED_NS
 }
 
-fn cost(plan: &Repair, nanoseconds: u64) -> String {
+fn cost(plan: &Plan, nanoseconds: u64) -> String {
     match is_timed(plan) {
         true => format!("{:.1}%", 100.0 * nanoseconds as f64 / plan.baseline_ns as f64),
         false => format!("{} µs a run", nanoseconds.div_ceil(1000)),
     }
 }
 
-fn overhead(plan: &Hardening) -> Option<String> {
+fn overhead(plan: &Plan) -> Option<String> {
     let caveat = if is_timed(plan) {
         ""
     } else {
@@ -174,30 +172,30 @@ fn overhead(plan: &Hardening) -> Option<String> {
 }
 
 /// What a lock protects, and how.
-pub(super) fn lock_title(plan: &Hardening, lock: &Lock) -> String {
+pub(super) fn lock_title(lock: &Lock) -> String {
     if !lock.order.is_empty() {
         return format!("{} orders {}", lock.id, lock.variable);
     }
-    let means = means(plan, lock);
+    let means = means(lock);
     format!("{} protects {}{}{means}", lock.id, data_name(&lock.variable), if means.is_empty() { "" } else { ", " })
 }
 
 /// A lock with its first region and its strongest evidence.
-fn lock_line(plan: &Hardening, lock: &Lock) -> String {
+fn lock_line(lock: &Lock) -> String {
     let place = lock.pairs.iter().min_by_key(|pair| (pair.risk.is_none(), pair.risk)).map(|pair| format!("; from {}", pair.from));
-    let evidence = plan.evidence(lock.id).next().map(|strongest| format!("; evidence: {strongest}"));
-    [Some(lock_title(plan, lock)), place, evidence].into_iter().flatten().collect()
+    let evidence = lock.evidence.first().copied().map(|strongest| format!("; evidence: {strongest}"));
+    [Some(lock_title(lock)), place, evidence].into_iter().flatten().collect()
 }
 
-fn lock_text(plan: &Hardening, lock: &Lock, detail: Detail) -> String {
+fn lock_text(plan: &Plan, lock: &Lock, detail: Detail) -> String {
     if !lock.order.is_empty() {
-        return lock_title(plan, lock);
+        return lock_title(lock);
     }
     let cost = if plan.baseline_ns > 0 { format!("; costs {}", cost(plan, lock.predicted_ns)) } else { String::new() };
     let regions = one_per_region(&lock.pairs, |pair| ([&pair.from, &pair.to], pair.risk));
-    let mut lines = vec![lock_title(plan, lock) + &cost];
-    lines.extend(listed(regions.into_iter().map(|pair| pair_line(pair, lock, plan.class(lock.id), detail)), "    ", "more region", detail));
-    lines.extend(plan.evidence(lock.id).next().map(|strongest| format!("    evidence: {strongest}")));
+    let mut lines = vec![lock_title(lock) + &cost];
+    lines.extend(listed(regions.into_iter().map(|pair| pair_line(pair, lock, lock.class, detail)), "    ", "more region", detail));
+    lines.extend(lock.evidence.first().copied().map(|strongest| format!("    evidence: {strongest}")));
     lines.join("\n")
 }
 
@@ -219,7 +217,7 @@ fn pair_line(pair: &Pair, lock: &Lock, class: Class, detail: Detail) -> String {
     format!("{}{colon}{}", span(&pair.from, &pair.to), parts.join("; "))
 }
 
-fn refusal_line(pair: &RefusedPair) -> String {
+fn refusal_line(pair: &Refused) -> String {
     format!("{}, {}: {}", data_name(&pair.variable), span(&pair.from, &pair.to), pair.why)
 }
 
@@ -236,7 +234,7 @@ mod tests {
 
     #[test]
     fn a_region_names_the_unprotected_paths_of_all_its_pairs() {
-        let plan: Hardening = toml::from_str(include_str!("../../tests/harden/golden/plan-3.toml")).expect("a plan");
+        let plan: Plan = toml::from_str(include_str!("../../tests/harden/golden/plan-3.toml")).expect("a plan");
         let mut lock = plan.locks[0].clone();
         lock.pairs.push(Pair { except: Some("sleep".to_owned()), ..lock.pairs[0].clone() });
         assert!(pair_line(&lock.pairs[0], &lock, Class::Repair, Detail::Brief).ends_with("not on paths through sleep"));

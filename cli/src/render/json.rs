@@ -4,9 +4,8 @@ use driver::harden::{self, Hardened, Tried};
 use driver::infer::{self, Inferred, Planned};
 use driver::profile::{self, Profiled};
 use driver::wording::readable;
-use model::hardening::Hardening;
+use model::plan::{Lock, Pair, Plan};
 use model::program::Uncovered;
-use model::repair::{Lock, Pair};
 use serde_json::{Value, json};
 
 use super::gains::Limits;
@@ -59,19 +58,13 @@ pub(crate) fn profiled(
     })
 }
 
-pub(crate) fn planned(options: &infer::Options, planned: &Planned, stored: &Hardening) -> Value {
+pub(crate) fn planned(options: &infer::Options, planned: &Planned, stored: &Plan) -> Value {
     let mut result = plan(options, stored, Some(&planned.inferred));
     result["plan"] = json!(planned.plan_path.to_string_lossy());
     result
 }
 
-pub(crate) fn hardened(
-    options: &harden::Options,
-    hardened: &Hardened,
-    tried: Option<&Tried>,
-    applied: &Hardening,
-    limits: &Limits,
-) -> Value {
+pub(crate) fn hardened(options: &harden::Options, hardened: &Hardened, tried: Option<&Tried>, applied: &Plan, limits: &Limits) -> Value {
     let mut result = plan(&options.infer, applied, hardened.inferred.as_ref());
     result["output"] = json!(options.output.to_string_lossy());
     result["certificate"] = json!(hardened.certificate_hash);
@@ -81,12 +74,12 @@ pub(crate) fn hardened(
     result
 }
 
-fn plan(options: &infer::Options, plan: &Hardening, inferred: Option<&Inferred>) -> Value {
+fn plan(options: &infer::Options, plan: &Plan, inferred: Option<&Inferred>) -> Value {
     let pair = |pair: &Pair| json!({ "from": pair.from, "to": pair.to, "risk": pair.risk, "tier": pair.tier });
     let lock = |lock: &Lock| {
         let by = if lock.order.is_empty() { json!(lock.by) } else { json!("order") };
-        let (class, mechanism) = (plan.class(lock.id), plan.mechanism(lock.id));
-        json!({ "id": lock.id.0, "class": class, "evidence": Vec::from_iter(plan.evidence(lock.id)), "mechanism": mechanism, "protects": lock.variable, "by": by, "predicted_ns": lock.predicted_ns, "pairs": lock.pairs.iter().map(pair).collect::<Value>() })
+        let (class, mechanism) = (lock.class, lock.mechanism);
+        json!({ "id": lock.id.0, "class": class, "evidence": Vec::from_iter(lock.evidence.iter().copied()), "mechanism": mechanism, "protects": lock.variable, "by": by, "predicted_ns": lock.predicted_ns, "pairs": lock.pairs.iter().map(pair).collect::<Value>() })
     };
     json!({
         "program": options.program.to_string_lossy(),

@@ -27,7 +27,7 @@ pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result
                 .chain(lock.operations.iter().map(|own| (own.function, &own.source)));
             let mut seen = BTreeSet::new();
             let places = Vec::from_iter(starts.filter(|(function, _)| seen.insert(*function)).map(|(_, place)| format!("from {place}")));
-            let lines = [lock_title(&plan, lock)].into_iter().chain(listed(places.into_iter(), "    ", "more function", detail));
+            let lines = [lock_title(lock)].into_iter().chain(listed(places.into_iter(), "    ", "more function", detail));
             lines.for_each(|line| say(&(readable(&line) + "\n")));
         }
         show_rest(plan.locks.len().saturating_sub(detail.room(SHOWN)), "more lock");

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use driver::fix::{Experiments, Overlapped, Recorded};
 use driver::profile::{Forced, Options, Positions, Profiled, Steps, Tally, concerned};
 use driver::wording::{counted, not_covered, pasted, readable};
-use inference::correlate::Candidates;
+use inference::paper::correlate::Candidates;
 use model::ids::SiteKey;
 use model::observation::Observations;
 use model::operation::is_standard_library;

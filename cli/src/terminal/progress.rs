@@ -53,7 +53,6 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
             spinner.set_message(format!("{ended} of {} done, {}", counted(tests, "test"), counted(schedules, "schedule")));
         }
         Event::Exploring { program, progress } => spinner.set_message(exploring(program, progress)),
-        _ => {}
     };
     let warn = || sandbox::newly_withheld().into_iter().for_each(|what| observer(Event::Warning(&withheld(what))));
     let result = stage(&|event| (warn(), observer(event)).1, &|line| spinner.suspend(|| println!("{line}")));

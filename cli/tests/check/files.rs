@@ -78,7 +78,7 @@ fn readers_survive_random_damage() {
     let sandbox = project();
     let read = |name| fs::read(sandbox.path(name)).expect("a file");
     survives_damage(&read(SCHEDULE), |bytes| model::schedule::parse(&String::from_utf8_lossy(bytes)).is_ok());
-    survives_damage(&read(PLAN), |bytes| toml::from_slice::<model::repair::Repair>(bytes).is_ok());
+    survives_damage(&read(PLAN), |bytes| toml::from_slice::<model::plan::Plan>(bytes).is_ok());
 
     // Framed anew, or the checksum would keep all damage from the reader behind it.
     let framed = |file: &[u8], accepts: fn(&[u8]) -> bool| {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use model::evidence::Evidence;
-use model::hardening::{Class, Hardening};
+use model::plan::{Class, Plan};
 
 use crate::check::released::GOLDEN;
 use crate::check::released_repairs::{golden, plan_for, plan_in};
@@ -25,14 +25,14 @@ fn shelf() -> Sandbox {
 }
 
 /// Each repair with its evidence, and the pairs that it covers.
-fn repairs(plan: &Hardening) -> BTreeSet<(Vec<Evidence>, Vec<String>)> {
-    let pairs = |lock: &model::repair::Lock| lock.pairs.iter().map(|pair| format!("{} {} {}", pair.from, pair.head, pair.tail)).collect();
-    plan.of_class(Class::Repair).map(|lock| (plan.evidence(lock.id).collect(), pairs(lock))).collect()
+fn repairs(plan: &Plan) -> BTreeSet<(Vec<Evidence>, Vec<String>)> {
+    let pairs = |lock: &model::plan::Lock| lock.pairs.iter().map(|pair| format!("{} {} {}", pair.from, pair.head, pair.tail)).collect();
+    plan.of_class(Class::Repair).map(|lock| (lock.evidence.iter().copied().collect(), pairs(lock))).collect()
 }
 
 /// The plan has the release's repairs with this evidence and no others, and the hardened library passes these loads.
 #[track_caller]
-fn assert_repaired(sandbox: &Sandbox, plan: &Hardening, evidence: &[Evidence], loads: &str) {
+fn assert_repaired(sandbox: &Sandbox, plan: &Plan, evidence: &[Evidence], loads: &str) {
     let mut expected = repairs(&toml::from_str(&golden("66f883db/evidence.plan.toml")).expect("a plan"));
     expected.retain(|(own, _)| evidence.contains(&own[0]));
     assert!(!expected.is_empty());

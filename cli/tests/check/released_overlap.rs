@@ -3,7 +3,7 @@
 //! Both the witnesses and the plan ask for a copy for each thread of two variables. That is right for the scratch array of `commonest`, and
 //! wrong for the table that `decode` builds once.
 
-use model::hardening::{Class, Mechanism};
+use model::plan::{Class, Mechanism};
 use model::report::Report;
 
 use crate::check::released::GOLDEN;
@@ -69,7 +69,7 @@ fn has_every_repair(sandbox: &Sandbox) {
     sandbox.shell("LD_LIBRARY_PATH=dist ./client commonest 200000").has(0, &[]);
     let plan = plan_in(sandbox, HARDENED);
     let lock = |variable| plan.locks.iter().find(|lock| lock.variable.contains(variable)).expect("a lock").id;
-    assert_eq!(plan.copied(lock("commonest.counts")), ["commonest.counts@part.c"]);
+    assert_eq!(plan.locks[lock("commonest.counts").index()].copies(), ["commonest.counts@part.c"]);
     assert_eq!(plan.mechanism(lock("ticket.last")), Mechanism::Atomic);
     assert_eq!(plan.class(lock("look_up.table")), Class::Precaution);
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use model::hardening::{Class, Hardening};
+use model::plan::{Class, Plan};
 
 use crate::check::released::GOLDEN;
 use crate::check::sandbox::{Sandbox, check, compiled, report};
@@ -14,7 +14,7 @@ pub(super) fn golden(name: &str) -> String {
 }
 
 /// The plan that a hardened file in the sandbox carries.
-pub(crate) fn plan_in(sandbox: &Sandbox, file: &str) -> Hardening {
+pub(crate) fn plan_in(sandbox: &Sandbox, file: &str) -> Plan {
     toml::from_str(&capture::open_any(&sandbox.path(file)).expect("a linked file").record.hardened.expect("a plan").plan).expect("a plan")
 }
 

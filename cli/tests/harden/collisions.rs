@@ -2,7 +2,7 @@
 //! deliberate. The logs are written here, with the keys of a plan.
 
 use model::evidence::Evidence;
-use model::hardening::{Class, Hardening};
+use model::plan::{Class, Plan};
 
 use crate::check::sandbox::Sandbox;
 
@@ -48,12 +48,12 @@ int main(int count, char **words) {
     return count > 2 && total != 2 * rounds;
 }";
 
-fn plan(sandbox: &Sandbox, file: &str) -> Hardening {
+fn plan(sandbox: &Sandbox, file: &str) -> Plan {
     driver::infer::plan_in(&sandbox.path(&format!("{file}.atomfix/plan.toml"))).expect("a plan")
 }
 
 /// The line for the first pair of a precaution in a function.
-fn collision(plan: &Hardening, function: &str) -> String {
+fn collision(plan: &Plan, function: &str) -> String {
     let mut pairs = plan.of_class(Class::Precaution).flat_map(|lock| lock.pairs.iter().map(move |pair| (lock, pair)));
     let (lock, pair) = pairs.find(|(_, pair)| pair.from.ends_with(&format!("({function})"))).expect("a precaution");
     let (key, node) = (pair.function.0, pair.head.0);
@@ -64,7 +64,7 @@ fn collision(plan: &Hardening, function: &str) -> String {
 }
 
 /// The functions in which the locks of a class have pairs.
-fn functions(plan: &Hardening, class: Class) -> String {
+fn functions(plan: &Plan, class: Class) -> String {
     let names = plan.of_class(class).flat_map(|lock| &lock.pairs).filter_map(|pair| pair.from.rsplit_once('(')?.1.strip_suffix(')'));
     Vec::from_iter(std::collections::BTreeSet::from_iter(names)).join(" ")
 }
@@ -135,7 +135,7 @@ fn a_pair_that_collided_is_repaired_with_its_profile_and_without() {
             .shell(&format!("{before} atomfix harden ./app --no-experiments -o app.hard --race-report log"))
             .has(0, &["1 of 1 collision"]);
         let plan = plan(&sandbox, "app");
-        assert!(plan.of_class(Class::Repair).any(|lock| plan.evidence(lock.id).next() == Some(Evidence::Collision)), "{plan:?}");
+        assert!(plan.of_class(Class::Repair).any(|lock| lock.evidence.first().copied() == Some(Evidence::Collision)), "{plan:?}");
         sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./app.hard 100000 judged").good();
     }
 }

@@ -2,10 +2,9 @@
 
 use std::fs;
 
-use model::hardening::{HARDENING_SCHEMA, Hardening, Mechanism};
 use model::ids::LockId;
+use model::plan::{Key, Lock, Mechanism, PLAN_SCHEMA, Plan};
 use model::program::Program;
-use model::repair::{Key, Lock};
 
 use crate::harden::sandbox::run;
 
@@ -33,12 +32,12 @@ fn compile(bodies: &[&str]) -> Vec<u8> {
     fs::read(folder.path().join("lib.bc")).expect("bitcode")
 }
 
-fn copying(variables: Vec<String>) -> (Hardening, LockId) {
-    let (mut plan, lock) = (Hardening::default(), LockId::new(0));
-    plan.schema = HARDENING_SCHEMA;
+fn copying(variables: Vec<String>) -> (Plan, LockId) {
+    let (mut plan, lock) = (Plan::default(), LockId::new(0));
+    plan.schema = PLAN_SCHEMA;
     plan.locks.push(Lock::empty(lock, Key::Type));
-    let terms = plan.terms.entry(lock).or_default();
-    (terms.mechanism, terms.copied) = (Mechanism::Copies, variables);
+    let own = &mut plan.locks[lock.index()];
+    (own.mechanism, own.copied) = (Mechanism::Copies, variables);
     (plan, lock)
 }
 
@@ -47,7 +46,11 @@ fn check(expected: Refused, bodies: &[&str]) {
     let program = Program::link(vec![passes::extract::extract(&bitcode).expect("a module")]);
     for (n, body) in bodies.iter().enumerate() {
         let (plan, lock) = copying(vec![format!("f{n}.v@lib.c")]);
-        let (by_passes, by_checker) = (passes::harden(&bitcode, &plan, None).err(), inference::check::unproven(&program, &plan));
+        let (by_passes, by_checker) = (
+            passes::transform(&bitcode, &passes::Transform { plan: Some(&plan), hooks: None, own: &std::collections::BTreeSet::new() })
+                .err(),
+            inference::check::unproven(&program, &plan),
+        );
         let found = match (by_passes.is_some(), by_checker.contains_key(&lock)) {
             (false, false) => Refused::No,
             (true, false) => Refused::ByPasses,
@@ -153,5 +156,10 @@ fn a_format_may_call_back_and_a_large_variable_is_not_copied() {
 fn a_function_with_two_copies_counts_once() {
     let bitcode = compile(&["static int v, w; v = n; w = n; return v * w;"]);
     let (plan, _) = copying(vec!["f0.v@lib.c".to_owned(), "f0.w@lib.c".to_owned()]);
-    assert_eq!(passes::harden(&bitcode, &plan, None).expect("proven copies").operations, 1);
+    assert_eq!(
+        passes::transform(&bitcode, &passes::Transform { plan: Some(&plan), hooks: None, own: &std::collections::BTreeSet::new() })
+            .expect("proven copies")
+            .operations,
+        1
+    );
 }

@@ -4,8 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use model::address::Address;
-use model::hardening::{Class, Hardening};
-use model::repair::Lock;
+use model::plan::{Class, Lock, Plan};
 
 use crate::harden::harm::script;
 
@@ -26,11 +25,11 @@ fn build(folder: &Path) {
     script(folder, BUILD);
 }
 
-fn plan() -> Hardening {
+fn plan() -> Plan {
     plan_in(&crate::fixture::shared("extent", build))
 }
 
-fn plan_in(folder: &Path) -> Hardening {
+fn plan_in(folder: &Path) -> Plan {
     toml::from_str(&fs::read_to_string(folder.join("build/libpart.so.atomfix/plan.toml")).expect("a plan")).expect("a plan")
 }
 
@@ -41,9 +40,9 @@ fn marked(word: &str) -> String {
 }
 
 /// The only lock with operations in a function.
-fn lock_of<'p>(plan: &'p Hardening, function: &str) -> &'p Lock {
+fn lock_of<'p>(plan: &'p Plan, function: &str) -> &'p Lock {
     let locks = plan.locks.iter().filter(|lock| lock.operations.iter().any(|one| one.source.ends_with(&format!("({function})"))));
-    let [lock] = Vec::from_iter(locks)[..] else { panic!("{function} has not one lock: {:?}", plan.terms) };
+    let [lock] = Vec::from_iter(locks)[..] else { panic!("{function} has not one lock: {:?}", plan.locks) };
     lock
 }
 
@@ -101,14 +100,17 @@ fn it_covers_a_siblings_read_of_a_field_that_is_written_through_its_member() {
 #[test]
 fn a_first_use_that_sets_its_flag_too_early_gets_one() {
     let plan = plan();
-    assert!(plan.terms[&lock_of(&plan, "add_square").id].restarts);
+    assert!(lock_of(&plan, "add_square").restarts);
 }
 
 #[test]
 fn a_walk_locks_the_container() {
     let plan = plan();
     let lock = lock_of(&plan, "table_get").id;
-    assert_eq!((lock, plan.address(lock)), (lock_of(&plan, "table_put").id, Some(&Address::Field { record: "table".into(), offset: 0 })));
+    assert_eq!(
+        (lock, plan.locks[lock.index()].address.as_ref()),
+        (lock_of(&plan, "table_put").id, Some(&Address::Field { record: "table".into(), offset: 0 }))
+    );
 }
 
 #[test]
@@ -116,7 +118,7 @@ fn static_state_that_no_test_uses_gets_a_precaution_and_a_setting_gets_none() {
     let (plan, place) = (plan(), marked("SUM"));
     let lock = lock_of(&plan, "mix");
     assert!(lock.pairs.iter().any(|pair| pair.to.contains(&place)), "{:#?}", lock.pairs);
-    assert_eq!(plan.class(lock.id), Class::Precaution);
+    assert_eq!(lock.class, Class::Precaution);
     assert!(!plan.locks.iter().flat_map(|lock| &lock.operations).any(|one| one.source.ends_with("(choose_scale)")));
 }
 
@@ -125,7 +127,7 @@ fn a_value_that_is_passed_in_a_global_is_locked_from_its_write_to_its_read() {
     let (plan, place) = (plan(), marked("SPAN"));
     let lock = lock_of(&plan, "measure");
     assert!(lock.pairs.iter().any(|pair| pair.to.contains(&place)), "{:#?}", lock.pairs);
-    assert_eq!(plan.class(lock.id), Class::Precaution);
+    assert_eq!(lock.class, Class::Precaution);
     let mut operations = plan.locks.iter().flat_map(|lock| &lock.operations);
     assert!(!operations.any(|one| one.source.ends_with("(measure_twice)") || one.source.ends_with("(root)")));
 }
@@ -139,7 +141,7 @@ fn static_state_that_only_a_callers_mutex_protects_gets_a_precaution() {
     let (plan, line) = (plan_in(folder.path()), source.lines().position(|line| line.ends_with("COUNT")).expect("a mark") + 2);
     let lock = lock_of(&plan, "table_open");
     assert!(lock.pairs.iter().any(|pair| pair.from.contains(&format!("lib.c:{line} "))), "{:#?}", lock.pairs);
-    assert_eq!((plan.class(lock.id), lock_of(&plan, "table_close").id), (Class::Precaution, lock.id));
+    assert_eq!((lock.class, lock_of(&plan, "table_close").id), (Class::Precaution, lock.id));
 }
 
 #[test]

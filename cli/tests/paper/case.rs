@@ -5,7 +5,8 @@ use std::fs;
 use std::process::Command;
 
 use inference::flow::Flow;
-use inference::{Config, Inferred, Reads, infer};
+use inference::paper::{Inferred, infer};
+use inference::{Config, Reads};
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::pair::Atomicity;
 use model::plan::{Action, At, Plan};

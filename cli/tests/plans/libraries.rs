@@ -53,7 +53,7 @@ fn check(arguments: &[&str]) {
     let source = format!("{HEAD}{BODY}");
     let door = compile(folder.path(), &source, arguments);
     let hardened = folder.path().join("app.hard");
-    door.harden(&plan(&door.program, door.build(), &source), &hardened).expect("it can be injected");
+    door.apply(&plan(&door.program, door.build(), &source), &hardened).expect("it can be injected");
 
     let (code, _, errors) = run(folder.path(), "./app.hard", &[], &[("ATOMFIX_OPTIONS", "stats=1:log=log")]);
     let log = fs::read_to_string(folder.path().join("log")).unwrap_or_default();
@@ -101,7 +101,7 @@ fn a_linked_library_without_bitcode_waits_without_the_callers_locks() {
     for (library, interposed) in [("library.a", &[][..]), ("./library.so", &["sem_wait"])] {
         let door = compile(folder.path(), &source, &[library, "-no-pie", "-Wl,--gc-sections"]);
         let hardened = folder.path().join("app.hard");
-        door.harden(&plan(&door.program, door.build(), &source), &hardened).expect("it can be injected");
+        door.apply(&plan(&door.program, door.build(), &source), &hardened).expect("it can be injected");
         let (code, _, log) = run(folder.path(), "./app.hard", &[], &[("ATOMFIX_OPTIONS", "stats=1")]);
         assert_eq!((code, counters(&log).into_iter().collect::<Vec<_>>()), (0, vec![("meet".to_owned(), 1)]), "{library}: {log}");
         let content = fs::read(&hardened).expect("a program");

@@ -17,7 +17,7 @@ use benchmarks::campaign::counters;
 use benchmarks::door::Door;
 use model::cause::Cause;
 use model::ids::{LockId, NodeId};
-use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan};
+use model::plan::{Action, At, Lock, Operation, PAPER_SCHEMA, Plan};
 use model::program::{Function, NodeKind, Program};
 
 /// What every program begins with.
@@ -85,9 +85,9 @@ fn plan(program: &Program, build: &str, source: &str) -> Plan {
     }
     let lock = |(id, operations)| {
         let id = LockId(id);
-        Lock { id, enabled: true, variable: format!("variable{}", id.0), cost: 0, pairs: Vec::new(), operations }
+        Lock { variable: format!("variable{}", id.0), operations, ..Lock::empty(id, model::plan::Key::Type) }
     };
-    Plan { schema: PLAN_SCHEMA, build: build.to_owned(), locks: locks.into_iter().map(lock).collect(), ..Plan::default() }
+    Plan { schema: PAPER_SCHEMA, build: build.to_owned(), locks: locks.into_iter().map(lock).collect(), ..Plan::default() }
 }
 
 fn first_at(program: &Program, line: u32) -> Option<(&Function, NodeId)> {
@@ -116,7 +116,7 @@ fn check_says(body: &str, cause: Cause, said: &[&str], blocking: &[&str]) {
     let door = compile(folder.path(), &source, &[]);
     let mut plan = plan(&door.program, door.build(), &source);
     plan.blocking = blocking.iter().map(|name| (*name).to_owned()).collect();
-    door.harden(&plan, &folder.path().join("app.hard")).expect("it can be injected");
+    door.apply(&plan, &folder.path().join("app.hard")).expect("it can be injected");
     let options = "stats=1:log=log:inspect_ms=20";
     for _ in 0..5 {
         let (code, _, errors) = run(folder.path(), "./app.hard", &["meet"], &[("ATOMFIX_OPTIONS", options)]);
@@ -150,7 +150,7 @@ fn explored(body: &str, options: &[&str], said: &[&str]) {
     let folder = crate::fixture::folder();
     let source = format!("{HEAD}{body}");
     let door = compile(folder.path(), &source, &[]);
-    door.harden(&plan(&door.program, door.build(), &source), &folder.path().join("app.hard")).expect("it can be injected");
+    door.apply(&plan(&door.program, door.build(), &source), &folder.path().join("app.hard")).expect("it can be injected");
     assert_explored_by(folder.path(), options, said);
 }
 

@@ -51,7 +51,7 @@ fn a_hardened_program_has_at_most_56_kib_of_code_more_without_formatting_or_allo
     let source = format!("{HEAD}{BODY}");
     let door = compile(folder.path(), &source, &[]);
     let hardened = folder.path().join("app.hard");
-    door.harden(&plan(&door.program, door.build(), &source), &hardened).expect("it can be injected");
+    door.apply(&plan(&door.program, door.build(), &source), &hardened).expect("it can be injected");
     let (before, _, taken_before) = facts(&folder.path().join("app"));
     let (after, names, taken) = facts(&hardened);
     let added = after - before;

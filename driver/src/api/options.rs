@@ -6,7 +6,6 @@ use crate::suite;
 
 /// The options of [`api()`](super::api).
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Options {
     /// What it shares with a suite. The target is a header or a build directory, and the arguments are the compiler's.
     pub suite: suite::Options,

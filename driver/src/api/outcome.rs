@@ -15,7 +15,6 @@ use crate::suite::Status;
 
 /// The result of [`api()`](super::api).
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Tested {
     /// One for each type.
     pub types: Vec<TestedType>,
@@ -29,7 +28,6 @@ pub struct Tested {
 
 /// The result of one type.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct TestedType {
     /// As tests write it.
     pub name: String,
@@ -76,7 +74,6 @@ impl TestedType {
 
 /// A scenario that does what none of its sequential orders does.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Bug {
     /// The function at fault.
     pub function: String,

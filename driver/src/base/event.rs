@@ -7,7 +7,6 @@ pub type Observer<'a> = &'a dyn Fn(Event<'_>);
 
 /// Progress, or a warning.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum Event<'a> {
     /// Something that the user should know, and that does not stop the stage.
     Warning(&'a str),
@@ -65,7 +64,6 @@ pub enum Event<'a> {
     /// A load is being recorded.
     RecordingLoad,
     /// A load is about to run on real threads.
-    #[non_exhaustive]
     RunningLoad {
         /// With what, for people.
         build: &'a str,
@@ -73,7 +71,6 @@ pub enum Event<'a> {
         run: usize,
     },
     /// The units of an instrumented build are being compiled.
-    #[non_exhaustive]
     Compiling {
         /// Those that are compiled.
         done: usize,
@@ -81,7 +78,6 @@ pub enum Event<'a> {
         units: usize,
     },
     /// The tests of a suite are being explored. Sent several times a second.
-    #[non_exhaustive]
     ExploringSuite {
         /// The tests that have their verdict.
         ended: usize,

@@ -7,7 +7,6 @@ use model::memory::MemoryModel;
 
 /// The settings of `check_with`, `replay_with`, `fix_with` and `find_and_patch_with`. The default is that of the commands.
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct SearchSettings {
     /// The stores that an atomic load may return. Under sequential consistency, `fix` leaves memory orders as they are.
     pub memory_model: MemoryModel,

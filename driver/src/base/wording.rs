@@ -66,7 +66,6 @@ pub fn readable(text: &str) -> String {
 }
 
 /// The name of a lock's data, for people. A field that debug information does not name is called after its type.
-#[doc(hidden)]
 #[must_use]
 pub fn data_name(variable: &str) -> String {
     let part = |part: &str| match part.split_once("::+") {
@@ -209,17 +208,16 @@ pub fn span(from: &str, to: &str) -> String {
 }
 
 /// How a lock protects its data. It is empty for one lock that serves the whole process.
-#[doc(hidden)]
 #[must_use]
-pub fn means(plan: &model::hardening::Hardening, lock: &model::repair::Lock) -> &'static str {
-    use model::hardening::Mechanism;
-    use model::repair::Key;
+pub fn means(lock: &model::plan::Lock) -> &'static str {
+    use model::plan::Key;
+    use model::plan::Mechanism;
     match lock.by {
-        _ if plan.mechanism(lock.id) == Mechanism::Atomic => "by an atomic instruction",
-        _ if plan.mechanism(lock.id) == Mechanism::Copies => "by a copy for each call",
+        _ if lock.mechanism == Mechanism::Atomic => "by an atomic instruction",
+        _ if lock.mechanism == Mechanism::Copies => "by a copy for each call",
         Key::Type => "",
         Key::Object => "per object",
-        Key::Mutex if plan.address(lock.id).is_some() => "by taking the program's mutex",
+        Key::Mutex if lock.address.is_some() => "by taking the program's mutex",
         Key::Mutex => "by keeping the program's mutex",
     }
 }

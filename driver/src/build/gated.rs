@@ -13,11 +13,10 @@ use std::sync::atomic::AtomicU64;
 use capture::CaptureError;
 use capture::find::record_of;
 use explorer::target::process::Program as Process;
-use model::hardening::Hardening;
 use model::ids::{LockId, fnv1a, fnv1a_from};
 use model::pass::Hooks;
+use model::plan::{LISTING_SCHEMA, Lock, Plan};
 use model::program::{Gap, Program, Uncovered};
-use model::repair::{Lock, REPAIR_SCHEMA};
 use model::report::Build;
 use model::wire;
 
@@ -42,7 +41,7 @@ pub(crate) struct Subject {
     /// Its libraries, and then itself.
     pub(crate) linked: Vec<Linked>,
     /// The plans of those that are hardened, as one.
-    pub(crate) plan: Option<Hardening>,
+    pub(crate) plan: Option<Plan>,
     /// Whether the user named a library, and its host is the last of `linked`. A library that is the last itself has a prebuilt host.
     pub(crate) has_own_host: bool,
     /// Whether its gated builds can overlap the test's calls.
@@ -162,7 +161,7 @@ impl Subject {
         format!("{:016x}", properties.fold(fnv1a_from(fnv1a(inputs.as_bytes()), plan.as_bytes()), fnv1a_from))
     }
 
-    fn plan(&self, build: Build) -> Option<&Hardening> {
+    fn plan(&self, build: Build) -> Option<&Plan> {
         self.plan.as_ref().filter(|_| build == Build::Hardened)
     }
 
@@ -208,17 +207,15 @@ fn is_command(name: &OsStr) -> bool {
 }
 
 /// The plans of a program and a library, with one table of locks.
-pub(crate) fn joined(mut plan: Hardening, more: Hardening) -> Hardening {
+pub(crate) fn joined(mut plan: Plan, more: Plan) -> Plan {
     let first = plan.locks.len();
-    plan.terms.extend(more.terms.into_iter().map(|(id, terms)| (LockId::new(first + id.index()), terms)));
     plan.memory_orders.extend(more.memory_orders);
-    let more = more.plan;
     let renumbered = (first..).zip(more.locks).map(|(n, lock)| Lock { id: LockId::new(n), ..lock });
     plan.locks.extend(renumbered);
     plan.blocking.extend(more.blocking);
     plan.endings.extend(more.endings);
     plan.refused.extend(more.refused);
-    plan.schema = plan.schema.max(more.schema).max(REPAIR_SCHEMA);
+    plan.schema = plan.schema.max(more.schema).max(LISTING_SCHEMA);
     plan
 }
 

@@ -5,12 +5,11 @@
 use capture::cache::Cache;
 use inference::decide::{Sought, without_addresses};
 use model::certificate::Certificate;
-use model::hardening::{HARDENING_SCHEMA, Hardening, Mechanism};
 use model::ids::LockId;
 use model::pair::Rw;
 use model::pass::Unlowered;
+use model::plan::{Lock, LockedAccess, Mechanism, PLAN_SCHEMA, Plan};
 use model::program::Program;
-use model::repair::{Lock, LockedAccess};
 
 use super::extracted::extracted;
 use super::witnessed::users;
@@ -24,14 +23,14 @@ use crate::project::linked::Linked;
 /// Makes an ordinary lock of each one whose mechanism `is_meant` and has no proof. Returns those, with the reasons.
 pub(crate) fn settle_mechanisms(
     (linked, program): (&Linked, &Program),
-    plan: &mut Hardening,
+    plan: &mut Plan,
     cache: &Cache,
     is_meant: impl Fn(Mechanism) -> bool,
 ) -> Result<Unlowered, Failure> {
     let failed = unproven((linked, program), plan, cache, |lock| is_meant(plan.mechanism(lock)))?;
     for &lock in failed.keys() {
-        let terms = plan.terms.entry(lock).or_default();
-        (terms.mechanism, terms.copied) = Default::default();
+        let lock = &mut plan.locks[lock.index()];
+        (lock.mechanism, lock.copied) = Default::default();
     }
     Ok(failed)
 }
@@ -39,12 +38,12 @@ pub(crate) fn settle_mechanisms(
 /// The same for the copies of a plan that was read from `name`, with a warning for each. Release 0.6.0 stored copies without a proof.
 pub(crate) fn settle_copies(
     (linked, program): (&Linked, &Program),
-    plan: &mut Hardening,
+    plan: &mut Plan,
     cache: &Cache,
     (name, observer): (&str, Observer<'_>),
 ) -> Result<(), Failure> {
     for lock in plan.locks.iter().filter(|lock| lock.enabled) {
-        if let Some(variable) = plan.copied(lock.id).iter().find(|variable| users(program, variable).next().is_none()) {
+        if let Some(variable) = lock.copies().iter().find(|variable| users(program, variable).next().is_none()) {
             let what = format!("{name}: {} cannot use copies: {variable} is not a static variable of this file", lock.id);
             return Err(Failure::usage(what, "remove its line 'mechanism = \"copies\"' to make it an ordinary lock"));
         }
@@ -57,12 +56,10 @@ pub(crate) fn settle_copies(
 
 /// Whether each address can be computed at its node. The passes are shown a plan with one lock for each.
 pub(crate) fn locate(linked: &Linked, sought: &[Sought], cache: &Cache) -> Result<Vec<bool>, Failure> {
-    let mut plan = Hardening::default();
-    plan.schema = HARDENING_SCHEMA;
+    let mut plan = Plan { schema: PLAN_SCHEMA, ..Plan::default() };
     for (id, one) in (0..).map(LockId::new).zip(sought) {
         let accesses = vec![LockedAccess { function: one.function, node: one.node, rw: Rw::Write }];
-        plan.locks.push(Lock { accesses, ..Lock::empty(id, one.by) });
-        plan.terms.entry(id).or_default().address = Some(one.address.clone());
+        plan.locks.push(Lock { accesses, address: Some(one.address.clone()), ..Lock::empty(id, one.by) });
     }
     let failed = unlowered(linked, &plan, cache)?;
     Ok(plan.locks.iter().map(|lock| !failed.contains_key(&lock.id)).collect())
@@ -72,17 +69,17 @@ pub(crate) fn locate(linked: &Linked, sought: &[Sought], cache: &Cache) -> Resul
 /// Earlier releases took mutexes that were not proven alive. Returns the new certificate if the plan has changed.
 pub(crate) fn settle_addresses(
     (project, linked): (&Project, &Linked),
-    plan: &mut Hardening,
+    plan: &mut Plan,
     (name, observer): (&str, Observer<'_>),
 ) -> Result<Option<Certificate>, Failure> {
-    let failed = unlowered(linked, &only(plan, |lock| plan.address(lock).is_some()), &project.cache())?;
+    let failed = unlowered(linked, &only(plan, |lock| plan.locks[lock.index()].address.is_some()), &project.cache())?;
     if failed.is_empty() {
         return Ok(None);
     }
     let mut program = extracted(project, std::slice::from_ref(linked), observer)?;
     let _ = program.mark_blocking(&plan.blocking);
     let (settled, certificate) = without_addresses(&program, plan, &Vec::from_iter(failed.keys().copied()));
-    if let Some((lock, why)) = failed.iter().find(|(lock, _)| !certificate.checked || settled.address(**lock).is_some()) {
+    if let Some((lock, why)) = failed.iter().find(|(lock, _)| !certificate.checked || settled.locks[lock.index()].address.is_some()) {
         let next = "restore its `address`, remove that access, or make a new plan with 'atomfix infer'";
         return Err(Failure::usage(format!("{name}: {lock} cannot take its address: {why}"), next));
     }
@@ -96,7 +93,7 @@ pub(crate) fn settle_addresses(
 }
 
 /// Refuses a plan, read from the file `name`, with a lock that cannot be an atomic instruction.
-pub(crate) fn refuse_unlowered(file: (&Linked, &Program), plan: &Hardening, cache: &Cache, name: &str) -> Result<(), Failure> {
+pub(crate) fn refuse_unlowered(file: (&Linked, &Program), plan: &Plan, cache: &Cache, name: &str) -> Result<(), Failure> {
     let Some((lock, why)) = unproven(file, plan, cache, |lock| plan.mechanism(lock) == Mechanism::Atomic)?.pop_first() else {
         return Ok(());
     };
@@ -107,7 +104,7 @@ pub(crate) fn refuse_unlowered(file: (&Linked, &Program), plan: &Hardening, cach
 /// The locks that the checker or the passes refuse. The passes give the more exact reason.
 fn unproven(
     (linked, program): (&Linked, &Program),
-    plan: &Hardening,
+    plan: &Plan,
     cache: &Cache,
     is_meant: impl Fn(LockId) -> bool,
 ) -> Result<Unlowered, Failure> {
@@ -116,14 +113,14 @@ fn unproven(
 }
 
 /// A plan with only some of its locks.
-fn only(plan: &Hardening, is_meant: impl Fn(LockId) -> bool) -> Hardening {
+fn only(plan: &Plan, is_meant: impl Fn(LockId) -> bool) -> Plan {
     let mut meant = plan.clone();
     meant.locks.retain(|lock| lock.enabled && is_meant(lock.id));
     (meant.blocking, meant.endings) = Default::default();
     meant
 }
 
-fn unlowered(linked: &Linked, plan: &Hardening, cache: &Cache) -> Result<Unlowered, Failure> {
+fn unlowered(linked: &Linked, plan: &Plan, cache: &Cache) -> Result<Unlowered, Failure> {
     if plan.locks.is_empty() {
         return Ok(Unlowered::new());
     }

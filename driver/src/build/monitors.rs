@@ -8,8 +8,8 @@ use std::path::Path;
 
 use capture::{CaptureError, Relink, Unit};
 use model::external::{self, Attribute};
-use model::hardening::Hardening;
 use model::pass::{Hooks, Transformed};
+use model::plan::Plan;
 use model::weave::{Found, Order};
 use model::wire::{self, Kind};
 use monitors::specification::{Mode, Threads};
@@ -94,7 +94,7 @@ impl Monitors {
     pub(crate) fn weave(
         &self,
         linked: &Linked,
-        plan: Option<&Hardening>,
+        plan: Option<&Plan>,
         hooks: Option<Hooks>,
         neighbors: &[&Unit],
     ) -> Result<Woven<'_>, Failure> {

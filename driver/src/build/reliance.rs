@@ -7,8 +7,7 @@ use std::path::Path;
 
 use capture::{Bypass, Capture, Route};
 use inference::decide::MutexCalls;
-use model::hardening::Hardening;
-use model::repair::{Key, Lock};
+use model::plan::{Key, Lock, Plan};
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -23,12 +22,12 @@ pub(crate) fn mutex_calls(capture: &Capture) -> Result<MutexCalls, Failure> {
 }
 
 /// Refuses a plan that would be void in a hardened build of `program`.
-pub(crate) fn refuse_void(program: &Path, capture: &Capture, plan: &Hardening) -> Result<(), Failure> {
+pub(crate) fn refuse_void(program: &Path, capture: &Capture, plan: &Plan) -> Result<(), Failure> {
     judge(program, plan, || capture::bypasses(capture, None), &|_| ())
 }
 
 /// Refuses a `hardened` form of `program` in which its plan is void, and warns if it may be.
-pub(crate) fn verify([program, hardened]: [&Path; 2], capture: &Capture, plan: &Hardening, observer: Observer<'_>) -> Result<(), Failure> {
+pub(crate) fn verify([program, hardened]: [&Path; 2], capture: &Capture, plan: &Plan, observer: Observer<'_>) -> Result<(), Failure> {
     judge(program, plan, || capture::bypasses(capture, Some(hardened)), observer)
 }
 
@@ -39,7 +38,7 @@ pub(crate) fn is_of_discipline(lock: &Lock) -> bool {
 
 fn judge(
     file: &Path,
-    plan: &Hardening,
+    plan: &Plan,
     bypasses: impl FnOnce() -> Result<Vec<Bypass>, capture::CaptureError>,
     observer: Observer<'_>,
 ) -> Result<(), Failure> {

@@ -10,10 +10,10 @@ use capture::Unit;
 use capture::cache::Cache;
 use inference::overlap::code::returns_static;
 use model::external::SETS_CANCEL_TYPE;
-use model::hardening::Hardening;
 use model::ids::SiteKey;
 use model::overlap::ORDER;
 use model::pass::{Hooks, SYMBOLS, Symbols, Transformed};
+use model::plan::Plan;
 use model::program::Module;
 
 use super::parts;
@@ -24,7 +24,7 @@ use crate::project::plan_text;
 /// All units of one program, with hooks and a plan's locks; and what defines the locks.
 pub(super) fn hooked<'u>(
     units: &[&'u Unit],
-    plan: Option<&Hardening>,
+    plan: Option<&Plan>,
     hooks: Hooks,
     cache: &Cache,
 ) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
@@ -51,7 +51,7 @@ pub(super) fn hooked<'u>(
 pub(super) fn wrapping<'u>(
     units: &[&'u Unit],
     sites: &BTreeSet<SiteKey>,
-    plan: Option<&Hardening>,
+    plan: Option<&Plan>,
     cache: &Cache,
 ) -> Result<ByOriginal<'u>, Failure> {
     let (program, modules) = (Program::of(units, cache)?, extract(units, cache)?);
@@ -72,7 +72,7 @@ pub(super) fn wrapping<'u>(
 }
 
 /// For each unit, whether the plan may change it.
-fn planned(modules: &[Module], plan: Option<&Hardening>) -> Vec<bool> {
+fn planned(modules: &[Module], plan: Option<&Plan>) -> Vec<bool> {
     let planned: BTreeSet<_> = plan.iter().flat_map(|plan| &plan.locks).flat_map(|lock| lock.functions()).collect();
     let is_everywhere = plan.is_some_and(|plan| !(plan.blocking.is_empty() && plan.endings.is_empty() && plan.memory_orders.is_empty()));
     modules.iter().map(|module| is_everywhere || module.functions.iter().any(|function| planned.contains(&function.key))).collect()

@@ -11,9 +11,9 @@ use std::process::Stdio;
 use capture::Unit;
 use capture::cache::{Cache, Entry};
 use model::external::mutexes::added;
-use model::hardening::Hardening;
 use model::ids::FunctionKey;
 use model::pass::{Answer, HARDENED, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
+use model::plan::Plan;
 use model::program::Module;
 use model::weave;
 use serde::Serialize;
@@ -111,7 +111,7 @@ pub(super) type ByOriginal<'u> = BTreeMap<&'u [u8], Transformed>;
 /// Units with a plan's locks in them, or hooks, or both; and what defines the locks.
 pub(super) fn transform<'u>(
     units: &[&'u Unit],
-    plan: Option<&Hardening>,
+    plan: Option<&Plan>,
     hooks: Option<Hooks>,
 ) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
     transform_within(units, None, plan, hooks)
@@ -121,7 +121,7 @@ pub(super) fn transform<'u>(
 pub(super) fn transform_within<'u>(
     units: &[&'u Unit],
     whole: Option<&Whole>,
-    plan: Option<&Hardening>,
+    plan: Option<&Plan>,
     hooks: Option<Hooks>,
 ) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
     transformed(units, plan, ask(units, whole, Work::Transform { plan: plan.map(plan_text), hooks })?)
@@ -131,7 +131,7 @@ pub(super) fn transform_within<'u>(
 pub(super) fn harden<'u>(
     planned: &[&'u Unit],
     announcing: &[&'u Unit],
-    plan: &Hardening,
+    plan: &Plan,
     short_ways: &str,
 ) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
     let mut seen = BTreeSet::new();
@@ -140,7 +140,7 @@ pub(super) fn harden<'u>(
     transformed(&units, Some(plan), exchange(postcard::to_extend(&order, HARDENED.to_vec()).expect("an order has a binary form"))?)
 }
 
-fn transformed<'u>(units: &[&'u Unit], plan: Option<&Hardening>, answer: Answer) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
+fn transformed<'u>(units: &[&'u Unit], plan: Option<&Plan>, answer: Answer) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
     let Answer::Transformed(done, table) = answer else { return Err(of_another_build()) };
     if done.len() != units.len() || table.is_some() != plan.is_some() {
         return Err(of_another_build());
@@ -151,7 +151,7 @@ fn transformed<'u>(units: &[&'u Unit], plan: Option<&Hardening>, answer: Answer)
 }
 
 /// The plan's locks that one of these units cannot give their mechanism.
-pub(super) fn unlowered(units: &[&Unit], plan: &Hardening) -> Result<Unlowered, Failure> {
+pub(super) fn unlowered(units: &[&Unit], plan: &Plan) -> Result<Unlowered, Failure> {
     let work = Work::Transform { plan: Some(plan_text(plan)), hooks: None };
     let each: Vec<Unlowered> = in_units(units, exchange(order(MECHANISMS, &Order { work, units: bitcode_of(units) }))?)?;
     Ok(each.into_iter().flatten().collect())

@@ -8,9 +8,9 @@ use capture::{Capture, Hardened, Relink, Unit, relink_cached};
 use inference::limits::{locking_repairs, spans_library_mutex, uses_library_mutex};
 use inference::overlap::boundary::Boundary;
 use model::external::SETS_CANCEL_TYPE;
-use model::hardening::{Hardening, Mechanism};
 use model::ids::FunctionKey;
 use model::pass::Hooks;
+use model::plan::{Mechanism, Plan};
 use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Place, Program, Uncovered};
 
 use super::monitors::{Monitors, Woven};
@@ -27,7 +27,7 @@ use crate::project::linked::Linked;
 const TABLE: &str = "the table of locks";
 
 /// Builds a program or library for production at `out`, whole or not at all. Returns how many operations were inserted.
-pub(crate) fn hardened(linked: &Linked, plan: &Hardening, origin: Option<Hardened>, cache: &Cache, out: &Path) -> Result<u64, Failure> {
+pub(crate) fn hardened(linked: &Linked, plan: &Plan, origin: Option<Hardened>, cache: &Cache, out: &Path) -> Result<u64, Failure> {
     let scratch = scratch()?;
     let (request, operations) = if is_lock_free(plan) {
         let mut plan = plan.clone();
@@ -43,13 +43,13 @@ pub(crate) fn hardened(linked: &Linked, plan: &Hardening, origin: Option<Hardene
 }
 
 /// Whether a plan has only atomic instructions and copies, and so needs no runtime.
-fn is_lock_free(plan: &Hardening) -> bool {
+fn is_lock_free(plan: &Plan) -> bool {
     let mut enabled = plan.locks.iter().filter(|lock| lock.enabled).peekable();
-    (enabled.peek().is_some() || !plan.memory_orders.is_empty()) && enabled.all(|lock| plan.mechanism(lock.id) != Mechanism::Lock)
+    (enabled.peek().is_some() || !plan.memory_orders.is_empty()) && enabled.all(|lock| lock.mechanism != Mechanism::Lock)
 }
 
 /// The same with monitors, and with the plan that they were woven with.
-pub(crate) fn monitored(linked: &Linked, plan: Option<&Hardening>, woven: Woven<'_>, origin: Hardened, out: &Path) -> Result<(), Failure> {
+pub(crate) fn monitored(linked: &Linked, plan: Option<&Plan>, woven: Woven<'_>, origin: Hardened, out: &Path) -> Result<(), Failure> {
     let (scratch, cache) = (scratch()?, Project::of(&origin.original).cache());
     let mut request = match plan {
         Some(plan) => {
@@ -71,7 +71,7 @@ pub(crate) fn monitored(linked: &Linked, plan: Option<&Hardening>, woven: Woven<
 }
 
 /// The link that adds a plan's locks, and how many operations were inserted.
-fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, out: &Path) -> Result<(Relink, u64), Failure> {
+fn with_locks(linked: &Linked, plan: &Plan, cache: &Cache, scratch: &Path, out: &Path) -> Result<(Relink, u64), Failure> {
     let capture = &linked.capture;
     let runtime = Runtime::of_locks(linked);
     let planned = [planned_units(capture, plan, cache)?, watched_units(capture, plan, cache)?].concat();
@@ -90,7 +90,7 @@ fn with_locks(linked: &Linked, plan: &Hardening, cache: &Cache, scratch: &Path, 
 }
 
 /// The units with calls on libraries' mutexes, if a repair is held over any: the runtime then has to know their waiters and owners.
-fn announcing_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
+fn announcing_units<'c>(capture: &'c Capture, plan: &Plan, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
     if locking_repairs(plan).next().is_none() {
         return Ok(Vec::new());
     }
@@ -101,7 +101,7 @@ fn announcing_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -
 }
 
 /// The units with code that a watched call may come to.
-fn watched_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
+fn watched_units<'c>(capture: &'c Capture, plan: &Plan, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
     let regions = plan.watched().flat_map(|lock| &lock.operations).map(|operation| operation.function);
     let watched: BTreeSet<FunctionKey> = regions.chain(plan.followed()).collect();
     if watched.is_empty() {
@@ -124,7 +124,7 @@ fn watched_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> R
 }
 
 /// The units that a plan may change, and those that allow asynchronous cancellation, which the passes must know of.
-pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
+pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Plan, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
     let all: Vec<&Unit> = capture.units.iter().collect();
     if !plan.blocking.is_empty() || !plan.endings.is_empty() {
         return Ok(all);
@@ -135,14 +135,13 @@ pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Hardening, cache: &
     let sets_cancel_type =
         |node: &Node| matches!(&node.kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if name == SETS_CANCEL_TYPE);
     // Reservations make each call on a mutex dearer, unless the passes prove that they cannot reach it. They can only for a unit's own.
-    let reserves = plan.locks.iter().any(|lock| lock.enabled && lock.by == model::repair::Key::Mutex);
+    let reserves = plan.locks.iter().any(|lock| lock.enabled && lock.by == model::plan::Key::Mutex);
     let is_own = |place: &Place| matches!(place, Place::Global { name, .. } | Place::GlobalElement { name, .. } if name.contains('@'));
     let locks_own = |node: &Node| matches!(&node.kind, NodeKind::Call(Call { sync: Some((_, places)), .. }) if places.iter().any(is_own));
     let matters = |function: &Function| {
         functions.contains(&function.key) || function.nodes.iter().any(|node| sets_cancel_type(node) || reserves && locks_own(node))
     };
-    let copying =
-        BTreeSet::from_iter(plan.locks.iter().flat_map(|lock| plan.copied(lock.id)).filter_map(|name| Some(name.split_once('@')?.1)));
+    let copying = BTreeSet::from_iter(plan.locks.iter().flat_map(|lock| lock.copies()).filter_map(|name| Some(name.split_once('@')?.1)));
     Ok(modules
         .filter(|(module, _)| module.functions.iter().any(matters) || copying.contains(&*module.name))
         .map(|(_, unit)| unit)
@@ -159,7 +158,7 @@ pub(crate) struct Instrumented<'a> {
     pub(crate) linked: &'a [Linked],
     /// Where each of them goes, as an absolute path.
     pub(crate) outs: &'a [PathBuf],
-    pub(crate) plan: Option<&'a Hardening>,
+    pub(crate) plan: Option<&'a Plan>,
     pub(crate) hooks: Hooks,
     /// Whether they will take their originals' places. If not, they are linked to find each other where they are.
     pub(crate) in_place: bool,

@@ -7,7 +7,6 @@ use explorer::target::surroundings::Surroundings;
 
 /// A program or a test binary that cargo has built.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Binary {
     /// What tells it from the others of its workspace: `package` for a library's tests, `package::test`, `package::bin/name` and so on.
     pub name: String,

@@ -9,7 +9,6 @@ pub(super) use capture::rust::TARGET;
 /// The command of cargo that selects what is built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Goal {
     /// `cargo build`.
     Build,
@@ -19,7 +18,6 @@ pub enum Goal {
 
 /// The options of [`build`](super::build).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Options {
     /// What is built.
     pub goal: Goal,

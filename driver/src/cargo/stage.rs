@@ -19,7 +19,6 @@ use crate::replay::{self, Refusal, Replayed};
 
 /// The result of [`build`].
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Built {
     /// The root of the workspace.
     pub root: PathBuf,

@@ -12,14 +12,14 @@ use explorer::target::found::Interleaved;
 use explorer::violation::Pairs;
 use model::ids::{FunctionKey, NodeId, SiteKey};
 use model::pair::Atomicity;
+use model::plan::Plan;
 use model::profile::Evidence;
 use model::program::Program;
-use model::repair::Repair;
 
 use crate::build::sources::Sources;
 
 /// The pairs of accesses that the enabled locks of `plan` keep.
-pub(crate) fn kept(program: &Program, evidence: &Evidence, plan: &Repair) -> Pairs {
+pub(crate) fn kept(program: &Program, evidence: &Evidence, plan: &Plan) -> Pairs {
     let nodes = |function: FunctionKey, node: NodeId| {
         let function = program.functions.iter().find(|known| known.key == function)?;
         function.nodes.get(node.index())?.site

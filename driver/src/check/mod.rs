@@ -4,7 +4,6 @@ pub(crate) mod array;
 pub(crate) mod budget;
 pub(crate) mod causes;
 mod cluster;
-mod compat;
 pub(crate) mod conclusion;
 pub(crate) mod explanation;
 pub(crate) mod exploration;
@@ -30,7 +29,6 @@ pub(crate) mod summary;
 pub(crate) mod traced;
 pub(crate) mod verdict;
 
-pub use compat::check_in;
 pub use explanation::diagnosis::{Critical, Diagnosis, Interleaving, Step};
 pub use explanation::unprotected::Unprotected;
 pub use marking::Heuristic;

@@ -4,7 +4,7 @@ use explorer::compare::{self, Fate};
 use explorer::target::machine::MaxStall;
 use explorer::target::message::{Message, messages};
 use explorer::target::setup::End;
-use model::hardening::Class;
+use model::plan::Class;
 use model::report::{Build, CheckResult};
 
 use super::exploration::{is_failure, location};

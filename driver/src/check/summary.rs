@@ -5,7 +5,8 @@ use explorer::target::habits::Feature;
 use explorer::target::machine::MaxStall;
 use explorer::target::watch::Explored;
 use model::report::{Build, CheckResult, Failure as Reported, FailureKind};
-use report::{Finding, Search, SourceFile, line_of};
+use proposer::SourceFile;
+use report::{Finding, Search, line_of};
 use serde::{Deserialize, Serialize};
 
 use super::explanation::diagnosis::{Critical, Diagnosis, Step};

@@ -34,7 +34,6 @@ const TIME_PER_RUN: Duration = Duration::from_millis(200);
 
 /// The result of [`experiment`].
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Experiments {
     /// The schedules of the original that were explored.
     pub schedules: u64,

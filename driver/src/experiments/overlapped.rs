@@ -40,7 +40,6 @@ const LOOK_STEPS: u64 = 20_000;
 
 /// The result of [`overlap_calls`].
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Overlapped {
     /// What was tried, in all tests together.
     pub counts: Counts,

@@ -37,7 +37,6 @@ const NO_TIME: &str = "the time ran out; the same command goes on with these";
 
 /// The result of [`explore_recorded`].
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Recorded {
     /// The invocations that were explored.
     pub explored: usize,
@@ -56,7 +55,6 @@ pub struct Recorded {
     /// The positions of a server's writes that have raced with another write. The profile has those races now.
     pub racing_writes: BTreeSet<String>,
     /// For a server: why its repairs do not account for it that no profiled run has passed.
-    #[doc(hidden)]
     pub doubt: Option<String>,
     pub(super) races: BTreeSet<[SiteKey; 2]>,
 }

@@ -43,7 +43,6 @@ const TIME: Duration = Duration::from_secs(120);
 
 /// The result of [`repair_stored`].
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Repaired {
     /// The constraints that were stored, and with which a search no longer finds their failures.
     pub added: Vec<Justified>,

@@ -9,8 +9,8 @@ use inference::overlap::covered::Covered;
 use inference::overlap::parties::entries;
 use inference::witness::StoredWitness;
 use model::evidence::Evidence;
-use model::hardening::Hardening;
 use model::overlap::Request;
+use model::plan::Plan;
 use model::report::Build;
 
 use crate::base::error::Failure;
@@ -34,7 +34,6 @@ type Found = (Witness, Shown);
 
 /// A witness, and what became of it.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Finding {
     /// The two calls.
     pub witness: Witness,
@@ -217,9 +216,9 @@ fn with_repairs(bench: &Bench, parts: &mut [Part], open: &[(usize, StoredWitness
         plans.push(decision.plan);
     }
     let has_guards = open.iter().any(|(_, entry)| entry.is_precaution);
-    let searched = |plan: Hardening| {
+    let searched = |plan: Plan| {
         let mut own = plan.repairs();
-        own.locks.iter_mut().for_each(|lock| lock.enabled |= has_guards && plan.evidence(lock.id).any(Evidence::is_of_guard));
+        own.locks.iter_mut().for_each(|lock| lock.enabled |= has_guards && lock.evidence.iter().copied().any(Evidence::is_of_guard));
         own
     };
     let subject = Subject { plan: plans.into_iter().reduce(joined).map(searched), ..Subject::clone(&bench.subject) };

@@ -8,8 +8,8 @@ use explorer::target::habits::Feature;
 use explorer::target::notes::Sign;
 use explorer::target::setup::End;
 use explorer::target::watch::Explored;
-use model::hardening::Class;
 use model::memory::MemoryModel;
+use model::plan::Class;
 use model::report::Build;
 use model::schedule::Schedule;
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::budget::Pending;
 use model::cause::Cause;
-use model::hardening::Hardening;
 use model::ids::LockId;
+use model::plan::Plan;
 
 /// Of all processes of one run.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub(super) struct Counts {
 
 impl Counts {
     /// Other hardened files may write to the same log. A line counts if its number and its name are those of a lock of the plan.
-    pub(super) fn read(log: &str, plan: &Hardening) -> Self {
+    pub(super) fn read(log: &str, plan: &Plan) -> Self {
         let (mut counts, mut pending) = (Self::default(), BTreeMap::<LockId, Vec<Pending>>::new());
         for line in log.lines().filter_map(|line| Some(line.strip_prefix("atomfix: ")?.split_once(": ")?.1)) {
             counts.processes += usize::from(line.split_once(" lock").is_some_and(|(locks, _)| locks.parse() == Ok(plan.locks.len())));
@@ -47,13 +47,13 @@ impl Counts {
 
 #[cfg(test)]
 mod tests {
-    use model::repair::{Key, Lock};
+    use model::plan::{Key, Lock};
 
     use super::*;
 
     #[test]
     fn a_repair_is_idle_only_if_no_process_engaged_it_and_only_waits_are_stalls() {
-        let mut plan = Hardening::default();
+        let mut plan = Plan::default();
         plan.locks = (0..3).map(|n| Lock { variable: format!("a::v{n}"), ..Lock::empty(LockId::new(n), Key::Mutex) }).collect();
         let log = "atomfix: 7: 3 locks, 6 events\n\
                    atomfix: 7: lock0 a::v0: blocked 2\n\

@@ -12,8 +12,8 @@ use explorer::target::surroundings::Surroundings;
 use model::abi::ENV_OPTIONS;
 use model::budget::Pending;
 use model::cause::Cause;
-use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::LockId;
+use model::plan::{Class, Mechanism, Plan};
 use sandbox::Swap;
 
 use super::counts::Counts;
@@ -35,7 +35,6 @@ const CONFIRMATIONS: usize = 3;
 
 /// What a run of the hardened file has shown.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Tried {
     /// How it ended.
     pub ending: Ending,
@@ -51,7 +50,6 @@ pub struct Tried {
 
 /// How the profiled command ended with the hardened file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Ending {
     /// It passed.
     Passed,
@@ -67,7 +65,6 @@ pub enum Ending {
 
 /// Why a lock cannot be trusted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Doubt {
     /// It was never acquired.
     NeverEntered,
@@ -107,7 +104,7 @@ fn after_failure(mut original: impl FnMut() -> Passed, mut hardened: impl FnMut(
 }
 
 impl Trial<'_> {
-    pub(super) fn run(&self, plan: &Hardening) -> Result<Tried, Failure> {
+    pub(super) fn run(&self, plan: &Plan) -> Result<Tried, Failure> {
         let run = self.once(self.hardened, "")?;
         let Counts { processes, mut stalls, causes, idle } = Counts::read(&run.log, plan);
         stalls.retain(|&lock, _| plan.class(lock) == Class::Repair);
@@ -125,9 +122,9 @@ impl Trial<'_> {
     }
 
     /// The repair that causes most of an overhead beyond the budget.
-    fn dearest(&self, plan: &Hardening, hardened: Duration) -> Result<Option<(LockId, Duration)>, Failure> {
+    fn dearest(&self, plan: &Plan, hardened: Duration) -> Result<Option<(LockId, Duration)>, Failure> {
         let allowed = |time: Duration| time.mul_f64(plan.max_overhead.unwrap_or_default().clamp(0.0, 100.0) / 100.0).max(LEAST_COST);
-        let mut suspects: Vec<_> = plan.of_class(Class::Repair).filter(|lock| plan.mechanism(lock.id) == Mechanism::Lock).collect();
+        let mut suspects: Vec<_> = plan.of_class(Class::Repair).filter(|lock| lock.mechanism == Mechanism::Lock).collect();
         if hardened <= LEAST_COST || suspects.is_empty() {
             return Ok(None);
         }

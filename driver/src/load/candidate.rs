@@ -6,9 +6,8 @@ use std::path::PathBuf;
 
 use inference::load::Repair;
 use inference::overlap::boundary::{Boundary, Role};
-use model::hardening::{Class, Mechanism};
 use model::ids::FunctionKey;
-use model::repair::Key;
+use model::plan::{Class, Key, Mechanism};
 
 use super::recognized::Load;
 use super::tally::Runs;
@@ -44,17 +43,15 @@ impl Candidate {
     /// Whether both would be the same builds.
     pub(super) fn is_like(&self, other: &Self) -> bool {
         self.decisions.iter().zip(&other.decisions).all(|(Decision { plan, .. }, Decision { plan: other, .. })| {
-            let mut locks = plan.locks.iter().zip(&other.locks);
-            plan.terms == other.terms
-                && locks.all(|(a, b)| (a.by, &a.operations, &a.accesses, &a.order) == (b.by, &b.operations, &b.accesses, &b.order))
+            plan.locks.len() == other.locks.len() && plan.locks.iter().zip(&other.locks).all(|(a, b)| a.is_like(b))
         })
     }
 
     /// Its locks in a few words.
     pub(super) fn title(&self) -> String {
-        let locks = self.decisions.iter().flat_map(|Decision { plan, .. }| plan.of_class(Class::Repair).map(move |lock| (plan, lock)));
-        let titles = locks.map(|(plan, lock)| {
-            let mechanism = match (plan.mechanism(lock.id), lock.by) {
+        let locks = self.decisions.iter().flat_map(|Decision { plan, .. }| plan.of_class(Class::Repair));
+        let titles = locks.map(|lock| {
+            let mechanism = match (lock.mechanism, lock.by) {
                 (Mechanism::Atomic, _) => "atomic instructions",
                 (Mechanism::Copies, _) => "copies",
                 (_, Key::Mutex) => "the program's mutex",

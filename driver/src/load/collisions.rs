@@ -19,10 +19,8 @@ const MOST_COLLISIONS: usize = 10_000;
 
 /// What the logs of hardened programs say about one program.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Collisions {
     /// The different ones in it.
-    #[doc(hidden)]
     pub found: Vec<Collided>,
     /// How many of those have a repair.
     pub repaired: usize,

@@ -5,7 +5,6 @@ use crate::harden::Hardened;
 
 /// What the load has shown of the file that was written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Verdict {
     /// It passed every run, and chance does not explain that.
     Repaired,
@@ -19,7 +18,6 @@ pub enum Verdict {
 
 /// One candidate that ran.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Attempt {
     /// Its locks, for people.
     pub title: String,
@@ -31,7 +29,6 @@ pub struct Attempt {
 
 /// The result of [`repair`](super::repair).
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Hotfix {
     /// The runs of the original.
     pub original: Runs,

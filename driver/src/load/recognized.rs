@@ -37,7 +37,6 @@ const MOST_RECORDINGS: u32 = 8;
 
 /// What the arguments of `fix` are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Start {
     /// Those of the program; for a library, a command that loads it.
     Direct,

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use model::delays::Delays;
-use model::hardening::Hardening;
 use model::observation::{Observations, Outcome};
 use model::pass::Hooks;
+use model::plan::Plan;
 use model::program::Program;
 use profiler::observe::observe;
 use profiler::perturb::{Seed, Watching, record_setting};
@@ -38,11 +38,7 @@ pub(crate) struct File {
 
 impl File {
     /// Its recording build. With a plan's locks, threads pause after releasing them, and it records only if the recorder is preloaded.
-    pub(super) fn instrumented(
-        &self,
-        locked: Option<(&Hardening, PathBuf)>,
-        observer: Observer<'_>,
-    ) -> Result<(Project, PathBuf), Failure> {
+    pub(super) fn instrumented(&self, locked: Option<(&Plan, PathBuf)>, observer: Observer<'_>) -> Result<(Project, PathBuf), Failure> {
         observer(Event::Building);
         let (linked, hooks) = (std::slice::from_ref(&self.linked), Hooks::RecordInline);
         let build = match locked {

@@ -37,7 +37,6 @@ const MOST_RACES: usize = 10_000;
 
 /// The result of [`read_race_reports`].
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Reported {
     /// The different reports of ThreadSanitizer in all logs.
     pub races: usize,
@@ -164,7 +163,7 @@ fn read(log: &Path, logged: &mut Logged) -> Result<Vec<Race>, Failure> {
 }
 
 fn first_line(race: &Race) -> Option<&Frame> {
-    race.iter().flat_map(|access| &access.stack).find(|frame| frame.line > 0 && !report::is_system_header(&frame.file))
+    race.iter().flat_map(|access| &access.stack).find(|frame| frame.line > 0 && !proposer::is_system_header(&frame.file))
 }
 
 fn place(race: &Race) -> String {

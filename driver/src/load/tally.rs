@@ -10,7 +10,6 @@ const SIGNIFICANT: f64 = 0.001;
 
 /// The runs of one build.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Runs {
     /// The failing ones, by how they ended.
     pub failures: BTreeMap<Ending, usize>,

@@ -9,7 +9,7 @@ use explorer::target::machine::Machine;
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use inference::schedules::log::PointId;
-use inference::schedules::regression::{Moment, Ordering, Site, schedules};
+use inference::schedules::{Moment, Ordering, Site, schedules};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 use model::program::NodeKind;

@@ -27,7 +27,6 @@ const FEW_PAIRS: usize = 32;
 
 /// What was tried.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Counts {
     /// The calls into the code under test that were traced.
     pub calls: usize,
@@ -51,7 +50,6 @@ pub struct Counts {
 
 /// One call of a test.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct TestCall {
     /// The function that it enters.
     pub function: String,
@@ -61,7 +59,6 @@ pub struct TestCall {
 
 /// Two calls that go wrong when they overlap, and in neither serial order.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Witness {
     /// The test's call, and the one that the second thread repeats.
     pub calls: [TestCall; 2],

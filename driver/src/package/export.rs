@@ -21,7 +21,6 @@ pub(super) type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// The result of [`export`].
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Exported {
     /// The profiled processes.
     pub processes: usize,

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use capture::find::{Image, build_id, image, record_of};
 use capture::installed::{finish, run_path};
-use model::hardening::Hardening;
+use model::plan::Plan;
 use model::program::Program;
 
 use super::export;
@@ -22,7 +22,6 @@ use crate::project::{Project, cannot_write, layout, profiles};
 
 /// The result of [`harden_installed`].
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Installed {
     /// The programs and shared libraries of the build.
     pub files: Vec<InstalledFile>,
@@ -36,12 +35,11 @@ pub struct Installed {
 
 /// One program or shared library.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct InstalledFile {
     /// Its path within the installed tree.
     pub path: PathBuf,
     /// Its locks; `None` if no profile has any of its code.
-    pub plan: Option<Hardening>,
+    pub plan: Option<Plan>,
     /// The form that `check` and `report` can read, if it got a lock.
     pub unstripped: Option<PathBuf>,
     /// What has changed since it was profiled, and so lost its protection.

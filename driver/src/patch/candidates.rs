@@ -6,8 +6,8 @@ use std::rc::Rc;
 
 use judge::{Refusal, Rule};
 use model::report::FailureKind;
+use proposer::Candidate;
 use report::bugs::{Bug, Verdict};
-use report::patch::Candidate;
 
 use super::proposals::Depth;
 use super::reading::{Basis, is_stuck};

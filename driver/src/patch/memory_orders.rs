@@ -41,7 +41,7 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<
         if functions.len() > 2 { counted(functions.len(), "function") } else { functions.join(" and ") }
     );
     let rust = workspace.rust_files(places.iter().map(|(site, _)| &*site.position.file));
-    patch.changes = match report::patch::reworded(if rust.is_empty() { workspace.files() } else { &rust }, &found.changes) {
+    patch.changes = match proposer::reworded(if rust.is_empty() { workspace.files() } else { &rust }, &found.changes) {
         Ok(changes) => changes,
         Err(why) => return unpatched(bug, why),
     };

@@ -48,14 +48,10 @@ mod load;
 
 mod unverified;
 
-mod compat;
-
-pub use compat::find_and_patch_in;
 pub use load::{patch_under_load, try_under_load};
 pub(crate) use remembered::can_verify;
 pub use remembered::patch;
 pub use stage::{Options, diagnosed, find_and_patch, find_and_patch_with, refuse_output, remember, spare_output};
 pub(crate) use stored::known;
 pub use tried::{Judged, try_patch};
-#[doc(hidden)]
 pub use unverified::first_candidate;

@@ -9,8 +9,8 @@ use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
 use judge::{Judge, Refusal, Rule};
 use model::report::FailureKind;
+use proposer::{Code, Observed};
 use report::bugs::{Client, ClientKind, Shown};
-use report::patch::{Code, Observed};
 
 use super::lines::Lines;
 use super::overlapped::Overlaps;

@@ -2,8 +2,8 @@
 
 use inference::remedy::UserCode;
 use model::report::FailureKind;
+use proposer::{Candidate, Code, Evidence, Observed};
 use report::bugs::Bug;
-use report::patch::{Candidate, Code, Evidence, Observed};
 
 use super::reading;
 use super::verify::{Verifier, Version};

@@ -86,7 +86,7 @@ pub(super) fn passing(rounds: &Rounds<'_>, runner: &Runner<'_>, mut add: impl Fn
 }
 
 pub(super) fn is_project(file: &str) -> bool {
-    !file.is_empty() && !report::is_system_header(file)
+    !file.is_empty() && !proposer::is_system_header(file)
 }
 
 impl<'w> Reader<'w> {

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use judge::{Refusal, Rule};
+use proposer::Candidate;
 use report::bugs::{Bug, Verified};
-use report::patch::Candidate;
 
 use super::candidates::{Patching, Progress, Step};
 use super::proposals::Depth;

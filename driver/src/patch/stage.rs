@@ -8,9 +8,8 @@ use std::time::{Duration, Instant};
 use explorer::target::habits::Feature;
 use explorer::target::setup::End;
 use model::evidence::Evidence;
-use model::hardening::{Class, Hardening};
 use model::memory::MemoryModel;
-use model::repair::Risk;
+use model::plan::{Class, Lock, Plan, Risk};
 use model::report::Build;
 use report::bugs::{Bug, Diagnosed};
 
@@ -48,7 +47,6 @@ const MOST_EXPLAINED: usize = 3;
 
 /// The options of [`patch()`](super::patch()).
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Options {
     /// The program or shared library, original or hardened.
     pub program: PathBuf,
@@ -222,7 +220,7 @@ pub fn spare_output(program: &Path) -> Result<PathBuf, Failure> {
 /// A program without its injected locks, and what a search needs to know about it.
 pub(super) struct Opened {
     pub(super) subject: Subject,
-    plans: Vec<Hardening>,
+    plans: Vec<Plan>,
     pub(super) workspace: Workspace,
 }
 
@@ -244,8 +242,8 @@ impl Opened {
     pub(super) fn verifier<'a>(&'a self, conditions: Conditions<'a>) -> Verifier<'a> {
         // A break of the locking discipline is tried only if the failure involves it, and that is a witness.
         let suspects = self.plans.iter().flat_map(|plan| {
-            let is_guard = move |lock| plan.evidence(lock).any(Evidence::is_of_guard);
-            let precautions = plan.of_class(Class::Precaution).filter(move |lock| is_of_discipline(lock) || is_guard(lock.id));
+            let is_guard = |lock: &Lock| lock.evidence.iter().copied().any(Evidence::is_of_guard);
+            let precautions = plan.of_class(Class::Precaution).filter(move |lock| is_of_discipline(lock) || is_guard(lock));
             precautions.chain(plan.of_class(Class::Repair))
         });
         let (workspace, repairs) = (&self.workspace, suspects.collect());
@@ -286,7 +284,7 @@ fn search_within(
         return Ok([vec![bug], verifier.patches(patched)?].concat());
     }
     let repairs_race = verifier.repairs.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_some_and(|risk| risk <= Risk::Race));
-    let has_collided = opened.plans.iter().flat_map(|plan| plan.terms.values()).any(|terms| terms.evidence.contains(&Evidence::Collision));
+    let has_collided = opened.plans.iter().flat_map(|plan| &plan.locks).any(|lock| lock.evidence.contains(&Evidence::Collision));
     let (failures, otherwise) = (
         if known.is_some() { Failures::Found } else { failures },
         if repairs_race || has_collided { Goal::DataRacesToo } else { Goal::Failures },

@@ -35,7 +35,6 @@ use crate::repair::searches::{Conditions, Goal};
 
 /// The verdict on a patch.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Judged {
     /// The rules that it breaks. It is verified if there are none.
     pub refusals: Vec<Refusal>,

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use model::report::Build;
-use report::patch::Candidate;
+use proposer::Candidate;
 
 use super::proposals::Depth;
 use super::stage::{Failures, Opened, first_failure};

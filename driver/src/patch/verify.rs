@@ -7,7 +7,7 @@ use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use judge::{Findings, Refusal, Rule};
 use model::ids::ThreadId;
-use model::repair::Lock;
+use model::plan::Lock;
 use model::report::{Build, FailureKind};
 use report::bugs::Shown;
 

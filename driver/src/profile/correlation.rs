@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use inference::Thresholds;
-use inference::correlate::{self, Candidates, Subject};
+use inference::paper::correlate::{self, Candidates, Subject};
 use model::correlation::encode_watched;
 use model::profile::Evidence;
 use profiler::ProfileError;

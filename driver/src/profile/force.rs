@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use explorer::target::surroundings::observe;
+use inference::Rules;
 use inference::pauses::{Place, places};
-use inference::repair::Rules;
 use model::ids::SiteKey;
 use model::observation::{Observations, Outcome};
 use model::pauses::MOST_PLACES;
@@ -39,7 +39,6 @@ const SLOWDOWN: u32 = 4;
 
 /// What came of the experiments under a command.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Forced {
     /// The runs of the command; none if it takes too long.
     pub runs: u32,
@@ -81,7 +80,7 @@ pub(super) fn force(task: &Task<'_>, tally: &Tally, time: Duration) -> Result<Op
     }
     (task.observer)(Event::Inferring);
     let list = Settings::find(None, &options.program)?.rules.into_iter().map(|(_, rule)| rule).collect();
-    let known = inference::repair::Options { rules: Rules { list, readable }, implicated: task.target.implicated(), ..Default::default() };
+    let known = inference::Options { rules: Rules { list, readable }, implicated: task.target.implicated(), ..Default::default() };
     let places: BTreeMap<SiteKey, Place> =
         places(task.known.0, &tally.observations, &known).into_iter().map(|own| (own.site, own)).collect();
     if places.is_empty() {

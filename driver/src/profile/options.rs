@@ -60,7 +60,6 @@ pub struct Fuzzing {
 
 impl Options {
     /// Why these runs are followed by no search of schedules and no overlapped calls.
-    #[doc(hidden)]
     #[must_use]
     pub fn why_no_experiments(&self) -> Option<String> {
         if self.duration.is_some() {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use explorer::target::surroundings::{self, Surroundings};
-use inference::correlate::Subject;
+use inference::paper::correlate::Subject;
 use model::abi::ENV_RECORD;
 use model::delays::Delays;
 use model::ids::SiteKey;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inference::correlate::Candidates;
+use inference::paper::correlate::Candidates;
 use model::ids::SiteKey;
 use model::observation::{Baseline, Observations};
 use model::profile::Profile;

@@ -6,9 +6,7 @@
 use std::path::PathBuf;
 
 use model::certificate::{Certificate, Finding, Part};
-use model::hardening::{HARDENING_SCHEMA, Hardening};
-use model::plan::{At, Operation, PLAN_SCHEMA};
-use model::repair::Pair;
+use model::plan::{At, Operation, PAPER_SCHEMA, PLAN_SCHEMA, Pair, Plan};
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -24,25 +22,32 @@ Mutexes and locks by object count as one lock for each class. A cycle through a 
 guarded: a wait or a cycle is possible; the runtime then ends one hold and counts it.";
 
 /// The certificate as every report of ours: `{"schema":1,"results":[..]}`. `tiers` has a list for each of its locks, a tier for each pair, and `classes` an entry.
-fn json(plan: &Hardening, certificate: &Certificate) -> String {
+fn json(plan: &Plan, certificate: &Certificate) -> String {
     let mut result = serde_json::json!(certificate);
+    // The certificate's form has a pair without what later schemas of the plan add to it.
+    let trim = |pairs: &mut serde_json::Value| {
+        let pairs = pairs.as_array_mut().into_iter().flatten().filter_map(serde_json::Value::as_object_mut);
+        pairs.for_each(|pair| pair.retain(|key, _| !["tier", "risk", "ends_at"].contains(&key.as_str())));
+    };
+    trim(&mut result["refused"]);
+    result["locks"].as_array_mut().into_iter().flatten().for_each(|lock| trim(&mut lock["pairs"]));
     let tiers = plan.locks.iter().filter(|lock| lock.enabled).map(|lock| lock.pairs.iter().map(|pair| pair.tier).collect::<Vec<_>>());
     result["tiers"] = serde_json::json!(tiers.collect::<Vec<_>>());
-    if plan.schema >= HARDENING_SCHEMA {
-        result["classes"] = plan.locks.iter().filter(|lock| lock.enabled).map(|lock| plan.class(lock.id).to_string()).collect();
+    if plan.schema >= PLAN_SCHEMA {
+        result["classes"] = plan.locks.iter().filter(|lock| lock.enabled).map(|lock| lock.class.to_string()).collect();
     }
     format!("{}\n", serde_json::json!({ "schema": 1, "results": [result] }))
 }
 
 /// The certificate for people.
-fn text(plan: &Hardening, certificate: &Certificate) -> String {
-    if plan.schema == PLAN_SCHEMA || !certificate.checked {
+fn text(plan: &Plan, certificate: &Certificate) -> String {
+    if plan.schema == PAPER_SCHEMA || !certificate.checked {
         return certificate.to_string();
     }
     let mut lines = vec![format!("certificate {} for build {}\n{CLAIM}\n\nlock order", certificate.schema, certificate.build)];
     lines.extend(certificate.order.iter().enumerate().map(|(n, rung)| format!("{:4}  {rung}", n + 1)));
     for lock in plan.locks.iter().filter(|lock| lock.enabled) {
-        let class = plan.class(lock.id);
+        let class = lock.class;
         lines.push(format!("\n{} protects {}, with {} operations, as a {class}", lock.id, lock.variable, lock.operations.len()));
         for Pair { tier, atomicity, from, to, seen, near, except, .. } in &lock.pairs {
             let except = except.as_ref().map_or_else(String::new, |what| format!("; not on paths through {what}"));
@@ -55,12 +60,12 @@ fn text(plan: &Hardening, certificate: &Certificate) -> String {
 }
 
 /// The hash that a hardened program carries.
-pub(crate) fn hash(plan: &Hardening, certificate: &Certificate) -> String {
+pub(crate) fn hash(plan: &Plan, certificate: &Certificate) -> String {
     blake3::hash(json(plan, certificate).as_bytes()).to_hex().to_string()
 }
 
 /// Stores both forms, and says where.
-pub(crate) fn store(project: &Project, plan: &Hardening, certificate: &Certificate) -> Result<PathBuf, Failure> {
+pub(crate) fn store(project: &Project, plan: &Plan, certificate: &Certificate) -> Result<PathBuf, Failure> {
     project.store_text("certificate.json", &json(plan, certificate))?;
     project.store_text("certificate.txt", &readable(&text(plan, certificate)))
 }

@@ -3,7 +3,7 @@
 //! | file | what it is |
 //! |---|---|
 //! | `profile` | `model::observation::Observations`, or a `Profile` if all runs were made with `--paper`; framed, postcard |
-//! | `plan.toml` | `model::repair::Repair` |
+//! | `plan.toml` | `model::plan::Repair` |
 //! | `certificate.json`, `certificate.txt` | what the checker established about the plan (`certificate`) |
 //! | `constraints.toml` | what `fix` added (`constraints`) |
 //! | `schedules/` | failing schedules that `check` found |
@@ -20,9 +20,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
-use model::hardening::{HARDENING_SCHEMA, Hardening};
 use model::ids::fnv1a;
-use model::plan::PLAN_SCHEMA;
+use model::plan::{PAPER_SCHEMA, PLAN_SCHEMA, Plan};
 use profiler::swap::Recovery;
 
 use crate::base::error::Failure;
@@ -118,7 +117,7 @@ impl Project {
     }
 
     /// Stores the plan, for people to read and edit. One that was edited is kept under another name.
-    pub(crate) fn store_plan(&self, plan: &Hardening, observer: Observer<'_>) -> Result<PathBuf, Failure> {
+    pub(crate) fn store_plan(&self, plan: &Plan, observer: Observer<'_>) -> Result<PathBuf, Failure> {
         let checksum = |bytes: &[u8]| format!("{:016x}\n", fnv1a(bytes));
         let (path, text) = (self.plan_path(), plan_text(plan));
         let old = fs::read(&path).unwrap_or_default();
@@ -152,10 +151,14 @@ impl Project {
 }
 
 /// The plan as TOML with a comment that says what it is.
-pub(crate) fn plan_text(plan: &Hardening) -> String {
-    // Schedules name a hardened build by this text, so that of schema 1 must not change.
-    let body =
-        if plan.schema == PLAN_SCHEMA { toml::to_string(&plan.plan()) } else { toml::to_string(plan) }.expect("a plan has a TOML form");
+pub(crate) fn plan_text(plan: &Plan) -> String {
+    // Schedules name a hardened build by this text, so a key that the plan's schema lacks must not be written.
+    let is_known = |line: &&str| match *line {
+        "class = \"repair\"\n" => plan.schema >= PLAN_SCHEMA,
+        "tier = \"certified\"\n" => plan.schema > PAPER_SCHEMA,
+        _ => true,
+    };
+    let body: String = toml::to_string(plan).expect("a plan has a TOML form").split_inclusive('\n').filter(is_known).collect();
     format!(
         "# The locks that `atomfix harden` injects. Set `enabled = false` to switch one off.\n\
          # Node numbers belong to the build named below; infer again after changing the source.\n{body}"
@@ -163,7 +166,7 @@ pub(crate) fn plan_text(plan: &Hardening) -> String {
 }
 
 /// The plan in a plan file or in a hardened program, for whichever build.
-pub(crate) fn plan_in(path: &Path) -> Result<Hardening, Failure> {
+pub(crate) fn plan_in(path: &Path) -> Result<Plan, Failure> {
     let text = match capture::find::record_of(path).and_then(|record| record.hardened) {
         Some(hardened) => hardened.plan,
         None => plan_file(path)?,
@@ -178,17 +181,17 @@ fn plan_file(path: &Path) -> Result<String, Failure> {
 }
 
 /// Reads a plan that people may have edited, with its text.
-pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Hardening, String), Failure> {
+pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Plan, String), Failure> {
     let text = plan_file(path)?;
     Ok((parse_plan(&text, &path.display().to_string(), build)?, text))
 }
 
 /// Reads a plan's text; `name` is for messages.
-pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Hardening, Failure> {
+pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Plan, Failure> {
     any_plan(text, name, Some(build))
 }
 
-fn any_plan(text: &str, name: &str, build: Option<&str>) -> Result<Hardening, Failure> {
+fn any_plan(text: &str, name: &str, build: Option<&str>) -> Result<Plan, Failure> {
     let refused = |what: String| Failure::usage(what, "undo the edit, or write the plan anew with `atomfix infer`");
     let plan = tables::parse_large(text, |plan| check_part(plan, build)).map_err(|mistake| match mistake.line {
         Some(line) => refused(format!("{name}: not a plan: TOML parse error at line {line}: {}", mistake.what)),
@@ -201,9 +204,9 @@ fn any_plan(text: &str, name: &str, build: Option<&str>) -> Result<Hardening, Fa
 }
 
 /// What must hold of a plan, and of any run of its locks.
-fn check_part(plan: &Hardening, build: Option<&str>) -> Result<(), String> {
-    if !(PLAN_SCHEMA..=HARDENING_SCHEMA).contains(&plan.schema) {
-        return Err(format!("schema {} is not known to this atomfix, which reads {PLAN_SCHEMA} to {HARDENING_SCHEMA}", plan.schema));
+fn check_part(plan: &Plan, build: Option<&str>) -> Result<(), String> {
+    if !(PAPER_SCHEMA..=PLAN_SCHEMA).contains(&plan.schema) {
+        return Err(format!("schema {} is not known to this atomfix, which reads {PAPER_SCHEMA} to {PLAN_SCHEMA}", plan.schema));
     }
     if let Some(percent) = plan.max_overhead.filter(|percent| !percent.is_finite() || *percent < 0.0) {
         return Err(format!("max_overhead = {percent} is not a percentage"));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use inference::repair::{Rule, Selector};
+use inference::{Rule, Selector};
 use scenarios::rules::{Rule as ApiRule, Rules};
 use serde::Deserialize;
 use toml::Spanned;

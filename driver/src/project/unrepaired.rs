@@ -30,7 +30,6 @@ pub fn unrepaired_failures(program: &Path) -> Vec<String> {
 }
 
 /// Notes what the experiments after a `profile` did not finish, a sentence each, in place of earlier ones.
-#[doc(hidden)]
 pub fn store_cut_short(profiled: &Path, is_tree: bool, sentences: &[String]) -> Result<(), Failure> {
     let project = if is_tree { Project::of_tree(profiled) } else { Project::of(&capture::find::real_file(profiled)) };
     project.subfolder("build")?;
@@ -38,7 +37,6 @@ pub fn store_cut_short(profiled: &Path, is_tree: bool, sentences: &[String]) -> 
 }
 
 /// Those of a program, and of the `named` profiles or else its build tree.
-#[doc(hidden)]
 #[must_use]
 pub fn cut_short(program: &Path, named: &[std::path::PathBuf]) -> Vec<String> {
     let own = Project::of(&capture::find::real_file(program));

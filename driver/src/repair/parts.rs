@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use model::hardening::{Class, Hardening};
 use model::ids::{FunctionKey, SiteKey};
 use model::memory::Strengthened;
+use model::plan::{Class, Plan};
 
 use crate::base::error::Failure;
 use crate::base::event::Observer;
@@ -70,7 +70,7 @@ impl Part {
     }
 
     /// The frontiers of the pairs that one of its plans repairs.
-    pub(crate) fn repaired(&self, plan: &Hardening) -> BTreeSet<[SiteKey; 2]> {
+    pub(crate) fn repaired(&self, plan: &Plan) -> BTreeSet<[SiteKey; 2]> {
         let frontiers = plan.of_class(Class::Repair).flat_map(|lock| &lock.pairs).filter_map(|pair| {
             let function = self.inputs.program.functions.iter().find(|function| function.key == pair.function)?;
             Some([function.node(pair.head).site?, function.node(pair.tail).site?])

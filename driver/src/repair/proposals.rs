@@ -30,7 +30,7 @@ const MOST_LISTED: usize = 5;
 
 /// Random executions that pass.
 pub(crate) fn passing(rounds: &Rounds<'_>, original: &Runner<'_>, code: &UserCode<'_>) -> Result<Vec<Execution>, Failure> {
-    rounds.passing(original, SAMPLES)?.take(PASSING).map(|trace| Ok(Execution::of_records(code, &performed(trace?)))).collect()
+    rounds.passing(original, SAMPLES)?.take(PASSING).map(|trace| Ok(Execution::of(code, &performed(trace?)))).collect()
 }
 
 /// What is known of executions that pass.
@@ -61,10 +61,9 @@ pub(crate) struct Remedies {
 impl Remedies {
     pub(crate) fn of(code: &UserCode<'_>, explanation: &Explanation<'_>) -> Result<Self, Failure> {
         let longer = continued(explanation)?;
-        let in_memory =
-            explanation.traced.window().map(|_| Execution::of_records(code, &Vec::from_iter(longer.iter().map(without_system_call))));
+        let in_memory = explanation.traced.window().map(|_| Execution::of(code, &Vec::from_iter(longer.iter().map(without_system_call))));
         let in_memory = in_memory.map(|execution| remedy::exclusions(&execution, explanation.critical())).unwrap_or_default();
-        let [failing, continued] = [explanation.trace()?, &longer].map(|trace| Execution::of_records(code, trace));
+        let [failing, continued] = [explanation.trace()?, &longer].map(|trace| Execution::of(code, trace));
         Ok(Self { failing, continued, in_memory, critical: explanation.critical() })
     }
 

@@ -11,9 +11,9 @@ use explorer::target::setup::End;
 use explorer::target::watch::Explored;
 use inference::decide::Proposal;
 use inference::remedy::{self, Execution, UserCode};
-use model::hardening::Hardening;
 use model::ids::fnv1a;
 use model::memory::Strengthened;
+use model::plan::Plan;
 use model::report::{Build, FailureKind};
 
 use super::differences::is_difference;
@@ -174,7 +174,7 @@ impl<'a> Search<'a> {
             decisions.push(decision);
         }
         let plans = decisions.iter().rev().map(|decision| decision.plan.clone()).chain(original.subject.plan.clone());
-        let plan = plans.reduce(joined).map(|plan: Hardening| if locks == Locks::Repairs { plan.repairs() } else { plan });
+        let plan = plans.reduce(joined).map(|plan: Plan| if locks == Locks::Repairs { plan.repairs() } else { plan });
         let runner =
             conditions.runner(Subject { program: output.to_owned(), plan, ..Subject::clone(&original.subject) }, Build::Hardened)?;
         // A failure that stays must not hide the others.
@@ -299,7 +299,7 @@ impl<'a> Search<'a> {
         let unhardened = before.found.failures.iter().position(|same| self.class(same) == *class).filter(|_| original.has_clients());
         for (n, (code, passing)) in self.code.iter_mut().enumerate() {
             if matches!(found.kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition) {
-                locks.push((n, remedy::wake_ups(&Execution::of_records(code, explanation.trace()?))));
+                locks.push((n, remedy::wake_ups(&Execution::of(code, explanation.trace()?))));
                 if found.kind == FailureKind::LostWakeUp || goal == Goal::Atomicity {
                     continue;
                 }

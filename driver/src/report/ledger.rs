@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::evidence::Evidence;
-use model::hardening::{Class, Hardening};
 use model::ids::{FunctionKey, NodeId, SiteKey};
+use model::plan::{Class, Lock, Plan};
 use model::program::{Function, Program};
-use model::repair::Lock;
 use report::bugs::{Entry, Standing};
 use report::{Finding, Search};
 
@@ -19,7 +18,7 @@ use crate::project::{Project, profiles};
 /// The open ones come first. `tested` are the failures of `test`; `before` and `after` are what `check` found in the two builds.
 pub(super) fn entries(
     project: &Project,
-    (program, plan): (&Program, &Hardening),
+    (program, plan): (&Program, &Plan),
     tested: &[Finding],
     [before, after]: [Option<&Search>; 2],
 ) -> Result<Vec<Entry>, Failure> {
@@ -28,8 +27,8 @@ pub(super) fn entries(
         |keys: &[SiteKey]| BTreeSet::from_iter(keys.iter().filter_map(|key| sites.get(key)).map(|&(f, n)| (program.function(f).key, n)));
     let mut all = BTreeMap::<String, Entry>::new();
     let mut add = |failure: &str, evidence: &'static str, nodes: BTreeSet<(FunctionKey, NodeId)>| {
-        let lock = plan.locks.iter().filter(|lock| lock.enabled && covers(lock, &nodes)).min_by_key(|lock| plan.class(lock.id));
-        let standing = match lock.map(|lock| plan.class(lock.id) == Class::Repair) {
+        let lock = plan.locks.iter().filter(|lock| lock.enabled && covers(lock, &nodes)).min_by_key(|lock| lock.class);
+        let standing = match lock.map(|lock| lock.class == Class::Repair) {
             None => Standing::Open,
             Some(true) => Standing::Repaired,
             Some(false) => Standing::Precaution,
@@ -61,7 +60,7 @@ pub(super) fn entries(
         let is_there = |function: &&Function| function.key == collision.function && collision.node.index() < function.nodes.len();
         let Some(function) = program.functions.iter().find(is_there) else { continue };
         let is_made_for_it = |lock: &&Lock| {
-            plan.evidence(lock.id).any(|own| own == Evidence::Collision)
+            lock.evidence.iter().copied().any(|own| own == Evidence::Collision)
                 && lock.operations.iter().any(|one| one.function == collision.region)
         };
         let own = BTreeSet::from([(collision.function, collision.node)]);

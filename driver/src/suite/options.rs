@@ -11,7 +11,6 @@ use crate::check::{Cluster, Job, STEP_TIMEOUT};
 
 /// The options of [`test()`](super::test).
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Options {
     /// A build directory of CMake, Meson or Automake, or one test program.
     pub target: PathBuf,

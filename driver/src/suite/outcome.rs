@@ -24,7 +24,6 @@ use crate::project::environment;
 /// The verdict on one test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Status {
     /// No explored schedule fails.
     Passed,
@@ -49,7 +48,6 @@ pub(super) struct Sampled {
 
 /// The result of one test.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Outcome {
     /// Its name in the build system, and then in its framework.
     pub name: String,
@@ -116,7 +114,6 @@ impl Outcome {
     }
 
     /// Whether it is a server whose script has failed in every run, and no schedule shows why.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_failing_script(&self) -> bool {
         self.status == Status::Inconclusive && crate::proxy::desk::always_fails(&self.case.arguments)
@@ -169,7 +166,6 @@ impl Outcome {
 
 /// Failures of one kind at one place.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Bug {
     /// The tests that show it, as indices into [`Tested::outcomes`]. Never empty.
     pub tests: Vec<usize>,
@@ -179,7 +175,6 @@ pub struct Bug {
 
 /// The result of [`test()`](super::test).
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Tested {
     /// One for each test, in the suite's order.
     pub outcomes: Vec<Outcome>,

@@ -29,7 +29,6 @@
 
 pub use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Step, Strategy, Supply};
 pub use crate::interface::{around, budget, prefix, reads_from, replay};
-#[doc(hidden)]
 pub use crate::sampling::nearby;
 pub use crate::sampling::{coverage, pauses, pct, pos, random, sampler, selective, weighted};
 pub use crate::select::{config, part, portfolio};

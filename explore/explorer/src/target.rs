@@ -3,10 +3,8 @@
 #[cfg(feature = "host")]
 pub use crate::parts::pool;
 pub use crate::protocol::{detail, found, page, setup, warning};
-#[doc(hidden)]
 pub use crate::protocol::{habits, machine, message, notes, sites};
 #[cfg(feature = "host")]
-#[doc(hidden)]
 pub use crate::runner::watched_sites::Sites;
 #[cfg(feature = "host")]
 pub use crate::runner::{process, surroundings, watch};

@@ -5,7 +5,6 @@
 //! `traps` finds candidates for real threads, which leave no trace.
 #![forbid(unsafe_code)]
 
-#[doc(hidden)]
 pub mod ordered;
 
 pub mod execution;

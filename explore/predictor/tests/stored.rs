@@ -1,16 +1,10 @@
 //! A trace of each format still opens. Never regenerate them.
 //!
-//! `version-1.trace` is of the kernel `lost_update`. `flat.trace` and `version-2.trace` are of one schedule of `try_lock.c`.
+//! `version-1.trace` is of the kernel `lost_update`. `version-2.trace` is of one schedule of `try_lock.c`.
 
-use model::ids::ThreadId;
-use model::prediction::trace;
-use model::trace::{Entry, Record};
+use model::trace::{self, Record};
 use predictor::candidates::{Code, Pattern, Scope, analyze};
 use predictor::execution::{Builder, Execution};
-
-fn flat() -> Vec<Entry> {
-    include_bytes!("golden/flat.trace").as_chunks().0.iter().map(|bytes| Entry::decode(bytes).expect("an entry")).collect()
-}
 
 fn version_2() -> Vec<Record> {
     let mut records = Vec::new();
@@ -18,7 +12,7 @@ fn version_2() -> Vec<Record> {
         records.push(record);
         Some(())
     };
-    model::trace::read(include_bytes!("golden/version-2.trace").as_chunks().0.iter().copied(), keep).expect("a trace");
+    trace::read(include_bytes!("golden/version-2.trace").as_chunks().0.iter().copied(), keep).expect("a trace");
     records
 }
 
@@ -30,17 +24,7 @@ fn holders(records: &[Record]) -> Vec<u32> {
 }
 
 #[test]
-fn version_2_says_all_that_the_flat_form_said() {
-    // Addresses depend on the runtime that the program was linked with.
-    let plain = |entry: Entry| (entry.steps, entry.thread, entry.kind, entry.site, entry.range.map(|range| range.length));
-    let [old, new] = [flat(), Entry::from_records(&version_2())].map(|entries| Vec::from_iter(entries.into_iter().map(plain)));
-    assert_eq!((old.len(), &old), (18, &new));
-    assert_eq!(Entry::from_records(&Entry::to_records(&flat(), ThreadId(1))), flat());
-}
-
-#[test]
-fn only_version_2_shows_that_a_try_lock_succeeded() {
-    assert_eq!(holders(&Entry::to_records(&flat(), ThreadId(1))), [2]);
+fn version_2_shows_that_a_try_lock_succeeded() {
     assert_eq!(holders(&version_2()), [1, 2]);
 }
 

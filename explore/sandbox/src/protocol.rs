@@ -6,7 +6,6 @@ pub const ENV_INSIDE: &str = "ATOMFIX_IN_SANDBOX";
 pub const ENV_SIZE: &str = "ATOMFIX_SANDBOX_MIB";
 
 /// A question in place of a [`Request`]. Its answer is 1 if a file was changed under only one of its hard links, and otherwise 0.
-#[doc(hidden)]
 pub const HAS_SPLIT_LINK: u8 = u8::MAX;
 
 /// A request.

@@ -6,15 +6,12 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 /// The spelling of a type that stands for a module without an object. All free functions are its calls.
-#[doc(hidden)]
 pub const MODULE: &str = "struct atomfix_module";
 
 /// The definition of [`MODULE`].
-#[doc(hidden)]
 pub const MODULE_DEFINITION: &str = "struct atomfix_module { char unused; };\n";
 
 /// The spelling of a type that stands for what an integer or a `void *` is a handle of. Calls cast pointers to it.
-#[doc(hidden)]
 pub const OPAQUE: &str = "struct atomfix_opaque";
 
 /// The language in which a header is read, and tests are written.
@@ -204,7 +201,6 @@ pub struct Function {
 
 impl Function {
     /// Its result, and the pointers that it may store through its parameters.
-    #[doc(hidden)]
     pub fn given(&self) -> impl Iterator<Item = &Type> {
         let outputs = self.parameters.iter().filter_map(|parameter| parameter.of.target()).filter(|of| of.target().is_some());
         [&self.result].into_iter().chain(outputs)
@@ -315,7 +311,6 @@ impl Type {
     }
 
     /// Whether it is a number, a pointer to bytes, or a structure of those. Zero is an ordinary value of it.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_plain(&self) -> bool {
         match &self.shape {
@@ -331,7 +326,6 @@ impl Type {
     }
 
     /// The same, but a pointer to characters is shown by their text.
-    #[doc(hidden)]
     #[must_use]
     pub fn by_contents(self) -> Self {
         if self.target().is_some_and(|target| target.spelling == "char") { Self::contents() } else { self }

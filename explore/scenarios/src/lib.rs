@@ -10,7 +10,6 @@
 // The layers, from the bottom up. Each imports only those listed before it.
 pub mod declarations;
 
-#[doc(hidden)]
 pub mod details;
 
 pub mod rules;

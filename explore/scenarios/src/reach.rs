@@ -60,7 +60,6 @@ impl<'a> CallGraph<'a> {
 
     /// For a program that the kernel confines. What a function does to files by way of another unit then does not count: mostly that is a
     /// logger, which every function may call on an error.
-    #[doc(hidden)]
     #[must_use]
     pub fn confined(self) -> Self {
         Self { is_confined: true, ..self }
@@ -110,14 +109,12 @@ impl<'a> CallGraph<'a> {
     }
 
     /// What an operation may do. A virtual call is taken to reach the type's own method.
-    #[doc(hidden)]
     #[must_use]
     pub fn of_operation(&self, own: &str, resolved: Option<&Resolved>) -> Reach {
         self.reach(&[own, resolved.and_then(|resolved| resolved.symbol.as_deref()).unwrap_or(own)])
     }
 
     /// Whether the function with this name may destroy a lock, a condition, a semaphore or a barrier.
-    #[doc(hidden)]
     #[must_use]
     pub fn destroys(&self, name: &str) -> bool {
         let mut called = self.closure(&[name], |_| &[], |_| Vec::new()).into_iter().flat_map(callees);
@@ -151,7 +148,6 @@ impl<'a> CallGraph<'a> {
     }
 
     /// As [`Reach::synchronizes`], but through any indirect call too.
-    #[doc(hidden)]
     #[must_use]
     pub fn may_synchronize(&self, name: &str) -> bool {
         self.all(&[name]).into_iter().any(synchronizes)
@@ -262,7 +258,6 @@ fn dead<'a>(program: &'a Program, by_name: &BTreeMap<String, &'a Function>, held
 }
 
 /// Whether its atomics are the reference counts of the C++ library.
-#[doc(hidden)]
 #[must_use]
 pub fn counts_references(function: &Function) -> bool {
     ["_Sp_counted", "__gnu_cxx"].iter().any(|part| function.name.contains(part))

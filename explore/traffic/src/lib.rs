@@ -8,22 +8,16 @@
 extern crate alloc;
 
 // The layers, from the bottom up.
-#[doc(hidden)]
 pub mod address;
 
-#[doc(hidden)]
 pub mod recording;
 
-#[doc(hidden)]
 pub mod plan;
 
-#[doc(hidden)]
 pub mod dialog;
 
-#[doc(hidden)]
 pub mod text;
 
-#[doc(hidden)]
 pub mod script;
 
 mod partners;
@@ -32,5 +26,4 @@ mod locksets;
 
 mod window;
 
-#[doc(hidden)]
 pub mod search;

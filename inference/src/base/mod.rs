@@ -3,4 +3,4 @@
 pub(crate) mod by_node;
 pub mod flow;
 pub(crate) mod name;
-pub mod sets;
+pub(crate) mod sets;

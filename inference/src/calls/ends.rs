@@ -18,7 +18,7 @@ use crate::base::sets::Set;
 
 /// For each function, the nodes that control may pass on its way back to the caller, by return or by an exception.
 #[must_use]
-pub fn returning(program: &Program, calls: &Calls) -> Vec<Set<NodeId>> {
+pub(crate) fn returning(program: &Program, calls: &Calls) -> Vec<Set<NodeId>> {
     let throws = throwing(program, calls);
     let mut all = vec![Set::default(); program.functions.len()];
     for component in calls.components() {
@@ -39,7 +39,7 @@ pub fn returning(program: &Program, calls: &Calls) -> Vec<Set<NodeId>> {
 /// The functions, as calls name them, that are called by name, never come back, and may take one of the program's locks or `touch` what is
 /// protected.
 #[must_use]
-pub fn endings(program: &Program, calls: &Calls, returning: &[Set<NodeId>], touch: impl Fn(FunctionId) -> bool) -> BTreeSet<String> {
+pub(crate) fn endings(program: &Program, calls: &Calls, returning: &[Set<NodeId>], touch: impl Fn(FunctionId) -> bool) -> BTreeSet<String> {
     let takes = |node: &Node| matches!(call_of(&node.kind), Some(Call { sync: Some((SyncOp::Lock | SyncOp::ReadLock, _)), .. }));
     let minding = calls.reaching(|function| touch(function) || program.function(function).nodes.iter().any(takes));
     let all = program.functions.iter().enumerate().map(|(f, function)| (FunctionId::new(f), function));
@@ -58,7 +58,7 @@ pub fn endings(program: &Program, calls: &Calls, returning: &[Set<NodeId>], touc
 
 /// Whether a node calls one of these.
 #[must_use]
-pub fn is_ending(program: &Program, endings: &BTreeSet<String>, function: FunctionId, node: NodeId) -> bool {
+pub(crate) fn is_ending(program: &Program, endings: &BTreeSet<String>, function: FunctionId, node: NodeId) -> bool {
     let call = call_of(&program.function(function).node(node).kind);
     call.is_some_and(|call| matches!(&call.callee, Callee::Direct(name) if endings.contains(name)))
 }

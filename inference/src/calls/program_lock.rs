@@ -23,7 +23,7 @@ use crate::base::flow::Flow;
 pub struct ProgramLockId(pub u32);
 
 /// Locks held, by class and by the node that took each.
-pub type Held = BTreeMap<(ProgramLockId, NodeId), Mode>;
+pub(crate) type Held = BTreeMap<(ProgramLockId, NodeId), Mode>;
 
 /// What one call of a function does to the program's locks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -11,15 +11,15 @@ use super::graph::Calls;
 
 /// One of the 512 things that a `Reach` is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Slot(u16);
+pub(crate) struct Slot(u16);
 
 impl Slot {
     /// How many there are.
-    pub const COUNT: usize = 64 * WORDS;
+    pub(crate) const COUNT: usize = 64 * WORDS;
 
     /// The slot of the thing at `index` of a table that is cut into pieces of `COUNT`.
     #[must_use]
-    pub fn of(index: usize) -> Self {
+    pub(crate) fn of(index: usize) -> Self {
         Self(u16::try_from(index % Self::COUNT).unwrap_or_default())
     }
 }
@@ -55,13 +55,13 @@ impl Block {
 }
 
 /// The indices of a table of `len` things, cut into pieces of which a `Reach` each can be made.
-pub fn pieces(len: usize) -> impl Iterator<Item = Range<usize>> {
+pub(crate) fn pieces(len: usize) -> impl Iterator<Item = Range<usize>> {
     (0..len).step_by(Slot::COUNT).map(move |start| start..len.min(start + Slot::COUNT))
 }
 
 /// What functions do themselves, and after `close` also what they may do through those that they call.
 #[derive(Clone, Debug)]
-pub struct Reach<'a> {
+pub(crate) struct Reach<'a> {
     calls: &'a Calls,
     /// By component of the call graph; empty as long as nothing does anything.
     blocks: Vec<Block>,
@@ -70,19 +70,19 @@ pub struct Reach<'a> {
 impl<'a> Reach<'a> {
     /// Nothing yet.
     #[must_use]
-    pub fn new(calls: &'a Calls) -> Self {
+    pub(crate) fn new(calls: &'a Calls) -> Self {
         Self { calls, blocks: Vec::new() }
     }
 
     /// `function` does it.
-    pub fn add(&mut self, function: FunctionId, slot: Slot) {
+    pub(crate) fn add(&mut self, function: FunctionId, slot: Slot) {
         let (word, bit) = Block::bit(slot);
         self.blocks.resize(self.calls.components().len(), Block::default());
         self.blocks[self.calls.component_of(function).index()].0[word] |= bit;
     }
 
     /// Passes on to callers what callees do.
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         // Components are listed with callees before callers.
         for component in self.calls.component_ids().take(self.blocks.len()) {
             let mut block = self.blocks[component.index()];
@@ -95,7 +95,7 @@ impl<'a> Reach<'a> {
 
     /// Whether a call of `function` may do it.
     #[must_use]
-    pub fn has(&self, function: FunctionId, slot: Slot) -> bool {
+    pub(crate) fn has(&self, function: FunctionId, slot: Slot) -> bool {
         let (word, bit) = Block::bit(slot);
         self.blocks.get(self.calls.component_of(function).index()).is_some_and(|block| block.0[word] & bit != 0)
     }
@@ -111,12 +111,12 @@ impl<'a> Reach<'a> {
 
     /// How many of `slots` calls of any of `functions` may do.
     #[must_use]
-    pub fn count_any(&self, functions: &[FunctionId], slots: Range<usize>) -> usize {
+    pub(crate) fn count_any(&self, functions: &[FunctionId], slots: Range<usize>) -> usize {
         self.block(functions, &slots).0.iter().map(|word| word.count_ones() as usize).sum()
     }
 
     /// All of `slots` that calls of any of `functions` may do, in order.
-    pub fn of_any(&self, functions: &[FunctionId], slots: Range<usize>) -> impl Iterator<Item = Slot> + use<> {
+    pub(crate) fn of_any(&self, functions: &[FunctionId], slots: Range<usize>) -> impl Iterator<Item = Slot> + use<> {
         self.block(functions, &slots).0.into_iter().enumerate().flat_map(|(w, word)| {
             let mut rest = word;
             core::iter::from_fn(move || {
@@ -131,7 +131,7 @@ impl<'a> Reach<'a> {
 
     /// The place of a slot in its piece.
     #[must_use]
-    pub fn position(slot: Slot) -> usize {
+    pub(crate) fn position(slot: Slot) -> usize {
         usize::from(slot.0)
     }
 }

@@ -14,7 +14,7 @@ use super::reach::{Reach, Slot};
 use crate::base::sets::Set;
 use crate::variables::access::{Accesses, NodeAccess};
 
-pub use super::graph::{Calls, ComponentId};
+pub(crate) use super::graph::Calls;
 
 /// What one call of a function may do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub struct Summary {
 
 /// The summary of every function, indexed by `FunctionId`, as `returning` is (`ends`).
 #[must_use]
-pub fn summaries(program: &Program, calls: &Calls, returning: &[Set<NodeId>]) -> Vec<Summary> {
+pub(crate) fn summaries(program: &Program, calls: &Calls, returning: &[Set<NodeId>]) -> Vec<Summary> {
     let mut all = vec![Summary::default(); program.functions.len()];
     let mut callers: Vec<Vec<FunctionId>> = vec![Vec::new(); all.len()];
     let mut work = VecDeque::new();
@@ -54,7 +54,7 @@ pub fn summaries(program: &Program, calls: &Calls, returning: &[Set<NodeId>]) ->
 
 /// How memory is touched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Touch {
+pub(crate) enum Touch {
     /// It is read, updates included.
     Reads,
     /// It is written, updates included.
@@ -64,7 +64,7 @@ pub enum Touch {
 impl Touch {
     /// Whether an access is such. To give an object back is neither: nobody finds another value in it.
     #[must_use]
-    pub fn is(self, access: &NodeAccess) -> bool {
+    pub(crate) fn is(self, access: &NodeAccess) -> bool {
         let kind = match self {
             Self::Reads => access.rw != Rw::Write,
             Self::Writes => access.rw.writes(),
@@ -76,7 +76,7 @@ impl Touch {
 /// Which functions may read, or write, some variables, themselves or through calls; asked in the order of variables, it is computed piece by
 /// piece (`reach`).
 #[derive(Clone, Debug)]
-pub struct Touching<'a> {
+pub(crate) struct Touching<'a> {
     how: Touch,
     calls: &'a Calls,
     /// The variables, sorted.
@@ -89,7 +89,7 @@ pub struct Touching<'a> {
 impl<'a> Touching<'a> {
     /// Collects who does so itself to one of the variables `about`.
     #[must_use]
-    pub fn of(calls: &'a Calls, accesses: &Accesses, how: Touch, about: &Set<VariableId>) -> Self {
+    pub(crate) fn of(calls: &'a Calls, accesses: &Accesses, how: Touch, about: &Set<VariableId>) -> Self {
         let about: Vec<VariableId> = about.iter().collect();
         let mut direct = Vec::new();
         for function in calls.functions() {
@@ -103,12 +103,12 @@ impl<'a> Touching<'a> {
 
     /// Which way of touching.
     #[must_use]
-    pub fn how(&self) -> Touch {
+    pub(crate) fn how(&self) -> Touch {
         self.how
     }
 
     /// Whether a call of any of `callees` may touch `variable`, one of those that were asked about, so.
-    pub fn any_may(&mut self, callees: &[FunctionId], variable: VariableId) -> bool {
+    pub(crate) fn any_may(&mut self, callees: &[FunctionId], variable: VariableId) -> bool {
         if callees.is_empty() {
             return false;
         }
@@ -139,7 +139,7 @@ impl<'a> Touching<'a> {
 
 /// What a call itself waits for, if it waits for another thread or a peer.
 #[must_use]
-pub fn waits(call: &Call) -> Option<String> {
+pub(crate) fn waits(call: &Call) -> Option<String> {
     let waiting = matches!(call.sync, Some((SyncOp::Wait | SyncOp::Join | SyncOp::Meet, _)));
     (waiting || call.blocking == Some(Blocking::Peer)).then(|| match &call.callee {
         Callee::Direct(name) => name.clone(),

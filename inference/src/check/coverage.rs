@@ -7,7 +7,7 @@ use model::certificate::{Finding, Part};
 use model::external::Blocking;
 use model::ids::NodeId;
 use model::pair::{Atomicity, Mode};
-use model::plan::{Action, At, Lock, PlannedPair};
+use model::plan::{Action, At, Lock, Pair};
 use model::program::{Function, NodeKind, Place};
 use predictor::ordered::Arrange;
 
@@ -143,7 +143,7 @@ fn at_node(frame: &Frame<'_>, at: NodeId, arriving: Hold, asked: &mut Asked, fou
 /// in its interior, and no node at which the region is `left`. Returns the nodes of these paths.
 pub(super) fn pair_is_covered(
     frame: &Frame<'_>,
-    pair: &PlannedPair,
+    pair: &Pair,
     arriving: &BTreeMap<NodeId, BTreeSet<Hold>>,
     left: impl Fn(NodeId) -> bool,
     found: &mut Vec<Finding>,

@@ -6,20 +6,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::{self, Attribute, PointerEffect};
-use model::hardening::{Hardening, Mechanism};
 use model::ids::{LockId, NodeId, PointerId};
 use model::pair::Rw;
+use model::plan::{Lock, Mechanism, Plan};
 use model::pointer::{Called, Flow, Pointers};
 use model::program::{Access, Callee, Function, Node, NodeKind, Program};
-use model::repair::Lock;
 
 /// The enabled locks whose mechanism has no proof, each with the reason.
-#[doc(hidden)]
 #[must_use]
-pub fn unproven(program: &Program, plan: &Hardening) -> BTreeMap<LockId, String> {
-    let fault = |lock: &Lock| match plan.mechanism(lock.id) {
+pub fn unproven(program: &Program, plan: &Plan) -> BTreeMap<LockId, String> {
+    let fault = |lock: &Lock| match lock.mechanism {
         Mechanism::Atomic => program.functions.iter().find_map(|function| broken_update(function, lock)),
-        Mechanism::Copies => plan.copied(lock.id).iter().find_map(|name| carried_value(program, name).map(|why| format!("{name} {why}"))),
+        Mechanism::Copies => lock.copies().iter().find_map(|name| carried_value(program, name).map(|why| format!("{name} {why}"))),
         _ => None,
     };
     plan.locks.iter().filter(|lock| lock.enabled).filter_map(|lock| Some((lock.id, fault(lock)?))).collect()

@@ -18,7 +18,6 @@ pub mod spin;
 mod verdict;
 mod ways_out;
 
-#[doc(hidden)]
 pub use mechanisms::unproven;
-pub use repair::{judge_hardening, judge_repair, lock_order};
+pub use repair::{judge_plan, lock_order};
 pub use verdict::{Verdict, check, judge};

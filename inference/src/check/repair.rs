@@ -6,13 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::certificate::{CERTIFICATE_SCHEMA, Certificate, Finding, LockTitle, Part, Unordered};
-use model::hardening::{Class, Hardening, Terms};
 use model::ids::{FunctionKey, LockId, NodeId};
 use model::order::Role;
 use model::pair::Mode;
-use model::plan::{Action, At, Plan};
+use model::plan::{Action, At, Class, Key, Lock, Plan, Tier};
 use model::program::Program;
-use model::repair::{Key, Lock, Repair, Tier};
 use predictor::ordered::{Gather, set_of};
 
 use super::calls::{AnyLock, Asked, Effects};
@@ -33,49 +31,42 @@ struct Hazards {
     nests: bool,
 }
 
-/// As [`judge_repair`]. A cycle through a precaution ends that precaution's hold, so repairs get their tiers among themselves.
+/// The certificate, and the tier that each pair of each lock deserves, in the plan's order.
+///
+/// A cycle through a precaution ends that precaution's hold, so repairs get their tiers among themselves.
 #[must_use]
-pub fn judge_hardening(program: &Program, plan: &Hardening) -> (Certificate, Vec<Tier>) {
+pub fn judge_plan(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
     if plan.of_class(Class::Repair).next().is_none() || plan.of_class(Class::Precaution).next().is_none() {
-        return judge(program, plan, &plan.terms);
+        return judge(program, plan);
     }
-    let mut all = plan.plan.clone();
-    let repairs = all.locks.iter_mut().filter(|lock| plan.class(lock.id) == Class::Repair);
+    let mut all = plan.clone();
+    let repairs = all.locks.iter_mut().filter(|lock| lock.class == Class::Repair);
     repairs.flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = Tier::Guarded);
-    let ((mut certificate, tiers), (alone, tiers_alone)) =
-        (judge(program, &all, &plan.terms), judge(program, &plan.repairs(), &plan.terms));
+    let ((mut certificate, tiers), (alone, tiers_alone)) = (judge(program, &all), judge(program, &plan.repairs()));
     let more: Vec<Finding> = alone.wrong.into_iter().filter(|finding| !certificate.wrong.contains(finding)).collect();
     certificate.wrong.extend(more);
     certificate.checked = certificate.wrong.is_empty();
-    let classes = plan.locks.iter().flat_map(|lock| lock.pairs.iter().map(|_| plan.class(lock.id)));
+    let classes = plan.locks.iter().flat_map(|lock| lock.pairs.iter().map(|_| lock.class));
     let tiers =
         classes.zip(tiers.into_iter().zip(tiers_alone)).map(|(class, (tier, alone))| if class == Class::Repair { alone } else { tier });
     (certificate, tiers.collect())
 }
 
-/// The certificate, and the tier that each pair of each lock deserves, in the plan's order.
-#[must_use]
-pub fn judge_repair(program: &Program, repair: &Repair) -> (Certificate, Vec<Tier>) {
-    judge(program, repair, &BTreeMap::new())
-}
-
-fn judge(program: &Program, repair: &Repair, terms: &BTreeMap<LockId, Terms>) -> (Certificate, Vec<Tier>) {
-    let address = |lock: &Lock| terms.get(&lock.id).and_then(|terms| terms.address.clone());
-    let plan = repair.plan();
-    let all = operations(&plan);
+fn judge(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
+    let all = operations(plan);
     let mut typed = all.clone();
-    typed.retain(|(lock, _), _| repair.locks.get(lock.index()).is_some_and(|lock| lock.by == Key::Type));
+    typed.retain(|(lock, _), _| plan.locks.get(lock.index()).is_some_and(|lock| lock.by == Key::Type));
     let effects = Effects::of(program, &typed, &[]);
     let early = Early::of(program, &effects);
     let order = order(program, &by_function(&typed), &effects);
     let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
-    let entangled = entangled(program, repair, &all, &address);
+    let entangled = entangled(program, plan, &all);
     let (nothing, places, mut asked) = (Operations::default(), BTreeSet::new(), Asked::default());
     let (mut wrong, mut tiers) = (Vec::new(), Vec::new());
-    for (lock, plain) in repair.locks.iter().zip(&plan.locks) {
+    for lock in &plan.locks {
         let mut hazards = Hazards::default();
         wrong.extend(broken_order(lock));
-        if lock.by == Key::Type && address(lock).is_some() {
+        if lock.by == Key::Type && lock.address.is_some() {
             let text = format!("{}: only a lock with by = \"mutex\" or \"object\" can have an address", lock.id);
             wrong.push(Finding { text, lock: Some(lock.id), part: Part::Whole });
         }
@@ -86,12 +77,12 @@ fn judge(program: &Program, repair: &Repair, terms: &BTreeMap<LockId, Terms>) ->
                 continue;
             };
             let (function, operations) = (&program.functions[index], all.get(&(lock.id, key)).unwrap_or(&nothing));
-            let frame = Frame { index, function, lock: plain, places: &places, operations, effects: &effects, early: &early };
-            wrong.extend(violations(&frame, lock, lock.by == Key::Mutex && address(lock).is_none(), &mut hazards));
+            let frame = Frame { index, function, lock: lock, places: &places, operations, effects: &effects, early: &early };
+            wrong.extend(violations(&frame, lock, lock.by == Key::Mutex && lock.address.clone().is_none(), &mut hazards));
             find_hazards(&frame, &mut asked, &mut hazards);
         }
         // An injected order's wait ends holds like any other.
-        let mut awaits = repair.locks.iter().flat_map(|order| &order.order).filter(|point| point.role.is_wait());
+        let mut awaits = plan.locks.iter().flat_map(|order| &order.order).filter(|point| point.role.is_wait());
         if awaits.any(|point| hazards.nests || functions_of(lock).contains(&point.function)) {
             hazards.waiting.extend(0..lock.pairs.len());
         }
@@ -162,8 +153,8 @@ fn violations(frame: &Frame<'_>, lock: &Lock, only_keeps: bool, hazards: &mut Ha
             found.push(frame.says(&format!("the access at {at} is not protected by {need}"), frame.at(at)));
         }
     }
-    for (n, (pair, plain)) in lock.pairs.iter().zip(&frame.lock.pairs).enumerate().filter(|(_, (pair, _))| pair.function == function.key) {
-        let region = pair_is_covered(frame, plain, &arriving, |node| pair.ends_at.contains(&node), &mut found);
+    for (n, (pair, lock)) in lock.pairs.iter().zip(&frame.lock.pairs).enumerate().filter(|(_, (pair, _))| pair.function == function.key) {
+        let region = pair_is_covered(frame, lock, &arriving, |node| pair.ends_at.contains(&node), &mut found);
         if region.into_iter().any(|at| frame.effects.may_wait(frame.index, at, function.node(at))) {
             hazards.waiting.insert(n);
         }
@@ -186,19 +177,19 @@ fn find_hazards(frame: &Frame<'_>, asked: &mut Asked, hazards: &mut Hazards) {
     }
 }
 
-fn certificate(plan: Plan, effects: &Effects, order: &Order, wrong: Vec<Finding>) -> Certificate {
+fn certificate(plan: &Plan, effects: &Effects, order: &Order, wrong: Vec<Finding>) -> Certificate {
     let own_cycles = order.rungs.iter().filter(|(_, why)| *why == Some(Unordered::Program));
     let limits = own_cycles
-        .map(|(locks, why)| format!("possible deadlock that hardening leaves as it is: {}", rung(&plan, effects, locks, *why)))
+        .map(|(locks, why)| format!("possible deadlock that hardening leaves as it is: {}", rung(plan, effects, locks, *why)))
         .collect();
     Certificate {
         schema: CERTIFICATE_SCHEMA,
         checked: wrong.is_empty(),
-        order: order.rungs.iter().map(|(locks, why)| rung(&plan, effects, locks, *why)).collect(),
+        order: order.rungs.iter().map(|(locks, why)| rung(plan, effects, locks, *why)).collect(),
         locks: plan.locks.iter().filter(|lock| lock.enabled).map(grounds).collect(),
-        build: plan.build,
-        refused: plan.refused,
-        savings: plan.savings,
+        build: plan.build.clone(),
+        refused: plan.refused.clone(),
+        savings: plan.savings.clone(),
         wrong,
         limits,
     }

@@ -68,7 +68,6 @@ impl Path {
             let offset = match &mut name {
                 Address::Global { offset, .. } | Address::Field { offset, .. } => offset,
                 Address::Element { offset, .. } | Address::Behind { offset, .. } => offset,
-                _ => return None,
             };
             *offset = offset.checked_add_signed(bytes)?;
             Some(name)

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use model::constraint::Region;
 use model::external::SyncOp;
-use model::hardening::{Class, Hardening};
 use model::ids::{FunctionId, SiteKey, fnv1a};
 use model::observation::Observations;
 use model::operation::Effect;
 use model::pair::Meeting;
+use model::plan::{Class, Plan};
 use model::program::Program;
 use predictor::ordered::Gather;
 
@@ -83,7 +83,7 @@ impl Conflict {
 }
 
 /// `seen` has the recordings as passing runs, and `plan` the locks of the `witnesses`.
-pub fn causes(program: &Program, seen: &Observations, witnesses: &[StoredWitness], plan: &Hardening) -> Causes {
+pub fn causes(program: &Program, seen: &Observations, witnesses: &[StoredWitness], plan: &Plan) -> Causes {
     let ((program, points_to), options) = (analyzed(program), Options::default());
     let context = &Context::of(&program, &points_to, seen, &options);
     let (code, loops) = (&context.code, Loops::of(context));
@@ -169,7 +169,7 @@ fn access(holds: &Holds<'_>, stack: &[Point], effect: Effect) -> Access {
 }
 
 /// `builders` are the functions that were seen to initialize an object.
-fn cause(scope: &Scope<'_>, all: &[Conflict], builders: &BTreeSet<FunctionId>, witness: &StoredWitness, plan: &Hardening) -> Cause {
+fn cause(scope: &Scope<'_>, all: &[Conflict], builders: &BTreeSet<FunctionId>, witness: &StoredWitness, plan: &Plan) -> Cause {
     let conflicts = Vec::from_iter(all.iter().filter(|conflict| conflict.sites().all(|site| witness.data.contains(&site))).cloned());
     let frames: BTreeSet<SiteKey> = conflicts.iter().flat_map(|own| &own.accesses).flat_map(|access| &access.stack).copied().gather();
     let (code, mut regions, mut siblings) = (&scope.context.code, BTreeSet::new(), BTreeSet::new());
@@ -185,12 +185,12 @@ fn cause(scope: &Scope<'_>, all: &[Conflict], builders: &BTreeSet<FunctionId>, w
             siblings.extend(pairs);
         }
     }
-    let copied = plan.locks.iter().flat_map(|lock| plan.copied(lock.id)).filter(|name| witness.scratch.contains(name));
+    let copied = plan.locks.iter().flat_map(|lock| lock.copies()).filter(|name| witness.scratch.contains(name));
     Cause { conflicts, regions: Vec::from_iter(regions), siblings: Vec::from_iter(siblings), copied: copied.cloned().collect() }
 }
 
 /// Those of a party that the plan enforces.
-fn pairs(scope: &Scope<'_>, function: FunctionId, party: &StoredParty, plan: &Hardening) -> Vec<Region> {
+fn pairs(scope: &Scope<'_>, function: FunctionId, party: &StoredParty, plan: &Plan) -> Vec<Region> {
     let (code, own) = (&scope.context.code, scope.context.code.program.function(function));
     let pairs = plan.of_class(Class::Repair).flat_map(|lock| &lock.pairs).filter(|pair| party.at_fault && pair.function == own.key);
     let regions = pairs.filter_map(|pair| {

@@ -8,9 +8,10 @@ use model::profile::SiteEvidence;
 use model::program::Program;
 
 use crate::collision::Collision;
-use crate::decide::{Options, Target, with_locks};
+use crate::decide::{Target, with_locks};
 use crate::locks::promote::Located;
 use crate::observed::code::{Code, Point};
+use crate::options::Options;
 
 /// A collision in a program.
 #[derive(Clone, Debug)]

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use model::address::Address;
 use model::ids::{FunctionId, NodeId};
-use model::repair::Key;
+use model::plan::Key;
 use predictor::ordered::{Arrange, Gather};
 
 use super::place::exclusive_points;

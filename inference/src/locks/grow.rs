@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::evidence::Evidence;
 use model::ids::VariableId;
-use model::repair::Key;
+use model::plan::Key;
 use predictor::ordered::{Arrange, Gather, set_of};
 
 use crate::context::Context;

@@ -6,8 +6,8 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::hardening::Class;
 use model::ids::FunctionId;
+use model::plan::Class;
 use model::program::Place;
 use predictor::ordered::Gather;
 

@@ -11,9 +11,8 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::hardening::Class;
 use model::ids::NodeId;
-use model::repair::{Key, Risk};
+use model::plan::{Class, Key, Risk};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 use predictor::ordered::{Arrange, Gather};

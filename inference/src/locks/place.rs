@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Mode;
-use model::repair::Key;
+use model::plan::Key;
 use predictor::ordered::Gather;
 
 use crate::base::sets::Set;

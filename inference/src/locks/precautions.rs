@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use model::evidence::Evidence;
-use model::repair::{Key, Risk};
+use model::plan::{Key, Risk};
 use predictor::ordered::Gather;
 
 use super::grow::Locks;

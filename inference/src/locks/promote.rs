@@ -5,9 +5,8 @@
 use std::collections::BTreeSet;
 
 use model::evidence::Evidence;
-use model::hardening::Class;
 use model::ids::{FunctionId, VariableId};
-use model::repair::{Key, Risk};
+use model::plan::{Class, Key, Risk};
 use predictor::ordered::{Gather, set_of};
 
 use super::ignored::Ignored;

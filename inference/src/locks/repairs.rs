@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use model::evidence::Evidence;
 use model::ids::FunctionId;
-use model::repair::{Key, Risk};
+use model::plan::{Key, Risk};
 use predictor::ordered::Gather;
 
 use super::coarsen::coarsen;

@@ -5,9 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::evidence::Evidence;
-use model::hardening::{Class, Mechanism};
 use model::ids::FunctionId;
-use model::repair::{Key, Risk};
+use model::plan::{Class, Key, Mechanism, Risk};
 
 use super::ignored::Ignored;
 use super::order::resolve;

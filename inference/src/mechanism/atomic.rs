@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use model::ids::NodeId;
 use model::operation::Effect;
 use model::pair::Rw;
+use model::plan::{Key, Risk};
 use model::program::{Access, NodeKind, Place};
-use model::repair::{Key, Risk};
 use predictor::ordered::Gather;
 
 use super::group::Group;

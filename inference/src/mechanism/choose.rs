@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::address::Address;
-use model::repair::{Key, Risk};
+use model::plan::{Key, Risk};
 use predictor::ordered::{Gather, set_of};
 
 use super::atomic::sequences;

@@ -4,7 +4,7 @@
 //! The prices are two to three times those of `atomfix-bench locks`. That is what sampling shows in memcached and redis, where holds nest,
 //! the lock's memory is not in the cache, and a call in the middle of the code prevents optimizations.
 
-use model::repair::Key;
+use model::plan::Key;
 
 use crate::observed::execution::{Behavior, Execution};
 

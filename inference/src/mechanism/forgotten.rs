@@ -9,7 +9,7 @@ use model::address::Address;
 use model::external::SyncOp;
 use model::ids::FunctionId;
 use model::pair::Meeting;
-use model::repair::Key;
+use model::plan::Key;
 use predictor::ordered::{Arrange, Gather};
 
 use super::group::Group;

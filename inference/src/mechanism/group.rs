@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
 use model::evidence::Evidence;
-use model::hardening::Class;
 use model::ids::NodeId;
-use model::repair::{Key, Risk};
+use model::plan::{Class, Key, Risk};
 use predictor::ordered::{Arrange, set_of};
 
 use super::cost::{Load, Usage};

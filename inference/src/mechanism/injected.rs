@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 
 use model::address::Address;
+use model::plan::Key;
 use model::program::{NodeKind, Place};
-use model::repair::Key;
 use predictor::ordered::Gather;
 
 use super::atomic::scalar;

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::address::Address;
 use model::ids::NodeId;
 use model::operation::Effect;
+use model::plan::{Key, Risk};
 use model::program::Callee;
-use model::repair::{Key, Risk};
 use predictor::ordered::set_of;
 
 use super::group::Group;

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use model::operation::Effect;
-use model::repair::Key;
+use model::plan::Key;
 
 use super::group::Group;
 use crate::claim::{Claim, Entry, Part};

@@ -11,7 +11,6 @@ use crate::decide::Suspect;
 
 /// Why two calls may overlap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Contract {
     /// A rule of `atomfix.toml` says so.
     Declared,

@@ -88,7 +88,7 @@ pub(crate) fn unknown_code(facts: &Facts<'_>, function: FunctionId, node: NodeId
 
 /// Why a node may wait for another thread or a peer, if it may.
 #[must_use]
-pub fn blocks(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> Option<String> {
+pub(crate) fn blocks(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> Option<String> {
     let NodeKind::Call(call) = &facts.program.function(function).node(node).kind else { return None };
     let callees = facts.calls.from_node(function, node).iter();
     waits(call).or_else(|| callees.filter_map(|callee| facts.summaries[callee.index()].blocks.clone()).next())
@@ -96,7 +96,7 @@ pub fn blocks(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> Option<S
 
 /// `file:line (function)`.
 #[must_use]
-pub fn node_text(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> String {
+pub(crate) fn node_text(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> String {
     facts.program.function(function).place_of(node)
 }
 

@@ -10,12 +10,16 @@ pub(crate) mod admission;
 
 pub(crate) mod placement;
 
-pub mod order;
+pub(crate) mod order;
 
-pub mod optimize;
+pub(crate) mod optimize;
 
-pub mod resolve;
+pub(crate) mod resolve;
 
 pub(crate) mod output;
 
-pub mod pipeline;
+pub(crate) mod pipeline;
+
+pub use evidence::correlate;
+pub use output::statistics::Statistics;
+pub use pipeline::{Inferred, check_plan, infer};

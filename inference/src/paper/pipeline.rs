@@ -33,7 +33,7 @@ use crate::variables::access::Accesses;
 use crate::variables::explain::explain;
 use crate::variables::variable::Variables;
 
-pub use crate::config::{Config, Reads};
+pub(crate) use crate::config::Config;
 
 /// What inference made.
 #[derive(Clone, Debug)]

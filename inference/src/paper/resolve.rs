@@ -84,7 +84,7 @@ struct State<'a> {
 
 /// Places locks for `pairs` and resolves the deadlocks that they could cause.
 #[must_use]
-pub fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[AdmittedPair], config: &Config) -> Resolution {
+pub(crate) fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[AdmittedPair], config: &Config) -> Resolution {
     let mut by_variable: BTreeMap<VariableId, Vec<AdmittedPair>> = BTreeMap::new();
     for pair in pairs {
         by_variable.entry(pair.variable).or_default().push(pair.clone());

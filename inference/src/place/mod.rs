@@ -2,6 +2,6 @@
 
 pub mod constraint;
 
-pub mod operation;
+pub(crate) mod operation;
 
 pub(crate) mod actions;

@@ -25,7 +25,7 @@ use crate::config::{Optimization, Optimizations};
 
 /// What one function and variable need.
 #[derive(Clone, Copy, Debug)]
-pub struct Demand<'a> {
+pub(crate) struct Demand<'a> {
     /// The function's graph.
     pub flow: &'a Flow,
     /// What must be held where.
@@ -42,7 +42,7 @@ pub struct Demand<'a> {
 
 /// Who may enter between two writes of a READ pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BetweenWrites {
+pub(crate) enum BetweenWrites {
     /// Readers, as in passing runs.
     Readers,
     /// Nobody. In a correlated set a reader of one variable, seen there in passing runs, says nothing of one that reads all of them half written.
@@ -117,7 +117,7 @@ pub struct Placement {
 
 /// Places the operations. `updates` are labels already known to be upgraded from elsewhere.
 #[must_use]
-pub fn place(demand: &Demand<'_>, updates: &BTreeSet<NodeId>) -> Placement {
+pub(crate) fn place(demand: &Demand<'_>, updates: &BTreeSet<NodeId>) -> Placement {
     let mut updates = updates.clone();
     loop {
         let placement = settle(demand, &updates);
@@ -409,7 +409,7 @@ fn merge(into: &mut Holds, from: &Holds) -> bool {
 
 /// Which holds may arrive at and exist during each node of `within`, on paths that begin at `from` and stay in `within`.
 #[must_use]
-pub fn follow_along(
+pub(crate) fn follow_along(
     flow: &Flow,
     placement: &Placement,
     from: NodeId,

@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::evidence::Evidence;
-use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::{LockId, VariableId};
 use model::pair::{Atomicity, Rw};
-use model::repair::{Key, Lock, LockedAccess, Pair, RefusedPair, Repair, Risk, Share, Tier};
+use model::plan::{Class, Key, Lock, LockedAccess, Mechanism, PLAN_SCHEMA, Pair, Plan, Refused, Risk, Share, Tier};
 use predictor::ordered::{Arrange, Gather};
 
 use super::orders::order;
@@ -23,10 +22,10 @@ use crate::sources::pairs::verdict::unexplained_failures;
 const NAMED: usize = 4;
 
 /// The plan. All pairs are guarded until the checker has certified them.
-pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candidate], build: &str) -> Hardening {
+pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candidate], build: &str) -> Plan {
     let program = context.code.program;
     let mut labels = Labels::default();
-    let lock = |(n, Chosen { group, placements, .. }): (usize, &Chosen)| {
+    let lock = |(n, Chosen { group, placements, mechanism, .. }): (usize, &Chosen)| {
         let mut operations: Vec<_> =
             placements.iter().flat_map(|(&f, placement)| operations_of(program.function(f), placement, &mut labels)).collect();
         operations.arrange_by(Ord::cmp);
@@ -41,9 +40,17 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
             node,
             rw: if usage.writes { Rw::Write } else { Rw::Read },
         });
+        let followed = group.data.followed.iter().filter(|_| group.class() == Class::Precaution);
         Lock {
             id: LockId::new(n),
             enabled: true,
+            class: group.class(),
+            evidence: group.evidence.clone(),
+            mechanism: *mechanism,
+            address: group.address.clone(),
+            copied: group.data.scratch.iter().flatten().filter(|_| *mechanism == Mechanism::Copies).cloned().collect(),
+            restarts: group.data.is_seldom_written && group.key == Key::Type,
+            followed: followed.map(|&function| program.function(function).key).gather(),
             variable: group.data.title.clone().unwrap_or_else(|| name(context, own.iter().flat_map(|(candidate, _)| &candidate.variables))),
             by: group.key,
             resumes: !group.hoists.is_empty(),
@@ -56,30 +63,17 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
         }
     };
     let orders = context.options.constraints.iter().filter_map(|constraint| order(&context.code, constraint));
-    let orders = (locks.len()..).zip(orders).map(|(n, order)| Lock { id: LockId::new(n), ..order });
-    let mut plan = Hardening::from(Repair {
-        schema: HARDENING_SCHEMA,
+    let orders = (locks.len()..).zip(orders).map(|(n, order)| Lock { id: LockId::new(n), evidence: [Evidence::Failure].into(), ..order });
+    let mut plan = Plan {
+        schema: PLAN_SCHEMA,
         build: build.to_owned(),
         baseline_ns: whole(context.execution.cpu_ns),
         fixed_ns: whole(context.execution.sections * INTERPOSED_NS),
         shares: shares(candidates),
         locks: locks.iter().enumerate().map(lock).chain(orders).collect(),
         refused: refused(context, candidates),
-        ..Repair::default()
-    });
-    for (n, lock) in locks.iter().enumerate() {
-        let terms = plan.terms.entry(LockId::new(n)).or_default();
-        (terms.class, terms.mechanism, terms.address) = (lock.group.class(), lock.mechanism, lock.group.address.clone());
-        terms.evidence.clone_from(&lock.group.evidence);
-        terms.restarts = lock.group.data.is_seldom_written && lock.group.key == Key::Type;
-        let followed = lock.group.data.followed.iter().filter(|_| terms.class == Class::Precaution);
-        terms.followed = followed.map(|&function| program.function(function).key).gather();
-        terms.copied =
-            lock.group.data.scratch.iter().flatten().filter(|_| lock.mechanism == model::hardening::Mechanism::Copies).cloned().collect();
-    }
-    for order in (locks.len()..plan.locks.len()).map(LockId::new) {
-        plan.terms.entry(order).or_default().evidence.insert(Evidence::Failure);
-    }
+        ..Plan::default()
+    };
     let repaired = repairs(locks).flat_map(|lock| &lock.group.candidates).map(|&n| &candidates[n]);
     plan.unexplained_failures = u32::try_from(unexplained_failures(context, repaired)).unwrap_or(u32::MAX);
     plan.max_overhead = Some(context.options.max_overhead);
@@ -154,11 +148,11 @@ fn pair(context: &Context<'_>, candidate: &Candidate) -> Option<Pair> {
 }
 
 /// The refused pairs: those over budget first, by risk.
-fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<RefusedPair> {
+fn refused(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Refused> {
     let mut all: Vec<(&Candidate, &Refusal)> =
         candidates.iter().filter_map(|candidate| Some((candidate, candidate.region.as_ref().err()?))).collect();
     all.arrange_by_key(|(candidate, why)| (is_not_atomic(why), **why == Refusal::Waits, candidate.risk, candidate.frontier));
-    let refused = |(candidate, why): (&Candidate, &Refusal)| RefusedPair {
+    let refused = |(candidate, why): (&Candidate, &Refusal)| Refused {
         risk: Some(if candidate.is_tentative { Risk::Opportunity } else { candidate.risk })
             .filter(|risk| *why != Refusal::MutexOutOfReach || risk.ignores_budget()),
         why: why.to_string(),

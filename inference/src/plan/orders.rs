@@ -3,8 +3,7 @@
 use model::constraint::Constraint;
 use model::ids::{FunctionId, LockId, NodeId};
 use model::order::Role;
-use model::plan::At;
-use model::repair::{Key, Lock, OrderPoint};
+use model::plan::{At, Key, Lock, OrderPoint};
 
 use crate::base::sets::Set;
 use crate::observed::code::{Code, Point};

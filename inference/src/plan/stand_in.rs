@@ -6,11 +6,9 @@
 use std::collections::BTreeSet;
 
 use model::address::Address;
-use model::hardening::Hardening;
 use model::ids::{LockId, NodeId};
 use model::pair::Mode;
-use model::plan::{Action, At};
-use model::repair::{Key, Lock};
+use model::plan::{Action, At, Key, Lock, Plan};
 use predictor::ordered::{Arrange, Gather};
 
 use crate::base::sets::Set;
@@ -31,16 +29,16 @@ use crate::regions::region::measured;
 use crate::sources::discipline::extent::{sections_around, shared_by};
 
 /// The plan with these locks by type. One stays as it is if no code is seen to lock its mutex, since it would then exclude nothing.
-pub(crate) fn by_type(context: &Context<'_>, old: &Hardening, locks: &[LockId]) -> Hardening {
+pub(crate) fn by_type(context: &Context<'_>, old: &Plan, locks: &[LockId]) -> Plan {
     let (code, loops) = (&context.code, Loops::of(context));
     let program_locks = ProgramLocks::of(code.program, &code.calls, &code.flows);
     let [possible, named] = [Paths::Possible, Paths::Named].map(|paths| Nesting::of(context, &program_locks, &loops, paths));
-    let (holds, all) = (Holds::of(&possible), operations(&old.plan()));
+    let (holds, all) = (Holds::of(&possible), operations(old));
     let named = named.with_sections(|function| holds.sections(function));
     let (mut plan, mut labels) = (old.clone(), Labels::after(old.locks.iter().flat_map(|lock| &lock.operations)));
-    for lock in plan.plan.locks.iter_mut().filter(|lock| locks.contains(&lock.id)) {
+    for lock in plan.locks.iter_mut().filter(|lock| locks.contains(&lock.id)) {
         let mut parts = held(context, &all, lock);
-        if let Some(address) = old.address(lock.id).filter(|_| lock.by == Key::Mutex) {
+        if let Some(address) = lock.address.as_ref().filter(|_| lock.by == Key::Mutex) {
             let Some(rivals) = rivals(&holds, (old, &all), address) else { continue };
             parts.push(rivals);
         }
@@ -51,8 +49,7 @@ pub(crate) fn by_type(context: &Context<'_>, old: &Hardening, locks: &[LockId]) 
         lock.operations =
             placed.iter().flat_map(|(&function, own)| operations_of(code.program.function(function), own, &mut labels)).collect();
         lock.operations.arrange_by(Ord::cmp);
-        (lock.by, lock.resumes) = (Key::Type, !group.hoists.is_empty());
-        plan.terms.entry(lock.id).or_default().address = None;
+        (lock.by, lock.resumes, lock.address) = (Key::Type, !group.hoists.is_empty(), None);
     }
     plan
 }
@@ -81,7 +78,7 @@ fn held(context: &Context<'_>, all: &AllOperations, lock: &Lock) -> Vec<Part> {
 }
 
 /// The code that runs under the mutex at an address, if the program has any.
-fn rivals(holds: &Holds<'_>, (plan, all): (&Hardening, &AllOperations), address: &Address) -> Option<Part> {
+fn rivals(holds: &Holds<'_>, (plan, all): (&Plan, &AllOperations), address: &Address) -> Option<Part> {
     let (context, mut names) = (holds.context, holds.names().gather::<BTreeSet<&Address>>());
     names.retain(|name| holds.routes(name).contains(address));
     let routes: BTreeSet<Address> = names.iter().flat_map(|name| holds.routes(name)).gather();
@@ -92,7 +89,7 @@ fn rivals(holds: &Holds<'_>, (plan, all): (&Hardening, &AllOperations), address:
     part.hoists = sections_around(holds, &locked, &|name| names.contains(name));
     for other in plan.locks.iter().filter(|other| other.by == Key::Mutex) {
         let mut regions = Vec::from_iter(held(context, all, other).into_iter().flat_map(|own| own.regions));
-        regions.retain(|region| plan.address(other.id).map_or_else(|| region.points().any(is_locked), |taken| routes.contains(taken)));
+        regions.retain(|region| other.address.as_ref().map_or_else(|| region.points().any(is_locked), |taken| routes.contains(taken)));
         part.regions.extend(regions);
     }
     (!locked.is_empty()).then_some(part)

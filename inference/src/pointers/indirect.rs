@@ -15,7 +15,7 @@ use super::points_to::PointsTo;
 
 /// The program with calls and locks resolved.
 #[must_use]
-pub fn resolved(program: &Program, points_to: &PointsTo) -> Program {
+pub(crate) fn resolved(program: &Program, points_to: &PointsTo) -> Program {
     let mut program = program.clone();
     let signatures: BTreeMap<String, BTreeSet<String>> =
         program.functions.iter().fold(BTreeMap::new(), |mut known: BTreeMap<String, BTreeSet<String>>, function| {

@@ -1,8 +1,8 @@
 //! Pointer analysis: what a pointer may point to, which function an indirect call reaches, and which lock a wrapper takes.
 
 mod endless;
-pub mod indirect;
+pub(crate) mod indirect;
 pub(crate) mod origin;
 pub mod points_to;
 mod together;
-pub mod wrapper;
+pub(crate) mod wrapper;

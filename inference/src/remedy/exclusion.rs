@@ -74,7 +74,6 @@ pub fn gates(failing: &Execution, passing: &[Execution]) -> Vec<Constraint> {
 }
 
 /// Whether an execution has run each region of the `inner` lock within one of the `outer`. It goes by the order of nodes, so it only ranks.
-#[doc(hidden)]
 #[must_use]
 pub fn encloses(code: &UserCode<'_>, execution: &Execution, outer: &Constraint, inner: &Constraint) -> bool {
     let (Constraint::Exclusive(outer), Constraint::Exclusive(inner)) = (outer, inner) else { return false };

@@ -118,7 +118,7 @@ pub struct Execution {
 impl Execution {
     /// Analyzes a full trace.
     #[must_use]
-    pub fn of_records(code: &UserCode<'_>, records: &[Record]) -> Self {
+    pub fn of(code: &UserCode<'_>, records: &[Record]) -> Self {
         let (mut execution, index) = (Self::default(), index::Execution::of(records, code));
         let positions: Vec<_> = index.events().iter().map(|event| execution.locate(code, &index, event)).collect();
         let (mut conflicts, mut events, mut created) = (Conflicts::default(), HashMap::new(), 0);

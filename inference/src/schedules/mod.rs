@@ -10,4 +10,5 @@ mod segments;
 
 mod orderings;
 
-pub mod regression;
+pub use orderings::{Moment, Ordering, schedules};
+pub use segments::{Site, Visit};

@@ -14,7 +14,7 @@ const SHOWN: usize = 8;
 
 /// Explains one site.
 #[must_use]
-pub fn explain(program: &Program, site: SiteKey, variables: &Variables, points_to: &PointsTo) -> String {
+pub(crate) fn explain(program: &Program, site: SiteKey, variables: &Variables, points_to: &PointsTo) -> String {
     let names = Names { program, sites: program.sites() };
     let Some(places) = variables.places_of(site) else {
         return format!("{site}: no access of this program has this key\n");

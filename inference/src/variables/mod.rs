@@ -1,7 +1,7 @@
 //! Groups access sites into variables, the units that get a lock.
 
-pub mod access;
+pub(crate) mod access;
 mod blocks;
-pub mod explain;
+pub(crate) mod explain;
 mod union;
-pub mod variable;
+pub(crate) mod variable;

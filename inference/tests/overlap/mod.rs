@@ -9,7 +9,8 @@ mod workers;
 
 use std::collections::BTreeSet;
 
-use inference::decide::{self, MutexCalls, Options, Sought, Target};
+use inference::Options;
+use inference::decide::{self, MutexCalls, Sought, Target};
 use inference::overlap::Rules;
 use inference::overlap::callbacks::narrow_first;
 use inference::overlap::candidates::candidates;
@@ -21,10 +22,9 @@ use inference::overlap::survey::Survey;
 use inference::witness::{Party, StoredParty, StoredWitness, Witness};
 use machine::Subject;
 use model::evidence::Evidence;
-use model::hardening::Mechanism;
 use model::ids::FunctionId;
 use model::observation::Observations;
-use model::repair::{Key, Lock};
+use model::plan::{Key, Lock, Mechanism};
 use model::report::FailureKind;
 
 const BOX: &str = "make: make; new o.8
@@ -131,7 +131,7 @@ fn repaired(library: &str, test: &str, pair: &str) -> Vec<String> {
     assert_eq!(decided.certificate.wrong, []);
     let plan = &decided.plan;
     let line = |lock: &Lock| {
-        let mechanism = match (plan.mechanism(lock.id), lock.by, plan.address(lock.id)) {
+        let mechanism = match (lock.mechanism, lock.by, lock.address.as_ref()) {
             (Mechanism::Atomic, ..) => "atomic",
             (Mechanism::Copies, ..) => "copies",
             (_, Key::Mutex, Some(_)) => "taken",
@@ -145,7 +145,7 @@ fn repaired(library: &str, test: &str, pair: &str) -> Vec<String> {
         let others = names(lock.operations.iter().map(|one| one.function).filter(|key| !repaired.contains(key)).collect());
         format!("{mechanism} in {}{}{others}", names(repaired), if others.is_empty() { "" } else { ", also held in " })
     };
-    let locks = plan.locks.iter().filter(|lock| plan.evidence(lock.id).eq([Evidence::Witness])).map(line);
+    let locks = plan.locks.iter().filter(|lock| lock.evidence.iter().copied().eq([Evidence::Witness])).map(line);
     let spans = decided.findings.iter().any(|finding| finding.contains("covers the callback"));
     BTreeSet::from_iter(locks).into_iter().chain(spans.then(|| "over a callback".to_owned())).collect()
 }

@@ -4,11 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use inference::check::judge_repair;
-use inference::repair::{Options, check};
-use model::plan::Plan;
+use inference::Options;
+use inference::check::judge_plan;
+use inference::decide::check;
+use model::plan::{Key, Plan, Tier};
 use model::program::NodeKind;
-use model::repair::{Key, Repair, Tier};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
@@ -71,12 +71,12 @@ fn subjects(count: usize) -> impl Iterator<Item = Subject> {
 }
 
 impl Subject {
-    fn inferred(&self) -> Repair {
+    fn inferred(&self) -> Plan {
         observed::repair(&self.case, &[observed::run(&self.case)], &Options::default())
     }
 
     /// The plan, and those in which the locks by type have another key. So the tests do not depend on which keys inference chooses.
-    fn with_each_key(&self, plan: Repair) -> Vec<Repair> {
+    fn with_each_key(&self, plan: Plan) -> Vec<Plan> {
         let rekeyed = |by| {
             let mut other = plan.clone();
             other.locks.iter_mut().filter(|lock| lock.by == Key::Type).for_each(|lock| lock.by = by);
@@ -90,18 +90,18 @@ impl Subject {
     }
 
     /// The plan with the tiers that the checker gives it.
-    fn judged(&self, mut plan: Repair) -> Repair {
-        let (_, tiers) = judge_repair(&self.case.program, &plan);
+    fn judged(&self, mut plan: Plan) -> Plan {
+        let (_, tiers) = judge_plan(&self.case.program, &plan);
         plan.locks.iter_mut().flat_map(|lock| &mut lock.pairs).zip(tiers).for_each(|(pair, tier)| pair.tier = tier);
         plan
     }
 
-    fn is_accepted(&self, plan: &Repair) -> bool {
+    fn is_accepted(&self, plan: &Plan) -> bool {
         check(&self.case.program, plan).checked
     }
 
-    fn watched(&self, plan: &Repair) -> Vec<Watched> {
-        let watch = |pair: &model::repair::Pair| {
+    fn watched(&self, plan: &Plan) -> Vec<Watched> {
+        let watch = |pair: &model::plan::Pair| {
             let function = self.case.program.functions.iter().position(|function| function.key == pair.function)?;
             let NodeKind::Access(access) = &self.case.program.functions[function].node(pair.head).kind else { return None };
             let (place, ends_at) = (access.place.clone(), pair.ends_at.clone());
@@ -111,23 +111,17 @@ impl Subject {
     }
 
     /// What goes wrong only with the plan, for each way to start that is small enough to explore.
-    fn new_troubles(&self, plan: &Repair) -> Vec<BTreeSet<Trouble>> {
+    fn new_troubles(&self, plan: &Plan) -> Vec<BTreeSet<Trouble>> {
         let watched = self.watched(plan);
         let after = |starts: &[usize]| explore_repair(&self.case.program, plan, &watched, starts, 20_000);
         self.before.iter().filter_map(|(starts, before)| Some(&after(starts)? - before)).collect()
     }
 
-    fn assert_safe(&self, plan: &Repair, explored: &mut Explored) {
+    fn assert_safe(&self, plan: &Plan, explored: &mut Explored) {
         for mut troubles in self.new_troubles(plan) {
             explored.revoked |= troubles.remove(&Trouble::Revoked);
             explored.locks.extend(plan.locks.iter().flat_map(|lock| lock.pairs.iter().map(|pair| (lock.by, pair.tier))));
-            assert!(
-                troubles.is_empty(),
-                "{troubles:?}\n{}\n{}\n{:?}",
-                self.text,
-                operations(&self.case, &plan.plan()).join("\n"),
-                plan.locks
-            );
+            assert!(troubles.is_empty(), "{troubles:?}\n{}\n{}\n{:?}", self.text, operations(&self.case, &plan).join("\n"), plan.locks);
         }
     }
 }
@@ -142,7 +136,7 @@ impl Explored {
 }
 
 /// Every plan that differs by one operation, or by calling all its pairs certified.
-fn mutated(subject: &Subject, plan: &Repair) -> Vec<Repair> {
+fn mutated(subject: &Subject, plan: &Plan) -> Vec<Plan> {
     let transplanted = |mutant: Plan| {
         let mut other = plan.clone();
         other.locks.iter_mut().zip(mutant.locks).for_each(|(lock, changed)| lock.operations = changed.operations);
@@ -150,7 +144,7 @@ fn mutated(subject: &Subject, plan: &Repair) -> Vec<Repair> {
     };
     let mut certified = plan.clone();
     certified.locks.iter_mut().flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = Tier::Certified);
-    mutants(&subject.case, &plan.plan()).into_iter().map(transplanted).chain([certified]).collect()
+    mutants(&subject.case, &plan).into_iter().map(transplanted).chain([certified]).collect()
 }
 
 #[test]

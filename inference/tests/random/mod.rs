@@ -303,8 +303,8 @@ proptest! {
             all.evidence()
         };
         let config = Config { reads: Reads::AsSeen, ..Config::default() };
-        let one = inference::infer(&shuffled(&case, 0), &merged([0, 1, 2, 2]), "test", &config);
-        let other = inference::infer(&shuffled(&case, seed), &merged([2, 0, 1, 0]), "test", &config);
+        let one = inference::paper::infer(&shuffled(&case, 0), &merged([0, 1, 2, 2]), "test", &config);
+        let other = inference::paper::infer(&shuffled(&case, seed), &merged([2, 0, 1, 0]), "test", &config);
         prop_assert_eq!(format!("{:?}", one.plan), format!("{:?}", other.plan));
         prop_assert_eq!(one.certificate.to_string(), other.certificate.to_string());
         prop_assert_eq!(one.statistics.to_string(), other.statistics.to_string());

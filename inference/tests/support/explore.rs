@@ -12,9 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::{SyncOp, ends_the_process};
 use model::ids::{Label, NodeId};
 use model::pair::{Atomicity, Mode, Rw};
-use model::plan::{Action, At, Plan};
+use model::plan::{Action, At, Key, Lock, Plan, Tier};
 use model::program::{Callee, NodeKind, Place, Program};
-use model::repair::{Key, Lock, Repair, Tier};
 
 /// What can go wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -85,12 +84,12 @@ pub(crate) fn explore(program: &Program, plan: &Plan, watched: &[Watched], start
 /// The same for a plan whose locks have keys and tiers.
 pub(crate) fn explore_repair(
     program: &Program,
-    repair: &Repair,
+    repair: &Plan,
     watched: &[Watched],
     starts: &[usize],
     limit: usize,
 ) -> Option<BTreeSet<Trouble>> {
-    search(&World { program, plan: &repair.plan(), watched, locks: &repair.locks }, starts, limit)
+    search(&World { program, plan: &repair, watched, locks: &repair.locks }, starts, limit)
 }
 
 fn search(world: &World<'_>, starts: &[usize], limit: usize) -> Option<BTreeSet<Trouble>> {

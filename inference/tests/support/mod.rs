@@ -284,32 +284,32 @@ pub(crate) fn operations(case: &Case, plan: &model::plan::Plan) -> Vec<String> {
 }
 
 /// Infers what the paper would, and insists that the checker accepts the plan.
-pub(crate) fn infer_checked(case: &Case) -> inference::Inferred {
+pub(crate) fn infer_checked(case: &Case) -> inference::paper::Inferred {
     let inferred = infer(case);
     assert!(inferred.certificate.checked, "{:?}", inferred.certificate.wrong);
     inferred
 }
 
 /// Infers what the paper would: EXCLUSIVE pairs of reads stay exclusive.
-pub(crate) fn infer(case: &Case) -> inference::Inferred {
+pub(crate) fn infer(case: &Case) -> inference::paper::Inferred {
     infer_without(case, &[])
 }
 
 /// The same without some optimizations.
-pub(crate) fn infer_without(case: &Case, off: &[Optimization]) -> inference::Inferred {
+pub(crate) fn infer_without(case: &Case, off: &[Optimization]) -> inference::paper::Inferred {
     let optimizations = Optimizations::default().without(off.iter().copied());
     infer_with(case, &Config { reads: Reads::AsSeen, optimizations, ..Config::default() })
 }
 
 /// Infers, and insists that the checker switched no lock off: the certificate is of what is left, and would not show it.
-pub(crate) fn infer_with(case: &Case, config: &Config) -> inference::Inferred {
-    let inferred = inference::infer(&case.program, &case.evidence, "test", config);
+pub(crate) fn infer_with(case: &Case, config: &Config) -> inference::paper::Inferred {
+    let inferred = inference::paper::infer(&case.program, &case.evidence, "test", config);
     assert!(inferred.plan.locks.iter().all(|lock| lock.enabled), "{:?}", inferred.findings);
     inferred
 }
 
 /// The `lc` set of every node of a function for the variable whose name is given, strongest first and NONE as `N`: `4: X(2,12) R(2,7) N`.
-pub(crate) fn constraint_sets(case: &Case, inferred: &inference::Inferred, name: &str, variable: &str) -> Vec<String> {
+pub(crate) fn constraint_sets(case: &Case, inferred: &inference::paper::Inferred, name: &str, variable: &str) -> Vec<String> {
     let variable = inferred.variables(&place(variable)).next().expect("a variable of the test");
     let function = case.function(name);
     let flow = inference::flow::Flow::of(case.program.function(function));

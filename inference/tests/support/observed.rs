@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use inference::repair::{Options, infer};
+use inference::Options;
+use inference::decide::{NOWHERE, infer};
 use model::ids::RunId;
 use model::observation::{Activity, Baseline, Observations, Observed, Outcome, Victim};
 use model::operation::entry_of;
 use model::pair::Meeting;
+use model::plan::Plan;
 use model::profile::{PairKey, Run};
 use model::program::{Callee, NodeKind};
-use model::repair::Repair;
 
 use super::{Case, key_of, site};
 
@@ -53,9 +54,9 @@ pub(crate) fn interleaved(case: &Case, outcome: Outcome, pair: PairKey, (functio
 }
 
 /// The plan, which the checker must accept with the tiers that it states.
-pub(crate) fn repair(case: &Case, runs: &[Observed], options: &Options) -> Repair {
+pub(crate) fn repair(case: &Case, runs: &[Observed], options: &Options) -> Plan {
     let observations = Observations { runs: (0..).map(RunId).zip(runs.iter().cloned()).collect(), ..Observations::default() };
-    let plan = infer(&case.program, &observations, "test", options).plan;
-    assert_eq!(inference::repair::check(&case.program, &plan).wrong, []);
+    let plan = infer(&case.program, &observations, "test", options, NOWHERE).plan;
+    assert_eq!(inference::decide::check(&case.program, &plan).wrong, []);
     plan
 }

@@ -10,7 +10,6 @@ use super::site::Position;
 
 /// Which values an atomic load may return.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum MemoryModel {
     /// `Sequential`, and for a program with weaker orders also a share of `C11`.
     #[default]

@@ -12,7 +12,6 @@ const SYSTEM: [&str; 3] = ["/usr/include/", "/usr/lib/", "/usr/local/include/"];
 const TOOLCHAIN: [&str; 4] = ["/sysroot/usr/include/", "/include/c++/", "/lib/gcc/", "/lib/clang/"];
 
 /// Whether a path is that of a header of the system or of the compiler.
-#[doc(hidden)]
 #[must_use]
 pub fn is_system_header(path: &str) -> bool {
     SYSTEM.iter().any(|folder| path.starts_with(folder)) || TOOLCHAIN.iter().any(|folder| path.contains(folder))

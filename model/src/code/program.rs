@@ -212,7 +212,6 @@ pub enum Place {
 
 impl Place {
     /// The global that it lies in.
-    #[doc(hidden)]
     #[must_use]
     pub fn global(&self) -> Option<&String> {
         if let Self::Global { name, .. } | Self::GlobalElement { name, .. } = self { Some(name) } else { None }

@@ -20,14 +20,12 @@ pub fn is_source(path: &str) -> bool {
 }
 
 /// Whether a function with this name in the debug information is the body of an `async` function or block.
-#[doc(hidden)]
 #[must_use]
 pub fn is_async_body(function: &str) -> bool {
     function.starts_with("{async_")
 }
 
 /// Whether a source path is one of Rust outside the workspace.
-#[doc(hidden)]
 #[must_use]
 pub fn is_in_dependency(path: &str) -> bool {
     is_source(path) && !is_in_workspace(path)

@@ -6,7 +6,6 @@ use crate::base::pair::{Mode, Rw};
 
 /// What an event does to a lock, if its result is success.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Locking {
     /// Takes its object.
     Acquire {
@@ -25,7 +24,6 @@ pub enum Locking {
 
 /// What can be taken and released.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum LockKind {
     /// A mutex, spin lock or reader-writer lock of the program.
     Mutex,
@@ -37,7 +35,6 @@ pub enum LockKind {
 
 /// How long an acquisition waits for its lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Waits {
     /// Until it is free.
     Forever,

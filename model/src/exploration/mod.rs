@@ -2,9 +2,8 @@
 
 pub mod event;
 pub mod locking;
-#[doc(hidden)]
 pub mod overlap;
-pub(crate) mod prediction;
+pub mod prediction;
 pub mod race_stacks;
 pub mod report;
 pub mod schedule;

@@ -224,7 +224,6 @@ impl FailureKind {
     }
 
     /// Whether threads wait or go round for ever.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_hang(self) -> bool {
         use FailureKind::{DeadlockCondition, DeadlockJoin, DeadlockLock, DeadlockSelf, Livelock, LostWakeUp};

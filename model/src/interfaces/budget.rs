@@ -30,7 +30,6 @@ pub const PERCENT: u64 = 10_000;
 /// The weight of a precaution on a data race. Lighter ones have no known fault, and get a smaller part of the budget.
 pub const RACE: u64 = 16;
 /// The weight of one that only closes gaps between critical sections, and of no other.
-#[doc(hidden)]
 pub const GAP: u64 = 1024;
 
 /// Hooks of locks, each with the one that a precaution calls in its place. That does the same, and now and then times it.
@@ -50,7 +49,6 @@ const fn metered(hook: Hook, name: &'static str) -> (Hook, Hook) {
 
 /// What a repair has yet to do in this process. Each is a byte of its meter that is 1 until then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Pending {
     /// To be acquired. Hardened code clears it.
     Entry = 8,
@@ -85,25 +83,21 @@ pub const fn meters(locks: usize) -> usize {
 }
 
 /// Word 0 of a table that has all parts.
-#[doc(hidden)]
 pub const VERSION: u64 = 2;
 
 /// Where the live bits are, in bytes.
-#[doc(hidden)]
 #[must_use]
 pub const fn live_bits(locks: usize) -> usize {
     meters(locks) + locks * LINE
 }
 
 /// Where the [`Need`] of the first lock is, in bytes.
-#[doc(hidden)]
 #[must_use]
 pub const fn needs(locks: usize) -> usize {
     live_bits(locks) + locks.div_ceil(8).next_multiple_of(LINE)
 }
 
 /// What a lock needs to see of the calls on the program's mutexes, the most first.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Need {

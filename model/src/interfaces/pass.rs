@@ -18,14 +18,12 @@ pub const MECHANISMS: &[u8] = b"mechanisms";
 
 /// Before whether to announce libraries' mutexes, a plan's text, all units that it changes and the runtime's short ways, asks for the units
 /// as they ship. The answer is an [`Answer::Transformed`].
-#[doc(hidden)]
 pub const HARDENED: &[u8] = b"hardened";
 
 /// Before a list of units, asks for their [`Symbols`]. The answer is a `Vec<Result<Symbols, PassError>>`, unit by unit.
 pub const SYMBOLS: &[u8] = b"symbols";
 
 /// Before a list of units, asks to mark them for ThreadSanitizer. The answer has each one's bitcode, and whether it has fences or assembly.
-#[doc(hidden)]
 pub const SANITIZED: &[u8] = b"sanitized";
 /// Before the names of a program's functions and a list of some of its units, asks for those units with the gate's hooks. The answer is a
 /// `Vec<Result<Transformed, PassError>>`, unit by unit.
@@ -51,7 +49,6 @@ pub struct Divided {
 
 /// The bitcode that rustc hands to a linker.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Crates {
     /// The modules of the user's crates and their dependencies, not optimized.
     pub own: Vec<ByteBuf>,
@@ -65,7 +62,6 @@ pub struct Crates {
 
 /// The functions and aliases of a unit.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Symbols {
     /// Those that it defines.
     pub defined: Vec<String>,

@@ -20,7 +20,6 @@ macro_rules! notices {
         /// What is about to happen. The two words are named in order; one that is not named is 0.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         #[repr(u32)]
-        #[non_exhaustive]
         pub enum Notice {
             $($(#[$doc])* $name,)*
         }

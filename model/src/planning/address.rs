@@ -11,7 +11,6 @@ use crate::code::program::Place;
 /// With `by = "mutex"`, a mutex of the program. With `by = "object"`, the start of the record whose fields are accessed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(untagged, deny_unknown_fields, expecting = "a table with `global`, `record`, `array` or `pointer`, and `offset`")]
-#[non_exhaustive]
 pub enum Address {
     /// In a global variable.
     Global {

@@ -9,15 +9,16 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
 
+use serde::{Deserialize, Serialize};
+
 use crate::base::ids::{FunctionKey, LockId, NodeId};
-use crate::planning::plan::{At, PlannedPair, Refused, Saving};
+use crate::planning::plan::{At, Pair, Refused, Saving};
 
 /// The version of the certificate's form.
 pub const CERTIFICATE_SCHEMA: u32 = 1;
 
 /// What is known of a plan's freedom from deadlock and of its coverage.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Certificate {
     /// `CERTIFICATE_SCHEMA`.
     pub schema: u32,
@@ -32,7 +33,7 @@ pub struct Certificate {
     /// Pairs that were seen but get no lock, and why.
     pub refused: Vec<Refused>,
     /// What each optimization saved.
-    #[cfg_attr(feature = "serde", serde(default))]
+    #[serde(default)]
     pub savings: Vec<Saving>,
     /// What is wrong with the plan.
     pub wrong: Vec<Finding>,
@@ -41,8 +42,7 @@ pub struct Certificate {
 }
 
 /// One step of the lock order: one lock, as a rule.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rung {
     /// The locks of this step.
     pub locks: Vec<LockTitle>,
@@ -51,8 +51,8 @@ pub struct Rung {
 }
 
 /// What a lock of the order is called.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "lowercase"))]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum LockTitle {
     /// One of the plan, and its variable.
     Injected(LockId, String),
@@ -61,8 +61,8 @@ pub enum LockTitle {
 }
 
 /// Why some locks have no order among themselves.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "lowercase"))]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Unordered {
     /// Only readers go around: their modes never conflict.
     Readers,
@@ -73,22 +73,20 @@ pub enum Unordered {
 }
 
 /// One lock's evidence.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grounds {
     /// The lock.
     pub lock: LockId,
     /// What it protects.
     pub variable: String,
     /// The pairs that it keeps, with how often, by how many threads and in how many runs each was seen.
-    pub pairs: Vec<PlannedPair>,
+    pub pairs: Vec<Pair>,
     /// How many operations it has.
     pub operations: u64,
 }
 
 /// Something wrong with a plan, and which of its lines to look at.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Finding {
     /// One lower-case fragment.
     pub text: String,
@@ -99,8 +97,8 @@ pub struct Finding {
 }
 
 /// A part of a lock's entry in the plan.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "lowercase"))]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Part {
     /// The entry as a whole.
     Whole,

@@ -2,15 +2,12 @@
 
 #[cfg(feature = "serde")]
 pub mod address;
+#[cfg(feature = "serde")]
 pub mod certificate;
 #[cfg(feature = "serde")]
 pub mod constraint;
 #[cfg(feature = "serde")]
-#[doc(hidden)]
 pub mod evidence;
-#[cfg(feature = "serde")]
-pub mod hardening;
 pub mod order;
-pub mod plan;
 #[cfg(feature = "serde")]
-pub mod repair;
+pub mod plan;

@@ -12,7 +12,7 @@
 //! | 16 | 8 | how many entries follow |
 //! | 24 | 16 each | `site u64, offset u32 (all ones: the set has one instance), set u16, member u8 (255: depends), kinds u8 (1 reads, 2 writes)`, by site |
 //!
-//! Not here: what makes a candidate (`inference::correlate`).
+//! Not here: what makes a candidate (`inference::paper::correlate`).
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;

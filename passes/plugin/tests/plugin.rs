@@ -131,7 +131,7 @@ fn injected_code_that_is_linked_by_hand_gives_its_locks_up_before_waits() {
     let plan = plan(&text, &fs::read(folder.join("region.bc")).expect("bitcode"));
     for (name, content) in [
         ("region.bc.plan.toml", toml::to_string(&plan).expect("a plan").as_bytes()),
-        ("table.bc", &passes::inject::lock_table(&plan.plan()).expect("a table")),
+        ("table.bc", &passes::inject::lock_table(&plan).expect("a table")),
         ("main.c", &fs::read(sources.join("main.c")).expect("readable")),
         ("lock.a", archives::LOCK.content),
         ("hidden.a", archives::LOCK_HIDDEN.content),

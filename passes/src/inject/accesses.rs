@@ -6,7 +6,7 @@
 use model::abi::{SCOPE_LOCK, SCOPE_PIN, SCOPE_TAKE};
 use model::ids::{LockId, NodeId};
 use model::pair::{Mode, Rw};
-use model::repair::Key;
+use model::plan::Key;
 
 use super::table::address_of;
 use crate::PassError;

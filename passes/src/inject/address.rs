@@ -7,8 +7,8 @@ use std::collections::HashSet;
 
 use model::address::Address;
 use model::ids::NodeId;
+use model::plan::Key;
 use model::program::Place;
-use model::repair::Key;
 
 use super::pointed::{holder, is_used, spot};
 use crate::extract::{Act, Body, LONGEST_CHAIN, Places, record_name, resolve};

@@ -13,11 +13,9 @@ use model::abi::{
 };
 use model::address::Address;
 use model::budget::METERED;
-use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
 use model::order::Role;
-use model::plan::{Action, At};
-use model::repair::{Key, Repair};
+use model::plan::{Action, At, Key, Plan};
 
 use super::accesses::{Access, guard};
 use super::address::{Found, find};
@@ -69,11 +67,11 @@ impl PlannedBody {
 
 /// The operations of the plan's enabled locks for each body. Checks every place of every known function, those of disabled
 /// locks included; functions that are not in this module are none of its business.
-pub(crate) fn operations_of(plan: &Repair, terms: Option<&Hardening>, bodies: &[Body<'_>]) -> Result<Vec<PlannedBody>, PassError> {
+pub(crate) fn operations_of(plan: &Plan, bodies: &[Body<'_>]) -> Result<Vec<PlannedBody>, PassError> {
     let mut wanted: BTreeMap<FunctionKey, BTreeSet<(At, Lock, Action, bool)>> = BTreeMap::new();
     let mut listed: BTreeMap<FunctionKey, BTreeSet<Access>> = BTreeMap::new();
     for planned in &plan.locks {
-        let restarts = planned.by == Key::Type && terms.and_then(|all| all.terms.get(&planned.id)).is_some_and(|own| own.restarts);
+        let restarts = planned.by == Key::Type && planned.restarts;
         let lock = Lock { id: planned.id, by: planned.by, resumes: planned.resumes, restarts };
         for operation in &planned.operations {
             // Scopes do not degrade.
@@ -109,7 +107,7 @@ pub(crate) fn operations_of(plan: &Repair, terms: Option<&Hardening>, bodies: &[
             ranked.sort_unstable();
             Ok(PlannedBody {
                 operations: ranked.into_iter().map(|(_, at, _, lock, action)| (at, lock, action)).collect(),
-                addresses: accesses.iter().filter_map(|access| Some((access.lock, terms?.address(access.lock)?.clone()))).collect(),
+                addresses: accesses.iter().filter_map(|access| Some((access.lock, plan.lock(access.lock)?.address.clone()?))).collect(),
                 accesses,
                 orders,
             })
@@ -170,7 +168,7 @@ pub(crate) fn anchored<'m>(module: Module<'m>, body: &Body<'m>, planned: &Planne
 }
 
 /// Calls of functions that the plan lists as ones that may wait, or that never come back.
-pub(crate) fn listed_calls<'m>(module: Module<'m>, plan: &Repair, body: &Body<'m>) -> Vec<Instruction<'m>> {
+pub(crate) fn listed_calls<'m>(module: Module<'m>, plan: &Plan, body: &Body<'m>) -> Vec<Instruction<'m>> {
     if plan.blocking.is_empty() && plan.endings.is_empty() {
         return Vec::new();
     }

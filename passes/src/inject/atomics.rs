@@ -5,11 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::{FunctionKey, NodeId};
 use model::pair::Rw;
-use model::plan::{Action, At, Operation};
-use model::repair::{Key, Lock, Repair};
+use model::plan::{Action, At, Class, Key, Lock, Mechanism, Operation, Plan};
 
 use super::sequence::Sequence;
 use super::update::Pair;
@@ -50,10 +48,10 @@ fn adjacent(nodes: &BTreeSet<NodeId>) -> Option<[NodeId; 2]> {
 }
 
 /// The locks to inject beside a plan's atomic ones, if it has any. What they take for any access of an update, they take before its first.
-pub(crate) fn beside_atomics(plan: &Hardening) -> Option<Repair> {
+pub(crate) fn beside_atomics(plan: &Plan) -> Option<Plan> {
     atomic_locks(plan).next()?;
-    let mut others = plan.plan.clone();
-    others.locks.retain(|lock| plan.mechanism(lock.id) != Mechanism::Atomic);
+    let mut others = plan.clone();
+    others.locks.retain(|lock| lock.mechanism != Mechanism::Atomic);
     for atomic in atomic_locks(plan) {
         for function in atomic.pairs.iter().map(|pair| pair.function).collect::<BTreeSet<_>>() {
             for nodes in updates(atomic, function) {
@@ -76,16 +74,16 @@ fn cover_update(lock: &mut Lock, function: FunctionKey, nodes: &BTreeSet<NodeId>
     lock.operations.push(Operation { function, at: At::Before(load), action: Action::Acquire(mode, label), source: String::new() });
 }
 
-fn atomic_locks(plan: &Hardening) -> impl Iterator<Item = &Lock> {
-    plan.locks.iter().filter(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Atomic)
+fn atomic_locks(plan: &Plan) -> impl Iterator<Item = &Lock> {
+    plan.locks.iter().filter(|lock| lock.enabled && lock.mechanism == Mechanism::Atomic)
 }
 
 impl<'m> Atomics<'m> {
     /// Chooses what becomes atomic, and marks it in the body and its instructions. Comes before anything is inserted.
-    pub(crate) fn mark(body: &mut Body<'m>, plan: &Hardening) -> Result<Self, PassError> {
+    pub(crate) fn mark(body: &mut Body<'m>, plan: &Plan) -> Result<Self, PassError> {
         let mut atomics = Self::default();
         for lock in atomic_locks(plan) {
-            atomics.add(body, lock, plan).map_err(|why| PassError::Refused {
+            atomics.add(body, lock).map_err(|why| PassError::Refused {
                 function: body.function.name(),
                 key: body.key,
                 why: format!("{} cannot be an atomic instruction: {why}", lock.id),
@@ -123,11 +121,11 @@ impl<'m> Atomics<'m> {
         }
     }
 
-    pub(super) fn add(&mut self, body: &Body<'m>, lock: &Lock, plan: &Hardening) -> Result<(), &'static str> {
+    pub(super) fn add(&mut self, body: &Body<'m>, lock: &Lock) -> Result<(), &'static str> {
         if !lock.functions().any(|function| function == body.key) {
             return Ok(());
         }
-        if lock.by == Key::Mutex || plan.address(lock.id).is_some() || !lock.order.is_empty() || plan.class(lock.id) != Class::Repair {
+        if lock.by == Key::Mutex || lock.address.is_some() || !lock.order.is_empty() || lock.class != Class::Repair {
             return Err("an atomic instruction needs a repair whose lock is global, or keyed by the accessed object");
         }
         for nodes in updates(lock, body.key) {

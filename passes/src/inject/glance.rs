@@ -7,8 +7,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use model::abi::{LOCK_GLANCE, LOCK_LAST};
 use model::pair::Mode;
-use model::plan::{Action, At};
-use model::repair::Key;
+use model::plan::{Action, At, Key};
 
 use super::apply::Lock;
 use crate::extract::Body;

@@ -17,8 +17,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use model::abi::{self, LOCK_BYTES, LOCK_TABLE};
 use model::budget::{self, Need, Pending, SWITCHES, TABLE};
 use model::external::{self, SyncOp};
-use model::hardening::{Class, Hardening};
 use model::ids::LockId;
+use model::plan::{Class, Plan};
 use model::watch::{BYTES, KNOWN, NOTE};
 
 use super::copyable::can_be_copied;
@@ -50,7 +50,7 @@ enum Idle {
 /// Does that to a hardened module of a file in which only the `scoped` repairs have scopes. All handles of instructions and functions are dead afterwards.
 ///
 /// Returns the number of calls on mutexes that no lock can reach, which go straight to libc in every body.
-pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>) -> Result<usize, PassError> {
+pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Plan, scoped: &BTreeSet<LockId>) -> Result<usize, PassError> {
     let mut loads = HashMap::new();
     for lock in &plan.locks {
         loads.insert(SWITCHES + lock.id.index(), (lock.id, Idle::Load(1)));
@@ -61,7 +61,7 @@ pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTr
     let unit = Unit { module, plan, loads, records };
     // The front end marks each function as one or the other when it does not optimize.
     let is_optimized = |function: Function<'_>| function.is_defined() && !function.has("optnone") && !function.has("alwaysinline");
-    let watching: Vec<LockId> = plan.locks.iter().filter(|lock| need(plan, lock, scoped) != Need::Nothing).map(|lock| lock.id).collect();
+    let watching: Vec<LockId> = plan.locks.iter().filter(|lock| need(lock, scoped) != Need::Nothing).map(|lock| lock.id).collect();
     let seeks_mutexes = !watching.is_empty() && may_have_own_mutex(module);
     let has_tests = |function| Function::instructions(function).any(|one| unit.classify(one).is_some());
     let has_notes = module.function(NOTE.name).is_some();
@@ -78,7 +78,7 @@ pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Hardening, scoped: &BTr
     let is_copyable = |&function: &Function<'_>| is_optimized(function) && can_be_copied(function) && !function.name().contains(SUFFIX);
     let copyable = || module.functions().filter(is_copyable).collect::<Vec<_>>();
     // A paused precaution leaves hints in the mutexes that it reserved, which the stand-ins have to clear.
-    let leaves_hints = plan.of_class(Class::Precaution).any(|lock| need(plan, lock, scoped) == Need::Calls);
+    let leaves_hints = plan.of_class(Class::Precaution).any(|lock| need(lock, scoped) == Need::Calls);
     for function in copyable() {
         let idle = unit.idle_in(function);
         let direct = if leaves_hints { Vec::new() } else { mutex_calls(function) };
@@ -141,7 +141,7 @@ fn lasting_calls(function: Function<'_>) -> HashSet<Instruction<'_>> {
 
 struct Unit<'a, 'm> {
     module: Module<'m>,
-    plan: &'a Hardening,
+    plan: &'a Plan,
     /// By their place in the table.
     loads: HashMap<usize, (LockId, Idle)>,
     /// The places of the watch records.

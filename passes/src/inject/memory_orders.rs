@@ -1,14 +1,14 @@
 //! Gives atomic operations the stronger memory orders of a plan.
 
-use model::hardening::Hardening;
 use model::memory::{Operation, Order};
+use model::plan::Plan;
 
 use crate::extract::Body;
 use crate::extract::memory_orders::{Ordered, weak_orders};
 use crate::llvm::Module;
 
 /// Changes the instructions and calls of one body, and returns how many. Comes before anything is inserted.
-pub(crate) fn strengthen<'m>(module: Module<'m>, body: &Body<'m>, plan: &Hardening) -> usize {
+pub(crate) fn strengthen<'m>(module: Module<'m>, body: &Body<'m>, plan: &Plan) -> usize {
     let own: Vec<_> = plan.memory_orders.iter().filter(|entry| entry.function == body.key).collect();
     let places = if own.is_empty() { Vec::new() } else { weak_orders(body) };
     let changes: Vec<_> =

@@ -50,7 +50,7 @@ pub(crate) use reach::{calls_outside_regions, strip_promises_of_callers};
 pub(crate) use short_ways::add_short_ways;
 pub use short_ways::with_short_ways;
 pub(crate) use switches::{add_switches, has_switches};
-pub use table::{hardening_table, lock_table};
+pub use table::lock_table;
 pub(crate) use table::{locks_with_scopes, table_with_scopes};
 pub(crate) use unlowered::unlowered;
 pub(crate) use watch::{Survey, Watched, add_watches, choose};

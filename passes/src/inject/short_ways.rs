@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use model::abi::{self, Hook, LOCK_BYTES, LOCK_TABLE};
 use model::budget::{METERED, TABLE};
-use model::hardening::{Class, Hardening};
 use model::ids::LockId;
+use model::plan::{Class, Plan};
 
 use crate::PassError;
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Signature, with_module};
@@ -74,18 +74,17 @@ impl Way {
 }
 
 /// Does that to bitcode that calls the hooks itself, unless it names a budget: without a plan, all locks count as repairs.
-#[doc(hidden)]
 pub fn with_short_ways(bitcode: &[u8], ways: &str) -> Result<Vec<u8>, PassError> {
     with_module(bitcode, |module| {
         if module.globals().all(|global| global.name() != TABLE) {
-            add_short_ways(module, &Hardening::default(), ways)?;
+            add_short_ways(module, &Plan::default(), ways)?;
         }
         Ok(module.bitcode())
     })
 }
 
 /// `ways` are those of the runtime that the module will be linked with. If it has none, the hooks stay as they are.
-pub(crate) fn add_short_ways(module: Module<'_>, plan: &Hardening, ways: &str) -> Result<(), PassError> {
+pub(crate) fn add_short_ways(module: Module<'_>, plan: &Plan, ways: &str) -> Result<(), PassError> {
     // Another thread may free a coroutine's locals while it suspends.
     let is_fit = |function: &Function<'_>| !function.is_coroutine() && !UNFIT.iter().any(|attribute| function.has(attribute));
     let is_fit = |function: &Function<'_>| is_fit(function) && !function.name().contains(super::watch::SUFFIX);
@@ -116,7 +115,7 @@ fn site<'m>(module: Module<'m>, call: Instruction<'m>) -> Option<Site<'m>> {
     Some(Site { call, hook, role, lock: LockId::new(offset / LOCK_BYTES) })
 }
 
-fn lower<'m>(module: Module<'m>, function: Function<'m>, sites: &[Site<'m>], plan: &Hardening) -> Result<(), PassError> {
+fn lower<'m>(module: Module<'m>, function: Function<'m>, sites: &[Site<'m>], plan: &Plan) -> Result<(), PassError> {
     let lacks = |what: &str| PassError::Internal { what: format!("the runtime's short ways lack {what}") };
     let named = |name: &str| module.function(name).ok_or_else(|| lacks(name));
     let (builder, chosen, frame) = (Builder::new(module, function), choose(sites), Signature::of(named(FRAME)?));

@@ -17,8 +17,8 @@ use std::collections::{BTreeMap, HashMap};
 
 use model::abi::{self, Hook};
 use model::budget::{METERED, Pending, SWITCHES, TABLE};
-use model::hardening::{Class, HARDENING_SCHEMA, Hardening};
 use model::ids::LockId;
+use model::plan::{Class, PLAN_SCHEMA, Plan};
 
 use super::apply::PlannedBody;
 use super::table::{address_of, count, joins_sections};
@@ -29,8 +29,8 @@ use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Ordering
 pub(super) const INLINE_COST: i32 = -15;
 
 /// Whether a plan's hardened build has switches. Plans of earlier schemas apply as they always did.
-pub(crate) fn has_switches(plan: &Hardening) -> bool {
-    plan.schema >= HARDENING_SCHEMA || plan.of_class(Class::Precaution).next().is_some()
+pub(crate) fn has_switches(plan: &Plan) -> bool {
+    plan.schema >= PLAN_SCHEMA || plan.of_class(Class::Precaution).next().is_some()
 }
 
 /// One lock in one function.
@@ -38,7 +38,7 @@ pub(crate) fn has_switches(plan: &Hardening) -> bool {
 struct Switched<'a, 'm> {
     id: LockId,
     class: Class,
-    plan: &'a Hardening,
+    plan: &'a Plan,
     /// A local: the label of the frame's hold plus one, or 0.
     held: Value<'m>,
     builder: &'a Builder<'m>,
@@ -46,7 +46,7 @@ struct Switched<'a, 'm> {
 }
 
 /// Adds the tests to a function. Comes after all hooks are in it.
-pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, planned: &PlannedBody, plan: &Hardening) {
+pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, planned: &PlannedBody, plan: &Plan) {
     let calls: Vec<Instruction<'m>> = function.instructions().filter(|one| one.opcode() == Opcode::LLVMCall).collect();
     let (builder, declared) = (&Builder::new(module, function), Declared::new(module));
     let (Some(first), Some(start)) = (function.instructions().next(), function.blocks().next().and_then(|entry| entry.start())) else {
@@ -84,7 +84,7 @@ pub(super) fn is_on<'m>(module: Module<'m>, builder: &Builder<'m>, lock: LockId)
 }
 
 /// Notes before an instruction that a repair has done something. Only the first time writes, so the line stays shared.
-pub(super) fn clear<'m>(declared: Declared<'m>, builder: &Builder<'m>, before: Instruction<'m>, plan: &Hardening, what: (LockId, Pending)) {
+pub(super) fn clear<'m>(declared: Declared<'m>, builder: &Builder<'m>, before: Instruction<'m>, plan: &Plan, what: (LockId, Pending)) {
     let (module, place) = (declared.module(), what.1.place(what.0.index(), count(plan) as usize));
     builder.before(before);
     let is_pending = builder.is_not_null(load(module, builder, place));
@@ -112,7 +112,7 @@ impl<'m> Switched<'_, 'm> {
         if self.class == Class::Repair && [abi::LOCK_ACQUIRE, abi::LOCK_GLANCE, abi::SCOPE_OPEN].contains(&hook) {
             clear(self.declared, self.builder, call, self.plan, (self.id, Pending::Entry));
         }
-        let joins = self.plan.locks.iter().any(|lock| lock.id == self.id && joins_sections(self.plan, lock));
+        let joins = self.plan.locks.iter().any(|lock| lock.id == self.id && joins_sections(lock));
         match hook {
             abi::SCOPE_OPEN if joins => _ = self.note(call, self.mark(call, 2)),
             abi::SCOPE_CLOSE if joins => {}

@@ -5,10 +5,8 @@ use std::collections::BTreeSet;
 use model::abi::{LOCK_BYTES, LOCK_COUNT, LOCK_NAMES, LOCK_TABLE, SCOPE_OPEN};
 use model::budget::{self, Need, Pending};
 use model::evidence::Evidence;
-use model::hardening::{Class, Hardening, Mechanism};
 use model::ids::LockId;
-use model::plan::Plan;
-use model::repair::{Key, Lock, Repair, Risk};
+use model::plan::{Class, Key, Lock, Mechanism, Plan, Risk};
 use model::watch;
 
 use super::switches::has_switches;
@@ -21,25 +19,20 @@ const CET_MARKS: &str = "!llvm.module.flags = !{!0, !1}
 !1 = !{i32 8, !\"cf-protection-branch\", i32 1}";
 
 /// Bitcode that defines `__atomfix_locks`, `__atomfix_lock_count` and `__atomfix_lock_names`. An empty plan has a table of
-/// one slot and a count of zero, so that the runtime's references link.
+/// one slot and a count of zero, so that the runtime's references link. It also defines what lets precautions pause.
 pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
-    hardening_table(&Repair::from(plan.clone()).into())
-}
-
-/// The same for modules that went through [`crate::harden`]: it also defines what lets their locks pause.
-pub fn hardening_table(plan: &Hardening) -> Result<Vec<u8>, PassError> {
     table_with_scopes(plan, &plan.locks.iter().map(|lock| lock.id).collect(), &[])
 }
 
 /// The repairs of which a module opens scopes. One whose sections are all merged has none.
-pub(crate) fn locks_with_scopes(module: Module<'_>, plan: &Hardening) -> Vec<LockId> {
+pub(crate) fn locks_with_scopes(module: Module<'_>, plan: &Plan) -> Vec<LockId> {
     let opens = module.function(SCOPE_OPEN.name).into_iter().flat_map(|hook| Value::from(hook).users());
     let opened: Vec<_> = opens.filter_map(|call| call.operand(0)).collect();
     plan.locks.iter().map(|lock| lock.id).filter(|&lock| opened.contains(&address_of(module, lock))).collect()
 }
 
-/// As [`hardening_table`], for a file in which only these repairs have scopes, and which watches these precautions.
-pub(crate) fn table_with_scopes(plan: &Hardening, scoped: &BTreeSet<LockId>, watched: &[LockId]) -> Result<Vec<u8>, PassError> {
+/// As [`lock_table`], for a file in which only these repairs have scopes, and which watches these precautions.
+pub(crate) fn table_with_scopes(plan: &Plan, scoped: &BTreeSet<LockId>, watched: &[LockId]) -> Result<Vec<u8>, PassError> {
     let count = count(plan);
     with_new_module("atomfix-locks", |module| {
         let bytes = module.array(module.integer(8), u64::from(count.max(1)) * LOCK_BYTES as u64);
@@ -73,20 +66,20 @@ pub(crate) fn table_with_scopes(plan: &Hardening, scoped: &BTreeSet<LockId>, wat
 }
 
 /// The length of the table.
-pub(super) fn count(plan: &Hardening) -> u32 {
+pub(super) fn count(plan: &Plan) -> u32 {
     plan.locks.iter().map(|lock| lock.id.0 + 1).max().unwrap_or(0)
 }
 
 /// Whether a lock is a repair that keeps the program's mutex between critical sections.
-pub(super) fn joins_sections(plan: &Hardening, lock: &Lock) -> bool {
-    plan.keeps_mutex(lock) && is_injected_repair(plan, lock)
+pub(super) fn joins_sections(lock: &Lock) -> bool {
+    lock.keeps_mutex() && is_injected_repair(lock)
 }
 
-fn is_injected_repair(plan: &Hardening, lock: &Lock) -> bool {
-    lock.enabled && !lock.operations.is_empty() && plan.class(lock.id) == Class::Repair && plan.mechanism(lock.id) == Mechanism::Lock
+fn is_injected_repair(lock: &Lock) -> bool {
+    lock.enabled && !lock.operations.is_empty() && lock.class == Class::Repair && lock.mechanism == Mechanism::Lock
 }
 
-fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>, watched: &[LockId], count: usize) {
+fn define_budget(module: Module<'_>, plan: &Plan, scoped: &BTreeSet<LockId>, watched: &[LockId], count: usize) {
     const WORD: usize = size_of::<u64>();
     let meter = |number: usize| (budget::meters(count) + number * budget::LINE) / WORD;
     let mut words = vec![0; watch::record(watched.len(), count) / WORD];
@@ -94,18 +87,18 @@ fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>
     words[budget::live_bits(count) / WORD..budget::needs(count) / WORD].fill(u64::MAX);
     for lock in &plan.locks {
         let place = budget::needs(count) + lock.id.index();
-        words[place / WORD] |= (need(plan, lock, scoped) as u64) << (8 * (place % WORD));
+        words[place / WORD] |= (need(lock, scoped) as u64) << (8 * (place % WORD));
     }
     for lock in plan.of_class(Class::Precaution) {
-        let risk = rank(lock.pairs.iter().map(|pair| pair.risk), plan.evidence(lock.id).any(Evidence::is_of_guard));
-        let closes_gaps = plan.keeps_mutex(lock) && lock.pairs.iter().all(|pair| pair.risk.is_none());
+        let risk = rank(lock.pairs.iter().map(|pair| pair.risk), lock.evidence.iter().copied().any(Evidence::is_of_guard));
+        let closes_gaps = lock.keeps_mutex() && lock.pairs.iter().all(|pair| pair.risk.is_none());
         words[meter(lock.id.index())] = if closes_gaps { budget::GAP } else { weight(risk) };
     }
     for (number, lock) in (1_u64..).zip(watched) {
         words[meter(lock.index()) + watch::NUMBER / WORD] = number << (8 * (watch::NUMBER % WORD));
     }
-    for lock in plan.locks.iter().filter(|lock| is_injected_repair(plan, lock)) {
-        for what in [Pending::Entry].into_iter().chain(joins_sections(plan, lock).then_some(Pending::Reservation)) {
+    for lock in plan.locks.iter().filter(|lock| is_injected_repair(lock)) {
+        for what in [Pending::Entry].into_iter().chain(joins_sections(lock).then_some(Pending::Reservation)) {
             let place = what.place(lock.id.index(), count);
             words[place / WORD] |= 1 << (8 * (place % WORD));
         }
@@ -118,9 +111,9 @@ fn define_budget(module: Module<'_>, plan: &Hardening, scoped: &BTreeSet<LockId>
     module.hide(table);
 }
 
-pub(super) fn need(plan: &Hardening, lock: &Lock, scoped: &BTreeSet<LockId>) -> Need {
-    let is_lock_free = plan.mechanism(lock.id) != Mechanism::Lock && plan.class(lock.id) == Class::Repair;
-    let is_merged = joins_sections(plan, lock) && !scoped.contains(&lock.id);
+pub(super) fn need(lock: &Lock, scoped: &BTreeSet<LockId>) -> Need {
+    let is_lock_free = lock.mechanism != Mechanism::Lock && lock.class == Class::Repair;
+    let is_merged = joins_sections(lock) && !scoped.contains(&lock.id);
     match lock.by {
         _ if !lock.enabled || lock.operations.is_empty() || is_lock_free || is_merged => Need::Nothing,
         Key::Mutex => Need::Calls,

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use model::hardening::{Hardening, Mechanism};
 use model::pass::Unlowered;
-use model::repair::Lock;
+use model::plan::{Lock, Mechanism, Plan};
 
 use super::address::find;
 use super::atomics::Atomics;
@@ -14,17 +13,17 @@ use crate::extract;
 use crate::llvm::with_module;
 
 /// Those locks, each with the reason.
-pub(crate) fn unlowered(bitcode: &[u8], plan: &Hardening) -> Result<Unlowered, PassError> {
+pub(crate) fn unlowered(bitcode: &[u8], plan: &Plan) -> Result<Unlowered, PassError> {
     with_module(bitcode, |module| {
         let bodies = extract::bodies(module)?;
         let by_key: BTreeMap<_, _> = bodies.iter().map(|body| (body.key, body)).collect();
         let fault = |lock: &Lock| {
-            if plan.mechanism(lock.id) == Mechanism::Copies {
-                return Some((lock.id, copies::variables(module, &bodies, plan, lock).err()?));
+            if lock.mechanism == Mechanism::Copies {
+                return Some((lock.id, copies::variables(module, &bodies, lock).err()?));
             }
-            let (body, why) = match plan.address(lock.id) {
-                _ if plan.mechanism(lock.id) == Mechanism::Atomic => {
-                    bodies.iter().find_map(|body| Some((body, Atomics::default().add(body, lock, plan).err()?.to_owned())))?
+            let (body, why) = match lock.address.as_ref() {
+                _ if lock.mechanism == Mechanism::Atomic => {
+                    bodies.iter().find_map(|body| Some((body, Atomics::default().add(body, lock).err()?.to_owned())))?
                 }
                 address => lock.accesses.iter().find_map(|access| {
                     let body = *by_key.get(&access.function)?;

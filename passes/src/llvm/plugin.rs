@@ -18,13 +18,11 @@ use std::ffi::{c_char, c_void};
 use std::path::PathBuf;
 
 use inkwell::llvm_sys::prelude::LLVMModuleRef;
-use model::hardening::{HARDENING_SCHEMA, Hardening};
-use model::plan::PLAN_SCHEMA;
-use model::repair::REPAIR_SCHEMA;
+use model::plan::{LISTING_SCHEMA, PAPER_SCHEMA, PLAN_SCHEMA, Plan};
 
 use super::Module;
 use crate::Hooks;
-use crate::transform::{Rewrite, transform_module};
+use crate::transform::{Transform, transform_module};
 
 /// `llvm::PassPluginLibraryInfo` of API version 2.
 #[repr(C)]
@@ -89,20 +87,18 @@ fn run(module: Module<'_>, name: &str) -> Result<(), String> {
             return Err(format!("there is no pass '{other}'; there are atomfix-instrument, atomfix-instrument<gate> and atomfix-inject"));
         }
     };
-    transform_module(module, &Rewrite { plan: plan.as_deref(), hooks, own: &OWN }, plan.as_ref(), None, None)
-        .map(drop)
-        .map_err(|error| error.to_string())
+    transform_module(module, &Transform { plan: plan.as_ref(), hooks, own: &OWN }, None, None).map(drop).map_err(|error| error.to_string())
 }
 
 /// The plan for a module of this name, with every lock an ordinary one that is always on: the rest needs the whole program.
-fn read_plan(module: &str) -> Result<Hardening, String> {
+fn read_plan(module: &str) -> Result<Plan, String> {
     let path = std::env::var_os("ATOMFIX_PLAN").map_or_else(|| PathBuf::from(format!("{module}.plan.toml")), PathBuf::from);
     let text = std::fs::read_to_string(&path)
         .map_err(|error| format!("{}: {error}; name the plan by the environment variable ATOMFIX_PLAN", path.display()))?;
-    let mut plan: Hardening = toml::from_str(&text).map_err(|error| format!("{}: not a plan: {error}", path.display()))?;
-    if matches!(plan.schema, PLAN_SCHEMA | REPAIR_SCHEMA | HARDENING_SCHEMA) {
-        plan.schema = plan.schema.min(REPAIR_SCHEMA);
-        plan.terms.values_mut().for_each(|terms| (terms.class, terms.mechanism) = Default::default());
+    let mut plan: Plan = toml::from_str(&text).map_err(|error| format!("{}: not a plan: {error}", path.display()))?;
+    if matches!(plan.schema, PAPER_SCHEMA | LISTING_SCHEMA | PLAN_SCHEMA) {
+        plan.schema = plan.schema.min(LISTING_SCHEMA);
+        plan.locks.iter_mut().for_each(|lock| (lock.class, lock.mechanism) = Default::default());
         Ok(plan)
     } else {
         Err(format!("{}: schema {} is not known", path.display(), plan.schema))

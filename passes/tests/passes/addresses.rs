@@ -1,11 +1,10 @@
 //! Where a lock may take the program's mutex: only where the code shows that its memory can be read.
 
 use model::address::Address;
-use model::hardening::{HARDENING_SCHEMA, Hardening};
 use model::ids::{LockId, NodeId};
 use model::pair::Rw;
+use model::plan::{Key, Lock, LockedAccess, PLAN_SCHEMA, Plan};
 use model::program::{Node, NodeKind};
-use model::repair::{Key, Lock, LockedAccess};
 
 use super::support::bitcode_of;
 
@@ -25,11 +24,13 @@ fn takes(address: &Address, code: &str) -> bool {
     let is_meant =
         |node: &Node| node.source.0.iter().any(|at| at.line == 100) && matches!(node.kind, NodeKind::Access(_) | NodeKind::Call(_));
     let (node, _) = (0..).map(NodeId::new).zip(&function.nodes).find(|(_, node)| is_meant(node)).expect("a marked node");
-    let (id, mut plan) = (LockId::new(0), Hardening::default());
-    plan.schema = HARDENING_SCHEMA;
+    let (id, mut plan) = (LockId::new(0), Plan::default());
+    plan.schema = PLAN_SCHEMA;
     plan.locks.push(Lock { accesses: vec![LockedAccess { function: function.key, node, rw: Rw::Write }], ..Lock::empty(id, Key::Mutex) });
-    plan.terms.entry(id).or_default().address = Some(address.clone());
-    passes::harden(&bitcode, &plan, None).inspect_err(|error| assert!(error.to_string().contains("reaches no mutex"), "{error}")).is_ok()
+    plan.locks[id.index()].address = Some(address.clone());
+    passes::transform(&bitcode, &passes::Transform { plan: Some(&plan), hooks: None, own: &std::collections::BTreeSet::new() })
+        .inspect_err(|error| assert!(error.to_string().contains("reaches no mutex"), "{error}"))
+        .is_ok()
 }
 
 fn field(offset: u64) -> Address {

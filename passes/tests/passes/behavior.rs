@@ -4,7 +4,7 @@ use std::path::Path;
 
 use model::ids::{Label, LockId};
 use model::pair::Mode;
-use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan};
+use model::plan::{Action, At, Lock, Operation, PAPER_SCHEMA, Plan};
 use model::program::{Module, NodeKind};
 use passes::{Hooks, Transform, extract::extract, inject::lock_table, transform};
 
@@ -186,8 +186,8 @@ fn dense_plan(module: &Module) -> Plan {
             }
         }
     }
-    let lock = Lock { id: LockId(0), enabled: true, variable: "everything".to_owned(), cost: 0, pairs: vec![], operations };
-    Plan { schema: PLAN_SCHEMA, build: String::new(), locks: vec![lock], ..Plan::default() }
+    let lock = Lock { variable: "everything".to_owned(), operations, ..Lock::empty(LockId(0), model::plan::Key::Type) };
+    Plan { schema: PAPER_SCHEMA, build: String::new(), locks: vec![lock], ..Plan::default() }
 }
 
 /// Every load alone, each under a lock of its own.
@@ -206,8 +206,8 @@ fn plan_of_single_reads(module: &Module) -> Plan {
             label += 1;
         }
     }
-    let lock = Lock { id: LockId(1), enabled: true, variable: "everything".to_owned(), cost: 0, pairs: vec![], operations };
-    Plan { schema: PLAN_SCHEMA, build: String::new(), locks: vec![lock], ..Plan::default() }
+    let lock = Lock { variable: "everything".to_owned(), operations, ..Lock::empty(LockId(1), model::plan::Key::Type) };
+    Plan { schema: PAPER_SCHEMA, build: String::new(), locks: vec![lock], ..Plan::default() }
 }
 
 #[test]

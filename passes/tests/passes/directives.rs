@@ -2,11 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use model::hardening::{Class, HARDENING_SCHEMA, Hardening, Mechanism};
 use model::ids::{FunctionKey, LockId, NodeId};
 use model::pair::{Atomicity, Rw};
-use model::plan::{Lock, Operation, PLAN_SCHEMA, Plan, PlannedPair};
-use model::repair::{Key, LockedAccess, REPAIR_SCHEMA, Repair};
+use model::plan::{Class, Key, LISTING_SCHEMA, Lock, LockedAccess, Mechanism, Operation, PAPER_SCHEMA, PLAN_SCHEMA, Pair, Plan};
 use passes::extract::extract;
 
 /// The rest of each line that begins with a word.
@@ -15,7 +13,7 @@ pub(crate) fn directives<'a>(text: &'a str, word: &'a str) -> impl Iterator<Item
 }
 
 /// The plan that a file's `PLAN:`, `LOCK:`, `ACCESS:` and `ENDINGS:` lines say.
-pub(crate) fn plan(text: &str, bitcode: &[u8]) -> Repair {
+pub(crate) fn plan(text: &str, bitcode: &[u8]) -> Plan {
     let module = extract(bitcode).expect("extracts");
     let key = |name: &str| module.functions.iter().find(|function| function.name == name).expect("the function").key;
     let mut locks: BTreeMap<u32, Vec<Operation>> = BTreeMap::new();
@@ -29,12 +27,12 @@ pub(crate) fn plan(text: &str, bitcode: &[u8]) -> Repair {
         let action = action.parse().expect("an action");
         locks.entry(lock).or_default().push(Operation { function, at, action, source: String::new() });
     }
-    let lock = |(id, operations)| Lock { id: LockId(id), enabled: true, variable: format!("v{id}"), cost: 0, pairs: vec![], operations };
+    let lock = |(id, operations)| Lock { variable: format!("v{id}"), operations, ..Lock::empty(LockId(id), Key::Type) };
     let endings = directives(text, "ENDINGS:").flat_map(str::split_whitespace).map(str::to_owned).collect();
     let locks = locks.into_iter().map(lock).collect();
-    let mut plan = Repair::from(Plan { schema: PLAN_SCHEMA, endings, locks, ..Plan::default() });
+    let mut plan = Plan { schema: PAPER_SCHEMA, endings, locks, ..Plan::default() };
     for line in directives(text, "LOCK:").chain(directives(text, "ACCESS:")) {
-        plan.schema = REPAIR_SCHEMA;
+        plan.schema = LISTING_SCHEMA;
         let words: Vec<&str> = line.split(' ').collect();
         let lock = plan.locks.iter_mut().find(|lock| lock.id.to_string() == words[0]).expect("a lock with operations");
         match words[1..] {
@@ -54,18 +52,18 @@ pub(crate) fn plan(text: &str, bitcode: &[u8]) -> Repair {
 
 /// The same of schema 3, with what its `PRECAUTION: lockN` and `ATOMIC: lockN FUNCTION HEAD TAIL` lines say.
 #[allow(dead_code, reason = "the plugin's tests share this file, and have no such plans")]
-pub(crate) fn hardening(text: &str, bitcode: &[u8]) -> Hardening {
-    let (module, mut plan) = (extract(bitcode).expect("extracts"), Hardening::from(plan(text, bitcode)));
+pub(crate) fn hardening(text: &str, bitcode: &[u8]) -> Plan {
+    let (module, mut plan) = (extract(bitcode).expect("extracts"), plan(text, bitcode));
     let number = |word: &str| word.trim_start_matches(char::is_alphabetic).parse().expect("a number");
-    plan.schema = HARDENING_SCHEMA;
+    plan.schema = PLAN_SCHEMA;
     for lock in directives(text, "PRECAUTION:") {
-        plan.terms.entry(LockId(number(lock))).or_default().class = Class::Precaution;
+        plan.locks[number(lock) as usize].class = Class::Precaution;
     }
     for line in directives(text, "ATOMIC:") {
         let [lock, name, head, tail] = line.split(' ').collect::<Vec<_>>()[..] else { panic!("unknown directive: {line}") };
         let function = module.functions.iter().find(|function| function.name == name).expect("the function").key;
         let (head, tail, from, to) = (NodeId(number(head)), NodeId(number(tail)), String::new(), String::new());
-        let pair = PlannedPair {
+        let pair = Pair {
             function,
             head,
             tail,
@@ -77,9 +75,12 @@ pub(crate) fn hardening(text: &str, bitcode: &[u8]) -> Hardening {
             from,
             to,
             except: None,
+            tier: model::plan::Tier::Certified,
+            risk: None,
+            ends_at: Vec::new(),
         };
-        plan.terms.entry(LockId(number(lock))).or_default().mechanism = Mechanism::Atomic;
-        plan.locks[number(lock) as usize].pairs.push(pair.into());
+        plan.locks[number(lock) as usize].mechanism = Mechanism::Atomic;
+        plan.locks[number(lock) as usize].pairs.push(pair);
     }
     plan
 }

@@ -2,7 +2,7 @@
 
 use model::ids::{FunctionKey, Label, LockId, NodeId};
 use model::pair::Mode;
-use model::plan::{Action, At, Lock, Operation, PLAN_SCHEMA, Plan};
+use model::plan::{Action, At, Lock, Operation, PAPER_SCHEMA, Plan};
 use passes::{PassError, Transform, Transformed, extract::extract, inject::lock_table, transform};
 
 use crate::passes::support::{bitcode_of, run};
@@ -12,8 +12,8 @@ const PROGRAM: &str = "int x; int f(int n) { if (n) x = 1; return x; }\n\
 
 fn planned(function: FunctionKey, at: At, id: LockId) -> Plan {
     let operations = vec![Operation { function, at, action: Action::Acquire(Mode::X, Label(0)), source: String::new() }];
-    let lock = Lock { id, enabled: true, variable: "x".to_owned(), cost: 0, pairs: vec![], operations };
-    Plan { schema: PLAN_SCHEMA, build: String::new(), locks: vec![lock], ..Plan::default() }
+    let lock = Lock { variable: "x".to_owned(), operations, ..Lock::empty(id, model::plan::Key::Type) };
+    Plan { schema: PAPER_SCHEMA, build: String::new(), locks: vec![lock], ..Plan::default() }
 }
 
 fn apply(bitcode: &[u8], plan: &Plan) -> Result<Transformed, PassError> {

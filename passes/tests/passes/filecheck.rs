@@ -15,7 +15,7 @@
 use std::path::Path;
 
 use model::pass::{Answer, Order, Work};
-use passes::{Hooks, Rewrite, extract::extract, harden, rewrite};
+use passes::{Hooks, Transform, extract::extract, transform};
 
 use crate::passes::directives::{directives, hardening, plan};
 use crate::passes::support;
@@ -52,7 +52,8 @@ fn check(folder: &Path, file: &str, text: &str, bitcode: &[u8], what: &str, pref
     } else if what == "unit+gate" {
         support::run("llvm-dis-22", &["-", "-o", "-"], folder, &gated_unit(bitcode))
     } else {
-        let plan = what.starts_with("plan").then(|| plan(text, bitcode));
+        let plan =
+            if what.starts_with("harden") { Some(hardening(text, bitcode)) } else { what.starts_with("plan").then(|| plan(text, bitcode)) };
         let hooks = match what {
             "record" | "plan+record" => Some(Hooks::Record),
             "inline" => Some(Hooks::RecordInline),
@@ -60,10 +61,7 @@ fn check(folder: &Path, file: &str, text: &str, bitcode: &[u8], what: &str, pref
             "plan" | "plan+O2" | "harden" | "harden+O2" => None,
             other => panic!("RUN: {other}?"),
         };
-        let transform = || match what.starts_with("harden") {
-            true => harden(bitcode, &hardening(text, bitcode), hooks),
-            false => rewrite(bitcode, &Rewrite { plan: plan.as_ref(), hooks, own: &std::collections::BTreeSet::new() }),
-        };
+        let transform = || transform(bitcode, &Transform { plan: plan.as_ref(), hooks, own: &std::collections::BTreeSet::new() });
         let done = transform().map_err(|error| error.to_string())?;
         // The order of a hash table must not show, not even in debug information.
         if (0..7).any(|_| !transform().is_ok_and(|again| again.bitcode == done.bitcode)) {

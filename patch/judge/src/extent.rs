@@ -32,7 +32,6 @@ pub struct Changed {
 
 /// Functions by their linkage names. A local one has `@` and its unit behind that.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Concerned {
     /// Those that a patch adds, changes or deletes, also through a macro or a type.
     pub changed: BTreeSet<String>,

@@ -53,18 +53,14 @@ mod rules;
 
 mod uses;
 
-#[doc(hidden)]
 pub mod survey;
 
 pub use code::Linked;
 pub use compared::Edit;
-#[doc(hidden)]
 pub use extent::{Changed, Concerned};
-#[doc(hidden)]
 pub use locking::{Body, Locking};
 pub use rules::Judge;
 pub use uses::{Use, uses};
-#[doc(hidden)]
 pub use verdict::Findings;
 pub use verdict::{Line, Refusal, Rule};
 pub use witness::{Outcome, Witness};

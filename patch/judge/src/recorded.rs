@@ -9,7 +9,6 @@ use crate::witness::{Side, Witness};
 
 impl Witness {
     /// Each conflict has its two stacks, the outermost frame first, and whether it is a data race.
-    #[doc(hidden)]
     #[must_use]
     pub fn recorded(
         program: &Program,

@@ -14,7 +14,6 @@ use crate::witness::Witness;
 
 /// A line that uses some data, whether it ran or not.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Use {
     /// The field or the variable.
     pub data: String,

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 /// What a verified patch must satisfy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Rule {
     /// It compiles and links with the project's flags, and keeps alignments, linkage and attributes.
     Declarations,
@@ -33,7 +32,6 @@ pub enum Rule {
 
 /// A line of a function.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Line {
     /// As the compiler names it.
     pub file: String,
@@ -45,7 +43,6 @@ pub struct Line {
 
 /// A rule that a patch breaks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Refusal {
     /// The rule.
     pub rule: Rule,
@@ -86,7 +83,6 @@ pub(crate) fn gravest(findings: impl IntoIterator<Item = Finding>) -> Option<Fin
 }
 
 impl Line {
-    #[doc(hidden)]
     #[must_use]
     pub fn new(file: impl Into<String>, line: u32, function: impl Into<String>) -> Self {
         Self { file: file.into(), line, function: function.into() }
@@ -104,7 +100,6 @@ impl Refusal {
         if is_certain { Finding::Fault(self) } else { Finding::Suspicion(self) }
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn at(self, lines: Vec<Line>) -> Self {
         Self { lines, ..self }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::constraint::Constraint;
 use model::ids::fnv1a;
-use model::repair::Lock;
+use model::plan::Lock;
 use model::report::FailureKind;
 
 use crate::change::Change;
@@ -36,7 +36,6 @@ pub struct Evidence<'a> {
 
 /// A patch that has not been verified.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Candidate {
     /// The subject of its commit message.
     pub title: String,
@@ -111,7 +110,6 @@ impl<'a> Evidence<'a> {
 
     /// The same, but only those that are written before `is_over` returns true. Writing all of them can take minutes.
     #[must_use]
-    #[doc(hidden)]
     pub fn candidates_until(&self, is_over: &dyn Fn() -> bool) -> (Vec<Candidate>, Vec<String>) {
         self.candidates_for(self.suspects(), &|_, _| true, is_over)
     }

@@ -19,7 +19,6 @@ pub struct SourceFile {
 
 /// One file before and after a patch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Change {
     /// Absolute.
     pub path: String,

@@ -13,7 +13,6 @@ pub type UnitFacts = BTreeMap<String, FileFacts>;
 
 /// The facts of one file. Each table is by offset.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FileFacts {
     /// For each use of a name that the project declares, the name in its first declaration.
     pub references: BTreeMap<usize, Location>,
@@ -36,7 +35,6 @@ pub struct Location {
 
 /// A type, seen through aliases and references.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Type {
     /// What it is. The fields below are about what a pointer points to, and about the elements of an array.
     pub shape: Shape,

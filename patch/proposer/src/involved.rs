@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 /// An access that is part of a bug.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Involved {
     /// The thread that makes it.
     pub thread: u32,
@@ -21,7 +20,6 @@ pub struct Involved {
 
 /// One function on a call stack.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Frame {
     /// Its name.
     pub function: String,

@@ -30,10 +30,7 @@ mod ranking;
 
 mod candidates;
 
-#[doc(hidden)]
 pub mod load;
-
-mod plan;
 
 pub use candidates::{Candidate, Evidence};
 pub use change::{Change, SourceFile};
@@ -41,7 +38,6 @@ pub use evidence::code::Code;
 pub use evidence::observed::Observed;
 pub use involved::{Frame, Involved};
 pub use mechanisms::memory_orders::reworded;
-pub use plan::{Patch, of_plan};
 pub use syntax::file::Sources;
 pub use syntax::preprocessed::{Preprocessed, is_system_header};
 

@@ -14,7 +14,6 @@ use proposer::syntax::tree::{ancestors, children, descendants};
 
 /// Where declarations may be deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Reach {
     /// In functions only: other files may use what a header declares.
     Functions,

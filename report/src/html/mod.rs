@@ -7,7 +7,7 @@ mod graph;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::repair::{Key, Lock, Share, Tier};
+use model::plan::{Key, Lock, Share, Tier};
 use serde_json::{Value, json};
 
 use crate::bugs::{Bug, Diagnosed, Entry, Standing};
@@ -39,7 +39,6 @@ pub fn html_with_coverage(subject: &Subject, coverage: &Coverage) -> String {
 }
 
 /// The page with all its optional parts.
-#[doc(hidden)]
 #[must_use]
 pub fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage>) -> String {
     let plan = &subject.plan;

@@ -24,11 +24,9 @@ pub const LOCK_HIDDEN: Archive =
     Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock_hidden.a")), hash: env!("LOCK_HIDDEN_HASH") };
 
 /// The short ways of the hooks of [`LOCK`], as LLVM IR that only code linked with that archive may inline. Empty if LLVM cannot read rustc's.
-#[doc(hidden)]
 pub const LOCK_SHORT_WAYS: &str = include_str!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock.ll"));
 
 /// The same for [`LOCK_HIDDEN`].
-#[doc(hidden)]
 pub const LOCK_HIDDEN_SHORT_WAYS: &str = include_str!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock_hidden.ll"));
 
 /// The scheduling gate (`check`).

@@ -59,7 +59,6 @@ pub mod fork;
 pub mod start;
 
 #[cfg(not(any(feature = "loom", panic = "abort")))]
-mod compat;
 #[cfg(not(feature = "loom"))]
 pub mod hooks;
 #[cfg(all(not(feature = "loom"), panic = "abort"))]
@@ -75,7 +74,6 @@ mod resume;
 #[cfg(not(feature = "loom"))]
 pub mod scopes;
 #[cfg(not(feature = "loom"))]
-#[doc(hidden)]
 pub mod watch;
 
 #[cfg(not(feature = "loom"))]

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use driver::package::{Exported, Installed, InstalledFile};
 use driver::wording::{counted, pasted};
-use model::hardening::Class;
+use model::plan::Class;
 use serde_json::{Value, json};
 
 use crate::render::Detail;
@@ -27,7 +27,7 @@ pub(crate) fn show_installed(done: &Installed, detail: Detail) {
         println!("{}", plain(&format!("{}: {}", file.path.display(), outcome(file))));
         if let Some(plan) = &file.plan {
             let precautions = plan.of_class(Class::Precaution).filter(|_| detail == Detail::Full);
-            plan.of_class(Class::Repair).chain(precautions).for_each(|lock| println!("  {}", plain(&lock_title(plan, lock))));
+            plan.of_class(Class::Repair).chain(precautions).for_each(|lock| println!("  {}", plain(&lock_title(lock))));
         }
         file.lost.iter().for_each(|what| println!("{}", plain(&format!("  changed, and no longer protected: {what}"))));
     }

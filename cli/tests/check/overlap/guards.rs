@@ -173,7 +173,7 @@ long convert(int id, long amount) { return id < count ? amount * factors[id] : -
         let sandbox = written(library, "void enter(long, int *); int main(void) { int id; enter(1, &id), enter(9, &id); }");
         is_guarded(&sandbox, &[GUARD, "(convert): data race"]);
         sandbox.shell("atomfix infer build/libpart.so").has(0, &[]);
-        let plan: model::hardening::Hardening = toml::from_str(&sandbox.read("build/libpart.so.atomfix/plan.toml")).expect("a plan");
+        let plan: model::plan::Plan = toml::from_str(&sandbox.read("build/libpart.so.atomfix/plan.toml")).expect("a plan");
         let reader = plan.locks[0].pairs.iter().find(|pair| pair.from.contains("(convert)")).expect("a pair").function;
         let modes = plan.locks[0].operations.iter().filter(|one| one.function == reader).filter_map(|one| match one.action {
             model::plan::Action::Acquire(mode, _) => Some(mode),

@@ -8,7 +8,7 @@ mod libraries;
 use std::fs;
 
 use model::cause::Cause;
-use model::hardening::{Class, Hardening};
+use model::plan::{Class, Plan};
 
 use crate::check::sandbox::Sandbox;
 
@@ -31,7 +31,7 @@ fn harms(seed: usize) -> Vec<String> {
 
     let hardened = sandbox.shell(&format!("atomfix profile ./app --seed {seed}; atomfix harden ./app -o hard"));
     assert_eq!(hardened.code, 0, "{kept}: {hardened:?}");
-    let plan: Hardening = toml::from_str(&sandbox.read("app.atomfix/plan.toml")).expect("a plan");
+    let plan: Plan = toml::from_str(&sandbox.read("app.atomfix/plan.toml")).expect("a plan");
     let mut harms: Vec<_> = plan.of_class(Class::Repair).map(|lock| format!("an always-on repair of {}", lock.variable)).collect();
 
     let run = sandbox.shell(&format!("ATOMFIX_OPTIONS=stats=1 timeout {LIMIT} ./hard long"));

@@ -31,7 +31,6 @@ pub(crate) struct CallStacks {
 
 /// A call stack that has a part in a failure.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Backtrace {
     /// The numbers of the threads that have it.
     pub threads: Vec<u32>,
@@ -47,7 +46,6 @@ pub struct Backtrace {
 /// What a thread does at a [`Backtrace`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Role {
     /// It fails.
     Fails,

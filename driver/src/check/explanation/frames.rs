@@ -7,7 +7,6 @@ use crate::build::sources::Sources;
 
 /// A function on a stack.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Frame {
     /// Its name; empty if that is not known.
     pub function: String,

@@ -9,9 +9,9 @@ use explorer::target::page::EarlyEnd;
 use model::cause::Cause;
 use model::ids::{FunctionId, LockId, NodeId, SiteKey};
 use model::pair::Atomicity;
+use model::plan::{Pair, Plan};
 use model::profile::Evidence;
 use model::program::Program;
-use model::repair::{Pair, Repair};
 
 use crate::base::wording::readable;
 
@@ -42,7 +42,7 @@ pub enum Unprotected {
 
 /// What is known about the protection of a hardened build.
 pub(super) struct Protection<'a> {
-    pub(super) plan: &'a Repair,
+    pub(super) plan: &'a Plan,
     pub(super) program: &'a Program,
     pub(super) sites: BTreeMap<SiteKey, (FunctionId, NodeId)>,
     pub(super) evidence: Option<Evidence>,

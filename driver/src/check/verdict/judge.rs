@@ -18,7 +18,6 @@ use crate::check::plain::{self, Plain};
 
 /// What a search amounts to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Verdict {
     /// A schedule fails.
     Failed,

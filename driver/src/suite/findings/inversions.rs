@@ -21,7 +21,6 @@ use crate::check::verdict::stacks::{self, Stacks};
 
 /// Mutexes that are locked in a cycle, with no other mutex held around all of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Inversion {
     /// Each locks the mutex that the next one holds, and the last locks that of the first.
     pub locks: Vec<NestedLock>,
@@ -29,7 +28,6 @@ pub struct Inversion {
 
 /// A lock while another mutex is held.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NestedLock {
     /// The number of its thread.
     pub thread: u32,

@@ -13,7 +13,6 @@ type Key<'r> = (&'r str, usize);
 
 /// Races that have a source line in common.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct RacingLine<'r> {
     /// Never empty.
     pub races: Vec<&'r Race>,

@@ -30,7 +30,6 @@ pub(crate) const RACE_RUNS: u64 = 16;
 
 /// Two accesses to one place, one of them a write, that nothing orders.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Race {
     /// What they access, if it has a name.
     pub variable: Option<String>,
@@ -40,7 +39,6 @@ pub struct Race {
 
 /// One side of a [`Race`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Access {
     /// The number of its thread.
     pub thread: u32,

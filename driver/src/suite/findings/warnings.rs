@@ -16,7 +16,6 @@ use crate::check::runner::Runner;
 
 /// A wrong call that the C library lets pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Warning {
     /// What is wrong with it.
     pub kind: WarningKind,
@@ -37,7 +36,6 @@ impl Warning {
 /// What a [`Warning`] is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum WarningKind {
     /// The call unlocks a mutex that its thread does not hold.
     BadUnlock,

@@ -8,7 +8,6 @@ pub const ENV_MUST_PRINT: &str = "ATOMFIX_MUST_PRINT";
 /// Likewise: one that its output must not match.
 pub const ENV_MUST_NOT_PRINT: &str = "ATOMFIX_MUST_NOT_PRINT";
 /// Likewise: one by which its output says that it has skipped itself.
-#[doc(hidden)]
 pub const ENV_SKIPS_BY: &str = "ATOMFIX_SKIPS_BY";
 /// Likewise: set if its output is in the Test Anything Protocol.
 pub const ENV_TAP: &str = "ATOMFIX_TAP";
@@ -20,7 +19,6 @@ pub const ENV_SAME_FILES: &str = "ATOMFIX_SAME_FILES";
 pub const ENV_INPUT: &str = "ATOMFIX_INPUT";
 
 /// Likewise: the [`Followed`] child of a runner that forks for each test.
-#[doc(hidden)]
 pub const ENV_CHILD: &str = "ATOMFIX_CHILD";
 /// Likewise: the milliseconds after which its suite gives it up, if that is sooner than [`PATIENCE_MS`].
 pub const ENV_TIME_LIMIT: &str = "ATOMFIX_TIME_LIMIT";
@@ -32,7 +30,6 @@ const LINES: usize = 12;
 
 /// A child of a forking runner whose threads are explored. Its text is the number, with `-` before it if the other children run, and
 /// `:shown` or `:hidden` after it.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Followed {
     /// Of its fork, from 1.
@@ -43,7 +40,6 @@ pub struct Followed {
 }
 
 /// What happens if a followed child crashes, or exits with a status other than 0.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Death {
     /// The execution fails.
@@ -54,7 +50,6 @@ pub enum Death {
     Hidden,
 }
 
-#[doc(hidden)]
 impl Followed {
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {

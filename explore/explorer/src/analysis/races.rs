@@ -183,7 +183,6 @@ impl Races {
     }
 
     /// Whether annotations hide the races of an access.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_exempt(&self, party: Party, range: Range) -> bool {
         self.ignored.contains(&party.thread) || self.benign.iter().any(|benign| benign.overlaps(range))

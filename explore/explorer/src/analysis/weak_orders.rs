@@ -17,7 +17,6 @@ const MOST_LINKS: usize = 1 << 20;
 
 /// An operation that would order a race if it acquired, or released.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct TooWeak {
     /// A load, a store or a fence. An update counts as the half that is too weak.
     pub operation: Operation,

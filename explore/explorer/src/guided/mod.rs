@@ -8,7 +8,6 @@ mod stacks;
 mod trust;
 
 pub use crate::base::marks::{Locate, Marks};
-#[doc(hidden)]
 pub use aim::Spot;
 pub use guidance::{Guidance, MOST_SITES};
 pub use ordered::Ordered;

@@ -15,7 +15,6 @@ use super::history::StoreId;
 
 /// Something that a thread does which may order it with others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Link {
     /// It creates this thread.
     Create(ThreadId),

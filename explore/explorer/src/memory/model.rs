@@ -60,7 +60,6 @@ pub enum Choices {
 
 /// An access that did not go behind the last store.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Missed {
     /// The value of the store that it went behind.
     pub value: u64,

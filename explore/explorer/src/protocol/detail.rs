@@ -8,7 +8,6 @@ use model::ids::{SiteKey, ThreadId};
 
 /// A line of `FoundFailure::details` that concerns memory orders. Its words name sites by their keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Detail<'a> {
     /// An operation that would exclude a data race if its order were stronger.
     TooWeak(&'a str),
@@ -34,7 +33,6 @@ impl fmt::Display for Detail<'_> {
 pub const ON_DESCRIPTOR: &str = "the race is on a file descriptor: closing it counts as a write, and any other use as a read";
 
 /// One access of a data race. A race has two, the earlier one first.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Racing<'a> {
     pub thread: ThreadId,
@@ -95,7 +93,6 @@ impl fmt::Display for Disposal {
 
 /// A line of `Found::remarks` that is treated apart from the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Remark<'a> {
     /// The driver that runs the executions from here on, and why.
     Driver(&'a str),
@@ -106,18 +103,14 @@ pub enum Remark<'a> {
     /// An async task of a replay has taken a step.
     Task(TaskStep),
     /// It has given up a future.
-    #[doc(hidden)]
     Dropped(Dropped),
     /// The path of a loaded library that has no hooks.
-    #[doc(hidden)]
     Prebuilt(&'a str),
     /// So many data races may be ordered by such code.
-    #[doc(hidden)]
     Unconfirmed(u64),
 }
 
 /// A future that a `select!` or a `timeout` has polled, and given up before it was ready.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Dropped {
     /// The number of the last step before that.
@@ -153,7 +146,6 @@ pub struct TaskStep {
 
 /// What a task does at such a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum TaskAct {
     /// A poll of it begins.
     Runs {
@@ -217,7 +209,6 @@ const PREBUILT: &str = "prebuilt ";
 
 impl<'a> Remark<'a> {
     /// Reads those that have no sentence. `None` for any other line.
-    #[doc(hidden)]
     #[must_use]
     pub fn from_record(line: &'a str) -> Option<Self> {
         let timer = || Timer::read(line.strip_prefix(TIMER)?).map(Self::Timer);

@@ -51,7 +51,6 @@ impl Learned {
 
 impl Habits {
     /// Only a sample of the accesses and lock calls are steps. It is coarse, and has a bit that means nothing else outside the C11 model.
-    #[doc(hidden)]
     pub const SAMPLED_STEPS: Self = Self(page::COARSE | page::EVERY_STORE);
 
     /// From their stored form.

@@ -3,18 +3,13 @@
 
 pub mod detail;
 pub mod found;
-#[doc(hidden)]
 pub mod habits;
-#[doc(hidden)]
 pub mod machine;
-#[doc(hidden)]
 pub mod message;
-#[doc(hidden)]
 pub mod notes;
 pub mod page;
 mod sentences;
 pub mod setup;
-#[doc(hidden)]
 pub mod sites;
 mod variants;
 pub mod warning;

@@ -356,7 +356,6 @@ pub const OTHER_TASKS: u64 = 1 << 56;
 pub const RANDOM_NUMBERS: u64 = 1 << 57;
 
 /// A further bit: timers were held back, since a failure needed too long a stall.
-#[doc(hidden)]
 pub const LIMITED_STALLS: u64 = 1 << 39;
 
 /// The further bits that always leave a search incomplete, with what they say to people.
@@ -414,7 +413,6 @@ pub const LISTS_TASKS: u64 = 1 << 24;
 pub const SHOWS_OUTPUT: u64 = 1 << 25;
 
 /// Likewise: `Setup::replay` is not followed, but schedules near it are sampled.
-#[doc(hidden)]
 pub const NEARBY: u64 = 1 << 41;
 /// A bit of `Setup::habits` that only older schedules have: the program is told a made-up process ID, the same in every run.
 pub const FIXED_PROCESS_ID: u64 = 1 << 27;
@@ -477,11 +475,9 @@ pub const AWAITS_TIMER: u64 = 1 << 54;
 /// Among the notes: the last thread has waited with a timeout after it started a child process. That may be no step.
 pub const TIMEOUT_BESIDE_CHILD: u64 = 1 << 58;
 /// Among the notes: the output of an execution has said that the test skips itself.
-#[doc(hidden)]
 pub const SKIPS: u64 = 1 << 38;
 
 /// A note: a server outside of the program has answered it.
-#[doc(hidden)]
 pub const REAL_PEER: u64 = 1 << 37;
 /// Among the notes: the process has exited while another thread could run, or waited for a timer.
 pub const LEAVES_THREADS: u64 = 1 << 59;

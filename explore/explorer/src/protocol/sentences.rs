@@ -23,7 +23,6 @@ const EXITED: &str = "the program ended with exit status ";
 
 impl Found {
     /// Adds the records that the result of an earlier release lacks.
-    #[doc(hidden)]
     pub fn upgrade(&mut self) {
         let add = |lines: &mut Vec<String>, mut records: Vec<String>| {
             records.retain(|record| !lines.contains(record));

@@ -8,7 +8,6 @@ use super::setup::{End, MostSteps, Sequel, Setup};
 use crate::select::config::{Config, Name};
 use crate::systematic::iterative::Preemptions;
 
-#[doc(hidden)]
 impl Setup {
     /// A search by this strategy without any bound.
     #[must_use]

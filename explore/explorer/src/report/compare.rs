@@ -140,7 +140,6 @@ pub fn table(before: &CheckResult, after: &CheckResult) -> String {
 }
 
 /// The same, with other words for a failure that is proven absent.
-#[doc(hidden)]
 #[must_use]
 pub fn table_with(before: &CheckResult, after: &CheckResult, gone: &str) -> String {
     let mut rows: Vec<[String; 4]> = Vec::new();

@@ -107,7 +107,6 @@ impl Explored {
     }
 }
 
-#[doc(hidden)]
 impl Explored {
     #[must_use]
     pub fn habits(&self) -> Habits {

@@ -17,7 +17,6 @@ use super::watched_sites::Sites;
 
 /// How a program's start differs from that of this process.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Surroundings {
     /// Its working directory.
     pub folder: Option<PathBuf>,
@@ -26,7 +25,6 @@ pub struct Surroundings {
     /// Its sandbox. `None` makes it a real run, which changes the user's files.
     pub sandbox: Option<Sandbox>,
     /// The sites whose coverage the engine measures.
-    #[doc(hidden)]
     pub sites: Option<Sites>,
 }
 

@@ -9,7 +9,7 @@ use std::vec::Vec;
 use model::event::Range;
 use model::prediction::direction::Request;
 use model::report::Estimate;
-use model::trace::{BLOCK, Entry, Record};
+use model::trace::{BLOCK, Record};
 
 pub use super::explored::{Ending, Explored};
 use super::process::{Orders, Program, Target, interrupt, kill, kill_all, memory_file, output_file, rest_beside, start_tracing};
@@ -75,11 +75,6 @@ pub fn records(program: &Program, setup: &Setup, limits: Limits) -> io::Result<(
         Some(())
     });
     Ok((explored, if read.is_ok() { records } else { Vec::new() }))
-}
-
-/// As [`records`], in the flat form.
-pub fn trace(program: &Program, setup: &Setup, limits: Limits) -> io::Result<(Explored, Vec<Entry>)> {
-    records(program, setup, limits).map(|(explored, records)| (explored, Entry::from_records(&records)))
 }
 
 /// A target that was started with a request besides its setup.

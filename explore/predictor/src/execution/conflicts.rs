@@ -18,7 +18,6 @@ const OUTSIDE: Range = Range { address: 0, length: 1 };
 
 /// How an event uses its memory. Each analysis decides what synchronization counts as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Use {
     /// Conflicts with all but reads.
     Read,

@@ -49,14 +49,12 @@ impl Api {
     }
 
     /// Whether it is a module without an object.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_module(&self) -> bool {
         self.spelling == MODULE
     }
 
     /// What reports call it.
-    #[doc(hidden)]
     #[must_use]
     pub fn title(&self) -> &str {
         if self.is_module() || self.spelling == OPAQUE { &self.name } else { &self.spelling }
@@ -69,7 +67,6 @@ impl Api {
     }
 
     /// Whether a maker gives zeroed memory, which is only a guess at how C makes an object.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_guess(&self, maker: OperationId) -> bool {
         self.language == Language::C

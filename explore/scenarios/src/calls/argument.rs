@@ -18,7 +18,6 @@ const GIVEN: &str = "API_GIVEN";
 pub(super) const RECEIVERS: [&str; 2] = ["$.", "$->"];
 
 /// What scenarios are generated for.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
     /// To find bugs.

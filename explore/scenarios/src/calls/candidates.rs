@@ -33,7 +33,6 @@ pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &R
 }
 
 /// The same for any purpose.
-#[doc(hidden)]
 #[must_use]
 pub fn candidates_for(
     purpose: Purpose,
@@ -140,7 +139,6 @@ fn of_handles(context: Context<'_>, (declared, details): (&Declared, &Details), 
 }
 
 /// Keeps the functions that a search of a module calls: those that need no structure but one that another of them returns.
-#[doc(hidden)]
 pub fn keep_without_object(declared: &mut Declared) {
     let handles = handles(declared, Purpose::Search);
     let is_object = |of: &Type| {

@@ -108,7 +108,6 @@ impl Operation {
     }
 
     /// Whether it only says if the callback `g` runs.
-    #[doc(hidden)]
     #[must_use]
     pub fn awaits_callback(&self) -> bool {
         self.name == AWAIT

@@ -19,7 +19,6 @@ const LONG: &str = "c_of_another_length";
 const LONGEST: usize = 64;
 
 /// The strings that stand beside each function's name.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct Examples(Vec<Example>);
 

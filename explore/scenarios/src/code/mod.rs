@@ -8,16 +8,13 @@ pub mod interpreter;
 
 pub mod protocol;
 
-#[doc(hidden)]
 pub mod compiled;
 pub mod test;
 
 pub mod table;
 
-#[doc(hidden)]
 pub mod written;
 
-#[doc(hidden)]
 pub mod draft;
 
 pub use support::{SUPPORT_NAME, support};

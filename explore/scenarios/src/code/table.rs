@@ -16,7 +16,6 @@ pub fn table(api: &Api, finding: &Finding) -> Vec<String> {
 }
 
 /// The same for a difference between two versions.
-#[doc(hidden)]
 #[must_use]
 pub fn difference(api: &Api, difference: &Difference) -> Vec<String> {
     let expected = if difference.is_ordered { "without the patch the same order gives" } else { "sequential orders give" };

@@ -6,7 +6,6 @@ use super::difference::Difference;
 use crate::calls::OperationId;
 
 /// What a comparison looks at.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct Aim {
     /// The operations that run changed code.

@@ -89,7 +89,6 @@ impl<'a> Campaign<'a> {
     }
 
     /// Aims at a suspect, given the operations that reach it and those that reach its conflict.
-    #[doc(hidden)]
     pub fn aim_at(&mut self, [some, others]: &[BTreeSet<OperationId>; 2]) {
         // A function without an object that lacks the lock of its neighbors may have forgotten it.
         let is_added = |id: &&OperationId| {
@@ -137,7 +136,6 @@ impl<'a> Campaign<'a> {
     }
 
     /// Keeps a scenario that has run some code for the first time, or for the first time beside a conflict.
-    #[doc(hidden)]
     pub fn vary(&mut self, scenario: &Scenario) {
         if scenario.nested.is_none() && scenario.prefix.iter().chain(scenario.concurrent()).all(|call| call.object == 0) {
             self.corpus.push((0, scenario.clone()));

@@ -22,7 +22,6 @@ const CALIBRATED_AT: f64 = 0.1;
 const SEQUENCES_END_AT: f64 = 0.4;
 
 /// What a comparison has shown.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct Comparison {
     /// The legal scenarios on one thread.
@@ -54,7 +53,6 @@ struct Comparing<'a> {
 }
 
 /// `spent` gives the share of the budget that the runs of both versions have used. `None` if no object can be made.
-#[doc(hidden)]
 pub fn compare(api: &Api, aim: &Aim, seed: u64, [before, after]: [&mut dyn Version; 2], spent: &dyn Fn() -> f64) -> Option<Comparison> {
     let mut calibrated = Some(calibrate(api, before, &|| spent() > CALIBRATED_AT)).filter(|calibrated| !calibrated.makers.is_empty())?;
     let Calibrated { calls, writers, readers, .. } = &mut calibrated;

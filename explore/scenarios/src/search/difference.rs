@@ -16,14 +16,12 @@ use crate::scenario::{Lane, NAMES, Plan, REENTERS, Scenario};
 const THROWS: &str = "throws";
 
 /// One of two builds that are compared.
-#[doc(hidden)]
 pub trait Version: Engine {
     /// Sets whether a data race is a fault in later runs.
     fn count_races(&mut self, are_faults: bool);
 }
 
 /// What a scenario does only with the patch.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
     pub finding: Finding,

@@ -27,7 +27,6 @@ pub struct Finding {
 
 impl Finding {
     /// The finding of a scenario as it is. `None` unless the verdict is a failure.
-    #[doc(hidden)]
     #[must_use]
     pub fn of(api: &Api, scenario: Scenario, verdict: Verdict) -> Option<Self> {
         let Verdict::Failed { symptom, interrupted, expected } = verdict else { return None };

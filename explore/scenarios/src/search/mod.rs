@@ -26,8 +26,6 @@ mod comparison;
 
 mod campaign;
 
-mod compat;
-
 #[cfg(test)]
 mod tests;
 
@@ -36,7 +34,6 @@ pub use calibration::{Calibrated, calibrate};
 pub use campaign::{Campaign, Counts};
 pub use causes::{Cause, causes};
 pub use comparison::{Comparison, compare};
-pub use compat::regression;
 pub use difference::{Difference, Version};
 pub use engine::{Engine, Fault, Mode, Outcome, Pace, Run};
 pub use finding::{Finding, minimize};

@@ -113,7 +113,6 @@ pub fn set_ups(clients: &[&Client], subject: &Type, headers: &[String], language
 }
 
 /// The set-up of a module without an object: the calls of the library with which `main` begins, before it hands out code of its own.
-#[doc(hidden)]
 #[must_use]
 pub fn of_module(client: &Client, language: Language) -> Option<SetUp> {
     let read = read(client);

@@ -25,8 +25,8 @@ use crate::config::{Config, Reads};
 use crate::paper::evidence::meeting::Meetings;
 use crate::paper::facts::{Place, region, site_text};
 
-pub use super::pair::{Admission, AdmittedPair, refusal};
-pub use crate::paper::facts::{Facts, blocks, node_text};
+pub(crate) use super::pair::{Admission, AdmittedPair, refusal};
+pub(crate) use crate::paper::facts::{Facts, node_text};
 
 struct Group {
     evidence: PairEvidence,
@@ -37,7 +37,7 @@ struct Group {
 
 /// Sorts the observed pairs.
 #[must_use]
-pub fn admit(facts: &Facts<'_>, config: &Config) -> Admission {
+pub(crate) fn admit(facts: &Facts<'_>, config: &Config) -> Admission {
     let mut admission = Admission::default();
     let common = common_locks(facts);
     admission.shared = shared_variables(facts);

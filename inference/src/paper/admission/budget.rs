@@ -13,10 +13,10 @@ use predictor::ordered::Gather;
 use super::pair::{Admission, AdmittedPair};
 use crate::paper::facts::Facts;
 
-pub use crate::config::Budget;
+pub(crate) use crate::config::Budget;
 
 /// Refuses the pairs of variables that are over budget. Returns a line about each.
-pub fn enforce(facts: &Facts<'_>, budget: Budget, admission: &mut Admission) -> Vec<String> {
+pub(crate) fn enforce(facts: &Facts<'_>, budget: Budget, admission: &mut Admission) -> Vec<String> {
     let all: u64 = facts.evidence.sites.values().map(|site| site.seen).sum();
     let runs = u64::from(facts.evidence.runs.max(1));
     let costs = costs(facts, admission);

@@ -18,10 +18,10 @@ use super::pair::{Admission, AdmittedPair};
 use crate::paper::evidence::correlate::Correlated;
 use crate::paper::facts::{Facts, region};
 
-pub use crate::paper::evidence::observed::{Observed, observed};
+pub(crate) use crate::paper::evidence::observed::Observed;
 
 /// Gives the pairs of variables in a set that is in force to the set.
-pub fn gather(facts: &Facts<'_>, admission: &mut Admission) {
+pub(crate) fn gather(facts: &Facts<'_>, admission: &mut Admission) {
     for observed in facts.joint {
         let correlated = observed.correlated;
         if !admission.pairs.iter().any(|pair| pair.variable == correlated.variable) {
@@ -71,7 +71,7 @@ fn merge(pairs: &mut Vec<AdmittedPair>) {
 
 /// What a user must know about a set.
 #[must_use]
-pub fn finding(facts: &Facts<'_>, admission: &Admission, correlated: &Correlated) -> String {
+pub(crate) fn finding(facts: &Facts<'_>, admission: &Admission, correlated: &Correlated) -> String {
     let name = facts.variables.get(correlated.variable);
     let kept = admission.pairs.iter().filter(|pair| pair.variable == correlated.variable).count();
     let outcome = match kept {

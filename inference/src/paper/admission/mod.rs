@@ -1,8 +1,8 @@
 //! Decides which observed pairs get a lock.
 
-pub mod admit;
-pub mod budget;
-pub mod joint;
+pub(crate) mod admit;
+pub(crate) mod budget;
+pub(crate) mod joint;
 pub(crate) mod pair;
 pub(crate) mod spin;
-pub mod weaken;
+pub(crate) mod weaken;

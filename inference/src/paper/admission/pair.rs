@@ -95,7 +95,7 @@ impl Admission {
 
 /// A pair that gets no lock, for the report.
 #[must_use]
-pub fn refusal(facts: &Facts<'_>, variable: Option<VariableId>, (from, to): (String, String), seen: u64, why: &str) -> Refused {
+pub(crate) fn refusal(facts: &Facts<'_>, variable: Option<VariableId>, (from, to): (String, String), seen: u64, why: &str) -> Refused {
     let variable = variable.map_or_else(|| "?".to_owned(), |variable| facts.variables.get(variable).to_string());
-    Refused { why: why.to_owned(), variable, from, to, seen }
+    Refused { why: why.to_owned(), risk: None, variable, from, to, seen }
 }

@@ -18,7 +18,7 @@ use crate::paper::facts::{Facts, Place};
 
 /// Which of these observed pairs become READ.
 #[must_use]
-pub fn weakened(facts: &Facts<'_>, writing: &mut Touching<'_>, observed: &BTreeMap<Place, Atomicity>) -> BTreeSet<Place> {
+pub(crate) fn weakened(facts: &Facts<'_>, writing: &mut Touching<'_>, observed: &BTreeMap<Place, Atomicity>) -> BTreeSet<Place> {
     let exclusive = || observed.iter().filter(|(_, atomicity)| **atomicity == Atomicity::Exclusive).map(|(place, _)| *place);
     let mut found = BTreeSet::new();
     // Where something of the variable was written that nobody else has seen yet.

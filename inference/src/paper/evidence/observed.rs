@@ -21,7 +21,7 @@ pub struct Observed<'a> {
 
 /// What was seen of each set.
 #[must_use]
-pub fn observed<'a>(evidence: &'a Evidence, variables: &Variables, correlated: &'a [Correlated]) -> Vec<Observed<'a>> {
+pub(crate) fn observed<'a>(evidence: &'a Evidence, variables: &Variables, correlated: &'a [Correlated]) -> Vec<Observed<'a>> {
     correlated.iter().map(|correlated| Observed { correlated, pairs: pairs_of(evidence, variables, correlated) }).collect()
 }
 

@@ -4,9 +4,8 @@
 //! accepts a plan with or without them. Not here: savings built into the placement rules, such as that an access within a region takes no
 //! lock of its own.
 
-pub mod lift;
+pub(crate) mod lift;
 mod savings;
 pub(crate) mod sequence;
 
-pub use crate::config::{Optimization, Optimizations, UnknownOptimization};
-pub use savings::{Counts, savings};
+pub(crate) use savings::{Counts, savings};

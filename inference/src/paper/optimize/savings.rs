@@ -13,7 +13,7 @@ use crate::paper::placement::Placements;
 
 /// How often nodes ran in all profiled runs, as far as accesses and the ends of pairs tell.
 #[derive(Clone, Debug, Default)]
-pub struct Counts {
+pub(crate) struct Counts {
     by_site: BTreeMap<SiteKey, u64>,
     /// How many runs.
     pub runs: u64,
@@ -22,7 +22,7 @@ pub struct Counts {
 impl Counts {
     /// Collects them.
     #[must_use]
-    pub fn of(evidence: &Evidence) -> Self {
+    pub(crate) fn of(evidence: &Evidence) -> Self {
         let mut by_site: BTreeMap<SiteKey, u64> = evidence.sites.iter().map(|(&site, known)| (site, known.seen)).gather();
         for (pair, (known, _)) in &evidence.pairs {
             for end in [pair.head, pair.tail] {
@@ -35,14 +35,14 @@ impl Counts {
 
     /// How often a node ran; `None` if nothing tells.
     #[must_use]
-    pub fn of_node(&self, program: &Program, function: FunctionId, node: NodeId) -> Option<u64> {
+    pub(crate) fn of_node(&self, program: &Program, function: FunctionId, node: NodeId) -> Option<u64> {
         program.function(function).node(node).site.and_then(|site| self.by_site.get(&site)).copied()
     }
 }
 
 /// What the first two saved in the placements as they are.
 #[must_use]
-pub fn savings(program: &Program, counts: &Counts, placements: &Placements) -> Vec<Saving> {
+pub(crate) fn savings(program: &Program, counts: &Counts, placements: &Placements) -> Vec<Saving> {
     let mut releases = Saving { optimization: Optimization::Releases.to_string(), operations: 0, executions: 0 };
     let mut acquisitions = Saving { optimization: Optimization::Acquisitions.to_string(), operations: 0, executions: 0 };
     for (&(_, function), placement) in &placements.spots {

@@ -16,14 +16,14 @@ use crate::paper::facts::Facts;
 
 /// How often sites ran in a profiled run, as far as accesses and the ends of pairs tell.
 #[derive(Clone, Debug, Default)]
-pub struct Heat {
+pub(crate) struct Heat {
     by_site: BTreeMap<SiteKey, u64>,
 }
 
 impl Heat {
     /// Collects it.
     #[must_use]
-    pub fn of(evidence: &Evidence) -> Self {
+    pub(crate) fn of(evidence: &Evidence) -> Self {
         let runs = u64::from(evidence.runs.max(1));
         let mut by_site: BTreeMap<SiteKey, u64> = evidence.sites.iter().map(|(&site, known)| (site, known.seen / runs)).gather();
         for (pair, (known, _)) in &evidence.pairs {
@@ -45,7 +45,7 @@ impl Heat {
 
 /// The place of every variable of `tangles` in the order.
 #[must_use]
-pub fn rank(facts: &Facts<'_>, heat: &Heat, tangles: &[Tangle], graph: &OrderGraph) -> Rank {
+pub(crate) fn rank(facts: &Facts<'_>, heat: &Heat, tangles: &[Tangle], graph: &OrderGraph) -> Rank {
     let mut weights: BTreeMap<(VariableId, VariableId), i64> = BTreeMap::new();
     for (edge, witnesses) in &graph.edges {
         if let (LockKey::Injected(held), LockKey::Injected(acquired)) = (edge.held, edge.acquired) {

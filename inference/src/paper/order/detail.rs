@@ -22,7 +22,7 @@ const MOST_EDGES: usize = 400_000;
 
 /// What `Order::detail` found.
 #[derive(Clone, Debug)]
-pub enum Detail {
+pub(crate) enum Detail {
     /// All edges.
     Graph(OrderGraph),
     /// There are too many.
@@ -30,7 +30,7 @@ pub enum Detail {
 }
 
 /// For each injected lock, by function and node: how many other locks may be taken there while it is held.
-pub type Spans = BTreeMap<Spot, BTreeMap<NodeId, usize>>;
+pub(crate) type Spans = BTreeMap<Spot, BTreeMap<NodeId, usize>>;
 
 /// The locks of the tangles in a row.
 struct Row<'a> {
@@ -152,7 +152,7 @@ impl Modes<'_> {
 impl Order<'_> {
     /// The edges between the locks of each of the tangles.
     #[must_use]
-    pub fn detail(&self, placements: &Placements, rank: Option<&Rank>, tangles: &[Tangle]) -> Detail {
+    pub(crate) fn detail(&self, placements: &Placements, rank: Option<&Rank>, tangles: &[Tangle]) -> Detail {
         let row = Row::of(tangles, placements);
         let together = |a: LockKey, b: LockKey| row.tangle_of.get(&a).is_some_and(|t| row.tangle_of.get(&b) == Some(t));
         let mut found: Vec<(Edge, Witness)> = Vec::new();

@@ -55,7 +55,7 @@ pub struct OrderGraph {
 
 /// What the graph is made from.
 #[derive(Clone, Copy, Debug)]
-pub struct OrderFacts<'a> {
+pub(crate) struct OrderFacts<'a> {
     /// The program.
     pub program: &'a Program,
     /// The call graph.
@@ -71,7 +71,7 @@ pub struct OrderFacts<'a> {
 impl<'a> OrderFacts<'a> {
     /// The calls during which a lock that is held before stays held.
     #[must_use]
-    pub fn calls_under(&self, held: LockKey) -> &'a Calls {
+    pub(crate) fn calls_under(&self, held: LockKey) -> &'a Calls {
         match held {
             LockKey::Injected(_) => self.going_on,
             LockKey::Program(_) => self.calls,
@@ -81,7 +81,7 @@ impl<'a> OrderFacts<'a> {
 
 /// One lock held, with where it was taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Origin {
+pub(crate) struct Origin {
     /// Which.
     pub lock: LockKey,
     /// Where.
@@ -89,7 +89,7 @@ pub struct Origin {
 }
 
 /// The places of injected locks in their total order.
-pub type Rank = BTreeMap<VariableId, u32>;
+pub(crate) type Rank = BTreeMap<VariableId, u32>;
 
 impl OrderGraph {
     pub(super) fn new(mut found: Vec<(Edge, Witness)>) -> Self {

@@ -146,7 +146,12 @@ fn holds(placement: &Placement, at: NodeId, moment: Moment) -> Option<&Holds> {
 
 /// The nodes at which control may arrive with `origin` held.
 #[must_use]
-pub fn region(facts: &OrderFacts<'_>, function: FunctionId, injected: &BTreeMap<VariableId, &Placement>, origin: &Origin) -> Set<NodeId> {
+pub(crate) fn region(
+    facts: &OrderFacts<'_>,
+    function: FunctionId,
+    injected: &BTreeMap<VariableId, &Placement>,
+    origin: &Origin,
+) -> Set<NodeId> {
     match &origin.lock {
         LockKey::Injected(variable) => {
             let arriving = injected.get(variable).into_iter().flat_map(|placement| &placement.arriving);

@@ -25,12 +25,12 @@ mod choose;
 mod detail;
 mod skeleton;
 
-pub mod hoist;
-pub mod program_cycle;
+pub(crate) mod hoist;
+pub(crate) mod program_cycle;
 
-pub use choose::{Heat, rank};
-pub use detail::{Detail, Spans};
-pub use graph::{Edge, LockKey, OrderFacts, OrderGraph, Origin, Rank, Witness};
-pub use local::region;
-pub use skeleton::Tangle;
-pub use state::Order;
+pub(crate) use choose::{Heat, rank};
+pub(crate) use detail::{Detail, Spans};
+pub(crate) use graph::{Edge, LockKey, OrderFacts, OrderGraph, Origin, Rank, Witness};
+pub(crate) use local::region;
+pub(crate) use skeleton::Tangle;
+pub(crate) use state::Order;

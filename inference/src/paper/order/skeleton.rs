@@ -18,20 +18,20 @@ use crate::paper::placement::Placements;
 
 /// Locks that are on common cycles of the skeleton, sorted: one alone, if it is on none.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Tangle {
+pub(crate) struct Tangle {
     /// The locks.
     pub locks: Vec<LockKey>,
 }
 
 impl Tangle {
     /// The injected ones.
-    pub fn variables(&self) -> impl Iterator<Item = VariableId> + '_ {
+    pub(crate) fn variables(&self) -> impl Iterator<Item = VariableId> + '_ {
         self.locks.iter().filter_map(|lock| if let LockKey::Injected(variable) = lock { Some(*variable) } else { None })
     }
 
     /// Whether its locks may wait for each other, as far as the skeleton tells.
     #[must_use]
-    pub fn is_cyclic(&self) -> bool {
+    pub(crate) fn is_cyclic(&self) -> bool {
         self.locks.len() > 1
     }
 }
@@ -77,7 +77,7 @@ impl Order<'_> {
     /// All locks, tangle by tangle, those before others that are taken while they are held; ties go to the smaller ids. Where one node
     /// acquires several locks, they count as taken in the order of `rank`, if there is one yet.
     #[must_use]
-    pub fn tangles(&self, placements: &Placements, rank: Option<&Rank>) -> Vec<Tangle> {
+    pub(crate) fn tangles(&self, placements: &Placements, rank: Option<&Rank>) -> Vec<Tangle> {
         let calls = self.facts.calls;
         let variables = placements.spots.keys().next_back().map_or(0, |(variable, _)| variable.index() + 1);
         let going_on = self.facts.going_on;

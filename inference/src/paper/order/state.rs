@@ -13,7 +13,7 @@ use crate::paper::placement::Placements;
 
 /// What every function holds and takes, kept up to date while placements change.
 #[derive(Clone, Debug)]
-pub struct Order<'a> {
+pub(crate) struct Order<'a> {
     pub(super) facts: &'a OrderFacts<'a>,
     /// By `FunctionId`.
     pub(super) locals: Vec<Takes>,
@@ -24,7 +24,7 @@ pub struct Order<'a> {
 impl<'a> Order<'a> {
     /// Looks at all functions.
     #[must_use]
-    pub fn of(facts: &'a OrderFacts<'a>, placements: &Placements) -> Self {
+    pub(crate) fn of(facts: &'a OrderFacts<'a>, placements: &Placements) -> Self {
         let mut takers: BTreeMap<ProgramLockId, Vec<(FunctionId, Mode)>> = BTreeMap::new();
         for (f, steps) in facts.locks.steps.iter().enumerate() {
             for step in steps.values().flatten() {
@@ -40,12 +40,12 @@ impl<'a> Order<'a> {
 
     /// What it was made from.
     #[must_use]
-    pub fn facts(&self) -> &'a OrderFacts<'a> {
+    pub(crate) fn facts(&self) -> &'a OrderFacts<'a> {
         self.facts
     }
 
     /// Looks at functions again, since their placements have changed.
-    pub fn look_at(&mut self, placements: &Placements, functions: &BTreeSet<FunctionId>) {
+    pub(crate) fn look_at(&mut self, placements: &Placements, functions: &BTreeSet<FunctionId>) {
         let mut injected: BTreeMap<FunctionId, BTreeMap<VariableId, _>> = BTreeMap::new();
         for (&(variable, function), placement) in placements.spots.iter().filter(|((_, function), _)| functions.contains(function)) {
             injected.entry(function).or_default().insert(variable, placement);

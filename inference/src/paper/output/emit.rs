@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use model::ids::{FunctionId, LockId, NodeId, VariableId};
 use model::pair::Mode;
-use model::plan::{Action, Lock, PLAN_SCHEMA, Plan, PlannedPair};
+use model::plan::{Action, Key, Lock, PAPER_SCHEMA, Pair, Plan, Tier};
 use predictor::ordered::Arrange;
 
 use crate::paper::admission::pair::{Admission, AdmittedPair};
@@ -15,7 +15,7 @@ use crate::place::operation::Placement;
 
 /// Writes the plan. `order` lists the variables that get a lock, in lock order.
 #[must_use]
-pub fn plan(facts: &Facts<'_>, admission: &Admission, placements: &Placements, order: &[VariableId], build: &str) -> Plan {
+pub(crate) fn plan(facts: &Facts<'_>, admission: &Admission, placements: &Placements, order: &[VariableId], build: &str) -> Plan {
     let mut labels = Labels::default();
     let mut pairs: BTreeMap<VariableId, Vec<&AdmittedPair>> = BTreeMap::new();
     for pair in &admission.pairs {
@@ -33,28 +33,19 @@ pub fn plan(facts: &Facts<'_>, admission: &Admission, placements: &Placements, o
             }
             operations.arrange_by(Ord::cmp);
             Lock {
-                id: LockId::new(l),
-                enabled: true,
                 variable: facts.variables.get(variable).to_string(),
                 cost,
                 pairs: pairs.get(&variable).into_iter().flatten().map(|pair| planned(facts, pair)).collect(),
                 operations,
+                ..Lock::empty(LockId::new(l), Key::Type)
             }
         })
         .collect();
-    Plan {
-        schema: PLAN_SCHEMA,
-        build: build.to_owned(),
-        blocking: Vec::new(),
-        endings: Vec::new(),
-        locks,
-        refused: admission.refused.clone(),
-        savings: Vec::new(),
-    }
+    Plan { schema: PAPER_SCHEMA, build: build.to_owned(), locks, refused: admission.refused.clone(), ..Plan::default() }
 }
 
-fn planned(facts: &Facts<'_>, pair: &AdmittedPair) -> PlannedPair {
-    PlannedPair {
+fn planned(facts: &Facts<'_>, pair: &AdmittedPair) -> Pair {
+    Pair {
         function: facts.program.function(pair.function).key,
         head: pair.head,
         tail: pair.tail,
@@ -66,6 +57,9 @@ fn planned(facts: &Facts<'_>, pair: &AdmittedPair) -> PlannedPair {
         from: node_text(facts, pair.function, pair.head),
         to: node_text(facts, pair.function, pair.tail),
         except: pair.except.clone(),
+        tier: Tier::Certified,
+        risk: None,
+        ends_at: Vec::new(),
     }
 }
 
@@ -79,7 +73,7 @@ fn cost_of(facts: &Facts<'_>, function: FunctionId, placement: &Placement) -> u6
 
 /// How many operations of each kind a plan has.
 #[must_use]
-pub fn count(plan: &Plan) -> BTreeMap<&'static str, u64> {
+pub(crate) fn count(plan: &Plan) -> BTreeMap<&'static str, u64> {
     let mut counts = BTreeMap::new();
     for operation in plan.locks.iter().flat_map(|lock| &lock.operations) {
         let kind = match operation.action {

@@ -1,4 +1,4 @@
 //! Turns placed locks into a plan and its statistics.
 
-pub mod emit;
-pub mod statistics;
+pub(crate) mod emit;
+pub(crate) mod statistics;

@@ -15,9 +15,9 @@ use crate::paper::facts::Facts;
 use crate::paper::resolve::Resolution;
 
 /// The row that counts the places where a lock is acquired.
-pub const REGIONS: &str = "regions";
+pub(crate) const REGIONS: &str = "regions";
 /// The row with the mean number of nodes that may run between an acquisition and the release of its hold.
-pub const MEAN_REGION: &str = "mean length of a region, in nodes";
+pub(crate) const MEAN_REGION: &str = "mean length of a region, in nodes";
 
 const OPERATIONS: [&str; 5] = ["acquire R", "acquire U", "acquire X", "degrade", "release"];
 

@@ -4,4 +4,4 @@ pub(crate) mod held_loops;
 mod pairs;
 mod placements;
 
-pub use placements::{Placements, Spot, constraints, place_all, remove};
+pub(crate) use placements::{Placements, Spot, constraints, place_all, remove};

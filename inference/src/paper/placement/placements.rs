@@ -19,7 +19,7 @@ use crate::place::constraint::Constraints;
 use crate::place::operation::{BetweenWrites, Demand, Placement, place};
 
 /// One variable in one function.
-pub type Spot = (VariableId, FunctionId);
+pub(crate) type Spot = (VariableId, FunctionId);
 
 /// The lock placement of a whole program.
 #[derive(Clone, Debug, Default)]
@@ -54,7 +54,7 @@ impl Placements {
 
 /// The constraints of the admitted pairs.
 #[must_use]
-pub fn constraints(pairs: &[AdmittedPair]) -> BTreeMap<Spot, Constraints> {
+pub(crate) fn constraints(pairs: &[AdmittedPair]) -> BTreeMap<Spot, Constraints> {
     let mut all: BTreeMap<Spot, Constraints> = BTreeMap::new();
     for pair in pairs {
         let spot = (pair.variable, pair.function);
@@ -64,14 +64,14 @@ pub fn constraints(pairs: &[AdmittedPair]) -> BTreeMap<Spot, Constraints> {
 }
 
 /// Removes everything about one variable; returns in which functions there was something.
-pub fn remove<T>(spots: &mut BTreeMap<Spot, T>, variable: VariableId) -> Vec<FunctionId> {
+pub(crate) fn remove<T>(spots: &mut BTreeMap<Spot, T>, variable: VariableId) -> Vec<FunctionId> {
     let keys: Vec<Spot> = spots.range((variable, FunctionId(0))..=(variable, FunctionId(u32::MAX))).map(|(&spot, _)| spot).collect();
     keys.iter().for_each(|spot| drop(spots.remove(spot)));
     keys.into_iter().map(|(_, function)| function).collect()
 }
 
 /// Places all operations of `changed` spots anew, and of those that this makes upgraded; the others stay as they are.
-pub fn place_all(
+pub(crate) fn place_all(
     flows: &[Flow],
     calls: &Calls,
     placements: &mut Placements,

@@ -23,7 +23,6 @@ use crate::regions::loops::Loops;
 
 /// One function that lacks the mutex of some data, or splits a critical section. It need not be wrong.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Suspect {
     /// The global or field that it uses without the mutex, with its name in the source. `None` for a split section.
     pub data: Option<(Place, String)>,

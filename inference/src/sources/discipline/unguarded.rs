@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
 use model::evidence::Evidence;
-use model::hardening::Class;
 use model::ids::FunctionId;
+use model::plan::Class;
 use predictor::ordered::Gather;
 
 use super::extent::{extent, search, sections_around, shared_by, up_to_locks};

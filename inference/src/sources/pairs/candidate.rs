@@ -6,8 +6,8 @@ use model::evidence::Evidence;
 use model::external::{Blocking, SyncOp};
 use model::ids::{NodeId, SiteKey, VariableId};
 use model::operation::Effect;
+use model::plan::{Key, Risk};
 use model::profile::LockName;
-use model::repair::{Key, Risk};
 use predictor::ordered::Gather;
 
 use crate::base::sets::Set;

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::Blocking;
 use model::ids::VariableId;
-use model::plan::confidence;
-use model::repair::Risk;
+use model::plan::{Risk, confidence};
 use predictor::ordered::{Arrange, Gather};
 
 use super::candidate::{Candidate, Unit};

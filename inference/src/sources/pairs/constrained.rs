@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::constraint::{self, Constraint};
-use model::repair::Risk;
+use model::plan::Risk;
 use predictor::ordered::{Gather, set_of};
 
 use super::candidate::{Candidate, Unit};

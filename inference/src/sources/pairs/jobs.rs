@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use model::external::{Blocking, is_quick};
 use model::operation::is_standard_library;
-use model::repair::Risk;
+use model::plan::Risk;
 
 use super::candidate::{Candidate, Unit};
 use crate::context::Context;

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{NodeId, VariableId};
 use model::operation::Effect;
-use model::repair::Risk;
+use model::plan::Risk;
 use predictor::ordered::Arrange;
 
 use super::candidate::{Candidate, Unit};

@@ -3,7 +3,7 @@
 use model::constraint::Constraint;
 use model::evidence::Evidence;
 use model::ids::VariableId;
-use model::repair::Risk;
+use model::plan::Risk;
 use predictor::ordered::Gather;
 
 use super::candidate::{Candidate, Unit};

@@ -4,7 +4,7 @@
 
 use model::constraint::{Constraint, Region};
 use model::operation::Effect;
-use model::repair::Risk;
+use model::plan::Risk;
 
 use super::candidate::{Candidate, Unit};
 use super::jobs::open_ended;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::observation::Outcome;
-use model::repair::Risk;
+use model::plan::Risk;
 use predictor::ordered::{Arrange, Gather};
 
 use super::candidate::{Candidate, Unit};

@@ -1,7 +1,6 @@
 //! The yes-or-no columns of the table of library calls.
 
 /// A fact about a library function.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Attribute {
     /// Returns soon. Implies `NoThread`, and `Stateless` unless it is `Random`.

@@ -86,7 +86,6 @@ pub struct Range {
 }
 
 /// One effect of a call on pointers. Numbers are those of arguments.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PointerEffect {
     /// It returns an argument, or what lies in the same object.

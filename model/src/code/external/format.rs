@@ -37,7 +37,6 @@ pub fn is_plain(format: &[u8], rw: Rw) -> bool {
 }
 
 /// Whether a format is valid and has only conversions of the C library, so that it calls no handler that the program has registered.
-#[doc(hidden)]
 #[must_use]
 pub fn is_standard(format: &[u8], rw: Rw) -> bool {
     let is_known = |letter| b"diouxXeEfFgGaAcspnm%".contains(&letter) || letter == b'[' && rw != Rw::Read;

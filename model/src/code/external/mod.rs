@@ -14,21 +14,16 @@ pub mod format;
 
 mod tables;
 
-#[doc(hidden)]
 pub use attribute::Attribute;
-#[doc(hidden)]
 pub use effect::PointerEffect;
 pub use effect::{Blocking, External, Length, Range, SyncOp};
 pub use symbol::plain;
 pub use tables::conduct::{
     Unseen, ends_the_process, is_of_libraries, is_quick, may_throw, raw_call_waits, sets_signal_handler, starts_no_thread, unseen,
 };
-#[doc(hidden)]
 pub use tables::conduct::{changes_a_string, serves_a_container};
 pub use tables::effects::{gives_back, lookup};
-#[doc(hidden)]
 pub use tables::effects::{has, has_any, is_listed, mutex_operation, names_with, pointer_effects};
-#[doc(hidden)]
 pub use tables::mutexes;
 pub use tables::{formatted, handed, kept};
 

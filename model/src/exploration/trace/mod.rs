@@ -8,9 +8,6 @@ mod record;
 
 mod format;
 
-mod entry;
-
-pub use entry::{ENTRY, Entry};
 pub use format::{BLOCK, Summary, TRACE, mix, read, write};
 pub use record::{Kind, Operation, Record};
 

@@ -29,7 +29,6 @@ pub struct Operation {
 
 /// One entry of a trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Record {
     /// An operation was performed.
     Done(Operation),
@@ -52,7 +51,6 @@ pub enum Record {
     /// The last operation began this step of the schedule, counted from 1. Only in a full trace.
     Step(u32),
     /// Only in the traces of overlapped calls, which are not stored.
-    #[doc(hidden)]
     Mark(ThreadId, Mark),
 }
 

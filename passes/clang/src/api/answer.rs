@@ -17,7 +17,6 @@ pub fn answer(question: &Question) -> Result<Answer, ClangError> {
 }
 
 /// The same with what only atomfix itself reads.
-#[doc(hidden)]
 pub fn answer_in_detail(question: &Question) -> Result<(Answer, Details), ClangError> {
     let clang = Clang::new().map_err(ClangError::Load)?;
     let index = Index::new(&clang, false, false);

@@ -2,8 +2,7 @@
 
 use std::collections::HashSet;
 
-use model::hardening::{Class, Hardening, Mechanism};
-use model::repair::{Key, Lock, Repair};
+use model::plan::{Class, Key, Lock, Mechanism, Plan};
 
 use super::proof::prove;
 use crate::PassError;
@@ -19,10 +18,10 @@ pub(crate) struct Copies<'m>(Vec<(Value<'m>, Vec<Function<'m>>)>);
 
 impl<'m> Copies<'m> {
     /// Comes before anything is inserted.
-    pub(crate) fn of(module: Module<'m>, bodies: &[Body<'m>], plan: &Hardening) -> Result<Self, PassError> {
+    pub(crate) fn of(module: Module<'m>, bodies: &[Body<'m>], plan: &Plan) -> Result<Self, PassError> {
         let mut all = Self::default();
         for lock in copying(plan) {
-            let own = variables(module, bodies, plan, lock).map_err(|why| PassError::Internal { what: format!("{}: {why}", lock.id) })?;
+            let own = variables(module, bodies, lock).map_err(|why| PassError::Internal { what: format!("{}: {why}", lock.id) })?;
             all.0.extend(own.0);
         }
         Ok(all)
@@ -38,27 +37,22 @@ impl<'m> Copies<'m> {
     }
 }
 
-fn copying(plan: &Hardening) -> impl Iterator<Item = &Lock> {
-    plan.locks.iter().filter(|lock| lock.enabled && plan.mechanism(lock.id) == Mechanism::Copies)
+fn copying(plan: &Plan) -> impl Iterator<Item = &Lock> {
+    plan.locks.iter().filter(|lock| lock.enabled && lock.mechanism == Mechanism::Copies)
 }
 
-/// The locks to inject beside these, if a plan has any.
-pub(crate) fn beside_copies(locks: &Repair, plan: &Hardening) -> Option<Repair> {
+/// The locks to inject beside a plan's copies, if it has any.
+pub(crate) fn beside_copies(plan: &Plan) -> Option<Plan> {
     copying(plan).next()?;
-    let mut others = locks.clone();
-    others.locks.retain(|lock| plan.mechanism(lock.id) != Mechanism::Copies);
+    let mut others = plan.clone();
+    others.locks.retain(|lock| lock.mechanism != Mechanism::Copies);
     Some(others)
 }
 
 /// Those of a lock's variables that this module defines, or why they cannot be copied.
-pub(in crate::inject) fn variables<'m>(
-    module: Module<'m>,
-    bodies: &[Body<'m>],
-    plan: &Hardening,
-    lock: &Lock,
-) -> Result<Copies<'m>, String> {
-    let (names, source) = (plan.copied(lock.id), module.source_name());
-    if names.is_empty() || lock.by != Key::Type || plan.class(lock.id) != Class::Repair {
+pub(in crate::inject) fn variables<'m>(module: Module<'m>, bodies: &[Body<'m>], lock: &Lock) -> Result<Copies<'m>, String> {
+    let (names, source) = (lock.copies(), module.source_name());
+    if names.is_empty() || lock.by != Key::Type || lock.class != Class::Repair {
         return Err("that needs a repair with one global lock, which lists its variables as `copied`".to_owned());
     }
     let (places, mut found) = (Places::new(module, source.clone()), Vec::new());

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use model::abi;
 use model::budget::Pending;
-use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
+use model::plan::Plan;
 
 use super::check::{Merge, is_bounded};
 use super::gap::{Gap, are_only_way_in, calls_from, is_lock, is_unlock, suffice};
@@ -31,9 +31,9 @@ const SIMPLIFY: &str = "sroa,early-cse,simplifycfg,sroa,early-cse";
 pub(crate) fn merge_sections<'m>(
     module: Module<'m>,
     functions: &BTreeMap<FunctionKey, Function<'m>>,
-    plan: &Hardening,
+    plan: &Plan,
 ) -> Result<(), PassError> {
-    for lock in plan.locks.iter().filter(|lock| joins_sections(plan, lock)) {
+    for lock in plan.locks.iter().filter(|lock| joins_sections(lock)) {
         let (address, keys) = (address_of(module, lock.id), lock.operations.iter().map(|one| one.function).collect::<BTreeSet<_>>());
         for &function in keys.iter().filter_map(|key| functions.get(key)) {
             if function.is_coroutine() || function.calls_returning_twice() || !inline_unlocks(function, address) {
@@ -97,7 +97,7 @@ fn inline_unlocks<'m>(function: Function<'m>, lock: Value<'m>) -> bool {
     has_unlock
 }
 
-fn defer<'m>(module: Module<'m>, function: Function<'m>, gaps: &[Gap<'m>], (plan, lock): (&Hardening, LockId)) {
+fn defer<'m>(module: Module<'m>, function: Function<'m>, gaps: &[Gap<'m>], (plan, lock): (&Plan, LockId)) {
     let (builder, null) = (&Builder::new(module, function), module.zero(module.pointer()));
     let unknown = module.zero(module.integer(32));
     // One local for each function that unlocks, since an exit calls it.

@@ -1,8 +1,8 @@
 //! Where hardened code finds a precaution's watch record, and its tests of that.
 
 use model::evidence::Evidence;
-use model::hardening::Hardening;
 use model::ids::LockId;
+use model::plan::Plan;
 use model::watch;
 
 use crate::inject::switches::byte;
@@ -10,13 +10,13 @@ use crate::inject::table::count;
 use crate::llvm::{Builder, Module, Ordering, Value};
 
 /// The record's place in the table, if the lock is watched.
-pub(in crate::inject) fn record_of(plan: &Hardening, lock: LockId) -> Option<usize> {
+pub(in crate::inject) fn record_of(plan: &Plan, lock: LockId) -> Option<usize> {
     plan.watched().position(|one| one.id == lock).map(|number| watch::record(number, count(plan) as usize))
 }
 
 /// Whether a newcomer switches the paused lock on. That costs its idle code a test, so the lock must stand for a known fault.
-pub(super) fn is_visited(plan: &Hardening, lock: LockId) -> bool {
-    plan.evidence(lock).any(|evidence| evidence < Evidence::Race)
+pub(super) fn is_visited(plan: &Plan, lock: LockId) -> bool {
+    plan.lock(lock).is_some_and(|lock| lock.evidence.iter().any(|&evidence| evidence < Evidence::Race))
 }
 
 /// Builds the test whether a byte of the table is set.

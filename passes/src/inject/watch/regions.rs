@@ -8,10 +8,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use model::abi::{self, Hook};
 use model::budget::METERED;
 use model::evidence::Evidence;
-use model::hardening::Hardening;
 use model::ids::{FunctionKey, LockId};
 use model::pair::Mode;
-use model::repair::{self, Key};
+use model::plan::{self, Key, Plan};
 use model::watch::{self, BY_OBJECT, IN_REGIONS, KNOWN, LEAVES, LISTED, SHARED, STATIC};
 
 use super::notes::{Copies, Noting, OWN, SUFFIX, is_local};
@@ -35,27 +34,27 @@ struct Lock {
 }
 
 /// Which races promote a lock. One on other data must not, if the lock stands for no known fault or cannot prevent it.
-fn evidence(plan: &Hardening, repair::Lock { id, by, .. }: &repair::Lock) -> u32 {
+fn evidence(plan: &Plan, plan::Lock { id, by, evidence, .. }: &plan::Lock) -> u32 {
     let kind = match by {
         Key::Object => BY_OBJECT,
-        Key::Type if plan.evidence(*id).eq([Evidence::Break]) => IN_REGIONS,
+        Key::Type if evidence.iter().eq([&Evidence::Break]) => IN_REGIONS,
         _ => 0,
     };
     // A container, or a buffer of the C library, is accessed only by callees.
-    let listed = if plan.evidence(*id).any(|evidence| evidence == Evidence::StaticState) { LISTED | STATIC } else { LISTED };
+    let listed = if evidence.contains(&Evidence::StaticState) { LISTED | STATIC } else { LISTED };
     kind | if is_visited(plan, *id) { 0 } else { listed }
 }
 
 struct Unit<'a, 'm> {
     module: Module<'m>,
-    plan: &'a Hardening,
+    plan: &'a Plan,
     /// By their address.
     locks: HashMap<Value<'m>, Lock>,
     copies: Copies<'a, 'm>,
 }
 
 /// Does that to a hardened unit, and removes its tags. Returns how many functions it has copied or changed.
-pub(crate) fn add_watches(module: Module<'_>, plan: &Hardening, watched: &Watched) -> Result<usize, PassError> {
+pub(crate) fn add_watches(module: Module<'_>, plan: &Plan, watched: &Watched) -> Result<usize, PassError> {
     let mut local = HashMap::new();
     for function in watched.copied.iter().filter_map(|name| module.function(name)) {
         let Some(copy) = named_copy(function) else { continue };
@@ -77,7 +76,7 @@ pub(crate) fn add_watches(module: Module<'_>, plan: &Hardening, watched: &Watche
     for (name, target) in &watched.targets {
         module.function(name).into_iter().for_each(|function| export(function, &target.symbol()));
     }
-    let lock = |own @ &repair::Lock { id, .. }| {
+    let lock = |own @ &plan::Lock { id, .. }| {
         let lock = Lock { id, record: record_of(plan, id)?, evidence: evidence(plan, own) };
         Some((address_of(module, id), lock))
     };

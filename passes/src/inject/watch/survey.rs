@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use model::hardening::Hardening;
 use model::ids::{FunctionKey, NodeId};
+use model::plan::Plan;
 use model::watch::LISTED;
 use outline::Linkage;
 
@@ -107,7 +107,7 @@ pub(crate) struct Watched {
 
 impl Survey {
     /// Tags a unit's nodes. Comes before anything is inserted.
-    pub(crate) fn of<'m>(module: Module<'m>, bodies: &[Body<'m>], planned: &[PlannedBody], plan: &Hardening) -> Self {
+    pub(crate) fn of<'m>(module: Module<'m>, bodies: &[Body<'m>], planned: &[PlannedBody], plan: &Plan) -> Self {
         let mut survey = Self::default();
         let watched: BTreeSet<_> = plan.watched().map(|lock| lock.id).collect();
         if watched.is_empty() {

@@ -297,7 +297,6 @@ impl Operation {
 }
 
 /// `List::Node` for `List<int>::Node`, as [`Field::record`] has it.
-#[doc(hidden)]
 #[must_use]
 pub fn without_arguments(name: &str) -> String {
     let mut depth = 0_usize;

@@ -50,7 +50,6 @@ impl<'u> Judge<'u> {
     }
 
     /// The same, by how certain each is.
-    #[doc(hidden)]
     #[must_use]
     pub fn findings(&self) -> Findings {
         let mut findings = Findings::default();
@@ -89,28 +88,24 @@ impl<'u> Judge<'u> {
     }
 
     /// The lines with code that the patch inserts or changes, sorted.
-    #[doc(hidden)]
     #[must_use]
     pub fn changed(&self) -> Vec<Changed> {
         extent::changed(&self.compared)
     }
 
     /// The functions that the patch changes, and the other users of their data.
-    #[doc(hidden)]
     #[must_use]
     pub fn concerned(&self) -> Concerned {
         extent::concerned(&self.compared)
     }
 
     /// The code that the patch's locking depends on.
-    #[doc(hidden)]
     #[must_use]
     pub fn locking(&self) -> Locking {
         locking(&self.compared)
     }
 
     /// A few unpatched functions that look like a patched one as it was before, the closest first.
-    #[doc(hidden)]
     #[must_use]
     pub fn lookalikes(&self) -> Vec<Line> {
         extent::lookalikes(&self.compared)

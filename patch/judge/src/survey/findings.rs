@@ -20,7 +20,6 @@ pub type Runs<'r> = &'r dyn Fn(&str, &str, [u32; 2]) -> Option<State>;
 /// What coverage counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum PointKind {
     /// The start of a critical section.
     Section,
@@ -32,7 +31,6 @@ pub enum PointKind {
 
 /// One of those in a file. The instances of a template or an inline function count once, with their best state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Point {
     /// Counted from 1.
     pub line: u32,
@@ -47,7 +45,6 @@ pub struct Point {
 /// Why code is suspect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum SuspectKind {
     /// A mutex is released and taken again, for nothing or between a check and its use.
     SplitSection,
@@ -61,7 +58,6 @@ pub enum SuspectKind {
 
 /// Some lines of a function, and how a client gets there.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Place {
     /// With its scopes, and without template arguments.
     pub function: String,
@@ -73,13 +69,11 @@ pub struct Place {
     pub calls: Vec<String>,
     /// The function and all that reach it, the nearest first.
     #[serde(skip)]
-    #[doc(hidden)]
     pub callers: Vec<String>,
 }
 
 /// Code that deserves a concurrent test. It is a lead, and need not be wrong.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Suspect {
     /// Its pattern.
     pub kind: SuspectKind,
@@ -91,7 +85,6 @@ pub struct Suspect {
     pub data: Vec<String>,
     /// The types that have the data and the mutex.
     #[serde(skip)]
-    #[doc(hidden)]
     pub records: Vec<String>,
     /// The mutex that is released or missing, if it has a name.
     pub mutex: Option<String>,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::constraint::Constraint;
 use model::ids::{FunctionKey, NodeId};
-use model::repair::Lock;
+use model::plan::Lock;
 
 use super::code::{Code, Point};
 use super::effects::Effects;

@@ -72,7 +72,6 @@ impl Preprocessed {
     }
 
     /// Whether any of these lines of a file is compiled.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_output(&self, file: &str, lines: Range<usize>) -> bool {
         self.lines.get(file).is_some_and(|own| own.range(lines).next().is_some())

@@ -24,7 +24,6 @@ pub mod yielding;
 #[cfg(panic = "abort")]
 pub mod variadic;
 
-#[doc(hidden)]
 pub mod library_mutex;
 pub mod mutex;
 pub mod program_lock;
@@ -36,7 +35,6 @@ pub mod leave;
 pub mod cxx;
 
 #[cfg(not(panic = "abort"))]
-pub use crate::compat::next;
 pub use crate::owner;
 
 use crate::budget::live::{self, Call};

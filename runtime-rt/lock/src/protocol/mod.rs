@@ -22,10 +22,8 @@ pub mod glance;
 pub mod last;
 pub mod leave;
 pub mod lock;
-#[doc(hidden)]
 pub mod short;
 
-#[doc(hidden)]
 pub mod activity;
 pub mod keyed;
 

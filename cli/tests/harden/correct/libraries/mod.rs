@@ -9,8 +9,7 @@ use std::fs;
 use std::path::Path;
 
 use model::evidence::Evidence;
-use model::hardening::Class;
-use model::repair::Lock;
+use model::plan::{Class, Lock};
 
 use self::generate::Library;
 use crate::check::released_repairs::plan_in;
@@ -45,7 +44,7 @@ fn harms(seed: usize, library: &Library) -> Vec<String> {
         return vec![format!("it was not hardened: {hardened:?}")];
     }
     let plan = plan_in(&sandbox, "dist/libpart.so");
-    let is_guard = |lock: &Lock| plan.evidence(lock.id).any(Evidence::is_of_guard);
+    let is_guard = |lock: &Lock| lock.evidence.iter().copied().any(Evidence::is_of_guard);
     if plan.of_class(Class::Repair).next().is_none() && !plan.of_class(Class::Precaution).any(is_guard) {
         return vec![format!("it got no repair and no guard, so its clients show nothing: {hardened:?}")];
     }

@@ -33,7 +33,6 @@ pub fn is_quick(name: &str) -> bool {
 }
 
 /// Whether a function of the C++ library only reads or allocates for a string or a hash table.
-#[doc(hidden)]
 #[must_use]
 pub fn serves_a_container(name: &str) -> bool {
     let builds = name.strip_prefix(STRING).is_some_and(|member| ["9_M_create", "12_M_construct"].iter().any(|one| member.starts_with(one)));
@@ -44,7 +43,6 @@ pub fn serves_a_container(name: &str) -> bool {
 }
 
 /// Whether it changes the `std::string` in its first argument. That begins with the pointer to its text, which may be freed, and its length.
-#[doc(hidden)]
 #[must_use]
 pub fn changes_a_string(name: &str) -> bool {
     const MEMBERS: [&str; 11] = [

@@ -23,21 +23,18 @@ pub(super) fn standard(name: &str) -> Option<&'static External> {
 }
 
 /// Whether the table has a row or a family for this symbol.
-#[doc(hidden)]
 #[must_use]
 pub fn is_listed(name: &str) -> bool {
     find(name).is_some() || FAMILIES.iter().any(|(prefix, _)| name.starts_with(prefix))
 }
 
 /// Whether the function with this symbol has an attribute.
-#[doc(hidden)]
 #[must_use]
 pub fn has(name: &str, attribute: Attribute) -> bool {
     has_any(name, &[attribute])
 }
 
 /// Whether it has any of these.
-#[doc(hidden)]
 #[must_use]
 pub fn has_any(name: &str, wanted: &[Attribute]) -> bool {
     let fits = |own: &[Attribute]| own.iter().any(|attribute| wanted.contains(attribute));
@@ -47,20 +44,17 @@ pub fn has_any(name: &str, wanted: &[Attribute]) -> bool {
 }
 
 /// The rows with an attribute, by name.
-#[doc(hidden)]
 pub fn names_with(attribute: Attribute) -> impl Iterator<Item = &'static str> {
     CALLS.iter().filter(move |row| row.attributes.contains(&attribute)).map(|row| row.external.name)
 }
 
 /// What a function does to a mutex of POSIX or C11.
-#[doc(hidden)]
 #[must_use]
 pub fn mutex_operation(name: &str) -> Option<SyncOp> {
     Some(find(name).filter(|row| row.attributes.contains(&Attribute::Mutex))?.external.sync?.0)
 }
 
 /// What a function does to pointers, if that is known.
-#[doc(hidden)]
 #[must_use]
 pub fn pointer_effects(name: &str) -> Option<&'static [PointerEffect]> {
     find(plain(name))?.pointers

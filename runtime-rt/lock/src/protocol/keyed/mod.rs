@@ -7,5 +7,4 @@
 pub mod fences;
 pub mod objects;
 pub mod permit;
-#[doc(hidden)]
 pub mod takers;

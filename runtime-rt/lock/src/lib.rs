@@ -58,7 +58,6 @@ pub mod fork;
 #[cfg(not(feature = "loom"))]
 pub mod start;
 
-#[cfg(not(any(feature = "loom", panic = "abort")))]
 #[cfg(not(feature = "loom"))]
 pub mod hooks;
 #[cfg(all(not(feature = "loom"), panic = "abort"))]

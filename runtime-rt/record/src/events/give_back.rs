@@ -16,7 +16,7 @@ use model::pair::{Atomicity, Rw};
 use model::recording::{Drop, RANGE_LIMIT, SITE_CONCURRENT};
 
 use crate::events::link::Latest;
-use crate::events::observe::{Near, Observer, Repeats};
+use crate::events::observe::{Observer, Repeats};
 use crate::events::recorder::Recorder;
 use crate::events::thread::Thread;
 use crate::memory::cell::{Access, Findings, Mask, Slot, Slots, ThreadNumber};
@@ -91,21 +91,8 @@ impl Recorder {
         }
         let now = Access { site, at: thread.frames.tick() };
         let witnesses = thread.site_entry(key).seen.is_sampled().then_some(&self.witnesses);
-        let (leaves, repeats, near, place) = (Atomicity::None, Repeats::LibraryCall, Near::Nobody, (start, Mask::NONE));
-        let mut observer = Observer {
-            recorder: self,
-            thread,
-            now,
-            rw,
-            leaves,
-            repeats,
-            last: None,
-            reader: None,
-            migrated: false,
-            near,
-            witnesses,
-            place,
-        };
+        let (leaves, repeats, place) = (Atomicity::None, Repeats::LibraryCall, (start, Mask::NONE));
+        let mut observer = Observer { leaves, repeats, witnesses, place, ..Observer::new(self, thread, now, rw) };
         let gone = self.gone(observer.thread, public);
         let shared = self.meet_users(&mut observer, public, (start, length.min(limit)), &gone);
         if shared {

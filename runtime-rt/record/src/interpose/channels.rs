@@ -9,7 +9,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use model::pair::Rw;
 
-use super::{Next, weak};
+use super::{Next, next, weak};
 use crate::memory::shadow::Address;
 use crate::process::with;
 
@@ -51,10 +51,9 @@ fn make(next: &Next, arguments: [usize; 4], ends: Option<usize>) -> c_int {
 }
 
 macro_rules! makers {
-    ($($symbol:ident, $name:literal, $ends:expr;)*) => {$(
+    ($($symbol:ident, $ends:expr;)*) => {$(
         extern "C" fn $symbol(first: usize, second: usize, third: usize, fourth: usize) -> c_int {
-            static NEXT: Next = Next::new($name);
-            make(&NEXT, [first, second, third, fourth], $ends)
+            make(next!($symbol), [first, second, third, fourth], $ends)
         }
 
         weak!($symbol => $symbol);
@@ -62,8 +61,8 @@ macro_rules! makers {
 }
 
 makers! {
-    pipe, c"pipe", Some(0);
-    pipe2, c"pipe2", Some(0);
-    socketpair, c"socketpair", Some(3);
-    eventfd, c"eventfd", None;
+    pipe, Some(0);
+    pipe2, Some(0);
+    socketpair, Some(3);
+    eventfd, None;
 }

@@ -1,9 +1,9 @@
 //! Functions of the C library that the recorder must know of. Each wrapper stands under the function's name as a weak symbol, so
-//! that a program that brings its own (an allocator, say) keeps it.
+//! that a program that brings its own (an allocator, say) keeps it. The C library does not lead C11 threads through the POSIX symbols,
+//! so their functions have wrappers too.
 //!
 //! Not handled: calls inside the C library that do not go through the symbol.
 
-mod c11;
 mod channels;
 mod condition;
 mod heap;
@@ -29,10 +29,15 @@ macro_rules! weak {
     )*};
 }
 
-/// Defines weak symbols that call a function of ours with their arguments and then jump to where it says, so that no frame of
-/// ours is on the stack when the function is canceled.
-macro_rules! weak_before {
-    ($($symbol:ident => $before:ident),* $(,)?) => {$(
+/// Defines wrappers that run a block with their first arguments and then jump to the C library's function, so that no frame of ours is on
+/// the stack when that is canceled. Each row has the functions, those arguments, and the block.
+macro_rules! before {
+    ($([$($symbol:ident $(in $version:ident)?),*] $arguments:tt $block:block)*) => {$($(
+        extern "C" fn $symbol $arguments -> *mut core::ffi::c_void {
+            $block
+            super::next!($symbol $(in $version)?).address()
+        }
+
         core::arch::global_asm!(
             concat!(".weak ", stringify!($symbol)),
             concat!(".type ", stringify!($symbol), ",@function"),
@@ -41,14 +46,31 @@ macro_rules! weak_before {
             "call {before}",
             "add rsp, 8", "pop r9", "pop r8", "pop rcx", "pop rdx", "pop rsi", "pop rdi",
             "jmp rax",
-            before = sym $before,
+            before = sym $symbol,
         );
-    )*};
+    )*)*};
+}
+
+/// The [`Next`] of a symbol; `in` names its version, for functions of which the C library has several.
+macro_rules! next {
+    ($symbol:ident $(in $version:ident)?) => {{
+        static NEXT: super::Next = super::Next::named(concat!(stringify!($symbol), "\0"))$(.version($version))?;
+        &NEXT
+    }};
+}
+
+/// The C library's function with this name and these parameters, which returns an `int`.
+macro_rules! original {
+    ($symbol:ident($($argument:ident: $type:ty),*)) => {{
+        let address = super::next!($symbol).address();
+        // SAFETY: this is its type.
+        unsafe { core::mem::transmute::<*mut core::ffi::c_void, unsafe extern "C" fn($($argument: $type),*) -> core::ffi::c_int>(address) }
+    }};
 }
 
 pub(crate) use heap::{block_size, give_all_back};
 pub(crate) use notices::{may_have_handed_over, note_access, note_return};
-use {weak, weak_before};
+use {before, next, original, weak};
 
 /// The C library's own function behind a wrapper.
 pub(super) struct Next {
@@ -62,9 +84,14 @@ impl Next {
         Self { name, version: None, address: AtomicPtr::new(core::ptr::null_mut()) }
     }
 
-    /// Of this version: for functions of which the C library has several.
-    pub(super) const fn versioned(name: &'static CStr, version: &'static CStr) -> Self {
-        Self { name, version: Some(version), address: AtomicPtr::new(core::ptr::null_mut()) }
+    /// The same for a macro, which can make no C string. The name ends with a zero.
+    const fn named(name: &'static str) -> Self {
+        let Ok(name) = CStr::from_bytes_with_nul(name.as_bytes()) else { panic!("a name ends with a zero") };
+        Self::new(name)
+    }
+
+    const fn version(self, version: &'static CStr) -> Self {
+        Self { version: Some(version), ..self }
     }
 
     pub(super) fn address(&self) -> *mut c_void {
@@ -80,16 +107,5 @@ impl Next {
         };
         self.address.store(found, Ordering::Relaxed);
         found
-    }
-
-    /// Calls it with one pointer.
-    ///
-    /// # Safety
-    /// As for the function, which must take a pointer and return an `int`.
-    pub(super) unsafe fn call(&self, object: *mut c_void) -> libc::c_int {
-        // SAFETY: the caller says that this is its type.
-        let function = unsafe { core::mem::transmute::<*mut c_void, unsafe extern "C" fn(*mut c_void) -> libc::c_int>(self.address()) };
-        // SAFETY: the caller vouches for the argument.
-        unsafe { function(object) }
     }
 }

@@ -7,17 +7,12 @@ use core::cell::UnsafeCell;
 use core::ffi::{c_int, c_void};
 use core::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use super::{Next, weak, weak_before};
+use super::{before, original, weak};
 use crate::control::perturb::Delay;
 use crate::control::serial;
 use crate::memory::shadow::Address;
 use crate::process::{perturb, perturb_creation, with};
 use crate::sync::order::Clock;
-
-static CREATE: Next = Next::new(c"pthread_create");
-static C11_CREATE: Next = Next::new(c"thrd_create");
-static C11_JOIN: Next = Next::new(c"thrd_join");
-static JOIN: Next = Next::new(c"pthread_join");
 
 /// A thread that was created and has not begun. Whoever set `taken` owns the rest, and passes it to the new thread.
 struct Departure {
@@ -93,17 +88,13 @@ unsafe extern "C" {
 }
 
 extern "C" fn create(thread: *mut c_void, attributes: *const c_void, start: *const c_void, argument: *mut c_void) -> c_int {
-    type Function = unsafe extern "C" fn(*mut c_void, *const c_void, *const c_void, *mut c_void) -> c_int;
-    // SAFETY: this is its type.
-    let function = unsafe { core::mem::transmute::<*mut c_void, Function>(CREATE.address()) };
+    let function = original!(pthread_create(thread: *mut c_void, attributes: *const c_void, start: *const c_void, argument: *mut c_void));
     // SAFETY: the program's own call, passed on.
     start_thread(start, argument, |start, argument| unsafe { function(thread, attributes, start, argument) })
 }
 
 extern "C" fn c11_create(thread: *mut c_void, start: *const c_void, argument: *mut c_void) -> c_int {
-    type Function = unsafe extern "C" fn(*mut c_void, *const c_void, *mut c_void) -> c_int;
-    // SAFETY: this is its type.
-    let function = unsafe { core::mem::transmute::<*mut c_void, Function>(C11_CREATE.address()) };
+    let function = original!(thrd_create(thread: *mut c_void, start: *const c_void, argument: *mut c_void));
     // SAFETY: the program's own call, passed on.
     start_thread(start, argument, |start, argument| unsafe { function(thread, start, argument) })
 }
@@ -129,16 +120,11 @@ fn start_thread(start: *const c_void, argument: *mut c_void, create: impl FnOnce
     result
 }
 
-extern "C" fn join(thread: *mut c_void) -> *mut c_void {
-    with(|recorder, own, _| recorder.wait(own, Address(thread.addr())));
-    perturb();
-    JOIN.address()
-}
-
-extern "C" fn c11_join(thread: *mut c_void) -> *mut c_void {
-    join(thread);
-    C11_JOIN.address()
-}
-
 weak!(pthread_create => create, thrd_create => c11_create);
-weak_before!(pthread_join => join, thrd_join => c11_join);
+
+before! {
+    [pthread_join, thrd_join](thread: *mut c_void) {
+        with(|recorder, own, _| recorder.wait(own, Address(thread.addr())));
+        perturb();
+    }
+}

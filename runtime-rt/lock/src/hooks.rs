@@ -301,7 +301,7 @@ pub extern "C" fn __atomfix_unwind(frame: usize) {
     if me.thread.library_mutex.swap(0, Ordering::Relaxed) != 0 {
         deadlock::unblock(me);
     }
-    leave_frames(me, |of| of == Frame(frame));
+    leave_frames(me, &|of| of == Frame(frame));
 }
 
 /// `model::abi::LOCK_GIVE_UP`.
@@ -313,12 +313,8 @@ pub extern "C" fn __atomfix_give_up() {
 }
 
 /// Ends every hold of the frames that are chosen.
-pub fn leave_frames(me: Me, chosen: impl Fn(Frame) -> bool) {
-    leave_chosen(me, &chosen);
-}
-
 #[inline(never)]
-fn leave_chosen(me: Me, chosen: &dyn Fn(Frame) -> bool) {
+pub fn leave_frames(me: Me, chosen: &dyn Fn(Frame) -> bool) {
     held::close_frames(me, chosen);
     if me.thread.holds_nothing() || me.thread.busy.load(Ordering::Relaxed) != 0 {
         return;

@@ -26,7 +26,7 @@ pub mod options;
 #[cfg(not(feature = "loom"))]
 pub mod table;
 #[cfg(not(feature = "loom"))]
-pub mod text;
+mod text;
 
 #[cfg(not(feature = "loom"))]
 pub mod block;

@@ -86,18 +86,14 @@ fn descriptor(result: isize) -> Option<c_int> {
 /// Writes a line. It preserves `errno`.
 #[inline(never)]
 pub(crate) fn write(line: Line) {
-    // SAFETY: the call has no preconditions.
-    let errno = unsafe { libc::__errno_location() };
-    // SAFETY: this thread's own variable.
-    let before = unsafe { errno.read() };
-    let kept = kept();
-    let opened = if kept.is_none() && has_name() { open(&NAME) } else { None };
-    if let Some(descriptor) = kept.or(opened) {
-        line.write(descriptor);
-    }
-    opened.into_iter().for_each(close);
-    // SAFETY: as above.
-    unsafe { errno.write(before) };
+    sys::call::keeping_errno(|| {
+        let kept = kept();
+        let opened = if kept.is_none() && has_name() { open(&NAME) } else { None };
+        if let Some(descriptor) = kept.or(opened) {
+            line.write(descriptor);
+        }
+        opened.into_iter().for_each(close);
+    });
 }
 
 /// Writes a line of this process, which is filled as by `Line::fill`.

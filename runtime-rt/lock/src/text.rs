@@ -5,34 +5,14 @@ use core::ffi::c_int;
 
 /// A line under construction. What does not fit is left out.
 #[derive(Debug)]
-pub struct Line {
+pub(crate) struct Line {
     bytes: [u8; 512],
     used: usize,
 }
 
 impl Line {
-    /// A line that says whose it is.
-    #[must_use]
-    pub fn new() -> Self {
-        Self::empty().text(b"atomfix: ")
-    }
-
     pub(crate) fn empty() -> Self {
         Self { bytes: [0; 512], used: 0 }
-    }
-
-    /// Adds a string.
-    #[must_use]
-    pub fn text(mut self, text: &[u8]) -> Self {
-        self.push(text);
-        self
-    }
-
-    /// Adds a number.
-    #[must_use]
-    pub fn number(mut self, number: u64) -> Self {
-        self.push_digits(number, 10, 1);
-        self
     }
 
     /// One byte is kept for the end of the line.
@@ -87,7 +67,7 @@ impl Line {
 
     /// Ends it and writes it. A failure to write has nobody to be told to.
     #[inline(never)]
-    pub fn write(self, descriptor: c_int) {
+    pub(crate) fn write(self, descriptor: c_int) {
         let Self { mut bytes, used } = self;
         if let Some(end) = bytes.get_mut(used) {
             *end = b'\n';
@@ -95,12 +75,6 @@ impl Line {
         let arguments = [usize::try_from(descriptor).unwrap_or(2), bytes.as_ptr().addr(), used + 1, 0, 0, 0];
         // SAFETY: the kernel reads as many bytes of the live buffer as were put there.
         let _ = unsafe { crate::sys::call::call(libc::SYS_write, arguments) };
-    }
-}
-
-impl Default for Line {
-    fn default() -> Self {
-        Self::new()
     }
 }
 
@@ -121,9 +95,10 @@ mod tests {
 
     #[test]
     fn lines_hold_strings_and_numbers_and_stop_at_their_end() {
-        let line = Line::new().text(b"a ").number(0).text(b" ").number(u64::MAX);
+        let mut line = Line::empty();
+        line.fill(b"atomfix: $ # #", &[0, u64::MAX], &[b"a"]);
         assert_eq!(line.bytes.get(..line.used), Some(&b"atomfix: a 0 18446744073709551615"[..]));
-        let full = Line::new().text(&[b'x'; 600]);
-        assert_eq!(full.used, 511);
+        line.fill(&[b'x'; 600], &[], &[]);
+        assert_eq!(line.used, 511);
     }
 }

@@ -54,8 +54,7 @@ macro_rules! interpose_futures {
     ($($name:ident),*) => {$(
         interpose_blocking! {
             /// Waits while a word has a value, perhaps until a time.
-            fn $name(this: usize, word: usize, value: u32, is_timed: bool, seconds: i64, nanoseconds: i64) -> bool,
-            Some(Blocked::Meet)
+            fn $name(this: usize, word: usize, value: u32, is_timed: bool, seconds: i64, nanoseconds: i64) -> bool, Some(Blocked::Meet);
         }
     )*};
 }
@@ -67,20 +66,11 @@ interpose_futures!(
 
 interpose_blocking! {
     /// Begins to initialize a static local, or waits for the thread that does: then the guard's second byte is set.
-    fn __cxa_guard_acquire(guard: &[AtomicU8; 2]) -> c_int,
-    (guard[1].load(Ordering::Relaxed) != 0).then_some(Blocked::Meet)
-}
-
-interpose_blocking! {
+    fn __cxa_guard_acquire(guard: &[AtomicU8; 2]) -> c_int, (guard[1].load(Ordering::Relaxed) != 0).then_some(Blocked::Meet);
     /// libc++'s `future::wait`.
-    fn _ZNSt3__117__assoc_sub_state4waitEv(state: usize) -> (),
-    Some(Blocked::Meet)
-}
-
-interpose_blocking! {
+    fn _ZNSt3__117__assoc_sub_state4waitEv(state: usize) -> (), Some(Blocked::Meet);
     /// The wait in libc++'s `future::get`.
-    fn _ZNSt3__117__assoc_sub_state10__sub_waitERNS_11unique_lockINS_5mutexEEE(state: usize, lock: usize) -> (),
-    Some(Blocked::Meet)
+    fn _ZNSt3__117__assoc_sub_state10__sub_waitERNS_11unique_lockINS_5mutexEEE(state: usize, lock: usize) -> (), Some(Blocked::Meet);
 }
 
 interpose! {

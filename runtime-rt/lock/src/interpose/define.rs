@@ -39,9 +39,9 @@ macro_rules! interpose {
 }
 pub(crate) use interpose;
 
-/// Defines the stand-in for a function that may wait: holds are given up before it.
+/// Defines stand-ins for functions that may wait. Each row has a signature and a `Forecast`, by which holds are given up before the call.
 macro_rules! interpose_blocking {
-    ($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),* $(,)?) -> $result:ty, $blocked:expr) => {
+    ($($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*) -> $result:ty, $blocked:expr;)*) => {$(
         $crate::interpose::define::interpose! {
             $(#[$doc])*
             fn $name($($argument: $type),*) -> $result,
@@ -53,6 +53,6 @@ macro_rules! interpose_blocking {
                 result
             }
         }
-    };
+    )*};
 }
 pub(crate) use interpose_blocking;

@@ -19,9 +19,9 @@ unsafe fn ended(thread: usize, result: usize) -> Option<c_int> {
     (tried != libc::EBUSY).then_some(tried)
 }
 
-/// Defines a function that waits for a thread's end. One that has ended keeps nobody waiting, so that is tried first.
+/// Defines functions that wait for a thread's end. One that has ended keeps nobody waiting, so that is tried first.
 macro_rules! interpose_join {
-    ($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*)) => {
+    ($($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*);)*) => {$(
         interpose! {
             $(#[$doc])*
             fn $name(thread: usize, result: usize $(, $argument: $type)*) -> c_int,
@@ -34,20 +34,21 @@ macro_rules! interpose_join {
                 joining(thread, || unsafe { original(thread, result $(, $argument)*) })
             }
         }
-    };
+    )*};
 }
 
 interpose_join! {
     /// Waits for a thread's end.
-    fn pthread_join()
-}
-
-interpose_join! {
+    fn pthread_join();
     /// Waits for a thread's end until a time.
-    fn pthread_timedjoin_np(until: usize)
+    fn pthread_timedjoin_np(until: usize);
+    /// Waits for a thread's end until a time on a clock.
+    fn pthread_clockjoin_np(clock: c_int, until: usize);
 }
 
-interpose_join! {
-    /// Waits for a thread's end until a time on a clock.
-    fn pthread_clockjoin_np(clock: c_int, until: usize)
+interpose! {
+    /// Waits for a thread's end, of C11.
+    fn thrd_join(thread: usize, result: usize) -> c_int,
+    // SAFETY: the caller's duty, passed on.
+    |original| joining(thread, || unsafe { original(thread, result) })
 }

@@ -46,12 +46,12 @@ unsafe fn before_jump(buffer: *const usize) {
     let target = unsafe { target(buffer) };
     let marker = 0_u8;
     let here = core::ptr::from_ref(&marker).addr();
-    hooks::leave_frames(me, |frame| frame.0 < target || target < here);
+    hooks::leave_frames(me, &|frame| frame.0 < target || target < here);
 }
 
-/// Defines a function that jumps.
+/// Defines functions that jump.
 macro_rules! interpose_jump {
-    ($(#[$doc:meta])* $name:ident) => {
+    ($($(#[$doc:meta])* $name:ident;)*) => {$(
         interpose! {
             $(#[$doc])*
             fn $name(buffer: *const usize, value: c_int) -> (),
@@ -62,37 +62,43 @@ macro_rules! interpose_jump {
                 unsafe { original(buffer, value) }
             }
         }
-    };
+    )*};
 }
 
 interpose_jump! {
     /// Jumps to where `setjmp` returned.
-    longjmp
-}
-
-interpose_jump! {
+    longjmp;
     /// Jumps to where `_setjmp` returned.
-    _longjmp
-}
-
-interpose_jump! {
+    _longjmp;
     /// Jumps to where `sigsetjmp` returned.
-    siglongjmp
+    siglongjmp;
+    /// What fortified builds call for all of these.
+    __longjmp_chk;
 }
 
-interpose_jump! {
-    /// What fortified builds call for all of these.
-    __longjmp_chk
+/// Before a thread ends: its frames are gone, and what runs from here on (cleanups, destructors) may wait for others.
+fn before_exit() {
+    if let Some(me) = process::rouse() {
+        hooks::repair(me);
+        hooks::leave_frames(me, &|_| true);
+    }
 }
 
 interpose! {
-    /// Ends this thread: its frames are gone, and what runs from here on (cleanups, destructors) may wait for others.
+    /// Ends this thread.
     fn pthread_exit(result: usize) -> (),
     |original| {
-        if let Some(me) = process::rouse() {
-            hooks::repair(me);
-            hooks::leave_frames(me, |_| true);
-        }
+        before_exit();
+        // SAFETY: the caller's duty, passed on. It does not return.
+        unsafe { original(result) }
+    }
+}
+
+interpose! {
+    /// As `pthread_exit`, of C11.
+    fn thrd_exit(result: c_int) -> (),
+    |original| {
+        before_exit();
         // SAFETY: the caller's duty, passed on. It does not return.
         unsafe { original(result) }
     }

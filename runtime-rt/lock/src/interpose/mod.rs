@@ -4,10 +4,12 @@
 //! No symbol of libc is defined here. Relinking points the calls in the program's objects at the stand-ins, drops those that nothing calls,
 //! and interposes the few that shared libraries need (`capture::calls`). For a link by hand, the archive interposes all of them.
 //! Signatures use `usize` for pointers that are only passed on.
+//!
+//! glibc does not lead C11 threads through the POSIX symbols, so their functions have stand-ins too, beside their counterparts. A `mtx_t`
+//! is a `pthread_mutex_t`, a `thrd_t` a `pthread_t`.
 
 mod define;
 
-pub mod c11;
 pub mod condition;
 pub mod ipc;
 pub mod join;
@@ -33,9 +35,6 @@ pub mod leave;
 
 #[cfg(panic = "abort")]
 pub mod cxx;
-
-#[cfg(not(panic = "abort"))]
-pub use crate::owner;
 
 use crate::budget::live::{self, Call};
 use crate::process;
@@ -163,18 +162,6 @@ fn holds_something() -> bool {
 #[inline(always)]
 fn is_involved() -> bool {
     process::me().is_some_and(|me| me.thread.is_involved())
-}
-
-/// Makes a call of libc without its trace in `errno`.
-fn keeping_errno<T>(call: impl FnOnce() -> T) -> T {
-    // SAFETY: the call has no preconditions.
-    let errno = unsafe { libc::__errno_location() };
-    // SAFETY: the pointer is to this thread's own variable.
-    let before = unsafe { errno.read() };
-    let result = call();
-    // SAFETY: as above.
-    unsafe { errno.write(before) };
-    result
 }
 
 /// Whether libc accepts this deadline. If not, the call must reach libc, which fails even when it would not have to wait.

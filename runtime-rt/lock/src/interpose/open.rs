@@ -46,7 +46,7 @@ macro_rules! interpose_open {
             /// As libc's, but gives up what is held before it waits for the other end of a pipe.
             fn $name($($argument: $type),*) -> $result,
             // SAFETY: the caller's strings.
-            unsafe { $opening }
+            unsafe { $opening };
         }
     )*};
 }

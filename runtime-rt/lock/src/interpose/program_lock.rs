@@ -13,8 +13,6 @@ use crate::process;
 use crate::protocol::graph::{Blocked, TO_READ};
 use crate::sys;
 
-pub use super::mutex::{pthread_mutex_clocklock, pthread_mutex_lock, pthread_mutex_timedlock};
-
 fn to_read(lock: usize) -> Blocked {
     Blocked::Rwlock(lock | TO_READ)
 }
@@ -53,9 +51,9 @@ extern "C" fn reading_among_others(result: c_int, lock: usize) -> c_int {
     result
 }
 
-/// Defines a function that takes a lock: tried first with `$try`, then waited for.
+/// Defines functions that take a lock: tried first with `$try`, then waited for.
 macro_rules! interpose_lock {
-    ($(#[$doc:meta])* fn $name:ident($lock:ident: usize $(, $argument:ident: $type:ty)*), $try:ident, $blocked:path, $taken:ident $(, $clock:expr, $until:ident)?) => {
+    ($($(#[$doc:meta])* fn $name:ident($lock:ident: usize $(, $argument:ident: $type:ty)*), $try:ident, $blocked:path, $taken:ident $(, $clock:expr, $until:ident)?;)*) => {$(
         interpose! {
             $(#[$doc])*
             fn $name($lock: usize $(, $argument: $type)*) -> c_int,
@@ -85,41 +83,22 @@ macro_rules! interpose_lock {
                 $taken(unsafe { original($lock $(, $argument)*) }, $lock)
             }
         }
-    };
+    )*};
 }
 
 interpose_lock! {
     /// Takes a reader-writer lock for reading.
-    fn pthread_rwlock_rdlock(lock: usize), pthread_rwlock_tryrdlock, to_read, reading
-}
-
-interpose_lock! {
+    fn pthread_rwlock_rdlock(lock: usize), pthread_rwlock_tryrdlock, to_read, reading;
     /// Takes a reader-writer lock for writing.
-    fn pthread_rwlock_wrlock(lock: usize), pthread_rwlock_trywrlock, Blocked::Rwlock, owning
-}
-
-interpose_lock! {
+    fn pthread_rwlock_wrlock(lock: usize), pthread_rwlock_trywrlock, Blocked::Rwlock, owning;
     /// Takes a reader-writer lock for reading, or gives up at a time.
-    fn pthread_rwlock_timedrdlock(lock: usize, until: usize),
-    pthread_rwlock_tryrdlock, to_read, reading, libc::CLOCK_REALTIME, until
-}
-
-interpose_lock! {
+    fn pthread_rwlock_timedrdlock(lock: usize, until: usize), pthread_rwlock_tryrdlock, to_read, reading, libc::CLOCK_REALTIME, until;
     /// Takes a reader-writer lock for writing, or gives up at a time.
-    fn pthread_rwlock_timedwrlock(lock: usize, until: usize),
-    pthread_rwlock_trywrlock, Blocked::Rwlock, owning, libc::CLOCK_REALTIME, until
-}
-
-interpose_lock! {
+    fn pthread_rwlock_timedwrlock(lock: usize, until: usize), pthread_rwlock_trywrlock, Blocked::Rwlock, owning, libc::CLOCK_REALTIME, until;
     /// Takes a reader-writer lock for reading, or gives up at a time on a clock.
-    fn pthread_rwlock_clockrdlock(lock: usize, clock: c_int, until: usize),
-    pthread_rwlock_tryrdlock, to_read, reading, clock, until
-}
-
-interpose_lock! {
+    fn pthread_rwlock_clockrdlock(lock: usize, clock: c_int, until: usize), pthread_rwlock_tryrdlock, to_read, reading, clock, until;
     /// Takes a reader-writer lock for writing, or gives up at a time on a clock.
-    fn pthread_rwlock_clockwrlock(lock: usize, clock: c_int, until: usize),
-    pthread_rwlock_trywrlock, Blocked::Rwlock, owning, clock, until
+    fn pthread_rwlock_clockwrlock(lock: usize, clock: c_int, until: usize), pthread_rwlock_trywrlock, Blocked::Rwlock, owning, clock, until;
 }
 
 interpose! {

@@ -12,8 +12,9 @@ use core::ffi::{c_int, c_short};
 
 use super::define::interpose;
 use super::stream::{INPUT, OUTPUT, Waits, waits};
-use super::{Forecast, holds_something, keeping_errno};
+use super::{Forecast, holds_something};
 use crate::protocol::lock::Me;
+use crate::sys::call::keeping_errno;
 
 type Stream = *mut libc::FILE;
 

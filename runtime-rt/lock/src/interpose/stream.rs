@@ -96,156 +96,59 @@ pub(super) fn waits(descriptor: c_int, event: c_short) -> Waits {
 
 interpose_blocking! {
     /// Reads.
-    fn read(descriptor: c_int, buffer: usize, size: usize) -> Size,
-    peer(descriptor, INPUT, 0)
-}
-
-interpose_blocking! {
+    fn read(descriptor: c_int, buffer: usize, size: usize) -> Size, peer(descriptor, INPUT, 0);
     /// Takes the count of a descriptor of events.
-    fn eventfd_read(descriptor: c_int, count: usize) -> c_int,
-    peer(descriptor, INPUT, 0)
-}
-
-interpose_blocking! {
+    fn eventfd_read(descriptor: c_int, count: usize) -> c_int, peer(descriptor, INPUT, 0);
     /// Adds to the count of a descriptor of events, which waits if that is too much for it.
-    fn eventfd_write(descriptor: c_int, count: u64) -> c_int,
-    peer(descriptor, OUTPUT, 0)
-}
-
-interpose_blocking! {
+    fn eventfd_write(descriptor: c_int, count: u64) -> c_int, peer(descriptor, OUTPUT, 0);
     /// Reads into several buffers.
-    fn readv(descriptor: c_int, buffers: usize, count: c_int) -> Size,
-    peer(descriptor, INPUT, 0)
-}
-
-interpose_blocking! {
+    fn readv(descriptor: c_int, buffers: usize, count: c_int) -> Size, peer(descriptor, INPUT, 0);
     /// Writes.
-    fn write(descriptor: c_int, buffer: usize, size: usize) -> Size,
-    writing(descriptor, size, 0)
-}
-
-interpose_blocking! {
+    fn write(descriptor: c_int, buffer: usize, size: usize) -> Size, writing(descriptor, size, 0);
     /// Writes from several buffers.
-    fn writev(descriptor: c_int, buffers: usize, count: c_int) -> Size,
-    peer(descriptor, OUTPUT, 0)
-}
-
-interpose_blocking! {
+    fn writev(descriptor: c_int, buffers: usize, count: c_int) -> Size, peer(descriptor, OUTPUT, 0);
     /// Receives.
-    fn recv(descriptor: c_int, buffer: usize, size: usize, flags: c_int) -> Size,
-    peer(descriptor, INPUT, flags)
-}
-
-interpose_blocking! {
+    fn recv(descriptor: c_int, buffer: usize, size: usize, flags: c_int) -> Size, peer(descriptor, INPUT, flags);
     /// Receives, with the sender's address.
     fn recvfrom(descriptor: c_int, buffer: usize, size: usize, flags: c_int, address: usize, length: usize) -> Size,
-    peer(descriptor, INPUT, flags)
-}
-
-interpose_blocking! {
+        peer(descriptor, INPUT, flags);
     /// Receives a message.
-    fn recvmsg(descriptor: c_int, message: usize, flags: c_int) -> Size,
-    peer(descriptor, INPUT, flags)
-}
-
-interpose_blocking! {
+    fn recvmsg(descriptor: c_int, message: usize, flags: c_int) -> Size, peer(descriptor, INPUT, flags);
     /// Sends.
-    fn send(descriptor: c_int, buffer: usize, size: usize, flags: c_int) -> Size,
-    writing(descriptor, size, flags)
-}
-
-interpose_blocking! {
+    fn send(descriptor: c_int, buffer: usize, size: usize, flags: c_int) -> Size, writing(descriptor, size, flags);
     /// Sends to an address.
     fn sendto(descriptor: c_int, buffer: usize, size: usize, flags: c_int, address: usize, length: c_uint) -> Size,
-    writing(descriptor, size, flags)
-}
-
-interpose_blocking! {
+        writing(descriptor, size, flags);
     /// Sends a message.
-    fn sendmsg(descriptor: c_int, message: usize, flags: c_int) -> Size,
-    peer(descriptor, OUTPUT, flags)
-}
-
-interpose_blocking! {
+    fn sendmsg(descriptor: c_int, message: usize, flags: c_int) -> Size, peer(descriptor, OUTPUT, flags);
     /// Takes a connection.
-    fn accept(descriptor: c_int, address: usize, length: usize) -> c_int,
-    peer(descriptor, INPUT, 0)
-}
-
-interpose_blocking! {
+    fn accept(descriptor: c_int, address: usize, length: usize) -> c_int, peer(descriptor, INPUT, 0);
     /// Takes a connection, with flags.
-    fn accept4(descriptor: c_int, address: usize, length: usize, flags: c_int) -> c_int,
-    peer(descriptor, INPUT, 0)
-}
-
-interpose_blocking! {
+    fn accept4(descriptor: c_int, address: usize, length: usize, flags: c_int) -> c_int, peer(descriptor, INPUT, 0);
     /// Connects. Whether that waits cannot be known before, unless the descriptor never does.
-    fn connect(descriptor: c_int, address: usize, length: c_uint) -> c_int,
-    connecting(descriptor)
-}
-
-interpose_blocking! {
+    fn connect(descriptor: c_int, address: usize, length: c_uint) -> c_int, connecting(descriptor);
     /// What fortified builds call for `read`.
-    fn __read_chk(descriptor: c_int, buffer: usize, size: usize, room: usize) -> Size,
-    peer(descriptor, INPUT, 0)
-}
-
-interpose_blocking! {
+    fn __read_chk(descriptor: c_int, buffer: usize, size: usize, room: usize) -> Size, peer(descriptor, INPUT, 0);
     /// What fortified builds call for `recv`.
-    fn __recv_chk(descriptor: c_int, buffer: usize, size: usize, room: usize, flags: c_int) -> Size,
-    peer(descriptor, INPUT, flags)
-}
-
-interpose_blocking! {
+    fn __recv_chk(descriptor: c_int, buffer: usize, size: usize, room: usize, flags: c_int) -> Size, peer(descriptor, INPUT, flags);
     /// What fortified builds call for `recvfrom`.
     fn __recvfrom_chk(descriptor: c_int, buffer: usize, size: usize, room: usize, flags: c_int, address: usize, length: usize) -> Size,
-    peer(descriptor, INPUT, flags)
-}
-
-interpose_blocking! {
+        peer(descriptor, INPUT, flags);
     /// Receives several messages.
-    fn recvmmsg(descriptor: c_int, messages: usize, count: c_uint, flags: c_int, timeout: usize) -> c_int,
-    peer(descriptor, INPUT, flags)
-}
-
-interpose_blocking! {
+    fn recvmmsg(descriptor: c_int, messages: usize, count: c_uint, flags: c_int, timeout: usize) -> c_int, peer(descriptor, INPUT, flags);
     /// Sends several messages.
-    fn sendmmsg(descriptor: c_int, messages: usize, count: c_uint, flags: c_int) -> c_int,
-    peer(descriptor, OUTPUT, flags)
-}
-
-interpose_blocking! {
+    fn sendmmsg(descriptor: c_int, messages: usize, count: c_uint, flags: c_int) -> c_int, peer(descriptor, OUTPUT, flags);
     /// Copies from a file.
-    fn sendfile(to: c_int, from: c_int, offset: usize, count: usize) -> Size,
-    peer(to, OUTPUT, 0)
-}
-
-interpose_blocking! {
+    fn sendfile(to: c_int, from: c_int, offset: usize, count: usize) -> Size, peer(to, OUTPUT, 0);
     /// What builds with large files call for `sendfile`.
-    fn sendfile64(to: c_int, from: c_int, offset: usize, count: usize) -> Size,
-    peer(to, OUTPUT, 0)
-}
-
-interpose_blocking! {
+    fn sendfile64(to: c_int, from: c_int, offset: usize, count: usize) -> Size, peer(to, OUTPUT, 0);
     /// Copies from pipe to pipe.
-    fn tee(from: c_int, to: c_int, size: usize, flags: c_uint) -> Size,
-    peer(from, INPUT, 0).max(peer(to, OUTPUT, 0))
-}
-
-interpose_blocking! {
+    fn tee(from: c_int, to: c_int, size: usize, flags: c_uint) -> Size, peer(from, INPUT, 0).max(peer(to, OUTPUT, 0));
     /// Moves memory into a pipe, or a pipe's content into memory.
-    fn vmsplice(descriptor: c_int, pieces: usize, count: usize, flags: c_uint) -> Size,
-    peer(descriptor, OUTPUT, 0)
-}
-
-interpose_blocking! {
+    fn vmsplice(descriptor: c_int, pieces: usize, count: usize, flags: c_uint) -> Size, peer(descriptor, OUTPUT, 0);
     /// Waits until a terminal has sent what was written.
-    fn tcdrain(descriptor: c_int) -> c_int,
-    Some(Blocked::Stream)
-}
-
-interpose_blocking! {
+    fn tcdrain(descriptor: c_int) -> c_int, Some(Blocked::Stream);
     /// Moves between a pipe and something else.
     fn splice(from: c_int, from_offset: usize, to: c_int, to_offset: usize, size: usize, flags: c_uint) -> Size,
-    peer(from, INPUT, 0).max(peer(to, OUTPUT, 0))
+        peer(from, INPUT, 0).max(peer(to, OUTPUT, 0));
 }

@@ -1,4 +1,4 @@
-//! One system call, as the processor makes it.
+//! One system call, as the processor makes it, which leaves `errno` alone.
 
 use core::arch::asm;
 
@@ -36,5 +36,17 @@ pub unsafe fn call(number: libc::c_long, arguments: Arguments) -> isize {
         asm!("svc 0", in("x8") number, inlateout("x0") a => result, in("x1") b, in("x2") c, in("x3") d, in("x4") e, in("x5") f,
              options(nostack));
     }
+    result
+}
+
+/// Makes a call of libc without its trace in `errno`.
+pub(crate) fn keeping_errno<T>(call: impl FnOnce() -> T) -> T {
+    // SAFETY: the call has no preconditions.
+    let errno = unsafe { libc::__errno_location() };
+    // SAFETY: the pointer is to this thread's own variable.
+    let before = unsafe { errno.read() };
+    let result = call();
+    // SAFETY: as above.
+    unsafe { errno.write(before) };
     result
 }

@@ -74,7 +74,7 @@ pub fn record() -> Option<&'static Thread> {
 }
 
 /// Sets or clears this thread's record.
-pub fn set_record(record: Option<&'static Thread>) {
+fn set_record(record: Option<&'static Thread>) {
     // SAFETY: the word lives as long as the thread, and only this module knows it.
     unsafe { word().cast::<Option<&'static Thread>>().write_volatile(record) };
 }

@@ -15,6 +15,4 @@ pub(crate) use countdown::Countdown;
 #[cfg(feature = "library")]
 use hashed as storage;
 pub use storage::record;
-#[cfg(not(feature = "library"))]
-pub use storage::set_record;
 pub(crate) use storage::{find, hide, is_barred, open, registered, set_barred, set_registered, show};

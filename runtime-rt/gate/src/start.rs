@@ -123,9 +123,7 @@ fn take_over(main: Main) -> ! {
     match job {
         Some(job) if job.engine().active_address() == own => job.engine().move_in(main, initial),
         Some(_) => control::broken("the engine's own memory is not where it was"),
-        None => {
-            Engine::install(main, initial, active);
-        }
+        None => Engine::install(main, initial, active),
     }
     if crate::engine::runtime::heap::is_shared() {
         control::note(Note::EarlyThread);

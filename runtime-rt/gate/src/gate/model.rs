@@ -156,7 +156,7 @@ impl Model {
             self.threads.push(new);
             self.pending.push(None);
         }
-        self.pending[thread.index()] = Some(event(EventKind::Start, None, None));
+        self.pending[thread.index()] = Some(Event { kind: EventKind::Start, range: None, object: None, site: None });
         self.ready.insert(thread);
         self.living += 1;
         thread
@@ -471,8 +471,4 @@ impl Model {
             self.holds.give_up(thread, why);
         }
     }
-}
-
-fn event(kind: EventKind, range: Option<Range>, object: Option<ObjectId>) -> Event {
-    Event { kind, range, object, site: None }
 }

@@ -6,7 +6,7 @@ use alloc::format;
 use alloc::string::String;
 use core::ffi::{c_char, c_int, c_long, c_void};
 
-use explorer::target::page::{BLOCK_EVENTS, Word};
+use explorer::target::page::BLOCK_EVENTS;
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
@@ -88,13 +88,8 @@ export! {
 
     /// Whether each thread is blocked.
     fn __atomfix_gate_event_blocked() -> *const bool {
-        running().map_or(core::ptr::null(), |engine| {
-            // The model may ask the kernel.
-            let ran = engine.suspend();
-            let blocked = engine.model.borrow().blocked();
-            engine.go_on(ran);
-            blocked
-        })
+        // The model may ask the kernel.
+        running().map_or(core::ptr::null(), |engine| engine.aside(|| engine.model.borrow().blocked()))
     }
 
     /// The schedule has advanced, so the thread is not spinning. No timeouts are deferred until the test says so again.
@@ -110,7 +105,7 @@ export! {
     fn __atomfix_gate_event_defer_timeouts(thread: usize) {
         let Some(engine) = running() else { return };
         make_blocking_replayable(engine);
-        control::set(Word::Notes, control::get(Word::Notes) | BLOCK_EVENTS);
+        control::note_bit(BLOCK_EVENTS);
         if let Some(thread) = engine.model.borrow_mut().threads.get_mut(thread) {
             thread.defers_timeouts = true;
         }

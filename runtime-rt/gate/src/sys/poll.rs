@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use super::call::{Errno, system_call, word};
 use super::time::{Fraction, Nanoseconds};
-use super::{file, path};
+use super::{file, given, path};
 
 /// A moment that has come.
 static NOW: libc::timespec = libc::timespec { tv_sec: 0, tv_nsec: 0 };
@@ -70,16 +70,16 @@ pub(crate) fn states(count: usize) -> States {
     States { list, known }
 }
 
-/// Whether `poll` would return at once, given the program's own list.
-pub(crate) fn any_ready(list: usize, count: usize) -> bool {
-    let list: *const libc::pollfd = core::ptr::with_exposed_provenance(list);
-    if list.is_null() || count == 0 {
-        return false;
-    }
+/// The program's own list for `poll`; empty for null.
+fn given_list<'a>(list: usize, count: usize) -> &'a [libc::pollfd] {
     // SAFETY: the program passes the list to a call that waits, during which it stays.
-    let list = unsafe { core::slice::from_raw_parts(list, count.min(1 << 16)) };
-    let mut copy: Vec<libc::pollfd> = list.to_vec();
-    poll(&mut copy)
+    if list == 0 || count == 0 { &[] } else { unsafe { core::slice::from_raw_parts(given::place(list as u64), count.min(1 << 16)) } }
+}
+
+/// Whether `poll` would return at once, given such a list.
+pub(crate) fn any_ready(list: usize, count: usize) -> bool {
+    let list = given_list(list, count);
+    !list.is_empty() && poll(&mut list.to_vec())
 }
 
 /// The descriptors in the program's own list.
@@ -93,13 +93,7 @@ pub(crate) fn answered(list: usize, count: usize) -> Vec<i32> {
 }
 
 fn listed(list: usize, count: usize, is_wanted: impl Fn(&libc::pollfd) -> bool) -> Vec<i32> {
-    let list: *const libc::pollfd = core::ptr::with_exposed_provenance(list);
-    if list.is_null() || count == 0 {
-        return Vec::new();
-    }
-    // SAFETY: as in `any_ready`.
-    let list = unsafe { core::slice::from_raw_parts(list, count.min(1 << 16)) };
-    list.iter().filter(|one| one.fd >= 0 && is_wanted(one)).map(|one| one.fd).collect()
+    given_list(list, count).iter().filter(|one| one.fd >= 0 && is_wanted(one)).map(|one| one.fd).collect()
 }
 
 /// The places of those that have something to read, or were hung up.

@@ -9,12 +9,12 @@ use core::sync::atomic::{AtomicBool, Ordering};
 use super::call::system_call;
 
 /// A stopped flow of control: where its stack pointer stands, with the address to go on at there.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(transparent)]
 pub(crate) struct StackPointer(pub(crate) usize);
 
 /// The address that the `fs` register points to: the identity of a thread as far as the C library is concerned.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct TlsBase(pub(crate) usize);
 
 static FSGSBASE: AtomicBool = AtomicBool::new(false);

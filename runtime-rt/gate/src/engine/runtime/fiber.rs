@@ -39,7 +39,7 @@ pub(crate) struct Destructor {
 pub(crate) static SKIPPED: AtomicU64 = AtomicU64::new(0);
 
 /// A program thread.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Fiber {
     /// Where it stands while it does not run.
     pub(crate) stack: Cell<StackPointer>,
@@ -126,35 +126,11 @@ impl Fiber {
             tls: lender.tls,
             identity: lender.identity,
             routine,
-            result: Cell::new(core::ptr::null_mut()),
-            forgotten: Cell::new(false),
-            accesses: Cell::new(0),
-            skipped: Cell::new(0),
-            quick_until: Cell::new(0),
-            has_written: Cell::new(false),
-            asks_for: Cell::new(None),
-            call_site: Cell::new(None),
-            last_site: Cell::new(None),
             base: lender.stack,
             floor: lender.floor,
-            told: Told::default(),
-            circle: RefCell::default(),
-            stood: Cell::new(0),
-            once: RefCell::default(),
-            destructors: RefCell::default(),
-            kept: Kept::default(),
-            takes_several: TakesSeveral::default(),
             has_run_prebuilt: Cell::new(begins_prebuilt),
-            is_polling: Cell::new(false),
-            clock_polls: Cell::default(),
-            free_yields: Cell::default(),
-            pending: Cell::new(None),
-            overtaken_by: Cell::new(None),
-            library_holds: RefCell::default(),
-            mutex_site: Cell::new(None),
-            muted: Cell::new(0),
             stops_next: Cell::new(begins_prebuilt),
-            last_call: Cell::new(None),
+            ..Self::default()
         }
     }
 

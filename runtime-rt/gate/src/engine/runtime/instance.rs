@@ -138,7 +138,7 @@ pub(crate) fn uninstall() {
 
 impl Engine {
     /// Makes the engine and keeps it for ever.
-    pub(crate) fn install(main: Main, initial: Lender, active: &'static Cell<bool>) -> &'static Self {
+    pub(crate) fn install(main: Main, initial: Lender, active: &'static Cell<bool>) {
         let engine = Box::leak(Box::new(Self {
             main: Cell::new(main),
             initial: Cell::new(initial),
@@ -172,7 +172,6 @@ impl Engine {
             served: Served::default(),
         }));
         ENGINE.store(engine, Relaxed);
-        engine
     }
 
     /// Who runs.

@@ -45,8 +45,6 @@ pub(crate) struct Fiber {
     pub(crate) stack: Cell<StackPointer>,
     /// Its TLS block.
     pub(crate) tls: TlsBase,
-    /// Its identity for the C library.
-    pub(crate) identity: libc::pthread_t,
     /// What it runs; `None` for the initial thread.
     pub(crate) routine: Option<Routine>,
     /// What it returned.
@@ -124,7 +122,6 @@ impl Fiber {
         Self {
             stack: Cell::new(stack),
             tls: lender.tls,
-            identity: lender.identity,
             routine,
             base: lender.stack,
             floor: lender.floor,

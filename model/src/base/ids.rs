@@ -5,6 +5,8 @@
 
 use core::fmt;
 
+const BAD_KEY: &str = "not a key: expected a prefix and 16 hexadecimal digits";
+
 /// Defines a dense index: a `u32` newtype that prints as its prefix and number (`n12`).
 macro_rules! dense_id {
     ($(#[$doc:meta])* $name:ident, $prefix:literal) => {
@@ -61,11 +63,11 @@ macro_rules! stable_key {
         }
 
         impl core::str::FromStr for $name {
-            type Err = BadKey;
+            type Err = &'static str;
 
-            fn from_str(text: &str) -> Result<Self, BadKey> {
-                let digits = text.strip_prefix($prefix).filter(|d| d.len() == 16).ok_or(BadKey)?;
-                u64::from_str_radix(digits, 16).map(Self).map_err(|_| BadKey)
+            fn from_str(text: &str) -> Result<Self, Self::Err> {
+                let digits = text.strip_prefix($prefix).filter(|d| d.len() == 16).ok_or(BAD_KEY)?;
+                u64::from_str_radix(digits, 16).map(Self).map_err(|_| BAD_KEY)
             }
         }
 
@@ -90,18 +92,6 @@ macro_rules! stable_key {
         }
     };
 }
-
-/// Text that is not a key: the wrong prefix, or not 16 hexadecimal digits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct BadKey;
-
-impl fmt::Display for BadKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("not a key: expected a prefix and 16 hexadecimal digits")
-    }
-}
-
-impl core::error::Error for BadKey {}
 
 stable_key!(
     /// One instruction that matters. Hash of its function's key and its ordinal among the function's sites.
@@ -188,8 +178,8 @@ mod tests {
         let key = SiteKey(0x1234_5678_9abc_def0);
         assert_eq!(key.to_string(), "s123456789abcdef0");
         assert_eq!("s123456789abcdef0".parse(), Ok(key));
-        assert_eq!("f123456789abcdef0".parse::<SiteKey>(), Err(BadKey));
-        assert_eq!("s1234".parse::<SiteKey>(), Err(BadKey));
+        assert_eq!("f123456789abcdef0".parse::<SiteKey>(), Err(BAD_KEY));
+        assert_eq!("s1234".parse::<SiteKey>(), Err(BAD_KEY));
     }
 
     #[test]

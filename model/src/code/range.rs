@@ -16,15 +16,12 @@ pub fn spread(program: &mut Program) {
     let accesses = program.functions.iter().flat_map(|function| &function.nodes).flat_map(|node| node.accesses());
     let places: BTreeSet<Place> = accesses.map(|access| access.place.clone()).collect();
     for node in program.functions.iter_mut().flat_map(|function| &mut function.nodes) {
-        match &mut node.kind {
-            NodeKind::Access(access) => access.covers = covered(access, &places),
-            NodeKind::Call(call) => {
-                for access in &mut call.accesses {
-                    access.covers = covered(access, &places);
-                }
-            }
-            NodeKind::Block | NodeKind::Return | NodeKind::Stop => {}
-        }
+        let accesses = match &mut node.kind {
+            NodeKind::Access(access) => core::slice::from_mut(access),
+            NodeKind::Call(call) => &mut call.accesses,
+            NodeKind::Block | NodeKind::Return | NodeKind::Stop => continue,
+        };
+        accesses.iter_mut().for_each(|access| access.covers = covered(access, &places));
     }
 }
 

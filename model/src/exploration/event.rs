@@ -249,7 +249,7 @@ impl EventKind {
     /// The word by which schedules and reports name it. Words do not tell which child or mutex.
     #[must_use]
     pub fn word(self) -> &'static str {
-        WORDS[self.code().0 as usize]
+        self.code().word()
     }
 
     /// Its place among the words: fixed for ever within one version of the schedule's form.
@@ -319,7 +319,7 @@ impl KindCode {
 
     /// All kinds.
     pub fn all() -> impl Iterator<Item = Self> {
-        (0..WORDS.len()).filter_map(|code| u8::try_from(code).ok().map(Self))
+        (0..KINDS.len()).filter_map(|code| u8::try_from(code).ok().map(Self))
     }
 
     /// Its number, for compact records.
@@ -331,24 +331,25 @@ impl KindCode {
     /// What an access of this kind does; `None` for other kinds.
     #[must_use]
     pub fn access(self) -> Option<Rw> {
-        match self.word() {
-            "read" | "atomic-read" => Some(Rw::Read),
-            "write" | "atomic-write" => Some(Rw::Write),
-            "update" | "atomic-update" => Some(Rw::Update),
-            _ => None,
-        }
+        self.kind().access().map(|(rw, _)| rw)
     }
 
     /// The kind with this number.
     #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
-        (usize::from(number) < WORDS.len()).then_some(Self(number))
+        (usize::from(number) < KINDS.len()).then_some(Self(number))
     }
 
     /// The word by which schedules and reports name it.
     #[must_use]
     pub fn word(self) -> &'static str {
-        WORDS[self.0 as usize]
+        KINDS[self.0 as usize].0
+    }
+
+    /// A kind with this code, to match on. The threads and ranges in it mean nothing.
+    #[must_use]
+    pub fn kind(self) -> EventKind {
+        KINDS[self.0 as usize].1
     }
 }
 
@@ -364,23 +365,11 @@ impl fmt::Debug for KindCode {
     }
 }
 
-/// A word that names no kind of event.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct BadKind;
-
-impl fmt::Display for BadKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("not a kind of event")
-    }
-}
-
-impl core::error::Error for BadKind {}
-
 impl FromStr for KindCode {
-    type Err = BadKind;
+    type Err = &'static str;
 
-    fn from_str(text: &str) -> Result<Self, BadKind> {
-        Self::all().find(|code| code.word() == text).ok_or(BadKind)
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        Self::all().find(|code| code.word() == text).ok_or("not a kind of event")
     }
 }
 
@@ -393,55 +382,59 @@ impl fmt::Display for EventKind {
     }
 }
 
-/// Indexed by code.
-const WORDS: [&str; 46] = [
-    "start",
-    "exit",
-    "exit-process",
-    "create",
-    "join",
-    "read",
-    "write",
-    "update",
-    "atomic-read",
-    "atomic-write",
-    "atomic-update",
-    "fail",
-    "lock",
-    "try-lock",
-    "lock-timeout",
-    "read-lock",
-    "try-read-lock",
-    "unlock",
-    "wait",
-    "wait-return",
-    "wait-timeout",
-    "wait-spurious",
-    "signal",
-    "broadcast",
-    "acquire-R",
-    "acquire-U",
-    "acquire-X",
-    "release",
-    "degrade",
-    "revoke",
-    "sem-wait",
-    "sem-try-wait",
-    "sem-post",
-    "barrier-arrive",
-    "barrier-leave",
-    "once-enter",
-    "once-leave",
-    "futex-wait",
-    "futex-return",
-    "futex-wake",
-    "yield",
-    "sleep",
-    "external",
-    "waiting",
-    "timed-lock",
-    "interrupted",
-];
+/// The word of each code, and a kind that has it.
+const KINDS: [(&str, EventKind); 46] = {
+    use EventKind::*;
+    let (child, range) = (ThreadId(0), Range { address: 0, length: 1 });
+    [
+        ("start", Start),
+        ("exit", Exit),
+        ("exit-process", ExitProcess),
+        ("create", Create { child }),
+        ("join", Join { child }),
+        ("read", Access { rw: Rw::Read, atomic: false }),
+        ("write", Access { rw: Rw::Write, atomic: false }),
+        ("update", Access { rw: Rw::Update, atomic: false }),
+        ("atomic-read", Access { rw: Rw::Read, atomic: true }),
+        ("atomic-write", Access { rw: Rw::Write, atomic: true }),
+        ("atomic-update", Access { rw: Rw::Update, atomic: true }),
+        ("fail", Fail),
+        ("lock", Lock),
+        ("try-lock", TryLock),
+        ("lock-timeout", LockTimeout { by: None }),
+        ("read-lock", ReadLock),
+        ("try-read-lock", TryReadLock),
+        ("unlock", Unlock),
+        ("wait", WaitRelease { mutex: range }),
+        ("wait-return", WaitReacquire),
+        ("wait-timeout", WaitTimeout { by: None }),
+        ("wait-spurious", WaitSpurious { by: None }),
+        ("signal", Signal),
+        ("broadcast", Broadcast),
+        ("acquire-R", Acquire { mode: Mode::R }),
+        ("acquire-U", Acquire { mode: Mode::U }),
+        ("acquire-X", Acquire { mode: Mode::X }),
+        ("release", Release),
+        ("degrade", Degrade),
+        ("revoke", Revoke),
+        ("sem-wait", SemWait),
+        ("sem-try-wait", SemTryWait),
+        ("sem-post", SemPost),
+        ("barrier-arrive", BarrierArrive),
+        ("barrier-leave", BarrierLeave),
+        ("once-enter", OnceEnter),
+        ("once-leave", OnceLeave),
+        ("futex-wait", FutexWait),
+        ("futex-return", FutexReturn),
+        ("futex-wake", FutexWake),
+        ("yield", Yield),
+        ("sleep", Sleep),
+        ("external", External),
+        ("waiting", Waiting),
+        ("timed-lock", TimedLock),
+        ("interrupted", Interrupted { by: range }),
+    ]
+};
 
 #[cfg(test)]
 mod tests {
@@ -453,7 +446,7 @@ mod tests {
             assert_eq!(code.word().parse(), Ok(code));
             assert_eq!(KindCode::from_number(code.number()), Some(code));
         }
-        assert_eq!("jump".parse::<KindCode>(), Err(BadKind));
+        assert_eq!("jump".parse::<KindCode>(), Err("not a kind of event"));
         assert_eq!(KindCode::from_number(46), None);
     }
 

@@ -1,8 +1,7 @@
 //! Which events take and release locks. Every analysis of a trace asks here.
 
-use super::event::{EventKind, KindCode, Range};
-use crate::base::ids::ThreadId;
-use crate::base::pair::{Mode, Rw};
+use super::event::{EventKind, KindCode};
+use crate::base::pair::Mode;
 
 /// What an event does to a lock, if its result is success.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,67 +78,7 @@ impl KindCode {
             _ => None,
         }
     }
-
-    /// A kind with this code, to match on. The threads and ranges in it mean nothing.
-    #[must_use]
-    pub fn kind(self) -> EventKind {
-        KINDS[usize::from(self.number())]
-    }
 }
-
-/// Indexed by code.
-const KINDS: [EventKind; 46] = {
-    use EventKind::*;
-    let (child, range) = (ThreadId(0), Range { address: 0, length: 1 });
-    [
-        Start,
-        Exit,
-        ExitProcess,
-        Create { child },
-        Join { child },
-        Access { rw: Rw::Read, atomic: false },
-        Access { rw: Rw::Write, atomic: false },
-        Access { rw: Rw::Update, atomic: false },
-        Access { rw: Rw::Read, atomic: true },
-        Access { rw: Rw::Write, atomic: true },
-        Access { rw: Rw::Update, atomic: true },
-        Fail,
-        Lock,
-        TryLock,
-        LockTimeout { by: None },
-        ReadLock,
-        TryReadLock,
-        Unlock,
-        WaitRelease { mutex: range },
-        WaitReacquire,
-        WaitTimeout { by: None },
-        WaitSpurious { by: None },
-        Signal,
-        Broadcast,
-        Acquire { mode: Mode::R },
-        Acquire { mode: Mode::U },
-        Acquire { mode: Mode::X },
-        Release,
-        Degrade,
-        Revoke,
-        SemWait,
-        SemTryWait,
-        SemPost,
-        BarrierArrive,
-        BarrierLeave,
-        OnceEnter,
-        OnceLeave,
-        FutexWait,
-        FutexReturn,
-        FutexWake,
-        Yield,
-        Sleep,
-        External,
-        Waiting,
-        TimedLock,
-        Interrupted { by: range },
-    ]
-};
 
 #[cfg(test)]
 mod tests {

@@ -278,22 +278,10 @@ impl fmt::Display for Coverage {
     }
 }
 
-/// A sentence that states no coverage.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct BadCoverage;
-
-impl fmt::Display for BadCoverage {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("not a statement of coverage")
-    }
-}
-
-impl core::error::Error for BadCoverage {}
-
 impl core::str::FromStr for Coverage {
-    type Err = BadCoverage;
+    type Err = &'static str;
 
-    fn from_str(text: &str) -> Result<Self, BadCoverage> {
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
         match text {
             "all sequentially consistent schedules" => return Ok(Self::All),
             "all orders of atomic blocks" => return Ok(Self::Blocks),
@@ -309,24 +297,12 @@ impl core::str::FromStr for Coverage {
             .or_else(|| number("up to ", " delays").and_then(bound).map(Self::Delays))
             .or_else(|| number("sampled: ", "").map(Self::Sampled))
             .or_else(|| number("unfinished: ", "").map(Self::Partial))
-            .ok_or(BadCoverage)
+            .ok_or("not a statement of coverage")
     }
 }
 
 #[cfg(feature = "serde")]
-impl serde::Serialize for Coverage {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
-}
-
-#[cfg(feature = "serde")]
-impl<'de> serde::Deserialize<'de> for Coverage {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = <String as serde::Deserialize>::deserialize(deserializer)?;
-        text.parse().map_err(serde::de::Error::custom)
-    }
-}
+crate::base::wire::serde_as_text!(Coverage);
 
 #[cfg(test)]
 mod tests {
@@ -348,7 +324,7 @@ mod tests {
         ] {
             assert_eq!(coverage.to_string().parse(), Ok(coverage));
         }
-        assert_eq!("up to some preemptions".parse::<Coverage>(), Err(BadCoverage));
+        assert_eq!("up to some preemptions".parse::<Coverage>(), Err("not a statement of coverage"));
     }
 
     #[test]

@@ -287,7 +287,7 @@ fn unescape(text: &str) -> Option<String> {
 
 /// Reads the text form.
 pub fn parse(text: &str) -> Result<Schedule, ScheduleError> {
-    let mut lines = Lines::new(text);
+    let mut lines = Lines { text, consumed: 0, line: 0 };
     lines.header()?;
     let program = lines.text("program ", "'program PATH'")?;
     let build = lines.text("build ", "'build HASH'")?;
@@ -301,17 +301,13 @@ pub fn parse(text: &str) -> Result<Schedule, ScheduleError> {
         arguments.push(lines.text("argument ", "'argument TEXT'")?);
     }
     let strategy = lines.text("strategy ", "'strategy NAME'")?;
-    let habits = if lines.next_starts("habits ") { lines.one("habits ", "'habits NUMBER'", |word| word.parse().ok())? } else { 0 };
+    let habits = lines.optional_number("habits ", "'habits NUMBER'")?.unwrap_or(0);
     let failure = if lines.next_starts("failure ") {
         Some(ScheduleFailure {
             kind: lines.one("failure ", "'failure KIND'", FailureKind::from_word)?,
             location: lines.text("location ", "'location PLACE'")?,
             message: lines.text("message ", "'message TEXT'")?,
-            critical: if lines.next_starts("critical ") {
-                Some(lines.one("critical ", "'critical NUMBER'", |word| word.parse().ok())?)
-            } else {
-                None
-            },
+            critical: lines.optional_number("critical ", "'critical NUMBER'")?,
         })
     } else {
         None
@@ -320,8 +316,7 @@ pub fn parse(text: &str) -> Result<Schedule, ScheduleError> {
     let counted_at = lines.line;
     let mut schedule = Schedule { program, build, variant, arguments, strategy, habits, failure, runs: Vec::new() };
     while !lines.next_starts("checksum ") {
-        if lines.next_starts("pick ") {
-            let pick = lines.one("pick ", "'pick NUMBER'", |word| word.parse().ok())?;
+        if let Some(pick) = lines.optional_number("pick ", "'pick NUMBER'")? {
             match schedule.runs.last_mut() {
                 Some(run) if run.count == 1 => run.step.picks.push(pick),
                 _ => return Err(lines.error(Problem::Expected("a single step before a 'pick'"))),
@@ -378,10 +373,6 @@ struct Lines<'a> {
 }
 
 impl<'a> Lines<'a> {
-    fn new(text: &'a str) -> Self {
-        Self { text, consumed: 0, line: 0 }
-    }
-
     fn error(&self, problem: Problem) -> ScheduleError {
         ScheduleError { line: self.line.max(1), problem }
     }
@@ -409,6 +400,10 @@ impl<'a> Lines<'a> {
         let value = line.strip_prefix(prefix).and_then(read).ok_or_else(|| self.error(Problem::Expected(what)))?;
         self.consumed += line.len() + 1;
         Ok(value)
+    }
+
+    fn optional_number<T: core::str::FromStr>(&mut self, prefix: &str, what: &'static str) -> Result<Option<T>, ScheduleError> {
+        self.next_starts(prefix).then(|| self.one(prefix, what, |word| word.parse().ok())).transpose()
     }
 
     fn text(&mut self, prefix: &str, what: &'static str) -> Result<String, ScheduleError> {

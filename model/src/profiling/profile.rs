@@ -7,7 +7,7 @@
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
-use alloc::vec::Vec;
+
 use core::fmt;
 
 use crate::base::ids::{RunId, SiteKey};
@@ -203,12 +203,6 @@ impl Profile {
             }
         }
         all
-    }
-
-    /// The sites that it mentions, for a measure of staleness.
-    #[must_use]
-    pub fn mentioned_sites(&self) -> Vec<SiteKey> {
-        self.runs.values().flat_map(|run| run.sites.keys().copied()).collect::<BTreeSet<_>>().into_iter().collect()
     }
 }
 

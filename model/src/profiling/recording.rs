@@ -206,8 +206,7 @@ pub struct Recording {
     pub run: Option<RunId>,
     /// The seed of its perturbation.
     pub seed: u64,
-    /// How far the executable was moved.
-    pub slide: u64,
+
     /// Sites; other parts index them.
     pub sites: Vec<RecordedSite>,
     /// Pairs.
@@ -364,7 +363,7 @@ pub fn decode(bytes: &(impl Bytes + ?Sized)) -> Result<Option<Recording>, BadRec
     let mut recording = Recording {
         run: Some(RunId(u128::from(header.u64(16)) | u128::from(header.u64(24)) << 64)),
         seed: header.u64(32),
-        slide: header.u64(40),
+
         used_after_free: header.u32(USED_AFTER_FREE).checked_sub(1).map(|site| index(site, Section::Sites, USED_AFTER_FREE)).transpose()?,
         ..Recording::default()
     };

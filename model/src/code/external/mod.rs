@@ -15,17 +15,11 @@ pub mod format;
 mod tables;
 
 pub use attribute::Attribute;
-pub use effect::PointerEffect;
-pub use effect::{Blocking, External, Length, Range, SyncOp};
+pub use effect::{Blocking, External, Length, PointerEffect, Range, SyncOp};
 pub use symbol::plain;
-pub use tables::conduct::{
-    Unseen, ends_the_process, is_of_libraries, is_quick, may_throw, raw_call_waits, sets_signal_handler, starts_no_thread, unseen,
-};
-pub use tables::conduct::{changes_a_string, serves_a_container};
-pub use tables::effects::{gives_back, lookup};
-pub use tables::effects::{has, has_any, is_listed, mutex_operation, names_with, pointer_effects};
-pub use tables::mutexes;
-pub use tables::{formatted, handed, kept};
+pub use tables::conduct::*;
+pub use tables::effects::*;
+pub use tables::{formatted, handed, kept, mutexes};
 
 /// The function by which a thread allows its cancellation at any instruction.
 pub const SETS_CANCEL_TYPE: &str = "pthread_setcanceltype";

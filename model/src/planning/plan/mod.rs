@@ -13,7 +13,7 @@ use alloc::vec::Vec;
 
 use lock::is_default;
 pub use lock::{Class, Key, Lock, LockedAccess, Mechanism, OrderPoint};
-pub use operation::{Action, At, BadPlanText, Operation};
+pub use operation::{Action, At, Operation};
 pub use pair::{Pair, Refused, Risk, Share, Tier, confidence};
 use serde::{Deserialize, Serialize};
 

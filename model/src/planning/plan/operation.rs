@@ -3,7 +3,7 @@
 //! Where several operations share a program point, releases run first, by descending `LockId`, then downgrades to read mode (`Degrade`),
 //! then acquires by ascending `LockId`, which is the lock order.
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
 use core::str::FromStr;
@@ -71,26 +71,18 @@ impl fmt::Display for Action {
     }
 }
 
-/// Text that is not a place or an action of a plan.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BadPlanText(String);
-
-impl fmt::Display for BadPlanText {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "'{}' is not one of 'before nN', 'edge nN nN', 'acquire R|U|X lN', 'release lN', 'degrade lN', 'degrade U lN'", self.0)
-    }
+fn unknown(text: &str) -> String {
+    alloc::format!("'{text}' is not one of 'before nN', 'edge nN nN', 'acquire R|U|X lN', 'release lN', 'degrade lN', 'degrade U lN'")
 }
-
-impl core::error::Error for BadPlanText {}
 
 fn number(word: &str, prefix: char) -> Option<u32> {
     word.strip_prefix(prefix)?.parse().ok()
 }
 
 impl FromStr for At {
-    type Err = BadPlanText;
+    type Err = String;
 
-    fn from_str(text: &str) -> Result<Self, BadPlanText> {
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
         let words: Vec<&str> = text.split(' ').collect();
         let node = |word| number(word, 'n').map(NodeId);
         match words[..] {
@@ -98,14 +90,14 @@ impl FromStr for At {
             ["edge", from, to] => node(from).zip(node(to)).map(|(from, to)| Self::Edge(from, to)),
             _ => None,
         }
-        .ok_or_else(|| BadPlanText(text.to_string()))
+        .ok_or_else(|| unknown(text))
     }
 }
 
 impl FromStr for Action {
-    type Err = BadPlanText;
+    type Err = String;
 
-    fn from_str(text: &str) -> Result<Self, BadPlanText> {
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
         let words: Vec<&str> = text.split(' ').collect();
         let label = |word| number(word, 'l').map(Label);
         match words[..] {
@@ -117,29 +109,11 @@ impl FromStr for Action {
             ["acquire", "X", l] => label(l).map(|l| Self::Acquire(Mode::X, l)),
             _ => None,
         }
-        .ok_or_else(|| BadPlanText(text.to_string()))
+        .ok_or_else(|| unknown(text))
     }
 }
 
-/// Both are text in every format.
-macro_rules! serde_as_text {
-    ($($name:ident),*) => {$(
-        impl serde::Serialize for $name {
-            fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                serializer.collect_str(self)
-            }
-        }
-
-        impl<'de> serde::Deserialize<'de> for $name {
-            fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                let text = <String as serde::Deserialize>::deserialize(deserializer)?;
-                text.parse().map_err(serde::de::Error::custom)
-            }
-        }
-    )*};
-}
-
-serde_as_text!(At, Action);
+crate::base::wire::serde_as_text!(At, Action);
 
 #[cfg(test)]
 mod tests {

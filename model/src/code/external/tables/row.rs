@@ -43,7 +43,7 @@ pub(super) const fn peer_with(name: &'static str, ranges: &'static [Range]) -> R
 }
 
 pub(super) const fn peer(name: &'static str) -> Row {
-    Row::of(External { name, ranges: &[], sync: None, blocking: Some(Blocking::Peer) })
+    peer_with(name, &[])
 }
 
 pub(super) const fn sync(name: &'static str, op: SyncOp, objects: &'static [u8]) -> Row {

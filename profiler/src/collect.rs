@@ -101,8 +101,7 @@ pub fn discard(folder: &Path) -> Result<(), ProfileError> {
 }
 
 /// One recording as a run.
-#[must_use]
-pub fn run(recording: &Recording, symbols: &Symbols, sets: &[CorrelatedSet]) -> Run {
+pub(crate) fn run(recording: &Recording, symbols: &Symbols, sets: &[CorrelatedSet]) -> Run {
     let site = |index: usize| recording.sites[index].key;
     let names: Vec<LockName> = recording.locks.iter().enumerate().map(|(n, lock)| name(n, *lock, symbols)).collect();
     let set = |index: usize| -> BTreeSet<LockName> { recording.sets[index].iter().map(|&lock| names[lock].clone()).collect() };

@@ -55,12 +55,10 @@ pub enum ProfileError {
         error: object::Error,
     },
     /// The note of a swap is not one.
-    #[error("{}: not a swap journal: {why}", path.display())]
+    #[error("{}: not a swap journal: its header or hash is missing (offset 0)", path.display())]
     Journal {
         /// Which.
         path: PathBuf,
-        /// One lower-case fragment.
-        why: &'static str,
     },
     /// Another atomfix has the program swapped at this moment.
     #[error("{}: another atomfix process has temporarily replaced it with an instrumented build", path.display())]

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use model::ids::SiteKey;
 use model::pauses::{HEADER, PLACE, SUFFIX};
 
 use crate::ProfileError;
+use crate::perturb::beside;
 
 /// The pauses at one place.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -34,7 +35,7 @@ pub fn write(folder: &Path, places: &BTreeMap<SiteKey, Place<'_>>) -> Result<&'s
     let triggers = places.values().zip(0..).flat_map(|(place, number)| place.firsts.iter().map(move |first| [first.0, number]));
     words.extend(triggers.collect::<BTreeSet<_>>().into_iter().flatten());
     // A process of the last run may live on, and keeps the old file.
-    let path = path(folder);
+    let path = beside(folder, SUFFIX);
     let bytes: Vec<u8> = words.into_iter().flat_map(u64::to_ne_bytes).collect();
     model::wire::write_atomically(&path, &bytes).map_err(|error| ProfileError::Write { path, error })?;
     Ok(":pauses=1")
@@ -42,16 +43,10 @@ pub fn write(folder: &Path, places: &BTreeMap<SiteKey, Place<'_>>) -> Result<&'s
 
 /// The counts after the run, those of earlier runs included.
 pub fn read(folder: &Path) -> Result<BTreeMap<SiteKey, Count>, ProfileError> {
-    let path = path(folder);
+    let path = beside(folder, SUFFIX);
     let bytes = fs::read(&path).map_err(|error| ProfileError::Read { path, error })?;
     let words: Vec<u64> = bytes.as_chunks().0.iter().copied().map(u64::from_ne_bytes).collect();
     let count = words.first().and_then(|&count| usize::try_from(count).ok()).unwrap_or_default();
     let places = words.get(HEADER..).unwrap_or_default().as_chunks::<PLACE>().0.iter().take(count);
     Ok(places.map(|&[site, interleaved, in_vain, ..]| (SiteKey(site), Count { interleaved, in_vain })).collect())
-}
-
-fn path(folder: &Path) -> PathBuf {
-    let mut path = folder.as_os_str().to_owned();
-    path.push(SUFFIX);
-    path.into()
 }

@@ -51,7 +51,10 @@ pub fn record_setting(folder: &Path, seed: Seed, watching: Watching, wanted: &[W
 /// Where processes that record into this folder look for the sets to watch (`model::correlation`).
 #[must_use]
 pub fn watch_list(folder: &Path) -> PathBuf {
-    let mut path = folder.as_os_str().to_owned();
-    path.push(".sets");
-    path.into()
+    beside(folder, ".sets")
+}
+
+/// The file whose name is that of a folder with this suffix.
+pub(crate) fn beside(folder: &Path, suffix: &str) -> PathBuf {
+    [folder.as_os_str(), suffix.as_ref()].into_iter().collect::<OsString>().into()
 }

@@ -113,11 +113,6 @@ pub struct Finished {
 /// Bytes of standard error that are kept.
 const COMPLAINT: usize = 2000;
 
-/// Runs it with empty input. `Err` when it does not even start.
-pub fn execute(execution: &Execution<'_>) -> Result<Finished, ProfileError> {
-    execute_timed(execution, Stdio::null(), Stop::Kill).map(|timed| timed.finished)
-}
-
 /// What an interrupt does to a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
@@ -144,12 +139,9 @@ pub struct Timed {
     pub shut_down: bool,
 }
 
-/// As [`execute`], with this standard input and the time that the run took.
-pub fn execute_timed(execution: &Execution<'_>, input: Stdio, stop: Stop) -> Result<Timed, ProfileError> {
-    execute_prepared(execution, input, stop, |_| Ok(()))
-}
-
-/// The same, where `prepare` gets the command right before its start. What it returns is kept until the run has ended.
+/// Runs it with this standard input. `Err` when it does not even start.
+///
+/// `prepare` gets the command right before its start. What it returns is kept until the run has ended.
 pub fn execute_prepared<T>(
     execution: &Execution<'_>,
     input: Stdio,
@@ -190,8 +182,9 @@ pub fn execute_until_silent<T>(
         finished.complaint = tail(&complaints).map_err(ProfileError::read(&complaints))?;
         if let (Ending::Passed, Some(expected), false) = (finished.ending, expected, timed.shut_down) {
             let found = fs::read(&out).map_err(ProfileError::read(&out))?;
-            finished.ending = compare(&found, expected);
-            finished.complaint = crate::difference::describe(&found, expected).unwrap_or_else(|| finished.complaint.clone());
+            if let Some((line, complaint)) = crate::difference::describe(&found, expected) {
+                *finished = Finished { ending: Ending::Differs { line }, complaint };
+            }
         }
         // Both lie in a folder that is removed as a whole.
         let _ = fs::remove_file(&out);
@@ -258,14 +251,6 @@ fn ending(status: ExitStatus, statuses: Statuses) -> Ending {
     }
 }
 
-fn compare(found: &[u8], expected: &[u8]) -> Ending {
-    if found == expected {
-        return Ending::Passed;
-    }
-    let same = found.iter().zip(expected).take_while(|(a, b)| a == b);
-    Ending::Differs { line: 1 + same.filter(|(byte, _)| **byte == b'\n').count() }
-}
-
 fn tail(path: &Path) -> io::Result<String> {
     let bytes = fs::read(path)?;
     let end = &bytes[bytes.len().saturating_sub(COMPLAINT)..];
@@ -276,22 +261,18 @@ fn tail(path: &Path) -> io::Result<String> {
 mod tests {
     use super::*;
 
-    fn shell(script: &str, limit: Duration, expected: Option<&[u8]>) -> Finished {
-        let folder = tempfile::tempdir().expect("a folder");
-        let arguments = ["-c".into(), script.into()];
-        let output = Output::Keep { folder: folder.path(), expected };
-        let interrupt = Interrupt::default();
-        let program = Path::new("/bin/sh");
-        execute(&Execution {
-            program,
-            arguments: &arguments,
-            environment: &[],
-            limit: Some(limit),
-            statuses: Statuses::Judged,
-            output,
-            interrupt: &interrupt,
-        })
-        .expect("a shell")
+    /// Runs a script in the way that `change` makes of the usual one.
+    fn run(script: &str, silence: Option<Duration>, change: impl FnOnce(&mut Execution<'_>)) -> Result<Timed, ProfileError> {
+        let (folder, interrupt) = (tempfile::tempdir().expect("a folder"), &Interrupt::default());
+        let (arguments, output) = (&["-c".into(), script.into()], Output::Keep { folder: folder.path(), expected: None });
+        let (program, limit, statuses) = (Path::new("/bin/bash"), Some(LONG), Statuses::Judged);
+        let mut execution = Execution { program, arguments, environment: &[], limit, statuses, output, interrupt };
+        change(&mut execution);
+        execute_until_silent(&execution, Stdio::null(), Stop::Kill, silence, |_| Ok(()))
+    }
+
+    fn shell(script: &str, change: impl FnOnce(&mut Execution<'_>)) -> Finished {
+        run(script, None, change).expect("a shell").finished
     }
 
     const LONG: Duration = Duration::from_secs(30);
@@ -307,26 +288,26 @@ mod tests {
             ("echo a", Some(&b"a\nb\n"[..]), Ending::Differs { line: 2 }),
             ("echo a; exit 1", Some(&b"a\n"[..]), Ending::Status(1)),
         ] {
-            assert_eq!(shell(script, LONG, expected).ending, ending, "{script}");
+            let finished = shell(script, |run| {
+                if let Output::Keep { folder, .. } = run.output {
+                    run.output = Output::Keep { folder, expected }
+                }
+            });
+            assert_eq!(finished.ending, ending, "{script}");
         }
         assert_eq!(Ending::Signal(11).to_string(), "killed by signal 11 (SIGSEGV)");
     }
 
     #[test]
     fn a_status_that_is_undefined_is_not_looked_at() {
-        let (program, interrupt) = (Path::new("/bin/sh"), Interrupt::default());
         for (script, ending) in [("exit 3", Ending::Passed), ("kill -SEGV $$", Ending::Signal(11))] {
-            let arguments = ["-c".into(), script.into()];
-            let statuses = Statuses::Undefined;
-            let (limit, output) = (Some(LONG), Output::Pass);
-            let run = Execution { program, arguments: &arguments, environment: &[], limit, statuses, output, interrupt: &interrupt };
-            assert_eq!(execute(&run).expect("a shell").ending, ending, "{script}");
+            assert_eq!(shell(script, |run| run.statuses = Statuses::Undefined).ending, ending, "{script}");
         }
     }
 
     #[test]
     fn the_last_lines_of_complaint_are_kept() {
-        assert_eq!(shell("echo no good >&2; exit 1", LONG, None).complaint, "no good");
+        assert_eq!(shell("echo no good >&2; exit 1", |_| ()).complaint, "no good");
     }
 
     #[test]
@@ -336,7 +317,7 @@ mod tests {
         let mark = folder.path().join("mark");
         // The child of the child would make the mark if it were left alone.
         let script = format!("(sleep 2; touch '{}') & sleep 60", mark.display());
-        assert_eq!(shell(&script, Duration::from_millis(100), None).ending, Ending::TimedOut);
+        assert_eq!(shell(&script, |run| run.limit = Some(Duration::from_millis(100))).ending, Ending::TimedOut);
         assert!(begun.elapsed() < Duration::from_secs(20));
         assert!(!mark.exists());
     }
@@ -344,12 +325,7 @@ mod tests {
     #[test]
     fn a_command_that_goes_silent_times_out_and_one_that_goes_on_does_not() {
         let run = |script: &str| {
-            let (folder, interrupt) = (tempfile::tempdir().expect("a folder"), Interrupt::default());
-            let (arguments, output) = (["-c".into(), script.into()], Output::Keep { folder: folder.path(), expected: None });
-            let (program, limit, statuses) = (Path::new("/bin/bash"), Some(LONG), Statuses::Judged);
-            let execution = Execution { program, arguments: &arguments, environment: &[], limit, statuses, output, interrupt: &interrupt };
-            let silence = Some(Duration::from_secs(2));
-            let timed = execute_until_silent(&execution, Stdio::null(), Stop::Kill, silence, |_| Ok(())).expect("a shell");
+            let timed = run(script, Some(Duration::from_secs(2)), |_| ()).expect("a shell");
             (timed.finished.ending, Duration::from_nanos(timed.time.wall_ns) < LONG)
         };
         assert_eq!(run("echo begun; (while :; do :; done); exit 0"), (Ending::TimedOut, true));
@@ -359,35 +335,12 @@ mod tests {
 
     #[test]
     fn an_interrupt_ends_the_run() {
-        let interrupt = Interrupt::default();
-        interrupt.request();
-        let arguments = ["-c".into(), "sleep 60".into()];
-        let execution = Execution {
-            program: Path::new("/bin/sh"),
-            arguments: &arguments,
-            environment: &[],
-            limit: None,
-            statuses: Statuses::Judged,
-            output: Output::Pass,
-            interrupt: &interrupt,
-        };
-        assert_eq!(execute(&execution).expect("a shell").ending, Ending::Interrupted);
+        assert_eq!(shell("sleep 60", |run| run.interrupt.request()).ending, Ending::Interrupted);
     }
 
     #[test]
     fn a_program_that_does_not_start_is_an_error() {
-        let interrupt = Interrupt::default();
-        let program = Path::new("/nonexistent/program");
-        let execution = Execution {
-            program,
-            arguments: &[],
-            environment: &[],
-            limit: None,
-            statuses: Statuses::Judged,
-            output: Output::Pass,
-            interrupt: &interrupt,
-        };
-        let error = execute(&execution).expect_err("there is none").to_string();
+        let error = run("", None, |run| run.program = Path::new("/nonexistent/program")).expect_err("there is none").to_string();
         assert!(error.starts_with("/nonexistent/program: does not start: No such file"), "{error}");
     }
 }

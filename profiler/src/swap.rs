@@ -11,12 +11,12 @@
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
-use std::io::{self, Read};
+use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use model::abi::RECORD_BESIDE;
-use model::ids::fnv1a_from;
+use model::ids::fnv1a;
 use model::wire::write_atomically;
 use rustix::fs::{FlockOperation, flock};
 
@@ -121,8 +121,7 @@ fn undo(names: &Names) -> Result<Recovery, ProfileError> {
         return Ok(Recovery::Nothing);
     }
     let text = fs::read_to_string(&names.journal).map_err(ProfileError::read(&names.journal))?;
-    let swapped = parse(&text)
-        .ok_or_else(|| ProfileError::Journal { path: names.journal.clone(), why: "its header or hash is missing (offset 0)" })?;
+    let swapped = parse(&text).ok_or_else(|| ProfileError::Journal { path: names.journal.clone() })?;
     let recovery = match hash(&names.program) {
         Ok(found) if found != swapped && !same_file(&names.program, &names.original) => Recovery::Replaced,
         Ok(_) | Err(_) => Recovery::Undone,
@@ -183,15 +182,7 @@ fn copy_with_time(from: &Path, like: &Path, to: &Path) -> io::Result<()> {
 }
 
 fn hash(path: &Path) -> io::Result<u64> {
-    let mut file = File::open(path)?;
-    let mut buffer = vec![0; 1 << 16];
-    let mut hash = model::ids::fnv1a(b"");
-    loop {
-        match file.read(&mut buffer)? {
-            0 => return Ok(hash),
-            count => hash = fnv1a_from(hash, &buffer[..count]),
-        }
-    }
+    fs::read(path).map(|content| fnv1a(&content))
 }
 
 #[cfg(test)]

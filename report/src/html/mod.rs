@@ -32,13 +32,7 @@ pub fn html_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
     page(subject, diagnosed, None)
 }
 
-/// The page of a suite, with its concurrency coverage in place of the sections on hardening.
-#[must_use]
-pub fn html_with_coverage(subject: &Subject, coverage: &Coverage) -> String {
-    page(subject, &Diagnosed::default(), Some(coverage))
-}
-
-/// The page with all its optional parts.
+/// The page with all its optional parts. The `coverage` of a suite takes the place of the sections on hardening.
 #[must_use]
 pub fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage>) -> String {
     let plan = &subject.plan;

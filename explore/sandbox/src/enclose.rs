@@ -20,7 +20,7 @@ use crate::keeper::{self, Files, Mounted, Plan, Walls};
 use crate::layout::{DEVICES, Machine, Rights, Swap, layout};
 use crate::protocol::{ENV_INSIDE, ENV_SIZE};
 use crate::report::Report;
-use crate::supervisor::{Access, Copies, Duty, Supervisor};
+use crate::supervisor::{Access, Copies, Duty, Supervisor, children};
 use crate::sys::{self, landlock::Rules};
 
 /// The part of the machine's memory that a sandbox's files may take by default.
@@ -217,12 +217,6 @@ impl Enclosed {
         };
         children(parent).into_iter().find(|child| id_inside(child) == Some(inside))
     }
-}
-
-/// Those of a process's first thread.
-fn children(parent: u32) -> Vec<u32> {
-    let list = std::fs::read_to_string(format!("/proc/{parent}/task/{parent}/children")).unwrap_or_default();
-    list.split_whitespace().flat_map(str::parse).collect()
 }
 
 impl std::fmt::Debug for Enclosed {

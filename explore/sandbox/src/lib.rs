@@ -19,6 +19,8 @@ mod sys;
 #[cfg(feature = "host")]
 mod findings;
 #[cfg(feature = "host")]
+mod folders;
+#[cfg(feature = "host")]
 mod layout;
 #[cfg(feature = "host")]
 mod report;

@@ -9,15 +9,12 @@ use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{
-    AtFlags, CWD, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, chmodat, chownat, fstat, mkdirat, open, renameat, sendfile, stat,
-    statat, unlink, utimensat,
-};
+use rustix::fs::{AtFlags, CWD, Gid, Mode, OFlags, Stat, Uid, chownat, fstat, mkdirat, open, renameat, sendfile, stat, statat, unlink};
 use rustix::mount::{MountFlags, UnmountFlags, mount, mount_bind, unmount};
 use rustix::process::fchdir;
 
-use super::folders;
 use crate::digest::Lines;
+use crate::folders;
 use crate::layout::{Kind, Layout, Machine, Rights, Swap};
 use crate::sys::{self, Text};
 
@@ -180,7 +177,7 @@ impl Files {
 
     /// The digest of those changes.
     pub(super) fn digest(&self) -> u64 {
-        let of = |mount: &Mount| Some(folders::digest(&mount.changed()?.folder, Lines::of(mount.path.to_bytes())));
+        let of = |mount: &Mount| Some(folders::digest(&mount.changed()?.folder, c".", Lines::of(mount.path.to_bytes())));
         self.mounts.iter().filter_map(of).fold(0, u64::wrapping_add)
     }
 
@@ -239,21 +236,19 @@ fn replace(place: &CStr, file: &CStr) -> io::Result<()> {
     let _ = unlink(place);
     let copy = open(place, OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL, Mode::RWXU)?;
     while sendfile(&copy, &source, None, 1 << 30)? > 0 {}
-    set_status(CWD, place, &like)
+    set_owner_and_status(CWD, place, &like)
 }
 
 /// Makes the top folder of a layer, which an overlay shows in place of the real one.
 fn make_like(store: &OwnedFd, layer: u64, like: &Stat) -> io::Result<OwnedFd> {
     let name = name(layer, "");
     mkdirat(store, &*name, Mode::RWXU)?;
-    set_status(store, &name, like)?;
+    set_owner_and_status(store, &name, like)?;
     folders::open(store, &name)
 }
 
-fn set_status(folder: impl AsFd, name: &CStr, like: &Stat) -> io::Result<()> {
+fn set_owner_and_status(folder: impl AsFd, name: &CStr, like: &Stat) -> io::Result<()> {
     // A user namespace knows no other owner.
     let _ = chownat(&folder, name, Some(Uid::from_raw(like.st_uid)), Some(Gid::from_raw(like.st_gid)), AtFlags::empty());
-    chmodat(&folder, name, Mode::from_raw_mode(like.st_mode), AtFlags::empty())?;
-    let time = Timespec { tv_sec: like.st_mtime, tv_nsec: like.st_mtime_nsec.cast_signed() };
-    Ok(utimensat(&folder, name, &Timestamps { last_access: time, last_modification: time }, AtFlags::empty())?)
+    folders::set_status(folder, name, like)
 }

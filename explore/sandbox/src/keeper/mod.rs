@@ -12,8 +12,6 @@
 //! invariant: the first two are forks of a process with threads that never call `exec`. Nothing in this folder allocates or takes a lock,
 //! except the constructors that say so.
 
-mod folders;
-
 mod files;
 mod objects;
 

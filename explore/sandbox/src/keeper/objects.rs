@@ -8,7 +8,7 @@ use rustix::io::{pread, pwrite};
 use rustix::mount::{MountFlags, mount};
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::folders;
+use crate::folders;
 use crate::sys::{Ipc, Text};
 
 /// The process ID of every forked execution. The program's own threads have lower ones.

@@ -8,7 +8,7 @@ use rustix::fs::{CWD, Mode, OFlags, open};
 use rustix::io::read;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
 
-use super::folders;
+use crate::folders;
 use crate::report::Report;
 use crate::sys;
 

@@ -18,7 +18,9 @@ pub(super) struct Caller {
 pub(super) enum Verdict {
     Reply(Reply),
     /// It is made with some arguments replaced.
-    Redirect(Vec<Replacement>),
+    Redirect(Caller, Vec<Replacement>),
+    /// It is refused, since its thread cannot be traced.
+    Untraceable,
 }
 
 /// A new value for an argument that is a pointer.

@@ -4,14 +4,16 @@
 //! has been removed. All else in that folder is scaffolding: the folders that lead to copies, and empty entries that complete a listing.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File, Permissions};
+use std::ffi::CString;
+use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{AtFlags, CWD, FileType, Mode, Timespec, Timestamps, mknodat, utimensat};
+use rustix::fs::{CWD, FileType, Mode, Stat, lstat, mknodat, stat};
 
 use crate::digest::Lines;
+use crate::folders::{digest, remove, set_status};
 use crate::layout::{Swap, is_of_kernel};
 
 pub(crate) struct Copies {
@@ -60,7 +62,7 @@ impl Copies {
         for Swap { place, file } in swaps {
             fs::create_dir_all(copies.copy_of(place.parent().unwrap_or(place)))?;
             fs::copy(file, copies.copy_of(place))?;
-            fs::metadata(place).map_or(Ok(()), |like| set_status(&copies.copy_of(place), &like))?;
+            stat(place).map_or(Ok(()), |like| set_status(CWD, &copies.copy_of(place), &like))?;
         }
         Ok(copies)
     }
@@ -128,12 +130,13 @@ impl Copies {
         let copy = self.copy_of(path);
         // An entry of a listing.
         let _ = fs::remove_file(&copy);
-        if let Ok(status) = fs::symlink_metadata(path) {
-            if status.is_dir() {
+        if let Ok(status) = lstat(path) {
+            let kind = FileType::from_raw_mode(status.st_mode);
+            if kind.is_dir() {
                 self.scaffold(path)?;
                 fs::read_dir(path)?.try_for_each(|entry| self.take(&entry?.path(), Content::Whole))?;
             }
-            self.has_split_link |= status.is_file() && status.nlink() > 1;
+            self.has_split_link |= kind.is_file() && status.st_nlink > 1;
             copy_one(path, &status, &copy, content)?;
         }
         self.taken.insert(path.to_owned());
@@ -152,7 +155,7 @@ impl Copies {
 
     /// The [digest](crate::digest) of those changes.
     pub(super) fn digest(&self) -> u64 {
-        let of = |path: &PathBuf| digest(&self.copy_of(path), Lines::of(path.as_os_str().as_encoded_bytes()));
+        let of = |path: &PathBuf| digest(CWD, &c_path(&self.copy_of(path)), Lines::of(path.as_os_str().as_encoded_bytes()));
         self.changed().map(of).fold(0, u64::wrapping_add)
     }
 
@@ -167,7 +170,7 @@ impl Copies {
         if !std::mem::take(&mut self.is_dirty) {
             return Ok(());
         }
-        remove(&self.top)?;
+        remove(CWD, &c_path(&self.top)).then_some(()).ok_or(io::ErrorKind::DirectoryNotEmpty)?;
         self.taken.clone_from(&self.base);
         self.has_split_link &= !self.base.is_empty();
         if self.base.is_empty() { Ok(()) } else { copy_tree(&self.store.join("base"), &self.top) }
@@ -176,57 +179,31 @@ impl Copies {
 
 impl Drop for Copies {
     fn drop(&mut self) {
-        // What cannot be removed only takes room.
-        let _ = remove(&self.store);
+        remove(CWD, &c_path(&self.store));
     }
 }
 
 /// A folder's copy must be there already.
-fn copy_one(from: &Path, status: &fs::Metadata, to: &Path, content: Content) -> io::Result<()> {
-    match FileType::from_raw_mode(status.mode()) {
+fn copy_one(from: &Path, status: &Stat, to: &Path, content: Content) -> io::Result<()> {
+    match FileType::from_raw_mode(status.st_mode) {
         FileType::Directory => {}
         FileType::Symlink => return symlink(fs::read_link(from)?, to),
         FileType::RegularFile if content == Content::Whole => drop(fs::copy(from, to)?),
         kind @ (FileType::Fifo | FileType::Socket) => mknodat(CWD, to, kind, Mode::empty(), 0)?,
         _ => drop(File::create(to)?),
     }
-    set_status(to, status)
-}
-
-fn set_status(path: &Path, like: &fs::Metadata) -> io::Result<()> {
-    let time = Timespec { tv_sec: like.mtime(), tv_nsec: like.mtime_nsec() };
-    utimensat(CWD, path, &Timestamps { last_access: time, last_modification: time }, AtFlags::empty())?;
-    fs::set_permissions(path, like.permissions())
+    set_status(CWD, to, status)
 }
 
 fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
-    let status = fs::symlink_metadata(from)?;
-    if status.is_dir() {
+    let status = lstat(from)?;
+    if FileType::from_raw_mode(status.st_mode).is_dir() {
         fs::create_dir(to)?;
         fs::read_dir(from)?.flatten().try_for_each(|entry| copy_tree(&entry.path(), &to.join(entry.file_name())))?;
     }
     copy_one(from, &status, to, Content::Whole)
 }
 
-/// Also what the program has made read-only.
-fn remove(path: &Path) -> io::Result<()> {
-    match fs::symlink_metadata(path) {
-        Ok(status) if status.is_dir() => {
-            fs::set_permissions(path, Permissions::from_mode(0o700))?;
-            fs::read_dir(path)?.try_for_each(|entry| remove(&entry?.path()))?;
-            fs::remove_dir(path)
-        }
-        Ok(_) => fs::remove_file(path),
-        Err(_) => Ok(()),
-    }
-}
-
-/// What is neither a folder nor a regular file has only its name, which is in the `seed`.
-fn digest(path: &Path, seed: u64) -> u64 {
-    let of_entry = |entry: fs::DirEntry| digest(&entry.path(), Lines::new(seed).with(entry.file_name().as_encoded_bytes()).digest());
-    match fs::symlink_metadata(path) {
-        Ok(status) if status.is_dir() => fs::read_dir(path).into_iter().flatten().flatten().map(of_entry).fold(seed, u64::wrapping_add),
-        Ok(status) if status.is_file() => Lines::new(seed).with(&fs::read(path).unwrap_or_default()).digest(),
-        _ => seed,
-    }
+fn c_path(path: &Path) -> CString {
+    CString::new(path.as_os_str().as_encoded_bytes()).unwrap_or_default()
 }

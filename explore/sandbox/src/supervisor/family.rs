@@ -1,7 +1,9 @@
 //! The processes of a sandbox without namespaces. All descend from its keeper, which adopts the orphans.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::fs;
+use std::str::FromStr;
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, getpgid, kill_process};
@@ -58,7 +60,8 @@ impl Family {
     }
 }
 
-fn children(process: i32) -> Vec<i32> {
+/// Those of all its threads, the oldest of each first.
+pub(crate) fn children<Id: Display + FromStr>(process: Id) -> Vec<Id> {
     let threads = fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten();
     let lists: String = threads.flat_map(|thread| fs::read_to_string(thread.path().join("children"))).collect();
     lists.split_whitespace().flat_map(str::parse).collect()

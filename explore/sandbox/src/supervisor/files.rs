@@ -28,7 +28,7 @@ pub(super) struct Found {
 }
 
 /// For a call with these names.
-pub(super) fn judge(copies: &mut Copies, caller: &Caller, names: &[Name]) -> io::Result<Verdict> {
+pub(super) fn judge(copies: &mut Copies, caller: Caller, names: &[Name]) -> io::Result<Verdict> {
     let mut replacements = Vec::new();
     for name in names {
         let given = name.path.map(|argument| caller.path(argument)).transpose()?.unwrap_or_default();
@@ -39,21 +39,21 @@ pub(super) fn judge(copies: &mut Copies, caller: &Caller, names: &[Name]) -> io:
             }
             continue;
         };
-        let found = resolve(copies, caller, name, &given)?;
+        let found = resolve(copies, &caller, name, &given)?;
         if [libc::SYS_readlink, libc::SYS_readlinkat].contains(&caller.call.number)
             && let Some(target) = fs::read_link(&found.path).ok().filter(|_| found.path.starts_with("/proc"))
             && let Some(original) = copies.original_of(&target)
         {
             let mut bytes = original.into_os_string().into_vec();
             bytes.truncate(usize::try_from(caller.call.int(argument + 2)).unwrap_or(0));
-            return answer(caller, argument + 1, &bytes);
+            return answer(&caller, argument + 1, &bytes);
         }
         if let Some(file) = redirected(copies, &found, name.usage)? {
             let end: &[u8] = if given.as_os_str().as_encoded_bytes().ends_with(b"/") { b"/\0" } else { b"\0" };
             replacements.push(Replacement { argument, bytes: [file.as_os_str().as_encoded_bytes(), end].concat(), length: None });
         }
     }
-    Ok(if replacements.is_empty() { PROCEED } else { Verdict::Redirect(replacements) })
+    Ok(if replacements.is_empty() { PROCEED } else { Verdict::Redirect(caller, replacements) })
 }
 
 /// For `getcwd`.

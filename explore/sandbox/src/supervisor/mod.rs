@@ -16,5 +16,6 @@ mod network;
 mod serve;
 
 pub(crate) use copies::Copies;
+pub(crate) use family::children;
 pub(crate) use network::Access;
 pub(crate) use serve::{Duty, Supervisor};

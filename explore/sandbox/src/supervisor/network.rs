@@ -63,15 +63,15 @@ impl Observer {
 /// For a program that shares the machine's network. `refuse` learns why a call fails.
 pub(super) fn judge(
     (copies, family, access): (&mut Copies, &Family, Access),
-    caller: &Caller,
+    caller: Caller,
     refuse: impl FnOnce(Withheld),
 ) -> io::Result<Verdict> {
-    let (binds, mut verdict) = (caller.call.number == libc::SYS_bind, PROCEED);
-    for Named { address, shown, argument } in named(caller)? {
+    let (binds, mut replacement) = (caller.call.number == libc::SYS_bind, None);
+    for Named { address, shown, argument } in named(&caller)? {
         let (what, errno) = match address {
             Address::Path(path) => {
                 let usage = if binds { Use::Make } else { Use::Look };
-                let found = resolve(copies, caller, &Name { start: libc::AT_FDCWD, path: None, follows: !binds, usage }, &path)?;
+                let found = resolve(copies, &caller, &Name { start: libc::AT_FDCWD, path: None, follows: !binds, usage }, &path)?;
                 let is_old = !copies.is_taken(&found.path) && !copies.is_real(&found.path) && is_socket(&found.path);
                 // `/dev/log` is the one service among the kernel's files.
                 let is_service =
@@ -80,8 +80,7 @@ pub(super) fn judge(
                     _ if is_service && !binds && access != Access::All => (Withheld::Service(shown), libc::ECONNREFUSED),
                     (None, _) => continue,
                     (Some(file), Some(argument)) => {
-                        let bytes = short_address(copies, &file)?;
-                        verdict = Verdict::Redirect(vec![Replacement { argument, bytes, length: Some(argument + 1) }]);
+                        replacement = Some(Replacement { argument, bytes: short_address(copies, &file)?, length: Some(argument + 1) });
                         continue;
                     }
                     (Some(_), None) => (Withheld::Unconfined("`sendmsg` to a socket file"), libc::EPERM),
@@ -96,7 +95,7 @@ pub(super) fn judge(
         refuse(what);
         return Err(error(errno));
     }
-    Ok(verdict)
+    Ok(replacement.map_or(PROCEED, |replacement| Verdict::Redirect(caller, vec![replacement])))
 }
 
 /// Whether a process outside the sandbox listens at an address.

@@ -143,18 +143,16 @@ impl Server {
     }
 
     fn answer_call(&mut self, call: Call) {
-        let mut caller = None;
-        let reply = match (self.judge(call, &mut caller), caller) {
-            (Ok(Verdict::Redirect(replacements)), Some(caller)) => return self.redirect(caller, replacements),
-            (Ok(Verdict::Reply(reply)), _) => reply,
-            (Ok(_), None) => return refuse_untraceable(&self.shared, &self.listener, call),
-            (Err(error), _) => Reply::Fail(error.raw_os_error().unwrap_or(libc::EIO)),
+        let reply = match self.judge(call) {
+            Ok(Verdict::Reply(reply)) => reply,
+            Ok(Verdict::Redirect(caller, replacements)) => return self.redirect(caller, replacements),
+            Ok(Verdict::Untraceable) => return refuse_untraceable(&self.shared, &self.listener, call),
+            Err(error) => Reply::Fail(error.raw_os_error().unwrap_or(libc::EIO)),
         };
         call.reply(&self.listener, reply);
     }
 
-    /// Fills `caller` if it has to look at its memory.
-    fn judge(&mut self, call: Call, caller: &mut Option<Caller>) -> io::Result<Verdict> {
+    fn judge(&mut self, call: Call) -> io::Result<Verdict> {
         let Shared { copies, findings, .. } = &mut *locked(&self.shared);
         let mut refuse = |what| _ = findings.withheld.get_or_insert(what);
         let Some(copies) = copies else {
@@ -176,14 +174,9 @@ impl Server {
             _ if only_reads && !opens && !copies.is_used => return Ok(PROCEED),
             _ => {}
         }
-        let caller = match Caller::of(call) {
-            Ok(opened) => caller.insert(opened),
-            Err(_) if only_reads => return Ok(PROCEED),
-            // Without a caller, that is refused.
-            Err(_) => return Ok(Verdict::Redirect(Vec::new())),
-        };
+        let Ok(caller) = Caller::of(call) else { return Ok(if only_reads { PROCEED } else { Verdict::Untraceable }) };
         match call.number {
-            libc::SYS_getcwd => files::name_folder(copies, caller),
+            libc::SYS_getcwd => files::name_folder(copies, &caller),
             _ if is_of_socket => network::judge((copies, &self.family, self.access), caller, refuse),
             _ => files::judge(copies, caller, &names),
         }

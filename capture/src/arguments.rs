@@ -234,10 +234,7 @@ fn linker(argument: &OsStr, linker: &mut Linker) {
 
 /// The object that a source file becomes if no name is given.
 fn object_of(source: &OsStr) -> PathBuf {
-    let name = if source == "-" { OsStr::new("-") } else { Path::new(source).file_stem().unwrap_or_default() };
-    let mut object = name.to_owned();
-    object.push(".o");
-    object.into()
+    Path::new(Path::new(source).file_stem().unwrap_or_default()).with_added_extension("o")
 }
 
 /// Whether an input is source code that the front end compiles.

@@ -5,14 +5,12 @@
 //! symbols then differ from the bitcode's, and it is linked unchanged. Not detected: added code that defines no global symbol.
 
 use std::collections::BTreeSet;
-use std::fs;
+
 use std::path::Path;
 use std::process::Command;
 
-use object::{Object, ObjectSymbol};
-
 use super::toolchain::{self, Tool};
-use super::{CaptureError, command};
+use super::{CaptureError, command, files, version_script};
 
 /// Ends the name of a local symbol that the parts of a Rust program share (`passes/src/llvm/linking.cpp`).
 const PROMOTED: &str = ".llvm.0";
@@ -30,14 +28,9 @@ pub(super) fn gap(
     if bitcodes.len() <= 1 && is_written_by_clang(object) {
         return Ok(None);
     }
-    let in_object: BTreeSet<String> = object
-        .symbols()
-        .filter(|symbol| symbol.is_global() && !symbol.is_undefined())
-        .filter_map(|symbol| {
-            symbol.name().ok().filter(|name| !name.ends_with(PROMOTED) && !name.starts_with(PERSONALITY)).map(str::to_owned)
-        })
-        .collect();
-    let folder = tempfile::tempdir().map_err(|source| CaptureError::Write { path: std::env::temp_dir(), source })?;
+    let mut in_object = BTreeSet::from_iter(version_script::defined(object));
+    in_object.retain(|name| !name.ends_with(PROMOTED) && !name.starts_with(PERSONALITY));
+    let folder = files::temporary()?;
     let mut in_bitcode = Symbols::default();
     for (bitcode, command) in bitcodes.iter().zip(commands) {
         in_bitcode.add((*bitcode, command.as_slice()), &folder.path().join("unit.bc"), origin)?;
@@ -68,19 +61,14 @@ struct Symbols {
 
 impl Symbols {
     fn add(&mut self, (bitcode, command): (&[u8], &[String]), path: &Path, origin: &str) -> Result<(), CaptureError> {
-        fs::write(path, bitcode).map_err(|source| CaptureError::Write { path: path.to_owned(), source })?;
-        let nm = toolchain::find(Tool::Nm)?;
-        let mut call = Command::new(&nm);
+        files::store(path, bitcode)?;
+        let mut call = Command::new(toolchain::find(Tool::Nm)?);
         // It assembles the unit's module-level assembly, which may name files.
         if let Some(folder) = command::folder(command) {
             call.current_dir(folder);
         }
-        let output = call.args(["--defined-only", "--extern-only", "--format=posix", "--no-sort"]).arg(path).output();
-        let output = output.map_err(|source| CaptureError::ToolStart { tool: nm, source })?;
-        if !output.status.success() {
-            let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
-            return Err(CaptureError::ToolFailed { tool: "llvm-nm".to_owned(), origin: origin.to_owned(), stderr });
-        }
+        call.args(["--defined-only", "--extern-only", "--format=posix", "--no-sort"]).arg(path);
+        let output = command::output(&mut call, "llvm-nm", origin)?;
         for line in String::from_utf8_lossy(&output.stdout).lines() {
             let mut words = line.split_whitespace();
             if let (Some(name), Some(kind)) = (words.next(), words.next()) {

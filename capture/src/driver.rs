@@ -30,13 +30,13 @@ use super::cache::users_folder;
 use super::relink::embedded;
 use super::section::{self, CLANG_SECTION};
 use super::toolchain::{self, Tool};
-use super::{CaptureError, Language, own_header, response};
+use super::{CaptureError, Language, files, own_header, response};
 
 /// The variable in which the driver tells the linker about the call.
 pub const CALL_VARIABLE: &str = "ATOMFIX_CALL";
 
 /// Where clang looks for programs first.
-const SEARCH_VARIABLE: &str = "COMPILER_PATH";
+pub(super) const SEARCH_VARIABLE: &str = "COMPILER_PATH";
 const LINKERS: [&str; 6] = ["ld", "ld.bfd", "ld.gold", "ld.lld", "ld.mold", "ld.wild"];
 /// The kernel refuses longer variables (131072); beyond this the linker does without the arguments.
 const LONGEST_CALL: usize = 120_000;
@@ -103,23 +103,13 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     let program = env::current_exe().map_err(|source| CaptureError::Read { path: "/proc/self/exe".into(), source })?;
     let kept =
         users_folder().map(|cache| cache.join(folder_name(&program))).filter(|folder| fill(folder, &program, &additions.linker).is_ok());
-    let temporary = match kept {
-        Some(_) => None,
-        None => Some(tempfile::tempdir().map_err(|source| CaptureError::Write { path: env::temp_dir(), source })?),
-    };
-    let folder = match (&kept, &temporary) {
-        (Some(folder), _) => folder,
-        (None, Some(temporary)) => {
-            fill(temporary.path(), &program, &additions.linker)
-                .map_err(|source| CaptureError::Write { path: temporary.path().to_owned(), source })?;
-            temporary.path()
-        }
-        (None, None) => unreachable!("one of them was made"),
-    };
-    interpose(&mut command, folder, &compiler, language, arguments, &additions);
-    if temporary.is_none() {
+    if let Some(folder) = kept {
+        interpose(&mut command, &folder, &compiler, language, arguments, &additions);
         return Err(start(command.exec()));
     }
+    let folder = files::temporary()?;
+    fill(folder.path(), &program, &additions.linker).map_err(|source| CaptureError::Write { path: folder.path().to_owned(), source })?;
+    interpose(&mut command, folder.path(), &compiler, language, arguments, &additions);
     command.status().map_err(start)
 }
 
@@ -169,19 +159,16 @@ fn placed<'a>(arguments: &'a [OsString], after: &[&'static str]) -> Vec<&'a OsSt
 
 fn interpose(command: &mut Command, folder: &Path, compiler: &Path, language: Language, arguments: &[OsString], additions: &Additions) {
     let expanded = response::expand(arguments);
+    let joined = |option: &str, path: &Path| OsString::from_iter([option.as_ref(), path.as_os_str()]);
     // A `-B` of the user's comes before the variable, ours before it.
     if expanded.iter().any(|argument| argument.as_encoded_bytes().starts_with(b"-B")) {
-        let mut ours = OsString::from("-B");
-        ours.push(folder);
-        command.arg(ours);
+        command.arg(joined("-B", folder));
     }
     let mut after: Vec<OsString> = placed(arguments, &additions.after).into_iter().map(OsStr::to_owned).collect();
     let mut linker = None;
     if let Linker::Path(path) = &additions.linker {
-        let mut ours = OsString::from("--ld-path=");
-        ours.push(folder.join("ld"));
         let end = after.iter().position(|argument| argument == "--").unwrap_or(after.len());
-        after.insert(end, ours);
+        after.insert(end, joined("--ld-path=", &folder.join("ld")));
         linker = Some(PathBuf::from(path));
     }
     let user = env::var(SEARCH_VARIABLE).ok().filter(|path| !path.is_empty());

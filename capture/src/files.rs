@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -19,6 +20,12 @@ pub(super) fn fresh(folder: &Path, own: &str, name: &str) -> Result<PathBuf, Cap
 
 pub(super) fn read(path: &Path) -> Result<Vec<u8>, CaptureError> {
     fs::read(path).map_err(|source| CaptureError::Read { path: path.to_owned(), source })
+}
+
+/// As much of a file as an ELF header takes.
+pub(super) fn head(path: &Path) -> Option<[u8; 64]> {
+    let mut head = [0; 64];
+    fs::File::open(path).ok()?.read_exact(&mut head).ok().map(|()| head)
 }
 
 /// The members of the archive at `path`, which has this content.

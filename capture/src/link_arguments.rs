@@ -93,16 +93,21 @@ const LONG: &[&str] = &[
     "architecture",
 ];
 
+/// An option without its one or two dashes.
+fn long_name(option: &str) -> Option<&str> {
+    option.strip_prefix("--").or_else(|| option.strip_prefix('-'))
+}
+
 /// Whether an option, as it stands, takes the next argument for its value.
 fn takes_next(option: &str) -> bool {
-    let name = option.strip_prefix("--").or_else(|| option.strip_prefix('-')).unwrap_or(option);
+    let name = long_name(option).unwrap_or(option);
     let short = name.len() == 1 && !option.starts_with("--") && name.chars().all(|letter| SHORT.contains(letter));
     short || LONG.contains(&name)
 }
 
 /// The value of a library option: `-lNAME`, `--library=NAME`.
 fn joined<'a>(option: &'a str, short: &str, long: &str) -> Option<&'a str> {
-    let value = option.strip_prefix("--").or_else(|| option.strip_prefix('-')).and_then(|name| name.strip_prefix(long)?.strip_prefix('='));
+    let value = long_name(option).and_then(|name| name.strip_prefix(long)?.strip_prefix('='));
     value.or_else(|| option.strip_prefix(short).filter(|value| !option.starts_with("--") && !value.is_empty()))
 }
 
@@ -262,19 +267,14 @@ pub(super) fn kind_of(content: &[u8]) -> InputKind {
 }
 
 /// Linker options that write more files than the output; a second link must not repeat them.
-pub(super) fn without_side_outputs(arguments: &[Option<String>]) -> Vec<String> {
-    let side = ["Map", "dependency-file", "out-implib"];
-    let mut kept = Vec::with_capacity(arguments.len());
-    let mut arguments = arguments.iter().flatten();
+pub(super) fn without_side_outputs(mut arguments: impl Iterator<Item = String>) -> Vec<String> {
+    let (side, mut kept) = (["Map", "dependency-file", "out-implib"], Vec::new());
     while let Some(argument) = arguments.next() {
-        let name = argument.strip_prefix("--").or_else(|| argument.strip_prefix('-')).unwrap_or_default();
-        let (name, joined) = name.split_once('=').map_or((name, false), |(name, _)| (name, true));
-        if side.contains(&name) {
-            if !joined {
-                arguments.next();
-            }
-        } else {
-            kept.push(argument.clone());
+        let name = long_name(&argument).unwrap_or_default();
+        match name.split_once('=') {
+            Some((name, _)) if side.contains(&name) => {}
+            None if side.contains(&name) => _ = arguments.next(),
+            _ => kept.push(argument),
         }
     }
     kept
@@ -356,7 +356,7 @@ mod tests {
 
     #[test]
     fn side_outputs_are_left_out() {
-        let line = ["-Map=x.map", "a.o", "-Map", "y.map", "--dependency-file=d", "-lc"].map(|argument| Some(argument.to_owned()));
-        assert_eq!(without_side_outputs(&line), ["a.o", "-lc"]);
+        let line = ["-Map=x.map", "a.o", "-Map", "y.map", "--dependency-file=d", "-lc"].map(str::to_owned);
+        assert_eq!(without_side_outputs(line.into_iter()), ["a.o", "-lc"]);
     }
 }

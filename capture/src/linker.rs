@@ -12,14 +12,12 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 
-use super::driver::{CALL_VARIABLE, Call, finish, note_to_user};
+use super::driver::{CALL_VARIABLE, Call, SEARCH_VARIABLE, finish, note_to_user};
 use super::link_arguments::{self, Link, Named, scripts};
 use super::record::{Giver, Input, InputKind, Kept, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
 use super::relink::edits;
 use super::section::{self, aside};
 use super::{CaptureError, bitcode, command, files, members, response, version_script};
-
-const SEARCH_VARIABLE: &str = "COMPILER_PATH";
 
 /// Whether this process was called in the place of a linker, by a clang that `driver` runs.
 #[must_use]
@@ -45,11 +43,12 @@ pub fn run(program: &OsStr, arguments: &[OsString]) -> Result<ExitStatus, Captur
     };
     let folder = env::current_dir().map_err(|source| CaptureError::Read { path: ".".into(), source })?;
     let link = link_arguments::parse(&line, &folder);
-    finish_objects(&link, &call, &folder);
+    let given = Given::of(&call);
+    finish_objects(&link, &given, &folder);
     let Some(kind) = link.kind else {
         return Err(start(command.exec()));
     };
-    let (inputs, objects) = inputs(&link, &call, &folder);
+    let (inputs, objects) = inputs(&link, &given, &folder);
     let mut recorded = link.arguments.clone();
     for input in inputs.iter().filter(|input| input.kept.is_some()) {
         // Clang's random names are gone after the link, and would make each record another one.
@@ -78,13 +77,13 @@ pub fn run(program: &OsStr, arguments: &[OsString]) -> Result<ExitStatus, Captur
 
 /// The units that a link took, if it dropped their bitcode and could choose among archive members. The same link without `-s` shows them.
 fn linked_unstripped(linker: &Path, link: &Link, inputs: &[Input], call: &Call) -> Option<Vec<String>> {
-    let line = Vec::from_iter(link.arguments.iter().map(|argument| Some(argument.clone()).filter(|argument| !aside::strips(argument))));
-    if !line.contains(&None) || !inputs.iter().any(|input| (input.kind, input.giver) == (InputKind::Archive, Giver::User)) {
+    let line = Vec::from_iter(link.arguments.iter().filter(|argument| !aside::strips(argument)).cloned());
+    if line.len() == link.arguments.len() || !inputs.iter().any(|input| (input.kind, input.giver) == (InputKind::Archive, Giver::User)) {
         return None;
     }
     let folder = files::temporary().ok()?;
     let (mut again, output) = (Command::new(linker), folder.path().join("unstripped"));
-    restore_environment(again.args(link_arguments::without_side_outputs(&line)).arg("-o").arg(&output), call);
+    restore_environment(again.args(link_arguments::without_side_outputs(line.into_iter())).arg("-o").arg(&output), call);
     command::run(&mut again, "the linker", "an unstripped copy").ok()?;
     let content = fs::read(output).ok()?;
     let units = bitcode::units_of(&object::File::parse(&*content).ok()?).ok()?;
@@ -123,8 +122,7 @@ fn state(path: &Path) -> Option<(u64, u64, i64, i64)> {
     path.metadata().ok().map(|metadata| (metadata.ino(), metadata.len(), metadata.mtime(), metadata.mtime_nsec()))
 }
 
-fn inputs(link: &Link, call: &Call, folder: &Path) -> (Vec<Input>, Vec<u8>) {
-    let given = Given::of(call);
+fn inputs(link: &Link, given: &Given, folder: &Path) -> (Vec<Input>, Vec<u8>) {
     // The tools that build a Python package delete its objects, or its whole build folder.
     let keeps_all =
         link.kind == Some(OutputKind::Shared) && link.inputs.iter().any(|input| defines_python_module(&folder.join(&input.path)));
@@ -166,13 +164,9 @@ fn has_bitcode(kind: InputKind, content: &[u8]) -> bool {
 }
 
 /// Finishes the objects that clang made in this very call.
-fn finish_objects(link: &Link, call: &Call, folder: &Path) {
-    let given = Given::of(call);
-    for input in link.inputs.iter().filter(|input| !link.arguments[input.argument].starts_with('-')) {
-        if given.names(&link.arguments[input.argument]) != Some(true) {
-            finish(&folder.join(&input.path));
-        }
-    }
+fn finish_objects(link: &Link, given: &Given, folder: &Path) {
+    let is_new = |argument: &String| !argument.starts_with('-') && given.names(argument) != Some(true);
+    link.inputs.iter().filter(|input| is_new(&link.arguments[input.argument])).for_each(|input| finish(&folder.join(&input.path)));
 }
 
 /// The arguments that the user gave.
@@ -216,12 +210,7 @@ fn temporary_of(path: &Path) -> Option<PathBuf> {
 }
 
 fn write(output: &Path, record: &LinkRecord, objects: &[u8]) {
-    let is_program = output.metadata().is_ok_and(|metadata| metadata.is_file());
-    let head = fs::File::open(output).and_then(|file| {
-        let mut head = [0; 64];
-        std::os::unix::fs::FileExt::read_exact_at(&file, &mut head, 0).map(|()| head)
-    });
-    if !is_program || !head.is_ok_and(|head| section::is_elf64(&head)) {
+    if !output.is_file() || !files::head(output).is_some_and(|head| section::is_elf64(&head)) {
         return;
     }
     let text = serde_json::to_vec(record).expect("a record has a JSON form");

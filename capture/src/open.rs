@@ -66,7 +66,7 @@ impl Capture {
     /// The folders that units were compiled in, to which their source paths are relative.
     #[must_use]
     pub fn source_folders(&self) -> BTreeSet<PathBuf> {
-        self.units.iter().filter_map(|unit| command::folder(&unit.command)).map(Path::to_owned).collect()
+        self.units.iter().filter_map(Unit::folder).map(Path::to_owned).collect()
     }
 
     /// The units that come from static libraries.
@@ -340,7 +340,8 @@ fn take(capture: &mut Capture, input: &Input, content: Vec<u8>) -> Result<Part, 
     let name = input.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     match (input.kind, input.giver) {
         // Libraries that an option asked for, such as OpenMP's, are not of the language.
-        (InputKind::Shared, Giver::Compiler) if !is_of_the_language(&name) => {
+        (InputKind::Shared | InputKind::Other, _) if is_of_the_language(&name) => Ok(Part::Whole),
+        (InputKind::Shared, _) => {
             uncovered(capture, path, "a shared library", Gap::Library);
             Ok(Part::Whole)
         }
@@ -372,11 +373,6 @@ fn take(capture: &mut Capture, input: &Input, content: Vec<u8>) -> Result<Part, 
                 }
             }
             Ok(Part::Archive(pieces))
-        }
-        (InputKind::Shared | InputKind::Other, Giver::User) if is_of_the_language(&name) => Ok(Part::Whole),
-        (InputKind::Shared, Giver::User) => {
-            uncovered(capture, path, "a shared library", Gap::Library);
-            Ok(Part::Whole)
         }
         (InputKind::Other, Giver::User) => {
             uncovered(capture, path, "a linker script", Gap::Code);
@@ -444,15 +440,11 @@ fn piece(capture: &mut Capture, origin: &str, name: String, content: Vec<u8>) ->
 fn keep_linked_by_bitcode(capture: &mut Capture, linked: &[&[u8]]) {
     let linked: BTreeSet<&[u8]> = linked.iter().copied().collect();
     let is_linked = |units: &[Unit]| units.iter().all(|unit| linked.contains(&*unit.bitcode));
-    let objects_agree = capture.parts.iter().all(|part| match part {
-        Part::Object(piece) => is_linked(&capture.units[piece.units.clone()]),
-        Part::Whole | Part::Archive(_) | Part::As(_) => true,
-    });
+    let objects_agree = capture.objects().all(|(_, units)| is_linked(units));
     // A program that was stripped of its bitcode cannot tell; then every member counts.
-    if linked.is_empty() || !objects_agree {
-        return;
+    if !linked.is_empty() && objects_agree {
+        keep_linked(capture, |unit| linked.contains(&*unit.bitcode));
     }
-    keep_linked(capture, |unit| linked.contains(&*unit.bitcode));
 }
 
 /// Drops units of archive members that the link did not pull in.

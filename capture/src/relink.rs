@@ -172,8 +172,7 @@ fn compile_units(
 fn compile_extras(relink: &Relink, clang: &Path, folder: &Path) -> Result<Vec<PathBuf>, CaptureError> {
     let compile = |(index, (name, bitcode)): (usize, &(String, Vec<u8>))| {
         let object = fresh(folder, &format!("extra{index}"), "extra.o")?;
-        command::compile_extra(clang, bitcode, name, &object)?;
-        Ok(object)
+        command::compile_extra(clang, bitcode, name, &object).map(|()| object)
     };
     relink.extra_bitcode.iter().enumerate().map(compile).collect()
 }
@@ -185,12 +184,7 @@ fn replacements(capture: &Capture, objects: &[Option<PathBuf>], folder: &Path) -
         let own = format!("input{index}");
         let is_new = |piece: &Piece| objects[piece.units.clone()].iter().any(Option::is_some);
         replaced.push(match part {
-            Part::Object(piece) if is_new(piece) => Some(piece_file(capture, piece, objects, folder, &own)?),
-            Part::Object(piece) if input.kept.is_some() => {
-                let path = fresh(folder, &own, &piece.name)?;
-                store(&path, &piece.content)?;
-                Some(path)
-            }
+            Part::Object(piece) if is_new(piece) || input.kept.is_some() => Some(piece_file(capture, piece, objects, folder, &own)?),
             Part::Archive(pieces) if pieces.iter().any(is_new) => {
                 let name = input.path.file_name().unwrap_or_default().to_string_lossy();
                 let mut members = Vec::new();
@@ -310,17 +304,15 @@ fn added(relink: &Relink, extra: &[PathBuf], runtime: &Runtime) -> Vec<String> {
 fn arguments(capture: &Capture, replaced: Vec<Option<PathBuf>>, added: &[String]) -> Vec<String> {
     let record = &capture.record;
     let first = link_arguments::place_to_add(record);
-    let mut line: Vec<Option<String>> = record.arguments.iter().cloned().map(Some).collect();
+    let mut line = record.arguments.clone();
     for input in link_arguments::displaced(record) {
-        line[input.argument] = input.path.file_name().map(|name| format!("-l:{}", name.display()));
+        line[input.argument] = format!("-l:{}", input.path.file_name().unwrap_or_default().display());
     }
-    for (input, path) in record.inputs.iter().zip(replaced) {
-        if let Some(path) = path {
-            line[input.argument] = Some(path.display().to_string());
-        }
+    for (input, path) in record.inputs.iter().zip(replaced).filter_map(|(input, path)| Some((input, path?))) {
+        line[input.argument] = path.display().to_string();
     }
-    line.splice(first..first, added.iter().cloned().map(Some));
-    link_arguments::without_side_outputs(&line)
+    line.splice(first..first, added.iter().cloned());
+    link_arguments::without_side_outputs(line.into_iter())
 }
 
 /// Gives a hardened program the record of its original, with what it was made from.

@@ -8,7 +8,7 @@ use object::read::elf::ElfFile64;
 use object::{LittleEndian as LE, Object, ObjectSection};
 
 use crate::arguments::ADDED_LINES;
-use crate::files::{read, store};
+use crate::files::{head, read, store};
 use crate::record::{HARDENED_SECTION, LASTING_SECTION};
 use crate::relink::edits;
 use crate::{CaptureError, InputKind, bitcode, command, find, link_arguments, members, section, toolchain};
@@ -102,8 +102,6 @@ fn place_of_build_id(content: &[u8]) -> Option<std::ops::Range<usize>> {
 /// Whether a file is an object of `atomfix cc`, or a static library with one.
 #[must_use]
 pub fn is_own_archive(path: &Path) -> bool {
-    let mut head = [0; 64];
-    let is_read = fs::File::open(path).and_then(|mut file| std::io::Read::read_exact(&mut file, &mut head)).is_ok();
-    let is_static = head.starts_with(&object::archive::MAGIC) || link_arguments::kind_of(&head) == InputKind::Object;
-    is_read && is_static && fs::read(path).is_ok_and(|content| !private_sections(path, &content).is_empty())
+    let is_static = |head: [u8; 64]| head.starts_with(&object::archive::MAGIC) || link_arguments::kind_of(&head) == InputKind::Object;
+    head(path).is_some_and(is_static) && fs::read(path).is_ok_and(|content| !private_sections(path, &content).is_empty())
 }

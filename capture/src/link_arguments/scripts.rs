@@ -5,7 +5,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use super::LONG;
+use super::{LONG, long_name};
 use crate::record::LinkRecord;
 
 pub(crate) const SECTION: &str = ".atomfix.scripts";
@@ -46,7 +46,7 @@ fn named(arguments: &[String]) -> Vec<PathBuf> {
         "call-graph-ordering-file",
     ];
     let file = |(at, argument): (usize, &String)| {
-        let option = argument.strip_prefix("--").or_else(|| argument.strip_prefix('-'))?;
+        let option = long_name(argument)?;
         match option.split_once('=') {
             Some((name, file)) => READ.contains(&name).then(|| file.into()),
             None if READ.contains(&option) => arguments.get(at + 1).map(PathBuf::from),

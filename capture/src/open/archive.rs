@@ -23,6 +23,6 @@ impl Unit {
     /// The folder that it was compiled in.
     #[must_use]
     pub fn source_folder(&self) -> Option<&Path> {
-        command::folder(&self.command)
+        self.folder()
     }
 }

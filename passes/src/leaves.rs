@@ -6,6 +6,7 @@
 use std::collections::{HashMap, HashSet};
 
 use crate::extract::resolve;
+use crate::graph::closure;
 use crate::llvm::{Function, Module, Value};
 
 /// The functions of a module that assembly may call on a misaligned stack.
@@ -35,7 +36,7 @@ fn calling_out<'m>(module: Module<'m>) -> HashSet<Function<'m>> {
     let mut callers: HashMap<Function<'m>, Vec<Function<'m>>> = HashMap::new();
     let mut pending = Vec::new();
     for caller in module.functions() {
-        for call in caller.instructions().filter(|instruction| instruction.is_call()) {
+        for call in caller.calls() {
             match resolve(call.called()).as_function() {
                 Some(callee) if callee.is_intrinsic() => {}
                 Some(callee) if callee.is_defined() => callers.entry(callee).or_default().push(caller),
@@ -43,11 +44,5 @@ fn calling_out<'m>(module: Module<'m>) -> HashSet<Function<'m>> {
             }
         }
     }
-    let mut found = HashSet::new();
-    while let Some(function) = pending.pop() {
-        if found.insert(function) {
-            pending.extend(callers.remove(&function).unwrap_or_default());
-        }
-    }
-    found
+    closure(pending, &callers)
 }

@@ -6,23 +6,24 @@
 use std::collections::BTreeSet;
 
 use model::external::mutexes::added;
-use model::pass::{Answer, FINISHED, GATED, HARDENED, MECHANISMS, Order, PARTS, RUST, SYMBOLS, Work};
+use model::memory::ORDER_SITES;
+use model::pass::{Answer, FINISHED, HARDENED, MECHANISMS, Order, PARTS, RUST, SANITIZED, SYMBOLS, Work};
 use model::plan::Plan;
 use model::weave;
 use rayon::prelude::*;
+use serde::{Deserialize, Serialize};
 use serde_bytes::{ByteBuf, Bytes};
 
-use crate::inject::LibraryMutexes;
 use crate::instrument::{Cancellation, for_thread_sanitizer};
-use crate::llvm::{defined, symbols};
-use crate::transform::{finish_hardened, finish_part, gate_for_overlap, gate_in_parts, harden_unit, rewrite_unit};
+use crate::llvm::symbols;
+use crate::transform::{Extras, finish_hardened, finish_part, gate_for_overlap, gate_in_parts, harden_unit, rewrite_unit};
 use crate::weave::{Survey, Weaver};
 use crate::{Hooks, PassError, Transform, extract, inject, rust, transform};
 
 /// The names of all functions that these units define.
 fn own(units: &[&Bytes]) -> BTreeSet<String> {
     // One that cannot be read says so when it is transformed.
-    units.par_iter().flat_map_iter(|unit| defined(unit).unwrap_or_default()).collect()
+    units.par_iter().flat_map_iter(|unit| symbols(unit).unwrap_or_default().defined).collect()
 }
 
 /// Where the threads of these units may be cancelled.
@@ -31,89 +32,65 @@ fn cancellation(units: &[&Bytes]) -> Cancellation {
     Cancellation::of(imports.into_iter())
 }
 
-/// Both of these for the whole program. They follow an order to transform that has only some of its units.
-fn whole(rest: &[u8]) -> Option<(BTreeSet<String>, Cancellation)> {
-    let (own, sets_cancel_type) = postcard::from_bytes::<Option<(_, bool)>>(rest).ok()??;
-    Some((own, if sets_cancel_type { Cancellation::Asynchronous } else { Cancellation::Deferred }))
-}
+/// The functions of the whole program, and whether it sets the type of cancellation. It follows an order that has only some of its units.
+type Whole = Option<(BTreeSet<String>, bool)>;
 
 /// The answer to an order.
 pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
     added::read(&std::env::var(added::VARIABLE).unwrap_or_default());
-    if let Some(order) = order.strip_prefix(weave::TAG) {
-        return postcard::to_stdvec(&woven(postcard::from_bytes(order).map_err(unreadable)?)?).map_err(unwritable);
-    }
-    if let Some(units) = order.strip_prefix(model::memory::ORDER_SITES) {
-        let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
-        return postcard::to_stdvec(&units.par_iter().map(|unit| extract::memory_orders::order_sites(unit)).collect::<Vec<_>>())
-            .map_err(unwritable);
-    }
-    if let Some(units) = order.strip_prefix(model::pass::SANITIZED) {
-        let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
-        return postcard::to_stdvec(&units.par_iter().map(|unit| for_thread_sanitizer(unit)).collect::<Vec<_>>()).map_err(unwritable);
-    }
-    if let Some(units) = order.strip_prefix(outline::ORDER) {
-        let units: Vec<&Bytes> = postcard::from_bytes(units).map_err(unreadable)?;
-        return postcard::to_stdvec(&units.par_iter().map(|unit| crate::outline::outline(unit)).collect::<Vec<_>>()).map_err(unwritable);
-    }
-    if let Some(crates) = order.strip_prefix(RUST) {
-        let (crates, indexes) = postcard::take_from_bytes(crates).map_err(unreadable)?;
-        return postcard::to_stdvec(&rust::link(&crates, postcard::from_bytes(indexes).unwrap_or_default())).map_err(unwritable);
-    }
-    if let Some(order) = order.strip_prefix(SYMBOLS) {
-        let units: Vec<&Bytes> = postcard::from_bytes(order).map_err(unreadable)?;
-        return postcard::to_stdvec(&units.par_iter().map(|unit| symbols(unit)).collect::<Vec<_>>()).map_err(unwritable);
-    }
-    if let Some(order) = order.strip_prefix(GATED) {
-        let (own, units): (BTreeSet<String>, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
-        let what = Transform { plan: None, hooks: Some(Hooks::Gate), own: &own };
-        return postcard::to_stdvec(&units.par_iter().map(|unit| rewrite_unit(unit, &what, None, None)).collect::<Vec<_>>())
-            .map_err(unwritable);
-    }
-    if let Some(order) = order.strip_prefix(model::overlap::ORDER) {
-        let (own, sites, plan, units): (_, _, _, Vec<&Bytes>) = postcard::from_bytes(order).map_err(unreadable)?;
-        let plan = parsed(plan)?;
-        return postcard::to_stdvec(&units.par_iter().map(|unit| gate_for_overlap(unit, &own, plan.as_ref(), &sites)).collect::<Vec<_>>())
-            .map_err(unwritable);
-    }
-    if let Some(units) = order.strip_prefix(PARTS) {
-        let (units, rest): (Vec<&Bytes>, _) = postcard::take_from_bytes(units).map_err(unreadable)?;
-        let own = whole(rest).map_or_else(|| own(&units), |(own, _)| own);
-        return postcard::to_stdvec(&units.par_iter().map(|unit| gate_in_parts(unit, &own)).collect::<Vec<_>>()).map_err(unwritable);
-    }
-    if let Some(parts) = order.strip_prefix(FINISHED) {
-        let parts: Vec<&Bytes> = postcard::from_bytes(parts).map_err(unreadable)?;
-        return postcard::to_stdvec(&parts.par_iter().map(|part| finish_part(part)).collect::<Vec<_>>()).map_err(unwritable);
-    }
-    if let Some(order) = order.strip_prefix(HARDENED) {
-        let (announces, plan, units, ways): (bool, String, Vec<&Bytes>, &str) = postcard::from_bytes(order).map_err(unreadable)?;
-        let mutexes = if announces { LibraryMutexes::Announced } else { LibraryMutexes::Ignored };
-        return postcard::to_stdvec(&hardened(&units, &parsed(Some(plan))?.unwrap_or_default(), mutexes, ways)).map_err(unwritable);
-    }
-    if let Some(order) = order.strip_prefix(MECHANISMS) {
-        let Order { work, units } = postcard::from_bytes(order).map_err(unreadable)?;
-        let plan = if let Work::Transform { plan, .. } = work { parsed(plan)? } else { None }.unwrap_or_default();
-        return postcard::to_stdvec(&units.par_iter().map(|unit| inject::unlowered(unit, &plan)).collect::<Vec<_>>()).map_err(unwritable);
-    }
-    let (Order { work, units }, rest) = postcard::take_from_bytes(order).map_err(unreadable)?;
-    let answer = match work {
-        Work::Extract => Answer::Extracted(units.par_iter().map(|unit| extract::extract(unit)).collect()),
-        Work::Transform { plan, hooks } => {
-            let plan = parsed(plan)?;
-            let (own, cancellation) = whole(rest).unwrap_or_else(|| (own(&units), cancellation(&units)));
-            let own = if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) { own } else { BTreeSet::new() };
-            let what = Transform { plan: plan.as_ref(), hooks, own: &own };
-            let table = plan.as_ref().map(|plan| inject::lock_table(plan).map(ByteBuf::from));
-            let cancellation = Some(cancellation);
-            Answer::Transformed(units.par_iter().map(|unit| rewrite_unit(unit, &what, None, cancellation)).collect(), table)
+    match order {
+        _ if let Some(order) = order.strip_prefix(weave::TAG) => write(&woven(read(order)?)?),
+        _ if let Some(units) = order.strip_prefix(ORDER_SITES) => each(read(units)?, extract::memory_orders::order_sites),
+        _ if let Some(units) = order.strip_prefix(SANITIZED) => each(read(units)?, for_thread_sanitizer),
+        _ if let Some(units) = order.strip_prefix(outline::ORDER) => each(read(units)?, crate::outline::outline),
+        _ if let Some(units) = order.strip_prefix(SYMBOLS) => each(read(units)?, symbols),
+        _ if let Some(parts) = order.strip_prefix(FINISHED) => each(read(parts)?, finish_part),
+        _ if let Some(crates) = order.strip_prefix(RUST) => {
+            let (crates, indexes) = postcard::take_from_bytes(crates).map_err(unreadable)?;
+            write(&rust::link(&crates, read(indexes).unwrap_or_default()))
         }
-    };
-    postcard::to_stdvec(&answer).map_err(unwritable)
+        _ if let Some(order) = order.strip_prefix(model::overlap::ORDER) => {
+            let (own, sites, plan, units) = read(order)?;
+            let plan = parsed(plan)?;
+            each(units, |unit| gate_for_overlap(unit, &own, plan.as_ref(), &sites))
+        }
+        _ if let Some(order) = order.strip_prefix(PARTS) => {
+            let (units, whole): (Vec<&Bytes>, Whole) = read(order)?;
+            let own = whole.map_or_else(|| own(&units), |(own, _)| own);
+            each(units, |unit| gate_in_parts(unit, &own))
+        }
+        _ if let Some(order) = order.strip_prefix(HARDENED) => {
+            let (announces, plan, units, ways): (bool, String, Vec<&Bytes>, &str) = read(order)?;
+            write(&hardened(&units, &parsed(Some(plan))?.unwrap_or_default(), announces, ways))
+        }
+        _ if let Some(order) = order.strip_prefix(MECHANISMS) => {
+            let Order { work, units } = read(order)?;
+            let plan = if let Work::Transform { plan, .. } = work { parsed(plan)? } else { None }.unwrap_or_default();
+            each(units, |unit| inject::unlowered(unit, &plan))
+        }
+        _ => write(&worked(read(order)?)?),
+    }
 }
 
-fn hardened(units: &[&Bytes], plan: &Plan, mutexes: LibraryMutexes, ways: &str) -> Answer {
+fn worked((Order { work, units }, whole): (Order<'_>, Whole)) -> Result<Answer, PassError> {
+    let Work::Transform { plan, hooks } = work else {
+        return Ok(Answer::Extracted(units.par_iter().map(|unit| extract::extract(unit)).collect()));
+    };
+    let (own, cancellation) = match whole {
+        Some((own, true)) => (own, Cancellation::Asynchronous),
+        Some((own, false)) => (own, Cancellation::Deferred),
+        None => (own(&units), cancellation(&units)),
+    };
+    let (plan, own) = (parsed(plan)?, if matches!(hooks, Some(Hooks::Gate | Hooks::RecordInline)) { own } else { BTreeSet::new() });
+    let what = Transform { plan: plan.as_ref(), hooks, own: &own };
+    let table = plan.as_ref().map(|plan| inject::lock_table(plan).map(ByteBuf::from));
+    let rewrite = |unit: &&Bytes| rewrite_unit(unit, &what, Extras { cancellation: Some(cancellation), ..Extras::default() });
+    Ok(Answer::Transformed(units.par_iter().map(rewrite).collect(), table))
+}
+
+fn hardened(units: &[&Bytes], plan: &Plan, announces_mutexes: bool, ways: &str) -> Answer {
     let cancellation = cancellation(units);
-    let done: Vec<_> = units.par_iter().map(|unit| harden_unit(unit, plan, cancellation, mutexes)).collect();
+    let done: Vec<_> = units.par_iter().map(|unit| harden_unit(unit, plan, cancellation, announces_mutexes)).collect();
     let scoped = done.iter().flatten().flat_map(|(_, scoped, _)| scoped).copied().collect();
     let table = inject::table_with_scopes(plan, &scoped, &Vec::from_iter(plan.watched().map(|lock| lock.id))).map(ByteBuf::from);
     let failed = inject::Survey::default();
@@ -128,7 +105,10 @@ fn woven(weave::Order { pointcuts, plan, hooks, units, code, neighbors }: weave:
     let (weaver, plan) = (Weaver::new(pointcuts, survey), parsed(plan)?);
     let own = own(&units.iter().chain(&neighbors).filter(|_| hooks.is_some()).map(|unit| Bytes::new(unit)).collect::<Vec<_>>());
     let what = Transform { plan: plan.as_ref(), hooks, own: &own };
-    let units = units.par_iter().map(|unit| rewrite_unit(unit, &what, Some(&weaver), None)).collect();
+    // All units of a file with monitors come here, with no word on whether a repair needs this.
+    let announces_mutexes = hooks.is_none() && plan.is_some();
+    let rewrite = |unit: &ByteBuf| rewrite_unit(unit, &what, Extras { weaver: Some(&weaver), announces_mutexes, ..Extras::default() });
+    let units = units.par_iter().map(rewrite).collect();
     Ok(weave::Answer { units, code: transform(&code, &Transform { plan: None, ..what }), found: std::mem::take(&mut weaver.found()) })
 }
 
@@ -140,6 +120,15 @@ fn unreadable(error: postcard::Error) -> PassError {
     PassError::Internal { what: format!("an order that cannot be read: {error}") }
 }
 
-fn unwritable(error: postcard::Error) -> PassError {
-    PassError::Internal { what: format!("an answer that cannot be written: {error}") }
+fn read<'a, T: Deserialize<'a>>(order: &'a [u8]) -> Result<T, PassError> {
+    postcard::from_bytes(order).map_err(unreadable)
+}
+
+fn write(answer: &impl Serialize) -> Result<Vec<u8>, PassError> {
+    postcard::to_stdvec(answer).map_err(|error| PassError::Internal { what: format!("an answer that cannot be written: {error}") })
+}
+
+/// The answer that has a result for each unit.
+fn each<T: Serialize + Send>(units: Vec<&Bytes>, work: impl Fn(&[u8]) -> T + Sync) -> Result<Vec<u8>, PassError> {
+    write(&units.into_par_iter().map(|unit| work(unit)).collect::<Vec<_>>())
 }

@@ -14,11 +14,10 @@ use model::plan::Plan;
 use serde_bytes::ByteBuf;
 
 use crate::extract::{self, Act, Body, Calls};
-use crate::inject::{Atomics, Copies, Glances, LibraryMutexes, PlannedBody, Survey, Watched, operations_of};
+use crate::inject::{Atomics, Copies, Glances, PlannedBody, Survey, Watched, operations_of};
 use crate::instrument::{
-    Bare, Cancellation, Declared, OwnLocals, WaysOut, add_frame, begin_locks, bind_hooks_early, cover_jumps, cover_suspensions,
-    cover_ways_out, enter, inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, uncaptured_locals, unhook_locals,
-    use_sized_hooks,
+    Bare, Cancellation, OwnLocals, WaysOut, add_frame, bind_hooks_early, cover_jumps, cover_suspensions, cover_ways_out, enter,
+    inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, uncaptured_locals, unhook_locals, use_sized_hooks,
 };
 use crate::leaves::Leaves;
 use crate::llvm::{Builder, Function, Instruction, Module, with_module};
@@ -36,23 +35,35 @@ pub struct Transform<'a> {
     pub own: &'a BTreeSet<String>,
 }
 
-/// Transforms a module. With a plan, the program needs [`inject::lock_table`].
-pub fn transform(bitcode: &[u8], what: &Transform<'_>) -> Result<Transformed, PassError> {
-    with_module(bitcode, |module| transform_module(module, what, None, None).map(|done| Transformed { bitcode: module.bitcode(), ..done }))
+/// What only some of the builds of a whole program ask for besides.
+#[derive(Default)]
+pub(crate) struct Extras<'a> {
+    /// Inserts the events of properties.
+    pub(crate) weaver: Option<&'a Weaver>,
+    /// That of the whole program. Without it, the module's own counts.
+    pub(crate) cancellation: Option<Cancellation>,
+    /// Whether calls on libraries' mutexes are reported to the lock runtime.
+    pub(crate) announces_mutexes: bool,
+    /// The sites of the calls that the gate may repeat.
+    pub(crate) repeated: Option<&'a BTreeSet<SiteKey>>,
+    /// Gets what watched regions may run.
+    pub(crate) survey: Option<&'a mut Survey>,
 }
 
-/// The same for a unit of a program that atomfix builds: with the events of properties, and without hooks that inlining makes needless.
-pub(crate) fn rewrite_unit(
-    bitcode: &[u8],
-    what: &Transform<'_>,
-    weaver: Option<&Weaver>,
-    cancellation: Option<Cancellation>,
-) -> Result<Transformed, PassError> {
+/// Transforms a module. With a plan, the program needs [`inject::lock_table`].
+pub fn transform(bitcode: &[u8], what: &Transform<'_>) -> Result<Transformed, PassError> {
+    with_module(bitcode, |module| {
+        transform_module(module, what, Extras::default()).map(|done| Transformed { bitcode: module.bitcode(), ..done })
+    })
+}
+
+/// The same for a unit of a program that atomfix builds, without hooks that inlining makes needless.
+pub(crate) fn rewrite_unit(bitcode: &[u8], what: &Transform<'_>, extras: Extras<'_>) -> Result<Transformed, PassError> {
     with_module(bitcode, |module| {
         if what.hooks == Some(Hooks::Gate) {
             crate::rust::trim(module)?;
         }
-        let done = transform_module(module, what, weaver, cancellation)?;
+        let done = transform_module(module, what, extras)?;
         if what.hooks == Some(Hooks::Gate) {
             finish_gated(module)?;
         }
@@ -65,12 +76,13 @@ pub(crate) fn harden_unit(
     bitcode: &[u8],
     plan: &Plan,
     cancellation: Cancellation,
-    mutexes: LibraryMutexes,
+    announces_mutexes: bool,
 ) -> Result<(Transformed, Vec<LockId>, Survey), PassError> {
     with_module(bitcode, |module| {
         let what = Transform { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
         let mut survey = Survey::default();
-        let done = transform_announcing(module, &what, None, Some(cancellation), mutexes, Marks::Watched(&mut survey))?;
+        let extras = Extras { cancellation: Some(cancellation), announces_mutexes, survey: Some(&mut survey), ..Extras::default() };
+        let done = transform_module(module, &what, extras)?;
         let scoped = inject::locks_with_scopes(module, plan);
         Ok((Transformed { bitcode: module.bitcode(), ..done }, scoped, survey))
     })
@@ -104,7 +116,7 @@ pub(crate) fn finish_hardened(
 pub(crate) fn gate_in_parts(bitcode: &[u8], own: &BTreeSet<String>) -> Result<Divided, PassError> {
     with_module(bitcode, |module| {
         let is_rust = crate::rust::trim(module)?;
-        let mut transformed = transform_module(module, &Transform { plan: None, hooks: Some(Hooks::Gate), own }, None, None)?;
+        let mut transformed = transform_module(module, &Transform { plan: None, hooks: Some(Hooks::Gate), own }, Extras::default())?;
         let parts: Vec<ByteBuf> = if is_rust { module.divide().into_iter().map(ByteBuf::from).collect() } else { Vec::new() };
         if parts.is_empty() {
             finish_gated(module)?;
@@ -123,7 +135,7 @@ pub(crate) fn gate_for_overlap(
 ) -> Result<Transformed, PassError> {
     with_module(bitcode, |module| {
         let what = Transform { plan, hooks: Some(Hooks::Gate), own };
-        let done = transform_announcing(module, &what, None, None, LibraryMutexes::Ignored, Marks::Repeated(repeated))?;
+        let done = transform_module(module, &what, Extras { repeated: Some(repeated), ..Extras::default() })?;
         module.wrap_marked_calls();
         finish_gated(module)?;
         Ok(Transformed { bitcode: module.bitcode(), ..done })
@@ -142,43 +154,9 @@ fn finish_gated(module: Module<'_>) -> Result<(), PassError> {
     module.verify()
 }
 
-/// Transforms a live module; the result's bitcode is left empty. Without the `cancellation` of the whole program, its own counts.
-pub(crate) fn transform_module(
-    module: Module<'_>,
-    what: &Transform<'_>,
-    weaver: Option<&Weaver>,
-    cancellation: Option<Cancellation>,
-) -> Result<Transformed, PassError> {
-    // All units of a file with monitors come here, with no word on whether a repair needs this.
-    let announces = weaver.is_some() && what.hooks.is_none() && what.plan.is_some();
-    transform_announcing(
-        module,
-        what,
-        weaver,
-        cancellation,
-        if announces { LibraryMutexes::Announced } else { LibraryMutexes::Ignored },
-        Marks::Repeated(&BTreeSet::new()),
-    )
-}
-
-/// What to mark before a module is changed.
-enum Marks<'a> {
-    /// The calls at these sites, which the gate may repeat.
-    Repeated(&'a BTreeSet<SiteKey>),
-    /// What watched regions may run.
-    Watched(&'a mut Survey),
-}
-
-/// The same, with marks.
-fn transform_announcing(
-    module: Module<'_>,
-    what: &Transform<'_>,
-    weaver: Option<&Weaver>,
-    cancellation: Option<Cancellation>,
-    mutexes: LibraryMutexes,
-    marks: Marks<'_>,
-) -> Result<Transformed, PassError> {
-    let hooks = what.hooks;
+/// Transforms a live module; the result's bitcode is left empty.
+pub(crate) fn transform_module(module: Module<'_>, what: &Transform<'_>, extras: Extras<'_>) -> Result<Transformed, PassError> {
+    let (hooks, Extras { weaver, cancellation, announces_mutexes, repeated, survey }) = (what.hooks, extras);
     let cancellation = cancellation.unwrap_or_else(|| Cancellation::of(module.functions().map(Function::name)));
     let mut bodies = extract::bodies(module)?;
     let shipped = what.plan.filter(|_| hooks.is_none());
@@ -200,25 +178,22 @@ fn transform_announcing(
         }
         None => bodies.iter().map(|_| PlannedBody::default()).collect(),
     };
-    let repeated = match marks {
-        Marks::Repeated(sites) => sites,
-        Marks::Watched(survey) => {
-            *survey = what.plan.map(|plan| Survey::of(module, &bodies, &planned, plan)).unwrap_or_default();
-            &BTreeSet::new()
-        }
-    };
+    if let Some((survey, plan)) = survey.zip(what.plan) {
+        *survey = Survey::of(module, &bodies, &planned, plan);
+    }
+    let repeated = repeated.filter(|sites| !sites.is_empty());
     let mut private = private_addresses(&bodies);
     if hooks != Some(Hooks::Gate) {
         private.extend(uncaptured_locals(&bodies));
     }
     for point in bodies.iter().flat_map(|body| &body.points) {
-        if let (Act::Call(call), Some(site)) = (&point.act, point.site.filter(|site| repeated.contains(site))) {
+        if let (Act::Call(call), Some(site)) = (&point.act, point.site.filter(|site| repeated.is_some_and(|sites| sites.contains(site)))) {
             call.instruction.mark_call(site);
             // That thread gets the call's arguments.
             private.clear();
         }
     }
-    let bare = Bare { quiet: quiet_functions(&bodies, &private), private, own: what.own, shows_results: !repeated.is_empty() };
+    let bare = Bare { quiet: quiet_functions(&bodies, &private), private, own: what.own, shows_results: repeated.is_some() };
     let mut done = Transformed { bitcode: Vec::new(), sites: 0, skipped: BTreeMap::new(), refused: Vec::new(), operations: 0 };
     done.operations += strengthened.iter().sum::<usize>() as u64;
     let leaves = Leaves::of(module);
@@ -257,7 +232,7 @@ fn transform_announcing(
         }
         own_locals.into_iter().for_each(|locals| locals.keep_others_on_stack(module));
     }
-    if mutexes == LibraryMutexes::Announced {
+    if announces_mutexes {
         done.operations += inject::announce_library_mutexes(module)?;
     }
     let copying = copies.apply(module);
@@ -332,39 +307,36 @@ fn change<'m>(
     let record = hooks == Some(Hooks::Record) || (hooks == Some(Hooks::RecordInline) && !is_standard_library(&body.function.name()));
     let locks = planned.needs_frame();
     let several = hooks == Some(Hooks::Gate) && external::has(&body.function.name(), Attribute::LocksSeveral);
+    let ways = WaysOut { leave: record, unwind: locks, locks: several };
     if hooks.is_none() && planned.len() == 0 {
         inject::give_up_before(module, body.function, waits);
         return Ok(());
     }
     let builder = Builder::new(module, body.function);
-    let declared = Declared::new(module);
+
     let operations = inject::anchored(module, body, planned)?;
-    let frame = if record || locks || several { Some(add_frame(body.function, &builder, declared)?) } else { None };
-    if let (true, Some(frame)) = (record, frame) {
-        enter(body.function, body.key, frame, &builder, declared)?;
-    }
-    if let (true, Some(frame)) = (several, frame) {
-        begin_locks(body.function, frame, &builder, declared)?;
-    }
-    inject::insert_orders(&operations, &builder, declared);
+    let frame = if record || locks || several { Some(add_frame(body.function, &builder)?) } else { None };
     if let Some(frame) = frame {
-        inject::apply((body, &operations), glances, frame, &builder, declared);
+        enter(body, ways, frame, &builder)?;
     }
-    inject::guard_accesses((body, &operations), planned, &builder, declared)?;
-    inject::restart_checks(body.function, planned, &builder, declared);
+    inject::insert_orders(&operations, &builder);
+    if let Some(frame) = frame {
+        inject::apply(body, &operations, glances, frame, &builder);
+    }
+    inject::guard_accesses(body, &operations, planned, &builder)?;
+    inject::restart_checks(body.function, planned, &builder);
     if let Some(hooks) = hooks {
-        instrument_nodes(body, hooks, bare, frame, &builder, declared)?;
+        instrument_nodes(body, hooks, bare, frame, &builder)?;
     }
     inject::give_up_before(module, body.function, waits);
     if let Some(frame) = frame {
         // Instrumentation may have replaced calls, and its own frames end on every way out.
         let spared = if hooks.is_none() { inject::calls_outside_regions(body, planned) } else { Vec::new() };
-        let ways = WaysOut { leave: record, unwind: locks, locks: several };
         if locks {
-            cover_jumps(body.function, frame, &builder, declared);
+            cover_jumps(body.function, frame, &builder);
         }
-        cover_suspensions(body, ways, frame, &builder, declared);
-        module.sparing(spared, || cover_ways_out(body.function, ways, frame, &builder, declared));
+        cover_suspensions(body, ways, frame, &builder);
+        module.sparing(spared, || cover_ways_out(body.function, ways, frame, &builder));
     }
     Ok(())
 }
@@ -374,10 +346,6 @@ fn change<'m>(
 fn strip_promises(module: Module<'_>) {
     for function in module.functions().filter(|function| !function.is_intrinsic()) {
         function.strip_promises();
-        for call in function.instructions().filter(|instruction| instruction.is_call()) {
-            if !call.called().as_function().is_some_and(|callee| callee.is_intrinsic()) {
-                call.strip_promises();
-            }
-        }
+        function.calls().filter(|call| !call.calls_intrinsic()).for_each(Instruction::strip_promises);
     }
 }

@@ -25,10 +25,6 @@ pub const SYMBOLS: &[u8] = b"symbols";
 
 /// Before a list of units, asks to mark them for ThreadSanitizer. The answer has each one's bitcode, and whether it has fences or assembly.
 pub const SANITIZED: &[u8] = b"sanitized";
-/// Before the names of a program's functions and a list of some of its units, asks for those units with the gate's hooks. The answer is a
-/// `Vec<Result<Transformed, PassError>>`, unit by unit.
-pub const GATED: &[u8] = b"gated";
-
 /// Before all units of a program, asks for them with the gate's hooks. The answer is a `Vec<Result<Divided, PassError>>`, unit by unit.
 pub const PARTS: &[u8] = b"parts";
 /// Before a list of [`Divided::parts`], asks for them ready to be compiled. The answer is a `Vec<Result<ByteBuf, PassError>>`.

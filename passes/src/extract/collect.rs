@@ -3,7 +3,7 @@
 //!
 //! Node 0 stands for the entry block. The nodes that have a site are also numbered separately, with a coroutine's steps last.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 pub(crate) use model::external::Length;
 use model::external::formatted::Format;
@@ -33,6 +33,13 @@ pub(crate) struct Body<'m> {
     pub(crate) skipped: BTreeMap<Skip, u64>,
 }
 
+impl Body<'_> {
+    /// The error for a plan that wants locks in it.
+    pub(crate) fn refuse(&self, why: String) -> PassError {
+        PassError::Refused { function: self.function.name(), key: self.key, why }
+    }
+}
+
 /// A node.
 pub(crate) struct Point<'m> {
     pub(crate) block: Block<'m>,
@@ -48,6 +55,17 @@ pub(crate) enum Act<'m> {
     Call(CallPoint<'m>),
     Return(Instruction<'m>),
     Stop(Instruction<'m>),
+}
+
+impl<'m> Act<'m> {
+    /// The addresses of its access, or of its call's ranges.
+    pub(crate) fn addresses(&self) -> Vec<Value<'m>> {
+        match self {
+            Self::Access(touch) => vec![touch.address],
+            Self::Call(call) => call.ranges.iter().map(|range| range.address).collect(),
+            Self::Block | Self::Return(_) | Self::Stop(_) => Vec::new(),
+        }
+    }
 }
 
 /// One access by one instruction.
@@ -133,16 +151,12 @@ pub(crate) fn bodies(module: Module<'_>) -> Result<Vec<Body<'_>>, PassError> {
     let prepared = prepare(module)?;
     let mut hasher = Hasher::new(module.source_name());
     let mut privacy = Privacy::new(module);
-    Ok(prepared
-        .into_iter()
-        .map(|prepared| {
-            let key = hasher.key(prepared.function);
-            let mut body =
-                Body { function: prepared.function, key, refused: prepared.refused, points: Vec::new(), skipped: BTreeMap::new() };
-            collect(&mut body, &mut privacy);
-            body
-        })
-        .collect())
+    let body = |(function, refused)| {
+        let mut body = Body { function, key: hasher.key(function), refused, points: Vec::new(), skipped: BTreeMap::new() };
+        collect(&mut body, &mut privacy);
+        body
+    };
+    Ok(prepared.into_iter().map(body).collect())
 }
 
 fn collect<'m>(body: &mut Body<'m>, privacy: &mut Privacy<'m>) {
@@ -186,14 +200,8 @@ fn connect<'m>(body: &mut Body<'m>, first: &HashMap<Block<'m>, NodeId>) {
         let successors = match body.points.get(index + 1) {
             Some(next) if next.block == block => vec![NodeId::new(index + 1)],
             _ => {
-                let mut successors: Vec<NodeId> = Vec::new();
-                for target in block.terminator().map(Instruction::successors).unwrap_or_default() {
-                    let node = first[&target];
-                    if !successors.contains(&node) {
-                        successors.push(node);
-                    }
-                }
-                successors
+                let (targets, mut seen) = (block.terminator().map(Instruction::successors).unwrap_or_default(), BTreeSet::new());
+                targets.iter().map(|target| first[target]).filter(|&node| seen.insert(node)).collect()
             }
         };
         body.points[index].successors = successors;
@@ -232,19 +240,9 @@ fn call<'m>(instruction: Instruction<'m>, privacy: &mut Privacy<'m>) -> Result<O
         Some(function) if function.is_intrinsic() => {
             let name = function.name();
             if let Some((address, size, rw, lanes)) = vector::touched(instruction, &name, privacy.module()) {
-                return match privacy.of(address) {
-                    Some(reason) => Err(reason),
-                    None => Ok(Some(Act::Access(Touch {
-                        instruction,
-                        address,
-                        size,
-                        rw,
-                        atomic: false,
-                        is_ordered: false,
-                        expected: None,
-                        lanes: Some(lanes),
-                    }))),
-                };
+                let (atomic, lanes) = (false, Some(lanes));
+                let touch = Touch { instruction, address, size, rw, atomic, is_ordered: atomic, expected: None, lanes };
+                return privacy.of(address).map_or(Ok(Some(Act::Access(touch))), Err);
             }
             let (name, function) = memory_intrinsic(&name).ok_or_else(|| vector::skipped(instruction, &name))?;
             (Target::Intrinsic(name), external::lookup(function))
@@ -307,17 +305,14 @@ fn draws_numbers(name: &str) -> bool {
 /// Whether a call's arguments are such as the table says: programs may have functions of their own of these names.
 fn fits(instruction: Instruction<'_>, range: &Range) -> bool {
     let integer = |index| instruction.argument(index).is_some_and(|argument| argument.ty().integer_bits().is_some());
+    let pointer = |index| instruction.argument(index).is_some_and(|argument| argument.ty().is_plain_pointer());
     match range.length {
         Length::Bytes(_) | Length::String | Length::StringWithin(_) | Length::Number => true,
-        Length::Block => instruction.argument(range.argument).is_some_and(|argument| argument.ty().is_plain_pointer()),
+        Length::Block => pointer(range.argument),
         Length::Argument(index) | Length::StringUpTo(index) | Length::Wide(index) => integer(index),
         Length::Product(a, b) => integer(a) && integer(b),
-        Length::JoinedUpTo(index, most) => {
-            integer(most) && instruction.argument(index).is_some_and(|argument| argument.ty().is_plain_pointer())
-        }
-        Length::StringAt(index) | Length::Joined(index) => {
-            instruction.argument(index).is_some_and(|argument| argument.ty().is_plain_pointer())
-        }
+        Length::JoinedUpTo(index, most) => integer(most) && pointer(index),
+        Length::StringAt(index) | Length::Joined(index) => pointer(index),
         Length::Result => Value::from(instruction).ty().integer_bits().is_some(),
         Length::Printed(index) => integer(index) && Value::from(instruction).ty().integer_bits().is_some(),
     }

@@ -23,7 +23,7 @@ pub(crate) enum Step<'m> {
 
 impl<'m> Step<'m> {
     pub(crate) fn of(instruction: Instruction<'m>) -> Option<Self> {
-        let callee = instruction.is_call().then(|| instruction.called().as_function())?.filter(|callee| callee.is_intrinsic())?;
+        let callee = instruction.callee().filter(|callee| callee.is_intrinsic())?;
         let wrapper = || instruction.argument(2)?.as_function().filter(|wrapper| wrapper.is_defined());
         match &*callee.name() {
             "llvm.coro.await.suspend.void" | "llvm.coro.await.suspend.bool" => wrapper().map(Self::Await),

@@ -11,6 +11,7 @@ use model::ids::NodeId;
 use model::program::Counted;
 
 use super::collect::Body;
+use crate::graph::reachable;
 use crate::llvm::{Block, Instruction, Module, Opcode, Predicate, Value, ValueKind};
 
 /// How far values are followed back.
@@ -154,17 +155,9 @@ fn source<'m>(module: Module<'m>, value: Value<'m>) -> Option<(Value<'m>, Move)>
 
 /// A phi as a counter, if what comes back to it is always the phi itself and something more, or always something less.
 fn moving<'m>(module: Module<'m>, phi: Instruction<'m>) -> Option<Counter<'m>> {
-    let value = Value::from(phi);
     let mut left = MOST;
-    let incoming: Vec<(Block<'m>, Option<Move>)> = phi
-        .incoming_blocks()
-        .into_iter()
-        .enumerate()
-        .map(|(index, block)| {
-            let from = u32::try_from(index).ok().and_then(|index| value.operand(index));
-            (block, from.and_then(|from| moved(module, from, value, &mut left)))
-        })
-        .collect();
+    let moves = phi.operands().map(|from| moved(module, from, phi.into(), &mut left));
+    let incoming: Vec<(Block<'m>, Option<Move>)> = phi.incoming_blocks().into_iter().zip(moves).collect();
     let directions: Vec<Direction> =
         incoming.iter().filter_map(|(_, moved)| if let Some(Move::By(direction)) = moved { Some(*direction) } else { None }).collect();
     let &direction = directions.first().filter(|first| directions.iter().all(|direction| direction == *first))?;
@@ -181,7 +174,7 @@ fn moved<'m>(module: Module<'m>, value: Value<'m>, phi: Value<'m>, left: &mut u3
     *left = left.checked_sub(1)?;
     let instruction = value.as_instruction()?;
     if instruction.opcode() == Opcode::LLVMPHI {
-        let mut all = (0..value.operand_count()).map(|index| moved(module, value.operand(index)?, phi, left));
+        let mut all = value.operands().map(|from| moved(module, from, phi, left));
         let first = all.next()??;
         return all.all(|other| other == Some(first)).then_some(first);
     }
@@ -196,14 +189,8 @@ fn moved<'m>(module: Module<'m>, value: Value<'m>, phi: Value<'m>, left: &mut u3
 /// The blocks of one turn: those from which control comes back to the counter over its steps.
 fn turn<'m>(counter: &Counter<'m>) -> HashSet<Block<'m>> {
     let header = counter.phi.block();
-    let mut inside = HashSet::from([header]);
-    let mut work = counter.steps.clone();
-    while let Some(block) = work.pop() {
-        if inside.insert(block) {
-            work.extend(block.predecessors());
-        }
-    }
-    inside
+    let before = |block: Block<'m>| if block == header { Vec::new() } else { block.predecessors() };
+    reachable(counter.steps.clone(), before).into_iter().chain([header]).collect()
 }
 
 /// Whether a value stays what it is from turn to turn, unless somebody writes memory.
@@ -234,9 +221,7 @@ fn is_steady<'m>(value: Value<'m>, inside: &HashSet<Block<'m>>, depth: u32) -> b
         | O::LLVMLShr
         | O::LLVMAShr
         | O::LLVMAnd
-        | O::LLVMOr => {
-            (0..value.operand_count()).all(|index| value.operand(index).is_some_and(|operand| is_steady(operand, inside, depth)))
-        }
+        | O::LLVMOr => value.operands().all(|operand| is_steady(operand, inside, depth)),
         _ => false,
     }
 }

@@ -89,10 +89,8 @@ impl<'m> Hasher<'m> {
             state.word(self.type_hash(ty));
         }
         let line = line_argument(instruction);
-        for index in (0..value.operand_count()).filter(|&index| Some(index) != line) {
-            if let Some(operand) = value.operand(index) {
-                self.operand(state, operand, numbers, DEPTH);
-            }
+        for (_, operand) in (0..).zip(value.operands()).filter(|&(index, _)| Some(index) != line) {
+            self.operand(state, operand, numbers, DEPTH);
         }
     }
 
@@ -127,11 +125,7 @@ impl<'m> Hasher<'m> {
                 if depth > 0 =>
             {
                 state.word(operand.constant_opcode().map_or(0, |opcode| opcode as u64));
-                for index in 0..operand.operand_count() {
-                    if let Some(part) = operand.operand(index) {
-                        self.operand(state, part, numbers, depth - 1);
-                    }
-                }
+                operand.operands().for_each(|part| self.operand(state, part, numbers, depth - 1));
             }
             K::LLVMConstantPointerNullValueKind
             | K::LLVMUndefValueValueKind
@@ -170,20 +164,8 @@ fn line_argument(instruction: Instruction<'_>) -> Option<u32> {
 }
 
 fn number(function: Function<'_>) -> Numbers<'_> {
-    let mut numbers = Numbers { values: HashMap::new(), blocks: HashMap::new() };
-    let mut next = 0;
-    for parameter in function.parameters() {
-        numbers.values.insert(parameter, next);
-        next += 1;
-    }
-    for (index, block) in function.blocks().enumerate() {
-        numbers.blocks.insert(block, index as u64);
-        for instruction in block.instructions() {
-            numbers.values.insert(instruction.into(), next);
-            next += 1;
-        }
-    }
-    numbers
+    let values = function.parameters().into_iter().chain(function.instructions().map(Value::from));
+    Numbers { values: values.zip(0..).collect(), blocks: function.blocks().zip(0..).collect() }
 }
 
 /// A name without the numeric suffix with which LLVM tells equal names apart.
@@ -203,12 +185,11 @@ fn without_numbers(text: &str) -> String {
         out.push_str(before);
         let digits = after[1..].bytes().take_while(u8::is_ascii_digit).count();
         let ends = after[1 + digits..].bytes().next().is_none_or(|byte| !(byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'.')));
-        let skipped = if digits > 0 && ends { 1 + digits } else { 0 };
-        if skipped == 0 {
+        if digits > 0 && ends {
+            rest = &after[1 + digits..];
+        } else {
             out.push('.');
             rest = &after[1..];
-        } else {
-            rest = &after[skipped..];
         }
     }
     out.push_str(rest);

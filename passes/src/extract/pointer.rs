@@ -125,8 +125,8 @@ impl<'a, 'm> Flows<'a, 'm> {
         to
     }
 
-    fn copy(&mut self, to: PointerId, from: Option<Value<'m>>) {
-        if let Some(from) = from.and_then(|from| self.id(from)) {
+    fn copy(&mut self, to: PointerId, from: Value<'m>) {
+        if let Some(from) = self.id(from) {
             self.push(Flow::Copy { to, from });
         }
     }
@@ -139,9 +139,7 @@ impl<'a, 'm> Flows<'a, 'm> {
             self.push(if element { Flow::Copy { to, from } } else { Flow::Step { to, from, bytes: step.fields } });
             return;
         }
-        for index in 0..value.operand_count() {
-            self.copy(to, value.operand(index));
-        }
+        value.operands().for_each(|from| self.copy(to, from));
     }
 
     fn instruction(&mut self, instruction: Instruction<'m>, site: Option<SiteKey>) {
@@ -215,7 +213,7 @@ impl<'a, 'm> Flows<'a, 'm> {
                 }
             }
             // Thread-local addresses, laundering, annotations: their first argument again.
-            (&[from, ..], Some(to)) => self.copy(to, Some(from)),
+            (&[from, ..], Some(to)) => self.copy(to, from),
             _ => {}
         }
     }
@@ -224,15 +222,12 @@ impl<'a, 'm> Flows<'a, 'm> {
         match constant.kind() {
             _ if depth == 0 => {}
             ValueKind::LLVMConstantStructValueKind => {
-                for index in 0..constant.operand_count() {
-                    let field = offset.saturating_add(self.module.field_offset(constant.ty(), index));
-                    if let Some(part) = constant.operand(index) {
-                        self.initial(at, field, part, depth - 1);
-                    }
+                for (index, part) in (0..).zip(constant.operands()) {
+                    self.initial(at, offset.saturating_add(self.module.field_offset(constant.ty(), index)), part, depth - 1);
                 }
             }
             ValueKind::LLVMConstantArrayValueKind | ValueKind::LLVMConstantVectorValueKind => {
-                for part in (0..constant.operand_count()).filter_map(|index| constant.operand(index)) {
+                for part in constant.operands() {
                     self.initial(at, offset, part, depth - 1);
                 }
             }
@@ -275,8 +270,7 @@ fn holds_symbols(constant: Value<'_>, depth: u32) -> bool {
     match constant.kind() {
         K::LLVMFunctionValueKind | K::LLVMGlobalVariableValueKind | K::LLVMGlobalAliasValueKind | K::LLVMGlobalIFuncValueKind => true,
         K::LLVMConstantExprValueKind | K::LLVMConstantStructValueKind | K::LLVMConstantArrayValueKind | K::LLVMConstantVectorValueKind => {
-            depth > 0
-                && (0..constant.operand_count()).filter_map(|index| constant.operand(index)).any(|part| holds_symbols(part, depth - 1))
+            depth > 0 && constant.operands().any(|part| holds_symbols(part, depth - 1))
         }
         _ => false,
     }
@@ -302,7 +296,7 @@ fn is_walk<'m>(step: Value<'m>, module: Module<'m>) -> bool {
         match instruction.opcode() {
             Opcode::LLVMPHI | Opcode::LLVMSelect => {
                 through_phi = true;
-                work.extend((0..value.operand_count()).filter_map(|index| value.operand(index)));
+                work.extend(value.operands());
             }
             Opcode::LLVMGetElementPtr if is_bytes(value) => work.extend(value.operand(0)),
             _ => {}
@@ -335,8 +329,7 @@ fn integers(function: Function<'_>) -> HashSet<Value<'_>> {
     for _ in 0..2 {
         for instruction in function.instructions().filter(|instruction| moves(instruction.opcode())) {
             let value = Value::from(instruction);
-            let from =
-                (0..value.operand_count()).filter_map(|index| value.operand(index)).filter(|operand| found.contains(operand)).count();
+            let from = value.operands().filter(|operand| found.contains(operand)).count();
             if value.ty().integer_bits() == Some(64) && from > 0 && !(instruction.opcode() == Opcode::LLVMSub && from > 1) {
                 found.insert(value);
             }
@@ -349,7 +342,7 @@ fn integers(function: Function<'_>) -> HashSet<Value<'_>> {
             continue;
         }
         if value.as_instruction().is_some_and(|instruction| moves(instruction.opcode())) {
-            back.extend((0..value.operand_count()).filter_map(|index| value.operand(index)));
+            back.extend(value.operands());
         }
     }
     found

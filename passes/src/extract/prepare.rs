@@ -11,13 +11,6 @@ use super::registers::{Statement, keeps_values};
 use crate::PassError;
 use crate::llvm::{Function, Module, Opcode, Value};
 
-/// A defined function, prepared.
-#[derive(Clone, Copy)]
-pub(crate) struct Prepared<'m> {
-    pub(crate) function: Function<'m>,
-    pub(crate) refused: Option<Refusal>,
-}
-
 /// Why a function is left alone.
 #[derive(Clone, Copy)]
 pub(crate) struct Refusal {
@@ -36,16 +29,11 @@ pub(crate) enum Calls {
     Harmful,
 }
 
-/// Prepares a module.
-pub(crate) fn prepare(module: Module<'_>) -> Result<Vec<Prepared<'_>>, PassError> {
+/// Prepares a module. Returns its defined functions, each with the reason to leave it alone, if there is one.
+pub(crate) fn prepare(module: Module<'_>) -> Result<Vec<(Function<'_>, Option<Refusal>)>, PassError> {
     let resolvers: HashSet<Value<'_>> = module.resolvers().into_iter().collect();
-    let functions: Vec<Prepared<'_>> = module
-        .functions()
-        .filter(|function| function.is_defined())
-        .map(|function| Prepared { function, refused: refusal(function, &resolvers) })
-        .collect();
-    promote(module, &functions)?;
-    Ok(functions)
+    let functions: Vec<_> = module.definitions().map(|function| (function, refusal(function, &resolvers))).collect();
+    promote(module, &functions).map(|()| functions)
 }
 
 /// What is too odd about a function to change it.
@@ -89,18 +77,12 @@ fn statement(called: Value<'_>) -> Option<Statement> {
 
 /// Runs `sroa` on all functions but those that are left alone, and coroutines and callers of `setjmp`, whose keys in stored schedules would change.
 /// LLVM passes over `optnone`, so these get it for the time.
-fn promote<'m>(module: Module<'m>, functions: &[Prepared<'m>]) -> Result<(), PassError> {
-    let shielded: Vec<Function<'m>> = functions
-        .iter()
-        .filter(|f| (f.refused.is_some() || f.function.is_coroutine() || f.function.calls_returning_twice()) && !f.function.has("optnone"))
-        .map(|f| f.function)
-        .collect();
-    for function in &shielded {
-        function.add(module, "optnone");
-    }
+fn promote<'m>(module: Module<'m>, functions: &[(Function<'m>, Option<Refusal>)]) -> Result<(), PassError> {
+    let spared =
+        functions.iter().filter(|(function, refused)| refused.is_some() || function.is_coroutine() || function.calls_returning_twice());
+    let shielded: Vec<_> = spared.map(|&(function, _)| function).filter(|function| !function.has("optnone")).collect();
+    shielded.iter().for_each(|function| function.add(module, "optnone"));
     let result = module.run_passes("function(sroa)");
-    for function in &shielded {
-        function.remove("optnone");
-    }
+    shielded.iter().for_each(|function| function.remove("optnone"));
     result
 }

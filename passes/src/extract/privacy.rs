@@ -31,12 +31,7 @@ impl<'m> Privacy<'m> {
         if !pointer.ty().is_plain_pointer() {
             return Some(Skip::Unaddressable);
         }
-        let objects = pointer.underlying_objects();
-        let mut reason = None;
-        for object in objects {
-            reason = Some(self.object(object)?);
-        }
-        reason
+        pointer.underlying_objects().into_iter().try_fold(None, |_, object| self.object(object).map(Some))?
     }
 
     fn object(&mut self, object: Value<'m>) -> Option<Skip> {

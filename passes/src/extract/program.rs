@@ -23,12 +23,8 @@ pub fn extract(bitcode: &[u8]) -> Result<ProgramModule, PassError> {
         let bodies = bodies(module)?;
         let mut functions: Vec<Function> = bodies.iter().map(|body| function(body, module, &places, &name)).collect();
         functions.extend(aliases(module, &places, &bodies, &name));
-        let uncovered = bodies
-            .iter()
-            .filter_map(|body| {
-                body.refused.map(|refusal| Uncovered { what: body.function.name(), why: refusal.why.to_owned(), gap: Gap::Function })
-            })
-            .collect();
+        let refused = functions.iter().take(bodies.len()).filter_map(|function| Some((function.name.clone(), function.refused.clone()?)));
+        let uncovered = refused.map(|(what, why)| Uncovered { what, why, gap: Gap::Function }).collect();
         let taken =
             module.functions().map(Value::from).filter(|function| function.is_taken()).map(|function| places.symbol(function)).collect();
         let constructors = module.constructors().into_iter().map(|function| places.symbol(resolve(function))).collect();
@@ -135,9 +131,10 @@ fn call<'m>(call: &CallPoint<'m>, site: SiteKey, places: &Places<'m>, flows: &mu
         Access { rw: range.rw, place: behind(place, range.address), atomic: range.atomic, bytes, covers: Vec::new() }
     };
     let accesses = call.ranges.iter().map(access).collect();
-    let sync = call.external.filter(|external| !is_lock_of_rusts_own(external, call.instruction)).and_then(|external| {
-        let mut place = |address| behind(places.of(address, None, site), address);
-        sync(external, call.instruction, &mut place)
+    let sync = call.external.filter(|external| !is_lock_of_rusts_own(external, call.instruction)).and_then(|external| external.sync);
+    let sync = sync.map(|(op, objects)| {
+        let addresses = objects.iter().filter_map(|&index| call.instruction.argument(index));
+        (op, addresses.map(|address| behind(places.of(address, None, site), address)).collect())
     });
     let blocking = call.external.and_then(|external| blocking(external, call.instruction));
     let blocking = blocking.or(Step::of(call.instruction).is_some_and(Step::leaves).then_some(Blocking::Peer));
@@ -160,16 +157,6 @@ fn blocking(external: &External, instruction: Instruction<'_>) -> Option<Blockin
         Some(call) if external.name == "syscall" && !external::raw_call_waits(call, number(2)) => None,
         _ => external.blocking,
     }
-}
-
-fn sync<'m>(
-    external: &External,
-    instruction: Instruction<'m>,
-    place: &mut impl FnMut(Value<'m>) -> Place,
-) -> Option<(external::SyncOp, Vec<Place>)> {
-    let (op, objects) = external.sync?;
-    let objects = objects.iter().filter_map(|&index| instruction.argument(index)).map(place).collect();
-    Some((op, objects))
 }
 
 /// Second names of functions (C++ constructors have such), as functions that only call the first: calls from other modules

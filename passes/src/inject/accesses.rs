@@ -11,7 +11,6 @@ use model::plan::Key;
 use super::table::address_of;
 use crate::PassError;
 use crate::extract::{Act, Body};
-use crate::instrument::Declared;
 use crate::llvm::{Builder, Instruction, Value};
 
 /// A listed access of one body.
@@ -25,34 +24,24 @@ pub(super) struct Access {
 }
 
 /// Inserts the hook of one access. `named` is the address that its lock names, if it names one.
-pub(super) fn guard<'m>(
-    body: &Body<'m>,
-    access: Access,
-    named: Option<Value<'m>>,
-    builder: &Builder<'m>,
-    declared: Declared<'m>,
-) -> Result<(), PassError> {
+pub(super) fn guard<'m>(body: &Body<'m>, access: Access, named: Option<Value<'m>>, builder: &Builder<'m>) -> Result<(), PassError> {
     let Access { node, lock, by, rw } = access;
-    let refuse = |fault: &str| PassError::Refused {
-        function: body.function.name(),
-        key: body.key,
-        why: format!("{lock} lists {node} as an access, but {fault}"),
-    };
+    let refuse = |fault: &str| body.refuse(format!("{lock} lists {node} as an access, but {fault}"));
     let (instruction, object) = match &body.points[node.index()].act {
         Act::Access(touch) => (touch.instruction, Some(touch.address)),
         Act::Call(call) => (call.instruction, object_of(call.instruction)),
         Act::Block | Act::Return(_) | Act::Stop(_) => return Err(refuse("it is neither a memory access nor a call")),
     };
     builder.before(instruction);
-    let lock = address_of(declared.module(), lock);
+    let lock = address_of(builder.module, lock);
     if let (Key::Mutex, Some(mutex)) = (by, named) {
-        builder.call(declared.hook(&SCOPE_TAKE), &[lock, mutex]);
+        builder.hook(&SCOPE_TAKE, &[lock, mutex]);
     } else if by == Key::Mutex {
-        builder.call(declared.hook(&SCOPE_PIN), &[lock]);
+        builder.hook(&SCOPE_PIN, &[lock]);
     } else {
         let object = named.or(object).ok_or_else(|| refuse("the call has no pointer argument"))?;
         let mode = if rw.writes() { Mode::X } else { Mode::R };
-        builder.call(declared.hook(&SCOPE_LOCK), &[lock, object, declared.u32(mode as u32)]);
+        builder.hook(&SCOPE_LOCK, &[lock, object, builder.u32(mode as u32)]);
     }
     Ok(())
 }

@@ -146,8 +146,7 @@ impl<'m> User<'m> {
 /// The objects that a pointer comes from, with their types, nearest first: it is in one of their fields, or was just loaded from one.
 fn objects<'m>(pointer: Value<'m>, user: Instruction<'m>) -> impl Iterator<Item = Used<'m>> {
     // A call may have freed the object since, and so may another thread that an atomic has told of it.
-    let is_plain =
-        |one: Instruction<'m>| !one.is_atomic() && (!one.is_call() || one.called().as_function().is_some_and(Function::is_intrinsic));
+    let is_plain = |one: Instruction<'m>| !one.is_atomic() && (!one.is_call() || one.calls_intrinsic());
     let is_recent =
         move |load| std::iter::successors(user.previous(), |one| one.previous()).find(|&one| one == load || !is_plain(one)) == Some(load);
     let source = move |value: Value<'m>| {
@@ -184,7 +183,7 @@ fn first_use<'m>(call: Instruction<'m>, argument: Value<'m>, seen: &mut HashSet<
     let position = call.arguments().iter().position(|&one| one == argument)?;
     let parameter = callee.parameters().get(position).copied().filter(|&parameter| seen.insert(parameter))?;
     let own = callee.instructions().filter_map(object_of_field).find(|used| used.object == parameter);
-    own.or_else(|| callee.instructions().filter(|inner| inner.is_call()).find_map(|inner| first_use(inner, parameter, seen)))
+    own.or_else(|| callee.calls().find_map(|inner| first_use(inner, parameter, seen)))
 }
 
 /// An object with its type, and the number of a field that is used.

@@ -25,7 +25,6 @@ use super::restart::restart;
 use super::table::address_of;
 use crate::PassError;
 use crate::extract::{Body, Places, resolve};
-use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Value};
 
 /// What insertion needs to know of a lock.
@@ -102,7 +101,7 @@ pub(crate) fn operations_of(plan: &Plan, bodies: &[Body<'_>]) -> Result<Vec<Plan
                 }
             }
             if let (Some(refusal), false) = (body.refused, ranked.is_empty() && accesses.is_empty() && orders.is_empty()) {
-                return Err(PassError::Refused { function: body.function.name(), key: body.key, why: refusal.why.to_owned() });
+                return Err(body.refuse(refusal.why.to_owned()));
             }
             ranked.sort_unstable();
             Ok(PlannedBody {
@@ -144,7 +143,7 @@ pub(crate) struct Anchored<'m> {
 /// Finds where the operations go, and splits edges for them. Comes before anything is inserted: what stands first in a
 /// block is to be the program's.
 pub(crate) fn anchored<'m>(module: Module<'m>, body: &Body<'m>, planned: &PlannedBody) -> Result<Anchored<'m>, PassError> {
-    let refuse = |lock, why| PassError::Refused { function: body.function.name(), key: body.key, why: format!("{lock}: {why}") };
+    let refuse = |lock, why| body.refuse(format!("{lock}: {why}"));
     let mut found = Vec::new();
     for (&access, address) in planned.accesses.iter().filter_map(|access| Some((access, planned.addresses.get(&access.lock)?))) {
         let address = find(module, body, access.node, access.by, address).map_err(|why| refuse(access.lock, why))?;
@@ -177,16 +176,15 @@ pub(crate) fn listed_calls<'m>(module: Module<'m>, plan: &Plan, body: &Body<'m>)
         let callee = resolve(call.called()).as_function();
         callee.is_some_and(|callee| plan.blocking.contains(&callee.name()) || plan.endings.contains(&places.symbol(callee.into())))
     };
-    body.function.instructions().filter(|instruction| instruction.is_call()).filter(is_listed).collect()
+    body.function.calls().filter(is_listed).collect()
 }
 
 /// Gives up before each of these calls what the thread holds, whoever acquired it.
 pub(crate) fn give_up_before<'m>(module: Module<'m>, function: Function<'m>, calls: &[Instruction<'m>]) {
-    let declared = Declared::new(module);
     for &call in calls {
         let builder = Builder::new(module, function);
         builder.before(call);
-        builder.call(declared.hook(&LOCK_GIVE_UP), &[]);
+        builder.hook(&LOCK_GIVE_UP, &[]);
     }
 }
 
@@ -201,45 +199,39 @@ pub(crate) enum Glances {
 }
 
 /// Inserts the operations of one body.
-pub(crate) fn apply<'m>(
-    (body, anchored): (&Body<'m>, &Anchored<'m>),
-    glances: Glances,
-    frame: Value<'m>,
-    builder: &Builder<'m>,
-    declared: Declared<'m>,
-) {
+pub(crate) fn apply<'m>(body: &Body<'m>, anchored: &Anchored<'m>, glances: Glances, frame: Value<'m>, builder: &Builder<'m>) {
     let reads = if glances == Glances::Yes && anchored.orders.is_empty() { single_reads(body, &anchored.operations) } else { Vec::new() };
-    let calls: Vec<Instruction<'m>> = anchored.operations.iter().map(|&operation| insert(operation, frame, builder, declared)).collect();
-    glance_at(&reads, &calls, builder, declared);
+    let calls: Vec<Instruction<'m>> = anchored.operations.iter().map(|&operation| insert(operation, frame, builder)).collect();
+    glance_at(&reads, &calls, builder);
 }
 
 /// Has the holds of locks that restart begin in read mode. Comes after all hooks of locks are in, since it must not repeat those of others.
-pub(crate) fn restart_checks<'m>(function: Function<'m>, planned: &PlannedBody, builder: &Builder<'m>, declared: Declared<'m>) {
+pub(crate) fn restart_checks<'m>(function: Function<'m>, planned: &PlannedBody, builder: &Builder<'m>) {
     let locks = planned.operations.iter().filter(|(_, lock, _)| lock.restarts && !lock.resumes).map(|(_, lock, _)| lock.id);
     for lock in BTreeSet::from_iter(locks) {
-        restart(function, address_of(declared.module(), lock), builder, declared);
+        restart(function, address_of(builder.module, lock), builder);
     }
 }
 
 /// Inserts the signals and waits of injected orders. Comes before [`apply`], so that a thread waits before it acquires.
-pub(crate) fn insert_orders<'m>(anchored: &Anchored<'m>, builder: &Builder<'m>, declared: Declared<'m>) {
+pub(crate) fn insert_orders<'m>(anchored: &Anchored<'m>, builder: &Builder<'m>) {
     for &(before, order, role) in &anchored.orders {
         builder.before(before);
-        builder.call(declared.hook(&ORDER), &[address_of(declared.module(), order), declared.u32(role as u32)]);
+        builder.hook(&ORDER, &[address_of(builder.module, order), builder.u32(role as u32)]);
     }
 }
 
 /// Inserts the hooks of a body's listed accesses. Comes after [`apply`].
 pub(crate) fn guard_accesses<'m>(
-    (body, anchored): (&Body<'m>, &Anchored<'m>),
+    body: &Body<'m>,
+    anchored: &Anchored<'m>,
     planned: &PlannedBody,
     builder: &Builder<'m>,
-    declared: Declared<'m>,
 ) -> Result<(), PassError> {
-    planned.accesses.iter().try_for_each(|&access| guard(body, access, anchored.addresses.get(&access).copied(), builder, declared))
+    planned.accesses.iter().try_for_each(|&access| guard(body, access, anchored.addresses.get(&access).copied(), builder))
 }
 
-fn insert<'m>(operation: Operation<'m>, frame: Value<'m>, builder: &Builder<'m>, declared: Declared<'m>) -> Instruction<'m> {
+fn insert<'m>(operation: Operation<'m>, frame: Value<'m>, builder: &Builder<'m>) -> Instruction<'m> {
     let Operation { before, lock, action, .. } = operation;
     let (hook, mode, label) = match (action, lock.by) {
         (Action::Acquire(mode, label), Key::Type) if lock.resumes => (LOCK_ACQUIRE, Some(mode as u32 | MODE_RESUMES), label),
@@ -250,11 +242,11 @@ fn insert<'m>(operation: Operation<'m>, frame: Value<'m>, builder: &Builder<'m>,
         (Action::Degrade(label), _) => (LOCK_DEGRADE, None, label),
         (Action::DegradeToUpdate(label), _) => (LOCK_DEGRADE_TO_UPDATE, None, label),
     };
-    let mut arguments = vec![address_of(declared.module(), lock.id)];
-    arguments.extend(mode.map(|mode| declared.u32(mode)));
-    arguments.extend([declared.u32(label.0), frame]);
+    let mut arguments = vec![address_of(builder.module, lock.id)];
+    arguments.extend(mode.map(|mode| builder.u32(mode)));
+    arguments.extend([builder.u32(label.0), frame]);
     builder.before(before);
-    builder.call(declared.hook(&hook), &arguments).as_instruction().expect("a call is an instruction")
+    builder.hook(&hook, &arguments).as_instruction().expect("a call is an instruction")
 }
 
 /// Tells LLVM that the hooks, which use a frame's address only as a name, do not capture it: a captured local forbids tail calls.

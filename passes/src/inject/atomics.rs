@@ -83,11 +83,7 @@ impl<'m> Atomics<'m> {
     pub(crate) fn mark(body: &mut Body<'m>, plan: &Plan) -> Result<Self, PassError> {
         let mut atomics = Self::default();
         for lock in atomic_locks(plan) {
-            atomics.add(body, lock).map_err(|why| PassError::Refused {
-                function: body.function.name(),
-                key: body.key,
-                why: format!("{} cannot be an atomic instruction: {why}", lock.id),
-            })?;
+            atomics.add(body, lock).map_err(|why| body.refuse(format!("{} cannot be an atomic instruction: {why}", lock.id)))?;
         }
         for (node, instruction) in &atomics.singles {
             instruction.set_ordering(Ordering::LLVMAtomicOrderingMonotonic);

@@ -36,7 +36,7 @@ pub(super) fn calls_out_of_reach(module: Module<'_>) -> Vec<Instruction<'_>> {
 }
 
 fn calls(one: Instruction<'_>, operation: SyncOp) -> bool {
-    one.is_call() && one.called().as_function().is_some_and(|callee| does(callee, operation))
+    one.callee().is_some_and(|callee| does(callee, operation))
 }
 
 /// Whether it is a function of libc that does this to a mutex.

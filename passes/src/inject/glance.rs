@@ -55,10 +55,15 @@ pub(super) fn single_reads<'m>(body: &Body<'m>, operations: &[Operation<'m>]) ->
 }
 
 /// Lets glances do for these regions. `calls` are what the operations were inserted as.
-pub(super) fn glance_at<'m>(reads: &[SingleRead<'m>], calls: &[Instruction<'m>], builder: &Builder<'m>, declared: Declared<'m>) {
+pub(super) fn glance_at<'m>(reads: &[SingleRead<'m>], calls: &[Instruction<'m>], builder: &Builder<'m>) {
     for SingleRead { load, acquire, releases } in reads {
         let Some((&release, others)) = releases.split_first() else { continue };
-        builder.read_at_a_glance(declared.hook(&LOCK_GLANCE), *load, [calls[*acquire], calls[release]], LOCK_LAST as u64);
+        builder.read_at_a_glance(
+            Declared::new(builder.module).hook(&LOCK_GLANCE),
+            *load,
+            [calls[*acquire], calls[release]],
+            LOCK_LAST as u64,
+        );
         others.iter().for_each(|&other| calls[other].erase());
     }
 }

@@ -27,6 +27,7 @@ use super::switches::{INLINE_COST, byte};
 use super::table::{count, need};
 use super::watch::{SUFFIX, drop_notes_of_locals, is_newcomer, record_of};
 use crate::PassError;
+use crate::graph::reachable;
 use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Value};
 
 const INLINE: &str = "inferattrs,function(lower-expect),\
@@ -124,17 +125,10 @@ fn mutex_calls(function: Function<'_>) -> Vec<Instruction<'_>> {
 fn lasting_calls(function: Function<'_>) -> HashSet<Instruction<'_>> {
     let known = |one: Instruction<'_>| one.is_call().then(|| external::lookup(one.called().name().trim_start_matches(ORIGINAL))).flatten();
     let does = |one: Instruction<'_>, operation| known(one).and_then(|known| known.sync).is_some_and(|(own, _)| own == operation);
-    let mut work: Vec<_> =
-        function.instructions().take(1).chain(function.instructions().filter(|&one| does(one, SyncOp::Unlock))).collect();
-    let mut unlocked = HashSet::new();
-    while let Some(one) = work.pop() {
-        if unlocked.insert(one) && !does(one, SyncOp::Lock) {
-            work.extend(one.next().into_iter().chain(one.successors().into_iter().filter_map(|block| block.start())));
-        }
-    }
-    let calls_out = |one: Instruction<'_>| {
-        one.is_writing_call() && !is_hook(one.called()) && !one.called().as_function().is_some_and(Function::is_intrinsic)
-    };
+    let first = function.instructions().take(1).chain(function.instructions().filter(|&one| does(one, SyncOp::Unlock))).collect();
+    let onward = |one| if does(one, SyncOp::Lock) { Vec::new() } else { Instruction::following(one) };
+    let unlocked: HashSet<_> = reachable(first, onward).into_iter().collect();
+    let calls_out = |one: Instruction<'_>| one.is_writing_call() && !is_hook(one.called()) && !one.calls_intrinsic();
     let waits = |one| does(one, SyncOp::Wait) || known(one).is_some_and(|known| known.blocking.is_some());
     function.instructions().filter(|&one| waits(one) || unlocked.contains(&one) && calls_out(one)).collect()
 }
@@ -182,7 +176,7 @@ impl<'m> Unit<'_, 'm> {
     /// Removes these instructions from a function, and returns the copy that keeps them and runs while one of `locks` is on.
     fn split(&self, function: Function<'m>, idle: &[(Instruction<'m>, LockId, Idle)], locks: &BTreeSet<LockId>) -> Option<Function<'m>> {
         let copy = Some(function).filter(|_| !idle.is_empty())?.copy()?;
-        let (builder, start) = (Builder::new(self.module, function), function.blocks().next()?.start()?);
+        let (builder, start) = (Builder::new(self.module, function), function.start()?);
         builder.before(start);
         start
             .divert(self.is_any_live(&builder, locks, idle.iter().map(|&(.., idle)| idle))?, copy)

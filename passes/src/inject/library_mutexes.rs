@@ -11,15 +11,8 @@ use model::notice::{LOCK_HOOK, Notice};
 
 use crate::PassError;
 use crate::extract::resolve;
-use crate::instrument::{Declared, behind};
+use crate::instrument::behind;
 use crate::llvm::{Builder, Function, Instruction, Module, Value};
-
-/// Whether a build does that.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LibraryMutexes {
-    Announced,
-    Ignored,
-}
 
 /// Adds the hooks, and returns the number of calls that got them. What such a function calls itself is part of its own operation.
 pub(crate) fn announce_library_mutexes(module: Module<'_>) -> Result<u64, PassError> {
@@ -37,7 +30,7 @@ pub(crate) fn announce_library_mutexes(module: Module<'_>) -> Result<u64, PassEr
 }
 
 fn announce<'m>(module: Module<'m>, builder: &Builder<'m>, call: Instruction<'m>, row: &Row) -> Result<(), PassError> {
-    let (declared, (operation, index)) = (Declared::new(module), row.operation());
+    let (operation, index) = row.operation();
     let pointer = |index| call.argument(index).filter(|argument| argument.ty().is_plain_pointer());
     let Some(mutex) = pointer(index) else { return Ok(()) };
     // Abseil's `LockWhen` is given a condition, and so waits for more than the owner.
@@ -52,7 +45,7 @@ fn announce<'m>(module: Module<'m>, builder: &Builder<'m>, call: Instruction<'m>
         SyncOp::Wait => (Some(Notice::Waits), Some(Notice::Waited), None),
         _ => (None, None, None),
     };
-    let tell = |mutex, notice: Notice| builder.call(declared.hook(&LOCK_HOOK), &[mutex, declared.u32(notice as u32)]);
+    let tell = |mutex, notice: Notice| builder.hook(&LOCK_HOOK, &[mutex, builder.u32(notice as u32)]);
     if let Some(notice) = before {
         builder.before(call);
         tell(mutex, notice);

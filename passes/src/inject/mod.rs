@@ -43,7 +43,7 @@ pub(crate) use apply::{
 pub(crate) use atomics::{Atomics, beside_atomics};
 pub(crate) use copies::{Copies, beside_copies};
 pub(crate) use idle::add_idle_bodies;
-pub(crate) use library_mutexes::{LibraryMutexes, announce_library_mutexes};
+pub(crate) use library_mutexes::announce_library_mutexes;
 pub(crate) use memory_orders::strengthen;
 pub(crate) use merge::merge_sections;
 pub(crate) use reach::{calls_outside_regions, strip_promises_of_callers};

@@ -18,7 +18,6 @@ use model::ids::Label;
 use model::pair::{Mode, Rw};
 use model::plan::Action;
 
-use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Odds, Opcode, Value};
 
 /// The start of a region, as far as it has no side effect.
@@ -31,7 +30,7 @@ struct Prefix<'m> {
 }
 
 /// Converts the regions of the lock at this address in a function.
-pub(super) fn restart<'m>(function: Function<'m>, lock: Value<'m>, builder: &Builder<'m>, declared: Declared<'m>) {
+pub(super) fn restart<'m>(function: Function<'m>, lock: Value<'m>, builder: &Builder<'m>) {
     if function.is_coroutine() || function.calls_returning_twice() {
         return;
     }
@@ -40,7 +39,7 @@ pub(super) fn restart<'m>(function: Function<'m>, lock: Value<'m>, builder: &Bui
     let exclusive =
         hooks.iter().filter_map(|&(call, action)| if let Action::Acquire(Mode::X, label) = action { Some((call, label)) } else { None });
     for prefix in Vec::from_iter(exclusive.filter_map(|(acquire, label)| prefix(function, hooks, acquire, label))) {
-        convert(function, &prefix, builder, declared);
+        convert(function, &prefix, builder);
     }
 }
 
@@ -108,25 +107,25 @@ fn only_reads(callee: Function<'_>) -> bool {
     callee.is_intrinsic() || (!callee.is_defined() && external::has(&name, Attribute::SelfContained) && reads())
 }
 
-fn convert<'m>(function: Function<'m>, Prefix { acquire, effects, releases }: &Prefix<'m>, builder: &Builder<'m>, declared: Declared<'m>) {
+fn convert<'m>(function: Function<'m>, Prefix { acquire, effects, releases }: &Prefix<'m>, builder: &Builder<'m>) {
     let (Some(entry), &[lock, _, label, frame]) = (function.instructions().next(), &acquire.arguments()[..]) else { return };
-    let flag = declared.module().integer(1);
+    let flag = builder.module.integer(1);
     builder.before(entry);
     let is_reading = builder.alloca(flag);
     let set = |before: Instruction<'m>, value: u64| {
         builder.before(before);
-        builder.store(declared.module().constant(flag, value), is_reading);
+        builder.store(builder.module.constant(flag, value), is_reading);
     };
     set(*acquire, 1);
     let again = builder.load(flag, is_reading);
     let is_writing = builder.not(again.into());
     let shared = builder.copy(*acquire, |operand: Value<'m>| operand).as_instruction().expect("a call is an instruction");
-    shared.set_operand(1, declared.u32(Mode::R as u32));
+    shared.set_operand(1, builder.u32(Mode::R as u32));
     releases.iter().for_each(|&release| set(release, 0));
     for &effect in effects {
         builder.before(effect);
         set(effect.go_back(builder.load(flag, is_reading).into(), again), 0);
-        builder.call(declared.hook(&LOCK_RELEASE), &[lock, label, frame]);
+        builder.hook(&LOCK_RELEASE, &[lock, label, frame]);
     }
     shared.only_if(shared, again.into(), Odds::Unknown);
     acquire.only_if(*acquire, is_writing, Odds::Unknown);

@@ -14,7 +14,7 @@ use model::ids::LockId;
 use model::plan::{Class, Plan};
 
 use crate::PassError;
-use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Signature, with_module};
+use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Signature, Value, with_module};
 
 const HOOKS: [(Hook, Role); 6] = [
     (abi::LOCK_ACQUIRE, Role::Begins),
@@ -96,7 +96,7 @@ pub(crate) fn add_short_ways(module: Module<'_>, plan: &Plan, ways: &str) -> Res
     module.hide(module.global(LOCK_TABLE, module.array(module.integer(8), 0)));
     module.link_text(&format!("{ways}{FRAME_TEXT}"))?;
     for way in module.functions().filter(|function| Way::ALL.iter().any(|way| function.name().starts_with(way.prefix()))) {
-        module.make_internal(way);
+        Value::from(way).internalize();
         way.add(module, "alwaysinline");
     }
     found.iter().try_for_each(|(function, sites)| lower(module, *function, sites, plan))?;
@@ -149,7 +149,7 @@ fn lower<'m>(module: Module<'m>, function: Function<'m>, sites: &[Site<'m>], pla
 
 /// A call that only reads cannot switch threads, and leaves no more behind than a signal handler.
 fn calls_out(one: Instruction<'_>) -> bool {
-    one.is_writing_call() && !one.called().as_function().is_some_and(Function::is_intrinsic)
+    one.is_writing_call() && !one.calls_intrinsic()
 }
 
 /// Follows each region from its beginning up to its calls, and returns the ways that its hooks may find open.

@@ -42,14 +42,13 @@ struct Switched<'a, 'm> {
     /// A local: the label of the frame's hold plus one, or 0.
     held: Value<'m>,
     builder: &'a Builder<'m>,
-    declared: Declared<'m>,
 }
 
 /// Adds the tests to a function. Comes after all hooks are in it.
 pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, planned: &PlannedBody, plan: &Plan) {
     let calls: Vec<Instruction<'m>> = function.instructions().filter(|one| one.opcode() == Opcode::LLVMCall).collect();
-    let (builder, declared) = (&Builder::new(module, function), Declared::new(module));
-    let (Some(first), Some(start)) = (function.instructions().next(), function.blocks().next().and_then(|entry| entry.start())) else {
+    let builder = &Builder::new(module, function);
+    let (Some(first), Some(start)) = (function.instructions().next(), function.start()) else {
         return;
     };
     let mut locks = BTreeMap::new();
@@ -57,8 +56,8 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, plann
         builder.before(first);
         let held = builder.alloca(module.integer(64));
         builder.before(start);
-        builder.store(declared.u64(0), held);
-        locks.insert(id, Switched { id, class: plan.class(id), plan, held, builder, declared });
+        builder.store(builder.u64(0), held);
+        locks.insert(id, Switched { id, class: plan.class(id), plan, held, builder });
     }
     let by_address: HashMap<Value<'m>, _> = locks.values().map(|lock| (address_of(module, lock.id), *lock)).collect();
     let hook_of = |call: Instruction<'m>| Some(call.called().name()).and_then(|name| abi::HOOKS.iter().find(|hook| hook.name == name));
@@ -84,8 +83,8 @@ pub(super) fn is_on<'m>(module: Module<'m>, builder: &Builder<'m>, lock: LockId)
 }
 
 /// Notes before an instruction that a repair has done something. Only the first time writes, so the line stays shared.
-pub(super) fn clear<'m>(declared: Declared<'m>, builder: &Builder<'m>, before: Instruction<'m>, plan: &Plan, what: (LockId, Pending)) {
-    let (module, place) = (declared.module(), what.1.place(what.0.index(), count(plan) as usize));
+pub(super) fn clear<'m>(builder: &Builder<'m>, before: Instruction<'m>, plan: &Plan, what: (LockId, Pending)) {
+    let (module, place) = (builder.module, what.1.place(what.0.index(), count(plan) as usize));
     builder.before(before);
     let is_pending = builder.is_not_null(load(module, builder, place));
     builder.store(module.zero(module.integer(8)), byte(module, place));
@@ -110,7 +109,7 @@ pub(super) fn byte(module: Module<'_>, place: usize) -> Value<'_> {
 impl<'m> Switched<'_, 'm> {
     fn guard(self, call: Instruction<'m>, hook: Hook) {
         if self.class == Class::Repair && [abi::LOCK_ACQUIRE, abi::LOCK_GLANCE, abi::SCOPE_OPEN].contains(&hook) {
-            clear(self.declared, self.builder, call, self.plan, (self.id, Pending::Entry));
+            clear(self.builder, call, self.plan, (self.id, Pending::Entry));
         }
         let joins = self.plan.locks.iter().any(|lock| lock.id == self.id && joins_sections(lock));
         match hook {
@@ -120,7 +119,7 @@ impl<'m> Switched<'_, 'm> {
             abi::SCOPE_OPEN => self.acquire(call, abi::SCOPE_CLOSE),
             abi::LOCK_RELEASE | abi::SCOPE_CLOSE => {
                 let is_mine = self.builder.equals(self.held(), self.mark(call, 1));
-                call.only_if(self.note(call, self.declared.u64(0)), is_mine, self.odds());
+                call.only_if(self.note(call, self.builder.u64(0)), is_mine, self.odds());
             }
             abi::LOCK_DEGRADE | abi::LOCK_DEGRADE_TO_UPDATE => {
                 call.only_if(call, self.builder.equals(self.held(), self.mark(call, 1)), self.odds());
@@ -129,18 +128,18 @@ impl<'m> Switched<'_, 'm> {
             abi::LOCK_GLANCE => self.glance(call),
             _ => return,
         }
-        call.redirect(self.declared.hook(&self.variant(hook)));
+        call.redirect(Declared::new(self.builder.module).hook(&self.variant(hook)));
     }
 
     fn acquire(self, call: Instruction<'m>, release: Hook) {
-        let (builder, declared) = (self.builder, self.declared);
+        let builder = self.builder;
         let (Some(lock), Some(frame)) = (call.argument(0), call.argument(3)) else { return };
-        let (is_on, no) = (self.is_on(), declared.module().zero(declared.module().integer(1)));
+        let (is_on, no) = (self.is_on(), builder.module.zero(builder.module.integer(1)));
         let is_left = builder.select(is_on, no, self.is_held());
-        let label = builder.resize(builder.add(self.held(), declared.u64(u64::MAX)), declared.module().integer(32));
-        if let Some(release) = builder.call(declared.hook(&release), &[lock, label, frame]).as_instruction() {
-            release.set_inline_cost(declared.module(), INLINE_COST);
-            release.only_if(self.note(release, declared.u64(0)), is_left, Odds::Rarely);
+        let label = builder.resize(builder.add(self.held(), builder.u64(u64::MAX)), builder.module.integer(32));
+        if let Some(release) = builder.hook(&release, &[lock, label, frame]).as_instruction() {
+            release.set_inline_cost(builder.module, INLINE_COST);
+            release.only_if(self.note(release, builder.u64(0)), is_left, Odds::Rarely);
         }
         call.only_if(self.note(call, self.mark(call, 2)), is_on, self.odds());
     }
@@ -155,11 +154,11 @@ impl<'m> Switched<'_, 'm> {
     }
 
     fn is_on(self) -> Value<'m> {
-        is_on(self.declared.module(), self.builder, self.id)
+        is_on(self.builder.module, self.builder, self.id)
     }
 
     fn held(self) -> Value<'m> {
-        self.builder.load(self.declared.module().integer(64), self.held).into()
+        self.builder.load(self.builder.module.integer(64), self.held).into()
     }
 
     fn is_held(self) -> Value<'m> {
@@ -169,7 +168,7 @@ impl<'m> Switched<'_, 'm> {
     /// What the local holds for the label in this argument of a call.
     fn mark(self, call: Instruction<'m>, argument: u8) -> Value<'m> {
         let label = call.argument(argument).and_then(Value::as_integer).expect("a hook's label is a constant");
-        self.declared.u64((label.cast_unsigned() & u64::from(u32::MAX)) + 1)
+        self.builder.u64((label.cast_unsigned() & u64::from(u32::MAX)) + 1)
     }
 
     /// Sets the local behind a call, and returns the store.

@@ -43,16 +43,8 @@ pub(crate) fn table_with_scopes(plan: &Plan, scoped: &BTreeSet<LockId>, watched:
         let number = module.integer(32);
         module.define(module.global(LOCK_COUNT, number), module.constant(number, count.into()));
 
-        let mut names: Vec<Value<'_>> = (0..count)
-            .map(|id| {
-                let name = plan.locks.iter().find(|lock| lock.id.0 == id).map_or("", |lock| lock.variable.as_str());
-                let text = module.string(&name.replace('\0', "?"));
-                let global = module.global(&format!("atomfix.lock.{id}"), text.ty());
-                module.define(global, text);
-                module.make_private_constant(global);
-                global
-            })
-            .collect();
+        let name = |id| plan.lock(LockId(id)).map_or("", |lock| &lock.variable).replace('\0', "?");
+        let mut names = Vec::from_iter((0..count).map(|id| module.private_text(&format!("atomfix.lock.{id}"), &name(id))));
         names.push(module.zero(module.pointer()));
         let array = module.constant_array(module.pointer(), &names);
         module.define(module.global(LOCK_NAMES, array.ty()), array);

@@ -31,7 +31,6 @@ use model::pair::Rw;
 use super::annotations;
 use super::assembly::{self, Purpose};
 use super::handed::{self, Named, Pointer};
-use super::hooks::Declared;
 use super::inline::COUNT;
 use super::operation::{self, Operand};
 use super::{libraries, memory_orders};
@@ -70,7 +69,6 @@ struct Context<'a, 'm> {
     bare: &'a Bare<'a, 'm>,
     frame: Option<Value<'m>>,
     builder: &'a Builder<'m>,
-    declared: Declared<'m>,
 }
 
 /// Adds the hooks of a body's nodes.
@@ -80,7 +78,6 @@ pub(crate) fn instrument_nodes<'m>(
     bare: &Bare<'_, 'm>,
     frame: Option<Value<'m>>,
     builder: &Builder<'m>,
-    declared: Declared<'m>,
 ) -> Result<(), PassError> {
     let name = body.function.name();
     let in_library = hooks == Hooks::RecordInline && is_standard_library(&name);
@@ -88,7 +85,7 @@ pub(crate) fn instrument_nodes<'m>(
     let marks = if hooks == Hooks::Gate { annotations::marks(body.function) } else { marks };
     // Library code has no activation, even where injected locks give it a frame.
     let frame = frame.filter(|_| !in_library);
-    let context = Context { marks, is_users: !is_standard_library(&name), hooks, bare, frame, builder, declared };
+    let context = Context { marks, is_users: !is_standard_library(&name), hooks, bare, frame, builder };
     if hooks == Hooks::RecordInline && !in_library {
         context.count_blocks(body);
     }
@@ -99,14 +96,14 @@ pub(crate) fn instrument_nodes<'m>(
             let (Act::Call(call), Some(site)) = (&point.act, point.site) else { return Ok(()) };
             for told in notices {
                 builder.before(if told.follows_call() { behind(call.instruction)? } else { call.instruction });
-                told.add(site, builder, declared);
+                told.add(site, builder);
             }
             Ok(())
         };
         tell(first)?;
         match (&point.act, point.site) {
             (Act::Access(touch), _) if bare.private.contains(&touch.address) => {}
-            (Act::Access(touch), Some(site)) if hooks == Hooks::Gate && memory_orders::atomic(touch, site, &name, builder, declared) => {}
+            (Act::Access(touch), Some(site)) if hooks == Hooks::Gate && memory_orders::atomic(touch, site, &name, builder) => {}
             (Act::Access(touch), Some(site)) => context.access(touch, site),
             (Act::Call(call), Some(site)) if hooks == Hooks::RecordInline => context.operation(call, site)?,
             (Act::Call(call), Some(site)) => context.call(call, site)?,
@@ -137,23 +134,21 @@ impl<'m> Context<'_, 'm> {
             Hooks::Gate => &abi::GATE_ACCESS,
         };
         self.builder.before(touch.instruction);
-        let table =
-            if self.hooks == Hooks::Gate { annotations::announce_table(touch.instruction, site, self.builder, self.declared) } else { 0 };
-        let kind =
-            self.declared.u32(kind(touch.rw, touch.atomic) | self.marks | table | if orders { by_operation::KIND_ORDERS } else { 0 });
-        let arguments = [touch.address, self.declared.u32(touch.size), kind, self.declared.u64(site.0)];
-        let token = self.builder.call(self.declared.hook(hook), &arguments);
+        let table = if self.hooks == Hooks::Gate { annotations::announce_table(touch.instruction, site, self.builder) } else { 0 };
+        let kind = self.builder.u32(kind(touch.rw, touch.atomic) | self.marks | table | if orders { by_operation::KIND_ORDERS } else { 0 });
+        let arguments = [touch.address, self.builder.u32(touch.size), kind, self.builder.u64(site.0)];
+        let token = self.builder.hook(hook, &arguments);
         if let (Hooks::Record | Hooks::RecordInline, Some(after)) = (self.hooks, after) {
             self.builder.before(after);
-            self.builder.call(self.declared.hook(&abi::RECORD_END), &[token]);
+            self.builder.hook(&abi::RECORD_END, &[token]);
         }
     }
 
     /// Each lane for itself: one that the mask leaves out may lie in memory that is not there.
     fn lanes(&self, touch: &Touch<'m>, lanes: Lanes<'m>, site: SiteKey) {
         self.builder.before(touch.instruction);
-        let (kind, site) = (self.declared.u32(kind(touch.rw, false)), self.declared.u64(site.0));
-        let (all, none) = (self.declared.u64(lanes.bytes.into()), self.declared.u64(0));
+        let (kind, site) = (self.builder.u32(kind(touch.rw, false)), self.builder.u64(site.0));
+        let (all, none) = (self.builder.u64(lanes.bytes.into()), self.builder.u64(0));
         for index in 0..lanes.count {
             let lane = self.builder.lane(lanes.mask, index);
             let length = match lane.ty().integer_bits() {
@@ -162,7 +157,7 @@ impl<'m> Context<'_, 'm> {
                 None => all,
             };
             let address = self.builder.behind(touch.address, index * lanes.bytes);
-            self.builder.call(self.declared.hook(&abi::GATE_RANGE), &[address, length, kind, site]);
+            self.builder.hook(&abi::GATE_RANGE, &[address, length, kind, site]);
         }
     }
 
@@ -170,40 +165,40 @@ impl<'m> Context<'_, 'm> {
         let calls = body.function.instructions().filter(|instruction| instruction.opcode() == Opcode::LLVMCall);
         for save in calls.filter(|call| call.called().name() == "llvm.coro.save") {
             self.builder.before(save);
-            let (site, unseen) = (self.declared.u64(body.key.0), self.declared.u32(Unseen::State as u32));
-            self.builder.call(self.declared.hook(&abi::GATE_CALL), &[site, unseen]);
+            let (site, unseen) = (self.builder.u64(body.key.0), self.builder.u32(Unseen::State as u32));
+            self.builder.hook(&abi::GATE_CALL, &[site, unseen]);
         }
     }
 
     fn call(&self, call: &CallPoint<'m>, site: SiteKey) -> Result<(), PassError> {
         let instruction = call.instruction;
-        let number = self.declared.u64(site.0);
+        let number = self.builder.u64(site.0);
         if self.hooks == Hooks::Gate {
-            annotations::announce(call, site, self.builder, self.declared);
+            annotations::announce(call, site, self.builder);
         }
         self.builder.before(instruction);
         match (self.hooks, call.target) {
             (Hooks::Gate, Target::Assembly) => self.assembly(instruction, site),
             // Traces are of whole programs: the plugin, which knows no other unit, needs no such hook.
             (Hooks::Gate, Target::Defined(callee)) if self.is_users && !self.bare.own.is_empty() && !self.bare.quiet.contains(&callee) => {
-                self.builder.call(self.declared.hook(&abi::GATE_ENTER), &[number]);
+                self.builder.hook(&abi::GATE_ENTER, &[number]);
             }
             (_, Target::Assembly | Target::Intrinsic(_)) | (Hooks::Gate, Target::Defined(_)) => {}
             (Hooks::Record | Hooks::RecordInline, Target::Defined(callee)) if self.bare.quiet.contains(&callee) => {}
             (Hooks::Record | Hooks::RecordInline, _) => {
                 let frame = self.frame.ok_or_else(|| PassError::Internal { what: "a recorded function without a frame".to_owned() })?;
-                self.builder.call(self.declared.hook(&abi::RECORD_CALL), &[frame, number]);
+                self.builder.hook(&abi::RECORD_CALL, &[frame, number]);
             }
             (Hooks::Gate, _) => {
                 let unseen = match call.target {
                     Target::External(callee) => external::unseen(&callee.name()),
                     _ => Unseen::Nothing,
                 };
-                self.builder.call(self.declared.hook(&abi::GATE_CALL), &[number, self.declared.u32(unseen as u32)]);
+                self.builder.hook(&abi::GATE_CALL, &[number, self.builder.u32(unseen as u32)]);
             }
         }
         let handed = match self.hooks {
-            Hooks::Gate => handed::pointers(call, self.bare.own, self.declared.module()),
+            Hooks::Gate => handed::pointers(call, self.bare.own, self.builder.module),
             Hooks::Record | Hooks::RecordInline => Vec::new(),
         };
         let (guarded, plain): (Vec<_>, Vec<_>) = handed.iter().partition(|pointer| pointer.is_guarded());
@@ -220,7 +215,7 @@ impl<'m> Context<'_, 'm> {
         }
         guarded.iter().for_each(|pointer| self.handed(pointer, call, site));
         if self.bare.shows_results {
-            operation::announce_static_result(call, site, self.builder, self.declared)?;
+            operation::announce_static_result(call, site, self.builder)?;
         }
         self.static_guard(call, site)
     }
@@ -236,8 +231,8 @@ impl<'m> Context<'_, 'm> {
             _ => return Ok(()),
         };
         self.builder.before(at);
-        let arguments = [guard, self.declared.u64(0), self.declared.u32(kind(rw, true)), self.declared.u64(site.0)];
-        self.builder.call(self.declared.hook(&abi::GATE_RANGE), &arguments);
+        let arguments = [guard, self.builder.u64(0), self.builder.u32(kind(rw, true)), self.builder.u64(site.0)];
+        self.builder.hook(&abi::GATE_RANGE, &arguments);
         Ok(())
     }
 
@@ -252,9 +247,9 @@ impl<'m> Context<'_, 'm> {
             });
             let Some((instruction, site, has_hook)) = sites.next() else { continue };
             self.builder.before(instruction);
-            self.builder.call(self.declared.hook(&COUNT), &[self.declared.u64(site.0)]);
+            self.builder.hook(&COUNT, &[self.builder.u64(site.0)]);
             if let Some(frame) = self.frame.filter(|_| !has_hook && !sites.any(|(.., has_hook)| has_hook)) {
-                self.builder.call(self.declared.hook(&abi::RECORD_CALL), &[frame, self.declared.u64(site.0)]);
+                self.builder.hook(&abi::RECORD_CALL, &[frame, self.builder.u64(site.0)]);
             }
         }
     }
@@ -270,12 +265,12 @@ impl<'m> Context<'_, 'm> {
 
     /// A call when operations are recorded. Its own hook follows those of its operands, since it starts a timer.
     fn operation(&self, call: &CallPoint<'m>, site: SiteKey) -> Result<(), PassError> {
-        let (instruction, module) = (call.instruction, self.declared.module());
+        let (instruction, module) = (call.instruction, self.builder.module);
         let nowhere = module.zero(module.pointer());
         let announce = |at, address, length, kind| {
             self.builder.before(at);
-            let arguments = [address, self.declared.u64(length), self.declared.u32(kind | self.marks), self.declared.u64(site.0)];
-            self.builder.call(self.declared.hook(&abi::RECORD_RANGE), &arguments);
+            let arguments = [address, self.builder.u64(length), self.builder.u32(kind | self.marks), self.builder.u64(site.0)];
+            self.builder.hook(&abi::RECORD_RANGE, &arguments);
         };
         for range in call.ranges.iter().filter(|range| !self.bare.private.contains(&range.address)) {
             self.range(range, call, site)?;
@@ -293,44 +288,41 @@ impl<'m> Context<'_, 'm> {
         }
         if let Some(frame) = self.frame.filter(|_| self.is_announced(call)) {
             self.builder.before(instruction);
-            self.builder.call(self.declared.hook(&abi::RECORD_CALL), &[frame, self.declared.u64(site.0)]);
+            self.builder.hook(&abi::RECORD_CALL, &[frame, self.builder.u64(site.0)]);
         }
         if operation::waits(call) {
             announce(instruction, nowhere, by_operation::LENGTH_WAIT, 0);
         }
-        super::channels::announce(call, self.builder, self.declared)
+        super::channels::announce(call, self.builder)
     }
 
     fn handed(&self, pointer: &Pointer<'m>, call: &CallPoint<'m>, site: SiteKey) {
         self.builder.before(call.instruction);
-        let module = self.declared.module();
+        let module = self.builder.module;
         let callee = match &pointer.callee {
             None => module.zero(module.pointer()),
             Some(Named::Name(name)) => module.private_text(&format!("__atomfix_name_of_{name}"), name),
             Some(Named::At(address)) => *address,
         };
-        let known = self.declared.u64(pointer.handing.to_abi());
+        let known = self.builder.u64(pointer.handing.to_abi());
         let what = pointer.count.filter(|count| count.ty().integer_bits().is_some()).map_or(known, |count| {
-            let count = self.builder.smaller(self.builder.resize(count, module.integer(64)), self.declared.u64(MOST_ENTRIES));
-            self.builder.add(known, self.builder.multiply(count, self.declared.u64(ENTRY_OF_LIST.into())))
+            let count = self.builder.smaller(self.builder.resize(count, module.integer(64)), self.builder.u64(MOST_ENTRIES));
+            self.builder.add(known, self.builder.multiply(count, self.builder.u64(ENTRY_OF_LIST.into())))
         });
         let what =
-            pointer.limit.map_or(what, |text| self.builder.add(what, self.builder.smaller(self.text(text), self.declared.u64(MOST_TEXT))));
+            pointer.limit.map_or(what, |text| self.builder.add(what, self.builder.smaller(self.text(text), self.builder.u64(MOST_TEXT))));
         let ignored = |other| self.builder.select(self.builder.is_not_null(other), module.zero(module.pointer()), pointer.address);
-        self.builder.call(
-            self.declared.hook(&abi::GATE_HANDED),
-            &[pointer.unless.map_or(pointer.address, ignored), what, callee, self.declared.u64(site.0)],
-        );
+        self.builder.hook(&abi::GATE_HANDED, &[pointer.unless.map_or(pointer.address, ignored), what, callee, self.builder.u64(site.0)]);
     }
 
     fn assembly(&self, call: Instruction<'m>, site: SiteKey) {
         let purpose = assembly::purpose(call);
-        let site = self.declared.u64(site.0);
-        let memory = assembly::memory(call, self.declared.module());
+        let site = self.builder.u64(site.0);
+        let memory = assembly::memory(call, self.builder.module);
         let rw = if purpose != Purpose::Synchronizes && assembly::only_stores(call) { Rw::Write } else { Rw::Update };
-        let kind = self.declared.u32(kind(rw, purpose == Purpose::Synchronizes));
+        let kind = self.builder.u32(kind(rw, purpose == Purpose::Synchronizes));
         for (address, size) in memory.iter().filter(|(address, _)| !self.bare.private.contains(address)) {
-            self.builder.call(self.declared.hook(&abi::GATE_ACCESS), &[*address, self.declared.u32(*size), kind, site]);
+            self.builder.hook(&abi::GATE_ACCESS, &[*address, self.builder.u32(*size), kind, site]);
         }
         let what = match purpose {
             Purpose::Synchronizes if memory.is_empty() => abi::ASSEMBLY_MEMORY,
@@ -338,15 +330,15 @@ impl<'m> Context<'_, 'm> {
             Purpose::DrawsNumbers => abi::ASSEMBLY_NUMBERS,
             Purpose::Synchronizes | Purpose::Plain => return,
         };
-        self.builder.call(self.declared.hook(&abi::GATE_ASSEMBLY), &[self.declared.u32(what), site]);
+        self.builder.hook(&abi::GATE_ASSEMBLY, &[self.builder.u32(what), site]);
     }
 
     /// A range that the call reads, as it is at this point: the call is given what the hook returns instead of it.
     fn kept(&self, range: &RangePoint<'m>, call: &CallPoint<'m>, number: u32, site: SiteKey) {
         self.builder.before(call.instruction);
         let Some(length) = self.length_before(range, call) else { return };
-        let arguments = [range.address, length, self.declared.u32(number), self.declared.u64(site.0)];
-        let kept = self.builder.call(self.declared.hook(&abi::GATE_READ), &arguments);
+        let arguments = [range.address, length, self.builder.u32(number), self.builder.u64(site.0)];
+        let kept = self.builder.hook(&abi::GATE_READ, &arguments);
         call.instruction.set_operand(range.argument.into(), kept);
     }
 
@@ -361,8 +353,8 @@ impl<'m> Context<'_, 'm> {
         self.builder.before(if after { behind(call)? } else { call });
         let length = if after { self.length_after(range.length, call) } else { self.length_before(range, point) };
         let Some(length) = length else { return Ok(()) };
-        let kind = self.declared.u32(kind(range.rw, range.atomic) | self.marks);
-        self.builder.call(self.declared.hook(hook), &[range.address, length, kind, self.declared.u64(site.0)]);
+        let kind = self.builder.u32(kind(range.rw, range.atomic) | self.marks);
+        self.builder.hook(hook, &[range.address, length, kind, self.builder.u64(site.0)]);
         Ok(())
     }
 
@@ -375,13 +367,13 @@ impl<'m> Context<'_, 'm> {
             (Length::String, _) if range.rw == Rw::Read => Some(self.string_at(range.address)),
             (Length::String, Some(format)) => Some(self.printed(call, format.argument)),
             (Length::Printed(room), Some(format)) => {
-                let room = self.builder.resize(call.argument(room)?, self.declared.module().integer(64));
+                let room = self.builder.resize(call.argument(room)?, self.builder.module.integer(64));
                 Some(self.builder.smaller(self.printed(call, format.argument), room))
             }
             (Length::Printed(room), None) => {
                 // Some say that there is room for ever.
                 const LONG: u64 = 1 << 16;
-                Some(self.builder.smaller(self.computed(Length::Argument(room), call)?, self.declared.u64(LONG)))
+                Some(self.builder.smaller(self.computed(Length::Argument(room), call)?, self.builder.u64(LONG)))
             }
             (Length::Result, _) => self.computed(range.limit.map_or(Length::Bytes(1), Length::Argument), call),
             (Length::StringAt(index), _) => Some(self.text(call.argument(index)?)),
@@ -393,9 +385,9 @@ impl<'m> Context<'_, 'm> {
                 let more = self.text_up_to(call.argument(index)?, call.argument(most)?);
                 Some(self.builder.add(self.text(range.address), more))
             }
-            (Length::String, None) => Some(self.declared.u64(1)),
+            (Length::String, None) => Some(self.builder.u64(1)),
             (Length::StringUpTo(most), _) => Some(self.text_up_to(range.address, call.argument(most)?)),
-            (Length::StringWithin(most), _) => Some(self.text_up_to(range.address, self.declared.u64(most.into()))),
+            (Length::StringWithin(most), _) => Some(self.text_up_to(range.address, self.builder.u64(most.into()))),
             (Length::Number, _) => Some(self.number(range.address)),
             (other, _) => self.computed(other, call),
         }
@@ -403,59 +395,57 @@ impl<'m> Context<'_, 'm> {
 
     /// The length of a string with its zero.
     fn text(&self, address: Value<'m>) -> Value<'m> {
-        let module = self.declared.module();
+        let module = self.builder.module;
         let strlen = Signature::declare(module, "strlen", module.integer(64), &[module.pointer()]);
-        self.builder.add(self.builder.call(strlen, &[address]), self.declared.u64(1))
+        self.builder.add(self.builder.call(strlen, &[address]), self.builder.u64(1))
     }
 
     /// The same, but no more than a bound.
     fn text_up_to(&self, address: Value<'m>, most: Value<'m>) -> Value<'m> {
-        let module = self.declared.module();
+        let module = self.builder.module;
         let word = module.integer(64);
         let most = self.builder.resize(most, word);
         let strnlen = Signature::declare(module, "strnlen", word, &[module.pointer(), word]);
-        let whole = self.builder.add(self.builder.call(strnlen, &[address, most]), self.declared.u64(1));
+        let whole = self.builder.add(self.builder.call(strnlen, &[address, most]), self.builder.u64(1));
         self.builder.smaller(whole, most)
     }
 
     /// How much is looked at for the text of a number.
     fn number(&self, address: Value<'m>) -> Value<'m> {
-        let module = self.declared.module();
+        let module = self.builder.module;
         let strspn = Signature::declare(module, "strspn", module.integer(64), &[module.pointer(), module.pointer()]);
         let letters = module.private_text("__atomfix_in_numbers", IN_NUMBERS);
-        self.builder.add(self.builder.call(strspn, &[address, letters]), self.declared.u64(1))
+        self.builder.add(self.builder.call(strspn, &[address, letters]), self.builder.u64(1))
     }
 
     /// How long a text will be that is printed with this format, and its zero.
     fn printed(&self, call: Instruction<'m>, format: u8) -> Value<'m> {
-        let module = self.declared.module();
+        let module = self.builder.module;
         let (pointer, word) = (module.pointer(), module.integer(64));
         let snprintf = Signature::declare_variadic(module, "snprintf", module.integer(32), &[pointer, word, pointer]);
-        let nowhere = [module.zero(pointer), self.declared.u64(0)];
+        let nowhere = [module.zero(pointer), self.builder.u64(0)];
         let arguments: Vec<Value<'m>> = nowhere.into_iter().chain(call.arguments().into_iter().skip(format.into())).collect();
         let text = self.builder.resize_signed(self.builder.call(snprintf, &arguments), word);
-        let whole = self.builder.add(text, self.declared.u64(1));
-        self.builder.select(self.builder.is_not_negative(text), whole, self.declared.u64(0))
+        let whole = self.builder.add(text, self.builder.u64(1));
+        self.builder.select(self.builder.is_not_negative(text), whole, self.builder.u64(0))
     }
 
     /// A length that is known after the call.
     fn length_after(&self, length: Length, call: Instruction<'m>) -> Option<Value<'m>> {
         let result: Value<'m> = call.into();
         match length {
-            Length::String | Length::StringAt(_) | Length::Joined(_) | Length::JoinedUpTo(..) => {
-                Some(self.declared.u64(abi::LENGTH_STRING))
-            }
+            Length::String | Length::StringAt(_) | Length::Joined(_) | Length::JoinedUpTo(..) => Some(self.builder.u64(abi::LENGTH_STRING)),
             Length::Result => {
-                let wide = self.builder.resize_signed(result, self.declared.module().integer(64));
+                let wide = self.builder.resize_signed(result, self.builder.module.integer(64));
                 let positive = self.builder.is_positive(wide);
-                Some(self.builder.select(positive, wide, self.declared.u64(0)))
+                Some(self.builder.select(positive, wide, self.builder.u64(0)))
             }
             Length::Printed(room) => {
-                let room = self.builder.resize(call.argument(room)?, self.declared.module().integer(64));
-                let text = self.builder.resize_signed(result, self.declared.module().integer(64));
-                let whole = self.builder.add(text, self.declared.u64(1));
+                let room = self.builder.resize(call.argument(room)?, self.builder.module.integer(64));
+                let text = self.builder.resize_signed(result, self.builder.module.integer(64));
+                let whole = self.builder.add(text, self.builder.u64(1));
                 let stored = self.builder.smaller(whole, room);
-                Some(self.builder.select(self.builder.is_not_negative(text), stored, self.declared.u64(0)))
+                Some(self.builder.select(self.builder.is_not_negative(text), stored, self.builder.u64(0)))
             }
             other => self.computed(other, call),
         }
@@ -464,17 +454,17 @@ impl<'m> Context<'_, 'm> {
     /// A string that may be null has no length.
     fn string_at(&self, address: Value<'m>) -> Value<'m> {
         let there = self.builder.is_not_null(address);
-        self.builder.select(there, self.declared.u64(abi::LENGTH_STRING), self.declared.u64(0))
+        self.builder.select(there, self.builder.u64(abi::LENGTH_STRING), self.builder.u64(0))
     }
 
     fn computed(&self, length: Length, call: Instruction<'m>) -> Option<Value<'m>> {
-        let wide = |index| Some(self.builder.resize(call.argument(index)?, self.declared.module().integer(64)));
+        let wide = |index| Some(self.builder.resize(call.argument(index)?, self.builder.module.integer(64)));
         match length {
-            Length::Bytes(bytes) => Some(self.declared.u64(bytes.into())),
+            Length::Bytes(bytes) => Some(self.builder.u64(bytes.into())),
             Length::Argument(index) => wide(index),
             Length::Product(a, b) => Some(self.builder.multiply(wide(a)?, wide(b)?)),
-            Length::Block => Some(self.declared.u64(abi::LENGTH_BLOCK)),
-            Length::Wide(index) => Some(self.builder.multiply(wide(index)?, self.declared.u64(WIDE.into()))),
+            Length::Block => Some(self.builder.u64(abi::LENGTH_BLOCK)),
+            Length::Wide(index) => Some(self.builder.multiply(wide(index)?, self.builder.u64(WIDE.into()))),
             Length::String
             | Length::StringAt(_)
             | Length::Joined(_)

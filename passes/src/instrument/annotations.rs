@@ -5,7 +5,6 @@ use model::abi;
 use model::ids::SiteKey;
 use model::pair::Rw;
 
-use super::hooks::Declared;
 use crate::extract::CallPoint;
 use crate::llvm::{Builder, Function, Instruction, Opcode, Value};
 
@@ -24,7 +23,7 @@ pub(crate) fn is_exempt_from_sanitizers(function: Function<'_>) -> bool {
 /// If an access stores a virtual table pointer, announces that pointer. Returns the bits of `kind` that the access gets for it.
 ///
 /// A destructor stores its own table again before its body can wait for the threads that still make virtual calls.
-pub(super) fn announce_table<'m>(access: Instruction<'m>, site: SiteKey, builder: &Builder<'m>, declared: Declared<'m>) -> u32 {
+pub(super) fn announce_table<'m>(access: Instruction<'m>, site: SiteKey, builder: &Builder<'m>) -> u32 {
     // Without optimization clang does not mark such a store. The prefix is the C++ ABI's for virtual tables.
     let is_table = |value: &Value<'m>| {
         access.is_vtable_pointer()
@@ -32,7 +31,7 @@ pub(super) fn announce_table<'m>(access: Instruction<'m>, site: SiteKey, builder
     };
     let stored = Value::from(access).operand(0).filter(|value| access.opcode() == Opcode::LLVMStore && value.ty().is_plain_pointer());
     let Some(table) = stored.filter(is_table) else { return 0 };
-    builder.call(declared.hook(&abi::GATE_RANGE), &[table, declared.u64(0), declared.u32(abi::KIND_VTABLE), declared.u64(site.0)]);
+    builder.hook(&abi::GATE_RANGE, &[table, builder.u64(0), builder.u32(abi::KIND_VTABLE), builder.u64(site.0)]);
     abi::KIND_VTABLE
 }
 
@@ -52,14 +51,13 @@ pub(super) fn meaning(callee: &str) -> Option<(u32, Option<u8>, Option<u8>)> {
 }
 
 /// Adds the hook of a call that is an annotation.
-pub(super) fn announce<'m>(call: &CallPoint<'m>, site: SiteKey, builder: &Builder<'m>, declared: Declared<'m>) {
+pub(super) fn announce<'m>(call: &CallPoint<'m>, site: SiteKey, builder: &Builder<'m>) {
     let Some((kind, address, length)) = meaning(&call.instruction.called().name()) else { return };
-    let (module, argument) = (declared.module(), |index| call.instruction.argument(index));
+    let (module, argument) = (builder.module, |index| call.instruction.argument(index));
     let address = address.map_or(Some(module.zero(module.pointer())), argument);
     let Some(address) = address.filter(|address| address.ty().is_plain_pointer()) else { return };
     builder.before(call.instruction);
     let length = length.and_then(argument).filter(|length| length.ty().integer_bits().is_some());
-    let length =
-        length.map_or_else(|| declared.u64((kind == abi::KIND_BENIGN).into()), |length| builder.resize(length, module.integer(64)));
-    builder.call(declared.hook(&abi::GATE_RANGE), &[address, length, declared.u32(kind), declared.u64(site.0)]);
+    let length = length.map_or_else(|| builder.u64((kind == abi::KIND_BENIGN).into()), |length| builder.resize(length, module.integer(64)));
+    builder.hook(&abi::GATE_RANGE, &[address, length, builder.u32(kind), builder.u64(site.0)]);
 }

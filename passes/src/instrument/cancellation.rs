@@ -5,6 +5,7 @@
 //! different personality routines, so C's is used only in programs that can enable asynchronous cancellation. The host of a library may do
 //! that unseen, so a library uses it in each function that leads to no handler of its own.
 
+use super::hooks::may_be_shared;
 use crate::graph::reachable;
 use crate::llvm::{Function, Module};
 
@@ -27,8 +28,7 @@ impl Cancellation {
 
     /// Comes before a function gets cleanups. One that has its own keeps its routine.
     pub(crate) fn prepare<'m>(self, module: Module<'m>, function: Function<'m>) {
-        let is_of_library = module.has_flag("PIC Level") && !module.has_flag("PIE Level");
-        if !function.has("nounwind") && (self == Self::Asynchronous || (is_of_library && !leads_to_handler(function))) {
+        if !function.has("nounwind") && (self == Self::Asynchronous || (may_be_shared(module) && !leads_to_handler(function))) {
             function.default_to_personality(module, C_ROUTINE);
         }
     }
@@ -36,7 +36,6 @@ impl Cancellation {
 
 /// Whether a function or one of its callees in this module has the routine of another language than C.
 fn leads_to_handler<'m>(function: Function<'m>) -> bool {
-    let callees =
-        |caller: Function<'m>| caller.instructions().filter(|one| one.is_call()).filter_map(|call| call.called().as_function()).collect();
+    let callees = |caller: Function<'m>| caller.calls().filter_map(|call| call.callee());
     reachable(vec![function], callees).iter().any(|reached| reached.personality().is_some_and(|routine| routine.name() != C_ROUTINE))
 }

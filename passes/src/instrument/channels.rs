@@ -7,13 +7,12 @@ use model::notice::{self, Notice};
 
 use super::access::behind;
 use super::assembly::{self, Purpose};
-use super::hooks::Declared;
 use crate::PassError;
 use crate::extract::{CallPoint, Target};
 use crate::llvm::Builder;
 
-pub(super) fn announce<'m>(call: &CallPoint<'m>, builder: &Builder<'m>, declared: Declared<'m>) -> Result<(), PassError> {
-    let (instruction, module) = (call.instruction, declared.module());
+pub(super) fn announce<'m>(call: &CallPoint<'m>, builder: &Builder<'m>) -> Result<(), PassError> {
+    let (instruction, module) = (call.instruction, builder.module);
     let descriptor = || instruction.argument(0).filter(|first| first.ty().integer_bits().is_some());
     let (channel, notices): (_, &[Notice]) = match call.target {
         Target::External(callee) if external::has(&callee.name(), Attribute::Sends) => (descriptor(), &[Notice::Releases]),
@@ -26,7 +25,7 @@ pub(super) fn announce<'m>(call: &CallPoint<'m>, builder: &Builder<'m>, declared
     let Some(channel) = channel else { return Ok(()) };
     for &what in notices {
         builder.before(if what == Notice::Acquires { behind(instruction)? } else { instruction });
-        builder.call(declared.hook(&notice::HOOK), &[module.zero(module.pointer()), declared.u32(what as u32), builder.word(channel)]);
+        builder.hook(&notice::HOOK, &[module.zero(module.pointer()), builder.u32(what as u32), builder.word(channel)]);
     }
     Ok(())
 }

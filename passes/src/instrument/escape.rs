@@ -10,23 +10,15 @@
 use std::collections::{HashMap, HashSet};
 
 use crate::extract::{Act, Body, Target};
+use crate::graph::closure;
 use crate::llvm::{Function, Opcode, Value, ValueKind};
 
 /// The addresses of accesses and ranges of these bodies that point into such memory.
 pub(crate) fn private_addresses<'m>(bodies: &[Body<'m>]) -> HashSet<Value<'m>> {
     let mut private = kept(bodies);
     private.extend(private_parameters(bodies, &private));
-    let mut addresses = HashSet::new();
-    for point in bodies.iter().flat_map(|body| &body.points) {
-        let used: Vec<Value<'m>> = match &point.act {
-            Act::Access(touch) => vec![touch.address],
-            Act::Call(call) => call.ranges.iter().map(|range| range.address).collect(),
-            Act::Block | Act::Return(_) | Act::Stop(_) => continue,
-        };
-        addresses
-            .extend(used.into_iter().filter(|address| address.underlying_objects().iter().all(|object| is_private(*object, &private))));
-    }
-    addresses
+    let addresses = bodies.iter().flat_map(|body| &body.points).flat_map(|point| point.act.addresses());
+    addresses.filter(|address| address.underlying_objects().iter().all(|object| is_private(*object, &private))).collect()
 }
 
 /// What counts as private: the objects found here, and what is no object at all.
@@ -63,14 +55,7 @@ fn kept<'m>(bodies: &[Body<'m>]) -> HashSet<Value<'m>> {
     }
     // A pointer handed to a parameter that was not looked at (of another type) is not followed.
     escaping.extend(holders.iter().filter(|(parameter, _)| !known.contains(parameter)).flat_map(|(_, pointers)| pointers));
-    let mut escaped: HashSet<Value<'m>> = HashSet::new();
-    while let Some(pointer) = escaping.pop() {
-        if escaped.insert(pointer) {
-            escaping.extend(holders.get(&pointer).into_iter().flatten());
-        }
-    }
-    objects.retain(|object| !escaped.contains(object));
-    objects
+    &objects - &closure(escaping, &holders)
 }
 
 /// Parameters of local functions to which every caller hands private memory.

@@ -1,41 +1,26 @@
 //! Instruments a function's entry and exits. It adds an alloca whose address identifies each invocation (*activation*) to the runtime.
 
 use model::abi;
-use model::ids::FunctionKey;
 
-use super::hooks::Declared;
 use crate::PassError;
-use crate::extract::jump_targets;
-use crate::llvm::{Block, Builder, Function, Odds, Opcode, Value};
+use crate::extract::{Body, jump_targets};
+use crate::llvm::{Builder, Function, Odds, Opcode, Value};
 
 /// Adds the frame alloca at the start of a function.
-pub(crate) fn add_frame<'m>(function: Function<'m>, builder: &Builder<'m>, declared: Declared<'m>) -> Result<Value<'m>, PassError> {
+pub(crate) fn add_frame<'m>(function: Function<'m>, builder: &Builder<'m>) -> Result<Value<'m>, PassError> {
     builder.before(function.instructions().next().ok_or_else(|| without_code(function))?);
-    Ok(builder.alloca(declared.module().integer(64)))
+    Ok(builder.alloca(builder.module.integer(64)))
 }
 
-/// Says that an activation begins. Comes before anything else is inserted.
-pub(crate) fn enter<'m>(
-    function: Function<'m>,
-    key: FunctionKey,
-    frame: Value<'m>,
-    builder: &Builder<'m>,
-    declared: Declared<'m>,
-) -> Result<(), PassError> {
-    builder.before(function.blocks().next().and_then(Block::start).ok_or_else(|| without_code(function))?);
-    builder.call(declared.hook(&abi::RECORD_ENTER), &[frame, declared.u64(key.0)]);
-    Ok(())
-}
-
-/// Says that an activation begins which takes several locks at once. As `enter`.
-pub(crate) fn begin_locks<'m>(
-    function: Function<'m>,
-    frame: Value<'m>,
-    builder: &Builder<'m>,
-    declared: Declared<'m>,
-) -> Result<(), PassError> {
-    builder.before(function.blocks().next().and_then(Block::start).ok_or_else(|| without_code(function))?);
-    builder.call(declared.hook(&abi::GATE_LOCKS_BEGIN), &[frame]);
+/// Says that an activation begins, to those who are told of its end. Comes before anything else is inserted.
+pub(crate) fn enter<'m>(body: &Body<'m>, what: WaysOut, frame: Value<'m>, builder: &Builder<'m>) -> Result<(), PassError> {
+    builder.before(body.function.start().ok_or_else(|| without_code(body.function))?);
+    if what.leave {
+        builder.hook(&abi::RECORD_ENTER, &[frame, builder.u64(body.key.0)]);
+    }
+    if what.locks {
+        builder.hook(&abi::GATE_LOCKS_BEGIN, &[frame]);
+    }
     Ok(())
 }
 
@@ -51,28 +36,28 @@ pub(crate) struct WaysOut {
 }
 
 /// Ends the activation's holds where a jump returns to it. The plan knows only the first return, so it would not release them.
-pub(crate) fn cover_jumps<'m>(function: Function<'m>, frame: Value<'m>, builder: &Builder<'m>, declared: Declared<'m>) {
+pub(crate) fn cover_jumps<'m>(function: Function<'m>, frame: Value<'m>, builder: &Builder<'m>) {
     for (call, next) in jump_targets(function).filter_map(|call| Some((call, call.next()?))).collect::<Vec<_>>() {
         builder.before(next);
         let has_jumped = builder.is_not_null(call.into());
-        if let Some(unwind) = builder.call(declared.hook(&abi::LOCK_UNWIND), &[frame]).as_instruction() {
+        if let Some(unwind) = builder.hook(&abi::LOCK_UNWIND, &[frame]).as_instruction() {
             unwind.only_if(unwind, has_jumped, Odds::Rarely);
         }
     }
 }
 
 /// Covers the ways out. Comes last: it turns calls into invokes.
-pub(crate) fn cover_ways_out<'m>(function: Function<'m>, what: WaysOut, frame: Value<'m>, builder: &Builder<'m>, declared: Declared<'m>) {
+pub(crate) fn cover_ways_out<'m>(function: Function<'m>, what: WaysOut, frame: Value<'m>, builder: &Builder<'m>) {
     for end in function.ways_out() {
         builder.before(end);
         if what.unwind && end.opcode() == Opcode::LLVMResume {
-            builder.call(declared.hook(&abi::LOCK_UNWIND), &[frame]);
+            builder.hook(&abi::LOCK_UNWIND, &[frame]);
         }
         if what.leave {
-            builder.call(declared.hook(&abi::RECORD_LEAVE), &[frame]);
+            builder.hook(&abi::RECORD_LEAVE, &[frame]);
         }
         if what.locks {
-            builder.call(declared.hook(&abi::GATE_LOCKS_END), &[frame]);
+            builder.hook(&abi::GATE_LOCKS_END, &[frame]);
         }
     }
 }

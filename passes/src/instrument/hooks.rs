@@ -2,10 +2,10 @@
 
 use model::abi::{Hook, Type as AbiType};
 
-use crate::llvm::{Function, Module, Signature, Type, Value};
+use crate::llvm::{Builder, Function, Module, Signature, Type, Value};
 
 /// Whether a module may go into a shared library, while the runtime of its hooks is in the executable.
-fn may_be_shared(module: Module<'_>) -> bool {
+pub(super) fn may_be_shared(module: Module<'_>) -> bool {
     module.has_flag("PIC Level") && !module.has_flag("PIE Level")
 }
 
@@ -52,9 +52,19 @@ impl<'m> Declared<'m> {
     pub(crate) fn u64(self, value: u64) -> Value<'m> {
         self.module.constant(self.module.integer(64), value)
     }
+}
 
-    /// The module.
-    pub(crate) fn module(self) -> Module<'m> {
-        self.module
+impl<'m> Builder<'m> {
+    /// Calls a hook.
+    pub(crate) fn hook(&self, hook: &Hook, arguments: &[Value<'m>]) -> Value<'m> {
+        self.call(Declared::new(self.module).hook(hook), arguments)
+    }
+
+    pub(crate) fn u32(&self, value: u32) -> Value<'m> {
+        Declared::new(self.module).u32(value)
+    }
+
+    pub(crate) fn u64(&self, value: u64) -> Value<'m> {
+        Declared::new(self.module).u64(value)
     }
 }

@@ -37,12 +37,12 @@ pub(crate) fn inline_hooks(module: Module<'_>) -> Result<(), PassError> {
     let mut ways = HashMap::new();
     for (hook, short) in HOOKS {
         let way = module.function(short).ok_or_else(|| PassError::Internal { what: format!("inline.ll lacks {short}") })?;
-        module.make_internal(way);
+        Value::from(way).internalize();
         if let Some(hook) = module.function(hook.name) {
             ways.insert(Value::from(hook), Signature::of(way));
         }
     }
-    for function in module.functions().filter(|function| function.is_defined()) {
+    for function in module.definitions() {
         let calls: Vec<Instruction<'_>> =
             function.instructions().filter(|instruction| instruction.is_call() && ways.contains_key(&instruction.called())).collect();
         replace(module, function, &calls, &ways);
@@ -55,9 +55,7 @@ fn replace<'m>(module: Module<'m>, function: Function<'m>, calls: &[Instruction<
         return;
     }
     let builder = Builder::new(module, function);
-    let calls_out = |one: &Instruction<'m>| {
-        one.is_call() && !ways.contains_key(&one.called()) && !one.called().as_function().is_some_and(Function::is_intrinsic)
-    };
+    let calls_out = |one: &Instruction<'m>| one.is_call() && !ways.contains_key(&one.called()) && !one.calls_intrinsic();
     let tight: HashSet<_> = function.natural_loops().into_iter().filter(|all| !all.iter().any(calls_out)).flatten().collect();
     for &call in calls {
         let mut arguments = call.arguments();

@@ -8,7 +8,6 @@ use model::external::mutexes::{self, Body};
 use model::ids::SiteKey;
 use model::notice::{self, Notice};
 
-use super::hooks::Declared;
 use crate::Hooks;
 use crate::extract::{CallPoint, Target};
 use crate::llvm::{Builder, Value};
@@ -78,12 +77,12 @@ impl<'m> Told<'m> {
     }
 
     /// Adds it where the builder stands.
-    pub(super) fn add(self, site: SiteKey, builder: &Builder<'m>, declared: Declared<'m>) {
-        let module = declared.module();
+    pub(super) fn add(self, site: SiteKey, builder: &Builder<'m>) {
+        let module = builder.module;
         let address = self.offset.map_or(self.address, |offset| builder.behind(self.address, offset));
         let address =
             self.condition.map_or(address, |result| builder.select(builder.is_not_null(result), address, module.zero(module.pointer())));
         let what = self.what as u32 | self.offset.map_or(0, |_| notice::BEHIND);
-        builder.call(declared.hook(&notice::HOOK), &[address, declared.u32(what), declared.u64(site.0)]);
+        builder.hook(&notice::HOOK, &[address, builder.u32(what), builder.u64(site.0)]);
     }
 }

@@ -23,7 +23,7 @@ const ROUNDS: [&str; 2] = ["cgscc(inline,function(sroa,early-cse,simplifycfg))",
 
 /// Does that to an instrumented module. All handles of instructions are dead afterwards.
 pub(crate) fn unhook_locals(module: Module<'_>) -> Result<(), PassError> {
-    let defined = || module.functions().filter(|function| function.is_defined());
+    let defined = || module.definitions();
     if !module.is_optimized() {
         return Ok(());
     }
@@ -40,7 +40,7 @@ pub(crate) fn unhook_locals(module: Module<'_>) -> Result<(), PassError> {
     module.link_text(COUNTER)?;
     let counter =
         module.function("__atomfix_inline_skip").ok_or_else(|| PassError::Internal { what: "locals.ll lacks its function".to_owned() })?;
-    module.make_internal(counter);
+    Value::from(counter).internalize();
     defined().for_each(|function| join_counts(module, function, skip, Signature::of(counter)));
     Ok(())
 }
@@ -133,9 +133,7 @@ fn only_accesses(callee: Value<'_>) -> bool {
 fn join_counts<'m>(module: Module<'m>, function: Function<'m>, skip: Signature<'m>, counter: Signature<'m>) {
     let builder = Builder::new(module, function);
     let is_skip = |call: Instruction<'m>| call.is_call() && skip.is(call.called());
-    let ends_run = |one: &Instruction<'m>| {
-        one.is_terminator() || (one.is_call() && !is_skip(*one) && !one.called().as_function().is_some_and(Function::is_intrinsic))
-    };
+    let ends_run = |one: &Instruction<'m>| one.is_terminator() || (one.is_call() && !is_skip(*one) && !one.calls_intrinsic());
     let instructions: Vec<Instruction<'m>> = function.instructions().collect();
     for run in instructions.split(ends_run) {
         let skips: Vec<Instruction<'m>> = run.iter().copied().filter(|one| is_skip(*one)).collect();

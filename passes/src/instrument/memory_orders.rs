@@ -16,7 +16,6 @@ use model::memory::{Author, Kind, Operation, Order, Orders, Unfollowed};
 
 use super::access::Bare;
 use super::assembly::{self, Purpose};
-use super::hooks::Declared;
 use crate::extract::memory_orders::{author, author_of_access, fences};
 use crate::extract::{Act, Body, CallPoint, Target, Touch};
 use crate::llvm::{Builder, Instruction, Module, Opcode, Value};
@@ -25,32 +24,31 @@ const WIDEST: u32 = 8;
 const SYS_MEMBARRIER: i64 = 324;
 
 /// Adds the hook of an access in a function of this name, if the model follows it. Returns whether it does.
-pub(super) fn atomic<'m>(touch: &Touch<'m>, site: SiteKey, function: &str, builder: &Builder<'m>, declared: Declared<'m>) -> bool {
+pub(super) fn atomic<'m>(touch: &Touch<'m>, site: SiteKey, function: &str, builder: &Builder<'m>) -> bool {
     let Some((operation, orders)) = touch.instruction.memory_orders().filter(|_| touch.is_ordered && touch.size <= WIDEST) else {
         return false;
     };
     let kind = Kind { operation, orders, author: author_of_access(author(function), touch.address), bytes: touch.size };
     builder.before(touch.instruction);
-    let expected = touch.expected.map_or_else(|| declared.u64(0), |expected| builder.word(expected));
-    let address =
-        builder.call(declared.hook(&abi::GATE_ATOMIC), &[touch.address, declared.u32(kind.to_abi()), expected, declared.u64(site.0)]);
+    let expected = touch.expected.map_or_else(|| builder.u64(0), |expected| builder.word(expected));
+    let address = builder.hook(&abi::GATE_ATOMIC, &[touch.address, builder.u32(kind.to_abi()), expected, builder.u64(site.0)]);
     touch.instruction.set_operand(u32::from(operation == Operation::Store), address);
     true
 }
 
 /// Adds the other hooks of a body. Comes before those of its nodes.
 pub(crate) fn announce_orders<'m>(module: Module<'m>, body: &Body<'m>, bare: &Bare<'_, 'm>) {
-    let (builder, declared, own) = (Builder::new(module, body.function), Declared::new(module), author(&body.function.name()));
+    let (builder, own) = (Builder::new(module, body.function), author(&body.function.name()));
     let hook = |at: Instruction<'m>, hook: &abi::Hook, arguments: &[Value<'m>], site: SiteKey| {
         builder.before(at);
-        builder.call(declared.hook(hook), &[arguments, &[declared.u64(site.0)]].concat());
+        builder.hook(hook, &[arguments, &[builder.u64(site.0)]].concat());
     };
     let fence = |at, order, author, site| {
         let kind = Kind { operation: Operation::Fence, orders: Orders::single(order), author, bytes: 0 };
-        hook(at, &abi::GATE_FENCE, &[declared.u32(kind.to_abi())], site);
+        hook(at, &abi::GATE_FENCE, &[builder.u32(kind.to_abi())], site);
     };
     let unfollowed = |at, what: Unfollowed, callee: Option<Value<'m>>, site| {
-        hook(at, &abi::GATE_UNFOLLOWED, &[declared.u32(what as u32), callee.unwrap_or_else(|| module.zero(module.pointer()))], site);
+        hook(at, &abi::GATE_UNFOLLOWED, &[builder.u32(what as u32), callee.unwrap_or_else(|| module.zero(module.pointer()))], site);
     };
     fences(body).into_iter().for_each(|one| fence(one.instruction, one.orders.order, own, one.site));
     let calls = body.function.instructions().filter(|instruction| instruction.opcode() == Opcode::LLVMCall);
@@ -67,7 +65,7 @@ pub(crate) fn announce_orders<'m>(module: Module<'m>, body: &Body<'m>, bare: &Ba
             }
             Act::Call(call @ CallPoint { instruction, target, .. }) => match *target {
                 Target::Defined(callee) if own != Author::Caller && author(&callee.name()) == Author::Caller => {
-                    hook(*instruction, &abi::GATE_CALLER, &[declared.u32(own as u32)], site);
+                    hook(*instruction, &abi::GATE_CALLER, &[builder.u32(own as u32)], site);
                 }
                 Target::Defined(callee) if callee.has("naked") => unfollowed(*instruction, Unfollowed::Assembly, None, site),
                 Target::Assembly => {

@@ -32,7 +32,7 @@ pub(crate) use access::{Bare, behind, instrument_nodes};
 pub(crate) use annotations::is_exempt_from_sanitizers;
 pub(crate) use cancellation::Cancellation;
 pub(crate) use escape::private_addresses;
-pub(crate) use frame::{WaysOut, add_frame, begin_locks, cover_jumps, cover_ways_out, enter};
+pub(crate) use frame::{WaysOut, add_frame, cover_jumps, cover_ways_out, enter};
 pub(crate) use hooks::{Declared, bind_hooks_early};
 pub(crate) use inline::inline_hooks;
 pub(crate) use locals::unhook_locals;

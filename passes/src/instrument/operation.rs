@@ -14,7 +14,6 @@ use model::pair::Rw;
 
 use super::access::behind;
 use super::handed;
-use super::hooks::Declared;
 use crate::PassError;
 use crate::extract::{CallPoint, Target};
 use crate::llvm::{Builder, Instruction, Module, Opcode, Value, ValueKind};
@@ -69,17 +68,12 @@ pub(super) fn operands<'m>(call: &CallPoint<'m>, own: &BTreeSet<String>, module:
 }
 
 /// Tells the gate that a call has written the static buffer of the C library which it returns.
-pub(super) fn announce_static_result<'m>(
-    call: &CallPoint<'m>,
-    site: SiteKey,
-    builder: &Builder<'m>,
-    declared: Declared<'m>,
-) -> Result<(), PassError> {
+pub(super) fn announce_static_result<'m>(call: &CallPoint<'m>, site: SiteKey, builder: &Builder<'m>) -> Result<(), PassError> {
     let (Target::External(callee), result) = (call.target, Value::from(call.instruction)) else { return Ok(()) };
     if result.ty().is_plain_pointer() && kept(&callee.name()).any(|(state, rw)| state.has_static_result() && rw.writes()) {
         builder.before(behind(call.instruction)?);
-        let length = builder.select(builder.is_not_null(result), declared.u64(STATIC_RESULT.into()), declared.u64(0));
-        builder.call(declared.hook(&abi::GATE_RANGE), &[result, length, declared.u32(Rw::Write as u32), declared.u64(site.0)]);
+        let length = builder.select(builder.is_not_null(result), builder.u64(STATIC_RESULT.into()), builder.u64(0));
+        builder.hook(&abi::GATE_RANGE, &[result, length, builder.u32(Rw::Write as u32), builder.u64(site.0)]);
     }
     Ok(())
 }

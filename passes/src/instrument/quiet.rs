@@ -7,6 +7,7 @@ use std::collections::{HashMap, HashSet};
 
 use super::{annotations, assembly};
 use crate::extract::{Act, Body, Target};
+use crate::graph::closure;
 use crate::llvm::{Function, Value};
 
 /// The quiet functions of a module, in which accesses through these addresses get no hooks.
@@ -32,11 +33,6 @@ pub(crate) fn quiet_functions<'m>(bodies: &[Body<'m>], private: &HashSet<Value<'
             loud.push(body.function);
         }
     }
-    let mut quiet: HashSet<Function<'m>> = bodies.iter().map(|body| body.function).collect();
-    while let Some(function) = loud.pop() {
-        if quiet.remove(&function) {
-            loud.extend(callers.get(&function).into_iter().flatten());
-        }
-    }
-    quiet
+    let loud = closure(loud, &callers);
+    bodies.iter().map(|body| body.function).filter(|function| !loud.contains(function)).collect()
 }

@@ -11,7 +11,7 @@ use crate::llvm::{Instruction, Opcode, with_module};
 pub(crate) fn for_thread_sanitizer(bitcode: &[u8]) -> Result<(ByteBuf, bool), PassError> {
     with_module(bitcode, |module| {
         let mut has_unseen_order = false;
-        for function in module.functions().filter(|function| function.is_defined()) {
+        for function in module.definitions() {
             // Rust's library fences only beside atomics, which the run takes for sequentially consistent.
             has_unseen_order |= !is_library_file(&function.position().file) && function.instructions().any(may_order_unseen);
             if marks(function) == 0 {

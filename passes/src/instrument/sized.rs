@@ -8,7 +8,7 @@ use crate::llvm::{Builder, Instruction, Module, Signature, Value};
 /// Replaces such calls of the general hook: handles of them are dead afterwards.
 pub(crate) fn use_sized_hooks(module: Module<'_>) {
     let Some(general) = module.function(abi::GATE_ACCESS.name).map(Value::from) else { return };
-    for function in module.functions().filter(|function| function.is_defined()) {
+    for function in module.definitions() {
         let builder = Builder::new(module, function);
         let calls: Vec<Instruction<'_>> = function.instructions().filter(|call| call.is_call() && call.called() == general).collect();
         for call in calls {

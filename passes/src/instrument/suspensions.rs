@@ -9,23 +9,22 @@ use std::collections::HashSet;
 use model::abi;
 
 use super::frame::WaysOut;
-use super::hooks::Declared;
-use crate::extract::{Act, Body, Step};
+use crate::extract::{Body, Step};
 use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Value};
 
 /// Ends the activation and its holds wherever a thread leaves a coroutine, whatever the plan says, and begins one where it goes on.
-pub(crate) fn cover_suspensions<'m>(body: &Body<'m>, what: WaysOut, frame: Value<'m>, builder: &Builder<'m>, declared: Declared<'m>) {
+pub(crate) fn cover_suspensions<'m>(body: &Body<'m>, what: WaysOut, frame: Value<'m>, builder: &Builder<'m>) {
     for (instruction, step) in steps(body.function).into_iter().filter(|(_, step)| step.leaves()) {
         builder.before(instruction);
         if what.unwind {
-            builder.call(declared.hook(&abi::LOCK_UNWIND), &[frame]);
+            builder.hook(&abi::LOCK_UNWIND, &[frame]);
         }
         if what.leave {
-            builder.call(declared.hook(&abi::RECORD_LEAVE), &[frame]);
+            builder.hook(&abi::RECORD_LEAVE, &[frame]);
         }
         if let Some(next) = instruction.next().filter(|_| what.leave && step == Step::Suspend) {
             builder.before(next);
-            builder.call(declared.hook(&abi::RECORD_ENTER), &[frame, declared.u64(body.key.0)]);
+            builder.hook(&abi::RECORD_ENTER, &[frame, builder.u64(body.key.0)]);
         }
     }
 }
@@ -62,11 +61,7 @@ pub(crate) fn uncaptured_locals<'m>(bodies: &[Body<'m>]) -> Vec<Value<'m>> {
     let mut found = Vec::new();
     for body in bodies.iter().filter(|body| body.function.is_coroutine()) {
         let own: HashSet<Value<'m>> = locals(body.function).map(Value::from).filter(|local| !local.may_be_captured()).collect();
-        let addresses = body.points.iter().flat_map(|point| match &point.act {
-            Act::Access(touch) => vec![touch.address],
-            Act::Call(call) => call.ranges.iter().map(|range| range.address).collect(),
-            Act::Block | Act::Return(_) | Act::Stop(_) => Vec::new(),
-        });
+        let addresses = body.points.iter().flat_map(|point| point.act.addresses());
         found.extend(addresses.filter(|address| address.underlying_objects().iter().all(|object| own.contains(object))));
     }
     found

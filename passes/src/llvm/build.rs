@@ -1,7 +1,5 @@
 //! Building: calls of hooks and the little arithmetic around them.
 
-use std::marker::PhantomData;
-
 use inkwell::llvm_sys::prelude::{LLVMBuilderRef, LLVMTypeRef, LLVMValueRef};
 use inkwell::llvm_sys::{LLVMIntPredicate, core, debuginfo};
 
@@ -13,10 +11,9 @@ use super::shim;
 /// the function: the verifier demands one on calls in functions with debug information.
 pub(crate) struct Builder<'m> {
     pub(super) raw: LLVMBuilderRef,
-    module: Module<'m>,
+    pub(crate) module: Module<'m>,
     // invariant: the function that the builder stands in; its subprogram gives the fallback location.
     function: Function<'m>,
-    owner: PhantomData<&'m ()>,
 }
 
 /// A declared hook: what a call of it needs.
@@ -49,9 +46,7 @@ impl<'m> Signature<'m> {
         function.add(module, "nounwind");
         Self { function: function.into(), ty }
     }
-}
 
-impl<'m> Signature<'m> {
     /// A function that the module has.
     pub(crate) fn of(function: Function<'m>) -> Self {
         Self { function: function.into(), ty: function.function_type() }
@@ -66,7 +61,7 @@ impl<'m> Signature<'m> {
 impl<'m> Builder<'m> {
     /// A builder for one function.
     pub(crate) fn new(module: Module<'m>, function: Function<'m>) -> Self {
-        Self { raw: llvm!(core::LLVMCreateBuilderInContext(module.context)), module, function, owner: PhantomData }
+        Self { raw: llvm!(core::LLVMCreateBuilderInContext(module.context)), module, function }
     }
 
     /// Whatever is built next stands before this instruction.
@@ -144,26 +139,26 @@ impl<'m> Builder<'m> {
 
     /// The smaller of two unsigned integers of one type.
     pub(crate) fn smaller(&self, a: Value<'m>, b: Value<'m>) -> Value<'m> {
-        let less = self.located(llvm!(core::LLVMBuildICmp(self.raw, LLVMIntPredicate::LLVMIntULT, a.raw, b.raw, c"".as_ptr())));
-        self.select(less, a, b)
+        self.select(self.compare(LLVMIntPredicate::LLVMIntULT, a, b), a, b)
+    }
+
+    fn compare(&self, predicate: LLVMIntPredicate, a: Value<'m>, b: Value<'m>) -> Value<'m> {
+        self.located(llvm!(core::LLVMBuildICmp(self.raw, predicate, a.raw, b.raw, c"".as_ptr())))
     }
 
     /// Whether a signed integer is above zero.
     pub(crate) fn is_positive(&self, value: Value<'m>) -> Value<'m> {
-        let zero = self.module.zero(value.ty());
-        self.located(llvm!(core::LLVMBuildICmp(self.raw, LLVMIntPredicate::LLVMIntSGT, value.raw, zero.raw, c"".as_ptr())))
+        self.compare(LLVMIntPredicate::LLVMIntSGT, value, self.module.zero(value.ty()))
     }
 
     /// Whether a signed integer is not below zero.
     pub(crate) fn is_not_negative(&self, value: Value<'m>) -> Value<'m> {
-        let zero = self.module.zero(value.ty());
-        self.located(llvm!(core::LLVMBuildICmp(self.raw, LLVMIntPredicate::LLVMIntSGE, value.raw, zero.raw, c"".as_ptr())))
+        self.compare(LLVMIntPredicate::LLVMIntSGE, value, self.module.zero(value.ty()))
     }
 
     /// Whether a pointer is not null.
     pub(crate) fn is_not_null(&self, value: Value<'m>) -> Value<'m> {
-        let null = self.module.zero(value.ty());
-        self.located(llvm!(core::LLVMBuildICmp(self.raw, LLVMIntPredicate::LLVMIntNE, value.raw, null.raw, c"".as_ptr())))
+        self.compare(LLVMIntPredicate::LLVMIntNE, value, self.module.zero(value.ty()))
     }
 
     /// A lane of a vector.

@@ -77,6 +77,16 @@ impl<'m> Function<'m> {
         self.blocks().flat_map(Block::instructions)
     }
 
+    /// Its calls and invokes, in order.
+    pub(crate) fn calls(self) -> impl Iterator<Item = Instruction<'m>> {
+        self.instructions().filter(|instruction| instruction.is_call())
+    }
+
+    /// The instruction before which code stands that runs at each entry.
+    pub(crate) fn start(self) -> Option<Instruction<'m>> {
+        self.blocks().next()?.start()
+    }
+
     /// Whether all its uses in the module are direct calls.
     pub(crate) fn is_only_called(self) -> bool {
         llvm!(shim::atomfix_is_only_called(self.raw)) != 0

@@ -1,6 +1,5 @@
 //! Handles: copyable references into a live module. Equality is identity.
 
-use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
 
 use inkwell::llvm_sys::prelude::{LLVMBasicBlockRef, LLVMTypeRef, LLVMValueRef};
@@ -9,7 +8,7 @@ use inkwell::llvm_sys::prelude::{LLVMBasicBlockRef, LLVMTypeRef, LLVMValueRef};
 macro_rules! handle {
     ($(#[$doc:meta])* $name:ident, $raw:ty) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, Debug)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub(crate) struct $name<'m> {
             // invariant: not null, and alive throughout 'm.
             pub(super) raw: $raw,
@@ -18,24 +17,13 @@ macro_rules! handle {
 
         impl $name<'_> {
             pub(super) fn new(raw: $raw) -> Self {
-                assert!(!raw.is_null(), concat!("LLVM gave no ", stringify!($name)));
-                Self { raw, module: PhantomData }
+                Self::maybe(raw).expect(concat!("LLVM gave no ", stringify!($name)))
             }
 
-        }
-
-        impl PartialEq for $name<'_> {
-            fn eq(&self, other: &Self) -> bool {
-                std::ptr::eq(self.raw, other.raw)
+            pub(super) fn maybe(raw: $raw) -> Option<Self> {
+                (!raw.is_null()).then_some(Self { raw, module: PhantomData })
             }
-        }
 
-        impl Eq for $name<'_> {}
-
-        impl Hash for $name<'_> {
-            fn hash<H: Hasher>(&self, state: &mut H) {
-                self.raw.hash(state);
-            }
         }
     };
 }
@@ -65,19 +53,6 @@ handle!(
     Type,
     LLVMTypeRef
 );
-
-/// Some handles stand for pointers that may be null.
-macro_rules! nullable {
-    ($($name:ident: $raw:ty),*) => {$(
-        impl $name<'_> {
-            pub(super) fn maybe(raw: $raw) -> Option<Self> {
-                (!raw.is_null()).then_some(Self { raw, module: PhantomData })
-            }
-        }
-    )*};
-}
-
-nullable!(Value: LLVMValueRef, Instruction: LLVMValueRef, Function: LLVMValueRef, Block: LLVMBasicBlockRef);
 
 impl<'m> From<Instruction<'m>> for Value<'m> {
     fn from(instruction: Instruction<'m>) -> Self {

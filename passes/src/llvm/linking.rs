@@ -84,7 +84,7 @@ impl<'m> Module<'m> {
     pub(crate) fn divide(self) -> Vec<Vec<u8>> {
         extern "C" fn take(parts: *mut c_void, bitcode: Text) {
             // SAFETY: it is the vector below, which nothing else uses during the call.
-            unsafe { &mut *parts.cast::<Vec<Vec<u8>>>() }.extend(bitcode.to_bytes());
+            unsafe { &mut *parts.cast::<Vec<Vec<u8>>>() }.extend(bitcode.bytes().map(<[u8]>::to_vec));
         }
         let mut parts: Vec<Vec<u8>> = Vec::new();
         llvm!(atomfix_divide(self.raw, take, (&raw mut parts).cast()));

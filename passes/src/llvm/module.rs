@@ -1,16 +1,17 @@
 //! Modules: reading bitcode, walking, running a pass pipeline, verifying, writing.
 
-use std::ffi::CString;
+use std::ffi::{CStr, CString};
 use std::marker::PhantomData;
 
 use inkwell::context::Context;
-use inkwell::llvm_sys::prelude::{LLVMContextRef, LLVMModuleRef, LLVMValueRef};
+use inkwell::llvm_sys::prelude::{LLVMContextRef, LLVMMemoryBufferRef, LLVMModuleRef, LLVMValueRef};
 use inkwell::llvm_sys::{analysis, bit_reader, core, error, ir_reader, linker, target, transforms::pass_builder};
 use inkwell::memory_buffer::MemoryBuffer;
 use inkwell::module::Module as Owned;
 
 use super::handles::{Function, Type, Value};
-use super::reading::CONSTRUCTORS;
+use super::reading::{CONSTRUCTORS, message};
+use super::shim::Text;
 use crate::PassError;
 
 /// A live module.
@@ -21,30 +22,27 @@ pub(crate) struct Module<'m> {
     owner: PhantomData<&'m ()>,
 }
 
+/// A copy of some bytes, which the caller owns.
+fn buffer(bytes: &[u8], name: &CStr) -> LLVMMemoryBufferRef {
+    // SAFETY: the range is readable, and LLVM copies it.
+    unsafe { core::LLVMCreateMemoryBufferWithMemoryRangeCopy(bytes.as_ptr().cast(), bytes.len(), name.as_ptr()) }
+}
+
 /// Reads bitcode into a context of its own and lets `work` have it.
 pub(crate) fn with_module<R>(bitcode: &[u8], work: impl for<'m> FnOnce(Module<'m>) -> Result<R, PassError>) -> Result<R, PassError> {
     let context = Context::create();
-    let name = c"atomfix";
-    // SAFETY: the range is readable, and LLVM copies it.
-    let copy = unsafe { core::LLVMCreateMemoryBufferWithMemoryRangeCopy(bitcode.as_ptr().cast(), bitcode.len(), name.as_ptr()) };
+
     // SAFETY: a fresh buffer that nobody else owns.
-    let buffer = unsafe { MemoryBuffer::new(copy) };
+    let buffer = unsafe { MemoryBuffer::new(buffer(bitcode, c"atomfix")) };
     let owned = Owned::parse_bitcode_from_buffer(&buffer, &context)
         .map_err(|message| PassError::Unreadable { message: message.to_string_lossy().into_owned() })?;
     work(Module::of(&owned, &context))
 }
 
-/// The names of the functions that bitcode defines, and of aliases.
-pub(crate) fn defined(bitcode: &[u8]) -> Result<Vec<String>, PassError> {
-    symbols(bitcode).map(|symbols| symbols.defined)
-}
-
-/// The names of all its functions and aliases. Their bodies are not read.
+/// The names of the functions and aliases in bitcode. Their bodies are not read.
 pub(crate) fn symbols(bitcode: &[u8]) -> Result<model::pass::Symbols, PassError> {
     let context = Context::create();
-    // SAFETY: the range is readable, and LLVM copies it.
-    let buffer = unsafe { core::LLVMCreateMemoryBufferWithMemoryRangeCopy(bitcode.as_ptr().cast(), bitcode.len(), c"atomfix".as_ptr()) };
-    let mut raw = std::ptr::null_mut();
+    let (buffer, mut raw) = (buffer(bitcode, c"atomfix"), std::ptr::null_mut());
     // SAFETY: a fresh buffer, which the module takes over, also where it cannot be read.
     if unsafe { bit_reader::LLVMGetBitcodeModuleInContext2(context.raw(), buffer, &raw mut raw) } != 0 {
         return Err(PassError::Unreadable { message: "it is no module".to_owned() });
@@ -88,22 +86,20 @@ impl<'m> Module<'m> {
 
     /// What LLVM calls it: the file that it was read from, as a rule.
     pub(crate) fn identifier(self) -> String {
-        let mut length = 0;
-        let data = llvm!(core::LLVMGetModuleIdentifier(self.raw, &raw mut length));
-        super::shim::Text { data, size: length }.to_text().unwrap_or_default()
+        Text::read(|length| llvm!(core::LLVMGetModuleIdentifier(self.raw, length)))
     }
 
     /// The source path, as the compiler was given it. An absolute one is mapped if `atomfix cc` has marked the module for that.
     pub(crate) fn source_name(self) -> String {
-        let given = self.given_source_name();
+        let given = Text::read(|length| llvm!(core::LLVMGetSourceFileName(self.raw, length)));
         given.starts_with('/').then(|| self.mapped_source_name()).flatten().unwrap_or(given)
     }
 
     fn mapped_source_name(self) -> Option<String> {
         const MARK: &str = "SDK Version";
-        const UNITS: &std::ffi::CStr = c"llvm.dbg.cu";
-        let is_marked = !llvm!(core::LLVMGetModuleFlag(self.raw, MARK.as_ptr().cast(), MARK.len())).is_null();
-        if !is_marked || llvm!(core::LLVMGetNamedMetadataNumOperands(self.raw, UNITS.as_ptr())) != 1 {
+        const UNITS: &CStr = c"llvm.dbg.cu";
+
+        if !self.has_flag(MARK) || llvm!(core::LLVMGetNamedMetadataNumOperands(self.raw, UNITS.as_ptr())) != 1 {
             return None;
         }
         let (mut unit, mut length) = (std::ptr::null_mut(), 0);
@@ -112,13 +108,7 @@ impl<'m> Module<'m> {
         let file = llvm!(inkwell::llvm_sys::debuginfo::LLVMDIScopeGetFile(unit));
         let data = llvm!(inkwell::llvm_sys::debuginfo::LLVMDIFileGetFilename(file, &raw mut length));
         // Clang leaves a path that no map covers absolute.
-        super::shim::Text { data, size: length as usize }.to_text()
-    }
-
-    fn given_source_name(self) -> String {
-        let mut length = 0;
-        let data = llvm!(core::LLVMGetSourceFileName(self.raw, &raw mut length));
-        super::shim::Text { data, size: length }.to_text().unwrap_or_default()
+        Text { data, size: length as usize }.to_text()
     }
 
     /// All functions, declarations included, in order.
@@ -126,6 +116,11 @@ impl<'m> Module<'m> {
         std::iter::successors(Function::maybe(llvm!(core::LLVMGetFirstFunction(self.raw))), |function| {
             Function::maybe(llvm!(core::LLVMGetNextFunction(function.raw)))
         })
+    }
+
+    /// Those that have a body here.
+    pub(crate) fn definitions(self) -> impl Iterator<Item = Function<'m>> {
+        self.functions().filter(|function| function.is_defined())
     }
 
     /// All aliases, in order.
@@ -212,20 +207,14 @@ impl<'m> Module<'m> {
 
     /// Checks the module; an invalid one is our bug, and the error names the function.
     pub(crate) fn verify(self) -> Result<(), PassError> {
-        let mut message = std::ptr::null_mut();
-        let action = analysis::LLVMVerifierFailureAction::LLVMReturnStatusAction;
-        let broken = llvm!(analysis::LLVMVerifyModule(self.raw, action, &raw mut message)) != 0;
-        let text = super::reading::c_text(message);
-        // SAFETY: LLVM allocated the message for us; used no more.
-        unsafe { core::LLVMDisposeMessage(message) };
+        let (action, mut said) = (analysis::LLVMVerifierFailureAction::LLVMReturnStatusAction, std::ptr::null_mut());
+        let broken = llvm!(analysis::LLVMVerifyModule(self.raw, action, &raw mut said)) != 0;
+        let message = message(said);
         if !broken {
             return Ok(());
         }
-        let function = self.functions().find(|function| {
-            let action = analysis::LLVMVerifierFailureAction::LLVMReturnStatusAction;
-            llvm!(analysis::LLVMVerifyFunction(function.raw, action)) != 0
-        });
-        Err(PassError::Invalid { function: function.map_or_else(|| "(module)".to_owned(), Function::name), message: text })
+        let function = self.functions().find(|function| llvm!(analysis::LLVMVerifyFunction(function.raw, action)) != 0);
+        Err(PassError::Invalid { function: function.map_or_else(|| "(module)".to_owned(), Function::name), message })
     }
 
     /// The module as bitcode.
@@ -258,7 +247,8 @@ impl<'m> Module<'m> {
         let text = self.string(text);
         let global = self.global(name, text.ty());
         self.define(global, text);
-        self.make_private_constant(global);
+        llvm!(core::LLVMSetLinkage(global.raw, inkwell::llvm_sys::LLVMLinkage::LLVMPrivateLinkage));
+        llvm!(core::LLVMSetGlobalConstant(global.raw, 1));
         global
     }
 
@@ -274,16 +264,12 @@ impl<'m> Module<'m> {
     /// Adds what a text of ours in LLVM's assembly language declares and defines.
     pub(crate) fn link_text(self, text: &str) -> Result<(), PassError> {
         let failed = || PassError::Internal { what: "a text of LLVM's assembly language does not link".to_owned() };
-        // SAFETY: the range is readable, and LLVM copies it.
-        let buffer = unsafe { core::LLVMCreateMemoryBufferWithMemoryRangeCopy(text.as_ptr().cast(), text.len(), c"inline.ll".as_ptr()) };
-        let (mut read, mut message) = (std::ptr::null_mut(), std::ptr::null_mut());
-        let refused = llvm!(ir_reader::LLVMParseIRInContext2(self.context, buffer, &raw mut read, &raw mut message)) != 0;
+        let buffer = buffer(text.as_bytes(), c"inline.ll");
+        let (mut read, mut said) = (std::ptr::null_mut(), std::ptr::null_mut());
+        let refused = llvm!(ir_reader::LLVMParseIRInContext2(self.context, buffer, &raw mut read, &raw mut said)) != 0;
         // SAFETY: made above, not consumed, used no more.
         unsafe { core::LLVMDisposeMemoryBuffer(buffer) };
-        if !message.is_null() {
-            // SAFETY: LLVM allocated the message for us; used no more.
-            unsafe { core::LLVMDisposeMessage(message) };
-        }
+        message(said);
         if refused {
             return Err(failed());
         }
@@ -302,17 +288,6 @@ impl<'m> Module<'m> {
     /// Aligns a global variable.
     pub(crate) fn align(self, global: Value<'m>, bytes: u32) {
         llvm!(core::LLVMSetAlignment(global.raw, bytes));
-    }
-
-    /// Hides a function from other modules.
-    pub(crate) fn make_internal(self, function: Function<'m>) {
-        llvm!(core::LLVMSetLinkage(function.raw, inkwell::llvm_sys::LLVMLinkage::LLVMInternalLinkage));
-    }
-
-    /// Makes a global variable private and constant.
-    pub(crate) fn make_private_constant(self, global: Value<'m>) {
-        llvm!(core::LLVMSetLinkage(global.raw, inkwell::llvm_sys::LLVMLinkage::LLVMPrivateLinkage));
-        llvm!(core::LLVMSetGlobalConstant(global.raw, 1));
     }
 
     /// The integer type of this width.

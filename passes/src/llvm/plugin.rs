@@ -22,7 +22,7 @@ use model::plan::{LISTING_SCHEMA, PAPER_SCHEMA, PLAN_SCHEMA, Plan};
 
 use super::Module;
 use crate::Hooks;
-use crate::transform::{Transform, transform_module};
+use crate::transform::{Extras, Transform, transform_module};
 
 /// `llvm::PassPluginLibraryInfo` of API version 2.
 #[repr(C)]
@@ -87,7 +87,9 @@ fn run(module: Module<'_>, name: &str) -> Result<(), String> {
             return Err(format!("there is no pass '{other}'; there are atomfix-instrument, atomfix-instrument<gate> and atomfix-inject"));
         }
     };
-    transform_module(module, &Transform { plan: plan.as_ref(), hooks, own: &OWN }, None, None).map(drop).map_err(|error| error.to_string())
+    transform_module(module, &Transform { plan: plan.as_ref(), hooks, own: &OWN }, Extras::default())
+        .map(drop)
+        .map_err(|error| error.to_string())
 }
 
 /// The plan for a module of this name, with every lock an ordinary one that is always on: the rest needs the whole program.

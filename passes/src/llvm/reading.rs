@@ -22,6 +22,14 @@ pub(super) fn c_text(text: *const c_char) -> String {
     unsafe { CStr::from_ptr(text) }.to_string_lossy().into_owned()
 }
 
+/// The same for a message that LLVM has allocated for us, which is freed.
+pub(super) fn message(message: *mut c_char) -> String {
+    let text = c_text(message);
+    // SAFETY: it is null or ours, and used no more.
+    unsafe { core::LLVMDisposeMessage(message) };
+    text
+}
+
 impl<'m> Value<'m> {
     /// What kind of value it is.
     pub(crate) fn kind(self) -> ValueKind {
@@ -35,9 +43,7 @@ impl<'m> Value<'m> {
 
     /// Its name; empty when it has none.
     pub(crate) fn name(self) -> String {
-        let mut size = 0;
-        let data = llvm!(core::LLVMGetValueName2(self.raw, &raw mut size));
-        shim::Text { data, size }.to_text().unwrap_or_default()
+        shim::Text::read(|size| llvm!(core::LLVMGetValueName2(self.raw, size)))
     }
 
     /// As an instruction, if it is one.
@@ -62,6 +68,11 @@ impl<'m> Value<'m> {
             return None;
         }
         Self::maybe(llvm!(core::LLVMGetOperand(self.raw, index)))
+    }
+
+    /// Its operands, in order.
+    pub(crate) fn operands(self) -> impl Iterator<Item = Self> {
+        (0..self.operand_count()).filter_map(move |index| self.operand(index))
     }
 
     /// As a basic block, if it is one.
@@ -95,7 +106,7 @@ impl<'m> Value<'m> {
     pub(crate) fn is_taken(self) -> bool {
         self.users().filter(|user| !user.is_only_listed()).any(|user| {
             let call = user.as_instruction().filter(|user| matches!(user.opcode(), Opcode::LLVMCall | Opcode::LLVMInvoke));
-            let times = (0..user.operand_count()).filter(|&index| user.operand(index) == Some(self)).count();
+            let times = user.operands().filter(|&operand| operand == self).count();
             call.is_none_or(|call| call.called() != self) || times > 1
         })
     }
@@ -108,16 +119,12 @@ impl<'m> Value<'m> {
 
     /// The bytes of a constant array of simple elements.
     pub(crate) fn raw_data(self) -> Vec<u8> {
-        llvm!(shim::atomfix_raw_data(self.raw)).to_bytes().unwrap_or_default()
+        llvm!(shim::atomfix_raw_data(self.raw)).bytes().unwrap_or_default().to_vec()
     }
 
     /// As the textual IR prints it.
     pub(crate) fn print(self) -> String {
-        let message = llvm!(core::LLVMPrintValueToString(self.raw));
-        let text = c_text(message);
-        // SAFETY: LLVM allocated the message for us; used no more.
-        unsafe { core::LLVMDisposeMessage(message) };
-        text
+        message(llvm!(core::LLVMPrintValueToString(self.raw)))
     }
 
     /// Whether a global has no body or initial value here.
@@ -176,7 +183,7 @@ impl<'m> Value<'m> {
         match self.kind() {
             ValueKind::LLVMFunctionValueKind | ValueKind::LLVMGlobalAliasValueKind => vec![self],
             LLVMConstantArrayValueKind | LLVMConstantStructValueKind | LLVMConstantExprValueKind => {
-                (0..self.operand_count()).filter_map(|index| self.operand(index)).flat_map(Self::functions_within).collect()
+                self.operands().flat_map(Self::functions_within).collect()
             }
             _ => Vec::new(),
         }
@@ -184,33 +191,21 @@ impl<'m> Value<'m> {
 
     /// The text of an inline assembly value.
     pub(crate) fn assembly(self) -> Option<String> {
-        if self.kind() != ValueKind::LLVMInlineAsmValueKind {
-            return None;
-        }
-        let mut size = 0;
-        let data = llvm!(core::LLVMGetInlineAsmAsmString(self.raw, &raw mut size));
-        Some(shim::Text { data, size }.to_text().unwrap_or_default())
+        let text = || shim::Text::read(|size| llvm!(core::LLVMGetInlineAsmAsmString(self.raw, size)));
+        (self.kind() == ValueKind::LLVMInlineAsmValueKind).then(text)
     }
 
     /// The constraints of an inline assembly value.
     pub(crate) fn assembly_constraints(self) -> Option<String> {
-        if self.kind() != ValueKind::LLVMInlineAsmValueKind {
-            return None;
-        }
-        let mut size = 0;
-        let data = llvm!(core::LLVMGetInlineAsmConstraintString(self.raw, &raw mut size));
-        Some(shim::Text { data, size }.to_text().unwrap_or_default())
+        let text = || shim::Text::read(|size| llvm!(core::LLVMGetInlineAsmConstraintString(self.raw, size)));
+        (self.kind() == ValueKind::LLVMInlineAsmValueKind).then(text)
     }
 }
 
 impl<'m> Type<'m> {
     /// As the textual IR prints it.
     pub(crate) fn print(self) -> String {
-        let message = llvm!(core::LLVMPrintTypeToString(self.raw));
-        let text = c_text(message);
-        // SAFETY: LLVM allocated the message for us; used no more.
-        unsafe { core::LLVMDisposeMessage(message) };
-        text
+        message(llvm!(core::LLVMPrintTypeToString(self.raw)))
     }
 
     fn kind(self) -> LLVMTypeKind {
@@ -300,17 +295,6 @@ impl<'m> Instruction<'m> {
         }
     }
 
-    /// How a comparison of integers or pointers compares; `None` for other instructions.
-    pub(crate) fn predicate(self) -> Option<Predicate> {
-        use inkwell::llvm_sys::LLVMIntPredicate as P;
-        (self.opcode() == Opcode::LLVMICmp).then(|| match llvm!(core::LLVMGetICmpPredicate(self.raw)) {
-            P::LLVMIntEQ => Predicate::Equals,
-            P::LLVMIntNE => Predicate::Differs,
-            P::LLVMIntUGT | P::LLVMIntUGE | P::LLVMIntSGT | P::LLVMIntSGE => Predicate::Greater,
-            P::LLVMIntULT | P::LLVMIntULE | P::LLVMIntSLT | P::LLVMIntSLE => Predicate::Less,
-        })
-    }
-
     /// Whether a load or store is volatile.
     pub(crate) fn is_volatile(self) -> bool {
         matches!(self.opcode(), Opcode::LLVMLoad | Opcode::LLVMStore) && llvm!(core::LLVMGetVolatile(self.raw)) != 0
@@ -359,6 +343,16 @@ impl<'m> Instruction<'m> {
         Value::new(llvm!(core::LLVMGetCalledValue(self.raw)))
     }
 
+    /// The function that it calls by name, if it is such a call.
+    pub(crate) fn callee(self) -> Option<Function<'m>> {
+        self.is_call().then(|| self.called().as_function())?
+    }
+
+    /// Whether it is a call of one of LLVM's own functions.
+    pub(crate) fn calls_intrinsic(self) -> bool {
+        self.callee().is_some_and(Function::is_intrinsic)
+    }
+
     /// The function type of a call.
     pub(crate) fn called_type(self) -> Type<'m> {
         Type::new(llvm!(core::LLVMGetCalledFunctionType(self.raw)))
@@ -371,7 +365,7 @@ impl<'m> Instruction<'m> {
 
     /// Puts a value in the place of this instruction, which is removed: **handles of it are dead afterwards**.
     pub(crate) fn give_way_to(self, value: Value<'m>) {
-        if llvm!(core::LLVMGetTypeKind(self.value().ty().raw)) != LLVMTypeKind::LLVMVoidTypeKind {
+        if self.value().ty().kind() != LLVMTypeKind::LLVMVoidTypeKind {
             llvm!(core::LLVMReplaceAllUsesWith(self.raw, value.raw));
         }
         llvm!(core::LLVMInstructionEraseFromParent(self.raw));
@@ -411,40 +405,6 @@ impl<'m> Instruction<'m> {
         }
         let count = llvm!(core::LLVMGetNumSuccessors(self.raw));
         (0..count).map(|index| Block::new(llvm!(core::LLVMGetSuccessor(self.raw, index)))).collect()
-    }
-}
-
-/// A comparison, signs and equality at the bound left out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Predicate {
-    /// Below, or not above.
-    Less,
-    /// Above, or not below.
-    Greater,
-    /// The same.
-    Equals,
-    /// Not the same.
-    Differs,
-}
-
-impl Predicate {
-    /// What holds of the second and the first.
-    pub(crate) fn swapped(self) -> Self {
-        match self {
-            Self::Less => Self::Greater,
-            Self::Greater => Self::Less,
-            Self::Equals | Self::Differs => self,
-        }
-    }
-
-    /// What holds where this does not.
-    pub(crate) fn inverse(self) -> Self {
-        match self {
-            Self::Less => Self::Greater,
-            Self::Greater => Self::Less,
-            Self::Equals => Self::Differs,
-            Self::Differs => Self::Equals,
-        }
     }
 }
 

@@ -5,7 +5,7 @@
 use inkwell::llvm_sys::{LLVMAtomicOrdering, LLVMAtomicRMWBinOp, LLVMIntPredicate, LLVMTypeKind, LLVMVisibility, core};
 
 use super::build::{Builder, Signature};
-use super::handles::{Function, Instruction, Type, Value};
+use super::handles::{Block, Function, Instruction, Type, Value};
 use super::module::Module;
 use super::shim;
 
@@ -61,7 +61,12 @@ impl<'m> Builder<'m> {
 
 impl<'m> Instruction<'m> {
     pub(crate) fn operands(self) -> impl Iterator<Item = Value<'m>> {
-        (0..).map_while(move |index| Value::from(self).operand(index))
+        Value::from(self).operands()
+    }
+
+    /// The instructions that may run next.
+    pub(crate) fn following(self) -> Vec<Self> {
+        self.next().into_iter().chain(self.successors().into_iter().filter_map(Block::start)).collect()
     }
 
     pub(crate) fn previous(self) -> Option<Self> {

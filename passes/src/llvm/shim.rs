@@ -6,32 +6,32 @@ use inkwell::llvm_sys::prelude::{LLVMBasicBlockRef, LLVMBool, LLVMMetadataRef, L
 
 /// `AtomfixText`: bytes that live as long as the module's context.
 #[repr(C)]
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(super) struct Text {
     pub(super) data: *const c_char,
     pub(super) size: usize,
 }
 
-impl Default for Text {
-    fn default() -> Self {
-        Self { data: std::ptr::null(), size: 0 }
-    }
-}
-
 impl Text {
+    /// A copy of the text that `get` returns, and whose length it stores; empty when there is none.
+    pub(super) fn read(get: impl FnOnce(*mut usize) -> *const c_char) -> String {
+        let mut size = 0;
+        let data = get(&raw mut size);
+        Self { data, size }.to_text().unwrap_or_default()
+    }
+
     /// A copy; `None` when there is no text.
     pub(super) fn to_text(self) -> Option<String> {
-        // The lossy conversion alone is several times as slow, and Rust's symbols are long.
-        Some(String::from_utf8(self.to_bytes()?).unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned()))
+        Some(String::from_utf8_lossy(self.bytes()?).into_owned())
     }
 
-    /// A copy; `None` when there is nothing.
-    pub(super) fn to_bytes(self) -> Option<Vec<u8>> {
+    /// `None` when there is nothing.
+    pub(super) fn bytes(&self) -> Option<&[u8]> {
         if self.data.is_null() || self.size == 0 {
             return None;
         }
-        // SAFETY: LLVM gives `size` readable bytes that live as long as the context, which outlives this call.
-        Some(unsafe { std::slice::from_raw_parts(self.data.cast::<u8>(), self.size) }.to_vec())
+        // SAFETY: LLVM gives `size` readable bytes that live as long as the context, which outlives every `Text`.
+        Some(unsafe { std::slice::from_raw_parts(self.data.cast::<u8>(), self.size) })
     }
 }
 

@@ -7,6 +7,7 @@ use outline::Linkage;
 
 use super::handles::{Instruction, Value};
 use super::memory::owned;
+use super::reading::Opcode;
 
 unsafe extern "C" {
     fn atomfix_name_parts(mangled: *const c_char, size: usize) -> *mut c_char;
@@ -40,7 +41,52 @@ impl Value<'_> {
     }
 }
 
+/// A comparison, signs and equality at the bound left out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Predicate {
+    /// Below, or not above.
+    Less,
+    /// Above, or not below.
+    Greater,
+    /// The same.
+    Equals,
+    /// Not the same.
+    Differs,
+}
+
+impl Predicate {
+    /// What holds of the second and the first.
+    pub(crate) fn swapped(self) -> Self {
+        match self {
+            Self::Less => Self::Greater,
+            Self::Greater => Self::Less,
+            Self::Equals | Self::Differs => self,
+        }
+    }
+
+    /// What holds where this does not.
+    pub(crate) fn inverse(self) -> Self {
+        match self {
+            Self::Less => Self::Greater,
+            Self::Greater => Self::Less,
+            Self::Equals => Self::Differs,
+            Self::Differs => Self::Equals,
+        }
+    }
+}
+
 impl Instruction<'_> {
+    /// How a comparison of integers or pointers compares; `None` for other instructions.
+    pub(crate) fn predicate(self) -> Option<Predicate> {
+        use inkwell::llvm_sys::LLVMIntPredicate as P;
+        (self.opcode() == Opcode::LLVMICmp).then(|| match llvm!(core::LLVMGetICmpPredicate(self.raw)) {
+            P::LLVMIntEQ => Predicate::Equals,
+            P::LLVMIntNE => Predicate::Differs,
+            P::LLVMIntUGT | P::LLVMIntUGE | P::LLVMIntSGT | P::LLVMIntSGE => Predicate::Greater,
+            P::LLVMIntULT | P::LLVMIntULE | P::LLVMIntSLT | P::LLVMIntSLE => Predicate::Less,
+        })
+    }
+
     /// Whether a comparison of integers is `<` or `>`.
     pub(crate) fn is_strict(self) -> bool {
         use inkwell::llvm_sys::LLVMIntPredicate::{LLVMIntSGT, LLVMIntSLT, LLVMIntUGT, LLVMIntULT};

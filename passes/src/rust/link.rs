@@ -46,7 +46,7 @@ fn merge(crates: &Crates, indexes: &[Index]) -> Result<Vec<u8>, PassError> {
             stubs.resize_with(own.len() + crates.precompiled.len(), Vec::new);
             let (of_own, of_precompiled) = stubs.split_at(own.len());
             module.link(own, of_own)?;
-            let own: HashSet<String> = module.functions().filter(|function| function.is_defined()).map(Function::name).collect();
+            let own: HashSet<String> = module.definitions().map(Function::name).collect();
             module.link(&crates.precompiled, of_precompiled)?;
             let is_own = |function: Function<'_>| own.contains(&function.name());
             prune(module, crates, &is_own)?;
@@ -114,9 +114,7 @@ fn inline_small(module: Module<'_>, is_own: &dyn Fn(Function<'_>) -> bool) -> Re
 
 /// Whether a function is one block that accesses no memory, and calls only `pure` functions and intrinsics that take no address.
 fn only_computes<'m>(function: Function<'m>, pure: &HashSet<Value<'m>>) -> bool {
-    let is_arithmetic = |call: Instruction<'m>| {
-        call.called().as_function().is_some_and(Function::is_intrinsic) && call.arguments().iter().all(|one| !one.ty().is_plain_pointer())
-    };
+    let is_arithmetic = |call: Instruction<'m>| call.calls_intrinsic() && call.arguments().iter().all(|one| !one.ty().is_plain_pointer());
     function.blocks().nth(1).is_none()
         && function.instructions().all(|instruction| match instruction.opcode() {
             Opcode::LLVMCall => pure.contains(&instruction.called()) || is_arithmetic(instruction),

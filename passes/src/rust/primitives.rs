@@ -101,7 +101,7 @@ pub(super) fn lower(module: Module<'_>, primitives: &[Primitive], is_own: &dyn F
             item.functions(module).into_iter().for_each(|from| redirect(from, to, &callers));
         }
     }
-    for function in module.functions().filter(|function| function.is_defined()) {
+    for function in module.definitions() {
         for (instruction, operation) in atomics(function).collect::<Vec<_>>() {
             let chain = inlining_chain(instruction);
             let rules = primitives.iter().filter_map(|primitive| {
@@ -155,7 +155,7 @@ pub(super) fn redirect<'m>(from: Function<'m>, to: Function<'m>, callers: &HashS
 /// Those of the lowered primitives of which nothing is left.
 pub(super) fn wholly_lowered(module: Module<'_>, lowered: &[Primitive], is_own: &dyn Fn(Function<'_>) -> bool) -> Vec<Primitive> {
     let mut whole = lowered.to_vec();
-    for function in module.functions().filter(|function| function.is_defined()) {
+    for function in module.definitions() {
         let is_own_function = is_own(function);
         for (instruction, _) in atomics(function) {
             // Where the optimizer has lost the origin of an access to 32 bits, it may be any primitive's.

@@ -12,7 +12,7 @@ use model::tasks::{GATE_TASK, Notice, QUEUE_LENGTH_OFFSET, TOKIO_VERSIONS};
 
 use crate::PassError;
 use crate::extract::{Act, Body, Target};
-use crate::instrument::{Declared, behind};
+use crate::instrument::behind;
 use crate::llvm::{Block, Builder, Function, Instruction, Module, Opcode, Value, source_of};
 
 const TASK: &str = "runtime/task/core.rs";
@@ -75,8 +75,7 @@ pub(crate) fn announce_tasks<'m>(module: Module<'m>, bodies: &[Body<'m>]) -> Res
             if origin == Origin::Other {
                 continue;
             }
-            let notices =
-                Notices { body, places: &places, survey, builder: Builder::new(module, body.function), declared: Declared::new(module) };
+            let notices = Notices { body, places: &places, survey, builder: Builder::new(module, body.function) };
             if origin == Origin::Workspace && is_async_body(position) {
                 notices.at_entry(Notice::Body, &[]);
             }
@@ -140,12 +139,11 @@ struct Notices<'a, 'm> {
     /// If given, notices are only added to this, and the body stays as it is.
     survey: Option<&'a RefCell<Vec<Notice>>>,
     builder: Builder<'m>,
-    declared: Declared<'m>,
 }
 
 impl<'m> Notices<'_, 'm> {
     fn in_workspace(&self, position: &Position) {
-        let is_async = self.declared.u64(is_async_body(position).into());
+        let is_async = self.builder.u64(is_async_body(position).into());
         for point in &self.body.points {
             let (Act::Call(call), Some(site)) = (&point.act, point.site) else { continue };
             let leaves = match call.target {
@@ -154,14 +152,14 @@ impl<'m> Notices<'_, 'm> {
                 _ => false,
             };
             if leaves && self.is_in_workspace(call.instruction) {
-                self.before(call.instruction, Notice::Call, &[self.declared.u64(site.0), is_async]);
+                self.before(call.instruction, Notice::Call, &[self.builder.u64(site.0), is_async]);
             }
         }
         for block in self.body.points.chunk_by(|one, other| one.block == other.block).filter(|_| is_async_body(position)) {
             let last =
                 block.iter().rev().find_map(|point| if let Act::Access(touch) = &point.act { Some((touch, point.site?)) } else { None });
             if let Some((store, site)) = last.filter(|(store, _)| suspends(store.instruction) && self.is_in_workspace(store.instruction)) {
-                self.before(store.instruction, Notice::Suspend, &[self.declared.u64(site.0)]);
+                self.before(store.instruction, Notice::Suspend, &[self.builder.u64(site.0)]);
             }
         }
     }
@@ -218,12 +216,12 @@ impl<'m> Notices<'_, 'm> {
             let polls = (plain(called) == "poll" || is_async_body(called)) && arguments.len() >= 2;
             if let Some(site) = point.site.filter(|_| polls && matches!((file, name), (SELECT, _) | (TIMEOUT, "poll")))
                 && let [.., own, _context] = self.body.function.parameters()[..]
-                && self.before(call, Notice::Branch, &[own, self.declared.u64(self.body.key.0)]).is_some()
+                && self.before(call, Notice::Branch, &[own, self.builder.u64(self.body.key.0)]).is_some()
             {
                 let is_timer = matches!(Origin::of(&called.file), Origin::Tokio("time/sleep.rs" | "time/interval.rs"));
-                self.before(behind(call)?, Notice::Polled, &[site.0, is_timer.into()].map(|word| self.declared.u64(word)));
+                self.before(behind(call)?, Notice::Polled, &[site.0, is_timer.into()].map(|word| self.builder.u64(word)));
             }
-            let is_lock = self.declared.u64(matches!(file, "sync/mutex.rs" | "sync/rwlock.rs").into());
+            let is_lock = self.builder.u64(matches!(file, "sync/mutex.rs" | "sync/rwlock.rs").into());
             let request: Vec<Value<'m>> = arguments.iter().rev().nth(1).copied().into_iter().chain([is_lock]).collect();
             let (notice, after, words) = match (file, plain(called)) {
                 (TASK, _) if polls => (Notice::Poll, Some(Notice::Leave), &arguments[arguments.len() - 2..]),
@@ -289,8 +287,8 @@ impl<'m> Notices<'_, 'm> {
         self.survey.iter().filter(|_| is_possible).for_each(|found| found.borrow_mut().push(notice));
         (is_possible && self.survey.is_none()).then(|| {
             self.builder.before(instruction);
-            let word = |at: usize| words.get(at).map_or_else(|| self.declared.u64(0), |word| self.builder.word(*word));
-            self.builder.call(self.declared.hook(&GATE_TASK), &[self.declared.u32(notice as u32), word(0), word(1)])
+            let word = |at: usize| words.get(at).map_or_else(|| self.builder.u64(0), |word| self.builder.word(*word));
+            self.builder.hook(&GATE_TASK, &[self.builder.u32(notice as u32), word(0), word(1)])
         })
     }
 }

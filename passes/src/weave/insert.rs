@@ -7,8 +7,8 @@ use model::abi;
 use model::weave::{EVENT, MARK, When};
 
 use super::select::{Join, Operand};
-use crate::instrument::{Declared, behind};
-use crate::llvm::{Block, Builder, Function, Instruction, Module, Opcode, Signature, Value};
+use crate::instrument::behind;
+use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Signature, Value};
 use crate::{Hooks, PassError};
 
 /// A function whose events are inserted, but for those on its ways out.
@@ -42,7 +42,7 @@ impl<'a, 'm> Inserter<'a, 'm> {
         hooks: Option<Hooks>,
     ) -> Result<Option<Self>, PassError> {
         let longest = joins.iter().map(|join| join.events.iter().map(|event| 1 + event.values.len() as u64).sum()).max();
-        let Some((longest, start)) = longest.zip(function.blocks().next().and_then(Block::start)) else { return Ok(None) };
+        let Some((longest, start)) = longest.zip(function.start()) else { return Ok(None) };
         let builder = Builder::new(module, function);
         builder.before(start);
         let words = builder.alloca(module.array(module.integer(64), longest));
@@ -89,15 +89,14 @@ impl<'a, 'm> Inserter<'a, 'm> {
 
     /// For each event on one side: its pointcut and values. `None` stands for the result.
     fn words_of(&self, join: &Join<'m>, when: When) -> Vec<Vec<Option<Value<'m>>>> {
-        let declared = Declared::new(self.module);
         let value = |operand: &Operand<'m>| match *operand {
-            Operand::Known(value, offset) => Some(self.builder.add(self.widened(value), declared.u64(offset))),
-            Operand::Blank => Some(declared.u64(0)),
+            Operand::Known(value, offset) => Some(self.builder.add(self.widened(value), self.builder.u64(offset))),
+            Operand::Blank => Some(self.builder.u64(0)),
             Operand::Result => None,
         };
         let events = join.events.iter().filter(|event| event.when == when);
         events
-            .map(|event| [Some(declared.u64(event.pointcut as u64))].into_iter().chain(event.values.iter().map(value)).collect())
+            .map(|event| [Some(self.builder.u64(event.pointcut as u64))].into_iter().chain(event.values.iter().map(value)).collect())
             .collect()
     }
 
@@ -118,12 +117,12 @@ impl<'a, 'm> Inserter<'a, 'm> {
         for (index, &word) in (0..).zip(&words) {
             self.builder.store(word, self.builder.behind(self.words, 8 * index));
         }
-        let (module, declared) = (self.module, Declared::new(self.module));
+        let module = self.module;
         if self.hooks == Some(Hooks::Gate) {
-            self.builder.call(declared.hook(&abi::GATE_CALL), &[declared.u64(join.site.0), declared.u32(0)]);
+            self.builder.hook(&abi::GATE_CALL, &[self.builder.u64(join.site.0), self.builder.u32(0)]);
         }
         let place = module.private_text(&format!("atomfix.place.{:x}", model::ids::fnv1a(join.place.as_bytes())), &join.place);
-        let arguments = [self.words, declared.u64(words.len() as u64), place, mark];
+        let arguments = [self.words, self.builder.u64(words.len() as u64), place, mark];
         self.builder.call(Signature::declare(module, EVENT, module.void(), &arguments.map(Value::ty)), &arguments);
     }
 }

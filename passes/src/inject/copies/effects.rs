@@ -68,7 +68,7 @@ impl<'m> Pointers<'m> {
         let is_pointer = |value: Value<'m>| self.offsets.contains_key(&value);
         let operands = Vec::from_iter(instruction.operands());
         let synchronizes =
-            keeps_order(instruction) || (instruction.is_call() && !is_intrinsic(instruction) && self_contained(instruction).is_none());
+            keeps_order(instruction) || (instruction.is_call() && !instruction.calls_intrinsic() && self_contained(instruction).is_none());
         if !operands.iter().copied().any(is_pointer) {
             return Ok(Vec::from_iter((synchronizes || may_convert_by_callback(instruction)).then_some(Effect::Yield)));
         }
@@ -155,13 +155,9 @@ fn may_convert_by_callback(call: Instruction<'_>) -> bool {
     call.argument(format.argument).and_then(constant_text).is_none_or(|text| !format::is_standard(&text, format.rw))
 }
 
-fn is_intrinsic(call: Instruction<'_>) -> bool {
-    call.called().as_function().is_some_and(|callee| callee.is_intrinsic())
-}
-
 /// The name of the self-contained library function that an instruction calls. `llvm.memcpy.p0.p0.i64` stands for `memcpy`.
 fn self_contained(instruction: Instruction<'_>) -> Option<String> {
-    let callee = instruction.is_call().then(|| instruction.called().as_function())??;
+    let callee = instruction.callee()?;
     let name = callee.name();
     let name = if callee.is_intrinsic() { memory_intrinsic(&name)?.1 } else { &name };
     let is_of_library = !callee.is_defined() || callee.is_for_inlining();

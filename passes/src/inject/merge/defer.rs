@@ -17,7 +17,6 @@ use super::scope::{Scopes, calls};
 use crate::PassError;
 use crate::inject::switches::{clear, is_on};
 use crate::inject::table::{address_of, joins_sections};
-use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Value};
 
 /// The instructions that inlining may add to a function for one lock.
@@ -108,7 +107,7 @@ fn defer<'m>(module: Module<'m>, function: Function<'m>, gaps: &[Gap<'m>], (plan
         builder.before(first);
         let kept = builder.alloca(module.pointer());
         let own = builder.alloca(module.integer(32));
-        builder.before(function.blocks().next().and_then(|entry| entry.start()).unwrap_or(first));
+        builder.before(function.start().unwrap_or(first));
         builder.store(null, kept);
         builder.store(unknown, own);
         let locks = function.instructions().filter(|&one| is_lock(one) && gaps().any(|gap| gap.unlock.argument(0) == one.argument(0)));
@@ -136,7 +135,7 @@ fn defer<'m>(module: Module<'m>, function: Function<'m>, gaps: &[Gap<'m>], (plan
             }
         }
         for unlock in gaps().map(|gap| gap.unlock) {
-            clear(Declared::new(module), builder, unlock, plan, (lock, Pending::Reservation));
+            clear(builder, unlock, plan, (lock, Pending::Reservation));
             let mutex = unlock.argument(0).unwrap_or(null);
             let (is_on, owner, own) =
                 (is_on(module, builder, lock), owner(module, builder, mutex), builder.load(module.integer(32), own).into());

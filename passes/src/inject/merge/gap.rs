@@ -14,7 +14,7 @@ use model::abi;
 use model::budget::{METERED, TABLE};
 use model::external::{SyncOp, is_of_libraries, lookup, mutex_operation};
 
-use super::scope::{Scopes, calls, following};
+use super::scope::{Scopes, calls};
 use crate::graph::{reachable, reaching};
 use crate::inject::update::is_local;
 use crate::llvm::{Function, Instruction, Opcode, Value};
@@ -33,9 +33,9 @@ impl<'m> Gap<'m> {
         is_unlock(unlock).then_some(())?;
         let is_relock =
             |one: Instruction<'m>| scopes.inside.contains(&one) && is_call_of(one, SyncOp::Lock) && one.argument(0) == unlock.argument(0);
-        let within = |one: Instruction<'m>| if scopes.inside.contains(&one) { following(one) } else { Vec::new() };
+        let within = |one: Instruction<'m>| if scopes.inside.contains(&one) { one.following() } else { Vec::new() };
         let onward = |one: Instruction<'m>| if is_relock(one) { Vec::new() } else { within(one) };
-        let all = reachable(following(unlock), onward);
+        let all = reachable(unlock.following(), onward);
         let exits: Vec<_> = all.iter().copied().filter(|one| !scopes.inside.contains(one)).collect();
         let (relocks, code): (Vec<Instruction<'m>>, Vec<_>) =
             all.iter().filter(|one| scopes.inside.contains(one)).partition(|&&one| is_relock(one));
@@ -43,7 +43,7 @@ impl<'m> Gap<'m> {
         let loops = code.iter().any(|&one| one.is_terminator() && reachable(onward(one), onward).contains(&one));
         let is_harmless =
             |&one: &Instruction<'m>| is_quiet(one) && stays_near(one, unlock) && !(leaving.contains(&one) && writes_shared(one));
-        let repeats = reachable(following(unlock), within).contains(&unlock);
+        let repeats = reachable(unlock.following(), within).contains(&unlock);
         (!loops && !repeats && code.iter().all(is_harmless)).then_some(Self { unlock, relocks, exits })
     }
 }
@@ -64,16 +64,14 @@ pub(super) fn are_only_way_in<'m>(gaps: &[Gap<'m>]) -> bool {
     let onward = |one: Instruction<'m>| match gaps.iter().find(|gap| gap.unlock == one) {
         Some(gap) => gap.relocks.clone(),
         None if one.is_call() && calls_from(one).into_iter().any(|call| may_unlock(call) || is_condition_wait(call)) => Vec::new(),
-        None => following(one),
+        None => one.following(),
     };
     gaps.iter().any(|gap| reachable(gap.relocks.clone(), onward).contains(&gap.unlock))
 }
 
 /// A call, and those that it leads to in this module.
 pub(super) fn calls_from(call: Instruction<'_>) -> Vec<Instruction<'_>> {
-    reachable(vec![call], |call| {
-        call.called().as_function().into_iter().flat_map(Function::instructions).filter(|one| one.is_call()).collect()
-    })
+    reachable(vec![call], |call| call.callee().into_iter().flat_map(Function::calls))
 }
 
 fn is_condition_wait(call: Instruction<'_>) -> bool {

@@ -29,7 +29,7 @@ impl<'m> Scopes<'m> {
         let opens: Vec<_> = hooks.iter().filter(|&&one| is(one, abi::SCOPE_OPEN)).map(|&open| (open, opened(open))).collect();
         let onward = |(at, origin): (Instruction<'m>, Origin<'m>)| {
             let origin = if is(at, abi::SCOPE_OPEN) && opened(at)[1] == origin[1] { opened(at) } else { origin };
-            if ends((at, origin)) { Vec::new() } else { following(at).into_iter().map(|next| (next, origin)).collect() }
+            if ends((at, origin)) { Vec::new() } else { at.following().into_iter().map(|next| (next, origin)).collect() }
         };
         let reached = reachable(opens.clone(), onward);
         let closes: Vec<_> = reached.iter().copied().filter(|&state| ends(state)).collect();
@@ -42,9 +42,4 @@ impl<'m> Scopes<'m> {
 
 pub(super) fn calls(one: Instruction<'_>, hook: Hook) -> bool {
     one.is_call() && one.called().name() == hook.name
-}
-
-/// The instructions that may run next.
-pub(super) fn following(one: Instruction<'_>) -> Vec<Instruction<'_>> {
-    one.next().into_iter().chain(one.successors().into_iter().filter_map(|block| block.start())).collect()
 }

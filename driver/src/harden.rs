@@ -43,12 +43,16 @@ pub struct Options {
     pub plan: Option<PathBuf>,
     /// A workload on which the inferred plan is timed. The precautions' budget is lowered until the measured overhead holds.
     pub measure: Option<Workload>,
+    /// Whether the file first runs under the command that was profiled, in the sandbox. If that fails, the output stays as it was.
+    ///
+    /// There is no such run without a sandbox or a stored command and its folder, or if the file has no lock that calls the runtime.
+    pub tries: bool,
 }
 
 impl Options {
-    /// The defaults of `atomfix harden PROGRAM -o OUTPUT`.
+    /// The defaults of `atomfix harden PROGRAM -o OUTPUT --no-experiments`.
     pub fn new(program: impl Into<PathBuf>, output: impl Into<PathBuf>) -> Self {
-        Self { infer: infer::Options::new(program), output: output.into(), plan: None, measure: None }
+        Self { infer: infer::Options::new(program), output: output.into(), plan: None, measure: None, tries: false }
     }
 }
 
@@ -63,6 +67,8 @@ pub struct Hardened {
     pub inferred: Option<Inferred>,
     /// The overhead of each plan that was timed; the last one was applied.
     pub measured: Vec<Overhead>,
+    /// What [`Options::tries`] has shown.
+    pub tried: Option<Tried>,
     /// The number of lock operations injected.
     pub operations: u64,
     /// The hash of the certificate, which the hardened program carries.
@@ -93,7 +99,15 @@ impl Built {
 
 /// Injects the locks of a plan that the checker accepts. It is an error if an edit has voided a stored repair.
 pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Failure> {
-    build(options, observer)?.publish(&options.output)
+    let (mut built, mut output) = (build(options, observer)?, options.output.clone());
+    if options.tries {
+        let project = Project::open(&options.infer.program, &|_| ())?;
+        built.hardened.tried = try_out(&project, options, &built.hardened.path, observer)?;
+        if built.hardened.tried.as_ref().is_some_and(|tried| tried.ending == Ending::Failed) {
+            output = project.subfolder(FAILED)?.join(project.program.file_name().unwrap_or_default());
+        }
+    }
+    built.publish(&output)
 }
 
 fn build(options: &Options, observer: Observer<'_>) -> Result<Built, Failure> {
@@ -123,19 +137,6 @@ fn build(options: &Options, observer: Observer<'_>) -> Result<Built, Failure> {
     let mut built = store_and_inject(&project, &linked, decision, observer)?;
     built.hardened.measured = measured;
     Ok(built)
-}
-
-/// The same, but first runs the file under the command that was profiled, in the sandbox. If that fails, the output stays as it was.
-///
-/// There is no such run without a sandbox or a stored command and its folder, or if the file has no lock that calls the runtime.
-pub fn harden_and_try(options: &Options, observer: Observer<'_>) -> Result<(Hardened, Option<Tried>), Failure> {
-    let (built, project) = (build(options, observer)?, Project::open(&options.infer.program, &|_| ())?);
-    let tried = try_out(&project, options, &built.hardened.path, observer)?;
-    let output = match tried.as_ref().map(|tried| tried.ending) {
-        Some(Ending::Failed) => project.subfolder(FAILED)?.join(project.program.file_name().unwrap_or_default()),
-        _ => options.output.clone(),
-    };
-    Ok((built.publish(&output)?, tried))
 }
 
 fn try_out(project: &Project, options: &Options, file: &Path, observer: Observer<'_>) -> Result<Option<Tried>, Failure> {
@@ -228,6 +229,7 @@ fn inject(project: &Project, linked: &Linked, plan: Plan, certificate: &Certific
     let certificate_path = certificate::store(project, &plan, certificate)?;
     let unhardened = linked.needed().into_iter().map(|(_, path)| path).filter(|path| !capture::is_hardened(path)).collect();
     let hardened = Hardened {
+        tried: None,
         path,
         plan,
         inferred: None,

@@ -109,12 +109,13 @@ fn run(project: &Project, workload: &Workload, statuses: Statuses, hardened: Opt
         Some((first, arguments)) if is_program(first) => (hardened.unwrap_or(&original), arguments),
         _ => (hardened.unwrap_or(&original), workload.arguments.as_slice()),
     };
-    let input = stdin::for_run()?;
+    let surroundings = Surroundings::default().on(Network::Host);
+    let input = stdin::for_run(&surroundings)?;
     let (output, interrupt) = (Output::Keep { folder: scratch, expected: None }, &workload.interrupt);
     let execution = Execution { program, arguments, environment: &[], limit: Some(LONGEST), statuses, output, interrupt };
     // To copy a build into its place takes time, so the original is copied too.
     let build = hardened.or(sandbox::is_on().then_some(&original)).filter(|_| workload.swap);
     let places = Vec::from_iter(build.map(|build| (project.clone(), build.to_owned())));
     let run = |surroundings: &Surroundings| execute_prepared(&execution, input, Stop::Kill, |command| surroundings.prepare(command));
-    Ok(swapped(&places, (Surroundings::current().on(Network::Host), OsStr::new("")), &|_| (), run)??)
+    Ok(swapped(&places, (surroundings, OsStr::new("")), &|_| (), run)??)
 }

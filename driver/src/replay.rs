@@ -9,6 +9,7 @@ use explorer::target::habits::{Feature, Habits, Request};
 use explorer::target::message::sentences;
 use explorer::target::process::Program as Process;
 use explorer::target::setup::{Debug, Setup};
+use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Explored, Limits};
 use explorer::timeline::annotated;
 use model::memory::MemoryModel;
@@ -19,7 +20,6 @@ use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::base::input;
 use crate::base::seeded::Seeded;
-use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::build::source_files::SourceFiles;
@@ -43,12 +43,22 @@ pub struct Options {
     pub program: Option<PathBuf>,
     /// How long the execution may go without a step before it counts as hung.
     pub step_timeout: Duration,
+    /// A schedule that needs a weaker model than this one is refused.
+    pub memory_model: MemoryModel,
+    /// The folder, variables and sandbox of the program.
+    pub surroundings: Surroundings,
 }
 
 impl Options {
     /// The defaults of `atomfix replay SCHEDULE`.
     pub fn new(schedule: impl Into<PathBuf>) -> Self {
-        Self { schedule: schedule.into(), program: None, step_timeout: STEP_TIMEOUT }
+        Self {
+            schedule: schedule.into(),
+            program: None,
+            step_timeout: STEP_TIMEOUT,
+            memory_model: MemoryModel::Auto,
+            surroundings: Surroundings::default(),
+        }
     }
 
     pub(crate) fn limits(&self) -> Limits {
@@ -126,17 +136,7 @@ pub enum Age {
 
 /// Runs a program along a stored schedule.
 pub fn replay(options: &Options, observer: Observer<'_>) -> Result<Replayed, Failure> {
-    replay_with(options, SearchSettings::default(), observer)
-}
-
-/// [`replay_with`] in a memory model, as released.
-pub fn replay_in(options: &Options, model: MemoryModel, observer: Observer<'_>) -> Result<Replayed, Failure> {
-    replay_with(options, model.into(), observer)
-}
-
-/// As [`replay()`], unless the schedule needs a weaker memory model than that of the settings.
-pub fn replay_with(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Replayed, Failure> {
-    attempt(options, settings, observer).map_err(|(Refusal::Schedule(failure) | Refusal::Other(failure))| failure)
+    attempt(options, observer).map_err(|(Refusal::Schedule(failure) | Refusal::Other(failure))| failure)
 }
 
 /// Why there was no replay.
@@ -152,10 +152,10 @@ impl From<Failure> for Refusal {
     }
 }
 
-pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Replayed, Refusal> {
+pub(crate) fn attempt(options: &Options, observer: Observer<'_>) -> Result<Replayed, Refusal> {
     let schedule = read(&options.schedule).map_err(Refusal::Schedule)?;
     let is_c11 = Habits::stored(schedule.habits).has(Feature::C11);
-    if is_c11 && settings.memory_model == MemoryModel::Sequential {
+    if is_c11 && options.memory_model == MemoryModel::Sequential {
         let what = format!("{}: this is a schedule of the C11 memory model", options.schedule.display());
         return Err(Failure::usage(what, "leave out --memory-model").into());
     }
@@ -167,7 +167,8 @@ pub(crate) fn attempt(options: &Options, settings: SearchSettings, observer: Obs
         return Err(stale(options, &program, ""));
     }
     let age = if subject.identity(schedule.variant) == schedule.build { Age::Current } else { Age::OfAnotherBuild };
-    let runner = Runner::build(subject, schedule.variant, &program_arguments, options.limits(), observer)?;
+    let runner =
+        Runner::build(subject, schedule.variant, &program_arguments, options.limits(), observer)?.inside(options.surroundings.clone());
     let (sources, mut setup) = (runner.sources(), setup(&schedule, &options.schedule).map_err(Refusal::Schedule)?);
     let explored = runner.search(&setup.clone().with(Request::ShowsOutput))?;
     if let (Age::OfAnotherBuild, Some(divergence)) = (age, &explored.found.divergence) {

@@ -56,6 +56,8 @@ pub struct Options {
     pub format: Format,
     /// The file to write.
     pub output: PathBuf,
+    /// Those that production has logged. They are no part of a patch.
+    pub collisions: Option<Collisions>,
 }
 
 /// The result of [`report()`].
@@ -76,16 +78,6 @@ pub struct Patch {
     pub patched: usize,
     /// Each other one, with the reason.
     pub left_out: Vec<String>,
-}
-
-/// Writes a report. Failures are those of the last `check` or `fix`. Only a patch that was not found before makes it run the program.
-pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Failure> {
-    write(options, None, observer)
-}
-
-/// The same with the collisions that production has logged. They are no part of a patch.
-pub fn report_with(options: &Options, collisions: &Collisions, observer: Observer<'_>) -> Result<Reported, Failure> {
-    write(options, Some(collisions), observer)
 }
 
 /// Finds the collisions of these logs in a program and its libraries. It stores nothing, so none counts as repaired.
@@ -112,11 +104,12 @@ pub fn collisions(program: &Path, logs: &[PathBuf], observer: Observer<'_>) -> R
     Ok(Collisions { repaired: 0, ..logged.told(&examined, |_| "") })
 }
 
-fn write(options: &Options, collisions: Option<&Collisions>, observer: Observer<'_>) -> Result<Reported, Failure> {
+/// Writes a report. Failures are those of the last `check` or `fix`. Only a patch that was not found before makes it run the program.
+pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Failure> {
     refuse_unwritable(&options.output)?;
     observer(Event::Reading);
     let root = input::root(&[]);
-    let (subject, diagnosed) = gather(options, collisions, &root, observer)?;
+    let (subject, diagnosed) = gather(options, options.collisions.as_ref(), &root, observer)?;
     let mut inputs = subject.sources.values().map(|source| root.join(&source.path)).chain(options.program.canonicalize());
     if options.output.canonicalize().is_ok_and(|output| inputs.any(|input| input == output)) {
         let what = format!("{}: the report would overwrite the program or its source", options.output.display());

@@ -58,7 +58,7 @@ pub fn record(
     if !sandbox::is_on() {
         return Err(Failure::usage("--swap: a server's test is repeated many times, which needs the sandbox", "see `atomfix doctor`"));
     }
-    let (servers, why) = of(&[subject.own().path.clone()], command, limit, stop, observer)?;
+    let (servers, why) = of(&[subject.own().path.clone()], (command, &Surroundings::default()), limit, stop, observer)?;
     let help = "give a command that starts this very file in the foreground, and then its clients";
     Some(servers).filter(|all| !all.is_empty()).ok_or_else(|| Failure::usage(format!("{}: {why}", program.display()), help))
 }
@@ -75,10 +75,10 @@ pub fn busiest(servers: Vec<Server>, observer: Observer<'_>) -> Result<Vec<OsStr
     best.ok_or_else(|| Failure::usage("no server was recorded", ""))?.arguments
 }
 
-/// The servers among these programs, in the calling thread's surroundings; and what to say if there is none.
+/// The servers among these programs that a command starts, and what to say if there is none.
 pub(crate) fn of(
     programs: &[PathBuf],
-    command: &[OsString],
+    command: (&[OsString], &Surroundings),
     limit: Duration,
     stop: fn() -> bool,
     observer: Observer<'_>,
@@ -131,24 +131,25 @@ fn fault(tap: &Tap, take: &Take, limit: Duration) -> Option<String> {
 fn passing(
     tap: &Tap,
     programs: &[PathBuf],
-    command: &[OsString],
+    (command, surroundings): (&[OsString], &Surroundings),
     limit: Duration,
     stop: fn() -> bool,
 ) -> Result<(Take, Option<Doubt>), Failure> {
-    let Surroundings { folder, variables, .. } = Surroundings::current();
+    let Surroundings { folder, variables, .. } = surroundings;
     let start = Start {
-        folder: std::path::absolute(folder.unwrap_or(".".into())).unwrap_or_default().into_os_string().into_vec(),
+        folder: std::path::absolute(folder.as_deref().unwrap_or(".".as_ref())).unwrap_or_default().into_os_string().into_vec(),
         words: command.iter().map(|word| word.as_bytes().to_vec()).collect(),
         variables: variables.iter().map(|(name, value)| [name.as_bytes(), b"=", value.as_bytes()].concat()).collect(),
     };
     let (begin, mut takes) = (Instant::now(), Vec::new());
     for patience in PATIENCE {
-        let take = recorder::record(tap, programs, &start, patience, &|| stop() || begin.elapsed() > limit).map_err(|error| {
-            Failure::usage(
-                format!("{}: cannot be run: {error}", command.first().cloned().unwrap_or_default().display()),
-                "give a command after `--`",
-            )
-        })?;
+        let take =
+            recorder::record(tap, programs, (&start, surroundings), patience, &|| stop() || begin.elapsed() > limit).map_err(|error| {
+                Failure::usage(
+                    format!("{}: cannot be run: {error}", command.first().cloned().unwrap_or_default().display()),
+                    "give a command after `--`",
+                )
+            })?;
         let is_last = take.recordings.is_empty() || take.status.is_none_or(|status| status.success());
         takes.push((fault(tap, &take, limit), take));
         if is_last {
@@ -183,7 +184,7 @@ fn replayable(
         recording.keeps_time = keeps_time;
         let path = store(&recording)?;
         let arguments = naming(&path);
-        let run = Surroundings::default().enter(|| Runner { arguments: &arguments, ..runner.clone() }.search(&runner.setup().times(1)));
+        let run = Runner { arguments: &arguments, ..runner.clone() }.search(&runner.setup().times(1));
         match (run.as_ref().map(|run| run.found.failures.first()), desk::shown(&arguments)) {
             // A real run need not show heap misuse.
             (Ok(Some(found)), _) if exploration::is_failure(found) && !plain::would_show(found) => return Ok(arguments),

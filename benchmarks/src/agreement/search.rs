@@ -12,6 +12,7 @@ use explorer::strategy::part::{Part, Work};
 use explorer::strategy::subtree::Subtree;
 use explorer::target::process::Program;
 use explorer::target::setup::{MostSteps, Sequel, Setup};
+use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{self, Ending, Limits};
 
 use super::outcome::{self, Words};
@@ -63,7 +64,12 @@ const LIMIT: Duration = Duration::from_secs(180);
 /// # Errors
 /// When it does not start, or was not explored to its end, or does not repeat itself.
 pub fn explore(gated: &Path, argument: &str, spurious: bool, search: Search) -> Result<Explored> {
-    let program = Program { path: gated.to_owned(), name: OsString::from("app"), arguments: vec![argument.into()] };
+    let program = Program {
+        path: gated.to_owned(),
+        name: OsString::from("app"),
+        arguments: vec![argument.into()],
+        surroundings: Surroundings::default(),
+    };
     let config = Config { name: Name::DepthFirst, preemptions: Preemptions::Unlimited, executions: None, seed: 0 };
     let part = Part { work: search.work, subtree: Subtree::default(), steps: u64::MAX };
     let setup = Setup {

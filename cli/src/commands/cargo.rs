@@ -114,12 +114,17 @@ fn run_tests(Test { filter, arguments, suite, selection }: Test, atomfix: &Path,
 
 fn run_replay(Replay { schedule, step_timeout, gdb }: Replay, atomfix: &Path, detail: Detail) -> anyhow::Result<ExitCode> {
     let binary = driver::cargo::rebuild(&schedule, atomfix, &warn)?;
-    let options = driver::replay::Options { schedule, program: Some(binary.path), step_timeout };
-    let replayed = binary.surroundings.enter(|| progress::shown(|observer| driver::cargo::replay(&options, observer)))?;
+    let options = driver::replay::Options {
+        program: Some(binary.path),
+        step_timeout,
+        surroundings: binary.surroundings,
+        ..driver::replay::Options::new(schedule)
+    };
+    let replayed = progress::shown(|observer| driver::cargo::replay(&options, observer))?;
     render::replay::show(&replayed, detail);
     let exit = replay::exit(&replayed)?;
     if gdb {
-        binary.surroundings.enter(|| crate::terminal::debugger::run(&replayed))?;
+        crate::terminal::debugger::run(&replayed)?;
     }
     Ok(exit.into())
 }

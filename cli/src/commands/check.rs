@@ -122,6 +122,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         max_steps: arguments.max_steps,
         spurious: arguments.spurious,
         races: search.races,
+        memory_model: search.memory_model.unwrap_or_default(),
+        max_stall: search.max_stall.unwrap_or_default(),
         outcomes: arguments.outcomes,
         reads_from: arguments.reads_from,
         kept: arguments.kept,
@@ -148,7 +150,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let reports = if options.job.is_some() { Reports::default() } else { reports };
     reports.refuse_unwritable()?;
     interruption::catch()?;
-    let checked = progress::shown(|observer| driver::check::check_with(&options, search.settings(), observer))?;
+    let checked = progress::shown(|observer| driver::check(&options, observer))?;
     render::check::show(&options, &checked, detail);
     if interruption::requested() {
         let schedules = checked.builds.iter().map(|build| build.result.schedules).sum();

@@ -9,9 +9,11 @@ use driver::check::Verdict;
 use driver::fix::Options;
 use driver::load::{Load, Start};
 use driver::report::Format;
-use driver::{Event, Failure, Observer, SearchSettings, servers};
+use driver::{Event, Failure, Observer, servers};
 use report::bugs::Diagnosed;
 use report::suite;
+
+use explorer::target::surroundings::Surroundings;
 
 use super::race_reports::RaceReports;
 use super::shared::{Reports, Search};
@@ -75,28 +77,28 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
-    let named = Options { infer: choices.options(program), output, arguments, schedule, timeout, interrupt, stop };
+    let (infer, surroundings) = (choices.options(program), Surroundings::default());
+    let named = Options { infer, output, arguments, schedule, timeout, settings, surroundings, interrupt, stop };
     race_reports.repair(&named.infer, Some(timeout / 4), detail)?;
-    let named = Options { timeout: timeout.saturating_sub(started.elapsed()), ..named };
-    let wishes = Wishes { tried, patch, wants_program, settings, json: reports.json.clone(), started };
-    let by_load = |start| hotfix(&named, start, &wishes, detail);
-    if swap && let Some(exit) = by_load(Start::ByCommand)? {
+    let mut named = Options { timeout: timeout.saturating_sub(started.elapsed()), ..named };
+    let wishes = Wishes { tried, patch, wants_program, json: reports.json.clone(), started };
+    if swap && let Some(exit) = hotfix(&named, Start::ByCommand, &wishes, detail)? {
         write_reports(&reports, &named.infer.program, exit, started.elapsed())?;
         return Ok(exit.into());
     }
-    let mut named = named.clone();
     if swap {
         let record =
             |observer: Observer<'_>| servers::record(&named.infer.program, &named.arguments, wishes.time_left(timeout), stop, observer);
         named.arguments = progress::shown(|observer| servers::busiest(record(observer)?, observer)).map_err(interruption::explain)?;
     }
     let options = progress::shown(|observer| named.host(observer))?;
-    let exit = driver::fix::as_its_test(&options, &progress::warn, || match if swap { None } else { by_load(Start::Direct)? } {
-        Some(exit) => Ok(exit),
-        None => {
-            let timeout = wishes.time_left(timeout);
-            repair(Options { timeout, ..named }, &Options { timeout, ..options.clone() }, wishes.clone(), detail)
+    let exit = driver::fix::as_its_test(&options, &progress::warn, |surroundings| {
+        let named = Options { surroundings: surroundings.clone(), ..named };
+        if !swap && let Some(exit) = hotfix(&named, Start::Direct, &wishes, detail)? {
+            return Ok(exit);
         }
+        let timeout = wishes.time_left(timeout);
+        repair(Options { timeout, ..named }, &Options { timeout, surroundings, ..options.clone() }, wishes, detail)
     })??;
     let exit = exit.unless(servers::doubt_after_repair(&options.arguments).as_deref());
     write_reports(&reports, &options.infer.program, exit, started.elapsed())?;
@@ -114,19 +116,17 @@ fn write_reports(reports: &Reports, program: &Path, exit: Exit, time: Duration) 
     let mut written = reports.junit.iter().try_for_each(|path| driver::write(path, junit().as_bytes()));
     for (output, format) in [(&reports.sarif, Format::Sarif), (&reports.html, Format::Html)] {
         let Some(output) = output.clone() else { continue };
-        let options = driver::report::Options { program: program.to_owned(), format, output };
+        let options = driver::report::Options { program: program.to_owned(), format, output, collisions: None };
         written = written.and(driver::report(&options, &progress::warn).map(drop));
     }
     written
 }
 
 /// What the user wants of the repair.
-#[derive(Clone)]
 struct Wishes {
     tried: Option<PathBuf>,
     patch: Option<PathBuf>,
     wants_program: bool,
-    settings: SearchSettings,
     json: Option<PathBuf>,
     started: Instant,
 }
@@ -139,7 +139,7 @@ impl Wishes {
 
 /// Repairs a stress load. `None` if the test is no such load.
 fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> anyhow::Result<Option<Exit>> {
-    let Some(mut load) = step(detail, |observer| Load::recognize(options, start, wishes.settings, observer))? else { return Ok(None) };
+    let Some(mut load) = step(detail, |observer| Load::recognize(options, start, observer))? else { return Ok(None) };
     // A patch alone needs no passing run and no host with bitcode to be explored.
     if !wishes.wants_program && step(detail, |observer| load.is_short(observer))? {
         return Ok(None);
@@ -193,14 +193,13 @@ fn is_shown(event: &Event<'_>, detail: Detail) -> bool {
 
 /// `named` has the program or library that the user named, and `options` the program that runs.
 fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail) -> anyhow::Result<Exit> {
-    let (Wishes { tried, patch, wants_program, settings, json, .. }, timeout) = (wishes, named.timeout);
+    let (Wishes { tried, patch, wants_program, json, .. }, timeout) = (wishes, named.timeout);
     if let Some(file) = tried {
-        let judged =
-            progress::shown(|observer| driver::patch::try_patch(options, settings, &file, observer)).map_err(interruption::explain)?;
+        let judged = progress::shown(|observer| driver::patch::try_patch(options, &file, observer)).map_err(interruption::explain)?;
         return show_tried(options, &file, &judged, json.as_deref());
     }
     if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
-        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch_with(options, settings, patch, observer));
+        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch(options, patch, observer));
         let diagnosed = diagnosed.map_err(interruption::explain)?;
         write_json(json.as_deref(), || render::bugs::diagnosed(options, &diagnosed))?;
         let exit = match show_patch(patch, diagnosed, detail) {
@@ -215,8 +214,7 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
         named.timeout /= 2;
     }
     let is_shown = |event: &Event<'_>| is_shown(event, detail);
-    let fixed =
-        progress::shown(|observer| driver::fix::fix_with(&named, settings, &|event| Some(event).filter(is_shown).map_or((), observer)));
+    let fixed = progress::shown(|observer| driver::fix(&named, &|event| Some(event).filter(is_shown).map_or((), observer)));
     let fixed = fixed.map_err(interruption::explain)?;
     let plan = driver::infer::plan_in(&options.output)?;
     render::fix::show(options, &fixed, &plan, &driver::harden::limits(&named.infer.program, &plan, None)?, detail);
@@ -228,7 +226,7 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
     if !interruption::requested() {
         progress::shown(|observer| driver::patch::remember(options, &fixed, observer));
         let left = timeout.saturating_sub(started.elapsed());
-        is_patched = patch.map(|patch| write_patch(options, settings, &patch, left, detail)).transpose()?;
+        is_patched = patch.map(|patch| write_patch(options, &patch, left, detail)).transpose()?;
     }
     write_json(json.as_deref(), || render::bugs::diagnosed(options, &driver::patch::diagnosed(&options.infer.program)))?;
     Ok(match () {
@@ -241,10 +239,8 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
     })
 }
 
-fn write_patch(options: &Options, settings: SearchSettings, output: &Path, timeout: Duration, detail: Detail) -> anyhow::Result<bool> {
-    let mut patching = driver::patch::Options::new(&options.infer.program, output);
-    (patching.stop, patching.timeout) = (options.stop, Some(timeout));
-    (patching.memory_model, patching.settings) = (settings.memory_model, Some(settings));
+fn write_patch(options: &Options, output: &Path, timeout: Duration, detail: Detail) -> anyhow::Result<bool> {
+    let patching = driver::patch::Options::after(options, output, timeout);
     let diagnosed = progress::shown(|observer| driver::patch(&patching, observer)).map_err(interruption::explain)?;
     println!();
     Ok(show_patch(output, diagnosed, detail))

@@ -70,7 +70,13 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let output = arguments.output.unwrap_or_default();
     let interrupt = arguments.measure.then(interruption::catch).transpose()?;
     let measure = interrupt.map(|interrupt| Workload { arguments: arguments.workload, swap: arguments.swap, interrupt });
-    let options = Options { infer: arguments.choices.options(arguments.program), output, plan: arguments.plan, measure };
+    let options = Options {
+        infer: arguments.choices.options(arguments.program),
+        output,
+        plan: arguments.plan,
+        measure,
+        tries: !arguments.stored.no_experiments,
+    };
     if options.plan.is_none() {
         arguments.races.repair(&options.infer, (!arguments.stored.no_experiments).then_some(OVERLAPPING), detail)?;
         arguments.stored.repair(&options.infer)?;
@@ -78,16 +84,13 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if arguments.require_unchanged {
         driver::infer::refuse_changed(&options.infer)?;
     }
-    let (hardened, tried) = progress::shown(|observer| match arguments.stored.no_experiments {
-        true => driver::harden(&options, observer).map(|hardened| (hardened, None)),
-        false => driver::harden::harden_and_try(&options, observer),
-    })
-    .map_err(interruption::explain)?;
+    let hardened = progress::shown(|observer| driver::harden(&options, observer)).map_err(interruption::explain)?;
+    let tried = hardened.tried.as_ref();
     let (wanted, options) = (options.output, Options { output: hardened.path.clone(), ..options });
     let plan = driver::infer::plan_in(&options.output)?;
-    let limits = driver::harden::limits(&options.infer.program, &plan, tried.as_ref())?;
-    arguments.json.write(|| render::json::hardened(&options, &hardened, tried.as_ref(), &plan, &limits))?;
-    render::harden::show(&options, &hardened, tried.as_ref(), &plan, &limits, detail);
+    let limits = driver::harden::limits(&options.infer.program, &plan, tried)?;
+    arguments.json.write(|| render::json::hardened(&options, &hardened, &plan, &limits))?;
+    render::harden::show(&options, &hardened, &plan, &limits, detail);
     if tried.is_some_and(|tried| tried.ending == Ending::Failed) {
         eprintln!(
             "atomfix: {} was not written, since the hardened file fails its test\n  \

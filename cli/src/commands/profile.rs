@@ -89,6 +89,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         directed: arguments.directed,
         fuzzing: None,
         swap: arguments.swap,
+        forces: !arguments.no_experiments,
         paper: arguments.paper,
         correlation: arguments.correlation.thresholds(),
         interrupt: interruption::catch()?,
@@ -99,7 +100,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
             return driver::profile(&options, observer).map(|profiled| (profiled, Done::default()));
         }
         let observer = &|event: Event<'_>| Some(event).filter(is_shown).map_or((), observer);
-        let (profiled, forced, served) = driver::fix::profile_with_clients(&options, arguments.explore, interruption::requested, observer)?;
+        let (mut profiled, served) = driver::fix::profile_with_clients(&options, arguments.explore, interruption::requested, observer)?;
         let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
         let begin = Instant::now();
         let recorded = driver::fix::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
@@ -107,6 +108,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         let time = arguments.explore.saturating_add(arguments.explore.saturating_sub(begin.elapsed()));
         let overlapped = or_warn(driver::fix::overlap_calls(&options, &profiled, time, interruption::requested, observer), observer);
         let (experiments, recorded) = (or_warn(experiments, observer), served.or(or_warn(recorded, observer)));
+        let forced = profiled.forced.take();
         Ok((profiled, Done { overlapped, experiments, forced, recorded, skipped: options.why_no_experiments().filter(|_| !options.paper) }))
     })
     .map_err(interruption::explain)?;

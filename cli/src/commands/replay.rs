@@ -43,12 +43,12 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
-    let options = Options { schedule: arguments.schedule, program: arguments.program, step_timeout: arguments.step_timeout };
+    let (step_timeout, memory_model) = (arguments.step_timeout, arguments.memory_model.unwrap_or_default());
+    let options = Options { program: arguments.program, step_timeout, memory_model, ..Options::new(arguments.schedule) };
     if arguments.emit_test {
         return emit_test(&options);
     }
-    let settings = arguments.memory_model.unwrap_or_default().into();
-    let replayed = progress::shown(|observer| driver::replay::replay_with(&options, settings, observer))?;
+    let replayed = progress::shown(|observer| driver::replay(&options, observer))?;
     render::replay::show(&replayed, detail);
     let exit = exit(&replayed)?;
     if arguments.gdb {

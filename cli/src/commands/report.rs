@@ -64,11 +64,8 @@ pub(crate) fn run(Arguments { program, output, format, race_report }: Arguments,
         }
     }
     if let Some(output) = output {
-        let options = Options { program, format, output };
-        let reported = progress::shown(|observer| match &collisions {
-            Some(collisions) => report::report_with(&options, collisions, observer),
-            None => driver::report(&options, observer),
-        });
+        let options = Options { program, format, output, collisions };
+        let reported = progress::shown(|observer| driver::report(&options, observer));
         render::report::show(&options, &reported?, detail);
     }
     Ok(Exit::Clean.into())

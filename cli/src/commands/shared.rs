@@ -32,20 +32,24 @@ pub(super) struct Search {
     pub(super) races: bool,
     /// Let atomic loads return the last store (sc), or any that C11 allows (c11) [default: sc, plus a short c11 search if the program uses weaker orders]
     #[arg(help_heading = "What to check", long, value_name = "MODEL", value_parser = options::memory_model)]
-    memory_model: Option<MemoryModel>,
+    pub(super) memory_model: Option<MemoryModel>,
     /// Stall a thread for at most this long, so that another's sleep or timeout ends first [default: 10]
     #[arg(help_heading = "What to check", long, value_name = "SECONDS|none", value_parser = max_stall)]
-    max_stall: Option<MaxStall>,
+    pub(super) max_stall: Option<MaxStall>,
 }
 
 impl Search {
-    /// For `check` and `fix`.
+    /// For `fix`.
     pub(super) fn settings(&self) -> SearchSettings {
-        let mut settings = SearchSettings::from(self.memory_model.unwrap_or_default());
-        (settings.seed, settings.max_schedules, settings.races) = (self.seed, self.max_schedules, self.races);
-        (settings.step_timeout, settings.jobs) = (Some(self.step_timeout), self.jobs.map(usize::from));
-        settings.max_stall = self.max_stall.unwrap_or_default();
-        settings
+        SearchSettings {
+            memory_model: self.memory_model.unwrap_or_default(),
+            seed: self.seed,
+            max_schedules: self.max_schedules,
+            max_stall: self.max_stall.unwrap_or_default(),
+            races: self.races,
+            step_timeout: Some(self.step_timeout),
+            jobs: self.jobs.map(usize::from),
+        }
     }
 
     /// For `test` and `api`. An option that was not given keeps its value.

@@ -167,7 +167,7 @@ fn fix(tested: &Tested, options: &Options) -> anyhow::Result<()> {
     let atomfix = std::env::current_exe().context("--fix: cannot find atomfix")?;
     let (tests, mut patches): (BTreeSet<usize>, _) = (tested.bugs.iter().map(|bug| bug.tests[0]).collect(), Vec::new());
     for outcome in tests.into_iter().map(|test| &tested.outcomes[test]).take_while(|_| !interruption::requested()) {
-        let Some(fix) = outcome.fix_with(&atomfix, options) else { continue };
+        let Some(fix) = outcome.fix(&atomfix, options) else { continue };
         patches.push((outcome, run_fix(&outcome.name, fix)?));
     }
     render::test::show_patches(&patches);

@@ -2,7 +2,7 @@
 
 pub(crate) mod package;
 
-use driver::harden::{Hardened, Options, Tried, profiled_arguments};
+use driver::harden::{Hardened, Options, profiled_arguments};
 use driver::infer::repaired_failures;
 use driver::wording::{counted, pasted, readable};
 use model::plan::Plan;
@@ -12,11 +12,11 @@ use super::paths::relative;
 use super::{Detail, hardened_run, infer};
 
 /// Prints what was inferred and injected.
-pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>, plan: &Plan, limits: &Limits, detail: Detail) {
+pub(crate) fn show(options: &Options, hardened: &Hardened, plan: &Plan, limits: &Limits, detail: Detail) {
     if let Some(inferred) = &hardened.inferred {
         infer::show_unrepaired(&options.infer);
         let mut failures = repaired_failures(&options.infer.program, inferred);
-        if tried.is_some_and(|tried| hardened_run::puts_repairs_in_doubt(tried, plan)) {
+        if hardened.tried.as_ref().is_some_and(|tried| hardened_run::puts_repairs_in_doubt(tried, plan)) {
             failures.drain(..).for_each(|failure| println!("not confirmed by a run of the file (see below): {failure}"));
         }
         print!("{}", infer::summary(&failures, inferred, plan, limits, detail));
@@ -49,7 +49,7 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, tried: Option<&Tried>
     let (locks, operations) = (counted(enabled, "lock"), counted(hardened.operations, "operation"));
     println!("{}: {locks}, {operations} injected", options.output.display());
     println!("certificate {}: {}", hardened.certificate_hash, hardened.certificate_path.display());
-    tried.into_iter().flat_map(|tried| hardened_run::lines(tried, plan)).for_each(|line| println!("{line}"));
+    hardened.tried.iter().flat_map(|tried| hardened_run::lines(tried, plan)).for_each(|line| println!("{line}"));
     for library in &hardened.unhardened {
         println!("note: harden each library separately: atomfix harden {} -o OUT", relative(&pasted(library)));
     }

@@ -37,7 +37,7 @@ pub(crate) fn run(replayed: &Replayed) -> Result<(), Failure> {
         command.arg("--args").arg(&replayed.process.path).args(&replayed.process.arguments);
         command
     };
-    match debug(&replayed.debug, command) {
+    match debug(&replayed.debug, replayed.process.surroundings.clone(), command) {
         Ok(_) => Ok(()),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             Err(Failure::toolchain("gdb: not found", "install it: sudo apt-get install -y gdb"))

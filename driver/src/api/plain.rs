@@ -69,22 +69,20 @@ pub(super) fn confirm(options: &Options, prepared: &Prepared, cause: &Cause, tes
     let Test { source, subject } = test;
     // After Ctrl-C the findings so far still get their reports.
     let limits = Limits { whole: Some(MOST_TIME), step: options.suite.step_timeout, stop: || false };
-    let runner = Runner::build(subject, Build::Original, &[], limits, &|_| ())?;
-    let checked = surroundings(api, scratch.path()).enter(|| {
-        let mut seen = Observations::new(Goal::PlainTest, setup(&options.suite), options.suite.memory_model);
-        let mut last = runner.clone();
-        let explored = search::drive(&mut seen, runner.budget(), limits.stop, |stage| {
-            last.setup = stage.setup.clone();
-            last.run()
-        })?;
-        if !exploration::fails(&explored) {
-            return Err(Failure::internal(format!("{title}, but the standalone test {} does not reproduce that", source.display())));
-        }
-        let (name, sources) = (last.setup.strategy.name.to_string(), runner.sources());
-        let concluded = conclusion::conclude_in(&conclusion::schedules(&last)?, &last, name, &explored, &sources);
-        let (checked, stored) = described(&last, concluded, explored, &sources);
-        stored.map(|()| checked)
+    let runner = Runner::build(subject, Build::Original, &[], limits, &|_| ())?.inside(surroundings(api, scratch.path()));
+    let mut seen = Observations::new(Goal::PlainTest, setup(&options.suite), options.suite.memory_model);
+    let mut last = runner.clone();
+    let explored = search::drive(&mut seen, runner.budget(), limits.stop, |stage| {
+        last.setup = stage.setup.clone();
+        last.run()
     })?;
+    if !exploration::fails(&explored) {
+        return Err(Failure::internal(format!("{title}, but the standalone test {} does not reproduce that", source.display())));
+    }
+    let (name, sources) = (last.setup.strategy.name.to_string(), runner.sources());
+    let concluded = conclusion::conclude_in(&conclusion::schedules(&last)?, &last, name, &explored, &sources);
+    let (checked, stored) = described(&last, concluded, explored, &sources);
+    stored?;
     let mark = if kind == FailureKind::OutputMismatch { "not-atomic" } else { "not-concurrent" };
     let is_concurrent = finding.scenario.threads.len() > usize::from(kind != FailureKind::OutputMismatch);
     let rule = format!("\"{}\" = \"{}\"", suspects.join("|"), if is_concurrent { mark } else { "skip" });

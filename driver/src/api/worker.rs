@@ -138,7 +138,7 @@ impl<'a> Worker<'a> {
         let name = if mode == Mode::Concurrent { Name::Pos } else { Name::DepthFirst };
         let setup = Setup::new(name, seed, setup(self.options).habits()).times(1).cut_at(MOST_STEPS).unsimplified();
         let setup = Setup { driver: Driver::Restore, ..setup };
-        Ok(self.in_new_folder(self.slots.len(), || watch::records(self.program, &setup, self.limits()))?.1)
+        Ok(self.in_new_folder(self.slots.len(), |program| watch::records(program, &setup, self.limits()))?.1)
     }
 
     fn request(&self, plan: &Plan, mode: Mode<'_>) -> std::io::Result<()> {
@@ -154,7 +154,7 @@ impl<'a> Worker<'a> {
         Setup { races: self.races, ..setup(self.options) }
     }
 
-    fn in_new_folder<T>(&self, slot: usize, start: impl FnOnce() -> std::io::Result<T>) -> std::io::Result<T> {
+    fn in_new_folder<T>(&self, slot: usize, start: impl FnOnce(&Program) -> std::io::Result<T>) -> std::io::Result<T> {
         let folder = self.scratch.path().join(format!("work-{slot}"));
         // It is new to the first process.
         let _ = std::fs::remove_dir_all(&folder);
@@ -163,7 +163,7 @@ impl<'a> Worker<'a> {
         let mut surroundings = surroundings(self.api, &folder).keeping(&page);
         surroundings.variables.push((PAGE_VARIABLE.into(), page.into()));
         surroundings.sites.clone_from(&self.sites);
-        surroundings.enter(start)
+        start(&Program { surroundings, ..self.program.clone() })
     }
 
     fn search(&mut self, slot: usize, setup: Setup) -> std::io::Result<Explored> {
@@ -176,7 +176,7 @@ impl<'a> Worker<'a> {
                 Some((watched.with(&Setup { shared, threads, ..setup.clone() }, limits)?, threads, searches))
             },
         );
-        let start = || self.in_new_folder(slot, || Watched::start(self.program, Orders::First(&setup), limits));
+        let start = || self.in_new_folder(slot, |program| Watched::start(program, Orders::First(&setup), limits));
         let (mut watched, threads, searches) = resumed.map_or_else(|| start().map(|watched| (watched, 0, 0)), Ok)?;
         let mut pause = Pause::default();
         let explored = loop {

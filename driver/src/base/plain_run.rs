@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
-use explorer::target::surroundings::{Surroundings, observe};
+use explorer::target::surroundings::Surroundings;
+use sandbox::Findings;
 use sandbox::digest::Lines;
 
 use super::{child, starts, stdin};
@@ -24,10 +25,18 @@ pub(crate) const FAILS_OUTSIDE: &str = "the plain run that wrote its files faile
 #[derive(Clone, Debug)]
 pub(crate) struct PlainRun {
     program: PathBuf,
-    /// The file that runs under its name; empty if the arguments are a whole command.
-    file: PathBuf,
+    start: Start,
     arguments: Vec<OsString>,
     surroundings: Surroundings,
+}
+
+/// What is started.
+#[derive(Clone, Debug)]
+enum Start {
+    /// This file, under the program's name.
+    File(PathBuf),
+    /// The arguments, which are a whole command.
+    Command,
 }
 
 /// What came of [`PlainRun::leave_files`].
@@ -62,19 +71,24 @@ impl Left {
 }
 
 impl PlainRun {
-    /// In the calling thread's surroundings.
-    pub(crate) fn new(program: &Path, arguments: &[OsString]) -> Self {
-        Self { program: program.to_owned(), file: program.to_owned(), arguments: arguments.to_vec(), surroundings: Surroundings::current() }
+    pub(crate) fn new(program: &Path, arguments: &[OsString], surroundings: &Surroundings) -> Self {
+        let start = Start::File(program.to_owned());
+        Self { program: program.to_owned(), start, arguments: arguments.to_vec(), surroundings: surroundings.clone() }
     }
 
     /// The same for a command, whose program is looked for as by a shell.
-    pub(crate) fn of_command(words: &[OsString]) -> Self {
-        Self { file: PathBuf::new(), ..Self::new(words.first().map_or(Path::new(""), Path::new), words) }
+    pub(crate) fn of_command(words: &[OsString], surroundings: &Surroundings) -> Self {
+        Self { start: Start::Command, ..Self::new(words.first().map_or(Path::new(""), Path::new), words, surroundings) }
     }
 
     /// The same with another build of the program.
     pub(crate) fn by(self, file: &Path) -> Self {
-        Self { file: file.to_owned(), ..self }
+        Self { start: Start::File(file.to_owned()), ..self }
+    }
+
+    /// [`Self::status`], and what it has done in the sandbox.
+    fn observed(&self, limit: Duration, stop: fn() -> bool) -> (Option<ExitStatus>, Findings) {
+        self.surroundings.observe(|surroundings| Self { surroundings, ..self.clone() }.status(limit, stop))
     }
 
     /// `None` if it did not start, or did not end in time.
@@ -97,18 +111,19 @@ impl PlainRun {
         if starts::recording(&self.arguments).is_some() {
             return None;
         }
-        let is_command = self.file.as_os_str().is_empty() || capture::find::is_library(&self.program);
-        let (mut command, name, arguments) = match self.arguments.split_first().filter(|_| is_command) {
-            Some((host, arguments)) => (Command::new(host), host.as_os_str(), arguments),
-            None => (Command::new(std::path::absolute(&self.file).ok()?), self.program.as_os_str(), &self.arguments[..]),
+        let (mut command, name, arguments) = match &self.start {
+            Start::File(file) if self.arguments.is_empty() || !capture::find::is_library(&self.program) => {
+                (Command::new(std::path::absolute(file).ok()?), self.program.as_os_str(), &self.arguments[..])
+            }
+            _ => self.arguments.split_first().map(|(host, arguments)| (Command::new(host), host.as_os_str(), arguments))?,
         };
-        command.arg0(name).args(arguments).stdin(self.surroundings.enter(stdin::for_run).ok()?);
+        command.arg0(name).args(arguments).stdin(stdin::for_run(&self.surroundings).ok()?);
         Some(command)
     }
 
     /// Whether it changes a file in the sandbox, within `limit`.
     pub(crate) fn writes_files(&self, limit: Duration, stop: fn() -> bool) -> bool {
-        sandbox::is_on() && !stop() && !capture::find::is_generated(&self.program) && observe(|| self.status(limit, stop)).1.leaves_files
+        sandbox::is_on() && !stop() && !capture::find::is_generated(&self.program) && self.observed(limit, stop).1.leaves_files
     }
 
     /// Runs it outside the sandbox, if it ends within `limit` inside, and does not fail there for lack of a service.
@@ -116,7 +131,7 @@ impl PlainRun {
         if !self.may_be_real() || stop() {
             return Left::Undue;
         }
-        let (inside, found) = observe(|| self.status(limit, stop));
+        let (inside, found) = self.observed(limit, stop);
         match inside.map(|status| status.success()) {
             None if !stop() => Left::Nothing,
             Some(passes) if passes || found.withheld.is_none() => self.for_real(passes, PATIENCE.max(limit.saturating_mul(2)), &stop),

@@ -5,14 +5,15 @@
 use std::os::unix::fs::FileTypeExt;
 use std::process::Stdio;
 
-use explorer::target::process::input_file;
+use explorer::target::surroundings::Surroundings;
 
 use super::error::Failure;
 
 /// The input of one run.
-pub(crate) fn for_run() -> Result<Stdio, Failure> {
-    let file =
-        input_file().map_err(|error| Failure::usage(format!("standard input: cannot reopen: {error}"), "redirect from a readable file"))?;
+pub(crate) fn for_run(surroundings: &Surroundings) -> Result<Stdio, Failure> {
+    let file = surroundings
+        .input_file()
+        .map_err(|error| Failure::usage(format!("standard input: cannot reopen: {error}"), "redirect from a readable file"))?;
     Ok(file.map_or_else(Stdio::null, Stdio::from))
 }
 

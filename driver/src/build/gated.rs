@@ -13,6 +13,7 @@ use std::sync::atomic::AtomicU64;
 use capture::CaptureError;
 use capture::find::record_of;
 use explorer::target::process::Program as Process;
+use explorer::target::surroundings::Surroundings;
 use model::ids::{LockId, fnv1a, fnv1a_from};
 use model::pass::Hooks;
 use model::plan::{LISTING_SCHEMA, Lock, Plan};
@@ -192,11 +193,11 @@ impl Subject {
         Ok(Gated { path, identity, build, unseen, schedules: Arc::default() })
     }
 
-    /// A gated build as a process to start.
+    /// A gated build as a process to start, in the default surroundings.
     pub(crate) fn process(&self, gated: &Gated, arguments: &[OsString]) -> Process {
         let host = arguments.split_first().filter(|_| self.has_own_host).map(|(host, arguments)| (host.as_os_str(), arguments));
         let (name, arguments) = host.unwrap_or((self.name(gated.build).as_os_str(), arguments));
-        Process { path: gated.path.clone(), name: name.to_owned(), arguments: arguments.to_vec() }
+        Process { path: gated.path.clone(), name: name.to_owned(), arguments: arguments.to_vec(), surroundings: Surroundings::default() }
     }
 }
 

@@ -14,7 +14,6 @@ use super::runner::Run;
 use super::workspace::{self, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
-use crate::base::settings::SearchSettings;
 use crate::replay::{self, Refusal, Replayed};
 
 /// The result of [`build`].
@@ -69,9 +68,9 @@ pub fn rebuild(schedule: &Path, atomfix: &Path, observer: Observer<'_>) -> Resul
     binary.ok_or_else(|| Failure::usage(format!("{name}: cargo no longer builds {program}"), "run `cargo atomfix test` again"))
 }
 
-/// As [`replay::replay`], for the binary that [`rebuild`] returns and within its surroundings. Its advice names cargo's commands.
+/// As [`replay::replay`], for the binary that [`rebuild`] returns, with its surroundings in the options. Its advice names cargo's commands.
 pub fn replay(options: &replay::Options, observer: Observer<'_>) -> Result<Replayed, Failure> {
-    replay::attempt(options, SearchSettings::default(), observer).map_err(|refusal| match refusal {
+    replay::attempt(options, observer).map_err(|refusal| match refusal {
         Refusal::Schedule(failure) => test_again(failure),
         Refusal::Other(failure) => failure,
     })

@@ -11,7 +11,6 @@ use std::time::Instant;
 use explorer::parts::campaign::{Campaign, Shard, WHOLE};
 use explorer::parts::total::{class, total};
 use explorer::target::pool::Workers;
-use explorer::target::process::input_file;
 use explorer::target::setup::End;
 use explorer::target::watch::{Explored, Progress};
 use model::report::Coverage;
@@ -48,7 +47,7 @@ pub(super) fn run(runner: &Runner<'_>, options: &Options, cluster: &Cluster) -> 
     let mut array = Array::open(cluster, place, cpus, runner.observer, runner.limits.stop)?;
     let (_claim, jobs) = (claim(&array.folder).map_err(|error| unwritable(&root, &error))?, array.jobs.clone());
     let due = unfinished(runner, &jobs)?;
-    prepare(&mut array, &due).map_err(|error| unwritable(&root, &error))?;
+    prepare(runner, &mut array, &due).map_err(|error| unwritable(&root, &error))?;
     let ran = array.run(due, || look(runner, options, &array));
     let has_begun = array.started() > 0;
     let (mut explored, left) = merge(runner, &jobs, Workers(cpus))?;
@@ -79,10 +78,10 @@ fn claim(folder: &Path) -> io::Result<File> {
 }
 
 /// Removes the results of an earlier search, and gives the jobs our standard input.
-fn prepare(array: &mut Array<'_>, due: &[&Job]) -> io::Result<()> {
+fn prepare(runner: &Runner<'_>, array: &mut Array<'_>, due: &[&Job]) -> io::Result<()> {
     due.iter().map(|job| job.file("result")).filter(|stale| stale.exists()).try_for_each(fs::remove_file)?;
 
-    if let Some(mut file) = input_file()? {
+    if let Some(mut file) = runner.surroundings.input_file()? {
         array.stdin = array.folder.join("stdin");
         io::copy(&mut file, &mut File::create(&array.stdin)?)?;
     }
@@ -122,7 +121,7 @@ fn merge(runner: &Runner<'_>, jobs: &[Job], workers: Workers) -> Result<(Explore
     let shards: Vec<Explored> = jobs.iter().filter_map(|job| so_far(runner, job)).collect();
     let mut sum = total(shards.iter());
     if left.is_empty() {
-        let campaign = parts::merge(&jobs.iter().map(Job::checkpoint).collect::<Vec<_>>(), &runner.gated)?;
+        let campaign = parts::merge(&jobs.iter().map(Job::checkpoint).collect::<Vec<_>>(), runner)?;
         parts::explored_besides(&campaign).into_iter().for_each(|why| (runner.observer)(Event::Warning(why)));
         let mut merged = parts::finish(runner, campaign, &Parts { workers, shard: WHOLE, checkpoint: None })?.explored;
         // A merge that starts over may be stopped before it finds again what the shards found.

@@ -35,6 +35,6 @@ pub use marking::Heuristic;
 pub use options::{Cluster, Guide, Job, Options, STEP_TIMEOUT};
 pub use precautions::rests_on_precautions;
 pub use prediction::{Method, Prediction, Units};
-pub use stage::{Checked, check, check_with};
+pub use stage::{Checked, check};
 pub use summary::CheckedBuild;
 pub use verdict::Verdict;

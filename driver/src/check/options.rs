@@ -58,6 +58,10 @@ pub struct Options {
     pub spurious: bool,
     /// Whether data races are failures.
     pub races: bool,
+    /// The stores that an atomic load may return.
+    pub memory_model: MemoryModel,
+    /// For how long a thread may be stalled, so that a timer ends first.
+    pub max_stall: MaxStall,
     /// Whether to collect the distinct outputs of passing executions.
     pub outcomes: bool,
     /// Whether to count reads-from equivalence classes.
@@ -115,16 +119,10 @@ pub struct Job {
 
 impl Options {
     /// A build with the limits and the machine that all searches of `check` share.
-    pub(super) fn runner<'a>(
-        &'a self,
-        subject: Arc<Subject>,
-        build: Build,
-        max_stall: MaxStall,
-        observer: Observer<'a>,
-    ) -> Result<Runner<'a>, Failure> {
+    pub(super) fn runner<'a>(&'a self, subject: Arc<Subject>, build: Build, observer: Observer<'a>) -> Result<Runner<'a>, Failure> {
         let limits = Limits { whole: self.timeout, step: self.step_timeout, stop: self.stop };
         let steps = self.max_steps.map_or(MostSteps::AsMeasured, MostSteps::Number);
-        let setup = Setup { steps, spurious: self.spurious, ..Setup::new(Name::Portfolio, self.seed, Machine::from(max_stall)) };
+        let setup = Setup { steps, spurious: self.spurious, ..Setup::new(Name::Portfolio, self.seed, Machine::from(self.max_stall)) };
         Ok(Runner::build(subject, build, &self.arguments, limits, observer)?.asking(setup))
     }
 
@@ -145,9 +143,9 @@ impl Options {
         }
     }
 
-    pub(super) fn refuse_what_needs_sequential_consistency(&self, model: MemoryModel) -> Result<(), Failure> {
+    pub(super) fn refuse_what_needs_sequential_consistency(&self) -> Result<(), Failure> {
         let what = self.prediction.as_ref().map(|prediction| prediction.method.name()).or(self.reads_from.then_some("--reads-from"));
-        let Some(what) = what.filter(|_| model == MemoryModel::C11) else { return Ok(()) };
+        let Some(what) = what.filter(|_| self.memory_model == MemoryModel::C11) else { return Ok(()) };
         Err(Failure::usage(format!("--memory-model c11: {what} assumes sequential consistency"), "leave out one of the two"))
     }
 
@@ -169,6 +167,8 @@ impl Options {
             max_steps: None,
             spurious: false,
             races: false,
+            memory_model: MemoryModel::Auto,
+            max_stall: MaxStall::default(),
             outcomes: false,
             reads_from: false,
             kept: false,

@@ -9,7 +9,6 @@ use explorer::parts::task::{Division, division};
 use explorer::parts::total::total;
 use explorer::strategy::config::Name;
 use explorer::target::pool::{self, Workers};
-use explorer::target::process::input_file;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Explored;
 
@@ -17,7 +16,6 @@ use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::base::input;
 use crate::base::wording::counted;
-use crate::build::gated::Gated;
 use crate::build::runtime::Runtime;
 use crate::check::exploration;
 use crate::check::runner::Runner;
@@ -62,7 +60,7 @@ pub(crate) fn run(runner: &Runner<'_>, parts: &Parts) -> Result<Joined, Failure>
 /// The campaign in the checkpoint, or a new one.
 pub(super) fn resume(runner: &Runner<'_>, parts: &Parts) -> Result<Campaign, Failure> {
     let explores = Explores {
-        build: identity(&runner.gated),
+        build: identity(runner),
         arguments: runner.arguments.iter().map(|argument| argument.to_string_lossy().into_owned()).collect(),
         setup: runner.setup(),
     };
@@ -74,11 +72,11 @@ pub(super) fn resume(runner: &Runner<'_>, parts: &Parts) -> Result<Campaign, Fai
 }
 
 /// Joins the files of all shards.
-pub(crate) fn merge(paths: &[PathBuf], gated: &Gated) -> Result<Campaign, Failure> {
+pub(crate) fn merge(paths: &[PathBuf], runner: &Runner<'_>) -> Result<Campaign, Failure> {
     let shards = paths.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
     let first = shards.first().ok_or_else(|| Failure::usage("there is no checkpoint to merge", "name one for each shard"))?.subject();
     let (explores, is_one_release) =
-        (Explores { build: identity(gated), ..first.clone() }, shards.iter().all(|shard| shard.subject().build == first.build));
+        (Explores { build: identity(runner), ..first.clone() }, shards.iter().all(|shard| shard.subject().build == first.build));
     for (path, shard) in paths.iter().zip(&shards) {
         check(shard, &explores, shard.shard()).map_err(|error| unusable(path, &error))?;
     }
@@ -136,7 +134,7 @@ pub(crate) fn finish(runner: &Runner<'_>, mut campaign: Campaign, parts: &Parts)
     };
     let mut show = |progress| (runner.observer)(Event::Exploring { program: &name, progress });
     let mut explored = pool::run(&process, &mut campaign, parts.workers, runner.limits, &mut show, &mut save);
-    if let Some(explored) = explored.as_mut().ok().filter(|_| campaign.subject().build != identity(&runner.gated)) {
+    if let Some(explored) = explored.as_mut().ok().filter(|_| campaign.subject().build != identity(runner)) {
         explored.found.upgrade();
         explored.found.remarks.push("another release of atomfix finished this search; remove the checkpoint to search again".to_owned());
     }
@@ -172,11 +170,11 @@ pub(crate) fn is_whole(name: Name) -> bool {
 }
 
 /// What a checkpoint is of, besides options and arguments: the build, the gate and the standard input.
-fn identity(gated: &Gated) -> String {
+fn identity(runner: &Runner<'_>) -> String {
     // Input that cannot be opened is reported when the program is started.
     let hash = |file| Some(format!(" {}", blake3::Hasher::new().update_reader(file).ok()?.finalize()));
-    let input = input_file().ok().flatten().and_then(hash).unwrap_or_default();
-    format!("{} {}{input}", gated.identity, Runtime::Gate.hash())
+    let input = runner.surroundings.input_file().ok().flatten().and_then(hash).unwrap_or_default();
+    format!("{} {}{input}", runner.gated.identity, Runtime::Gate.hash())
 }
 
 fn without_gate(identity: &str) -> Vec<&str> {

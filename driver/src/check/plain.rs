@@ -6,7 +6,6 @@ use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SAME_FILES,
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::{Feature, Habits, Request};
 use explorer::target::setup::{End, Setup};
-use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
 use model::report::FailureKind::{BadFree, DataRace, DoubleFree, Misuse, StepLimit, UseAfterFree};
 
@@ -75,10 +74,10 @@ pub(crate) fn fail_twice(runner: &Runner<'_>, limit: Duration) -> bool {
 }
 
 fn run(runner: &Runner<'_>, limit: Duration) -> Plain {
-    let surroundings = Surroundings::current();
+    let surroundings = &runner.surroundings;
     let is_set = |wanted: &str| surroundings.variables.iter().any(|(name, _)| name == wanted);
-    let status =
-        PlainRun::new(runner.subject.name(runner.gated.build), runner.arguments).status(limit.min(runner.left()), runner.limits.stop);
+    let status = PlainRun::new(runner.subject.name(runner.gated.build), runner.arguments, surroundings)
+        .status(limit.min(runner.left()), runner.limits.stop);
     // Only the gate judges a test by its output.
     match status.filter(|_| !is_set(ENV_MUST_PRINT)) {
         Some(status) if !status.success() => Plain::Fail,

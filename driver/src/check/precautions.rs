@@ -1,7 +1,6 @@
 //! Tells when a failure is kept out by precautions alone. They pause under load, so such a failure may come back in production.
 
 use explorer::compare::{self, Fate};
-use explorer::target::machine::MaxStall;
 use explorer::target::message::{Message, messages};
 use explorer::target::setup::End;
 use model::plan::Class;
@@ -31,7 +30,6 @@ pub fn rests_on_precautions(build: &CheckedBuild) -> bool {
 /// that found the original's last failure. Returns a note if a failure comes back, or if that is not known.
 pub(super) fn note(
     options: &Options,
-    max_stall: MaxStall,
     subject: &Subject,
     [before, after]: [&CheckResult; 2],
     effort: u64,
@@ -43,8 +41,7 @@ pub(super) fn note(
         return Some(UNEXPLORED.to_owned());
     }
     let search = || -> Result<Option<String>, Failure> {
-        let repaired =
-            options.runner(Subject { plan: Some(plan.repairs()), ..subject.clone() }.into(), Build::Hardened, max_stall, observer)?;
+        let repaired = options.runner(Subject { plan: Some(plan.repairs()), ..subject.clone() }.into(), Build::Hardened, observer)?;
         let end = if after.failures.is_empty() { End::FirstFailure } else { End::Strategy };
         let runner = repaired.asking(repaired.setup().until(end).times(effort.saturating_mul(EFFORT).max(LEAST_EXECUTIONS)));
         let (failures, sources) = (prediction::portfolio(&runner)?.explored.found.failures, runner.sources());

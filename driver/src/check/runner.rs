@@ -13,9 +13,11 @@ use explorer::target::habits::Habits;
 use explorer::target::machine::Machine;
 use explorer::target::process::Program as Process;
 use explorer::target::setup::Setup;
+use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{self, Explored, Limits, Progress, Requested};
 use model::report::Build;
 use model::trace::Record;
+use sandbox::Findings;
 
 use super::budget::Budget;
 use super::exploration::{cannot_run, judge, replay_of};
@@ -33,6 +35,8 @@ pub(crate) struct Runner<'a> {
     pub(crate) subject: Arc<Subject>,
     pub(crate) gated: Arc<Gated>,
     pub(crate) arguments: &'a [OsString],
+    /// Those of all its runs, the plain ones included.
+    pub(crate) surroundings: Surroundings,
     /// What the setups of its searches are derived from.
     pub(crate) setup: Setup,
     /// How long to wait for each run.
@@ -44,7 +48,8 @@ pub(crate) struct Runner<'a> {
 }
 
 impl<'a> Runner<'a> {
-    /// Builds a program with the gate, unless that was done before. Its setup is the portfolio on the default machine.
+    /// Builds a program with the gate, unless that was done before. Its setup is the portfolio on the default machine, in the default
+    /// surroundings.
     pub(crate) fn build(
         subject: impl Into<Arc<Subject>>,
         build: Build,
@@ -53,12 +58,23 @@ impl<'a> Runner<'a> {
         observer: Observer<'a>,
     ) -> Result<Self, Failure> {
         let (subject, setup) = (subject.into(), Setup::new(Name::Portfolio, 0, Machine::default()));
-        Ok(Self { gated: subject.gated(build, observer)?.into(), subject, arguments, setup, limits, end: None, observer })
+        let (gated, surroundings) = (subject.gated(build, observer)?.into(), Surroundings::default());
+        Ok(Self { gated, subject, arguments, surroundings, setup, limits, end: None, observer })
     }
 
     /// The same with another setup.
     pub(crate) fn asking(&self, setup: Setup) -> Self {
-        Self { subject: Arc::clone(&self.subject), gated: Arc::clone(&self.gated), setup, ..*self }
+        Self { subject: Arc::clone(&self.subject), gated: Arc::clone(&self.gated), surroundings: self.surroundings.clone(), setup, ..*self }
+    }
+
+    /// The same in other surroundings.
+    pub(crate) fn inside(&self, surroundings: Surroundings) -> Self {
+        Self { surroundings, ..self.clone() }
+    }
+
+    /// Calls `work` with a copy, and also returns what the runs of that have done in their sandboxes.
+    pub(crate) fn observe<T>(&self, work: impl FnOnce(&Self) -> T) -> (T, Findings) {
+        self.surroundings.observe(|observed| work(&self.inside(observed)))
     }
 
     /// The same with other limits on executions and time.
@@ -91,7 +107,7 @@ impl<'a> Runner<'a> {
     }
 
     pub(crate) fn process(&self) -> Process {
-        self.subject.process(&self.gated, self.arguments)
+        Process { surroundings: self.surroundings.clone(), ..self.subject.process(&self.gated, self.arguments) }
     }
 
     pub(crate) fn sources(&self) -> Sources<'_> {
@@ -166,8 +182,8 @@ impl<'a> Runner<'a> {
             counted = progress.schedules;
             (self.observer)(Event::Exploring { program: &name, progress });
         };
-        desk::attending(self.arguments, &self.gated.identity, || {
-            run(&self.process(), limits, &mut show).map_err(|error| cannot_run(&name, &error))
+        desk::attending(self.arguments, &self.gated.identity, self.process(), |process| {
+            run(process, limits, &mut show).map_err(|error| cannot_run(&name, &error))
         })
     }
 }

@@ -8,11 +8,10 @@ use std::time::Instant;
 use explorer::parts::campaign::{Shard, WHOLE};
 use explorer::strategy::config::Config;
 use explorer::target::habits::Feature;
-use explorer::target::machine::MaxStall;
 use explorer::target::message::Message;
 use explorer::target::pool::Workers;
 use explorer::target::setup::{End, Setup};
-use explorer::target::surroundings::observe;
+use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
 use explorer::violation::Pairs;
 use model::memory::MemoryModel;
@@ -32,7 +31,6 @@ use super::summary::{self, CheckedBuild};
 use super::{cluster, conclusion, exploration, guided, isolation, kept, precautions, search};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::settings::SearchSettings;
 use crate::build::gated::Subject;
 use crate::build::sources::Sources;
 use crate::json_report;
@@ -53,14 +51,8 @@ pub struct Checked {
 ///
 /// If this process's standard input is a regular file, every execution reads it from its start. Otherwise their input is empty.
 pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failure> {
-    check_with(options, SearchSettings::default(), observer)
-}
-
-/// The same with further settings.
-pub fn check_with(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Checked, Failure> {
-    let model = settings.memory_model;
     options.refuse_what_prediction_ignores()?;
-    options.refuse_what_needs_sequential_consistency(model)?;
+    options.refuse_what_needs_sequential_consistency()?;
     let open = |program| Subject::open(program, &options.arguments, observer).map(Arc::new);
     let subject = open(&options.program)?;
     let checkpoint_file = options.checkpoint.as_ref().filter(|_| options.cluster.is_none());
@@ -79,9 +71,9 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
     let mut checked = Checked { builds: Vec::new(), finished: Ok(()) };
     for (subject, build) in builds.into_iter().take_while(|_| !(options.stop)()) {
         let sources = Sources::of(subject, observer);
-        let (explored, found) = observe(|| match options.merge.is_empty() {
-            true => explore((options, settings), subject, build, &sources, company, observer),
-            false => join(options, subject, build, &sources, observer),
+        let (explored, found) = Surroundings::default().observe(|surroundings| match options.merge.is_empty() {
+            true => explore(options, (subject, surroundings), build, &sources, company, observer),
+            false => join(options, (subject, surroundings), build, &sources, observer),
         });
         let is_named = company == Company::Alone || !checked.builds.is_empty();
         let (mut build, stored) = match explored {
@@ -96,7 +88,7 @@ pub fn check_with(options: &Options, settings: SearchSettings, observer: Observe
             original.explored.found.failures.iter().filter(|found| exploration::is_failure(found)).map(|found| found.first).max()
         });
         if let Some((original, effort)) = checked.builds.first().zip(effort) {
-            let note = precautions::note(options, settings.max_stall, subject, [&original.result, &build.result], effort, observer);
+            let note = precautions::note(options, subject, [&original.result, &build.result], effort, observer);
             build.explored.found.remarks.extend(note.is_some().then(|| Message::RestsOnPrecautions.record()));
             // The brief form shows only the first notes, and this one qualifies the verdict.
             build.result.notes.splice(..0, note);
@@ -150,15 +142,15 @@ enum Company {
 }
 
 fn explore(
-    (options, SearchSettings { memory_model: model, max_stall, .. }): (&Options, SearchSettings),
-    subject: &Arc<Subject>,
+    options: &Options,
+    (subject, surroundings): (&Arc<Subject>, Surroundings),
     build: Build,
     sources: &Sources<'_>,
     company: Company,
     observer: Observer<'_>,
 ) -> Result<Described, Failure> {
     let guided = guided::Passes::plan(options, subject, observer)?;
-    let built = options.runner(Arc::clone(subject), build, max_stall, observer)?;
+    let (built, model) = (options.runner(Arc::clone(subject), build, observer)?.inside(surroundings), options.memory_model);
     let executions = options.max_schedules.or_else(|| (!options.strategy.ends() && options.timeout.is_none()).then_some(10_000));
     let setup = Setup {
         strategy: Config { name: options.strategy, preemptions: options.preemptions, executions, seed: options.seed },
@@ -181,8 +173,7 @@ fn explore(
         (None, Some(parts)) => parts::run(runner, &parts),
         (None, None) => search::run(runner, Goal::Portfolio, model),
     };
-    let surroundings = isolation::for_workers(&runner, options)?;
-    let (joined, found) = observe(|| surroundings.enter(|| guided.run(&runner, search)));
+    let (joined, found) = isolation::for_workers(&runner, options)?.observe(|runner| guided.run(runner, search));
     let Joined { mut explored, saved } = joined?;
     isolation::refuse_needy(&runner, &explored, found)?;
     if options.cluster.is_none() && options.prediction.is_none() && in_parts(options, subject, build).is_none() {
@@ -224,13 +215,13 @@ fn in_parts(options: &Options, subject: &Subject, build: Build) -> Option<Parts>
 /// What shards of an exploration say together.
 fn join(
     options: &Options,
-    subject: &Arc<Subject>,
+    (subject, surroundings): (&Arc<Subject>, Surroundings),
     build: Build,
     sources: &Sources<'_>,
     observer: Observer<'_>,
 ) -> Result<Described, Failure> {
-    let built = options.runner(Arc::clone(subject), build, MaxStall::default(), observer)?;
-    let campaign = parts::merge(&options.merge, &built.gated)?;
+    let built = options.runner(Arc::clone(subject), build, observer)?.inside(surroundings);
+    let campaign = parts::merge(&options.merge, &built)?;
     let explores = campaign.subject().clone();
     if options.outcomes && !explores.setup.outcomes {
         let what = "--outcomes: the shards were explored without it, so no output was recorded".to_owned();

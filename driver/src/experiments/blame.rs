@@ -41,7 +41,7 @@ pub(super) fn blame(original: &Runner<'_>, parts: &[Part], replayed: &Explored, 
         }
         let text = conclusion::schedule(original, replayed, found, &original.sources()).to_string();
         let (summary, schedule) = (proposals::summary(&code, &best.constraint), schedule_name(&text));
-        let precaution = is_difference(found.kind) && !part.inputs.is_unserializable(&best.constraint);
+        let precaution = is_difference(found.kind, &original.surroundings) && !part.inputs.is_unserializable(&best.constraint);
         let entry = Stored {
             summary,
             failure: title.to_owned(),
@@ -72,7 +72,7 @@ pub(super) fn is_excluded(original: &Runner<'_>, parts: &[Part], replayed: &Expl
 fn untried(original: &Runner<'_>, part: &Part, code: &UserCode<'_>, replayed: &Explored) -> Result<Option<Vec<Proposal>>, Failure> {
     let locks = proposals::locks(code, &Explanation::of(original, replayed, &replayed.found.failures[0]))?;
     let (proposals, stored) = (part.inputs.proposals(locks), part.project.constraints()?);
-    let suffices = |known: &&Stored| !known.precaution || is_difference(replayed.found.failures[0].kind);
+    let suffices = |known: &&Stored| !known.precaution || is_difference(replayed.found.failures[0].kind, &original.surroundings);
     let is_stored = proposals.iter().any(|proposal| stored.iter().filter(suffices).any(|known| known.enforce == proposal.constraint));
     Ok((!is_stored).then_some(proposals))
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use explorer::target::setup::End;
-use explorer::target::surroundings::observe;
+use explorer::target::surroundings::Surroundings;
 use model::observation::Observations;
 use model::report::Build;
 use profiler::run::Statuses;
@@ -55,7 +55,7 @@ pub struct Experiments {
 
 /// Explores the profiled test, and stores a constraint for each failure that one excludes.
 ///
-/// `None` where that cannot work: a command runs the program (see [`profile_and_force`](crate::profile::profile_and_force)), there were fewer than three runs, or it had no threads.
+/// `None` where that cannot work: a command runs the program (see [`Options::forces`]), there were fewer than three runs, or it had no threads.
 /// `stop` is polled; `true` ends the experiments and keeps what they have shown.
 pub fn experiment(
     options: &Options,
@@ -83,7 +83,8 @@ pub fn experiment(
     subject.gated(Build::Original, observer)?;
     let deadline = Instant::now() + (started.elapsed() + share) * ROUNDS + LONGEST_ROUND;
     let rounds = &Rounds::of((WORK_PER_RUN * runs).min(LONGEST_ROUND), share, deadline, observer);
-    let conditions = Conditions { arguments: &options.arguments, limits: rounds.limits(share, stop), rounds, observer };
+    let surroundings = Surroundings::default();
+    let conditions = rounds.conditions(&options.arguments, &surroundings, share, stop);
     let done = explore(options, subject, &tally.observations, conditions);
     let done = done.map(|done| Experiments { timed_out: rounds.has_timed_out(), ..done });
     // Without a sandbox, an abandoned execution leaves the files that the program writes incomplete. One plain run writes them again.
@@ -96,7 +97,7 @@ pub fn experiment(
 fn explore(options: &Options, subject: Subject, runs: &Observations, conditions: Conditions<'_>) -> Result<Experiments, Failure> {
     let (original, rounds) = (conditions.runner(subject, Build::Original)?, conditions.rounds);
     rounds.measure(&original)?;
-    let (searched, found) = observe(|| rounds.search(&original, End::FirstFailure, rounds.round()));
+    let (searched, found) = original.observe(|original| rounds.search(original, End::FirstFailure, rounds.round()));
     let searched = searched?;
     isolation::refuse_needy(&original, &searched, found)?;
     let parts = parts_without_statistics(&original.subject, &infer::Options::new(&options.program), conditions.observer)?;

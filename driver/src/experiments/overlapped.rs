@@ -156,7 +156,7 @@ fn overlap(
         (own.visits, own.is_done) = (own.visits + 1, false);
         session.progress = own.clone();
         let explore = || {
-            let mut subject = surroundings.enter(|| Subject::open(&program, &arguments, &|_| ()))?;
+            let mut subject = Subject::open(&program, &arguments, &|_| ())?;
             subject.project.shared = project.program.is_dir().then(|| project.cache());
             let test = Test { subject, arguments, surroundings, jobs };
             let code = last.of(&test.subject)?;
@@ -233,7 +233,7 @@ fn unfinished(tests: Vec<Case>, progress: &mut Overlaps, done: &mut Overlapped) 
 
 /// A hash of a test's builds and of the user's rules. If one changes, its pairs have to be run again.
 fn identity(test: &Case) -> Result<u64, Failure> {
-    let subject = test.surroundings.enter(|| Subject::open(&test.program, &test.arguments, &|_| ()))?;
+    let subject = Subject::open(&test.program, &test.arguments, &|_| ())?;
     let (builds, settings) = (Vec::from_iter(subject.linked.iter().map(|own| &own.capture.build)), Settings::find(None, &test.program)?);
     Ok(fnv1a(format!("{builds:?} {:?}", Promises::of(&settings)).as_bytes()))
 }
@@ -301,8 +301,9 @@ fn has_use(test: &Test, code: &Code, callers: Callers, tally: &Tally, stop: fn()
     let beyond_main = boundary.beyond_main(&code.program);
     let has_solitary_thread = || -> Result<bool, Failure> {
         let limits = Limits { whole: Some(LOOK), step: LOOK, stop };
-        let runner = Runner::build(test.subject.clone(), Build::Original, &test.arguments, limits, &|_| ())?;
-        let (_, records) = test.surroundings.enter(|| runner.trace(&without_preemption(runner.setup.habits(), LOOK_STEPS)))?;
+        let runner =
+            Runner::build(test.subject.clone(), Build::Original, &test.arguments, limits, &|_| ())?.inside(test.surroundings.clone());
+        let (_, records) = runner.trace(&without_preemption(runner.setup.habits(), LOOK_STEPS))?;
         Ok(Run::read(code, &records).has_solitary_thread())
     };
     // The other experiments have said why a program cannot be explored.

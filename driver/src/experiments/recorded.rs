@@ -157,7 +157,7 @@ fn case(invocation: &Invocation, limits: Limits, building: &mut Duration, observ
     }
     let passing = |start @ Start { arguments, .. }: &Start| {
         let surroundings = invocation.surroundings(start);
-        let plain = surroundings.enter(|| PlainRun::new(program, arguments));
+        let plain = PlainRun::new(program, arguments, &surroundings);
         // A test that mostly sleeps is quick in virtual time, so one run may use the time of all.
         let begin = Instant::now();
         let result = plain.result(limits.step * LEAST_RUNS, limits.stop)?;
@@ -170,7 +170,7 @@ fn case(invocation: &Invocation, limits: Limits, building: &mut Duration, observ
     }
     let others: Vec<_> = (1..LEAST_RUNS).map(|_| plain.result(limits.step, limits.stop)).collect();
     let begin = Instant::now();
-    let subject = case.surroundings.enter(|| Subject::open(program, &case.arguments, observer)).map_err(|failure| failure.what)?;
+    let subject = Subject::open(program, &case.arguments, observer).map_err(|failure| failure.what)?;
     let runner = Runner::build(subject, Build::Original, &case.arguments, limits, observer).map_err(|failure| failure.what)?;
     *building += begin.elapsed();
     // Virtual time and the fixed process ID can change a result too, so the default schedule must give it.
@@ -179,7 +179,7 @@ fn case(invocation: &Invocation, limits: Limits, building: &mut Duration, observ
         if others.iter().all(|other| other.is_some_and(|other| other[part] == first[part])) {
             let mut judged = case.surroundings.clone();
             judged.variables.push((name.into(), first[part].to_string().into()));
-            let run = judged.enter(|| runner.search(&setup)).map_err(|failure| failure.what)?;
+            let run = runner.inside(judged.clone()).search(&setup).map_err(|failure| failure.what)?;
             if has_ended(&run) && run.found.failures.iter().all(|found| found.kind != FailureKind::OutputMismatch) {
                 case.surroundings = judged;
             }

@@ -25,20 +25,20 @@ use crate::base::event::{Event, Observer, without_warnings};
 use crate::build::gated::Subject;
 use crate::check::runner::Runner;
 use crate::check::{STEP_TIMEOUT, conclusion};
-use crate::profile::{Forced, LEAST_RUNS, Options, Profiled, profile_and_force_if};
+use crate::profile::{LEAST_RUNS, Options, Profiled, profile_forcing_if};
 use crate::project::Project;
 use crate::proxy::desk;
 use crate::suite::races;
 use crate::{infer, servers};
 
-/// As [`profile_and_force`](crate::profile::profile_and_force). If `swap` shows the program to be a server, its clients are also
+/// As [`profile`](crate::profile()). If `swap` shows the program to be a server, its clients are also
 /// explored for `time`, and failures are repaired. It then gets a profile even if no recorded run has passed.
 pub fn profile_with_clients(
     options: &Options,
     time: Duration,
     stop: fn() -> bool,
     observer: Observer<'_>,
-) -> Result<(Profiled, Option<Forced>, Option<Recorded>), Failure> {
+) -> Result<(Profiled, Option<Recorded>), Failure> {
     let is_due =
         options.swap && !options.tree && !options.paper && options.duration.is_none() && options.runs.is_none_or(|runs| runs >= LEAST_RUNS);
     let search = || {
@@ -46,8 +46,9 @@ pub fn profile_with_clients(
         done.inspect_err(|failure| observer(Event::Warning(&format!("its clients were not explored: {}", failure.what)))).ok()
     };
     let mut done = None;
-    let (mut profiled, forced) = profile_and_force_if(options, observer, || done.insert(search()).iter().all(|own| own.failed.is_empty()))?;
-    let Some(mut done) = done.unwrap_or_else(search).filter(|done| done.explored > 0) else { return Ok((profiled, forced, None)) };
+    let mut profiled =
+        profile_forcing_if(options, observer, || options.forces && done.insert(search()).iter().all(|own| own.failed.is_empty()))?;
+    let Some(mut done) = done.unwrap_or_else(search).filter(|done| done.explored > 0) else { return Ok((profiled, None)) };
     let project = Project::open(&options.program, &|_| ())?;
     project.take_invocations();
     project.take_tests();
@@ -64,7 +65,7 @@ pub fn profile_with_clients(
     done.doubt =
         done.doubt.take().or_else(|| is_left.then(|| "no run of the command has passed, and a failure is not repaired".to_owned()));
     done.doubt.take_if(|_| profiled.tally.observations.passing().next().is_some());
-    Ok((profiled, forced, Some(done)))
+    Ok((profiled, Some(done)))
 }
 
 /// Adds races to the runs that have made one of their accesses.
@@ -95,7 +96,8 @@ fn add_racing_write(run: &mut Run, write: SiteKey, rival: SiteKey) {
 }
 
 fn explore(options: &Options, time: Duration, stop: fn() -> bool, observer: Observer<'_>) -> Result<Recorded, Failure> {
-    let (servers, _) = servers::of(&[capture::find::real_file(&options.program)], &options.arguments, time, stop, observer)?;
+    let (servers, _) =
+        servers::of(&[capture::find::real_file(&options.program)], (&options.arguments, &Surroundings::default()), time, stop, observer)?;
     let replayable = servers.into_iter().filter_map(|own| own.arguments.inspect_err(|why| observer(Event::Warning(&why.to_string()))).ok());
     let (all, begin, mut done) = (Vec::from_iter(replayable), Instant::now(), Recorded { has_clients: true, ..Recorded::default() });
     for (number, arguments) in all.iter().enumerate().take_while(|_| !stop()) {
@@ -128,7 +130,7 @@ fn search(
     surroundings.variables.push((ENV_SAME_ANSWERS.into(), "1".into()));
     let folder = runner.subject.project.subfolder(&format!("tests/server-{}", number + 1))?;
     runner.subject.project.store_surroundings(&folder, &surroundings)?;
-    let ([searched, found], sources) = (surroundings.enter(|| races::beside_search(&runner))?, runner.sources());
+    let ([searched, found], sources) = (races::beside_search(&runner.inside(surroundings))?, runner.sources());
     let writes = races::of_writes(&runner, found, &sources)?;
     done.racing_writes.extend(writes.iter().flatten().filter_map(|&site| sources.position(Effect::Write.of(site))).map(str::to_owned));
     done.races.extend(writes);

@@ -91,7 +91,7 @@ fn repair_each(
         let tests = if has_profile { tests(&project, observer) } else { Ok(Vec::new()) };
         for test in tests.or_else(|failure| trouble(failure).map(|()| Vec::new()))?.iter().take_while(|_| !stop()) {
             let arguments: Vec<OsString> = test.arguments.iter().map(OsString::from).collect();
-            let work = || test.surroundings.enter(|| repair(&options, test, stop, observer, &mut done));
+            let work = || repair(&options, test, stop, observer, &mut done);
             let repaired = with_fixtures((&options.program, &arguments), stop, observer, work).flatten();
             repaired.or_else(|failure| trouble(underived(&test.failures[0].0.path, failure)))?;
         }
@@ -123,8 +123,7 @@ fn tests(project: &Project, observer: Observer<'_>) -> Result<Vec<Test>, Failure
             continue;
         }
         let arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
-        let open = || Subject::open(&project.program, &arguments, &|_| ());
-        let subject = stored.surroundings.clone().unwrap_or_default().enter(open).map_err(|failure| underived(&stored.path, failure))?;
+        let subject = Subject::open(&project.program, &arguments, &|_| ()).map_err(|failure| underived(&stored.path, failure))?;
         if subject.plan.is_some() || subject.identity(Build::Original) != schedule.build {
             continue;
         }
@@ -159,7 +158,7 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
     // A search of a server first tries all requests that have failed, which its round does not count.
     let work = if crate::base::starts::recording(&arguments).is_some() { Duration::ZERO } else { WORK };
     let rounds = &Rounds::of(work, SHARE, Instant::now() + TIME, quiet);
-    let conditions = Conditions { arguments: &arguments, limits: rounds.limits(SHARE, stop), rounds, observer: quiet };
+    let conditions = rounds.conditions(&arguments, &test.surroundings, SHARE, stop);
     let (original, mut seen, mut replayed) = (conditions.runner(subject, Build::Original)?, Vec::new(), Vec::new());
     for (stored, schedule) in &test.failures {
         match reproduce(&original, schedule, &stored.path)? {
@@ -181,11 +180,14 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
     }
     if is_open {
         // Real failures come first, or a precaution against a difference could hide one that needs a repair.
-        let (differences, failures): (Vec<_>, Vec<_>) = replayed.into_iter().partition(|one| is_difference(one.found.failures[0].kind));
-        without_comparison().unwrap_or_else(Surroundings::current).enter(|| exclude(conditions, &original, &parts, &failures, done))?;
+        let (differences, failures): (Vec<_>, Vec<_>) =
+            replayed.into_iter().partition(|one| is_difference(one.found.failures[0].kind, &test.surroundings));
+        let uncompared = without_comparison(&test.surroundings);
+        let surroundings = uncompared.as_ref().unwrap_or(&test.surroundings);
+        exclude(Conditions { surroundings, ..conditions }, &original.inside(surroundings.clone()), &parts, &failures, done)?;
         let is_repaired = |one: &Explored| is_excluded(&original, &parts, one).unwrap_or(false);
         // A server's search tries only the requests that have failed.
-        if without_comparison().is_some() && !(original.has_clients() && differences.iter().all(is_repaired)) {
+        if uncompared.is_some() && !(original.has_clients() && differences.iter().all(is_repaired)) {
             let mut parts = parts_without_statistics(&original.subject, options, quiet)?;
             parts.iter_mut().for_each(|part| part.inputs.keep_precautions_on());
             exclude(conditions, &original, &parts, &differences, done)?;

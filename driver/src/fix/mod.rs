@@ -20,4 +20,4 @@ pub use crate::repair::unrepaired::Unrepaired;
 pub use options::Options;
 pub use session::as_its_test;
 pub(crate) use stage::write_files;
-pub use stage::{Fixed, fix, fix_with};
+pub use stage::{Fixed, fix};

@@ -4,8 +4,10 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use explorer::target::surroundings::Surroundings;
 use profiler::signals::Interrupt;
 
+use crate::base::settings::SearchSettings;
 use crate::infer;
 
 /// The options of [`fix`](super::fix).
@@ -21,6 +23,10 @@ pub struct Options {
     pub schedule: Option<PathBuf>,
     /// A safety limit for profiling, the searches and the builds between them. Each search is bounded by executions.
     pub timeout: Duration,
+    /// Those of the searches, and of the patches that follow.
+    pub settings: SearchSettings,
+    /// The folder, variables and sandbox of the test.
+    pub surroundings: Surroundings,
     /// Ends profiling.
     pub interrupt: Interrupt,
     /// Polled during the searches; `true` ends them and keeps the best plan.
@@ -36,6 +42,8 @@ impl Options {
             arguments: Vec::new(),
             schedule: None,
             timeout: Duration::from_secs(120),
+            settings: SearchSettings::default(),
+            surroundings: Surroundings::default(),
             interrupt: Interrupt::default(),
             stop: || false,
         }

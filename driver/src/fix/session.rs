@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use explorer::target::surroundings::observe;
+use explorer::target::surroundings::Surroundings;
 
 use super::options::Options;
 use crate::base::error::Failure;
@@ -17,12 +17,13 @@ use crate::suite::with_fixtures;
 use crate::{profile, replay};
 
 /// Calls `work`, which repairs the program of these options or judges a patch of it, with the fixtures that its suite gives it.
-/// If the program has written files in the sandbox, one plain run outside of it follows.
-pub fn as_its_test<T>(options: &Options, observer: Observer<'_>, work: impl FnOnce() -> T) -> Result<T, Failure> {
+/// It gets the surroundings for its options. If the program has written files in the sandbox, one plain run outside of it follows.
+pub fn as_its_test<T>(options: &Options, observer: Observer<'_>, work: impl FnOnce(Surroundings) -> T) -> Result<T, Failure> {
     let (program, arguments) = (&options.infer.program, options.test_arguments().unwrap_or_default());
     with_fixtures((program, &arguments), options.stop, observer, || {
-        let (result, found) = observe(work);
-        let left = found.leaves_files.then(|| PlainRun::new(program, &arguments).leave_files(STEP_TIMEOUT, options.stop));
+        let (result, found) = options.surroundings.observe(work);
+        let left =
+            found.leaves_files.then(|| PlainRun::new(program, &arguments, &options.surroundings).leave_files(STEP_TIMEOUT, options.stop));
         left.and_then(Left::warning).into_iter().for_each(|warning| observer(Event::Warning(&warning)));
         result
     })
@@ -42,7 +43,7 @@ impl Options {
         &self,
         repaired: &Project,
         test: &Subject,
-        (arguments, seed): (&[OsString], u64),
+        arguments: &[OsString],
         observer: Observer<'_>,
     ) -> Result<(), Failure> {
         if repaired.is_profiled() || !self.infer.profiles.is_empty() {
@@ -53,8 +54,8 @@ impl Options {
             return repaired.add_to_profile(&model::observation::Observations::default()).map(drop);
         }
         let (arguments, interrupt) = (arguments.to_vec(), self.interrupt.clone());
-        let runs = profile::Options { arguments, interrupt, seed: Some(seed), ..profile::Options::new(&test.program) };
-        profile::profile_for_repair(&runs, self.timeout / 2, observer).map(drop)
+        let runs = profile::Options { arguments, interrupt, seed: Some(self.settings.seed), ..profile::Options::new(&test.program) };
+        profile::profile_for_repair(&runs, &self.surroundings, self.timeout / 2, observer).map(drop)
     }
 }
 

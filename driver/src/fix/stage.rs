@@ -18,7 +18,6 @@ use super::session::hardened_already;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
-use crate::base::settings::SearchSettings;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::check::CheckedBuild;
@@ -63,19 +62,14 @@ pub struct Fixed {
 ///
 /// If the options name a library, their arguments are a command that loads it. All repairs then lie in that library, which is the output.
 pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> {
-    fix_with(options, SearchSettings::default(), observer)
-}
-
-/// The same with further settings.
-pub fn fix_with(options: &Options, settings: SearchSettings, observer: Observer<'_>) -> Result<Fixed, Failure> {
-    let (model, started) = (settings.memory_model, Instant::now());
+    let (model, started) = (options.settings.memory_model, Instant::now());
     let (library, host) = options.library(observer)?.unzip();
     let options = host.as_ref().unwrap_or(options);
     let given = options.schedule.as_deref().map(|path| replay::read(path).map(|schedule| (path, schedule))).transpose()?;
     let arguments = options.test_arguments()?;
-    let (subject, parts) = open(options, library.as_ref(), (&arguments, settings.seed), observer)?;
-    let rounds = &Rounds::new(settings, options.timeout, observer).since(started);
-    let conditions = Conditions { arguments: &arguments, limits: rounds.limits(options.timeout, options.stop), rounds, observer };
+    let (subject, parts) = open(options, library.as_ref(), &arguments, observer)?;
+    let rounds = &Rounds::new(options.settings, options.timeout, observer).since(started);
+    let conditions = rounds.conditions(&arguments, &options.surroundings, options.timeout, options.stop);
     let original = conditions.runner(subject, Build::Original)?;
     let given = given.map(|(path, schedule)| reproduce(path, &schedule, &original.subject, conditions)).transpose()?;
 
@@ -190,7 +184,7 @@ pub(crate) fn write_files(
 fn open(
     options: &Options,
     library: Option<&Linked>,
-    (arguments, seed): (&[OsString], u64),
+    arguments: &[OsString],
     observer: Observer<'_>,
 ) -> Result<(Subject, Vec<Part>), Failure> {
     let subject = Subject::open(&options.infer.program, arguments, observer)?;
@@ -201,7 +195,7 @@ fn open(
     }
     let own = library.map(|library| Project::of(&library.path));
     own.iter().chain([&subject.project]).try_for_each(|project| harden::refuse_output(project, &options.output))?;
-    options.profile_unless_known(own.as_ref().unwrap_or(&subject.project), &subject, (arguments, seed), observer)?;
+    options.profile_unless_known(own.as_ref().unwrap_or(&subject.project), &subject, arguments, observer)?;
     let parts = match library.zip(own) {
         Some((library, project)) => {
             let options = infer::Options { program: library.path.clone(), ..options.infer.clone() };

@@ -154,7 +154,7 @@ impl Trial<'_> {
         };
         sandbox.swaps.push(Swap { place: self.original.canonicalize().map_err(failed)?, file: file.to_owned() });
         let mut command = Command::new(program);
-        command.args(arguments).stdin(stdin::for_run()?).stdout(Stdio::null()).stderr(Stdio::null());
+        command.args(arguments).stdin(stdin::for_run(&surroundings)?).stdout(Stdio::null()).stderr(Stdio::null());
         let (_prepared, begin) = (surroundings.prepare(&mut command).map_err(failed)?, Instant::now());
         let limit = self.command.time.saturating_mul(2).saturating_add(GRACE).min(LONGEST);
         let has_passed = child::wait(&mut command, limit, || false).is_ok_and(|status| status.is_some_and(|status| status.success()));

@@ -38,7 +38,8 @@ impl Load {
             let builds = workshop.instrumented(self, &widest, observer)?;
             let unlocked = self.files.iter().zip(&widest.decisions).filter(|(_, own)| !has_locks(own)).map(|(file, _)| file);
             let (recorder, limit) = (Recorder::new(&self.runner, &builds, unlocked)?, RECORDED + self.original.time());
-            return Ok(recorder.record(&mut self.files, (Delays::None, Seed(self.settings.seed)), limit, observer)?.events <= MOST_EXPLORED);
+            return Ok(recorder.record(&mut self.files, (Delays::None, Seed(self.options.settings.seed)), limit, observer)?.events
+                <= MOST_EXPLORED);
         }
         Ok(true)
     }
@@ -86,7 +87,7 @@ impl Load {
             files.push(File { project: file.project.clone(), linked: new.clone(), program, seen: Default::default() });
         }
         let (recorder, limit) = (Recorder::new(&self.runner, &builds, files.iter())?, RECORDED + passing.max(self.original.time()));
-        recorder.record(&mut files, (Delays::Full, Seed(self.settings.seed)), limit.min(self.runner.share / 3), observer)?;
+        recorder.record(&mut files, (Delays::Full, Seed(self.options.settings.seed)), limit.min(self.runner.share / 3), observer)?;
         Ok(files.into_iter().map(|file| causes(&file.program, &as_passing(file.seen), &[], &Default::default())).collect())
     }
 }

@@ -13,7 +13,6 @@ use super::runner::{Runner, patience};
 use super::tally::Runs;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
-use crate::base::settings::SearchSettings;
 use crate::base::wording::counted;
 use crate::build::extracted::extracted;
 use crate::build::recorded::recordings;
@@ -47,7 +46,6 @@ pub enum Start {
 /// A load that has failed on real threads, with its recordings.
 pub struct Load {
     pub(crate) options: Options,
-    pub(crate) settings: SearchSettings,
     /// The named file comes last.
     pub(crate) files: Vec<File>,
     pub(crate) runner: Runner,
@@ -60,8 +58,8 @@ pub struct Load {
 
 impl Load {
     /// Runs the test of these options. `None` if it is to be explored instead. Their timeout starts now.
-    pub fn recognize(options: &Options, start: Start, settings: SearchSettings, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
-        let Some(mut load) = Self::open(options, start, settings, &without_warnings(observer))? else { return Ok(None) };
+    pub fn recognize(options: &Options, start: Start, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
+        let Some(mut load) = Self::open(options, start, &without_warnings(observer))? else { return Ok(None) };
         let has_other_way = load.is_explorable || start == Start::ByCommand;
         load.run_original(load.runner.share / if has_other_way { SHARES } else { 1 }, observer)?;
         if load.original.failed() == 0 && (load.original.count() > 0 || load.runner.is_over()) {
@@ -91,8 +89,8 @@ impl Load {
     }
 
     /// `None` for options that ask for a search, or that `fix` refuses.
-    fn open(options: &Options, start: Start, settings: SearchSettings, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
-        if options.schedule.is_some() || options.infer.paper || settings.races || settings.max_schedules.is_some() {
+    fn open(options: &Options, start: Start, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
+        if options.schedule.is_some() || options.infer.paper || options.settings.races || options.settings.max_schedules.is_some() {
             return Ok(None);
         }
         let deadline = Cell::new(Instant::now() + options.timeout);
@@ -118,8 +116,16 @@ impl Load {
         }
         let (scratch, interrupt) = (recordings(&project)?, options.interrupt.clone());
         let Some(statuses) = files.last().map(|file| profile::statuses(&file.program, !is_direct)) else { return Ok(None) };
-        let runner = Runner { command, statuses, interrupt, scratch, share: options.timeout / SHARES, deadline };
-        Ok(Some(Self { options: options.clone(), settings, files, runner, original: Runs::default(), is_explorable, events: 0 }))
+        let runner = Runner {
+            command,
+            surroundings: options.surroundings.clone(),
+            statuses,
+            interrupt,
+            scratch,
+            share: options.timeout / SHARES,
+            deadline,
+        };
+        Ok(Some(Self { options: options.clone(), files, runner, original: Runs::default(), is_explorable, events: 0 }))
     }
 
     /// One that passes runs more often within this `time`.
@@ -153,7 +159,7 @@ impl Load {
                 2 if all.events <= MOST_EXPLORED => Delays::Staggered,
                 _ => Delays::Full,
             };
-            let one = recorder.record(&mut self.files, (delays, Seed(self.settings.seed).of_run(number)), limit, observer)?;
+            let one = recorder.record(&mut self.files, (delays, Seed(self.options.settings.seed).of_run(number)), limit, observer)?;
             (all.has_passed, all.events) = (all.has_passed || one.has_passed, all.events.max(one.events));
             all.has_failed |= one.has_failed;
             let is_measured = number >= if all.events > MOST_EXPLORED { 1 } else { 2 };

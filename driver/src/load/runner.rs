@@ -27,6 +27,7 @@ pub(crate) type Replaced = [(Project, PathBuf)];
 pub(crate) struct Runner {
     /// The program and its arguments.
     pub(super) command: Vec<OsString>,
+    pub(super) surroundings: Surroundings,
     pub(super) statuses: Statuses,
     pub(super) interrupt: Interrupt,
     /// For builds, recordings and the output of runs.
@@ -84,7 +85,7 @@ impl Runner {
             output: Output::Keep { folder: self.scratch.path(), expected: None },
             interrupt: &self.interrupt,
         };
-        let (input, surroundings) = (stdin::for_run()?, Surroundings::current().keeping(self.scratch.path()));
+        let (input, surroundings) = (stdin::for_run(&self.surroundings)?, self.surroundings.clone().keeping(self.scratch.path()));
         let setting = recorded.map(|recorded| recorded.setting).unwrap_or_default();
         let run = |surroundings: &Surroundings| execute_prepared(&execution, input, Stop::Kill, |command| surroundings.prepare(command));
         let run = swapped(replaced, (surroundings, setting), observer, run)??;

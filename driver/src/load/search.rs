@@ -109,7 +109,7 @@ impl Search<'_> {
         }
         let (output, timeout) = (self.workshop.new_path(self.load), self.load.runner.time_left() / 2);
         let options = fix::Options { output, timeout, ..self.load.options.clone() };
-        match fix::fix_with(&options, self.load.settings, &without_warnings(self.observer)) {
+        match fix(&options, &without_warnings(self.observer)) {
             Ok(fixed) if fixed.added.is_empty() => {}
             Ok(_) => {
                 (self.workshop, self.proposed) = (Workshop::open(self.load, self.observer)?, Vec::new());
@@ -188,12 +188,12 @@ impl Search<'_> {
         }
         let candidate = &self.candidates[n];
         let builds = self.workshop.instrumented(self.load, candidate, self.observer)?;
-        let Load { files, runner, settings, events, .. } = &mut *self.load;
+        let Load { files, runner, options, events, .. } = &mut *self.load;
         let unlocked = files.iter().zip(&candidate.decisions).filter(|(_, own)| !has_locks(own)).map(|(file, _)| file);
         self.recorded_until = self.recorded_until.max(candidate.runs.longest());
         let limit = (RECORDED + candidate.runs.longest() * RECORDER_SLOWDOWN).min(runner.share / 2);
         let recording =
-            Recorder::new(runner, &builds, unlocked)?.record(files, (Delays::Full, Seed(settings.seed)), limit, self.observer)?;
+            Recorder::new(runner, &builds, unlocked)?.record(files, (Delays::Full, Seed(options.settings.seed)), limit, self.observer)?;
         *events = recording.events.max(*events);
         Ok(recording.has_news)
     }

@@ -82,7 +82,8 @@ pub fn emit_test(options: &Options, interrupt: &Interrupt, observer: Observer<'_
     let arguments: Vec<OsString> = schedule.arguments.iter().map(OsString::from).collect();
     let subject = Arc::new(Subject::open(options.program.as_deref().unwrap_or(schedule.program.as_ref()), &arguments, observer)?);
     let workshop = Workshop::open(&subject, Runs { arguments: &arguments, limit: options.step_timeout, interrupt, observer })?;
-    let runner = Runner::build(Arc::clone(&subject), Build::Original, &arguments, options.limits(), observer)?;
+    let runner =
+        Runner::build(Arc::clone(&subject), Build::Original, &arguments, options.limits(), observer)?.inside(options.surroundings.clone());
     let (explored, execution) = traced(&runner, &replay::setup(&schedule, &options.schedule)?)?;
     let trace = execution.events();
 

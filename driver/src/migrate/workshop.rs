@@ -146,7 +146,7 @@ impl<'a> Workshop<'a> {
             output: Output::Keep { folder: self.scratch.path(), expected: None },
             interrupt: self.runs.interrupt,
         };
-        let surroundings = Surroundings::current().keeping(self.scratch.path());
+        let surroundings = Surroundings::default().keeping(self.scratch.path());
         let finished = execute_prepared(&execution, Stdio::null(), Stop::Kill, |command| surroundings.prepare(command))?.finished;
         let is_interrupted = finished.ending == Ending::Interrupted || self.runs.interrupt.requested();
         if is_interrupted { Err(Failure::usage("interrupted", "")) } else { Ok(finished) }

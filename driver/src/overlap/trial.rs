@@ -116,8 +116,8 @@ impl Bench {
     pub(crate) fn run<T>(&self, request: &Request, work: impl FnOnce(&Runner<'_>) -> T) -> T {
         let arguments = &[&self.arguments[..], &[request.to_string().into()]].concat();
         let (subject, gated, setup) = (Arc::clone(&self.subject), Arc::clone(&self.gated), self.setup.clone());
-        self.surroundings
-            .enter(|| work(&Runner { subject, gated, arguments, setup, limits: self.limits, end: self.end, observer: &|_| () }))
+        let surroundings = self.surroundings.clone();
+        work(&Runner { subject, gated, arguments, surroundings, setup, limits: self.limits, end: self.end, observer: &|_| () })
     }
 
     /// A hash that tells a pair from the others of the same program.

@@ -51,7 +51,7 @@ mod unverified;
 pub use load::{patch_under_load, try_under_load};
 pub(crate) use remembered::can_verify;
 pub use remembered::patch;
-pub use stage::{Options, diagnosed, find_and_patch, find_and_patch_with, refuse_output, remember, spare_output};
+pub use stage::{Options, diagnosed, find_and_patch, refuse_output, remember, spare_output};
 pub(crate) use stored::known;
 pub use tried::{Judged, try_patch};
 pub use unverified::first_candidate;

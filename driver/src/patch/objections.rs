@@ -5,7 +5,6 @@ mod conditionals;
 pub(super) mod other_builds;
 
 use explorer::target::setup::End;
-use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::Explored;
 use judge::{Judge, Refusal, Rule};
 use model::report::FailureKind;
@@ -112,7 +111,7 @@ impl<'a> Verifier<'a> {
         }
         if !runner.has_clients()
             && let Some(refusal) =
-                overlaps.check([&basis.subject, &runner.subject], without_overlap(conditions.arguments), &Surroundings::current(), false)
+                overlaps.check([&basis.subject, &runner.subject], without_overlap(conditions.arguments), conditions.surroundings, false)
         {
             return Ok(Some(refusal));
         }

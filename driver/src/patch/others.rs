@@ -10,7 +10,6 @@ use std::time::Duration;
 use explorer::strategy::config::Name;
 use explorer::target::machine::{Machine, Pace};
 use explorer::target::setup::{End, Setup};
-use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Explored, Limits};
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
@@ -26,7 +25,6 @@ use super::reading::Basis;
 use super::workspace::{Overlay, Warnings, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::Event;
-use crate::base::plain_run::PlainRun;
 use crate::base::starts::without_overlap;
 use crate::base::wording::counted;
 use crate::build::gated::{Subject, Temporary};
@@ -66,7 +64,7 @@ pub(super) fn check(
     let mut suite = Suite::around(program, arguments, conditions.limits.stop);
     // An execution with overlapped calls ends soon after them, so the test as it is written has yet to run.
     if arguments != conditions.arguments {
-        let whole = Case::of_program(program.display().to_string(), program.clone(), Surroundings::current());
+        let whole = Case::of_program(program.display().to_string(), program.clone(), conditions.surroundings.clone());
         suite.others.insert(0, Case { arguments: arguments.to_vec(), ..whole });
     }
     let mut fixtures = suite.fixtures();
@@ -117,20 +115,18 @@ fn run_all<'s>(
         let setup =
             Setup { outcomes: true, ..Setup::new(Name::Pos, seed, Machine::from(Pace::Timely)).until(End::FirstFailure).unsimplified() };
         let mut seen = Observations::new(Goal::Neighbor, setup.clone(), MemoryModel::Sequential);
-        let explored = case.surroundings.enter(|| search::resume(&running(after, case, &setup, budget), &mut seen));
+        let explored = search::resume(&running(after, case, &setup, budget), &mut seen);
         searched += usize::from(seen.steps.len() > 1);
         let longer = Budget::new(SCHEDULES * u64::from(EFFORT), TIME * EFFORT);
         let [before, after] = [running(before, case, &setup, longer), running(after, case, &setup, budget)]
             .map(|own| Runner { end: conditions.rounds.end, ..own });
         let versions = [(&before, if is_own { &basis.overlay } else { unedited }), (&after, overlay)];
-        let compared = explored.and_then(|Joined { explored, .. }| {
-            Ok((case.surroundings.enter(|| difference(case, versions, changed, &explored))?, explored))
-        });
+        let compared = explored.and_then(|Joined { explored, .. }| Ok((difference(case, versions, changed, &explored)?, explored)));
         let explored = match compared {
             Ok((None, explored)) => explored,
             Ok((refusal, _)) => return Ok(refusal),
             // A test that the gate cannot run in either version says nothing.
-            Err(_) if case.surroundings.enter(|| before.run()).is_err() => {
+            Err(_) if before.run().is_err() => {
                 left += 1;
                 continue;
             }
@@ -140,7 +136,7 @@ fn run_all<'s>(
         };
         if passes(&explored) {
             shown.clients.push(Client::new(ClientKind::OtherTest, &case.name, explored.counts.schedules));
-            let trace = || case.surroundings.enter(|| after.trace(&setup.times(1))).map(|(_, trace)| trace).unwrap_or_default();
+            let trace = || after.trace(&setup.times(1)).map(|(_, trace)| trace).unwrap_or_default();
             lines.add(&after.subject, std::iter::once_with(trace))?;
             if let Some(refusal) = overlaps.check([&before.subject, &after.subject], &case.arguments, &case.surroundings, case.is_serial) {
                 return Ok(Some(refusal));
@@ -189,7 +185,7 @@ fn other_output(case: &Case, before: &Runner<'_>, overlay: &Overlay, explored: &
     let printed = |runner: &Runner<'_>| Some(runner.search(&runner.setup().times(1)).ok()?.found.outcomes.first()?.identity);
     let original = printed(before).filter(|own| explored.found.outcomes.first().is_some_and(|new| new.identity != *own))?;
     // Times and addresses differ between plain runs, and numbers of lines once a file begins with one more.
-    let plain = || PlainRun::new(&case.program, &case.arguments).result(TIME, before.limits.stop);
+    let plain = || case.plain_run().result(TIME, before.limits.stop);
     let is_stable = plain().is_some_and(|first| (0..2).all(|_| plain() == Some(first)));
     let shifted = overlay
         .keys()
@@ -217,5 +213,7 @@ fn built(case: &Case, overlay: &Overlay, limits: Limits, jobs: usize) -> Result<
 /// A build as one of its tests runs it.
 fn running<'a>(build: &Runner<'a>, case: &'a Case, setup: &Setup, budget: Budget) -> Runner<'a> {
     let limits = Limits { step: budget.time.unwrap_or(TIME), ..build.limits };
-    Runner { arguments: &case.arguments, limits, observer: &|_| (), ..build.asking(setup.clone()) }.within(budget)
+    Runner { arguments: &case.arguments, limits, observer: &|_| (), ..build.asking(setup.clone()) }
+        .inside(case.surroundings.clone())
+        .within(budget)
 }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use explorer::target::habits::Feature;
 use explorer::target::setup::End;
+use explorer::target::surroundings::Surroundings;
 use model::evidence::Evidence;
 use model::memory::MemoryModel;
 use model::plan::{Class, Lock, Plan, Risk};
@@ -56,10 +57,10 @@ pub struct Options {
     pub stop: fn() -> bool,
     /// Nothing runs after this time. By default it is the timeout of the last `fix`.
     pub timeout: Option<Duration>,
-    /// Under sequential consistency, memory orders stay as they are.
-    pub memory_model: MemoryModel,
-    /// The seed and length of the searches; by default those of the last search for patches. Its memory model is not read.
+    /// Those of the searches. By default they are those of the last search for patches, in the default memory model.
     pub settings: Option<SearchSettings>,
+    /// The folder, variables and sandbox of a program. The tests of a library have their own.
+    pub surroundings: Surroundings,
 }
 
 impl Options {
@@ -70,9 +71,15 @@ impl Options {
             output: output.into(),
             stop: || false,
             timeout: None,
-            memory_model: MemoryModel::Auto,
             settings: None,
+            surroundings: Surroundings::default(),
         }
+    }
+
+    /// Those that go on from a `fix`, with this much time.
+    pub fn after(test: &fix::Options, output: &Path, timeout: Duration) -> Self {
+        let (settings, surroundings) = (Some(test.settings), test.surroundings.clone());
+        Self { stop: test.stop, timeout: Some(timeout), settings, surroundings, ..Self::new(&test.infer.program, output) }
     }
 }
 
@@ -80,22 +87,12 @@ impl Options {
 ///
 /// The program is profiled first if it has no profile, since a plan says where to look and which data races to count.
 pub fn find_and_patch(test: &fix::Options, output: &Path, observer: Observer<'_>) -> Result<Diagnosed, Failure> {
-    find_and_patch_with(test, SearchSettings::default(), output, observer)
-}
-
-/// The same with further settings.
-pub fn find_and_patch_with(
-    test: &fix::Options,
-    settings: SearchSettings,
-    output: &Path,
-    observer: Observer<'_>,
-) -> Result<Diagnosed, Failure> {
-    let options = Options { stop: test.stop, memory_model: settings.memory_model, ..Options::new(&test.infer.program, output) };
+    let options = Options::after(test, output, test.timeout);
     let (started, named) = (Instant::now(), open(&options, observer)?);
     if named.own().capture.record.hardened.is_some() {
         return Err(hardened_already(&named.program, &named.project.program));
     }
-    if let Err(failure) = plan(test, &named, settings.seed, observer) {
+    if let Err(failure) = plan(test, &named, observer) {
         match named.project.is_profiled() || (test.stop)() {
             true => return Err(failure),
             false => observer(Event::Warning(&format!("there is no profile, so patches follow from exploration alone: {}", failure.what))),
@@ -103,7 +100,7 @@ pub fn find_and_patch_with(
     }
     let earlier = Stored::read(&named).filter(|earlier| earlier.arguments == test.arguments && !earlier.is_of_load);
     let stored = earlier.unwrap_or_else(|| Stored::new(test.arguments.clone(), test.timeout));
-    let stored = Stored { timeout: test.timeout, ..stored.searching(settings) };
+    let stored = Stored { timeout: test.timeout, ..stored.searching(test.settings) };
     let options = Options { timeout: Some(test.timeout.saturating_sub(started.elapsed())), ..options };
     write(&options, &named, stored, Failures::Unknown, observer)
 }
@@ -124,8 +121,8 @@ pub(super) fn open(options: &Options, observer: Observer<'_>) -> Result<Subject,
 }
 
 /// Infers the plans of a program and of its profiled libraries.
-fn plan(test: &fix::Options, named: &Subject, seed: u64, observer: Observer<'_>) -> Result<(), Failure> {
-    test.profile_unless_known(&named.project, named, (&test.arguments, seed), observer)?;
+fn plan(test: &fix::Options, named: &Subject, observer: Observer<'_>) -> Result<(), Failure> {
+    test.profile_unless_known(&named.project, named, &test.arguments, observer)?;
     for library in named.linked.iter().filter(|linked| linked.is_library() && linked.capture.record.hardened.is_none()) {
         if Project::of(&library.path).profile_path().exists() {
             infer(&for_library(&test.infer, library), observer)?;
@@ -190,7 +187,7 @@ pub fn remember(options: &fix::Options, fixed: &Fixed, observer: Observer<'_>) {
         }
         stored.write(&subject)?;
         if !fixed.before.explored.found.failures.is_empty() && !fixed.before.explored.has(Feature::C11) {
-            stored.bugs = explain(&options.infer.program, &stored, &fixed.before, options.stop, observer)?;
+            stored.bugs = explain(options, &stored, &fixed.before, observer)?;
         }
         stored.write(&subject)
     };
@@ -268,14 +265,15 @@ fn search_within(
     failures: Failures,
     observer: Observer<'_>,
 ) -> Result<Vec<Bug>, Failure> {
-    let conditions = Conditions { arguments: &stored.arguments, limits: rounds.limits(stored.timeout, options.stop), rounds, observer };
+    let conditions = rounds.conditions(&stored.arguments, &options.surroundings, stored.timeout, options.stop);
     let opened = Opened::new(&options.program, stored, observer)?;
     let (mut verifier, subject) = (opened.verifier(conditions), &opened.subject);
     let known = summary::last(subject, Build::Original).and_then(|search| search.failures.into_iter().next());
     let known = known.filter(|_| failures != Failures::Unknown);
     let runner = conditions.runner(subject.clone(), Build::Original)?;
     rounds.measure(&runner)?;
-    let weak = if options.memory_model == MemoryModel::Sequential { None } else { memory_orders::patch(&verifier, &runner)? };
+    let is_sequential = options.settings.is_some_and(|settings| settings.memory_model == MemoryModel::Sequential);
+    let weak = if is_sequential { None } else { memory_orders::patch(&verifier, &runner)? };
     if let Some((bug, patched)) = weak {
         let Some(patched) = patched else {
             let explored = rounds.search(&runner, End::FirstFailure, rounds.round())?;
@@ -343,15 +341,10 @@ pub(super) fn first_failure<'a>(
 }
 
 /// The causes of the first failure of each bug.
-fn explain(
-    program: &Path,
-    stored: &Stored,
-    checked: &CheckedBuild,
-    stop: fn() -> bool,
-    observer: Observer<'_>,
-) -> Result<Vec<Bug>, Failure> {
-    let (opened, rounds) = (Opened::new(program, stored, observer)?, &Rounds::new(stored.settings(), stored.timeout, observer));
-    let conditions = Conditions { arguments: &stored.arguments, limits: rounds.limits(stored.timeout, stop), rounds, observer };
+fn explain(options: &fix::Options, stored: &Stored, checked: &CheckedBuild, observer: Observer<'_>) -> Result<Vec<Bug>, Failure> {
+    let (opened, rounds) =
+        (Opened::new(&options.infer.program, stored, observer)?, &Rounds::new(stored.settings(), stored.timeout, observer));
+    let conditions = rounds.conditions(&stored.arguments, &options.surroundings, stored.timeout, options.stop);
     let (verifier, runner) = (opened.verifier(conditions), conditions.runner(opened.subject.clone(), Build::Original)?);
     let (version, mut bugs) = (Version::new(runner, Overlay::new(), Goal::Failures, checked.explored.clone()), Vec::new());
     for failures in checked.bugs().into_iter().take(MOST_EXPLAINED) {

@@ -31,7 +31,7 @@ use crate::check::exploration::is_failure;
 use crate::fix;
 use crate::repair::memory_orders::Trials;
 use crate::repair::rounds::Rounds;
-use crate::repair::searches::{Conditions, Goal};
+use crate::repair::searches::Goal;
 
 /// The verdict on a patch.
 #[derive(Clone, Debug, Default)]
@@ -53,12 +53,13 @@ pub struct Judged {
 }
 
 /// Judges the unified diff in `file` against the program and the arguments of `test`. No source file is written.
-pub fn try_patch(test: &fix::Options, settings: SearchSettings, file: &Path, observer: Observer<'_>) -> Result<Judged, Failure> {
+pub fn try_patch(test: &fix::Options, file: &Path, observer: Observer<'_>) -> Result<Judged, Failure> {
+    let settings = test.settings;
     let rounds = &Rounds::strict(settings, test.timeout, observer);
     let stored = Stored::new(test.arguments.clone(), test.timeout).searching(settings);
     let opened = Opened::new(&test.infer.program, &stored, observer)?;
     let (overlay, unused) = diff::applied(file, &opened.workspace)?;
-    let conditions = Conditions { arguments: &stored.arguments, limits: rounds.limits(test.timeout, test.stop), rounds, observer };
+    let conditions = rounds.conditions(&stored.arguments, &test.surroundings, test.timeout, test.stop);
     let mut verifier = Verifier { author: Author::Other, repairs: Vec::new(), ..opened.verifier(conditions) };
     let runner = conditions.runner(opened.subject.clone(), Build::Original)?;
     let judged = rounds.measure(&runner).and_then(|()| {

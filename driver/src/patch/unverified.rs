@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
+use explorer::target::surroundings::Surroundings;
 use model::report::Build;
 use proposer::Candidate;
 
@@ -14,13 +15,14 @@ use crate::base::event::Observer;
 use crate::check::explanation::Explanation;
 use crate::fix;
 use crate::repair::rounds::Rounds;
-use crate::repair::searches::{Conditions, Goal};
+use crate::repair::searches::Goal;
 
 /// The edit that a search would try first. `None` if the program does not fail, or no mechanism fits.
 pub fn first_candidate(program: &Path, arguments: &[OsString], observer: Observer<'_>) -> Result<Option<Candidate>, Failure> {
     let stored = Stored::new(arguments.to_vec(), fix::Options::new("", "").timeout);
     let (opened, rounds) = (Opened::new(program, &stored, observer)?, &Rounds::new(stored.settings(), stored.timeout, observer));
-    let conditions = Conditions { arguments, limits: rounds.limits(stored.timeout, || false), rounds, observer };
+    let surroundings = Surroundings::default();
+    let conditions = rounds.conditions(arguments, &surroundings, stored.timeout, || false);
     let (mut verifier, runner) = (opened.verifier(conditions), conditions.runner(opened.subject.clone(), Build::Original)?);
     rounds.measure(&runner)?;
     let version = first_failure(&mut verifier, runner, Failures::Found, Goal::Failures)?;

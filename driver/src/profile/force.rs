@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use explorer::target::surroundings::observe;
 use inference::Rules;
 use inference::pauses::{Place, places};
 use model::ids::SiteKey;
@@ -87,7 +86,7 @@ pub(super) fn force(task: &Task<'_>, tally: &Tally, time: Duration) -> Result<Op
         return Ok(None);
     }
     let options = Options { timeout: Some(options.timeout.unwrap_or(PATIENCE + SLOWDOWN * time)), ..options.clone() };
-    let task = Task { options: &options, preload: task.preload.clone(), is_quiet: true, purpose: Purpose::Experiment, ..*task };
+    let task = Task { options: &options, is_quiet: true, purpose: Purpose::Experiment, ..*task };
     let deadline = Instant::now() + LONGEST_ROUND * ROUNDS;
     Runner { task: &task, places, counts: BTreeMap::new(), runs: 0, deadline, ending: Ending::Passed, plain: Observations::default() }
         .try_all()
@@ -173,7 +172,7 @@ impl Runner<'_> {
         (self.task.observer)(Event::Forcing { run: self.runs });
         let place = |&site: &SiteKey| (site, pauses::Place { firsts: &self.places[&site].firsts, count: self.count(site) });
         let steering = pauses::write(self.task.recordings, &group.iter().map(place).collect())?;
-        let (ran, found) = observe(|| run_steered(self.task, Seed(self.runs.into()), steering));
+        let (ran, found) = self.task.observe(|task| run_steered(task, Seed(self.runs.into()), steering));
         let (ending, mut recorded) = ran?;
         // The profiled runs had it, so such a failure says nothing about the program.
         if let Some(what) = found.withheld.filter(|_| group.is_empty() && ending != Ending::Passed) {

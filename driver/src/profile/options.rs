@@ -39,6 +39,8 @@ pub struct Options {
     pub fuzzing: Option<Fuzzing>,
     /// Whether to run a command while the recording build is in the program's place.
     pub swap: bool,
+    /// Whether further runs of a command pause the program's threads. Pairs whose interleaving fails it become repairs.
+    pub forces: bool,
     /// Whether to record by address and track correlated sets, for the algorithm of the paper.
     pub paper: bool,
     /// When variables count as correlated, with `paper`.
@@ -68,7 +70,7 @@ impl Options {
         self.runs.filter(|runs| *runs < LEAST_RUNS).map(|runs| format!("with --runs {runs}; leave that out, or give at least {LEAST_RUNS}"))
     }
 
-    /// The defaults of `atomfix profile PROGRAM`.
+    /// The defaults of `atomfix profile PROGRAM --no-experiments`.
     pub fn new(program: impl Into<PathBuf>) -> Self {
         Self { program: program.into(), ..Self::default() }
     }

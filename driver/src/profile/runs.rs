@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use explorer::target::surroundings::{self, Surroundings};
+use explorer::target::surroundings::Surroundings;
 use inference::paper::correlate::Subject;
 use model::abi::ENV_RECORD;
 use model::delays::Delays;
@@ -21,7 +21,7 @@ use profiler::perturb::{Seed, Watching, record_setting};
 use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared, execute_until_silent};
 use profiler::symbols::Symbols;
 use profiler::wanted::{Search, unseen};
-use sandbox::Network;
+use sandbox::{Findings, Network};
 
 use super::correlation::{self, Steps};
 use super::options::{LEAST_RUNS, LONGEST_ROUND, Options};
@@ -40,13 +40,16 @@ use crate::project::swapped::swapped;
 const MOST_FAILING: u32 = 10;
 
 /// Everything that a run needs.
+#[derive(Clone, Copy)]
 pub(super) struct Task<'a> {
     pub(super) options: &'a Options,
+    /// What those of its runs are derived from.
+    pub(super) given: &'a Surroundings,
     pub(super) target: &'a Target,
     /// The recording build of each of its files.
     pub(super) builds: &'a [PathBuf],
     /// The recorder as a library, if no program has it.
-    pub(super) preload: Option<PathBuf>,
+    pub(super) preload: Option<&'a Path>,
     pub(super) symbols: &'a Symbols,
     pub(super) recordings: &'a Path,
     /// For files of a run that are not recordings.
@@ -111,8 +114,13 @@ impl Task<'_> {
 
     /// Delays can bring a bug about, and a limit can end a run halfway, so no run changes the user's files.
     fn surroundings(&self) -> Surroundings {
-        let sandboxed = Surroundings::current().keeping(self.recordings.parent().unwrap_or(self.recordings));
+        let sandboxed = self.given.clone().keeping(self.recordings.parent().unwrap_or(self.recordings));
         if self.is_asked() { sandboxed.on(Network::Host) } else { sandboxed }
+    }
+
+    /// Calls `work` with a copy, and also returns what the runs of that have done in their sandboxes.
+    pub(super) fn observe<T>(&self, work: impl FnOnce(&Task<'_>) -> T) -> (T, Findings) {
+        self.given.observe(|given| work(&Task { given: &given, ..*self }))
     }
 
     /// Gives the user the files that the recorded runs have written in the sandbox, by one plain run outside of it.
@@ -121,8 +129,11 @@ impl Task<'_> {
         let warning = match patience.limit_of_command() {
             _ if tally.shut_down > 0 => Some("its changes to files were dropped; --no-sandbox keeps them".to_owned()),
             Some(limit) if !interrupt.requested() => {
-                let run =
-                    if self.target.shape == Shape::Direct { PlainRun::new(program, arguments) } else { PlainRun::of_command(arguments) };
+                let run = if self.target.shape == Shape::Direct {
+                    PlainRun::new(program, arguments, self.given)
+                } else {
+                    PlainRun::of_command(arguments, self.given)
+                };
                 run.for_real(self.statuses() == Statuses::Judged, limit.max(Patience::default().limit()), &|| interrupt.requested())
                     .warning()
             }
@@ -186,7 +197,7 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<(Tall
         if !task.options.paper {
             setting.push(format!(":operations=1:delay={}:serial={}", delays as u64, u8::from(adaptation.is_serial())));
         }
-        let (timed, found) = surroundings::observe(|| run_once(task, setting, patience));
+        let (timed, found) = task.observe(|task| run_once(task, setting, patience));
         let Timed { finished, time, deadlocked, shut_down } = timed?;
         writes_files |= found.leaves_files;
         let passing = if delays == Delays::None && orders.is_empty() { Outcome::Undisturbed } else { Outcome::Perturbed };
@@ -252,7 +263,7 @@ fn baseline(task: &Task<'_>, runs: u32, patience: Patience) -> Result<Option<Bas
 
 /// Runs the uninstrumented program once.
 pub(crate) fn run_plain(options: &Options, statuses: Statuses, scratch: &Path) -> Result<Timed, Failure> {
-    run_plain_within(options, statuses, scratch, (Patience::default(), &Surroundings::current()))
+    run_plain_within(options, statuses, scratch, (Patience::default(), &Surroundings::default()))
 }
 
 fn run_plain_within(
@@ -263,7 +274,7 @@ fn run_plain_within(
 ) -> Result<Timed, Failure> {
     let program = Path::new(".").join(&options.program);
     let execution = execution(options, (Shape::Direct, patience), statuses, scratch, &program);
-    Ok(execute_prepared(&execution, stdin::for_run()?, Stop::Kill, |command| surroundings.prepare(command))?)
+    Ok(execute_prepared(&execution, stdin::for_run(surroundings)?, Stop::Kill, |command| surroundings.prepare(command))?)
 }
 
 fn execution<'a>(
@@ -297,11 +308,11 @@ pub(super) fn run_steered(task: &Task<'_>, seed: Seed, steering: &str) -> Result
 
 fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Timed, Failure> {
     let mut environment = vec![(ENV_RECORD, setting.clone())];
-    if let Some(recorder) = &task.preload {
+    if let Some(recorder) = task.preload {
         let libraries = [recorder.into(), std::env::var_os("LD_PRELOAD").unwrap_or_default()];
         environment.push(("LD_PRELOAD", libraries.join(" ".as_ref())));
     }
-    let (input, stop) = (stdin::for_run()?, Stop::ShutDown(task.options.duration));
+    let (input, stop) = (stdin::for_run(task.given)?, Stop::ShutDown(task.options.duration));
     let program = task.builds.last().expect("a target has a file");
     let mut execution = Execution {
         environment: &environment,

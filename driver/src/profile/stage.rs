@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use explorer::target::surroundings::Surroundings;
 use model::observation::Observations;
 use model::pass::Hooks;
 use model::program::Program;
@@ -42,6 +43,8 @@ pub struct Profiled {
     pub tally: Tally,
     /// The results of [`Options::fuzzing`].
     pub fuzzed: Fuzzed,
+    /// The results of [`Options::forces`].
+    pub forced: Option<Forced>,
     /// The program's functions and accesses, to look sites up in.
     pub program: Program,
     /// The shared libraries that were recorded.
@@ -54,51 +57,25 @@ pub struct Profiled {
 
 /// Runs a program with injected delays and adds the passing runs to its profile.
 pub fn profile(options: &Options, observer: Observer<'_>) -> Result<Profiled, Failure> {
-    profile_then(options, Purpose::Asked, observer, |_, _, _| ()).map(|(profiled, _)| profiled)
+    profile_forcing_if(options, observer, || options.forces)
+}
+
+/// The same, if interleavings are to be forced. That is asked once the profile is stored.
+pub(crate) fn profile_forcing_if(options: &Options, observer: Observer<'_>, forces: impl FnOnce() -> bool) -> Result<Profiled, Failure> {
+    profile_for(Purpose::Asked, (options, &Surroundings::default()), observer, forces)
 }
 
 /// The same for a repair, which does not wait for one hanging run after the other.
-pub(crate) fn profile_for_repair(options: &Options, time: Duration, observer: Observer<'_>) -> Result<(), Failure> {
-    profile_then(options, Purpose::Repair(time), observer, |_, _, _| ())?.0.stored.map(drop)
+pub(crate) fn profile_for_repair(options: &Options, given: &Surroundings, time: Duration, observer: Observer<'_>) -> Result<(), Failure> {
+    profile_for(Purpose::Repair(time), (options, given), observer, || false)?.stored.map(drop)
 }
 
-/// The same, and if a command runs the program, then pauses its threads in further runs. Pairs whose interleaving fails it become repairs.
-///
-/// The profile is stored first, so a failure of these experiments is a warning.
-pub fn profile_and_force(options: &Options, observer: Observer<'_>) -> Result<(Profiled, Option<Forced>), Failure> {
-    profile_and_force_if(options, observer, || true)
-}
-
-/// The same, if they are needed. That is asked once the profile is stored.
-pub(crate) fn profile_and_force_if(
-    options: &Options,
-    observer: Observer<'_>,
-    are_needed: impl FnOnce() -> bool,
-) -> Result<(Profiled, Option<Forced>), Failure> {
-    let (mut profiled, forced) =
-        profile_then(
-            options,
-            Purpose::Asked,
-            observer,
-            |task, tally, time| if are_needed() { force(task, tally, time) } else { Ok(None) },
-        )?;
-    let forced = forced.unwrap_or(Ok(None)).unwrap_or_else(|failure| {
-        observer(Event::Warning(&format!("the experiments ended early: {}", failure.what)));
-        None
-    });
-    if let Some(processes) = forced.as_ref().and_then(|forced| forced.stored) {
-        profiled.stored = Ok(processes);
-    }
-    Ok((profiled, forced))
-}
-
-/// `then` follows if the profile was stored, and gets the time of a run.
-fn profile_then<T>(
-    options: &Options,
+fn profile_for(
     purpose: Purpose,
+    (options, given): (&Options, &Surroundings),
     observer: Observer<'_>,
-    then: impl FnOnce(&Task<'_>, &Tally, Duration) -> T,
-) -> Result<(Profiled, Option<T>), Failure> {
+    forces: impl FnOnce() -> bool,
+) -> Result<Profiled, Failure> {
     observer(Event::Reading);
     let target = Target::open(options, observer)?;
     let Target { project, linked, shape } = &target;
@@ -123,11 +100,13 @@ fn profile_then<T>(
     let for_host = linked.iter().all(Linked::is_library).then(input::scratch).transpose()?;
     let symbols = builds.last().filter(|_| !target.is_in_place()).map(|build| Symbols::read(build)).transpose()?.unwrap_or_default();
     let seed = options.seed.map_or_else(Seed::random, Seed);
+    let preload = for_host.as_ref().map(|folder| support::preloaded_recorder(folder.path())).transpose()?;
     let task = Task {
         options,
+        given,
         target: &target,
         builds: &builds,
-        preload: for_host.as_ref().map(|folder| support::preloaded_recorder(folder.path())).transpose()?,
+        preload: preload.as_deref(),
         symbols: &symbols,
         recordings: &recordings,
         scratch: &scratch,
@@ -164,9 +143,12 @@ fn profile_then<T>(
         _ => Ok(processes),
     });
     let stored = stored.and_then(|processes| target.store_command(options, time).map(|()| processes));
-    let more = stored.is_ok().then(|| then(&task, &tally, time));
+    // The profile is stored, so a failure of these experiments is a warning.
+    let warn = |failure: &Failure| observer(Event::Warning(&format!("the experiments ended early: {}", failure.what)));
+    let forced = (stored.is_ok() && forces()).then(|| force(&task, &tally, time).inspect_err(warn).ok()?).flatten();
+    let stored = forced.as_ref().and_then(|forced| forced.stored).map_or(stored, Ok);
     let libraries = linked.iter().filter(|linked| linked.is_library()).map(|linked| linked.path.clone()).collect();
-    Ok((Profiled { seed, statuses, steps, tally, fuzzed, program, libraries, path: project.profile_path(), stored }, more))
+    Ok(Profiled { seed, statuses, steps, tally, fuzzed, forced, program, libraries, path: project.profile_path(), stored })
 }
 
 /// `conflicting` is the file to name for a build tree.

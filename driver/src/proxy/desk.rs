@@ -13,7 +13,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use explorer::target::surroundings::Surroundings;
+use explorer::target::process::Program as Process;
 use explorer::target::watch::Explored;
 use model::ids::fnv1a_from;
 use model::report::FailureKind;
@@ -104,18 +104,24 @@ fn unjudged(path: &Path) -> Option<String> {
     Some(format!("the test gave no verdict on {sets} of answers: it was too slow, hung or sent other requests"))
 }
 
-/// Calls `run`, which starts the gate of a `build` once with these arguments.
-pub(crate) fn attending(arguments: &[OsString], build: &str, run: impl FnOnce() -> Result<Explored, Failure>) -> Result<Explored, Failure> {
-    let Some(path) = starts::recording(arguments) else { return run() };
+/// Calls `run`, which starts the `process` of a `build` once. It gets the surroundings that these arguments need.
+pub(crate) fn attending(
+    arguments: &[OsString],
+    build: &str,
+    mut process: Process,
+    run: impl FnOnce(&Process) -> Result<Explored, Failure>,
+) -> Result<Explored, Failure> {
+    let Some(path) = starts::recording(arguments) else { return run(&process) };
     let (recording, folder, unjudged) = (recording(path)?, input::scratch()?, AtomicUsize::new(0));
     let listener = listen(folder.path(), SocketType::STREAM).map(UnixListener::from);
     let listener = listener.map_err(|error| Failure::usage(format!("no temporary socket: {error}"), "set TMPDIR to a local folder"))?;
-    let (mut surroundings, is_over) = (Surroundings::current().on(Network::Own).keeping(folder.path()), AtomicBool::new(false));
-    surroundings.variables.push((ENV_FOLDER.into(), folder.path().into()));
+    let is_over = AtomicBool::new(false);
+    process.surroundings = process.surroundings.on(Network::Own).keeping(folder.path());
+    process.surroundings.variables.push((ENV_FOLDER.into(), folder.path().into()));
     let mut explored = std::thread::scope(|scope| {
         // It ends with an error when the gate does.
         scope.spawn(|| answer(&listener, path, &recording, &unjudged, &|| is_over.load(Relaxed)));
-        let explored = surroundings.enter(run);
+        let explored = run(&process);
         is_over.store(true, Relaxed);
         let _ = rustix::net::shutdown(&listener, Shutdown::Both);
         explored

@@ -48,11 +48,17 @@ fn nanoseconds(time: Duration) -> u64 {
     time.as_nanos().try_into().unwrap_or(u64::MAX)
 }
 
-/// Runs the command in the calling thread's sandbox. With `patience` the server gets one request at a time, which hides most of its bugs.
-pub(crate) fn record(tap: &Tap, programs: &[PathBuf], command: &Start, patience: Duration, is_over: &dyn Fn() -> bool) -> io::Result<Take> {
+/// Runs the command in the sandbox of these surroundings. With `patience` the server gets one request at a time, which hides most of its bugs.
+pub(crate) fn record(
+    tap: &Tap,
+    programs: &[PathBuf],
+    (command, surroundings): (&Start, &Surroundings),
+    patience: Duration,
+    is_over: &dyn Fn() -> bool,
+) -> io::Result<Take> {
     let mut recorder =
         Recorder { programs, command, servers: Vec::new(), numbers: Vec::new(), patience, asked: None, is_full: false, is_over };
-    let (begin, status) = (Instant::now(), tap.run(command, Surroundings::current(), &mut recorder)?);
+    let (begin, status) = (Instant::now(), tap.run(command, surroundings.clone(), &mut recorder)?);
     let started = recorder.servers.len();
     let mut recordings = Vec::from_iter(recorder.servers.into_iter().map(|server| server.recording).filter(|own| !own.events.is_empty()));
     for recording in &mut recordings {

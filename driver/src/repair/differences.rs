@@ -6,9 +6,9 @@ use explorer::target::surroundings::Surroundings;
 use model::report::FailureKind;
 use traffic::dialog::ENV_SAME_ANSWERS;
 
-/// The calling thread's surroundings without the comparison, if they have one.
-pub(crate) fn without_comparison() -> Option<Surroundings> {
-    let mut surroundings = Surroundings::current();
+/// The same surroundings without the comparison, if they have one.
+pub(crate) fn without_comparison(surroundings: &Surroundings) -> Option<Surroundings> {
+    let mut surroundings = surroundings.clone();
     let removed = surroundings
         .variables
         .extract_if(.., |(name, _)| [ENV_SAME_OUTPUT, ENV_SAME_FILES, ENV_SAME_ANSWERS].iter().any(|own| name == own))
@@ -16,7 +16,7 @@ pub(crate) fn without_comparison() -> Option<Surroundings> {
     (removed > 0).then_some(surroundings)
 }
 
-/// Whether a failure in the calling thread's surroundings is such a difference.
-pub(crate) fn is_difference(kind: FailureKind) -> bool {
-    kind == FailureKind::OutputMismatch && without_comparison().is_some()
+/// Whether a failure in these surroundings is such a difference.
+pub(crate) fn is_difference(kind: FailureKind, surroundings: &Surroundings) -> bool {
+    kind == FailureKind::OutputMismatch && without_comparison(surroundings).is_some()
 }

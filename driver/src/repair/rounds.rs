@@ -53,7 +53,7 @@ pub(crate) struct Rounds<'a> {
     has_timed_out: Cell<bool>,
     /// Whether the test is too long for schedules with all their steps.
     pub(crate) samples_steps: Cell<bool>,
-    observer: Observer<'a>,
+    pub(super) observer: Observer<'a>,
 }
 
 /// How the executions of a test are started.

@@ -267,7 +267,7 @@ impl<'a> Search<'a> {
         let (part, proposal) = match self.choose(goal, runner, failing)? {
             Ok(chosen) => chosen,
             // An order cannot pause, so it takes a real failure.
-            Err(_) if goal == Goal::Atomicity && !is_difference(found.kind) => {
+            Err(_) if goal == Goal::Atomicity && !is_difference(found.kind, self.problem.conditions.surroundings) => {
                 self.beyond_atomicity.insert(against);
                 return self.next(runner, failing);
             }
@@ -283,7 +283,8 @@ impl<'a> Search<'a> {
         self.tried.insert(proposal, against.clone());
         let text = self.schedule(runner, failing);
         let schedule = schedule_name(&text);
-        let precaution = is_difference(found.kind) && !self.problem.parts[part].inputs.is_unserializable(&enforce);
+        let precaution =
+            is_difference(found.kind, self.problem.conditions.surroundings) && !self.problem.parts[part].inputs.is_unserializable(&enforce);
         let entry = Stored { summary, failure, schedule, as_pairs, precaution, outdated: false, unverified: false, enforce };
         Ok(Some(Added { part, entry, schedule: text, against, found_after: Some(found.first) }))
     }

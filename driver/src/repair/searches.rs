@@ -2,11 +2,12 @@
 
 use std::ffi::OsString;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use explorer::strategy::config::Name;
 use explorer::target::machine::Pace;
 use explorer::target::setup::{End, Setup};
+use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Explored, Limits};
 use model::memory::MemoryModel;
 use model::report::Build;
@@ -26,6 +27,7 @@ const SCOUTS: u64 = 500;
 #[derive(Clone, Copy)]
 pub(crate) struct Conditions<'a> {
     pub(crate) arguments: &'a [OsString],
+    pub(crate) surroundings: &'a Surroundings,
     /// Those of a single execution, such as a replay.
     pub(crate) limits: Limits,
     pub(crate) rounds: &'a Rounds<'a>,
@@ -44,11 +46,23 @@ pub(crate) enum Goal {
 impl<'a> Conditions<'a> {
     pub(crate) fn runner(self, subject: impl Into<Arc<Subject>>, build: Build) -> Result<Runner<'a>, Failure> {
         let setup = Setup { outcomes: true, ..Setup::new(Name::Portfolio, self.rounds.seed, self.rounds.machine) };
-        Ok(Runner { setup, end: self.rounds.end, ..Runner::build(subject, build, self.arguments, self.limits, self.observer)? })
+        let built = Runner::build(subject, build, self.arguments, self.limits, self.observer)?;
+        Ok(Runner { setup, surroundings: self.surroundings.clone(), end: self.rounds.end, ..built })
     }
 }
 
-impl Rounds<'_> {
+impl<'a> Rounds<'a> {
+    /// The conditions of a test under a command that has this much time.
+    pub(crate) fn conditions(
+        &'a self,
+        arguments: &'a [OsString],
+        surroundings: &'a Surroundings,
+        time: Duration,
+        stop: fn() -> bool,
+    ) -> Conditions<'a> {
+        Conditions { arguments, surroundings, limits: self.limits(time, stop), rounds: self, observer: self.observer }
+    }
+
     /// Sets the length of all searches from one execution of a build.
     pub(crate) fn measure(&self, runner: &Runner<'_>) -> Result<(), Failure> {
         let (explored, trace) = runner.trace(&runner.setup().by(Name::Pos).times(1).unsimplified())?;

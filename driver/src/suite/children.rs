@@ -80,7 +80,16 @@ fn threaded(options: &Options, program: &Program, parent: &Case, time: Duration)
     let setup = first_run(&Setup::new(Name::Pairs, 0, Machine::from(options.max_stall)));
     let limits = Limits { whole: Some(time), step: options.step_timeout, stop: options.stop };
     let (subject, gated, end) = (Arc::clone(&program.subject), Arc::clone(&program.gated), Instant::now().checked_add(time));
-    let runner = Runner { subject, gated, arguments: &parent.arguments, setup, limits, end, observer: &|_| () };
+    let runner = Runner {
+        subject,
+        gated,
+        arguments: &parent.arguments,
+        surroundings: parent.surroundings.clone(),
+        setup,
+        limits,
+        end,
+        observer: &|_| (),
+    };
     let mut cases = Vec::new();
     let listed = list(&runner, parent, &mut cases);
     (cases, listed)
@@ -89,7 +98,7 @@ fn threaded(options: &Options, program: &Program, parent: &Case, time: Duration)
 fn list(runner: &Runner<'_>, parent: &Case, cases: &mut Vec<Case>) -> Result<(), String> {
     let run = |child: Followed| match runner.left().is_zero() || runner.is_stopped() {
         true => Err("no time was left".to_owned()),
-        false => following(parent, child).surroundings.enter(|| runner.run()).map_err(|failure| failure.what),
+        false => runner.inside(following(parent, child).surroundings).run().map_err(|failure| failure.what),
     };
     let passes = |run: &Explored| has_ended(run) && !fails(run);
     // The other children cost no time if the runner does not need their reports.

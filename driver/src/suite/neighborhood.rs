@@ -63,7 +63,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Neighborhood {
     /// Of the tests that may have a real run.
     pub(super) fn of<'c>(suite: Share, tests: impl Iterator<Item = (Resident, &'c Case)>) -> Self {
-        let run = |case: &Case| RealRun::Needless(case.surroundings.enter(|| PlainRun::new(&case.program, &case.arguments)), 0);
+        let run = |case: &Case| RealRun::Needless(case.plain_run(), 0);
         Self { suite, host: Mutex::default(), runs: Mutex::new(tests.map(|(test, case)| (test, run(case))).collect()) }
     }
 

@@ -128,14 +128,9 @@ impl Outcome {
     }
 
     /// The command of this atomfix that looks for patches of the test's bugs, and the file that it writes. `None` without a failure.
+    /// It runs on the machine that these options have found the failure on.
     #[must_use]
-    pub fn fix(&self, atomfix: &Path) -> Option<(Command, PathBuf)> {
-        self.fix_with(atomfix, &Options::new(""))
-    }
-
-    /// The same, on the machine that these options have found the failure on.
-    #[must_use]
-    pub fn fix_with(&self, atomfix: &Path, options: &Options) -> Option<(Command, PathBuf)> {
+    pub fn fix(&self, atomfix: &Path, options: &Options) -> Option<(Command, PathBuf)> {
         let schedule = Path::new(&self.checked.as_ref()?.result.failures.first()?.schedule);
         let (patch, mut command) = (std::path::absolute(schedule.parent()?).ok()?.with_extension("patch"), Command::new(atomfix));
         command.arg("fix").arg(&self.case.program).arg("--patch").arg(&patch).args(options.fix_flags());

@@ -9,7 +9,6 @@ mod report;
 mod sampled;
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::Name;
@@ -19,7 +18,8 @@ use explorer::target::machine::Machine;
 use explorer::target::notes::Sign;
 use explorer::target::page::Note;
 use explorer::target::setup::{End, Setup};
-use explorer::target::watch::{Explored, Limits};
+use explorer::target::surroundings::Surroundings;
+use explorer::target::watch::Explored;
 use model::report::{Estimate, FailureKind};
 
 use super::detection::Detection;
@@ -41,7 +41,6 @@ use crate::check::exploration::{self, MOST_STEPS, fails, has_ended, is_failure};
 use crate::check::job::Saved;
 use crate::check::plain::Plain;
 use crate::check::plan::{Goal, Length, Observations};
-use crate::check::runner::Runner;
 use crate::check::sequence::joined;
 use crate::check::verdict::{Baseline, Needs, Policy, Ruling, gaps, is_seen, rule};
 use crate::check::{CheckedBuild, search};
@@ -62,6 +61,8 @@ pub(super) struct Trial<'a> {
     pub(super) program: &'a Program,
     home: (&'a Neighborhood, Resident),
     ports: Ports,
+    /// Those of the current stage.
+    surroundings: Surroundings,
     /// What the sandbox has refused it.
     withheld: Option<sandbox::Withheld>,
     spent: Duration,
@@ -140,6 +141,7 @@ impl<'a> Trial<'a> {
             program,
             home,
             ports: Ports::first(options.jobs),
+            surroundings: case.surroundings.clone(),
             withheld: None,
             spent: Duration::ZERO,
             end: None,
@@ -475,19 +477,6 @@ impl<'a> Trial<'a> {
         let seed = self.options.seed.wrapping_add(round << 32);
         let portfolio = Setup::new(Name::Portfolio, seed, self.habits).times(self.options.max_schedules).until(End::FirstFailure);
         Setup { races: self.seeks_races, threads: self.threads, ..portfolio }
-    }
-
-    fn runner(&self, setup: Setup, time: Duration) -> Runner<'a> {
-        let (subject, gated) = (Arc::clone(&self.program.subject), Arc::clone(&self.program.gated));
-        let limits = Limits { whole: Some(time), step: self.options.step_timeout, stop: self.options.stop };
-        Runner { subject, gated, arguments: &self.case.arguments, setup, limits, end: self.end, observer: &|_| () }
-    }
-
-    /// The same for the runs that confirm or explain a failure. Each gets about as long as the search had, within what is left of all time.
-    fn confirming(&self, setup: Setup, search: Duration) -> Runner<'a> {
-        let runner = Runner { end: self.end.and_then(|end| end.checked_sub(self.reserved)), ..self.runner(setup, search) };
-        let [whole, step] = [search.max(runner.limits.step), search].map(|time| time.min(Part::Judging.of(runner.left())).max(LEAST_RUN));
-        runner.lasting(whole).impatient(step)
     }
 
     fn sources(&self) -> Sources<'a> {

@@ -123,7 +123,7 @@ fn run(
     let orders = if is_rust { FOR_FENCES } else { "" };
     let flags = OsString::from_iter([case.variable(VARIABLE).unwrap_or_default(), OPTIONS.into(), orders.into()]);
     surroundings.variables.extend([(VARIABLE.into(), flags), ("ATOMFIX_RACES".into(), path.clone().into())]);
-    let run = surroundings.enter(|| PlainRun::new(name, &case.arguments)).by(file);
+    let run = PlainRun::new(name, &case.arguments, &surroundings).by(file);
     let begin = Instant::now();
     let status = run.status(limit.min(*left), options.stop);
     *left = left.saturating_sub(begin.elapsed());
@@ -135,7 +135,7 @@ fn run(
 /// A test that has hung or failed under the gate may never end, and must not hold up the command.
 fn plain_time(options: &Options, case: &Case, left: &mut Duration) -> Result<Duration, Failure> {
     let (limit, option) = (options.step_timeout, "--step-timeout").min((*left / 2, options.time_option));
-    let (begin, plain) = (Instant::now(), case.surroundings.enter(|| PlainRun::new(&case.program, &case.arguments)));
+    let (begin, plain) = (Instant::now(), case.plain_run());
     let ended = plain.status(limit, options.stop).map(|_| begin.elapsed());
     *left = left.saturating_sub(begin.elapsed());
     ended.ok_or_else(|| Failure::usage(format!("a plain run takes too long; raise {option}"), ""))

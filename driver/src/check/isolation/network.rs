@@ -1,6 +1,5 @@
 //! Which network the processes of a search get, and what becomes of a search whose program needs more than it gets.
 
-use explorer::target::surroundings::{Surroundings, observe};
 use explorer::target::watch::Explored;
 use sandbox::{Findings, Network, Withheld};
 
@@ -11,13 +10,13 @@ use crate::check::runner::Runner;
 use crate::check::{exploration, plain};
 
 /// Processes that explore side by side each get their own ports, unless a first run shows that the program needs the machine's services.
-pub(in crate::check) fn for_workers(runner: &Runner<'_>, options: &Options) -> Result<Surroundings, Failure> {
-    let (usual, own) = (Surroundings::current(), Surroundings::current().on(Network::Crowded));
+pub(in crate::check) fn for_workers<'a>(runner: &Runner<'a>, options: &Options) -> Result<Runner<'a>, Failure> {
+    let (usual, own) = (runner.clone(), runner.inside(runner.surroundings.clone().on(Network::Crowded)));
     let may_share = || sandbox::are_services_allowed() || sandbox::refusal_of_namespaces().is_some();
     if options.jobs.unwrap_or(1) == 1 || options.cluster.is_some() || !sandbox::is_on() || !may_share() {
         return Ok(usual);
     }
-    let (run, found) = observe(|| own.enter(|| runner.search(&first_run(&runner.setup))));
+    let (run, found) = own.observe(|own| own.search(&first_run(&own.setup)));
     match found.withheld {
         Some(port @ Withheld::Port(_)) => Err(needs(runner, &port)),
         None if run.is_ok_and(|run| !exploration::fails(&run)) => Ok(own),

@@ -1,5 +1,7 @@
 //! The one run of `check` that changes the user's files.
 
+use explorer::target::surroundings::Surroundings;
+
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::plain_run::{Left, ONLY_OUTSIDE, PlainRun};
@@ -13,7 +15,7 @@ pub(in crate::check) fn leave_files(options: &Options, named: &mut CheckedBuild,
     if options.job.is_some() {
         return Ok(());
     }
-    match PlainRun::new(&options.program, &options.arguments).leave_files(options.step_timeout, options.stop) {
+    match PlainRun::new(&options.program, &options.arguments, &Surroundings::default()).leave_files(options.step_timeout, options.stop) {
         // A search that has ended at its first failure does not show that all schedules fail.
         Left::PassesOnlyOutside if always_fails && named.explored.is_exhaustive() => {
             let what = format!("{}: {ONLY_OUTSIDE}", options.program.display());

@@ -28,7 +28,6 @@ use crate::patch::verify::Author;
 use crate::patch::wording::sentences;
 use crate::patch::workspace::{Overlay, Workspace, unlinked};
 use crate::repair::rounds::Rounds;
-use crate::repair::searches::Conditions;
 use crate::suite::Suite;
 
 /// The unedited files of a load.
@@ -89,7 +88,11 @@ impl Original {
         observer(Event::Reading);
         let subject = Arc::new(Subject::open_any(&load.options.infer.program, &load.options.arguments, observer)?);
         let program = subject.extracted(observer)?;
-        Ok(Self { workspace: Workspace::open(&subject, &program, load.settings.jobs.unwrap_or_else(processors))?, subject, program })
+        Ok(Self {
+            workspace: Workspace::open(&subject, &program, load.options.settings.jobs.unwrap_or_else(processors))?,
+            subject,
+            program,
+        })
     }
 }
 
@@ -217,13 +220,14 @@ impl Trial<'_> {
     }
 
     fn other_tests(&self, shown: &mut Shown, lines: &mut Lines) -> Result<Option<Refusal>, Failure> {
-        let (Load { options, runner, settings, .. }, observer) = (self.all.load, &without_warnings(self.all.observer));
+        let (Load { options, runner, .. }, observer) = (self.all.load, &without_warnings(self.all.observer));
         if Suite::around(&self.patched.program, &options.arguments, options.stop).others.is_empty() {
             return Ok(None);
         }
         let time = runner.share.min(runner.time_left() / 3);
-        let (rounds, concerned, mut made) = (&Rounds::strict(*settings, time, observer), self.judge.concerned(), Temporary::default());
-        let conditions = Conditions { arguments: &options.arguments, limits: rounds.limits(time, options.stop), rounds, observer };
+        let (rounds, concerned, mut made) =
+            (&Rounds::strict(options.settings, time, observer), self.judge.concerned(), Temporary::default());
+        let conditions = rounds.conditions(&options.arguments, &options.surroundings, time, options.stop);
         let gated = conditions.runner(self.patched.clone(), Build::Original)?;
         made.add(&gated.gated);
         others::check(

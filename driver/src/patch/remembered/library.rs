@@ -26,7 +26,7 @@ use crate::patch::workspace::{Overlay, Warnings};
 use crate::project::promises::Promises;
 use crate::project::settings::Settings;
 use crate::repair::rounds::Rounds;
-use crate::repair::searches::{Conditions, Goal};
+use crate::repair::searches::Goal;
 use crate::suite::with_fixtures;
 use crate::{fix, replay};
 
@@ -81,7 +81,7 @@ pub(super) fn search(options: &Options, library: &Subject, observer: Observer<'_
     let (mut patched, mut open, mut overlay) = (Vec::new(), Vec::<Bug>::new(), Overlay::new());
     for test in &tests {
         let left = timeout.saturating_sub(started.elapsed());
-        let work = || test.surroundings.enter(|| search_under(test, (library, &overlay), options, left, observer));
+        let work = || search_under(test, (library, &overlay), options, left, observer);
         let bugs = match left.is_zero() || (options.stop)() {
             true => Err(Failure::usage("the search ended before its turn", "apply the other patches, and profile the tests again")),
             false => with_fixtures((&test.program, without_overlap(&test.arguments)), options.stop, observer, work).flatten(),
@@ -121,7 +121,7 @@ fn search_under(
         false => opened.workspace.compile(overlay, Warnings::Own)?.map_err(|why| unfit(&format!("an earlier patch {why}")))?,
     };
     let rounds = &Rounds::new(stored.settings(), timeout, observer);
-    let conditions = Conditions { arguments: &stored.arguments, limits: rounds.limits(timeout, options.stop), rounds, observer };
+    let conditions = rounds.conditions(&stored.arguments, &test.surroundings, timeout, options.stop);
     let (mut verifier, runner) = (opened.verifier(conditions), conditions.runner(subject, Build::Original)?);
     rounds.measure(&runner)?;
     let otherwise = if test.kind == FailureKind::DataRace.to_string() { Goal::DataRacesToo } else { Goal::Failures };

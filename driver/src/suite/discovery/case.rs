@@ -12,6 +12,7 @@ use explorer::target::message::{Message, messages};
 use explorer::target::surroundings::Surroundings;
 
 use crate::base::error::Failure;
+use crate::base::plain_run::PlainRun;
 use crate::base::{child, starts};
 
 /// The exit status by which a test skips itself in Automake and Meson.
@@ -108,6 +109,11 @@ impl Case {
     /// The same with a further library in all its processes.
     pub(crate) fn preloading(&self, library: &Path) -> Self {
         Self { surroundings: starts::preloading(&self.surroundings, library), ..self.clone() }
+    }
+
+    /// A run of the test itself, on real threads.
+    pub(crate) fn plain_run(&self) -> PlainRun {
+        PlainRun::new(&self.program, &self.arguments, &self.surroundings)
     }
 
     /// Whether it is a server under recorded clients.

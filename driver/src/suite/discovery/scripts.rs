@@ -9,7 +9,6 @@ use std::fs;
 use std::io::Read;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
-use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 
 use capture::find::{real_file, record_of};
@@ -19,7 +18,6 @@ use super::served;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
-use crate::base::plain_run::PlainRun;
 use crate::base::starts::new_variable;
 use crate::build::support;
 use crate::suite::options::Options;
@@ -48,7 +46,7 @@ pub(crate) fn expanded(options: &Options, commands: Vec<Case>, observer: Observe
         }
         let (started, mut noting) = (Instant::now(), script.preloading(&library));
         noting.surroundings = noting.surroundings.keeping(notes.path());
-        let ended = status(&noting, share(), options.stop);
+        let ended = noting.plain_run().status(share(), options.stop);
         let is_slow = ended.is_none();
         if is_slow && !(options.stop)() {
             observer(Event::Warning(&format!(
@@ -60,8 +58,8 @@ pub(crate) fn expanded(options: &Options, commands: Vec<Case>, observer: Observe
         let limit = started.elapsed() * 2 + Duration::from_secs(1);
         let (mut own, mut dependent) = (processes(&script, notes.path()), BTreeSet::new());
         own.retain_mut(|case| {
-            case.script =
-                (!status(case, limit.min(share()), options.stop).map_or(is_slow, |own| own.success())).then(|| script.clone().into());
+            case.script = (!case.plain_run().status(limit.min(share()), options.stop).map_or(is_slow, |own| own.success()))
+                .then(|| script.clone().into());
             case.script.is_none() || dependent.insert(case.program.clone())
         });
         if !dependent.is_empty() {
@@ -97,12 +95,6 @@ fn is_script(program: &Path, tree: &Path) -> bool {
     let mut magic = [0; 4];
     let is_read = program.is_file() && fs::File::open(program).and_then(|mut file| file.read_exact(&mut magic)).is_ok();
     is_read && !(is_in_tree && magic == *b"\x7fELF") && record_of(&real_file(program)).is_none()
-}
-
-/// `None` if it did not end in time.
-fn status(case: &Case, limit: Duration, stop: fn() -> bool) -> Option<ExitStatus> {
-    let run = case.surroundings.enter(|| PlainRun::new(&case.program, &case.arguments));
-    run.status(limit, stop)
 }
 
 /// Takes the notes of `build/support/starts.c` out of their folder. Equal ones count once.

@@ -32,7 +32,7 @@ pub(super) fn among(
     observer: Observer<'_>,
 ) -> Result<Vec<Case>, Failure> {
     let command = Vec::from_iter([script.program.clone().into()].into_iter().chain(script.arguments.clone()));
-    let servers = script.surroundings.enter(|| servers::of(programs, &command, limit, options.stop, observer))?;
+    let servers = servers::of(programs, (&command, &script.surroundings), limit, options.stop, observer)?;
     Ok(cases(script, servers.0, observer))
 }
 

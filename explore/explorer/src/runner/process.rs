@@ -10,7 +10,7 @@ use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
 use std::os::unix::fs::FileExt;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::string::String;
 use std::time::Duration;
@@ -33,6 +33,8 @@ pub struct Program {
     pub name: OsString,
     /// Its arguments.
     pub arguments: Vec<OsString>,
+    /// Its folder, variables and sandbox.
+    pub surroundings: Surroundings,
 }
 
 /// A running target.
@@ -85,7 +87,7 @@ pub(super) fn start_tracing(
     }
     let (line, theirs) = if waits { UnixStream::pair().map(|(ours, theirs)| (Some(ours), Some(theirs)))? } else { (None, None) };
     let (arena_named, line_named) = (arena.as_ref().map(AsRawFd::as_raw_fd), theirs.as_ref().map(AsRawFd::as_raw_fd));
-    let surroundings = Surroundings::current();
+    let surroundings = &program.surroundings;
     let (to_keeper, keepers) = (surroundings.sandbox.is_some() && sandbox::is_on()).then(UnixStream::pair).transpose()?.unzip();
     let keeper_named = to_keeper.as_ref().map(AsRawFd::as_raw_fd);
     for (offset, descriptor) in [(Word::Arena.offset(), arena_named), (Word::Line.offset(), line_named), (KEEPER, keeper_named)] {
@@ -93,10 +95,11 @@ pub(super) fn start_tracing(
         page.write_all_at(&named.to_ne_bytes(), offset as u64)?;
     }
     let output = output_file()?;
-    let mut command = Command::new(absolute(&program.path)?);
+    // With a folder in its path, the program is not looked for elsewhere.
+    let mut command = Command::new(std::path::absolute(&program.path)?);
     command.arg0(&program.name).args(&program.arguments);
     surroundings.apply(&mut command);
-    command.stdin(input_file()?.map_or_else(Stdio::null, Stdio::from)).stdout(output.try_clone()?).stderr(output);
+    command.stdin(surroundings.input_file()?.map_or_else(Stdio::null, Stdio::from)).stdout(output.try_clone()?).stderr(output);
     let descriptor = page.as_raw_fd();
     command.envs(environment(descriptor));
     let trace = trace.map(AsRawFd::as_raw_fd);
@@ -113,25 +116,18 @@ pub(super) fn start_tracing(
     Ok(Target { end: end_of(child.id()), child, page, line, sandbox, _sites: sites })
 }
 
-/// What targets read as standard input: ours, opened anew at its start, if it is a regular file. Nothing else can be read once for each
-/// execution. A test may have a file of its own.
-pub fn input_file() -> io::Result<Option<File>> {
-    if let Some(own) = Surroundings::current().variable(crate::analysis::expectations::ENV_INPUT) {
-        return File::open(own).map(Some);
-    }
-    let ours = Path::new("/proc/self/fd/0");
-    ours.is_file().then(|| File::open(ours)).transpose()
-}
-
 /// Starts a debugger that is to start the program with the variables that `command` is given for it. It has the terminal,
 /// and is in the sandbox too.
-pub fn debug(setup: &Setup, command: impl FnOnce(&[(&'static str, String)]) -> Command) -> io::Result<ExitStatus> {
+pub fn debug(
+    setup: &Setup,
+    mut surroundings: Surroundings,
+    command: impl FnOnce(&[(&'static str, String)]) -> Command,
+) -> io::Result<ExitStatus> {
     let page = page(Some(setup))?;
     let descriptor = page.as_raw_fd();
     let mut command = command(&environment(descriptor));
     // SAFETY: as in `start`.
     unsafe { command.pre_exec(move || keep_open(descriptor)) };
-    let mut surroundings = Surroundings::current();
     surroundings.sandbox.iter_mut().for_each(|sandbox| sandbox.has_terminal = true);
     let _prepared = surroundings.prepare(&mut command)?;
     command.status()
@@ -162,11 +158,6 @@ fn arena_file() -> Option<File> {
     let file = memory_file().ok()?;
     file.set_len(BYTES).ok()?;
     Some(file)
-}
-
-/// A path with a folder in it, so that the program is not looked for elsewhere.
-fn absolute(path: &Path) -> io::Result<PathBuf> {
-    std::path::absolute(path)
 }
 
 /// A file in memory, without a name.

@@ -1,14 +1,12 @@
 //! How every run of a user's program starts: in which folder, with which variables, and in which sandbox.
-//!
-//! These settings are thread-local for the duration of a closure, since `Program` is a released struct and cannot gain fields. So they
-//! apply to every search and replay within the closure, and several threads can run different tests.
 
-use std::cell::{Cell, RefCell};
 use std::ffi::OsString;
+use std::fs::File;
 use std::io;
 use std::os::fd::OwnedFd;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::vec::Vec;
 
 use sandbox::{Enclosed, Findings, Network, Sandbox};
@@ -26,17 +24,32 @@ pub struct Surroundings {
     pub sandbox: Option<Sandbox>,
     /// The sites whose coverage the engine measures.
     pub sites: Option<Sites>,
+    /// Who learns what its runs do in their sandboxes.
+    pub observers: Observers,
 }
 
-impl Default for Surroundings {
-    fn default() -> Self {
-        Self { folder: None, variables: Vec::new(), sandbox: Some(Sandbox::default()), sites: None }
+/// The findings of each call of [`Surroundings::observe`] that some surroundings come from.
+#[derive(Clone, Debug, Default)]
+pub struct Observers(Vec<Arc<Mutex<Findings>>>);
+
+/// They make no difference to how a program starts.
+impl PartialEq for Observers {
+    fn eq(&self, _: &Self) -> bool {
+        true
     }
 }
 
-/// The sandbox of one run, if it has one. When this is dropped, its findings go to the calling thread's [`observe`].
+impl Eq for Observers {}
+
+impl Default for Surroundings {
+    fn default() -> Self {
+        Self { folder: None, variables: Vec::new(), sandbox: Some(Sandbox::default()), sites: None, observers: Observers::default() }
+    }
+}
+
+/// The sandbox of one run, if it has one. When this is dropped, its findings go to the observers.
 #[derive(Debug)]
-pub struct Prepared(pub(super) Option<Enclosed>);
+pub struct Prepared(pub(super) Option<Enclosed>, Observers);
 
 impl Prepared {
     /// After the run: the digest of the files that it has changed, if its sandbox was to make one.
@@ -48,36 +61,31 @@ impl Prepared {
 
 impl Drop for Prepared {
     fn drop(&mut self) {
-        FOUND.set(self.0.iter().fold(FOUND.take(), |found, enclosed| found | enclosed.findings()));
+        let Some(found) = self.0.as_ref().map(Enclosed::findings) else { return };
+        for observer in &self.1.0 {
+            let mut all = observer.lock().unwrap_or_else(PoisonError::into_inner);
+            *all = std::mem::take(&mut *all) | found.clone();
+        }
     }
-}
-
-std::thread_local! {
-    static CURRENT: RefCell<Surroundings> = RefCell::default();
-    static FOUND: Cell<Findings> = Cell::default();
-}
-
-/// Calls `work`, and also returns what the runs that it started on this thread have done in their sandboxes.
-pub fn observe<T>(work: impl FnOnce() -> T) -> (T, Findings) {
-    let outer = FOUND.take();
-    let (result, found) = (work(), FOUND.take());
-    FOUND.set(outer | found.clone());
-    (result, found)
 }
 
 impl Surroundings {
-    /// Those that the calling thread has entered; the default outside of [`Self::enter`].
-    #[must_use]
-    pub fn current() -> Self {
-        CURRENT.with_borrow(Self::clone)
+    /// Calls `work` with a copy. Also returns what the runs in that copy, and in all that is derived from it, have done in their sandboxes.
+    pub fn observe<T>(&self, work: impl FnOnce(Self) -> T) -> (T, Findings) {
+        let (mut observed, found) = (self.clone(), Arc::default());
+        observed.observers.0.push(Arc::clone(&found));
+        let result = work(observed);
+        (result, found.lock().unwrap_or_else(PoisonError::into_inner).clone())
     }
 
-    /// Calls `work`. The targets that it starts on this thread have these surroundings.
-    pub fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
-        let outer = CURRENT.replace(self.clone());
-        let result = work();
-        CURRENT.set(outer);
-        result
+    /// What a program reads as standard input: ours, opened anew at its start, if it is a regular file. Nothing else can be read once for
+    /// each execution. A test may have a file of its own.
+    pub fn input_file(&self) -> io::Result<Option<File>> {
+        if let Some(own) = self.variable(crate::analysis::expectations::ENV_INPUT) {
+            return File::open(own).map(Some);
+        }
+        let ours = Path::new("/proc/self/fd/0");
+        ours.is_file().then(|| File::open(ours)).transpose()
     }
 
     /// The value that a program finds in a variable.
@@ -119,6 +127,7 @@ impl Surroundings {
 
     /// `line` is the keeper's end of the gate's socket.
     pub(super) fn enclose(&self, command: &mut Command, line: Option<OwnedFd>) -> io::Result<Prepared> {
-        self.sandbox.as_ref().map_or(Ok(None), |sandbox| sandbox.enclose(command, line)).map(Prepared)
+        let enclosed = self.sandbox.as_ref().map_or(Ok(None), |sandbox| sandbox.enclose(command, line))?;
+        Ok(Prepared(enclosed, self.observers.clone()))
     }
 }

@@ -28,7 +28,7 @@ pub(crate) fn read_framed(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// A text file of at most `mebibytes`, in any encoding that extends ASCII.
+/// A file of at most `mebibytes`.
 pub(crate) fn read_at_most(path: &Path, mebibytes: u64) -> io::Result<Vec<u8>> {
     refuse_endless(path)?;
     let (file, limit, mut bytes) = (fs::File::open(path)?, mebibytes << 20, Vec::new());
@@ -38,32 +38,25 @@ pub(crate) fn read_at_most(path: &Path, mebibytes: u64) -> io::Result<Vec<u8>> {
     if length > limit || file.take(limit + 1).read_to_end(&mut bytes)? as u64 > limit {
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("it is larger than the limit of {mebibytes} MiB")));
     }
-    match bytes[..] {
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err(io::Error::new(io::ErrorKind::InvalidData, "it is UTF-16 text; save it as UTF-8")),
-        _ => Ok(bytes),
-    }
+    Ok(bytes)
 }
 
-/// The same in UTF-8, without a byte order mark and with `\n` for every line end.
-pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
-    String::from_utf8(normalized(read_at_most(path, mebibytes)?))
-        .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))
-}
-
-/// Text without a byte order mark and with `\n` for every line end.
-pub(crate) fn normalized(mut bytes: Vec<u8>) -> Vec<u8> {
+/// The same without a byte order mark.
+pub(crate) fn read_unmarked(path: &Path, mebibytes: u64) -> io::Result<Vec<u8>> {
     const MARK: &[u8] = "\u{feff}".as_bytes();
-    // In place, since the file may be large.
-    if bytes.contains(&b'\r') {
-        let mut last = 0;
-        bytes.retain_mut(|byte| {
-            let is_second = std::mem::replace(&mut last, *byte) == b'\r' && *byte == b'\n';
-            *byte = if *byte == b'\r' { b'\n' } else { *byte };
-            !is_second
-        });
-    }
-    bytes.drain(..bytes.chunks(MARK.len()).take_while(|start| *start == MARK).count() * MARK.len());
-    bytes
+    let mut bytes = read_at_most(path, mebibytes)?;
+    bytes.drain(..if bytes.starts_with(MARK) { MARK.len() } else { 0 });
+    Ok(bytes)
+}
+
+/// The same as UTF-8 text.
+pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
+    String::from_utf8(read_unmarked(path, mebibytes)?).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))
+}
+
+/// The same for a log or a source file, in which bytes that are not UTF-8 are replaced.
+pub(crate) fn read_lossy(path: &Path, mebibytes: u64) -> io::Result<String> {
+    Ok(String::from_utf8_lossy(&read_unmarked(path, mebibytes)?).into_owned())
 }
 
 fn refuse_endless(path: &Path) -> io::Result<()> {
@@ -134,11 +127,6 @@ pub(crate) fn root(files: &[&Path]) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn text_loses_its_mark_and_gets_one_kind_of_line_end() {
-        assert_eq!(normalized(b"\xef\xbb\xbfa\r\nb\rc\n\xff".to_vec()), b"a\nb\nc\n\xff");
-    }
 
     #[test]
     fn what_has_no_end_is_not_read() {

@@ -30,7 +30,7 @@ impl Mistake {
         let (before, after) = text.split_at(text.floor_char_boundary(offset));
         let mut left: Vec<char> = before.chars().rev().take(QUOTED).take_while(|&c| c != '\n').collect();
         left.reverse();
-        let right: Vec<char> = after.chars().take(QUOTED).take_while(|&c| c != '\n').collect();
+        let right: Vec<char> = after.lines().next().unwrap_or_default().chars().take(QUOTED).collect();
         let shown = |&c: &char| match c {
             '\t' => " ".to_owned(),
             _ if c.is_alphanumeric() || (c.is_ascii() && !c.is_control()) => c.to_string(),

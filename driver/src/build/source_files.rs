@@ -38,8 +38,8 @@ impl SourceFiles {
     /// The text of a file. `None` if it is missing, ambiguous or newer than the program: a wrong excerpt is worse than none.
     /// Bytes that are not UTF-8 are replaced, so the text is only for showing.
     pub fn read(&self, file: &str) -> Option<String> {
-        let bytes = input::normalized(fs::read(self.find(file)?).ok()?);
-        Some(String::from_utf8_lossy(&bytes).into_owned())
+        const MOST_MEBIBYTES: u64 = 256;
+        input::read_lossy(&self.find(file)?, MOST_MEBIBYTES).ok()
     }
 
     /// Where a file is, under the same conditions.

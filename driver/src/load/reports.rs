@@ -143,7 +143,7 @@ fn repair_races(
 
 pub(crate) fn text_of(log: &Path) -> Result<String, Failure> {
     let refused = |error| Failure::usage(format!("{}: {error}", log.display()), "name a text file with only the reports");
-    Ok(String::from_utf8_lossy(&input::normalized(input::read_at_most(log, MOST_MEBIBYTES).map_err(refused)?)).into_owned())
+    input::read_lossy(log, MOST_MEBIBYTES).map_err(refused)
 }
 
 fn read(log: &Path, logged: &mut Logged) -> Result<Vec<Race>, Failure> {

@@ -86,7 +86,7 @@ fn apply(
     if !matches!(part.action, Action::Edit | Action::Delete) && content(overlay, to)?.is_some() {
         return Err((format!("it creates {to}, which exists"), AS_BUILT));
     }
-    let new = with_hunks(&old, hunks).map_err(|error| match with_hunks(&old, &hunks.reverse()) {
+    let new = hunks::apply(&old, hunks).map_err(|error| match hunks::apply(&old, &hunks.reverse()) {
         Ok(_) if part.action == Action::Edit => (
             format!("it does not apply to {name}: it is applied already, or reversed"),
             "undo the patch with `git stash` or `patch -R`, and build the program again",
@@ -110,29 +110,11 @@ fn content(overlay: &Overlay, path: &str) -> Result<Option<Vec<u8>>, Fault> {
     }
 }
 
-/// Without a byte order mark, and with the last line end that editors drop.
+/// With the last line end that editors drop.
 fn read(file: &Path) -> std::io::Result<Vec<u8>> {
-    let bytes = input::read_at_most(file, MOST_MEBIBYTES)?;
-    let mut bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).to_vec();
-    // A diff of files with such line ends has them only in its hunks.
-    if bytes.split_inclusive(|&byte| byte == b'\n').any(|line| line.starts_with(b"+++ ") && line.ends_with(b"\r\n")) {
-        bytes = without_returns(&bytes);
-    }
+    let mut bytes = hunks::without_returns(&input::read_unmarked(file, MOST_MEBIBYTES)?);
     bytes.extend((!bytes.ends_with(b"\n")).then_some(b'\n'));
     Ok(bytes)
-}
-
-fn without_returns(text: &[u8]) -> Vec<u8> {
-    text.split_inclusive(|&byte| byte == b'\n')
-        .flat_map(|line| line.strip_suffix(b"\r\n").map_or([line, b""], |line| [line, b"\n"]))
-        .flatten()
-        .copied()
-        .collect()
-}
-
-/// Line ends need not match: only the compiler reads the result.
-fn with_hunks(old: &[u8], hunks: &diffy::Patch<'_, [u8]>) -> Result<Vec<u8>, String> {
-    hunks::apply(old, hunks).or_else(|_| hunks::apply(&without_returns(old), hunks))
 }
 
 #[cfg(test)]

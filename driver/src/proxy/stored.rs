@@ -17,9 +17,9 @@ const KEPT: Duration = Duration::from_secs(7 * 24 * 3600);
 
 pub(super) fn read(path: &Path) -> Result<Recording, Failure> {
     let refused = |what: String| Failure::usage(format!("{}{what}", path.display()), "record the server's clients again with --swap");
-    let text = input::read_at_most(path, 4 * (MOST_BYTES as u64 >> 20)).map_err(|error| refused(format!(": {error}")))?;
-    let read = Recording::read(&String::from_utf8_lossy(&text));
-    read.map_err(|BadLine(line)| refused(format!(":{line}: this recording is damaged, or was written by a newer atomfix")))
+    let text = input::read_lossy(path, 4 * (MOST_BYTES as u64 >> 20)).map_err(|error| refused(format!(": {error}")))?;
+    Recording::read(&text)
+        .map_err(|BadLine(line)| refused(format!(":{line}: this recording is damaged, or was written by a newer atomfix")))
 }
 
 /// Returns its absolute path. Only the user can read it, since traffic may hold passwords.

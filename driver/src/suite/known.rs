@@ -104,18 +104,19 @@ impl Known {
 
     /// Appends the new ones of these failures to its file, which keeps its comments. None is removed, since a search may miss one.
     pub(super) fn record<'e>(&self, path: &Path, found: impl Iterator<Item = &'e Entry>) -> Result<(), Failure> {
-        let mut content = match input::read(path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => b"# Failures that do not fail `atomfix test --known-failures`.\n".to_vec(),
+        let mut content = match input::read_text(path, MOST_MEBIBYTES) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                "# Failures that do not fail `atomfix test --known-failures`.\n".to_owned()
+            }
             read => read.map_err(|error| unreadable(path, &error))?,
         };
-        let line_end = if content.contains(&b'\r') { "\r\n" } else { "\n" };
         for entry in found.filter(|entry| !self.covers(entry)).collect::<BTreeSet<_>>() {
             let text = toml::to_string(&Self { entries: vec![entry.clone()] }).expect("an entry has a TOML form");
-            content.extend(format!("\n{text}").replace('\n', line_end).bytes());
+            content.extend(["\n", &text]);
         }
         // Tables cannot follow an inline array.
-        Self::parse(&String::from_utf8_lossy(&input::normalized(content.clone())), path)?;
-        input::write(path, &content)
+        Self::parse(&content, path)?;
+        input::write(path, content.as_bytes())
     }
 }
 

@@ -127,8 +127,8 @@ fn run(
     let begin = Instant::now();
     let status = run.status(limit.min(*left), options.stop);
     *left = left.saturating_sub(begin.elapsed());
-    let text = input::read_at_most(&path, MOST_MEBIBYTES).map_err(|error| Failure::usage(format!("its reports: {error}"), ""))?;
-    let log = Log::read(&String::from_utf8_lossy(&text), &build.files);
+    let text = input::read_lossy(&path, MOST_MEBIBYTES).map_err(|error| Failure::usage(format!("its reports: {error}"), ""))?;
+    let log = Log::read(&text, &build.files);
     Ok((build, status, log))
 }
 

@@ -4,30 +4,41 @@
 
 use diffy::{Line, Patch};
 
-/// The error says which hunk has no match.
+/// The error says which hunk has no match. The patch has no carriage returns, and the lines that it leaves keep theirs.
 pub(super) fn apply(old: &[u8], patch: &Patch<'_, [u8]>) -> Result<Vec<u8>, String> {
-    let lines: Vec<&[u8]> = old.split_inclusive(|&byte| byte == b'\n').collect();
-    let (mut new, mut done, mut offset) = (Vec::new(), 0, 0);
+    let bare = without_returns(old);
+    let [kept, lines] = [old, &bare].map(|text| Vec::from_iter(text.split_inclusive(|&byte| byte == b'\n')));
+    let (mut new, mut done, mut offset) = (Vec::<&[u8]>::new(), 0, 0);
     for (hunk, number) in patch.hunks().iter().zip(1..) {
-        let (mut before, mut after) = (Vec::new(), Vec::new());
-        for line in hunk.lines() {
-            match *line {
-                Line::Delete(text) => before.push(text),
-                Line::Insert(text) => after.push(text),
-                Line::Context(text) => [&mut before, &mut after].into_iter().for_each(|side| side.push(text)),
-            }
-        }
+        let before = Vec::from_iter(hunk.lines().iter().filter_map(|line| match *line {
+            Line::Delete(text) | Line::Context(text) => Some(text),
+            Line::Insert(_) => None,
+        }));
         // An empty range names the line before it.
         let stated = hunk.old_range().start().saturating_sub(usize::from(!before.is_empty()));
         let expected = stated.saturating_add_signed(offset).clamp(done, lines.len());
         let mut nearby = (0..=lines.len()).flat_map(|distance| [expected.checked_add(distance), expected.checked_sub(distance)]).flatten();
         let fits = |&at: &usize| at >= done && lines.get(at..).is_some_and(|rest| rest.starts_with(&before));
         let at = nearby.find(fits).ok_or_else(|| format!("hunk {number} matches no lines"))?;
-        new.extend(lines[done..at].iter().copied().chain(after));
+        new.extend(&kept[done..at]);
+        let mut matched = kept[at..].iter();
+        new.extend(hunk.lines().iter().filter_map(|line| match line {
+            Line::Insert(text) => Some(text),
+            Line::Context(_) => matched.next(),
+            Line::Delete(_) => matched.next().and(None),
+        }));
         (done, offset) = (at + before.len(), at.wrapping_sub(stated).cast_signed());
     }
-    new.extend(&lines[done..]);
+    new.extend(&kept[done..]);
     Ok(new.concat())
+}
+
+pub(super) fn without_returns(text: &[u8]) -> Vec<u8> {
+    text.split_inclusive(|&byte| byte == b'\n')
+        .flat_map(|line| line.strip_suffix(b"\r\n").map_or([line, b""], |line| [line, b"\n"]))
+        .flatten()
+        .copied()
+        .collect()
 }
 
 #[cfg(test)]
@@ -44,5 +55,11 @@ mod tests {
         assert_eq!(applied("@@ -0,0 +1 @@\n+top\n@@ -2,0 +4 @@\n+y\n").unwrap(), "top\nx\nlock\ny\nx\nend\n");
         assert_eq!(applied("@@ -1 +0,0 @@\n-lock\n@@ -2,0 +2 @@\n+y\n").unwrap(), "x\nx\ny\nend\n");
         assert_eq!(applied("@@ -3 +2,0 @@\n-z\n").unwrap_err(), "hunk 1 matches no lines");
+    }
+
+    #[test]
+    fn lines_that_stay_keep_their_ends() {
+        let patch = Patch::from_bytes(b"--- a\n+++ b\n@@ -2,2 +2,2 @@\n b\n-c\n+x\n").unwrap();
+        assert_eq!(apply(b"a\r\nb\r\nc\r\nd\r\n", &patch).unwrap(), b"a\r\nb\r\nx\nd\r\n");
     }
 }

@@ -33,10 +33,10 @@ impl Suppressions {
         let path = case.surroundings.folder.as_deref().unwrap_or(Path::new("")).join(file);
         let beside = case.program.with_file_name(file);
         let path = if !path.exists() && beside.exists() { beside } else { path };
-        let bytes = input::read_at_most(&path, 16).map_err(|error| {
+        let text = input::read_lossy(&path, 16).map_err(|error| {
             Failure::usage(format!("{}: cannot read the suppressions of {OPTIONS}: {error}", path.display()), "correct or unset it")
         })?;
-        Ok(Self::parse(&String::from_utf8_lossy(&input::normalized(bytes))))
+        Ok(Self::parse(&text))
     }
 
     fn parse(text: &str) -> Self {

@@ -34,9 +34,7 @@ pub(super) fn is_enforced(api: &Api) -> bool {
 pub(super) fn surroundings(api: &Api, folder: &Path) -> Surroundings {
     // Without it, only a call that needs a folder fails.
     let _ = std::fs::create_dir(folder.join(NAMES[0]));
-    let mut surroundings = Surroundings::default();
-    surroundings.folder = Some(folder.to_owned());
-    surroundings.variables = ["HOME", "TMPDIR"].map(|name| (name.into(), folder.into())).into();
+    let mut surroundings = Surroundings::of(Some(folder.to_owned()), ["HOME", "TMPDIR"].map(|name| (name.into(), folder.into())).into());
     surroundings.variables.push((CONFINE_VARIABLE.into(), u8::from(is_confined(api)).to_string().into()));
     surroundings
 }

@@ -12,6 +12,7 @@ use model::wire::{self, PROGRAM};
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
+use crate::base::input;
 use crate::build::units::{self, own_version};
 use crate::project::Project;
 use crate::project::linked::Linked;
@@ -55,6 +56,6 @@ fn keep(path: &Path, program: &Program) {
     // Without it the next command takes longer; a folder that cannot be written is reported where something has to be.
     let Ok(body) = postcard::to_stdvec(program) else { return };
     if path.parent().is_some_and(|folder| fs::create_dir_all(folder).is_ok()) {
-        let _ = wire::write_atomically(path, &wire::frame(PROGRAM, &body));
+        let _ = input::replace(path, &wire::frame(PROGRAM, &body), 0o666);
     }
 }

@@ -19,7 +19,6 @@ use model::pass::Hooks;
 use model::plan::{LISTING_SCHEMA, Lock, Plan};
 use model::program::{Gap, Program, Uncovered};
 use model::report::Build;
-use model::wire;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -185,7 +184,7 @@ impl Subject {
             };
             hosted.into_iter().try_for_each(|folder| support::launcher(instrumented.replaced(), folder, &path))?;
             let lines: String = refused.iter().map(|one| format!("{}\t{}\n", one.what, one.why)).collect();
-            wire::write_atomically(&listing, lines.as_bytes()).map_err(|error| unlisted(&listing, &error))?;
+            input::replace(&listing, lines.as_bytes(), 0o666).map_err(|error| unlisted(&listing, &error))?;
         }
         let lines = std::fs::read_to_string(&listing).map_err(|error| unlisted(&listing, &error))?;
         let entry = |(what, why): (&str, &str)| Uncovered { what: what.to_owned(), why: why.to_owned(), gap: Gap::Function };

@@ -101,8 +101,7 @@ fn surroundings(run: &Run, cargo: &Command) -> Surroundings {
     let is_cargos = |(name, value): &(&String, &String)| {
         !cargo.get_envs().any(|(ours, _)| ours == name.as_str()) && std::env::var(name).ok().as_ref() != Some(value)
     };
-    let mut surroundings = Surroundings::default();
-    surroundings.folder = Some(run.folder.clone());
+    let mut surroundings = Surroundings::of(Some(run.folder.clone()), Vec::new());
     surroundings.variables.extend(run.variables.iter().filter(is_cargos).map(|(name, value)| (name.into(), value.into())));
     // A backtrace would add its steps to a schedule, which would then replay only with the same setting.
     surroundings.variables.extend(["RUST_BACKTRACE", "RUST_LIB_BACKTRACE"].map(|name| (name.into(), OsString::from("0"))));

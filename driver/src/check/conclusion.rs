@@ -14,11 +14,11 @@ use explorer::violation::{Pairs, Violation, violations};
 use model::plan::{Action, Operation};
 use model::report::{Build, CheckResult, Coverage, Failure as Reported, FailureKind};
 use model::schedule::{Schedule, ScheduleFailure};
-use model::wire;
 
 use super::exploration::{cut, drivers, has_unexplored_tasks, is_failure, location, steps, to_schedule};
 use super::runner::Runner;
 use crate::base::error::Failure;
+use crate::base::input;
 use crate::base::seeded::Seeded;
 use crate::base::wording::{counted, not_covered, pasted, readable, unknown_runtime};
 use crate::build::gated::Subject;
@@ -298,7 +298,7 @@ pub(crate) fn schedule(runner: &Runner<'_>, explored: &Explored, found: &FoundFa
 }
 
 fn store(path: &Path, text: &str) -> Result<(), Failure> {
-    wire::write_atomically(path, text.as_bytes()).map_err(|error| {
+    input::replace(path, text.as_bytes(), 0o666).map_err(|error| {
         Failure::usage(format!("{}: cannot write: {error}", path.display()), "make the folder writable, or free some space")
     })
 }

@@ -142,15 +142,14 @@ pub(super) fn store(runner: &Runner<'_>, checked: &CheckedBuild) -> Result<(), F
     let max_stall = max_stall.map(|own| format!(" {own}")).unwrap_or_default();
     let conditions = format!("{:?}{model}{max_stall}", (runner.arguments, input, runner.setup.races, runner.setup.spurious));
     let stored = Stored { search: checked.summary(), conditions, cut: checked.result.cut };
-    let text = serde_json::to_string(&stored).expect("a summary has a JSON form");
-    runner.subject.project.store_text(&name(&runner.subject, checked.result.build), &text).map(drop)
+    runner.subject.project.store_note(&name(&runner.subject, checked.result.build), &stored)
 }
 
 /// Keeps the failures of one test of `atomfix test`, which has this folder for its schedules.
 pub(crate) fn store_tested(subject: &Subject, test: &std::path::Path, checked: &CheckedBuild) -> Result<(), Failure> {
     let name =
         format!("build/{}{:016x}.json", tested_prefix(subject), model::ids::fnv1a(test.file_name().unwrap_or_default().as_encoded_bytes()));
-    subject.project.store_text(&name, &serde_json::to_string(&checked.summary().failures).expect("a summary has a JSON form")).map(drop)
+    subject.project.store_note(&name, &checked.summary().failures)
 }
 
 fn tested_prefix(subject: &Subject) -> String {
@@ -165,7 +164,7 @@ pub(crate) fn tested(subject: &Subject) -> Vec<Finding> {
 
 /// Like all of the `build` folder, a summary that cannot be read counts as absent.
 fn read(subject: &Subject, build: Build) -> Option<Stored> {
-    serde_json::from_slice(&std::fs::read(subject.project.folder.join(name(subject, build))).ok()?).ok()
+    subject.project.note(&name(subject, build))
 }
 
 /// The last search of a build; `None` if there was none.

@@ -126,8 +126,7 @@ fn search(
 ) -> Result<CheckResult, Failure> {
     let mut runner = Runner::build(Subject::open(&options.program, arguments, observer)?, Build::Original, arguments, limits, observer)?;
     runner.setup.strategy.seed = options.seed.unwrap_or(0);
-    let mut surroundings = Surroundings::default();
-    surroundings.variables.push((ENV_SAME_ANSWERS.into(), "1".into()));
+    let surroundings = Surroundings::of(None, vec![(ENV_SAME_ANSWERS.into(), "1".into())]);
     let folder = runner.subject.project.subfolder(&format!("tests/server-{}", number + 1))?;
     runner.subject.project.store_surroundings(&folder, &surroundings)?;
     let ([searched, found], sources) = (races::beside_search(&runner.inside(surroundings))?, runner.sources());

@@ -73,7 +73,7 @@ pub(super) fn guard(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<F
     let (sources, mut done, mut new) = (Sources::of(&bench.subject, &|_| ()), Vec::new(), Vec::new());
     for found @ (witness, shown) in findings.found.iter().filter(|(_, shown)| shown.contract == Contract::Unknown) {
         let finding = described(bench, findings.folder(shown)?, (witness, shown), &sources)?;
-        new.extend(tries(findings, found, &finding, None).remove(0));
+        new.extend(tries(findings, found, &finding, locks(findings, shown)).remove(0));
         done.push(Finding { is_repaired: true, ..finding });
     }
     let libraries =
@@ -81,13 +81,13 @@ pub(super) fn guard(profiled: &Project, findings: &Findings<'_>) -> Result<Vec<F
     store(profiled, &libraries, &new).map(|()| done)
 }
 
-/// The locks to try for a witness, the cheapest first. `same` is that of another witness, which may do for this one too.
-fn tries(findings: &Findings<'_>, (witness, shown): &Found, finding: &Finding, same: Option<&StoredWitness>) -> Vec<Vec<StoredWitness>> {
-    let mut own =
-        entries(findings.code, findings.survey, (findings.candidates, findings.promises), (&shown.question.pair, &shown.controls));
-    if let Some(same) = same {
-        own.insert(0, vec![StoredWitness { test: own[0][0].test, ..same.clone() }]);
-    }
+/// The locks that may repair a witness.
+fn locks(findings: &Findings<'_>, shown: &Shown) -> Vec<Vec<StoredWitness>> {
+    entries(findings.code, findings.survey, (findings.candidates, findings.promises), (&shown.question.pair, &shown.controls))
+}
+
+/// Those to try, the cheapest first.
+fn tries(findings: &Findings<'_>, (witness, shown): &Found, finding: &Finding, own: Vec<Vec<StoredWitness>>) -> Vec<Vec<StoredWitness>> {
     let mut own = narrow_first(own, &shown.controls);
     for entry in own.iter_mut().flatten() {
         entry.test_program = entry.test.map(|_| program_name(findings.bench.subject.own()));
@@ -110,8 +110,13 @@ fn search(profiled: &Project, findings: &Findings<'_>, found: &[&Found]) -> Resu
         let earlier = open.iter().map(|(_, entry)| entry).chain(&stored);
         let same =
             earlier.filter(|entry| shown.is_precaution || !entry.is_precaution).find(|one| Covered::by(one).may_repair(&shown.controls));
-        guards.push(tries(findings, own, &finding, None).remove(0));
-        let mut tries = tries(findings, own, &finding, same).into_iter();
+        let mut locks = locks(findings, shown);
+        guards.push(tries(findings, own, &finding, locks.clone()).remove(0));
+        // The lock of another witness may do for this one too.
+        if let Some(same) = same {
+            locks.insert(0, vec![StoredWitness { test: locks[0][0].test, ..same.clone() }]);
+        }
+        let mut tries = tries(findings, own, &finding, locks).into_iter();
         open.extend(tries.next().into_iter().flatten().map(|entry| (done.len(), entry)));
         fallbacks.push(tries);
         done.push(finding);

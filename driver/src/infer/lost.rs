@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use inference::overlap::Rules;
 use inference::witness::{StoredWitness, file_name};
-use model::ids::SiteKey;
+use model::ids::{FunctionKey, SiteKey};
 use model::program::Program;
 
 use super::collisions::fits;
@@ -63,21 +63,31 @@ pub(crate) fn refuse_lost_repairs(project: &Project, named: &[PathBuf], inputs: 
     // The entries of the others may be about code that this file never had.
     let changed = inputs.observations.functions.iter().filter(|(_, label)| inputs.changed.contains(&readable(label))).map(|(&key, _)| key);
     let edited = Vec::from_iter(changed.filter(|key| !keys.contains(key) && (had.is_empty() || had.contains(key))));
-    let is_edited = |sites: &[SiteKey]| edited.iter().any(|&old| (0..MOST_SITES).any(|number| sites.contains(&SiteKey::of(old, number))));
+    let owners = profiles::owners(project, named).into_iter().chain([project.clone()]);
+    let owners = owners.map(|owner| Ok((owner.constraints()?, owner.implicated(), owner))).collect::<Result<Vec<_>, Failure>>()?;
+    let stored = owners.iter().flat_map(|(constraints, pairs, _)| {
+        constraints
+            .iter()
+            .filter(|known| !known.precaution && !known.outdated)
+            .flat_map(|known| known.enforce.sites())
+            .chain(pairs.iter().flatten().copied())
+    });
+    let gone = sites_in(&edited, &stored.filter(|site| !edited.is_empty() && !sites.contains_key(site)).collect());
+    let is_edited = |sites: &[SiteKey]| sites.iter().any(|site| gone.contains(site));
     let promises = Promises::of(&inputs.settings);
     let is_repair = |witness: &StoredWitness| {
         let functions = witness.functions.each_ref().map(String::as_str);
         !witness.is_of_load && !promises.forbid(functions) && (!witness.is_precaution || promises.allow(functions))
     };
-    for owner in profiles::owners(project, named).iter().chain([project]) {
+    for (constraints, implicated, ref owner) in owners {
         let is_own = exported.iter().chain([project]).any(|own| own.folder == owner.folder);
-        for known in owner.constraints()?.into_iter().filter(|known| !known.precaution && !known.outdated) {
+        for known in constraints.into_iter().filter(|known| !known.precaution && !known.outdated) {
             let own = known.enforce.sites();
             if own.iter().any(|site| !sites.contains_key(site)) && (is_own || is_edited(&own)) {
                 add(known.summary, owner, "constraints.toml", "profile again, or run `atomfix fix`");
             }
         }
-        for [head, tail] in owner.implicated().into_iter().filter(|pair| is_edited(pair)) {
+        for [head, tail] in implicated.into_iter().filter(|pair| is_edited(pair)) {
             add("a pair of accesses that has failed".to_owned(), owner, &format!("implicated/{head}-{tail}"), "profile again");
         }
         for witness in voided(program, owner.witnesses()?).iter().filter(|witness| is_repair(witness)) {
@@ -97,6 +107,12 @@ pub(crate) fn refuse_lost_repairs(project: &Project, named: &[PathBuf], inputs: 
     let lost = readable(&Vec::from_iter(BTreeSet::from_iter(lost)).join("\n  "));
     let what = format!("{}: it has changed, and would lose these repairs:\n  {lost}", project.name());
     Err(Failure::usage(what, "if the edit has fixed the bug, delete that entry; export again if you use an export"))
+}
+
+/// Those of some sites that these functions may have had.
+fn sites_in(functions: &[FunctionKey], sites: &BTreeSet<SiteKey>) -> BTreeSet<SiteKey> {
+    let possible = functions.iter().flat_map(|&function| (0..MOST_SITES).map(move |number| SiteKey::of(function, number)));
+    possible.filter(|site| sites.contains(site)).take(sites.len()).collect()
 }
 
 /// The witnesses whose two functions the program has, though not all of their code at fault.

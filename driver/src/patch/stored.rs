@@ -95,12 +95,11 @@ impl Stored {
     }
 
     pub(super) fn read(subject: &Subject) -> Option<Self> {
-        serde_json::from_slice(&fs::read(subject.project.folder.join(name(subject))).ok()?).ok()
+        subject.project.note(&name(subject))
     }
 
     pub(super) fn write(&self, subject: &Subject) -> Result<(), Failure> {
-        subject.project.subfolder("build")?;
-        subject.project.store_text(&name(subject), &serde_json::to_string(self).expect("bugs have a JSON form")).map(drop)
+        subject.project.store_note(&name(subject), self)
     }
 
     /// Whether every bug has a patch, and that still applies. Those of another build of atomfix do not count, since this one may refuse them.

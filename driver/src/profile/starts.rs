@@ -54,20 +54,22 @@ impl<'a> Starts<'a> {
             let sites = process.observed.run.met.keys().flat_map(|&(one, other)| [one, other]);
             self.found.entry(hash).or_insert((noted, BTreeSet::new())).1.extend(sites);
         }
+        let needed = BTreeSet::from_iter(self.found.values().map(|(noted, _)| &noted.note));
+        let notes = fs::read_dir(&self.notes).into_iter().flatten().flatten().map(|note| note.path());
         // They lie in a folder that is removed as a whole.
-        fs::read_dir(&self.notes).into_iter().flatten().flatten().for_each(|note| _ = fs::remove_dir_all(note.path()));
+        notes.filter(|note| !needed.contains(note)).for_each(|note| _ = fs::remove_dir_all(note));
     }
 
     /// Stores them, each after those that reach more conflicts that no earlier one reaches. Later runs note nothing.
     /// It looks which files the command leaves, so it comes after the real run.
     pub(super) fn store(self) -> Result<(), Failure> {
-        let _ = fs::remove_dir_all(&self.notes);
         let mut kept = BTreeMap::new();
         for (hash, (noted, sites)) in self.found {
             let copies = self.project.copies_of(hash)?;
             let failed = |error| Failure::usage(format!("{}: cannot write: {error}", copies.display()), "free some space");
             kept.insert(hash, (noted.keep(&copies).map_err(failed)?, sites));
         }
+        let _ = fs::remove_dir_all(&self.notes);
         let tests = Vec::from_iter(self.tests.iter().map(|hash| kept[hash].0.clone()));
         let (mut left, mut reached, mut ordered) =
             (Vec::from_iter(kept.into_values().filter(|(_, sites)| !sites.is_empty())), BTreeSet::new(), Vec::new());
@@ -81,19 +83,26 @@ impl<'a> Starts<'a> {
 }
 
 /// What an argument named when the process started.
-#[derive(PartialEq)]
 enum Named {
     NoFile,
-    File(Vec<u8>),
+    /// Its copy in the note, and the hash of that.
+    File(PathBuf, u64),
     LargeFile,
 }
 
 struct Noted {
+    /// The folder that has the copies of its files.
+    note: PathBuf,
     program: PathBuf,
     folder: PathBuf,
     arguments: Vec<(OsString, Named)>,
     variables: Vec<(OsString, OsString)>,
-    input: Option<Vec<u8>>,
+    /// The hash of its input, if that could be copied.
+    input: Option<u64>,
+}
+
+fn hash_of(path: &Path) -> Option<u64> {
+    fs::read(path).ok().map(|content| fnv1a(&content))
 }
 
 fn words(path: &Path) -> io::Result<Vec<OsString>> {
@@ -105,7 +114,7 @@ impl Noted {
     fn read(note: &Path) -> io::Result<Self> {
         let named = |index: usize| match note.join(format!("{index:07}")) {
             copy if copy.is_dir() => Named::LargeFile,
-            copy => fs::read(copy).map_or(Named::NoFile, Named::File),
+            copy => hash_of(&copy).map_or(Named::NoFile, |hash| Named::File(copy, hash)),
         };
         let variable = |entry: OsString| {
             let (name, value) = entry.as_bytes().split_at(entry.as_bytes().iter().position(|&byte| byte == b'=')?);
@@ -115,21 +124,23 @@ impl Noted {
             is_new.then(|| (name.to_owned(), value.to_owned()))
         };
         Ok(Self {
+            note: note.to_owned(),
             program: fs::read_link(note.join("exe"))?,
             folder: fs::read_link(note.join("cwd"))?,
             arguments: words(&note.join("cmdline"))?.into_iter().enumerate().skip(1).map(|(index, word)| (word, named(index))).collect(),
             variables: words(&note.join("environ"))?.into_iter().filter_map(variable).collect(),
-            input: fs::read(note.join("input")).ok(),
+            input: hash_of(&note.join("input")),
         })
     }
 
     /// What tells it from others. Temporary files and folders have other names in each run, so only their contents count.
     fn hash(&self) -> u64 {
-        let arguments = self.arguments.iter().map(|(word, named)| if let Named::File(content) = named { content } else { word.as_bytes() });
+        let arguments =
+            self.arguments.iter().map(|(word, named)| if let Named::File(_, hash) = named { *hash } else { fnv1a(word.as_bytes()) });
         let folder = Some(self.folder.as_os_str().as_bytes()).filter(|_| self.folder.is_dir());
         let variables = self.variables.iter().flat_map(|(name, value)| [name.as_bytes(), value.as_bytes()]);
-        let parts = arguments.chain(folder).chain(variables).chain(self.input.as_deref());
-        parts.fold(fnv1a(self.program.as_os_str().as_bytes()), |hash, part| fnv1a_from(hash, &fnv1a(part).to_le_bytes()))
+        let parts = arguments.chain(folder.into_iter().chain(variables).map(fnv1a)).chain(self.input);
+        parts.fold(fnv1a(self.program.as_os_str().as_bytes()), |hash, part| fnv1a_from(hash, &part.to_le_bytes()))
     }
 
     /// Writes its files into the folder `copies`.
@@ -137,9 +148,9 @@ impl Noted {
         let name = Path::new(self.program.file_name().unwrap_or_default());
         let shown = Vec::from_iter([name].into_iter().chain(self.arguments.iter().map(|(word, _)| Path::new(word))).map(pasted)).join(" ");
         let mut starts = Vec::new();
-        if let Some(input) = &self.input {
+        if self.input.is_some() {
             fs::create_dir_all(copies)?;
-            fs::write(copies.join("input"), input)?;
+            fs::write(copies.join("input"), fs::read(self.note.join("input"))?)?;
             self.variables.push((ENV_INPUT.into(), copies.join("input").into()));
             starts.extend(self.as_it_was().into_iter().chain([self.with_copies(copies)?]));
             starts.dedup();
@@ -150,7 +161,7 @@ impl Noted {
     /// `None` if a file has changed since.
     fn as_it_was(&self) -> Option<Start> {
         let is_same = |(word, named): &(OsString, Named)| match named {
-            Named::File(content) => fs::read(self.folder.join(word)).is_ok_and(|now| now == *content),
+            Named::File(_, hash) => hash_of(&self.folder.join(word)) == Some(*hash),
             Named::NoFile | Named::LargeFile => true,
         };
         let arguments = self.arguments.iter().map(|(word, _)| word.clone()).collect();
@@ -164,7 +175,9 @@ impl Noted {
             let copy = folder.join(path.file_name().unwrap_or_default());
             let is_output = || path.is_file() || (Path::new(word).is_absolute() && !path.parent().is_some_and(Path::is_dir));
             match named {
-                Named::File(content) => fs::create_dir_all(&folder).and_then(|()| fs::write(&copy, content)).map(|()| copy.into()),
+                Named::File(noted, _) => {
+                    fs::create_dir_all(&folder).and_then(|()| fs::write(&copy, fs::read(noted)?)).map(|()| copy.into())
+                }
                 Named::NoFile if is_output() => fs::create_dir_all(&folder).map(|()| copy.into()),
                 Named::NoFile | Named::LargeFile => Ok(word.clone()),
             }

@@ -6,7 +6,6 @@ use inference::collision::{self, LaterVersion, Log, VERSION};
 
 use super::Project;
 use crate::base::error::Failure;
-use crate::base::input;
 
 const NAME: &str = "collisions";
 const MOST_MEBIBYTES: u64 = 64;
@@ -22,13 +21,10 @@ pub(crate) fn parse(text: &str, path: &Path) -> Result<Log, Failure> {
 impl Project {
     /// Empty if there is no such file.
     pub(crate) fn collisions(&self) -> Result<Log, Failure> {
-        let path = self.folder.join(NAME);
-        if !path.exists() {
-            return Ok(Log::default());
-        }
-        let wrong = |what: String| Failure::usage(what, "undo the edit, or delete the file and give the logs again with --race-report");
-        let log = parse(&input::read_text(&path, MOST_MEBIBYTES).map_err(|error| wrong(format!("{}: {error}", path.display())))?, &path)?;
-        log.damaged.first().copied().map_or(Ok(log), |line| Err(wrong(format!("{}:{line}: this collision is incomplete", path.display()))))
+        let (path, next) = (self.folder.join(NAME), "undo the edit, or delete the file and give the logs again with --race-report");
+        let log = parse(&self.text(NAME, MOST_MEBIBYTES, next)?.unwrap_or_default(), &path)?;
+        let incomplete = |line| Failure::usage(format!("{}:{line}: this collision is incomplete", path.display()), next);
+        log.damaged.first().copied().map_or(Ok(log), |line| Err(incomplete(line)))
     }
 
     pub(crate) fn change_collisions(&self, change: impl FnOnce(&mut Log)) -> Result<(), Failure> {

@@ -1,7 +1,6 @@
 //! The command under which a file was last profiled. `harden` tries its output under it. It is a cache, which may be missing.
 
 use std::ffi::OsString;
-use std::fs;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -22,11 +21,10 @@ pub(crate) struct ProfiledCommand {
 
 impl Project {
     pub(crate) fn store_command(&self, command: &ProfiledCommand) -> Result<(), Failure> {
-        self.subfolder("build")?;
-        self.store_text(FILE, &serde_json::to_string(command).expect("strings have a JSON form")).map(drop)
+        self.store_note(FILE, command)
     }
 
     pub(crate) fn profiled_command(&self) -> Option<ProfiledCommand> {
-        serde_json::from_slice(&fs::read(self.folder.join(FILE)).ok()?).ok()
+        self.note(FILE)
     }
 }

@@ -73,7 +73,7 @@ struct File {
 
 impl Project {
     pub(crate) fn constraints(&self) -> Result<Vec<Stored>, Failure> {
-        Ok(self.entries(NAME, SCHEMA, |file: &File| file.schema)?.map(|file| file.constraint).unwrap_or_default())
+        Ok(self.entries(NAME, "fix", SCHEMA, |file: &File| file.schema)?.map(|file| file.constraint).unwrap_or_default())
     }
 
     /// Notes which constraints the code that was just profiled no longer has.

@@ -52,17 +52,14 @@ impl Project {
     /// Notes how the test is started whose failing schedules lie in `folder`.
     pub(crate) fn store_surroundings(&self, folder: &Path, surroundings: &Surroundings) -> Result<(), Failure> {
         let start = (surroundings.folder.as_ref().map(|folder| folder.as_os_str()), &surroundings.variables);
-        self.subfolder("build")?;
         // That of a test of cargo lies outside of the project's.
         private::close(folder).map_err(|error| cannot_write(folder, &error))?;
-        self.store_text(&start_of(folder), &serde_json::to_string(&start).expect("strings have a JSON form")).map(drop)
+        self.store_note(&start_of(folder), &start)
     }
 
     fn surroundings(&self, folder: &Path) -> Option<Surroundings> {
-        let (folder, variables): Start = serde_json::from_slice(&fs::read(self.folder.join(start_of(folder))).ok()?).ok()?;
-        let mut surroundings = Surroundings::default();
-        (surroundings.folder, surroundings.variables) = (folder.map(PathBuf::from), variables);
-        Some(surroundings)
+        let (folder, variables): Start = self.note(&start_of(folder))?;
+        Some(Surroundings::of(folder.map(PathBuf::from), variables))
     }
 }
 

@@ -9,20 +9,16 @@ use model::ids::FunctionKey;
 use super::Project;
 use super::entries::MOST_MEBIBYTES;
 use crate::base::error::Failure;
-use crate::base::input;
 
 pub(crate) const NAME: &str = "functions";
 
 impl Project {
     /// Empty if there is no such file.
     pub(crate) fn sharing_functions(&self) -> Result<BTreeSet<FunctionKey>, Failure> {
-        let path = self.folder.join(NAME);
-        if !path.exists() {
-            return Ok(BTreeSet::new());
-        }
-        let wrong = |what: String| Failure::usage(format!("{}{what}", path.display()), "delete the file and run `atomfix profile` again");
-        let text = input::read_text(&path, MOST_MEBIBYTES).map_err(|error| wrong(format!(": {error}")))?;
-        text.lines().zip(1..).map(|(key, line)| key.parse().map_err(|_| wrong(format!(":{line}: not the key of a function")))).collect()
+        let next = "delete the file and run `atomfix profile` again";
+        let wrong = |line| Failure::usage(format!("{}:{line}: not the key of a function", self.folder.join(NAME).display()), next);
+        let text = self.text(NAME, MOST_MEBIBYTES, next)?.unwrap_or_default();
+        text.lines().zip(1..).map(|(key, line)| key.parse().map_err(|_| wrong(line))).collect()
     }
 
     /// Adds those of the `sharing` functions that the file has, and drops the ones that it no longer has.

@@ -34,9 +34,7 @@ pub(crate) struct Start {
 
 impl Invocation {
     pub(crate) fn surroundings(&self, start: &Start) -> Surroundings {
-        let mut surroundings = Surroundings::default();
-        (surroundings.folder, surroundings.variables) = (Some((&start.folder).into()), self.variables.clone());
-        surroundings
+        Surroundings::of(Some((&start.folder).into()), self.variables.clone())
     }
 }
 
@@ -49,8 +47,8 @@ impl Project {
 
     /// Stores those whose threads shared data, and the `tests` whose calls are to be overlapped.
     pub(crate) fn store_invocations(&self, invocations: &[Invocation], tests: &[Invocation]) -> Result<(), Failure> {
-        self.store_text(TESTS, &serde_json::to_string(tests).expect("strings have a JSON form"))?;
-        self.store_text(LIST, &serde_json::to_string(invocations).expect("strings have a JSON form")).map(drop)
+        self.store_note(TESTS, tests)?;
+        self.store_note(LIST, invocations)
     }
 
     /// Those of the last profile, once.
@@ -63,15 +61,11 @@ impl Project {
     }
 
     pub(crate) fn tests(&self) -> Vec<Invocation> {
-        self.list(TESTS)
-    }
-
-    fn list(&self, name: &str) -> Vec<Invocation> {
-        fs::read(self.folder.join(name)).ok().and_then(|list| serde_json::from_slice(&list).ok()).unwrap_or_default()
+        self.note(TESTS).unwrap_or_default()
     }
 
     fn take_list(&self, name: &str) -> Vec<Invocation> {
-        let list = self.list(name);
+        let list = self.note(name).unwrap_or_default();
         let _ = fs::remove_file(self.folder.join(name));
         list
     }

@@ -19,7 +19,7 @@ struct File {
 
 impl Project {
     pub(crate) fn memory_orders(&self) -> Result<Vec<Strengthened>, Failure> {
-        Ok(self.entries(NAME, SCHEMA, |file: &File| file.schema)?.map(|file| file.memory_order).unwrap_or_default())
+        Ok(self.entries(NAME, "fix", SCHEMA, |file: &File| file.schema)?.map(|file| file.memory_order).unwrap_or_default())
     }
 
     pub(crate) fn store_memory_orders(&self, all: &[Strengthened]) -> Result<(), Failure> {

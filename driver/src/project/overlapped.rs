@@ -1,7 +1,6 @@
 //! How to run each witness of a library or program again, which `witnesses.toml` does not say. It is a cache, which may be missing.
 
 use std::ffi::OsString;
-use std::fs;
 
 use inference::witness::StoredWitness;
 use serde::{Deserialize, Serialize};
@@ -29,7 +28,7 @@ pub(crate) struct OverlappedTest {
 
 impl Project {
     pub(crate) fn overlapped_tests(&self) -> Vec<OverlappedTest> {
-        fs::read(self.folder.join(FILE)).ok().and_then(|list| serde_json::from_slice(&list).ok()).unwrap_or_default()
+        self.note(FILE).unwrap_or_default()
     }
 
     /// Each replaces an earlier test of the same witness.
@@ -39,7 +38,6 @@ impl Project {
             new.iter().all(|new| (&old.witness.parties, &old.witness.functions) != (&new.witness.parties, &new.witness.functions))
         });
         all.extend_from_slice(new);
-        self.subfolder("build")?;
-        self.store_text(FILE, &serde_json::to_string(&all).expect("witnesses have a JSON form")).map(drop)
+        self.store_note(FILE, &all)
     }
 }

@@ -1,7 +1,6 @@
 //! How far the experiments of the last `profile` have got, so that the next one goes on from there. It is a cache, which may be missing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
 use serde::{Deserialize, Serialize};
 
@@ -44,13 +43,12 @@ pub(crate) struct TestProgress {
 
 impl Project {
     pub(crate) fn progress(&self) -> Progress {
-        fs::read(self.folder.join(FILE)).ok().and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default()
+        self.note(FILE).unwrap_or_default()
     }
 
     pub(crate) fn change_progress(&self, change: impl FnOnce(&mut Progress)) -> Result<(), Failure> {
         let mut progress = self.progress();
         change(&mut progress);
-        self.subfolder("build")?;
-        self.store_text(FILE, &serde_json::to_string(&progress).expect("numbers and strings have a JSON form")).map(drop)
+        self.store_note(FILE, &progress)
     }
 }

@@ -20,10 +20,7 @@ struct File {
 
 impl Project {
     pub(crate) fn witnesses(&self) -> Result<Vec<StoredWitness>, Failure> {
-        let file = self.entries(NAME, SCHEMA, |file: &File| file.schema);
-        let file =
-            file.map_err(|failure| Failure::usage(failure.what, "undo the edit, or delete the file and run `atomfix profile` again"))?;
-        Ok(file.map(|file| file.witness).unwrap_or_default())
+        Ok(self.entries(NAME, "profile", SCHEMA, |file: &File| file.schema)?.map(|file| file.witness).unwrap_or_default())
     }
 
     pub(crate) fn change_witnesses(&self, change: impl FnOnce(&mut Vec<StoredWitness>)) -> Result<(), Failure> {

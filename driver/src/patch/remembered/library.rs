@@ -58,8 +58,7 @@ pub(super) fn tests(library: &Subject) -> Result<Vec<Test>, Failure> {
     for own in project.overlapped_tests() {
         let is_allowed = !promises.forbid(own.witness.functions.each_ref().map(String::as_str));
         if is_allowed && !located(&code, [&own.witness]).is_empty() {
-            let mut surroundings = Surroundings::default();
-            (surroundings.folder, surroundings.variables) = (Some(own.folder.into()), own.variables);
+            let surroundings = Surroundings::of(Some(own.folder.into()), own.variables);
             tests.push(Test { program: own.program.into(), arguments: own.arguments, surroundings, kind: own.kind, location: own.line });
         }
     }

@@ -86,8 +86,7 @@ impl Case {
 
     /// The test that runs a command in a folder.
     pub(super) fn new(name: String, folder: &Path, command: Vec<String>) -> Self {
-        let (mut words, mut surroundings) = (command.into_iter(), Surroundings::default());
-        surroundings.folder = Some(folder.to_owned());
+        let (mut words, surroundings) = (command.into_iter(), Surroundings::of(Some(folder.to_owned()), Vec::new()));
         let program = words.next();
         Self {
             excluded: program.is_none().then_some("its program is not built"),

@@ -70,6 +70,12 @@ impl Drop for Prepared {
 }
 
 impl Surroundings {
+    /// The default sandbox, with a working directory and variables.
+    #[must_use]
+    pub fn of(folder: Option<PathBuf>, variables: Vec<(OsString, OsString)>) -> Self {
+        Self { folder, variables, ..Self::default() }
+    }
+
     /// Calls `work` with a copy. Also returns what the runs in that copy, and in all that is derived from it, have done in their sandboxes.
     pub fn observe<T>(&self, work: impl FnOnce(Self) -> T) -> (T, Findings) {
         let (mut observed, found) = (self.clone(), Arc::default());

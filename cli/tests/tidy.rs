@@ -143,7 +143,7 @@ fn the_crates_form_a_star() {
         "passes/clang" => &["proposer", "scenarios"],
         "enforce/properties" | "runtime-rt/monitor" => &["monitors"],
         "runtime-rt/gate" => &["explorer", "sandbox", "traffic"],
-        "explore/traffic" => &["explorer"],
+        "explore/traffic" | "explore/explorer/tests/simulator" => &["explorer"],
         "explore/explorer" => &["sandbox"],
         "passes/plugin" => &["passes"],
         "driver" => &[

@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use explorer::fake::generate::{Flavor, program};
-use explorer::fake::oracle::{self, Within};
-use explorer::fake::program::Program;
 use explorer::strategy::depth_first::Extent;
 use explorer::strategy::part::Work;
 use model::report::Report;
+use simulator::generate::{Flavor, program};
+use simulator::oracle::{self, Within};
+use simulator::program::Program;
 
 use super::outcome::{self, Words};
 use super::search::{self, MOST_PREEMPTIONS, Search};

@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use explorer::fake::machine::Outcome;
 use explorer::target::found::Found;
 use model::report::{CheckResult, FailureKind};
+use simulator::machine::Outcome;
 
 /// Outcomes in words.
 pub type Words = BTreeSet<String>;

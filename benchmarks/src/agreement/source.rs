@@ -1,11 +1,11 @@
-//! Converts a random test program (`explorer::fake::program`) to input for `benchmarks/agreement/interpreter.c`, or to C source.
+//! Converts a random test program (`simulator::program`) to input for `benchmarks/agreement/interpreter.c`, or to C source.
 //!
 //! Unsupported operations: injected locks, one write to all variables, `once`, and barriers for more than two threads.
 
 use std::fmt::Write;
 use std::ops::RangeInclusive;
 
-use explorer::fake::program::{Op, Program, Value};
+use simulator::program::{Op, Program, Value};
 
 /// An operation by its number and operands, as the interpreter knows it, and as C.
 struct Code {
@@ -140,7 +140,7 @@ pub fn c(program: &Program) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use explorer::fake::program::parse;
+    use simulator::program::parse;
 
     #[test]
     fn a_program_becomes_numbers_and_c() {

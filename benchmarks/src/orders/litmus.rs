@@ -6,10 +6,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use explorer::fake::litmus::{Litmus, allowed, explore, random, source};
 use explorer::memory::Choices;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
+use simulator::litmus::{Litmus, allowed, explore, random, source};
 
 use crate::child::Child;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use explorer::fake::litmus::{Litmus, allowed, catalog, source};
+use simulator::litmus::{Litmus, allowed, catalog, source};
 
 use crate::check::sandbox::{Sandbox, check, compiled};
 

@@ -5,14 +5,14 @@
 
 use std::collections::BTreeSet;
 
-use explorer::fake::explore::explore;
-use explorer::fake::generate::{FLAVORS, Flavor, program};
-use explorer::fake::machine::Outcome;
-use explorer::fake::oracle::{self, Within};
-use explorer::fake::program::Program;
 use explorer::strategy::Strategy;
 use explorer::strategy::depth_first::{DepthFirst, Extent};
 use explorer::strategy::dpor::{Bounded, Dpor};
+use simulator::explore::explore;
+use simulator::generate::{FLAVORS, Flavor, program};
+use simulator::machine::Outcome;
+use simulator::oracle::{self, Within};
+use simulator::program::Program;
 
 const MOST_SCHEDULES: u64 = 300_000;
 

@@ -5,9 +5,9 @@
 
 use std::time::Instant;
 
-use explorer::fake::explore::explore;
-use explorer::fake::program::parse;
 use explorer::strategy::exit_block::{ExitBlock, Variant};
+use simulator::explore::explore;
+use simulator::program::parse;
 
 #[path = "../tests/exit_block/rows.rs"]
 mod rows;

@@ -1,7 +1,7 @@
 //! Schedule exploration: the strategies that choose schedules, which do no I/O, and the code that runs them and analyzes their results.
 //!
-//! The modules are declared from the bottom layer up, and each imports only those before it. `fake` is a simulated program that
-//! tests them all; `strategy` and `target` gather the public paths.
+//! The modules are declared from the bottom layer up, and each imports only those before it. `strategy` and `target` gather the
+//! public paths. The crate in `tests/simulator` has simulated programs that test them all.
 //!
 //! Without the `host` feature the crate is `no_std` + `alloc`: so it is linked into the program under test.
 #![cfg_attr(not(feature = "host"), no_std)]
@@ -38,9 +38,6 @@ pub mod parts;
 
 #[cfg(feature = "host")]
 mod report;
-
-#[cfg(feature = "host")]
-pub mod fake;
 
 pub mod strategy;
 

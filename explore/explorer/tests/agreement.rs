@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use explorer::fake::explore::explore;
-use explorer::fake::generate::{Flavor, program};
-use explorer::fake::machine::Outcome;
-use explorer::fake::oracle::{self, Within};
-use explorer::fake::program::{Program, parse};
 use explorer::strategy::Strategy;
 use explorer::strategy::depth_first::{DepthFirst, Extent};
 use explorer::strategy::dpor::{Bounded, Dpor};
 use explorer::strategy::iterative::{Iterative, Preemptions};
 use model::report::Coverage;
+use simulator::explore::explore;
+use simulator::generate::{Flavor, program};
+use simulator::machine::Outcome;
+use simulator::oracle::{self, Within};
+use simulator::program::{Program, parse};
 
 /// Above this many schedules a program is left out: plain search would take too long for a test.
 const MOST_SCHEDULES: u64 = 6_000;

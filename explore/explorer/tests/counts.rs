@@ -1,11 +1,11 @@
 //! Exact counts: an optimal explorer runs one execution for each class of equivalent schedules, and abandons none.
 
-use explorer::fake::explore::explore;
-use explorer::fake::oracle::{self, Within, traces};
-use explorer::fake::program::parse;
 use explorer::strategy::Strategy;
 use explorer::strategy::dpor::Dpor;
 use model::report::Coverage;
+use simulator::explore::explore;
+use simulator::oracle::{self, Within, traces};
+use simulator::program::parse;
 
 fn check(program: &str, expected: u64) {
     let mut dpor = Dpor::new();

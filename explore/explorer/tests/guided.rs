@@ -3,10 +3,6 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use explorer::fake::explore::{explore, trace};
-use explorer::fake::generate::{Flavor, program};
-use explorer::fake::oracle::{self, Within};
-use explorer::fake::program::{Program, parse};
 use explorer::guided::{Guidance, Keep, Locate, Marks, Order, Ordered, Priority, Reach};
 use explorer::random::Random;
 use explorer::strategy::Strategy;
@@ -16,6 +12,10 @@ use explorer::strategy::iterative::Preemptions;
 use model::event::Event;
 use model::ids::ThreadId;
 use model::report::Coverage;
+use simulator::explore::{explore, trace};
+use simulator::generate::{Flavor, program};
+use simulator::oracle::{self, Within};
+use simulator::program::{Program, parse};
 
 /// Marks operations by the number of their body and their index in it.
 #[derive(Debug)]

@@ -8,3 +8,4 @@ mod memory;
 mod parts;
 mod samplers;
 mod stored;
+mod strategies;

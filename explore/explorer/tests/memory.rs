@@ -1,10 +1,10 @@
 //! The memory model and the race detector against the axioms of RC11, under each complete search.
 
-use explorer::fake::litmus::{Allowed, Litmus, allowed, catalog, explore, random};
 use explorer::memory::Choices;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use model::report::Coverage;
+use simulator::litmus::{Allowed, Litmus, allowed, catalog, explore, random};
 
 fn search(text: &str, name: Name, choices: Choices, executions: Option<u64>) -> (Allowed, Coverage, u64) {
     let mut strategy = Config { name, preemptions: Preemptions::Unlimited, executions, seed: 1 }.build();

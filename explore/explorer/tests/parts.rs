@@ -3,11 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use explorer::fake::explore::explore;
-use explorer::fake::generate::{Flavor, program};
-use explorer::fake::machine::Outcome as End;
-use explorer::fake::oracle::{self, Within};
-use explorer::fake::program::{Program, parse};
 use explorer::parts::campaign::{Campaign, Shard, Subject, WHOLE};
 use explorer::parts::file::{self, Unusable};
 use explorer::parts::id::PartId;
@@ -21,6 +16,11 @@ use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::event::Range;
 use model::report::{Coverage, Estimate, Outcome};
+use simulator::explore::explore;
+use simulator::generate::{Flavor, program};
+use simulator::machine::Outcome as End;
+use simulator::oracle::{self, Within};
+use simulator::program::{Program, parse};
 
 fn subject(name: Name, preemptions: Preemptions, executions: Option<u64>) -> Subject {
     let strategy = Config { name, preemptions, executions, seed: 5 };

@@ -1,12 +1,12 @@
 //! Samplers: the same seed gives the same executions, every outcome is found sooner or later, none that cannot be.
 
-use explorer::fake::explore::explore;
-use explorer::fake::generate::{Flavor, program};
-use explorer::fake::oracle::{self, Within};
-use explorer::fake::program::parse;
 use explorer::strategy::config::{Config, Name};
 use explorer::strategy::iterative::Preemptions;
 use model::report::Coverage;
+use simulator::explore::explore;
+use simulator::generate::{Flavor, program};
+use simulator::oracle::{self, Within};
+use simulator::program::parse;
 
 const SAMPLERS: [Name; 5] = [Name::Random, Name::Pct { depth: 3 }, Name::Pos, Name::Weighted, Name::Coverage];
 
@@ -59,12 +59,8 @@ fn a_spinning_thread_starves_nobody() {
     let program = parse(&format!("main: create a, create b, join a, join b\n a: {spin} assert r == 1\n b: store x 1"));
     for name in SAMPLERS {
         let seen = explore(&program, &mut *config(name, 300, 3).build());
-        let passed: u64 = seen
-            .outcomes
-            .iter()
-            .filter(|(outcome, _)| matches!(outcome, explorer::fake::machine::Outcome::Ended(..)))
-            .map(|(_, n)| n)
-            .sum();
+        let passed: u64 =
+            seen.outcomes.iter().filter(|(outcome, _)| matches!(outcome, simulator::machine::Outcome::Ended(..))).map(|(_, n)| n).sum();
         assert!(passed > 250, "{name}: {passed} of 300");
     }
 }
@@ -76,8 +72,8 @@ fn the_weighted_walk_draws_schedules_evenly() {
     let program = parse(&format!("main: create a, create b\n a: {long}, read z r\n b: load x s, write z 1"));
     let late = |name| {
         let seen = explore(&program, &mut *config(name, 2000, 5).build());
-        let sees_it = |outcome: &explorer::fake::machine::Outcome| match outcome {
-            explorer::fake::machine::Outcome::Ended(_, registers, _) => registers[1].is_some_and(|registers| registers[0] == 0),
+        let sees_it = |outcome: &simulator::machine::Outcome| match outcome {
+            simulator::machine::Outcome::Ended(_, registers, _) => registers[1].is_some_and(|registers| registers[0] == 0),
             _ => false,
         };
         seen.outcomes.iter().filter(|(outcome, _)| sees_it(outcome)).map(|(_, count)| count).sum::<u64>()

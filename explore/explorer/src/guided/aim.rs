@@ -78,36 +78,3 @@ impl Change for Aiming {
         choice
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use model::ids::SiteKey;
-
-    use crate::fake::explore::explore;
-    use crate::fake::machine::Outcome;
-    use crate::fake::program::parse;
-    use crate::guided::{Guidance, Stacks};
-    use crate::select::config::{Config, Name};
-    use crate::systematic::iterative::Preemptions;
-    use alloc::format;
-    use alloc::rc::Rc;
-
-    fn failures(sites: &[SiteKey]) -> u64 {
-        let padding = "lock m, unlock m, ".repeat(40);
-        let program = format!(
-            "main: create a, create b, join a, join b, read x r, assert r == 2
-             a: read x r, write x r+1
-             b: {padding} read x r, write x r+1"
-        );
-        let guidance = Guidance::aimed_at(sites);
-        let config = Config { name: Name::Random, preemptions: Preemptions::Unlimited, executions: Some(20), seed: 1 };
-        let seen = explore(&parse(&program), &mut *guidance.build(&config, Rc::new(Stacks::new(guidance.sites.clone()))));
-        seen.outcomes.iter().filter(|(outcome, _)| matches!(outcome, Outcome::Failed(..))).map(|(_, count)| count).sum()
-    }
-
-    #[test]
-    fn accesses_that_lie_far_apart_meet() {
-        assert_eq!(failures(&[]), 0);
-        assert!(failures(&[SiteKey(1 << 32 | 1), SiteKey(2 << 32 | 80)]) >= 5);
-    }
-}

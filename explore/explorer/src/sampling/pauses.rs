@@ -80,25 +80,3 @@ impl Change for Pauses {
         choice
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use alloc::format;
-
-    use super::*;
-    use crate::fake::explore::explore;
-    use crate::fake::machine::Outcome;
-    use crate::fake::program::parse;
-    use crate::interface::budget::Budget;
-    use crate::sampling::random::RandomWalk;
-
-    #[test]
-    fn a_thread_stands_still_between_two_steps_while_another_takes_many() {
-        let padding = "lock m, unlock m, ".repeat(15);
-        let program = parse(&format!("main: create a, write x 1, write x 0, join a\n a: {padding} read x r, assert r == 0"));
-        let fails =
-            |sampler| explore(&program, &mut Budget::new(sampler, 500)).outcomes.keys().any(|end| matches!(end, Outcome::Failed(..)));
-        assert!(!fails(Box::new(RandomWalk::new(1))));
-        assert!(fails(pausing(Box::new(RandomWalk::new(1)), 1)));
-    }
-}

@@ -68,24 +68,3 @@ impl Draw for Priorities {
         Choice::Run(chosen)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::fake::explore::explore;
-    use crate::fake::machine::Outcome;
-    use crate::fake::program::parse;
-    use crate::interface::budget::Budget;
-    use alloc::boxed::Box;
-
-    #[test]
-    fn the_end_of_the_process_comes_late_often_enough() {
-        let program = "main: create a, create b, exit
-             a: lock m, write x 1, write x 2, write x 3, write x 4, write y 1, unlock m
-             b: lock m, read y r, read x s, read x s, read x s, read x s, unlock m, assert r == 0";
-        let mut sampling = Budget::new(Box::new(Pos::new(1)), 100);
-        let seen = explore(&parse(program), &mut sampling);
-        let failed = seen.outcomes.keys().filter(|outcome| matches!(outcome, Outcome::Failed(..))).count();
-        assert!(failed > 0, "the exit came first in 100 of 100 samples");
-    }
-}

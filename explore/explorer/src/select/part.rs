@@ -137,21 +137,7 @@ impl Change for Allowance {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fake::explore::explore;
-    use crate::fake::program::parse;
     use alloc::string::ToString;
-
-    #[test]
-    fn a_reduction_in_a_part_knows_what_writes_overwrite() {
-        // GenMC, MPU2: without that, executions are lost or repeated.
-        let program = parse(
-            "main: create a, create b, create c, create d
-             a: store y 1\n b: cas y 2 3 r\n c: cas y 1 2 r\n d: load y r",
-        );
-        let mut part = Part { work: Work::Reduce(None), subtree: Subtree::default(), steps: u64::MAX }.build();
-        explore(&program, &mut *part);
-        assert_eq!((part.counts().schedules, part.counts().abandoned), (14, 0));
-    }
 
     #[test]
     fn steps_that_are_taken_again_count_as_well() {

@@ -265,49 +265,41 @@ impl Strategy for Portfolio {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fake::explore::{execute, explore};
-    use crate::fake::generate::{Flavor, program};
-    use crate::fake::oracle::{self, Within};
-    use crate::fake::program::parse;
-    use crate::interface::budget::Budget;
-    use alloc::collections::BTreeSet;
-    use alloc::format;
+    use crate::base::threads::ThreadSet;
+    use model::event::{Event, EventKind, Range};
+    use model::ids::SiteKey;
+    use model::pair::Rw;
 
     /// The member that has no turns before the late stage.
     const RANDOM: usize = 7;
 
-    #[test]
-    fn a_small_program_is_explored_completely() {
-        for seed in 0..40 {
-            let program = program(seed, Flavor::Everything);
-            let (expected, _) = oracle::outcomes(&program, Within::Everything);
-            let mut portfolio = Portfolio::new(seed, Preemptions::Unlimited);
-            let found: BTreeSet<_> = explore(&program, &mut portfolio).outcomes.into_keys().collect();
-            assert_eq!((portfolio.coverage(), found), (Coverage::All, expected), "seed {seed}");
-        }
-    }
-
-    #[test]
-    fn within_a_bound_it_ends_when_all_up_to_the_bound_is_explored() {
-        for (seed, bound) in (0..20).flat_map(|seed| [(seed, 0), (seed, 1), (seed, 4)]) {
-            let program = program(seed, Flavor::Everything);
-            let (expected, _) = oracle::outcomes(&program, Within::Preemptions(bound));
-            let mut portfolio = Portfolio::new(seed, Preemptions::AtMost(bound));
-            let found: BTreeSet<_> = explore(&program, &mut portfolio).outcomes.into_keys().collect();
-            assert!(matches!(portfolio.coverage(), Coverage::All | Coverage::Preemptions(_)), "seed {seed}, bound {bound}");
-            assert!(found.is_superset(&expected), "seed {seed}, bound {bound}");
-        }
+    /// 4 threads of 4 conflicting writes: 63,063,000 classes, none of which the bounded search covers.
+    fn execute_writers(strategy: &mut dyn Strategy) {
+        let (kind, range) = (EventKind::Access { rw: Rw::Write, atomic: false }, Some(Range { address: 8, length: 4 }));
+        let write = |at: u64| (at < 4).then_some(Event { kind, range, object: None, site: Some(SiteKey(at)) });
+        let (mut done, mut current) = ([0; 4], None);
+        let outcome = loop {
+            let pending = done.map(write);
+            let enabled: ThreadSet = (0..4).map(ThreadId).filter(|thread| pending[thread.index()].is_some()).collect();
+            if enabled.is_empty() {
+                break Outcome::Passed;
+            }
+            let Choice::Run(thread) = strategy.choose(&Point { current, enabled: &enabled, pending: &pending }) else {
+                break Outcome::Abandoned;
+            };
+            strategy.executed(&Step { thread, event: pending[thread.index()].expect("it is enabled") });
+            done[thread.index()] += 1;
+            current = Some(thread);
+        };
+        strategy.end(&Ending { outcome, pending: &done.map(write) });
     }
 
     #[test]
     fn a_long_exploration_turns_to_wide_samples_and_leaves_the_complete_search_its_share() {
-        // 4 threads of 4 conflicting writes: 63,063,000 classes, none of which the bounded search covers.
-        let bodies = ["a", "b", "c", "d"].map(|t| format!("{t}: write x 1, write x 2, write x 3, write x 4\n")).concat();
-        let program = parse(&format!("main: create a, create b, create c, create d\n{bodies}"));
         let mut portfolio = Portfolio::new(1, Preemptions::Unlimited);
         let mut turns = |executions: u64| {
             while portfolio.counts().executions() < executions && portfolio.begin() {
-                execute(&program, &mut portfolio, &mut Vec::new());
+                execute_writers(&mut portfolio);
             }
             portfolio.members.iter().enumerate().map(|(at, member)| member.turns.saturating_sub(opening(at))).collect::<Vec<_>>()
         };
@@ -328,13 +320,5 @@ mod tests {
         }
         assert!((CUT..LONG).contains(&begun), "{begun}");
         assert!(matches!(portfolio.coverage(), Coverage::Partial(_)), "{:?}", portfolio.coverage());
-    }
-
-    #[test]
-    fn what_is_not_explored_completely_is_not_said_to_be() {
-        let program = program(7, Flavor::Everything);
-        let mut portfolio = Budget::new(Box::new(Portfolio::new(1, Preemptions::Unlimited)), 3);
-        explore(&program, &mut portfolio);
-        assert!(!portfolio.coverage().is_complete(), "{:?}", portfolio.coverage());
     }
 }

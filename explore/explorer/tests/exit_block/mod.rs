@@ -4,14 +4,14 @@ mod rows;
 
 use std::collections::BTreeSet;
 
-use explorer::fake::explore::explore;
-use explorer::fake::machine::Outcome;
-use explorer::fake::oracle::{self, Within};
-use explorer::fake::program::{Program, parse};
 use explorer::random::Random;
 use explorer::strategy::Strategy;
 use explorer::strategy::exit_block::{ExitBlock, Variant};
 use model::report::Coverage;
+use simulator::explore::explore;
+use simulator::machine::Outcome;
+use simulator::oracle::{self, Within};
+use simulator::program::{Program, parse};
 
 fn paths(program: &Program, variant: Variant) -> u64 {
     let mut search = ExitBlock::new(variant);

@@ -1,10 +1,6 @@
 //! Random litmus tests.
 
-use std::format;
-use std::string::String;
-use std::vec::Vec;
-
-use crate::base::random::Random;
+use explorer::random::Random;
 
 /// The text of the test with this seed: two to four threads, and at most nine atomic accesses.
 #[must_use]

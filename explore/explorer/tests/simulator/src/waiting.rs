@@ -2,9 +2,6 @@
 //!
 //! All are in order of arrival. Not here: reacquiring the mutex after a wake-up (`machine`).
 
-use std::vec;
-use std::vec::Vec;
-
 use model::ids::ThreadId;
 
 /// All waiters of a program.
@@ -84,9 +81,9 @@ impl Waiting {
 mod tests {
     use std::collections::BTreeSet;
 
-    use crate::fake::machine::Outcome;
-    use crate::fake::oracle::{self, Within};
-    use crate::fake::program::parse;
+    use crate::machine::Outcome;
+    use crate::oracle::{self, Within};
+    use crate::program::parse;
 
     use super::*;
 

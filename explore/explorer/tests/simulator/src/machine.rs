@@ -3,8 +3,7 @@
 //! The rules are those that an engine for real programs must follow; `Event`'s docs state them. Not modeled: the error of unlocking a mutex
 //! that the thread does not hold, which simply frees it.
 
-use std::vec::Vec;
-
+use explorer::threads::ThreadSet;
 use model::event::{Comparison, Event, EventKind, Range};
 use model::ids::{ObjectId, SiteKey, ThreadId};
 use model::pair::{Mode, Rw};
@@ -13,7 +12,6 @@ use super::pipes::{End, Pipes};
 use super::program::{Op, Program, REGISTERS};
 use super::thread::{Attention, Phase, Stand, Thread};
 use super::waiting::Waiting;
-use crate::base::threads::ThreadSet;
 
 /// A program in the middle of its run.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

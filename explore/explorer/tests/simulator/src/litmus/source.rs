@@ -1,8 +1,5 @@
 //! Litmus tests as one C program.
 
-use std::format;
-use std::string::String;
-
 use super::program::{Does, LOCATIONS, Litmus, Operation, PLAIN};
 
 const HEAD: &str = r#"#include <pthread.h>

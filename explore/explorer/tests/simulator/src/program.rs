@@ -28,9 +28,6 @@
 //! waits, and `restart` resumes untimed semaphore and futex waits after a signal handler. A pipe's capacity is the number that ends its
 //! name (`p2`), or else 1. The texts are never user input, so a syntax error panics.
 
-use std::string::{String, ToString};
-use std::vec::Vec;
-
 use model::pair::Mode;
 
 /// A program: threads by index, the first is the initial one.

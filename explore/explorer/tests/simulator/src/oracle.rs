@@ -2,14 +2,13 @@
 //! them: it has its own recursion and preemption count, and counts traces by comparing whole schedules.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::vec::Vec;
 
+use explorer::dependence::dependent;
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 
 use super::machine::{Machine, Outcome};
 use super::program::Program;
-use crate::base::dependence::dependent;
 
 /// Which schedules are meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,9 @@
 //! Runs a litmus test on the operational model and the race detector, under a strategy, as the engine would.
 
-use std::vec;
-use std::vec::Vec;
-
+use explorer::memory::{Action, Atomic, Choices, Memory};
+use explorer::races::{Party, Races};
+use explorer::strategy::{Choice, Ending, Outcome, Pick, Point, Step, Strategy};
+use explorer::threads::ThreadSet;
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::memory::Author;
@@ -10,10 +11,6 @@ use model::pair::Rw;
 
 use super::oracle::Allowed;
 use super::program::{Does, Litmus, Operation, PLAIN};
-use crate::analysis::races::{Party, Races};
-use crate::base::threads::ThreadSet;
-use crate::interface::strategy::{Choice, Ending, Outcome, Pick, Point, Step, Strategy};
-use crate::memory::{Action, Atomic, Choices, Memory};
 
 struct Machine<'a> {
     test: &'a Litmus,

@@ -3,7 +3,6 @@
 //! A blocking call is enabled when its end is ready. Not modeled: closed ends and partial reads.
 
 use std::collections::VecDeque;
-use std::vec::Vec;
 
 /// All pipes of a program.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -80,11 +79,10 @@ impl Pipes {
 
 #[cfg(test)]
 mod tests {
-    use std::vec;
 
-    use crate::fake::machine::Outcome;
-    use crate::fake::oracle::{self, Within};
-    use crate::fake::program::parse;
+    use crate::machine::Outcome;
+    use crate::oracle::{self, Within};
+    use crate::program::parse;
 
     use super::*;
 

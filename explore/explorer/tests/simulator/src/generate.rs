@@ -1,11 +1,9 @@
 //! Random programs: small enough for brute force, varied enough to hold every kind of operation.
 
-use std::vec::Vec;
-
+use explorer::random::Random;
 use model::pair::Mode;
 
 use super::program::{Op, Program, Sizes, Value};
-use crate::base::random::Random;
 
 /// Which operations a random program may have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,6 @@
 //! plain access stands before each operation, as in the compiled tests. Races are judged with C++20's release sequences, which only updates continue.
 
 use std::collections::BTreeSet;
-use std::vec::Vec;
 use std::{iter, vec};
 
 use model::memory::Order;

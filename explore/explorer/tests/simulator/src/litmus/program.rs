@@ -11,8 +11,6 @@
 //!
 //! The locations `x`, `y` and `z` are atomic and begin at 0. `d` is plain: it can race, and its values are no part of an outcome.
 
-use std::vec::Vec;
-
 use model::memory::{Order, Orders};
 
 pub(super) const LOCATIONS: &str = "xyzd";

@@ -1,7 +1,5 @@
 //! Litmus tests in the shapes that the literature names, each with the outcome that it is about.
 
-use std::vec::Vec;
-
 use super::oracle::Allowed;
 
 /// A test, and what the standard says of it.

@@ -31,11 +31,11 @@ fn main() {
             }
             tried += 1;
             schedules += count;
-            let sleep = compare(&program, &mut DepthFirst::new(Extent::SleepSets), &expected, (flavor, seed));
-            let dpor = compare(&program, &mut Dpor::new(), &expected, (flavor, seed));
+            let sleep = compare("sleep", &program, &mut DepthFirst::new(Extent::SleepSets), &expected, (flavor, seed));
+            let dpor = compare("dpor", &program, &mut Dpor::new(), &expected, (flavor, seed));
             for bound in 0..3 {
                 let (expected, count) = oracle::outcomes(&program, Within::Preemptions(bound));
-                let [run, _] = compare(&program, &mut Bounded::new(bound), &expected, (flavor, seed));
+                let [run, _] = compare("bounded dpor", &program, &mut Bounded::new(bound), &expected, (flavor, seed));
                 bounded[0] += count;
                 bounded[1] += run;
             }
@@ -49,10 +49,10 @@ fn main() {
     }
 }
 
-fn compare(program: &Program, strategy: &mut dyn Strategy, expected: &BTreeSet<Outcome>, which: (Flavor, u64)) -> [u64; 2] {
+fn compare(name: &str, program: &Program, strategy: &mut dyn Strategy, expected: &BTreeSet<Outcome>, which: (Flavor, u64)) -> [u64; 2] {
     let found: BTreeSet<Outcome> = explore(program, strategy).outcomes.into_keys().collect();
     if found != *expected {
-        println!("{}: {which:?}: {program:?}", strategy.name());
+        println!("{name}: {which:?}: {program:?}");
         println!("missing: {:?}", expected.difference(&found).collect::<Vec<_>>());
         println!("extra: {:?}", found.difference(expected).collect::<Vec<_>>());
         std::process::exit(1);

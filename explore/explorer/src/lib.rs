@@ -10,6 +10,8 @@ extern crate alloc;
 
 mod base;
 
+pub mod memory;
+
 mod tree;
 
 mod interface;
@@ -23,8 +25,6 @@ mod directed;
 mod select;
 
 pub mod guided;
-
-pub mod memory;
 
 mod analysis;
 

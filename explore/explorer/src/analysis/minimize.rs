@@ -40,17 +40,11 @@ pub fn minimize(steps: Vec<Traced>, budget: u32, mut replay: impl FnMut(&[Expect
 /// What is made small: preemptions, then steps, then switches.
 fn cost(steps: &[Traced]) -> (usize, usize, usize) {
     let switches = steps.windows(2).filter(|pair| pair[0].step.thread != pair[1].step.thread).count();
-    (preemptions(steps), steps.len(), switches)
-}
-
-/// How many preemptions an execution has.
-#[must_use]
-pub fn preemptions(steps: &[Traced]) -> usize {
-    steps.iter().filter(|step| step.preempts).count()
+    (steps.iter().filter(|step| step.preempts).count(), steps.len(), switches)
 }
 
 fn improve(best: &mut Minimized, budget: u32, replay: &mut impl FnMut(&[Expected]) -> Option<Vec<Traced>>) -> Option<Vec<Traced>> {
-    let blocks = blocks(&best.steps);
+    let blocks: Vec<_> = best.steps.chunk_by(|a, b| a.step.thread == b.step.thread).collect();
     for candidate in candidates(&blocks, &best.steps) {
         if best.replays == budget {
             return None;
@@ -65,23 +59,14 @@ fn improve(best: &mut Minimized, budget: u32, replay: &mut impl FnMut(&[Expected
     None
 }
 
-/// Steps of one thread in a row.
-struct Block<'a> {
-    steps: &'a [Traced],
-}
-
-fn blocks(steps: &[Traced]) -> Vec<Block<'_>> {
-    steps.chunk_by(|a, b| a.step.thread == b.step.thread).map(|steps| Block { steps }).collect()
-}
-
-fn join<'a>(blocks: impl Iterator<Item = &'a Block<'a>>) -> Vec<Expected> {
-    blocks.flat_map(|block| block.steps).map(|traced| traced.step.clone()).collect()
+fn join<'a>(blocks: impl Iterator<Item = &'a &'a [Traced]>) -> Vec<Expected> {
+    blocks.copied().flatten().map(|traced| traced.step.clone()).collect()
 }
 
 /// Simpler schedules to try, the most promising first.
-fn candidates<'a>(blocks: &'a [Block<'a>], steps: &'a [Traced]) -> impl Iterator<Item = Vec<Expected>> {
-    let preempting = || (1..blocks.len()).filter(|&at| blocks[at].steps[0].preempts);
-    let thread = |at: usize| blocks[at].steps[0].step.thread;
+fn candidates<'a>(blocks: &'a [&'a [Traced]], steps: &'a [Traced]) -> impl Iterator<Item = Vec<Expected>> {
+    let preempting = || (1..blocks.len()).filter(|&at| blocks[at][0].preempts);
+    let thread = |at: usize| blocks[at][0].step.thread;
     let without_end = (0..blocks.len()).map(move |at| join(blocks[..at].iter()));
     let going_on = preempting().filter_map(move |at| {
         let next = (at..blocks.len()).find(|&later| thread(later) == thread(at - 1))?;
@@ -93,7 +78,7 @@ fn candidates<'a>(blocks: &'a [Block<'a>], steps: &'a [Traced]) -> impl Iterator
         join(before.iter().chain(preempter).chain(preempted).chain(rest))
     });
     let left_out = (0..blocks.len()).map(move |at| join(blocks[..at].iter().chain(&blocks[at + 1..])));
-    let shorter = (1..steps.len()).map(move |cut| steps[..cut].iter().map(|traced| traced.step.clone()).collect());
+    let shorter = (1..steps.len()).map(move |cut| join([&steps[..cut]].iter()));
     without_end.chain(going_on).chain(coming_first).chain(left_out).chain(shorter)
 }
 

@@ -42,6 +42,13 @@ pub fn split_mix(state: &mut u64) -> u64 {
     z ^ (z >> 31)
 }
 
+/// Combines two hashes.
+#[inline]
+pub(crate) fn mix(a: u64, b: u64) -> u64 {
+    let product = (a ^ b.rotate_left(32)).wrapping_add(0x9e37_79b9_7f4a_7c15).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    product ^ (product >> 29)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,6 +3,7 @@
 //! One execution has at most [`MAX_THREADS`] threads; an engine refuses to create more, and says so.
 
 use core::fmt;
+use core::ops::{Index, IndexMut};
 
 use model::ids::ThreadId;
 
@@ -16,6 +17,10 @@ const WORDS: usize = 4;
 pub struct ThreadSet {
     words: [u64; WORDS],
 }
+
+/// A value for each thread that there can be.
+#[derive(Clone, Debug)]
+pub(crate) struct ByThread<T>([T; MAX_THREADS]);
 
 impl ThreadSet {
     /// The set without members.
@@ -128,12 +133,6 @@ impl ThreadSet {
         })
     }
 
-    /// Makes a part that of another set.
-    #[inline]
-    pub fn set_part(&mut self, part: usize, other: &Self) {
-        self.words[part] = other.words[part];
-    }
-
     /// Members, in ascending order.
     #[inline]
     pub fn iter(&self) -> impl Iterator<Item = ThreadId> + use<> {
@@ -176,6 +175,28 @@ impl FromIterator<ThreadId> for ThreadSet {
 impl fmt::Debug for ThreadSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_set().entries(self.iter()).finish()
+    }
+}
+
+impl<T: Copy + Default> Default for ByThread<T> {
+    fn default() -> Self {
+        Self([T::default(); MAX_THREADS])
+    }
+}
+
+impl<T> Index<ThreadId> for ByThread<T> {
+    type Output = T;
+
+    #[inline]
+    fn index(&self, thread: ThreadId) -> &T {
+        &self.0[thread.index() % MAX_THREADS]
+    }
+}
+
+impl<T> IndexMut<ThreadId> for ByThread<T> {
+    #[inline]
+    fn index_mut(&mut self, thread: ThreadId) -> &mut T {
+        &mut self.0[thread.index() % MAX_THREADS]
     }
 }
 

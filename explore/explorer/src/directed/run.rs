@@ -10,7 +10,7 @@ use super::pattern::{Pattern, is_at};
 use super::reacquisition::Blocks;
 use crate::base::random::Random;
 use crate::base::threads::ThreadSet;
-use crate::interface::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
+use crate::interface::strategy::{Choice, Counts, Ending, Pick, Point, Strategy};
 
 /// While a thread is paused, the others may yield, sleep or time out so often. After that they are taken to poll for it.
 const MOST_IDLE: u32 = 64;
@@ -177,10 +177,6 @@ impl<T: Tracker> Directed<T> {
 }
 
 impl<T: Tracker> Strategy for Directed<T> {
-    fn name(&self) -> &'static str {
-        "directed"
-    }
-
     fn begin(&mut self) -> bool {
         !core::mem::replace(&mut self.begun, true)
     }
@@ -196,8 +192,6 @@ impl<T: Tracker> Strategy for Directed<T> {
         self.tracker.picked(option, pick.options());
         option
     }
-
-    fn executed(&mut self, _step: &Step) {}
 
     fn released(&mut self, thread: ThreadId, _lock: u64, left: Option<Mode>) {
         if left.is_none() {

@@ -143,13 +143,6 @@ impl Ordered {
 }
 
 impl Strategy for Ordered {
-    fn name(&self) -> &'static str {
-        match self.priority.order {
-            Order::Preemptions => "capp",
-            Order::Breadth => "bfs",
-        }
-    }
-
     fn begin(&mut self) -> bool {
         let schedule = self.queue.values_mut().find_map(Vec::pop);
         if schedule.is_none() && self.counts.executions() > 0 {

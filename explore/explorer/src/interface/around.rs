@@ -1,7 +1,7 @@
 //! A decorator for strategies: it overrides a few methods, and forwards the rest to the inner strategy.
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
-use core::ops::DerefMut;
 
 use model::ids::ThreadId;
 use model::pair::Mode;
@@ -58,24 +58,19 @@ pub trait Change {
 }
 
 /// A strategy, changed.
-#[derive(Debug)]
-pub struct Around<S, C> {
-    pub(crate) inner: S,
-    pub(crate) change: C,
+pub struct Around<C> {
+    inner: Box<dyn Strategy>,
+    change: C,
 }
 
-impl<S, C> Around<S, C> {
+impl<C> Around<C> {
     /// A strategy with a change.
-    pub(crate) fn changing(inner: S, change: C) -> Self {
+    pub(crate) fn changing(inner: Box<dyn Strategy>, change: C) -> Self {
         Self { inner, change }
     }
 }
 
-impl<'a, S: DerefMut<Target = dyn Strategy + 'a>, C: Change> Strategy for Around<S, C> {
-    fn name(&self) -> &'static str {
-        self.inner.name()
-    }
-
+impl<C: Change> Strategy for Around<C> {
     fn begin(&mut self) -> bool {
         self.change.begin(&mut *self.inner)
     }

@@ -6,7 +6,7 @@ use super::around::{Around, Change};
 use super::strategy::Strategy;
 
 /// A strategy that stops after a number of executions, abandoned ones included.
-pub type Budget = Around<Box<dyn Strategy>, Executions>;
+pub type Budget = Around<Executions>;
 
 /// How many executions there may be.
 #[derive(Debug)]

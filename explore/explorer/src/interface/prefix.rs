@@ -4,10 +4,8 @@
 
 use alloc::vec::Vec;
 
-use model::report::Coverage;
-
 use super::replay::Expected;
-use super::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
+use super::strategy::{Choice, Counts, Ending, Pick, Point, Strategy};
 use crate::base::random::Random;
 
 /// A beginning with random ends, so many times.
@@ -30,10 +28,6 @@ impl Prefix {
 }
 
 impl Strategy for Prefix {
-    fn name(&self) -> &'static str {
-        "prefix"
-    }
-
     fn begin(&mut self) -> bool {
         self.at = 0;
         let wanted = self.left > 0;
@@ -63,18 +57,12 @@ impl Strategy for Prefix {
         }
     }
 
-    fn executed(&mut self, _step: &Step) {}
-
     fn end(&mut self, ending: &Ending<'_>) {
         self.counts.add(ending.outcome);
     }
 
     fn counts(&self) -> Counts {
         self.counts
-    }
-
-    fn coverage(&self) -> Coverage {
-        Coverage::Sampled(self.counts.schedules)
     }
 }
 

@@ -17,9 +17,10 @@ use model::pair::{Mode, Rw};
 
 use super::around::{Around, Change};
 use super::strategy::{Ending, Outcome, Pick, Step, Strategy};
+use crate::base::random::mix;
 
 /// A strategy whose executions are counted so.
-pub type ReadsFrom = Around<Box<dyn Strategy>, Classes>;
+pub type ReadsFrom = Around<Classes>;
 
 /// The classes that were seen.
 #[derive(Debug, Default)]
@@ -159,11 +160,6 @@ impl Memory {
 
 fn end(range: Range) -> u64 {
     range.address.saturating_add(u64::from(range.length.max(1)))
-}
-
-fn mix(a: u64, b: u64) -> u64 {
-    let product = (a ^ b.rotate_left(32)).wrapping_add(0x9e37_79b9_7f4a_7c15).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    product ^ (product >> 29)
 }
 
 #[cfg(test)]

@@ -7,9 +7,8 @@
 use alloc::vec::Vec;
 
 use model::ids::ThreadId;
-use model::report::Coverage;
 
-use super::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Step, Strategy};
+use super::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Strategy};
 
 pub use super::divergence::Divergence;
 pub use crate::base::step::What;
@@ -52,27 +51,11 @@ impl Replay {
     pub fn new(steps: Vec<Expected>, discipline: Discipline) -> Self {
         Self { steps, discipline, at: 0, picked: 0, begun: false, divergence: None, counts: Counts::default() }
     }
-
-    /// Starts over: the next `begin` runs these steps. For drivers that replay many candidates in one process.
-    pub fn reset(&mut self, steps: Vec<Expected>) {
-        self.steps = steps;
-        self.begun = false;
-    }
 }
 
 impl Strategy for Replay {
-    fn name(&self) -> &'static str {
-        "replay"
-    }
-
     fn begin(&mut self) -> bool {
-        // Whether this says that there is nothing more: then what came of it stays.
-        if core::mem::replace(&mut self.begun, true) {
-            return false;
-        }
-        self.at = 0;
-        self.divergence = None;
-        true
+        !core::mem::replace(&mut self.begun, true)
     }
 
     fn choose(&mut self, point: &Point<'_>) -> Choice {
@@ -100,18 +83,12 @@ impl Strategy for Replay {
         taken.copied().unwrap_or(0).min(pick.options().saturating_sub(1))
     }
 
-    fn executed(&mut self, _step: &Step) {}
-
     fn end(&mut self, ending: &Ending<'_>) {
         self.counts.add(if self.divergence.is_some() { Outcome::Diverged } else { ending.outcome });
     }
 
     fn counts(&self) -> Counts {
         self.counts
-    }
-
-    fn coverage(&self) -> Coverage {
-        Coverage::Sampled(self.counts.schedules)
     }
 
     fn divergence(&self) -> Option<Divergence> {

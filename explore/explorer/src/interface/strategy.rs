@@ -164,8 +164,10 @@ impl Counts {
 
 /// Whoever chooses the schedules of an exploration.
 pub trait Strategy {
-    /// Its name and parameters, as options name it: `dfs`, `pct:3`.
-    fn name(&self) -> &'static str;
+    /// Nothing asks for it.
+    fn name(&self) -> &'static str {
+        ""
+    }
 
     /// Whether another execution is wanted; it starts then. `false` is final.
     fn begin(&mut self) -> bool;
@@ -186,7 +188,7 @@ pub trait Strategy {
     fn pick(&mut self, pick: &Pick<'_>) -> u32;
 
     /// The step was performed.
-    fn executed(&mut self, step: &Step);
+    fn executed(&mut self, _step: &Step) {}
 
     /// Within the step that was just performed, the thread also gave up, or weakened, the injected lock at this address:
     /// an engine may do so without a step of its own, as nobody can tell. `left` is how strongly the thread still holds it.
@@ -218,8 +220,10 @@ pub trait Strategy {
     /// The executions so far.
     fn counts(&self) -> Counts;
 
-    /// What the executions so far cover.
-    fn coverage(&self) -> Coverage;
+    /// What the executions so far cover: a sample, unless the strategy knows more.
+    fn coverage(&self) -> Coverage {
+        Coverage::Sampled(self.counts().schedules)
+    }
 
     /// What a search that is broken off now leaves to others; of a search for parts, what it found. Nothing when it cannot say.
     fn left(&self) -> Vec<Subtree> {
@@ -262,7 +266,7 @@ impl Point<'_> {
     #[must_use]
     #[inline]
     pub fn preempts(&self, thread: ThreadId) -> bool {
-        let leaves = self.current.is_some_and(|current| current != thread && self.enabled.contains(current) && self.is_eager(current));
+        let leaves = self.current != Some(thread) && self.preemptible().is_some();
         leaves || (self.is_timeout(thread) && self.enabled.iter().any(|other| !self.is_timeout(other)))
     }
 
@@ -279,7 +283,7 @@ impl Point<'_> {
     #[must_use]
     #[inline]
     pub fn default_thread(&self) -> Option<ThreadId> {
-        if let Some(current) = self.current.filter(|&current| self.enabled.contains(current) && self.is_eager(current)) {
+        if let Some(current) = self.preemptible() {
             return Some(current);
         }
         let start = self.current.map_or(0, |current| current.0 + 1);
@@ -298,6 +302,7 @@ impl Point<'_> {
     }
 
     /// The current thread, if leaving it would be a preemption.
+    #[inline]
     pub(crate) fn preemptible(&self) -> Option<ThreadId> {
         self.current.filter(|&current| self.enabled.contains(current) && self.is_eager(current))
     }

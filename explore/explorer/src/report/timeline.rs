@@ -9,19 +9,16 @@
 //!        failed: assert at app.c:31: Assertion `x == 2' failed.
 //! ```
 //!
-//! Wide programs do not fit: with more than [`COLUMNS`] threads, threads share columns, and each step names its own.
+//! Wide programs do not fit: with more than `COLUMNS` threads, threads share columns, and each step names its own.
 
 use std::collections::BTreeMap;
-use std::format;
-use std::string::String;
-use std::vec::Vec;
 
 use model::event::KindCode;
 use model::ids::{SiteKey, ThreadId};
 use model::schedule::{Run, Schedule, ScheduleStep};
 
 /// The most columns that are drawn.
-pub const COLUMNS: usize = 4;
+const COLUMNS: usize = 4;
 
 /// The widest text in a column, in characters.
 const WIDEST: usize = 48;
@@ -36,13 +33,7 @@ pub trait Words {
     fn verb(&self, site: SiteKey, kind: KindCode) -> Option<String>;
 }
 
-/// Draws a schedule.
-#[must_use]
-pub fn timeline(schedule: &Schedule, words: &impl Words) -> String {
-    annotated(schedule, words, &BTreeMap::new())
-}
-
-/// The same, with a line of text under the steps of these numbers.
+/// Draws a schedule, with a line of text under the steps of these numbers.
 #[must_use]
 pub fn annotated(schedule: &Schedule, words: &impl Words, notes: &BTreeMap<u64, String>) -> String {
     let mut threads: Vec<ThreadId> = schedule.runs.iter().map(|run| run.step.thread).collect();
@@ -153,6 +144,10 @@ mod tests {
             });
         }
         schedule
+    }
+
+    fn timeline(schedule: &Schedule, words: &Same) -> String {
+        annotated(schedule, words, &BTreeMap::new())
     }
 
     /// The same of every site.

@@ -13,7 +13,8 @@ use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 use model::pair::Rw;
 
-use crate::base::threads::MAX_THREADS;
+use crate::base::random::mix;
+use crate::base::threads::ByThread;
 use crate::tree::sketch::{Class, Seen, sketch};
 
 /// Slots of the table of classes.
@@ -22,7 +23,7 @@ const SLOTS: usize = 1 << 15;
 const MEMORY: usize = 1 << 10;
 
 /// What was seen.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Classes {
     /// Class and how often it was seen, at most twice; 0: free. Empty until the first schedule.
     table: Vec<(u64, u8)>,
@@ -30,13 +31,13 @@ pub(crate) struct Classes {
     once: u64,
     schedules: u64,
     /// Indexed by thread: a hash of its last step.
-    last: [u64; MAX_THREADS],
+    last: ByThread<u64>,
     /// By eight bytes of memory: hashes of the last step that wrote, and of those that read since.
     memory: Vec<Place>,
     schedule: u32,
     sum: u64,
-    /// Whether there is room for more classes.
-    counts: bool,
+    /// Whether there is no room for more classes.
+    is_full: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -48,18 +49,6 @@ struct Place {
     read: u64,
 }
 
-impl Default for Classes {
-    fn default() -> Self {
-        let (table, memory) = (Vec::new(), Vec::new());
-        Self { table, distinct: 0, once: 0, schedules: 0, last: [0; MAX_THREADS], memory, schedule: 0, sum: 0, counts: true }
-    }
-}
-
-fn mix(a: u64, b: u64) -> u64 {
-    let product = (a ^ b.rotate_left(32)).wrapping_add(0x9e37_79b9_7f4a_7c15).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    product ^ (product >> 29)
-}
-
 impl Classes {
     /// A schedule begins.
     pub(crate) fn begin(&mut self) {
@@ -67,11 +56,11 @@ impl Classes {
             self.table = vec![(0, 0); SLOTS];
             self.memory = vec![Place::default(); MEMORY];
         }
-        self.counts = self.distinct * 2 < SLOTS as u64;
+        self.is_full = self.distinct * 2 >= SLOTS as u64;
         self.schedule = self.schedule.wrapping_add(1);
         self.sum = 0;
         // Those of other threads begin where they are created.
-        self.last[0] = 0;
+        self.last[ThreadId(0)] = 0;
     }
 
     /// An option was taken within the step that comes.
@@ -82,14 +71,13 @@ impl Classes {
     /// A step was performed.
     #[inline]
     pub(crate) fn executed(&mut self, thread: ThreadId, event: &Event) {
-        if !self.counts {
+        if self.is_full {
             return;
         }
-        let me = thread.index() % MAX_THREADS;
-        let mut hash = mix(self.last[me], u64::from(event.kind.code().number()));
+        let mut hash = mix(self.last[thread], u64::from(event.kind.code().number()));
         match event.kind {
-            EventKind::Create { child } => self.last[child.index() % MAX_THREADS] = mix(hash, 1),
-            EventKind::Join { child } => hash = mix(hash, self.last[child.index() % MAX_THREADS]),
+            EventKind::Create { child } => self.last[child] = mix(hash, 1),
+            EventKind::Join { child } => hash = mix(hash, self.last[child]),
             _ => {}
         }
         let reads = matches!(event.kind, EventKind::Access { rw: Rw::Read, .. });
@@ -102,7 +90,7 @@ impl Classes {
                 (place.written, place.read) = (hash, 0);
             }
         }
-        self.last[me] = hash;
+        self.last[thread] = hash;
         self.sum = self.sum.wrapping_add(hash);
     }
 
@@ -129,7 +117,7 @@ impl Classes {
 
     /// The schedule is over.
     pub(crate) fn end(&mut self) {
-        if !self.counts {
+        if self.is_full {
             return;
         }
         self.schedules += 1;
@@ -157,11 +145,6 @@ impl Classes {
         let seen = |times: u8| if times == 1 { Seen::Once } else { Seen::Again };
         let known = self.table.iter().filter(|(_, times)| *times > 0);
         sketch(known.map(|&(class, times)| Class { key: mix(mix(class, 1), class), seen: seen(times) }).collect())
-    }
-
-    /// How many classes were seen.
-    pub(crate) fn distinct(&self) -> u64 {
-        self.distinct
     }
 
     /// The chance that the next schedule is of a class not yet seen; `None` before the first one.

@@ -14,10 +14,11 @@ use alloc::vec::Vec;
 use model::event::Event;
 use model::ids::{SiteKey, ThreadId};
 
+use super::pos::Priorities;
 use super::sampler::{Draw, Sampler};
 use crate::base::dependence::dependent;
 use crate::base::random::Random;
-use crate::base::threads::{MAX_THREADS, ThreadSet};
+use crate::base::threads::ThreadSet;
 use crate::interface::strategy::{Choice, Point, Step};
 
 /// The most sets of wishes that are kept.
@@ -34,7 +35,7 @@ type ReadsFrom = (SiteKey, SiteKey);
 pub type Coverage = Sampler<Wishes>;
 
 /// What is covered, and what is wished for.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Wishes {
     /// Pairs that some execution showed.
     covered: BTreeSet<ReadsFrom>,
@@ -46,32 +47,9 @@ pub struct Wishes {
     wishes: Vec<ReadsFrom>,
     /// By eight bytes of memory: who wrote last, and where.
     writers: BTreeMap<u64, (ThreadId, SiteKey)>,
-    /// Indexed by thread: the priority of its pending step.
-    priorities: [u64; MAX_THREADS],
-    drawn: ThreadSet,
+    priorities: Priorities,
     /// Whether the current execution showed a new pair.
     new: bool,
-}
-
-impl Coverage {
-    /// The sampling of this seed.
-    #[must_use]
-    pub fn new(seed: u64) -> Self {
-        Self::drawing(
-            seed,
-            Wishes {
-                covered: BTreeSet::new(),
-                possible: Vec::new(),
-                known: BTreeSet::new(),
-                kept: Vec::new(),
-                wishes: Vec::new(),
-                writers: BTreeMap::new(),
-                priorities: [0; MAX_THREADS],
-                drawn: ThreadSet::EMPTY,
-                new: false,
-            },
-        )
-    }
 }
 
 impl Wishes {
@@ -107,15 +85,6 @@ impl Wishes {
         })
     }
 
-    /// The enabled thread of the highest priority among these.
-    fn highest(&mut self, threads: ThreadSet, random: &mut Random) -> Option<ThreadId> {
-        for thread in threads.difference(&self.drawn).iter() {
-            self.priorities[thread.index() % MAX_THREADS] = random.next_u64();
-            self.drawn.insert(thread);
-        }
-        threads.iter().max_by_key(|thread| self.priorities[thread.index() % MAX_THREADS])
-    }
-
     fn note(&mut self, thread: ThreadId, event: &Event) {
         let Some((site, range)) = event.site.zip(event.range) else { return };
         let granule = range.address >> 3;
@@ -141,13 +110,9 @@ fn writes(event: &Event) -> bool {
 }
 
 impl Draw for Wishes {
-    fn name(&self) -> &'static str {
-        "coverage"
-    }
-
     fn begin(&mut self, random: &mut Random) {
         self.writers.clear();
-        self.drawn = ThreadSet::EMPTY;
+        self.priorities.begin(random);
         self.new = false;
         self.wish(random);
     }
@@ -155,16 +120,8 @@ impl Draw for Wishes {
     fn draw(&mut self, point: &Point<'_>, random: &mut Random) -> Choice {
         let held = |thread: &ThreadId| point.event(*thread).is_some_and(|event| self.is_held(event));
         let free: ThreadSet = if self.wishes.is_empty() { *point.enabled } else { point.enabled.iter().filter(|t| !held(t)).collect() };
-        let candidates = if free.is_empty() { *point.enabled } else { free };
-        let Some(chosen) = self.highest(candidates, random) else { return Choice::Abandon };
-        self.drawn.remove(chosen);
-        let Some(event) = point.event(chosen) else { return Choice::Run(chosen) };
-        for thread in self.drawn.iter() {
-            if point.event(thread).is_none_or(|other| event.kind.is_yield() || dependent(event, other)) {
-                self.drawn.remove(thread);
-            }
-        }
-        Choice::Run(chosen)
+        let enabled = if free.is_empty() { point.enabled } else { &free };
+        self.priorities.run_highest(&Point { enabled, ..*point }, random, dependent)
     }
 
     fn executed(&mut self, step: &Step) {

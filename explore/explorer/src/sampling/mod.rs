@@ -2,6 +2,7 @@
 
 mod classes;
 pub mod coverage;
+mod families;
 pub mod nearby;
 pub mod pauses;
 pub mod pct;

@@ -5,11 +5,9 @@
 
 use alloc::vec::Vec;
 
-use model::report::Coverage;
-
 use crate::base::random::Random;
 use crate::interface::replay::{Expected, What};
-use crate::interface::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
+use crate::interface::strategy::{Choice, Counts, Ending, Pick, Point, Strategy};
 
 /// Consecutive steps of one thread.
 #[derive(Debug)]
@@ -52,10 +50,6 @@ impl Nearby {
 }
 
 impl Strategy for Nearby {
-    fn name(&self) -> &'static str {
-        "nearby"
-    }
-
     fn begin(&mut self) -> bool {
         self.start(0);
         true
@@ -81,17 +75,11 @@ impl Strategy for Nearby {
         step.and_then(|step| step.picks.get(self.picked - 1)).map_or(0, |&option| option.min(pick.options().saturating_sub(1)))
     }
 
-    fn executed(&mut self, _step: &Step) {}
-
     fn end(&mut self, ending: &Ending<'_>) {
         self.counts.add(ending.outcome);
     }
 
     fn counts(&self) -> Counts {
         self.counts
-    }
-
-    fn coverage(&self) -> Coverage {
-        Coverage::Sampled(self.counts.schedules)
     }
 }

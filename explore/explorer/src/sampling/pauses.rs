@@ -10,7 +10,7 @@ use alloc::collections::BTreeMap;
 use model::ids::{SiteKey, ThreadId};
 
 use crate::base::random::Random;
-use crate::base::threads::{MAX_THREADS, ThreadSet};
+use crate::base::threads::{ByThread, ThreadSet};
 use crate::interface::around::{Around, Change};
 use crate::interface::strategy::{Choice, Point, Strategy};
 
@@ -28,14 +28,14 @@ struct Pauses {
     /// The steps that have passed a paused thread by.
     stalled: u64,
     /// By thread: it is paused until `stalled` has come so far.
-    until: [u64; MAX_THREADS],
+    until: ByThread<u64>,
 }
 
 /// A sampler with pauses.
 #[must_use]
 pub fn pausing(sampler: Box<dyn Strategy>, seed: u64) -> Box<dyn Strategy> {
     // The sampler draws from the seed itself.
-    let pauses = Pauses { random: Random::new(!seed), visits: BTreeMap::new(), site: None, stalled: 0, until: [0; MAX_THREADS] };
+    let pauses = Pauses { random: Random::new(!seed), visits: BTreeMap::new(), site: None, stalled: 0, until: ByThread::default() };
     Box::new(Around::changing(sampler, pauses))
 }
 
@@ -45,23 +45,23 @@ impl Pauses {
         let visits = self.visits.entry([self.site, site]).or_default();
         *visits = visits.saturating_add(1);
         if self.random.below(2 + 2 * visits.isqrt()) == 0 {
-            self.until[thread.index()] = MOST_STALLED.min(self.stalled + (2 << self.random.below(LONGEST)));
+            self.until[thread] = MOST_STALLED.min(self.stalled + (2 << self.random.below(LONGEST)));
         }
     }
 
     /// The enabled threads that are not paused. If all are, the shortest pause ends.
     fn awake(&mut self, enabled: &ThreadSet) -> ThreadSet {
-        if let Some(first) = enabled.iter().min_by_key(|thread| self.until[thread.index()]) {
-            self.until[first.index()] = 0;
+        if let Some(first) = enabled.iter().min_by_key(|&thread| self.until[thread]) {
+            self.until[first] = 0;
         }
-        enabled.iter().filter(|thread| self.until[thread.index()] <= self.stalled).collect()
+        enabled.iter().filter(|&thread| self.until[thread] <= self.stalled).collect()
     }
 }
 
 impl Change for Pauses {
     fn begin(&mut self, inner: &mut dyn Strategy) -> bool {
         self.visits.clear();
-        (self.site, self.stalled, self.until) = (None, 0, [0; MAX_THREADS]);
+        (self.site, self.stalled, self.until) = (None, 0, ByThread::default());
         inner.begin()
     }
 

@@ -8,7 +8,7 @@ use model::ids::ThreadId;
 
 use super::sampler::{Draw, Sampler};
 use crate::base::random::Random;
-use crate::base::threads::MAX_THREADS;
+use crate::base::threads::{ByThread, MAX_THREADS};
 use crate::interface::strategy::{Choice, Point};
 
 /// The greatest depth.
@@ -25,7 +25,7 @@ pub type Pct = Sampler<Drops>;
 pub struct Drops {
     depth: u32,
     /// Indexed by thread; the enabled thread with the highest goes on.
-    priorities: [u64; MAX_THREADS],
+    priorities: ByThread<u64>,
     /// How many threads have a priority.
     known: usize,
     /// At which steps the running thread's priority drops, in no order; `depth - 1` of them.
@@ -40,39 +40,23 @@ impl Pct {
     /// PCT for failures of this depth, at most [`DEEPEST`].
     #[must_use]
     pub fn new(seed: u64, depth: u32) -> Self {
-        Self::drawing(
-            seed,
-            Drops {
-                depth: depth.clamp(1, DEEPEST),
-                priorities: [0; MAX_THREADS],
-                known: 0,
-                drops: [0; DEEPEST as usize],
-                lowest: DRAWN - 1,
-                steps: 0,
-                longest: 0,
-            },
-        )
+        let (priorities, drops) = Default::default();
+        Self::drawing(seed, Drops { depth: depth.clamp(1, DEEPEST), priorities, known: 0, drops, lowest: DRAWN - 1, steps: 0, longest: 0 })
     }
 }
 
 impl Drops {
     fn drop_priority(&mut self, thread: ThreadId) {
-        if let Some(priority) = self.priorities.get_mut(thread.index()) {
-            *priority = self.lowest;
-        }
+        self.priorities[thread] = self.lowest;
         self.lowest -= 1;
     }
 
     fn highest(&self, point: &Point<'_>) -> Option<ThreadId> {
-        point.enabled.iter().max_by_key(|thread| self.priorities.get(thread.index()))
+        point.enabled.iter().max_by_key(|&thread| self.priorities[thread])
     }
 }
 
 impl Draw for Drops {
-    fn name(&self) -> &'static str {
-        "pct"
-    }
-
     fn begin(&mut self, random: &mut Random) {
         self.longest = self.longest.max(self.steps);
         self.steps = 0;
@@ -88,7 +72,7 @@ impl Draw for Drops {
     #[inline]
     fn draw(&mut self, point: &Point<'_>, random: &mut Random) -> Choice {
         while self.known < point.pending.len().min(MAX_THREADS) {
-            self.priorities[self.known] = DRAWN | random.next_u64();
+            self.priorities[ThreadId::new(self.known)] = DRAWN | random.next_u64();
             self.known += 1;
         }
         let Some(mut thread) = self.highest(point) else { return Choice::Abandon };

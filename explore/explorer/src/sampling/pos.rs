@@ -6,49 +6,28 @@ use model::event::{Event, EventKind};
 use super::sampler::{Draw, Sampler};
 use crate::base::dependence::dependent;
 use crate::base::random::Random;
-use crate::base::threads::{MAX_THREADS, ThreadSet};
+use crate::base::threads::{ByThread, ThreadSet};
 use crate::interface::strategy::{Choice, Point};
 
 /// Partial order sampling. It never ends by itself: give it a budget.
 pub type Pos = Sampler<Priorities>;
 
 /// The priorities of pending events.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Priorities {
     /// Indexed by thread: the priority of its pending event.
-    priorities: [u64; MAX_THREADS],
+    priorities: ByThread<u64>,
     /// The threads whose pending event has a priority.
     drawn: ThreadSet,
 }
 
-impl Pos {
-    /// The sampling of this seed.
-    #[must_use]
-    pub fn new(seed: u64) -> Self {
-        Self::drawing(seed, Priorities { priorities: [0; MAX_THREADS], drawn: ThreadSet::EMPTY })
-    }
-}
-
-/// Whether the pending event of another thread gets a new priority after this one. The end of the process conflicts with all
-/// events, and would come early in all schedules if each of them had it drawn anew: it keeps its first draw.
-fn redraws(event: &Event, other: &Event) -> bool {
-    event.kind.is_yield() || (other.kind != EventKind::ExitProcess && dependent(event, other))
-}
-
-impl Draw for Priorities {
-    fn name(&self) -> &'static str {
-        "pos"
-    }
-
-    fn begin(&mut self, _random: &mut Random) {
-        self.drawn = ThreadSet::EMPTY;
-    }
-
+impl Priorities {
+    /// Runs the enabled thread with the highest priority. The pending events that `conflict` with its own get new ones, and all do after a yield.
     #[inline]
-    fn draw(&mut self, point: &Point<'_>, random: &mut Random) -> Choice {
+    pub(super) fn run_highest(&mut self, point: &Point<'_>, random: &mut Random, conflict: impl Fn(&Event, &Event) -> bool) -> Choice {
         let mut best = None;
         for thread in point.enabled.iter() {
-            let priority = &mut self.priorities[thread.index() % MAX_THREADS];
+            let priority = &mut self.priorities[thread];
             if !self.drawn.contains(thread) {
                 *priority = random.next_u64();
                 self.drawn.insert(thread);
@@ -61,10 +40,23 @@ impl Draw for Priorities {
         self.drawn.remove(chosen);
         let Some(event) = point.event(chosen) else { return Choice::Run(chosen) };
         for thread in self.drawn.iter() {
-            if point.event(thread).is_none_or(|other| redraws(event, other)) {
+            if point.event(thread).is_none_or(|other| event.kind.is_yield() || conflict(event, other)) {
                 self.drawn.remove(thread);
             }
         }
         Choice::Run(chosen)
+    }
+}
+
+impl Draw for Priorities {
+    fn begin(&mut self, _random: &mut Random) {
+        self.drawn = ThreadSet::EMPTY;
+    }
+
+    /// The end of the process conflicts with all events, and would come early in all schedules if each of them had it drawn anew: it keeps
+    /// its first draw.
+    #[inline]
+    fn draw(&mut self, point: &Point<'_>, random: &mut Random) -> Choice {
+        self.run_highest(point, random, |event, other| other.kind != EventKind::ExitProcess && dependent(event, other))
     }
 }

@@ -10,22 +10,10 @@ use crate::interface::strategy::{Choice, Point};
 pub type RandomWalk = Sampler<Uniform>;
 
 /// How the random walk draws.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Uniform;
 
-impl RandomWalk {
-    /// The walk of this seed.
-    #[must_use]
-    pub fn new(seed: u64) -> Self {
-        Self::drawing(seed, Uniform)
-    }
-}
-
 impl Draw for Uniform {
-    fn name(&self) -> &'static str {
-        "random"
-    }
-
     #[inline]
     fn draw(&mut self, point: &Point<'_>, random: &mut Random) -> Choice {
         let rank = random.below(point.enabled.len());

@@ -5,7 +5,7 @@
 
 use alloc::vec::Vec;
 
-use model::report::{Coverage, Estimate};
+use model::report::Estimate;
 
 use super::classes::Classes;
 use crate::base::fairness::Fairness;
@@ -15,9 +15,6 @@ use crate::tree::sketch::Class;
 
 /// How the threads of a schedule are drawn.
 pub trait Draw {
-    /// Its name, as options name it.
-    fn name(&self) -> &'static str;
-
     /// A schedule begins.
     fn begin(&mut self, _random: &mut Random) {}
 
@@ -46,19 +43,17 @@ impl<D: Draw> Sampler<D> {
     pub(crate) fn drawing(seed: u64, draw: D) -> Self {
         Self { draw, random: Random::new(seed), fairness: Fairness::new(seed), classes: Classes::default(), counts: Counts::default() }
     }
+}
 
-    /// How many classes of schedules were seen: those of one class differ only in the order of independent steps.
+impl<D: Draw + Default> Sampler<D> {
+    /// The sampler of this seed.
     #[must_use]
-    pub fn classes(&self) -> u64 {
-        self.classes.distinct()
+    pub fn new(seed: u64) -> Self {
+        Self::drawing(seed, D::default())
     }
 }
 
 impl<D: Draw> Strategy for Sampler<D> {
-    fn name(&self) -> &'static str {
-        self.draw.name()
-    }
-
     fn begin(&mut self) -> bool {
         self.draw.begin(&mut self.random);
         self.fairness.begin();
@@ -109,9 +104,5 @@ impl<D: Draw> Strategy for Sampler<D> {
 
     fn counts(&self) -> Counts {
         self.counts
-    }
-
-    fn coverage(&self) -> Coverage {
-        Coverage::Sampled(self.counts.schedules)
     }
 }

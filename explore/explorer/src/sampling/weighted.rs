@@ -5,91 +5,42 @@
 //! How many steps threads have is learnt: the most that each had in any execution so far. The first one is a plain walk.
 
 use model::event::EventKind;
-use model::ids::ThreadId;
 
+use super::families::{self, Families};
 use super::sampler::{Draw, Sampler};
 use crate::base::random::Random;
-use crate::base::threads::MAX_THREADS;
+use crate::base::threads::ByThread;
 use crate::interface::strategy::{Choice, Point};
 
 /// The weighted random walk. It never ends by itself: give it a budget.
 pub type Weighted = Sampler<Lengths>;
 
 /// What is known of the lengths of threads.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Lengths {
     /// Indexed by thread: the most steps that it had.
-    lengths: [u32; MAX_THREADS],
-    /// Indexed by thread: who created it, once known.
-    creators: [Option<ThreadId>; MAX_THREADS],
-    /// Indexed by thread: the steps of it and of all threads that it creates, directly or not.
-    families: [u32; MAX_THREADS],
-    /// Indexed by thread: the steps left to it and to the threads that it has yet to create.
-    left: [u32; MAX_THREADS],
+    lengths: ByThread<u32>,
+    families: Families,
     /// Indexed by thread: its steps in the current execution.
-    done: [u32; MAX_THREADS],
-}
-
-impl Weighted {
-    /// The walk of this seed.
-    #[must_use]
-    pub fn new(seed: u64) -> Self {
-        Self::drawing(
-            seed,
-            Lengths {
-                lengths: [0; MAX_THREADS],
-                creators: [None; MAX_THREADS],
-                families: [0; MAX_THREADS],
-                left: [0; MAX_THREADS],
-                done: [0; MAX_THREADS],
-            },
-        )
-    }
-}
-
-impl Lengths {
-    /// A thread's share: never nothing, as it may do more than it did before.
-    fn weight(&self, thread: ThreadId) -> u32 {
-        self.left[thread.index() % MAX_THREADS].max(1)
-    }
+    done: ByThread<u32>,
 }
 
 impl Draw for Lengths {
-    fn name(&self) -> &'static str {
-        "weighted"
-    }
-
     fn begin(&mut self, _random: &mut Random) {
-        self.families = self.lengths;
-        // Creators have lower numbers than those they create.
-        for thread in (1..MAX_THREADS).rev() {
-            if let Some(creator) = self.creators[thread] {
-                self.families[creator.index()] += self.families[thread];
-            }
-        }
-        self.left = self.families;
-        self.done = [0; MAX_THREADS];
+        self.families.begin(self.lengths.clone());
+        self.done = ByThread::default();
     }
 
     #[inline]
     fn draw(&mut self, point: &Point<'_>, random: &mut Random) -> Choice {
-        let total = point.enabled.iter().map(|thread| self.weight(thread)).sum();
-        let mut drawn = random.below(total);
-        let chosen = point.enabled.iter().find(|&thread| {
-            let weight = self.weight(thread);
-            let here = drawn < weight;
-            drawn = drawn.wrapping_sub(weight);
-            here
-        });
-        let Some(thread) = chosen else { return Choice::Abandon };
-        let at = thread.index() % MAX_THREADS;
-        self.done[at] += 1;
-        self.lengths[at] = self.lengths[at].max(self.done[at]);
-        self.left[at] = self.left[at].saturating_sub(1);
+        // A thread's share is never nothing, as it may do more than it did before.
+        let weights = || point.enabled.iter().map(|thread| (thread, self.families.left[thread].max(1)));
+        let Some(thread) = families::draw(random, weights) else { return Choice::Abandon };
+        self.done[thread] += 1;
+        self.lengths[thread] = self.lengths[thread].max(self.done[thread]);
+        self.families.count_event(thread);
         if let Some(EventKind::Create { child }) = point.event(thread).map(|event| event.kind) {
-            let child = child.index() % MAX_THREADS;
-            self.creators[child] = Some(thread).filter(|creator| creator.index() < child);
-            self.left[at] = self.left[at].saturating_sub(self.families[child]);
+            self.families.create(thread, child);
         }
         Choice::Run(thread)
     }

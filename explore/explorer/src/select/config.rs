@@ -71,26 +71,35 @@ pub enum Name {
 /// The depth of `pct` without a number.
 const USUAL_DEPTH: u32 = 3;
 
-/// Each name, for messages.
-pub const NAMES: &[&str] = &[
-    "dfs",
-    "delay",
-    "sleep",
-    "unpruned",
-    "dpor",
-    "pairs",
-    "random",
-    "pct:D",
-    "pos",
-    "weighted",
-    "surw",
-    "coverage",
-    "exitblock",
-    "exitblock-rw",
-    "exitblock-dd",
-    "exitblock-rwdd",
-    "portfolio",
+const WORDS: [(&str, Name); 17] = [
+    ("dfs", Name::DepthFirst),
+    ("delay", Name::Delays),
+    ("sleep", Name::SleepSets),
+    ("unpruned", Name::Unpruned),
+    ("dpor", Name::Dpor),
+    ("pairs", Name::Pairs),
+    ("random", Name::Random),
+    ("pct:D", Name::Pct { depth: USUAL_DEPTH }),
+    ("pos", Name::Pos),
+    ("weighted", Name::Weighted),
+    ("surw", Name::Selective),
+    ("coverage", Name::Coverage),
+    ("exitblock", Name::ExitBlock(Variant::Plain)),
+    ("exitblock-rw", Name::ExitBlock(Variant::ReadWrite)),
+    ("exitblock-dd", Name::ExitBlock(Variant::Deadlocks)),
+    ("exitblock-rwdd", Name::ExitBlock(Variant::ReadWriteDeadlocks)),
+    ("portfolio", Name::Portfolio),
 ];
+
+/// Each name, for messages.
+pub const NAMES: [&str; WORDS.len()] = {
+    let (mut names, mut at) = ([""; WORDS.len()], 0);
+    while at < names.len() {
+        names[at] = WORDS[at].0;
+        at += 1;
+    }
+    names
+};
 
 impl Config {
     /// The strategy.
@@ -126,40 +135,15 @@ impl Name {
     /// Whether it ends by itself, when it has covered what it covers.
     #[must_use]
     pub fn ends(self) -> bool {
-        match self {
-            Self::DepthFirst
-            | Self::Delays
-            | Self::SleepSets
-            | Self::Unpruned
-            | Self::Dpor
-            | Self::Pairs
-            | Self::ExitBlock(_)
-            | Self::Portfolio => true,
-            Self::Random | Self::Pct { .. } | Self::Pos | Self::Weighted | Self::Selective | Self::Coverage => false,
-        }
+        !matches!(self, Self::Random | Self::Pct { .. } | Self::Pos | Self::Weighted | Self::Selective | Self::Coverage)
     }
 }
 
 impl fmt::Display for Name {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::DepthFirst => f.write_str("dfs"),
-            Self::Delays => f.write_str("delay"),
-            Self::SleepSets => f.write_str("sleep"),
-            Self::Unpruned => f.write_str("unpruned"),
-            Self::Dpor => f.write_str("dpor"),
-            Self::Pairs => f.write_str("pairs"),
-            Self::Random => f.write_str("random"),
             Self::Pct { depth } => write!(f, "pct:{depth}"),
-            Self::Pos => f.write_str("pos"),
-            Self::Weighted => f.write_str("weighted"),
-            Self::Coverage => f.write_str("coverage"),
-            Self::Selective => f.write_str("surw"),
-            Self::ExitBlock(Variant::Plain) => f.write_str("exitblock"),
-            Self::ExitBlock(Variant::ReadWrite) => f.write_str("exitblock-rw"),
-            Self::ExitBlock(Variant::Deadlocks) => f.write_str("exitblock-dd"),
-            Self::ExitBlock(Variant::ReadWriteDeadlocks) => f.write_str("exitblock-rwdd"),
-            Self::Portfolio => f.write_str("portfolio"),
+            _ => f.write_str(WORDS.iter().find(|(_, name)| name == self).expect("each name has a word").0),
         }
     }
 }
@@ -170,11 +154,7 @@ pub struct BadName;
 
 impl fmt::Display for BadName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("no strategy has this name; there are")?;
-        for (at, word) in NAMES.iter().enumerate() {
-            write!(f, "{} {word}", if at == 0 { "" } else { "," })?;
-        }
-        Ok(())
+        write!(f, "no strategy has this name; there are {}", NAMES.join(", "))
     }
 }
 
@@ -185,26 +165,11 @@ impl FromStr for Name {
 
     fn from_str(text: &str) -> Result<Self, BadName> {
         match text.split_once(':').unwrap_or((text, "")) {
-            ("dfs", "") => Ok(Self::DepthFirst),
-            ("delay", "") => Ok(Self::Delays),
-            ("sleep", "") => Ok(Self::SleepSets),
-            ("unpruned", "") => Ok(Self::Unpruned),
-            ("dpor", "") => Ok(Self::Dpor),
-            ("pairs", "") => Ok(Self::Pairs),
-            ("random", "") => Ok(Self::Random),
-            ("pos", "") => Ok(Self::Pos),
-            ("weighted", "") => Ok(Self::Weighted),
-            ("coverage", "") => Ok(Self::Coverage),
-            ("surw", "") => Ok(Self::Selective),
-            ("exitblock", "") => Ok(Self::ExitBlock(Variant::Plain)),
-            ("exitblock-rw", "") => Ok(Self::ExitBlock(Variant::ReadWrite)),
-            ("exitblock-dd", "") => Ok(Self::ExitBlock(Variant::Deadlocks)),
-            ("exitblock-rwdd", "") => Ok(Self::ExitBlock(Variant::ReadWriteDeadlocks)),
-            ("portfolio", "") => Ok(Self::Portfolio),
             ("pct", "") => Ok(Self::Pct { depth: USUAL_DEPTH }),
             ("pct", depth) => {
                 depth.parse().ok().filter(|depth| (1..=DEEPEST).contains(depth)).map(|depth| Self::Pct { depth }).ok_or(BadName)
             }
+            (word, "") => WORDS.iter().find(|(known, _)| *known == word).map(|&(_, name)| name).ok_or(BadName),
             _ => Err(BadName),
         }
     }

@@ -88,14 +88,6 @@ impl fmt::Display for Work {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BadWork;
 
-impl fmt::Display for BadWork {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("names no part of a search")
-    }
-}
-
-impl core::error::Error for BadWork {}
-
 impl FromStr for Work {
     type Err = BadWork;
 

@@ -171,10 +171,6 @@ fn covers(member: &dyn Strategy, most: Preemptions) -> Option<Coverage> {
 }
 
 impl Strategy for Portfolio {
-    fn name(&self) -> &'static str {
-        "portfolio"
-    }
-
     fn begin(&mut self) -> bool {
         self.look_at_length();
         while self.covered.is_none() && !self.is_over() {

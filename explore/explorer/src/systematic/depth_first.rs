@@ -81,13 +81,7 @@ struct Node {
     /// How many threads were tried here before the chosen one.
     tried: u32,
     /// Whether there was anything to choose.
-    branches: Branches,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Branches {
-    No,
-    Yes,
+    branches: bool,
 }
 
 impl DepthFirst {
@@ -112,7 +106,7 @@ impl DepthFirst {
     /// How many levels of the current execution had anything to choose, when the next step would be a new one.
     pub(crate) fn branchings(&self) -> Option<usize> {
         let levels = self.path.levels();
-        let branches = || (0..).zip(levels).filter(|(at, level)| self.path.is_open(*at) && level.node.branches == Branches::Yes);
+        let branches = || (0..).zip(levels).filter(|(at, level)| *at >= self.path.floor() && level.node.branches);
         (self.path.at() == levels.len() && self.path.divergence().is_none()).then(|| branches().count())
     }
 
@@ -122,8 +116,7 @@ impl DepthFirst {
     }
 
     /// Whether everything within the extent has been explored.
-    #[must_use]
-    pub fn is_exhausted(&self) -> bool {
+    pub(super) fn is_exhausted(&self) -> bool {
         self.path.is_exhausted()
     }
 
@@ -145,7 +138,7 @@ impl DepthFirst {
         let Some(&event) = point.event(chosen) else { return Choice::Diverged };
         candidates.remove(chosen);
         self.spent = cost(chosen);
-        let branches = if candidates.is_empty() { Branches::No } else { Branches::Yes };
+        let branches = !candidates.is_empty();
         self.path.push(chosen, &event, Node { event, todo: candidates, asleep, spent: self.spent, tried: 0, branches });
         self.path.advance()
     }
@@ -155,7 +148,7 @@ impl DepthFirst {
         let Some(&event) = point.event(step.thread) else { return Choice::Diverged };
         self.spent += self.extent.price(point, step.thread);
         let Repeat { todo, asleep, .. } = step;
-        self.path.push_again(step, &event, Node { event, todo, asleep, spent: self.spent, tried: 0, branches: Branches::No });
+        self.path.push_again(step, &event, Node { event, todo, asleep, spent: self.spent, tried: 0, branches: false });
         self.path.advance()
     }
 
@@ -185,10 +178,6 @@ impl DepthFirst {
 }
 
 impl Strategy for DepthFirst {
-    fn name(&self) -> &'static str {
-        "dfs"
-    }
-
     fn begin(&mut self) -> bool {
         self.spent = 0;
         self.path.begin()

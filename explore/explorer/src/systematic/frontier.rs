@@ -35,10 +35,6 @@ impl Frontier {
 }
 
 impl Strategy for Frontier {
-    fn name(&self) -> &'static str {
-        self.search.name()
-    }
-
     fn begin(&mut self) -> bool {
         self.before = self.found.len();
         self.search.begin()

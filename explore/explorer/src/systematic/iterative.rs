@@ -6,13 +6,11 @@
 //! schedule, or when no maximum bound was requested and a bounded pass grows long. Each pass repeats the schedules of lower bounds, and the
 //! reported counts include these repeats.
 
-use model::ids::ThreadId;
-use model::pair::Mode;
 use model::report::{Coverage, Estimate};
 
 use super::depth_first::{DepthFirst, Extent};
 use crate::interface::divergence::Divergence;
-use crate::interface::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy, Supply};
+use crate::interface::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
 
 /// Up to which number of preemptions (or delays) schedules are wanted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,7 +49,7 @@ impl Iterative {
 
     /// A search up to as many delays instead.
     #[must_use]
-    pub fn by_delays(delays: Preemptions) -> Self {
+    pub(crate) fn by_delays(delays: Preemptions) -> Self {
         Self::starting(delays, Extent::Delays(0))
     }
 
@@ -80,10 +78,6 @@ impl Iterative {
 }
 
 impl Strategy for Iterative {
-    fn name(&self) -> &'static str {
-        "dfs"
-    }
-
     fn begin(&mut self) -> bool {
         loop {
             if !self.is_broken_off() && self.pass.begin() {
@@ -111,22 +105,6 @@ impl Strategy for Iterative {
     #[inline]
     fn executed(&mut self, step: &Step) {
         self.pass.executed(step);
-    }
-
-    fn needs_supplies(&self) -> bool {
-        self.pass.needs_supplies()
-    }
-
-    fn supplied(&mut self, thread: ThreadId, supply: Supply) {
-        self.pass.supplied(thread, supply);
-    }
-
-    fn overwrote(&mut self, before: u64) {
-        self.pass.overwrote(before);
-    }
-
-    fn released(&mut self, thread: ThreadId, lock: u64, left: Option<Mode>) {
-        self.pass.released(thread, lock, left);
     }
 
     fn end(&mut self, ending: &Ending<'_>) {

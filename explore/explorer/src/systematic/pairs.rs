@@ -13,12 +13,11 @@ use alloc::vec::Vec;
 
 use model::event::{Event, KindCode};
 use model::ids::{SiteKey, ThreadId};
-use model::report::Coverage;
 
 use crate::base::dependence::dependent;
 use crate::base::fairness::Fairness;
 use crate::base::threads::ThreadSet;
-use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Step, Strategy};
+use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Strategy};
 
 /// The most pairs that are kept; a program with more is not explored by pairs to its end.
 const MOST_PAIRS: usize = 200_000;
@@ -195,10 +194,6 @@ impl Pairs {
 }
 
 impl Strategy for Pairs {
-    fn name(&self) -> &'static str {
-        "pairs"
-    }
-
     fn begin(&mut self) -> bool {
         for visits in &mut self.visits {
             visits.clear();
@@ -231,8 +226,6 @@ impl Strategy for Pairs {
         0
     }
 
-    fn executed(&mut self, _step: &Step) {}
-
     fn end(&mut self, ending: &Ending<'_>) {
         self.counts.add(ending.outcome);
         if ending.outcome == Outcome::Passed {
@@ -250,9 +243,5 @@ impl Strategy for Pairs {
 
     fn counts(&self) -> Counts {
         self.counts
-    }
-
-    fn coverage(&self) -> Coverage {
-        Coverage::Sampled(self.counts.schedules)
     }
 }

@@ -236,11 +236,6 @@ impl<N> Path<N> {
         &mut self.levels[..self.length][at]
     }
 
-    /// Whether this level is one that is gone back to.
-    pub(crate) fn is_open(&self, at: usize) -> bool {
-        at >= self.floor
-    }
-
     /// All levels.
     pub(crate) fn levels(&self) -> &[Level<N>] {
         &self.levels[..self.length]

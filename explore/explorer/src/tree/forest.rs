@@ -22,9 +22,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt::Write;
 
-use model::event::{Comparison, Event, EventKind, Range};
+use model::event::{Comparison, Event, EventKind, KindCode, Range};
 use model::ids::ThreadId;
-use model::pair::{Mode, Rw};
 
 use crate::base::step::{range_text, read_range};
 
@@ -131,7 +130,7 @@ impl PlannedStep {
         let Self { thread, event, picks, released } = self;
         let kind = event.map_or_else(|| "-".to_string(), |event| kind_text(event.kind));
         let range = event.and_then(|event| event.range).map_or_else(|| "-".to_string(), range_text);
-        format!("{thread} {kind} {range} {} {}", numbers(picks), numbers(released))
+        format!("{thread} {kind} {range} {} {}", list(picks), list(released))
     }
 
     fn read(text: &str) -> Option<Self> {
@@ -142,20 +141,27 @@ impl PlannedStep {
             "-" => None,
             kind => Some(Event { kind: read_kind(kind)?, range, object: None, site: None }),
         };
-        Some(Self { thread: read_thread(thread)?, event, picks: read_numbers(picks)?, released: read_numbers(released)? })
+        let thread = read_thread(thread.strip_prefix('t')?)?;
+        Some(Self { thread, event, picks: read_numbers(picks)?, released: read_numbers(released)? })
     }
 }
 
-fn numbers<T: ToString>(numbers: &[T]) -> String {
-    if numbers.is_empty() { "-".into() } else { numbers.iter().map(ToString::to_string).collect::<Vec<_>>().join(",") }
+/// Items with commas between them, or `-` for none.
+pub(super) fn list(items: impl IntoIterator<Item: ToString>) -> String {
+    let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
+    if items.is_empty() { "-".into() } else { items.join(",") }
 }
 
-fn read_numbers<T: core::str::FromStr>(text: &str) -> Option<Box<[T]>> {
-    text.split(',').filter(|word| *word != "-").map(|word| word.parse().ok()).collect()
+pub(super) fn read_list<T, C: FromIterator<T>>(text: &str, read: impl Fn(&str) -> Option<T>) -> Option<C> {
+    text.split(',').filter(|word| *word != "-").map(read).collect()
 }
 
-fn read_thread(text: &str) -> Option<ThreadId> {
-    text.strip_prefix('t')?.parse().ok().map(ThreadId).filter(|thread| thread.index() < crate::base::threads::MAX_THREADS)
+pub(super) fn read_numbers<T: core::str::FromStr>(text: &str) -> Option<Box<[T]>> {
+    read_list(text, |word| word.parse().ok())
+}
+
+pub(super) fn read_thread(text: &str) -> Option<ThreadId> {
+    text.parse().ok().map(ThreadId).filter(|thread| thread.index() < crate::base::threads::MAX_THREADS)
 }
 
 fn kind_text(kind: EventKind) -> String {
@@ -187,56 +193,11 @@ fn read_kind(text: &str) -> Option<EventKind> {
         ["lock-timeout", text] => Some(EventKind::LockTimeout { by: Some(range(text)?) }),
         ["wait-timeout", text] => Some(EventKind::WaitTimeout { by: Some(range(text)?) }),
         ["wait-spurious", text] => Some(EventKind::WaitSpurious { by: Some(range(text)?) }),
-        [word] => PLAIN.iter().copied().find(|kind| kind.word() == word),
+        // Only of a kind that says nothing more than its word.
+        [word] => word.parse().ok().map(KindCode::kind).filter(|&kind| kind_text(kind) == word),
         _ => None,
     }
 }
-
-/// All kinds that say nothing more than their words.
-const PLAIN: &[EventKind] = &[
-    EventKind::Start,
-    EventKind::Exit,
-    EventKind::ExitProcess,
-    EventKind::Fail,
-    EventKind::Access { rw: Rw::Read, atomic: false },
-    EventKind::Access { rw: Rw::Write, atomic: false },
-    EventKind::Access { rw: Rw::Update, atomic: false },
-    EventKind::Access { rw: Rw::Read, atomic: true },
-    EventKind::Access { rw: Rw::Write, atomic: true },
-    EventKind::Access { rw: Rw::Update, atomic: true },
-    EventKind::Lock,
-    EventKind::TryLock,
-    EventKind::TimedLock,
-    EventKind::LockTimeout { by: None },
-    EventKind::ReadLock,
-    EventKind::TryReadLock,
-    EventKind::Unlock,
-    EventKind::Waiting,
-    EventKind::WaitReacquire,
-    EventKind::WaitTimeout { by: None },
-    EventKind::WaitSpurious { by: None },
-    EventKind::Signal,
-    EventKind::Broadcast,
-    EventKind::Acquire { mode: Mode::R },
-    EventKind::Acquire { mode: Mode::U },
-    EventKind::Acquire { mode: Mode::X },
-    EventKind::Release,
-    EventKind::Degrade,
-    EventKind::Revoke,
-    EventKind::SemWait,
-    EventKind::SemTryWait,
-    EventKind::SemPost,
-    EventKind::BarrierArrive,
-    EventKind::BarrierLeave,
-    EventKind::OnceEnter,
-    EventKind::OnceLeave,
-    EventKind::FutexWait,
-    EventKind::FutexReturn,
-    EventKind::FutexWake,
-    EventKind::Yield,
-    EventKind::Sleep,
-    EventKind::External,
-];
 
 /// A choice within a step: all options are taken, beginning with the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -249,8 +210,6 @@ pub(crate) struct Picked {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use alloc::collections::BTreeSet;
-    use model::event::KindCode;
 
     const RANGE: Range = Range { address: 0x7fff_0010, length: 4 };
 
@@ -270,13 +229,10 @@ mod tests {
 
     #[test]
     fn every_kind_of_event_reads_back() {
-        let kinds = || PLAIN.iter().copied().chain(told());
-        for kind in kinds() {
+        for kind in KindCode::all().map(KindCode::kind).chain(told()) {
             assert_eq!(read_kind(&kind_text(kind)), Some(kind));
         }
-        let codes: BTreeSet<KindCode> = kinds().map(EventKind::code).collect();
-        assert_eq!(codes, KindCode::all().collect(), "no kind is missing");
-        for bad in ["fly", "create", "create:x", "compare-and-swap:1:maybe", "wait:7+0", "write:1"] {
+        for bad in ["fly", "create", "create:x", "compare-and-swap:1:maybe", "wait", "wait:7+0", "write:1"] {
             assert_eq!(read_kind(bad), None, "{bad}");
         }
     }

@@ -27,9 +27,9 @@ use core::fmt::Write;
 
 use model::ids::ThreadId;
 
-use super::forest::{Forest, Picked, Read, Written};
+use super::forest::{Forest, Picked, Read, Written, list, read_list, read_numbers, read_thread};
 use crate::base::step::What;
-use crate::base::threads::{MAX_THREADS, ThreadSet};
+use crate::base::threads::ThreadSet;
 
 /// A step to repeat, and what is left to try in its place.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,8 +107,7 @@ impl Subtree {
             };
             let _ = write!(text, " {} {}", set_text(step.todo), set_text(step.asleep));
             let picks = step.picks.iter().map(|pick| alloc::format!("{}/{}/{}", pick.first, pick.taken, pick.options));
-            let picks = picks.collect::<Vec<_>>();
-            let _ = writeln!(text, " {}", if picks.is_empty() { "-".into() } else { picks.join(",") });
+            let _ = writeln!(text, " {}", list(picks));
             for (word, set) in [("narrow", step.narrow), ("alone", step.alone)] {
                 if !set.is_empty() {
                     let _ = writeln!(text, "{word} {}", set_text(set));
@@ -120,8 +119,7 @@ impl Subtree {
             let _ = writeln!(text, "closed {} {}", self.closed, self.floor);
         }
         if !self.options.is_empty() {
-            let options = self.options.iter().map(|option| alloc::format!("{option}")).collect::<Vec<_>>();
-            let _ = writeln!(text, "options {}", options.join(","));
+            let _ = writeln!(text, "options {}", list(&self.options));
         }
         self.guide.write(text, "guide", &mut written);
     }
@@ -143,7 +141,7 @@ impl Subtree {
                     let within = |text: &str| text.parse().ok().filter(|&steps: &usize| steps <= subtree.steps.len());
                     (subtree.closed, subtree.floor) = (within(closed)?, within(floor)?);
                 }
-                "options" => subtree.options = list(rest).map(|option| option.parse().ok()).collect::<Option<_>>()?,
+                "options" => subtree.options = read_numbers(rest)?,
                 "guide" => subtree.guide.read_line(rest, &mut read)?,
                 _ => steps.push(Repeat::read(line)?),
             }
@@ -167,7 +165,7 @@ impl Repeat {
             (kind, "-") => Some(What { kind: kind.parse().ok()?, site: None }),
             (kind, site) => Some(What { kind: kind.parse().ok()?, site: Some(site.parse().ok()?) }),
         };
-        let picks = list(picks).map(read_pick).collect::<Option<_>>()?;
+        let picks = read_list(picks, read_pick)?;
         let thread = read_thread(thread.strip_prefix('t')?)?;
         Some(Self { todo: read_set(todo)?, asleep: read_set(asleep)?, picks, ..Self::of(thread, what) })
     }
@@ -180,20 +178,11 @@ impl Repeat {
 }
 
 fn set_text(set: ThreadSet) -> String {
-    let members = set.iter().map(|thread| alloc::format!("{}", thread.0)).collect::<Vec<_>>();
-    if members.is_empty() { "-".into() } else { members.join(",") }
-}
-
-fn list(text: &str) -> impl Iterator<Item = &str> {
-    text.split(',').filter(|word| *word != "-")
-}
-
-fn read_thread(text: &str) -> Option<ThreadId> {
-    text.parse().ok().map(ThreadId).filter(|thread| thread.index() < MAX_THREADS)
+    list(set.iter().map(|thread| thread.0))
 }
 
 fn read_set(text: &str) -> Option<ThreadSet> {
-    list(text).map(read_thread).collect()
+    read_list(text, read_thread)
 }
 
 fn read_pick(text: &str) -> Option<Picked> {

@@ -6,7 +6,6 @@ use super::argument::{Argument, Context, Domain, HOLE, Purpose, RECEIVERS, as_po
 use super::operation::{AWAIT, BLOCK, Callee, Operation, Role};
 use crate::declarations::{Declared, Form, Function, Language, MODULE, Parameter, Shape, Type};
 use crate::details::Details;
-use crate::reach::Reach;
 use crate::rules::{Mark, Rules};
 use crate::set_up::SetUp;
 
@@ -28,12 +27,6 @@ pub struct Candidates {
 
 /// The candidates for each function of the type with this name.
 #[must_use]
-pub fn candidates(name: &str, declared: &Declared, language: Language, rules: &Rules, set_ups: &[SetUp]) -> Vec<Candidates> {
-    candidates_for(Purpose::Search, name, (declared, &Details::default()), language, rules, set_ups)
-}
-
-/// The same for any purpose.
-#[must_use]
 pub fn candidates_for(
     purpose: Purpose,
     name: &str,
@@ -45,7 +38,7 @@ pub fn candidates_for(
     let handles = handles(declared, purpose);
     let context = Context { language, purpose, handles: &handles, suppliers: &declared.suppliers, interfaces: &details.interfaces };
     let single = |way: Operation, is_declared| Candidates { name: way.name.clone(), is_declared, ways: Ok(vec![way]) };
-    let own = |role, code: String| single(operation(name, "", role, Callee::Expression(code)), true);
+    let own = |role, code: String| single(Operation::new(name, "", role, Callee::Expression(code)), true);
     let factory = rules.of(name).find_map(|rule| rule.factory.clone());
     let mut all = Vec::new();
     for function in &declared.functions {
@@ -81,7 +74,7 @@ pub fn candidates_for(
     }
     if is_class {
         let destructor = format!("{name}::~{}", name.rsplit("::").next().unwrap_or(name));
-        all.push(single(operation(&destructor, "", Role::Delete, Callee::Expression(format!("delete {HOLE}"))), false));
+        all.push(single(Operation::new(&destructor, "", Role::Delete, Callee::Expression(format!("delete {HOLE}"))), false));
     }
     if purpose == Purpose::Search {
         all.extend(with_blocks(declared, &all));
@@ -90,10 +83,10 @@ pub fn candidates_for(
             .iter()
             .flat_map(|one| one.ways.iter().flatten())
             .any(|way| way.takes(&Domain::Callback) || way.arguments.iter().any(|own| own.code.contains("api_g")));
-        all.extend(takes_callback.then(|| single(operation(AWAIT, "", Role::Call, Callee::Function(AWAIT.to_owned())), false)));
+        all.extend(takes_callback.then(|| single(Operation::new(AWAIT, "", Role::Call, Callee::Function(AWAIT.to_owned())), false)));
     }
     // Last, since a syntax error may spoil the lines behind it.
-    all.extend(set_ups.iter().map(|set_up| single(operation(name, &set_up.place, Role::Lend, Callee::Copied(set_up.clone())), false)));
+    all.extend(set_ups.iter().map(|set_up| single(Operation::new(name, &set_up.place, Role::Lend, Callee::Copied(set_up.clone())), false)));
     all
 }
 
@@ -159,18 +152,6 @@ fn is_complete(of: &Type) -> bool {
 
 fn zeroed(declared: &Declared) -> String {
     format!("({0} *)calloc(1, sizeof({0}))", declared.spelling)
-}
-
-fn operation(name: &str, place: &str, role: Role, callee: Callee) -> Operation {
-    Operation {
-        name: name.to_owned(),
-        place: place.to_owned(),
-        role,
-        callee,
-        arguments: Vec::new(),
-        resolved: None,
-        reach: Reach::default(),
-    }
 }
 
 /// The classes, and pointers to them, that functions return and that have no meaning of their own.
@@ -290,8 +271,10 @@ fn operations(
     };
     let is_named = function.form != Form::Constructor && !function.name.starts_with("operator");
     let suffixes: &[&str] = if function.is_template && is_named { &["", "<int>"] } else { &[""] };
-    let make =
-        |suffix, list: &Vec<Argument>| Operation { arguments: list.clone(), ..operation(name, &function.place, role, written(suffix)) };
+    let make = |suffix, list: &Vec<Argument>| Operation {
+        arguments: list.clone(),
+        ..Operation::new(name, &function.place, role, written(suffix))
+    };
     let all: Vec<_> = suffixes.iter().flat_map(|suffix| lists.iter().map(|list| make(suffix, list))).collect();
     if all.is_empty() { Err("it has too many parameters".to_owned()) } else { Ok(all) }
 }

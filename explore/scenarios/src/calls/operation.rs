@@ -67,6 +67,12 @@ pub struct Operation {
 }
 
 impl Operation {
+    /// One without arguments, of which nothing is known yet.
+    pub(crate) fn new(name: &str, place: &str, role: Role, callee: Callee) -> Self {
+        let (name, place) = (name.to_owned(), place.to_owned());
+        Self { name, place, role, callee, arguments: Vec::new(), resolved: None, reach: Reach::default() }
+    }
+
     /// Its name without scopes.
     #[must_use]
     pub fn short_name(&self) -> &str {

@@ -11,7 +11,6 @@ use super::test::{assertion, compared};
 use crate::calls::{Api, Argument, Callee, Domain, Operation, OperationId, Role};
 use crate::declarations::{Language, MODULE};
 use crate::details::{Body, Part};
-use crate::reach::Reach;
 use crate::rules::Rules;
 use crate::scenario::{Call, MOST_CALLS, Scenario};
 use crate::search::Finding;
@@ -107,17 +106,14 @@ impl Written {
     /// Its steps as operations, each with its own text.
     #[must_use]
     pub fn api(&self, name: String, language: Language, rules: Rules) -> Api {
-        let operation = |name: &str, place, role, code| {
-            let (name, callee) = (name.to_owned(), Callee::Expression(code));
-            Operation { name, place, role, callee, arguments: Vec::new(), resolved: None, reach: Reach::default() }
-        };
+        let operation = |name: &str, place: &str, role, code| Operation::new(name, place, role, Callee::Expression(code));
         let set_up = format!("({}({MODULE} *)malloc(1))", if self.has_set_up { "set_up(), " } else { "" });
-        let mut operations = vec![operation(SET_UP, String::new(), Role::Lend, set_up)];
+        let mut operations = vec![operation(SET_UP, "", Role::Lend, set_up)];
         for Step { parts, lane, .. } in self.steps() {
             let main = parts.iter().find(|part| part.has_call).unwrap_or(&parts[0]);
             let text = self.text(main.offsets.clone()).trim_end_matches(';').split_whitespace().collect::<Vec<_>>().join(" ");
             let place = format!("{}:{}", self.path, self.line(main.offsets.start));
-            operations.push(operation(main.callees.first().map_or(&lane.name, |(name, _)| name), place, Role::Call, text));
+            operations.push(operation(main.callees.first().map_or(&lane.name, |(name, _)| name), &place, Role::Call, text));
         }
         Api { name, spelling: MODULE.to_owned(), language, headers: vec![STEPS_NAME.to_owned()], operations, rules }
     }

@@ -203,15 +203,7 @@ mod tests {
 
     /// Judges two threads with one call each. The engine gives `concurrent` for their schedules, and `ordered` for the order that begins with a thread.
     fn judged(concurrent: &Run, ordered: impl Fn(u8, Pace) -> Run) -> Result<Verdict, Symptom> {
-        let operation = |role| Operation {
-            name: "next".into(),
-            place: String::new(),
-            role,
-            callee: Callee::Function("next".into()),
-            arguments: Vec::new(),
-            resolved: None,
-            reach: Default::default(),
-        };
+        let operation = |role| Operation::new("next", "", role, Callee::Function("next".into()));
         let (operations, rules) = ([Role::Make, Role::Call].map(operation).into(), Default::default());
         let api = Api { name: "ids".into(), spelling: "ids".into(), language: Language::C, headers: Vec::new(), operations, rules };
         let [make, call] = [0, 1].map(|number| Call { operation: OperationId(number), object: 0, values: Vec::new() });

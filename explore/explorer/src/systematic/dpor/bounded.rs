@@ -16,33 +16,29 @@ use model::pair::Mode;
 use model::report::{Coverage, Estimate};
 
 use super::history::History;
-use super::waking::{Changed, Interrupted, waiting, woken};
+use super::waking::{Changed, Waits};
 use crate::base::dependence::wakes;
 use crate::base::step::What;
 use crate::base::threads::ThreadSet;
 use crate::interface::divergence::Divergence;
-use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Step, Strategy};
+use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Strategy};
 use crate::systematic::path::{Follow, Path};
 use crate::tree::subtree::{Repeat, Subtree};
 
 /// Partial order reduction within a bound.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Bounded {
     bound: u32,
     path: Path<Node>,
     /// What it was given.
     begins: Subtree,
     history: History,
-    /// Those who waited on a condition before the current step, when that is a signal.
-    waiting: ThreadSet,
-    interrupted: Interrupted,
+    waits: Waits,
     /// Conflicting steps of one step.
     rivals: Vec<usize>,
     limited: bool,
     /// The level at which the current execution has begun to end the process: its thread alone goes on, with what `exit` runs.
     exit: Option<usize>,
-    /// Whether the engine left out what orders steps: then nothing is claimed.
-    uncertain: bool,
 }
 
 /// What is kept of a point of the current execution.
@@ -104,19 +100,7 @@ impl Bounded {
     /// A search of what begins with a subtree's steps. Every thread that is within the bound at one of them must be explored by others.
     #[must_use]
     pub fn below(bound: u32, subtree: Subtree) -> Self {
-        let (path, history) = (Path::below(subtree.clone()), History::default());
-        Self {
-            bound,
-            path,
-            begins: subtree,
-            history,
-            waiting: ThreadSet::EMPTY,
-            interrupted: Interrupted::default(),
-            rivals: Vec::new(),
-            limited: false,
-            exit: None,
-            uncertain: false,
-        }
+        Self { bound, path: Path::below(subtree.clone()), begins: subtree, ..Self::default() }
     }
 
     fn extend(&mut self, point: &Point<'_>) -> Choice {
@@ -153,15 +137,11 @@ impl Bounded {
             level.what = Some(What::of(&event));
             level.node.switch =
                 point.current != Some(thread) || !point.enabled.iter().any(|other| other != thread && point.preempts(other));
-            self.uncertain |= self.history.contradicts(thread, &event);
             self.history.rivals(thread, &event, &mut self.rivals);
             self.plan_at_rivals(thread);
             self.history.append(thread, &event, &mut Vec::new());
         }
-        if wakes(&event) {
-            self.waiting = waiting(point.pending);
-        }
-        self.interrupted.step(&event, point.pending);
+        self.waits.step(&event, point.pending);
         if event.kind == EventKind::ExitProcess {
             self.exit.get_or_insert(at);
         }
@@ -185,7 +165,7 @@ impl Bounded {
     /// Tells the history whom the last step woke, if it is new; who could have timed out instead is tried there.
     fn note_woken(&mut self, pending: &[Option<Event>]) {
         let Some(last) = self.history.last_if_new(self.path.at()).filter(|&last| wakes(self.history.step(last).1)) else { return };
-        let woken = woken(&self.waiting, pending);
+        let woken = self.waits.woken(pending);
         self.history.set_woken(woken);
         for thread in woken.iter() {
             if self.path.level(last).node.enabled.contains(thread) {
@@ -197,7 +177,7 @@ impl Bounded {
     /// Plans those who could have seen to an interruption, had the last step not come, if that is new. Who was interrupted might have come
     /// before those who kept it waiting.
     fn note_interrupted(&mut self, pending: &[Option<Event>]) {
-        let Some(Changed { freed, given_up }) = self.interrupted.changed(pending) else { return };
+        let Some(Changed { freed, given_up }) = self.waits.changed(pending) else { return };
         let Some(last) = self.history.last_if_new(self.path.at()) else { return };
         for (thread, event) in given_up {
             self.history.rivals(thread, &event, &mut self.rivals);
@@ -235,10 +215,6 @@ impl Bounded {
 }
 
 impl Strategy for Bounded {
-    fn name(&self) -> &'static str {
-        "dpor"
-    }
-
     fn begin(&mut self) -> bool {
         self.exit = None;
         self.path.begin()
@@ -259,11 +235,9 @@ impl Strategy for Bounded {
         self.path.pick(pick, 0)
     }
 
-    fn executed(&mut self, _step: &Step) {}
-
     fn released(&mut self, thread: ThreadId, lock: u64, left: Option<Mode>) {
         if self.history.len() == self.path.at() {
-            self.uncertain |= self.history.add_released(thread, lock, left);
+            self.history.add_released(thread, lock, left);
         }
     }
 
@@ -283,7 +257,7 @@ impl Strategy for Bounded {
     }
 
     fn coverage(&self) -> Coverage {
-        if !self.path.is_whole() || self.uncertain {
+        if !self.path.is_whole() || self.history.is_uncertain {
             Coverage::Partial(self.counts().schedules)
         } else if self.limited {
             Coverage::Preemptions(self.bound)

@@ -64,6 +64,8 @@ pub(super) struct History {
     scratch: Vec<usize>,
     /// Memory for what is left out of a sequence: threads, and from which of their steps on.
     left_out: Vec<(usize, u32)>,
+    /// Whether the engine ever left out what orders steps: then nothing is claimed.
+    pub(super) is_uncertain: bool,
 }
 
 impl History {
@@ -98,15 +100,15 @@ impl History {
 
     /// Says that the last step gave up, or weakened to what is left, an injected lock on its way.
     ///
-    /// Returns whether it was revoked from another thread. Which steps led to that is not known, so neither is their order.
-    pub(super) fn add_released(&mut self, holder: ThreadId, lock: u64, left: Option<Mode>) -> bool {
+    /// If it was revoked from another thread, which steps led to that is not known, so neither is their order.
+    pub(super) fn add_released(&mut self, holder: ThreadId, lock: u64, left: Option<Mode>) {
         let at = self.steps.len().saturating_sub(1);
-        let Some(step) = self.steps.last_mut() else { return false };
+        let Some(step) = self.steps.last_mut() else { return };
         step.released.push(lock);
         let object = self.objects.at(lock_key(lock));
         let change = object.holds.weaken(holder, left);
         object.entries.push(Entry { step: at, change, aside: true });
-        holder != step.thread
+        self.is_uncertain |= holder != step.thread;
     }
 
     /// Says what was in the memory that the last step wrote to.
@@ -177,7 +179,7 @@ impl History {
 
     /// Whether a thread is about to take a lock that, as far as we were told, others hold in its way: then a release was
     /// not told of, and the order of steps is not known.
-    pub(super) fn contradicts(&self, thread: ThreadId, event: &Event) -> bool {
+    fn contradicts(&self, thread: ThreadId, event: &Event) -> bool {
         let Some((mode, range)) = wanted(event).zip(event.range) else { return false };
         self.objects.get(granule(range)).is_some_and(|object| !object.holds.allow(thread, mode))
     }
@@ -195,6 +197,7 @@ impl History {
 
     /// Appends a step and reports its races.
     pub(super) fn append(&mut self, thread: ThreadId, event: &Event, races: &mut Vec<Race>) {
+        self.is_uncertain |= self.contradicts(thread, event);
         self.make_room(thread);
         let at = self.steps.len();
         let previous = self.last[thread.index()];

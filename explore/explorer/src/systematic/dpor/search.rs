@@ -15,12 +15,12 @@ use super::race::{Race, Remedy, Second, Standing};
 use super::reversal::{Reversed, reversed};
 use super::trunk::TOLD;
 use super::wakeup::{Insertion, Plan, Plans, Seen, is_weak_initial};
-use super::waking::{Changed, Interrupted, waiting, waits_in_competition, woken};
+use super::waking::{Changed, Waits, waits_in_competition};
 use crate::base::dependence::{Footprint, dependent, wakes};
 use crate::base::step::What;
 use crate::base::threads::ThreadSet;
 use crate::interface::divergence::Divergence;
-use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Step, Strategy, Supply};
+use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, Strategy, Supply};
 use crate::systematic::path::{Follow, Level, Path, Turn};
 use crate::tree::asked::Asked;
 use crate::tree::subtree::{Repeat, Subtree};
@@ -43,9 +43,7 @@ pub struct Dpor {
     guide: Option<Plan>,
     /// The options planned for the step at the deepest level.
     guided_picks: Box<[u32]>,
-    /// Those who waited on a condition before the current step, when that is a signal.
-    waiting: ThreadSet,
-    interrupted: Interrupted,
+    waits: Waits,
     /// At so many of the first levels, others try other threads: what is planned there they are asked for.
     closed: usize,
     /// What was planned at such levels that the search has gone back from.
@@ -56,8 +54,6 @@ pub struct Dpor {
     lacking: Vec<(ThreadId, u32)>,
     /// The level at which the current execution has begun to end the process: its thread alone goes on, with what `exit` runs.
     exit: Option<usize>,
-    /// Whether the engine left out what orders steps: then nothing is claimed.
-    uncertain: bool,
 }
 
 impl Dpor {
@@ -146,13 +142,9 @@ impl Dpor {
         let Some(event) = point.event(chosen) else { return Choice::Diverged };
         if self.history.len() == at {
             self.path.level_mut(at).what.get_or_insert_with(|| What::of(event));
-            self.uncertain |= self.history.contradicts(chosen, event);
             self.history.append(chosen, event, &mut self.races);
         }
-        if wakes(event) {
-            self.waiting = waiting(point.pending);
-        }
-        self.interrupted.step(event, point.pending);
+        self.waits.step(event, point.pending);
         if event.kind == EventKind::ExitProcess {
             self.exit.get_or_insert(at);
         }
@@ -174,7 +166,7 @@ impl Dpor {
     /// Tells the history whom the last step woke, if it is new.
     fn note_woken(&mut self, pending: &[Option<Event>]) {
         let Some(last) = self.history.last_if_new(self.path.at()).filter(|&last| wakes(self.history.step(last).1)) else { return };
-        let woken = woken(&self.waiting, pending);
+        let woken = self.waits.woken(pending);
         self.history.set_woken(woken);
         // A waiter that could have timed out instead cannot any more: no later step tells of it.
         let level = self.path.level_mut(last);
@@ -186,7 +178,7 @@ impl Dpor {
     /// Plans those who could have seen to an interruption, had the last step not come, if that is new. Who was interrupted might have come
     /// before those who kept it waiting.
     fn note_interrupted(&mut self, pending: &[Option<Event>]) {
-        let Some(Changed { freed, given_up }) = self.interrupted.changed(pending) else { return };
+        let Some(Changed { freed, given_up }) = self.waits.changed(pending) else { return };
         let Some(last) = self.history.last_if_new(self.path.at()) else { return };
         for (thread, event) in given_up {
             self.history.pending(thread, event, &mut self.races);
@@ -216,7 +208,7 @@ impl Dpor {
         // Threads that could have gone on when the execution ended: the last step stopped them, or the one that began to end the process.
         let stopped = self.exit.or(self.path.levels().len().checked_sub(1));
         if let Some(at) = stopped {
-            let (history, last) = (&self.history, self.path.level_mut(at));
+            let (history, last) = (&mut self.history, self.path.level_mut(at));
             for thread in last.node.enabled.iter() {
                 if thread != last.chosen && ending.pending.get(thread.index()).is_some_and(Option::is_some) {
                     last.plan_alone(&mut self.plans, thread);
@@ -225,7 +217,7 @@ impl Dpor {
                     let (event, other) = (history.step(at).1, ending.pending[thread.index()].as_ref());
                     let told = matches!(event.kind, EventKind::Fail | EventKind::ExitProcess)
                         || other.is_some_and(|other| dependent(event, other));
-                    self.uncertain |= at < self.closed && !told;
+                    history.is_uncertain |= at < self.closed && !told;
                 }
             }
         }
@@ -322,10 +314,6 @@ impl Dpor {
 }
 
 impl Strategy for Dpor {
-    fn name(&self) -> &'static str {
-        "dpor"
-    }
-
     fn begin(&mut self) -> bool {
         self.lacking.clear();
         self.exit = self.exit.filter(|&at| at < self.repeats());
@@ -362,8 +350,6 @@ impl Strategy for Dpor {
         self.path.pick(pick, guided.unwrap_or(0))
     }
 
-    fn executed(&mut self, _step: &Step) {}
-
     fn overwrote(&mut self, before: u64) {
         if self.history.len() == self.path.at() {
             self.history.set_overwritten(before);
@@ -385,7 +371,7 @@ impl Strategy for Dpor {
 
     fn released(&mut self, thread: ThreadId, lock: u64, left: Option<Mode>) {
         if self.history.len() == self.path.at() {
-            self.uncertain |= self.history.add_released(thread, lock, left);
+            self.history.add_released(thread, lock, left);
         }
     }
 
@@ -413,7 +399,7 @@ impl Strategy for Dpor {
         let counts = self.counts();
         // Of a part: all but what it leaves.
         let whole = if self.leaves { (counts.cut, counts.diverged) == (0, 0) } else { self.path.is_whole() };
-        if whole && !self.uncertain { Coverage::All } else { Coverage::Partial(counts.schedules) }
+        if whole && !self.history.is_uncertain { Coverage::All } else { Coverage::Partial(counts.schedules) }
     }
 
     /// Of what is planned: more will be.

@@ -9,29 +9,14 @@ use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 
 use super::holds::wanted;
+use crate::base::dependence::wakes;
 use crate::base::threads::ThreadSet;
 
-/// The threads that wait to be woken.
-pub(super) fn waiting(pending: &[Option<Event>]) -> ThreadSet {
-    let waits = |event: &Event| {
-        use EventKind::{Interrupted, WaitSpurious, WaitTimeout, Waiting};
-        matches!(event.kind, Waiting | WaitTimeout { .. } | WaitSpurious { .. } | Interrupted { .. })
-    };
-    (0..).map(ThreadId).zip(pending).filter(|(_, event)| event.as_ref().is_some_and(waits)).map(|(thread, _)| thread).collect()
-}
-
-/// Those of them that wait no more.
-pub(super) fn woken(waiting: &ThreadSet, pending: &[Option<Event>]) -> ThreadSet {
-    let woken = |thread: &ThreadId| {
-        let event = pending.get(thread.index()).and_then(Option::as_ref);
-        event.is_some_and(|event| matches!(event.kind, EventKind::WaitReacquire | EventKind::BarrierLeave | EventKind::FutexReturn))
-    };
-    waiting.iter().filter(woken).collect()
-}
-
-/// Who waits, and is to see to an interruption first.
+/// Who waits to be woken, and who is to see to an interruption first.
 #[derive(Debug, Default)]
-pub(super) struct Interrupted {
+pub(super) struct Waits {
+    /// Those who waited to be woken before the current step, when that may wake any.
+    asleep: ThreadSet,
     /// Whether threads of the program may interrupt each other: before each step they look whether they were, at a word that no code of the program names.
     possible: bool,
     /// Those who were to before the current step.
@@ -49,9 +34,14 @@ pub(super) struct Changed {
     pub(super) given_up: Vec<(ThreadId, Event)>,
 }
 
-impl Interrupted {
+impl Waits {
     /// A step is about to be taken.
     pub(super) fn step(&mut self, event: &Event, pending: &[Option<Event>]) {
+        if wakes(event) {
+            use EventKind::{Interrupted, WaitSpurious, WaitTimeout, Waiting};
+            self.asleep =
+                threads_at(pending, |kind| matches!(kind, Waiting | WaitTimeout { .. } | WaitSpurious { .. } | Interrupted { .. }));
+        }
         self.possible |= event.site.is_none() && event.kind.access().is_some();
         if self.possible {
             self.before = interrupted(pending);
@@ -60,7 +50,13 @@ impl Interrupted {
         }
     }
 
-    /// It was taken: what it has changed, if anything.
+    /// It was taken: whom it has woken, if it is a step that may.
+    pub(super) fn woken(&self, pending: &[Option<Event>]) -> ThreadSet {
+        let returns = |kind| matches!(kind, EventKind::WaitReacquire | EventKind::BarrierLeave | EventKind::FutexReturn);
+        self.asleep.intersection(&threads_at(pending, returns))
+    }
+
+    /// It was taken: what it has changed about interruptions, if anything.
     pub(super) fn changed(&mut self, pending: &[Option<Event>]) -> Option<Changed> {
         if !self.possible {
             return None;
@@ -78,7 +74,11 @@ pub(super) fn waits_in_competition(event: &Event) -> bool {
 }
 
 fn interrupted(pending: &[Option<Event>]) -> ThreadSet {
-    by_thread(pending).filter(|(_, event)| matches!(event.kind, EventKind::Interrupted { .. })).map(|(thread, _)| thread).collect()
+    threads_at(pending, |kind| matches!(kind, EventKind::Interrupted { .. }))
+}
+
+fn threads_at(pending: &[Option<Event>], is_meant: impl Fn(EventKind) -> bool) -> ThreadSet {
+    by_thread(pending).filter(|(_, event)| is_meant(event.kind)).map(|(thread, _)| thread).collect()
 }
 
 fn by_thread(pending: &[Option<Event>]) -> impl Iterator<Item = (ThreadId, Event)> {

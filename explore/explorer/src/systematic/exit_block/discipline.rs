@@ -12,12 +12,14 @@ use model::ids::ThreadId;
 use model::pair::Rw;
 
 use super::locks::{Lock, Locks};
+use crate::memory::happens_before::HappensBefore;
+use crate::memory::{Clock, Link};
 
 /// What is known of the discipline.
 #[derive(Debug, Default)]
 pub(super) struct Discipline {
-    /// By thread: how many creations of each thread come before what it does now, by creations and joins alone.
-    clocks: Vec<Vec<u32>>,
+    /// By creations and joins alone.
+    order: HappensBefore,
     /// By eight bytes of memory: accesses that are not like one another.
     memory: BTreeMap<u64, Vec<Access>>,
     broken: bool,
@@ -37,7 +39,7 @@ struct Access {
 impl Discipline {
     /// An execution begins.
     pub(super) fn begin(&mut self) {
-        self.clocks.clear();
+        self.order.clear();
         self.memory.clear();
     }
 
@@ -49,47 +51,22 @@ impl Discipline {
     /// Notes a step.
     pub(super) fn perform(&mut self, thread: ThreadId, event: &Event, locks: &Locks) {
         match event.kind {
-            EventKind::Create { child } => {
-                let mut clock = self.clock(thread).clone();
-                self.clock(thread)[thread.index()] += 1;
-                clock.resize(clock.len().max(child.index() + 1), 0);
-                clock[child.index()] = 1;
-                *self.clock(child) = clock;
-            }
-            EventKind::Join { child } => {
-                let ended = self.clock(child).clone();
-                let own = self.clock(thread);
-                own.resize(own.len().max(ended.len()), 0);
-                for (mine, theirs) in own.iter_mut().zip(ended) {
-                    *mine = (*mine).max(theirs);
-                }
-            }
+            EventKind::Create { child } => self.order.follow(thread, Link::Create(child)),
+            EventKind::Join { child } => self.order.follow(thread, Link::Join(child)),
             EventKind::Access { atomic: false, rw } => self.access(thread, event, rw, locks),
             _ => {}
         }
     }
 
-    fn clock(&mut self, thread: ThreadId) -> &mut Vec<u32> {
-        if self.clocks.len() <= thread.index() {
-            self.clocks.resize_with(thread.index() + 1, Vec::new);
-        }
-        let clock = &mut self.clocks[thread.index()];
-        if clock.len() <= thread.index() {
-            clock.resize(thread.index() + 1, 0);
-            clock[thread.index()] = 1;
-        }
-        clock
-    }
-
     fn access(&mut self, thread: ThreadId, event: &Event, rw: Rw, locks: &Locks) {
         let Some(range) = event.range.filter(|_| !self.broken) else { return };
         let (begin, end) = (range.address, range.address.saturating_add(u64::from(range.length)));
-        let time = self.clock(thread)[thread.index()];
+        let clock = &self.order.of(thread).now;
+        let time = clock.get(thread);
         for granule in begin / 8..=(end - 1) / 8 {
             let (first, last) = (begin.max(granule * 8), end.min(granule.saturating_mul(8).saturating_add(8)));
             let under: Vec<Lock> = locks.held(thread).collect();
             let access = Access { thread, time, offset: first % 8, length: last - first, writes: rw.writes(), under };
-            let clock = &self.clocks[thread.index()];
             let known = self.memory.entry(granule).or_default();
             self.broken |= known.iter().any(|other| clash(other, &access, clock));
             if !known.contains(&access) {
@@ -100,8 +77,8 @@ impl Discipline {
 }
 
 /// Whether an earlier access and one made at this clock break the discipline.
-fn clash(earlier: &Access, access: &Access, clock: &[u32]) -> bool {
-    let ordered = clock.get(earlier.thread.index()).is_some_and(|&known| known >= earlier.time);
+fn clash(earlier: &Access, access: &Access, clock: &Clock) -> bool {
+    let ordered = clock.get(earlier.thread) >= earlier.time;
     let apart = earlier.offset + earlier.length <= access.offset || access.offset + access.length <= earlier.offset;
     let locked = earlier.under.iter().any(|lock| access.under.contains(lock));
     earlier.thread != access.thread && (earlier.writes || access.writes) && !ordered && !apart && !locked

@@ -28,9 +28,10 @@ mod state;
 pub use search::ExitBlock;
 
 /// Which of the family.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Variant {
     /// Every order of blocks.
+    #[default]
     Plain,
     /// Orders that matter by what blocks read and write.
     ReadWrite,

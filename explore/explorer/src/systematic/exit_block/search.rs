@@ -26,7 +26,7 @@ use crate::interface::strategy::{Choice, Counts, Ending, Outcome, Pick, Point, S
 const TRIES: u32 = 16;
 
 /// The search.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct ExitBlock {
     variant: Variant,
     /// Knows which code is trusted, if any is.
@@ -72,31 +72,7 @@ impl ExitBlock {
     /// A search from the start.
     #[must_use]
     pub fn new(variant: Variant) -> Self {
-        Self {
-            variant,
-            code: None,
-            gives_up: false,
-            path: Vec::new(),
-            base: 0,
-            repeated: (0, 0),
-            stack: alloc::vec![Branch { enabled: alloc::vec![ThreadId(0)], ..Branch::default() }],
-            again: None,
-            cycles: VecDeque::new(),
-            tried: BTreeMap::new(),
-            job: Job::Orders,
-            state: Branch::default(),
-            start: Branch::default(),
-            current: None,
-            steps: Vec::new(),
-            picked: Vec::new(),
-            locks: Locks::default(),
-            discipline: Discipline::default(),
-            begun: false,
-            astray: None,
-            outside: false,
-            paths: 0,
-            counts: Counts::default(),
-        }
+        Self { variant, ..Self::default() }
     }
 
     /// The same, where releases and atomic accesses in trusted code end no block.
@@ -116,8 +92,7 @@ impl ExitBlock {
     }
 
     /// Whether shared memory was accessed under locks so far, and nothing else orders threads.
-    #[must_use]
-    pub fn is_disciplined(&self) -> bool {
+    fn is_disciplined(&self) -> bool {
         !self.outside && !self.discipline.is_broken()
     }
 
@@ -314,10 +289,6 @@ impl ExitBlock {
 }
 
 impl Strategy for ExitBlock {
-    fn name(&self) -> &'static str {
-        "exitblock"
-    }
-
     fn begin(&mut self) -> bool {
         if self.gives_up && !self.is_disciplined() {
             return false;
@@ -328,7 +299,9 @@ impl Strategy for ExitBlock {
         self.discipline.begin();
         self.current = None;
         self.astray = None;
-        self.begun = true;
+        if !core::mem::replace(&mut self.begun, true) {
+            self.stack.push(Branch { enabled: alloc::vec![ThreadId(0)], ..Branch::default() });
+        }
         let branch = match (self.again.take(), self.cycles.pop_front()) {
             (again, Some(cycle)) => {
                 self.again = again;

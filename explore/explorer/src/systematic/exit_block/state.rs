@@ -70,8 +70,9 @@ pub(super) struct Attempt {
     pub(super) steps: usize,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) enum Job {
+    #[default]
     Orders,
     Cycle(Directed),
 }

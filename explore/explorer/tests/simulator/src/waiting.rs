@@ -85,8 +85,6 @@ mod tests {
     use crate::oracle::{self, Within};
     use crate::program::parse;
 
-    use super::*;
-
     /// What a program can end with: the registers of all threads by body, or where those stand who wait.
     fn check(program: &str, expected: &[&str]) {
         let (outcomes, _) = oracle::outcomes(&parse(program), Within::Everything);

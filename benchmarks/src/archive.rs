@@ -2,9 +2,11 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
+
+use crate::child::Child;
+use crate::session::LIMIT;
 
 /// Writes the archive into `folder`, which is made, and says where it is.
 pub fn lock(folder: &Path) -> Result<PathBuf> {
@@ -19,7 +21,5 @@ pub(crate) fn compile_with_short_ways(file: &Path, ways: &str) -> Result<()> {
     let (name, bitcode) = (file.display(), file.with_extension("bc"));
     let changed = passes::inject::with_short_ways(&fs::read(file).with_context(|| format!("cannot read {name}"))?, ways)?;
     fs::write(&bitcode, changed).with_context(|| format!("cannot write {}", bitcode.display()))?;
-    let status = Command::new("clang-22").args(["-O2", "-c", "-o"]).arg(file).arg(&bitcode).status().context("cannot start clang-22")?;
-    ensure!(status.success(), "{name} does not compile with the short ways");
-    Ok(())
+    Child::new("clang-22", LIMIT).args(["-O2", "-c", "-o"]).arg(file).arg(&bitcode).succeed().map(drop)
 }

@@ -5,11 +5,12 @@
 
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
 
 use anyhow::{Context, Result};
 
 use crate::child::Child;
+use crate::measure::mean_median;
+use crate::session::{Environment, LIMIT, Problems};
 use crate::table::Table;
 
 const SUBJECTS: [&str; 6] = [
@@ -30,7 +31,6 @@ const STRATEGIES: [&str; 4] = ["unpruned", "dfs", "bfs", "portfolio"];
 /// The baseline comes first.
 const HEURISTICS: [&str; 15] = ["basic", "ls", "la", "los", "loa", "ms", "ma", "mos", "moa", "cs", "ca", "cos", "coa", "fs", "fa"];
 const MOST_EXECUTIONS: &str = "20000";
-const PATIENCE: Duration = Duration::from_secs(120);
 
 /// The cost of the first bug, restarts included; infinite if none was found.
 #[derive(Clone, Copy)]
@@ -39,16 +39,15 @@ struct Cost {
     milliseconds: f64,
 }
 
-/// The table, and each heuristic whose median is not below that of no prioritization.
-pub fn run(atomfix: &Path, work: &Path) -> Result<(Table, Vec<String>)> {
-    fs::create_dir_all(work)?;
-    let folders = SUBJECTS.iter().map(|source| build(atomfix, work, source)).collect::<Result<Vec<_>>>()?;
+/// Prints the table. The problems are the heuristics whose median is not below that of no prioritization.
+pub fn run(environment: &Environment) -> Result<Problems> {
+    let folders = SUBJECTS.iter().map(|source| build(environment, source)).collect::<Result<Vec<_>>>()?;
     let mut table = Table::new(HEAD);
-    PUBLISHED.into_iter().for_each(|row| table.row(row.map(str::to_owned)));
+    PUBLISHED.into_iter().for_each(|row| table.row(row));
     let mut measure = |name: &str, options: &[&str]| -> Result<f64> {
-        let costs = folders.iter().map(|folder| first_bug(atomfix, folder.path(), options)).collect::<Result<Vec<_>>>()?;
+        let costs = folders.iter().map(|folder| first_bug(environment, folder.path(), options)).collect::<Result<Vec<_>>>()?;
         table.row(row(name, &costs));
-        Ok(median(costs.iter().map(|cost| cost.executions)))
+        mean_median(costs.iter().map(|cost| cost.executions)).context("there are subjects")
     };
     for strategy in STRATEGIES {
         measure(strategy, &["--strategy", strategy])?;
@@ -57,7 +56,8 @@ pub fn run(atomfix: &Path, work: &Path) -> Result<(Table, Vec<String>)> {
     let medians = HEURISTICS.iter().map(|name| measure(name, &["--strategy", "unpruned", "--changed-since", "HEAD", "--heuristic", name]));
     let medians = medians.collect::<Result<Vec<_>>>()?;
     let no_better = HEURISTICS.iter().zip(&medians).skip(1).filter(|(_, median)| **median >= medians[0]);
-    Ok((table, no_better.map(|(name, median)| format!("{name}: a median of {median} executions, basic {}", medians[0])).collect()))
+    print!("{table}");
+    Ok(no_better.map(|(name, median)| format!("{name}: a median of {median} executions, basic {}", medians[0])).collect())
 }
 
 /// A source without the lines of the other version.
@@ -67,42 +67,31 @@ pub fn without(source: &str, marker: &str) -> String {
 }
 
 /// A repository with the old version committed and the new one built.
-fn build(atomfix: &Path, work: &Path, source: &str) -> Result<tempfile::TempDir> {
-    let folder = tempfile::tempdir_in(work)?;
-    let run = |program: &Path, line: &str| Child::new(program, PATIENCE).within(folder.path()).args(line.split(' ')).run()?.succeeded();
+fn build(environment: &Environment, source: &str) -> Result<tempfile::TempDir> {
+    let folder = tempfile::tempdir_in(environment.folder("changes")?)?;
+    let run = |program: &Path, line: &str| Child::new(program, LIMIT).within(folder.path()).args(line.split(' ')).succeed();
     fs::write(folder.path().join("harness.h"), include_str!("../equivalents/harness.h"))?;
     fs::write(folder.path().join("app.cpp"), without(source, "// new"))?;
     for line in ["init", "add .", "-c user.name=benchmark -c user.email= commit --no-gpg-sign -m old"] {
         run(Path::new("git"), line)?;
     }
     fs::write(folder.path().join("app.cpp"), without(source, "// old"))?;
-    run(atomfix, "c++ -g -O1 -pthread -DREQUESTS=4 app.cpp -o app")?;
+    run(&environment.atomfix, "c++ -g -O1 -pthread -DREQUESTS=4 app.cpp -o app")?;
     Ok(folder)
 }
 
-fn first_bug(atomfix: &Path, folder: &Path, options: &[&str]) -> Result<Cost> {
-    let check =
-        Child::new(atomfix, PATIENCE).within(folder).args(["check", "./app", "--until-failure", "--max-schedules", MOST_EXECUTIONS]);
-    let result = check.args(options).explore(&folder.join("app.json"), &[])?.results.pop().context("a report has a result")?;
+fn first_bug(environment: &Environment, folder: &Path, options: &[&str]) -> Result<Cost> {
+    let check = environment.atomfix(folder, "check").args(["./app", "--until-failure", "--max-schedules", MOST_EXECUTIONS]);
+    let (result, _) = check.args(options).search(&[])?;
     Ok(match result.failures.iter().filter_map(|failure| failure.first).min() {
         Some(first) => Cost { executions: u32::try_from(first)?.into(), milliseconds: result.seconds * 1e3 },
         None => Cost { executions: f64::INFINITY, milliseconds: f64::INFINITY },
     })
 }
 
-fn row(name: &str, costs: &[Cost]) -> [String; HEAD.len()] {
+fn row(name: &str, costs: &[Cost]) -> impl Iterator<Item = String> {
     let executions = costs.iter().map(|cost| cost.executions);
-    let milliseconds = median(costs.iter().map(|cost| cost.milliseconds));
-    let numbers: Vec<f64> = executions.clone().chain([median(executions), (milliseconds * 10.0).round() / 10.0]).collect();
-    std::array::from_fn(|column| match column.checked_sub(1).map(|at| numbers[at]) {
-        None => name.to_owned(),
-        Some(f64::INFINITY) => "not found".to_owned(),
-        Some(number) => number.to_string(),
-    })
-}
-
-fn median(values: impl Iterator<Item = f64>) -> f64 {
-    let mut values: Vec<f64> = values.collect();
-    values.sort_by(f64::total_cmp);
-    values[values.len() / 2].midpoint(values[(values.len() - 1) / 2])
+    let milliseconds = mean_median(costs.iter().map(|cost| cost.milliseconds)).map(|median| (median * 10.0).round() / 10.0);
+    let numbers = executions.clone().chain(mean_median(executions)).chain(milliseconds);
+    [name.to_owned()].into_iter().chain(numbers.map(|number| if number.is_finite() { number.to_string() } else { "not found".to_owned() }))
 }

@@ -10,15 +10,18 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use model::report::Report;
+use model::report::{CheckResult, Report};
+use serde::de::DeserializeOwned;
 use wait4::Wait4;
+
+use crate::measure::Cost;
+use crate::session::remove;
 
 /// A command to run.
 #[derive(Debug)]
 pub struct Child {
     command: Command,
     shown: String,
-    stdin: Option<PathBuf>,
     stdout: Option<PathBuf>,
 }
 
@@ -49,7 +52,7 @@ impl Child {
         // in private. A search path of its own makes the standard library fork.
         command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
         command.arg("--kill-after=5").arg(limit.as_secs().max(1).to_string()).arg(program.as_ref());
-        Self { command, shown: program.as_ref().to_string_lossy().into_owned(), stdin: None, stdout: None }
+        Self { command, shown: program.as_ref().to_string_lossy().into_owned(), stdout: None }
     }
 
     /// Adds an argument.
@@ -81,13 +84,6 @@ impl Child {
         self
     }
 
-    /// Reads its input from a file.
-    #[must_use]
-    pub fn stdin(mut self, path: &Path) -> Self {
-        self.stdin = Some(path.to_owned());
-        self
-    }
-
     /// Writes its output to a file that stays; `Finished::stdout` is then empty.
     #[must_use]
     pub fn stdout(mut self, path: &Path) -> Self {
@@ -97,10 +93,26 @@ impl Child {
 
     /// Runs an `atomfix check` command on a program with these arguments, and reads the report that it writes to `json`.
     pub fn explore(self, json: &Path, arguments: &[String]) -> Result<Report> {
-        if json.exists() {
-            fs::remove_file(json).with_context(|| json.display().to_string())?;
-        }
+        remove(json)?;
         self.arg("--json").arg(json).arg("--").args(arguments).run()?.report(json)
+    }
+
+    /// The same for a program that is not hardened, when the report need not stay: its one result, and how the command ended.
+    pub fn search(self, arguments: &[String]) -> Result<(CheckResult, Finished)> {
+        let folder = tempfile::tempdir()?;
+        let json = folder.path().join("report.json");
+        let end = self.arg("--json").arg(&json).arg("--").args(arguments).run()?;
+        Ok((end.report(&json)?.results.pop().context("a report has a result")?, end))
+    }
+
+    /// Runs a command that must succeed.
+    pub fn succeed(self) -> Result<Finished> {
+        self.run()?.succeeded()
+    }
+
+    /// The same, and says what it cost.
+    pub fn cost(self) -> Result<Cost> {
+        self.succeed().map(Cost::from)
     }
 
     /// Runs it to its end.
@@ -109,12 +121,8 @@ impl Child {
         let stderr = folder.path().join("stderr");
         let captured = folder.path().join("stdout");
         let stdout = self.stdout.as_ref().unwrap_or(&captured);
-        let input = match &self.stdin {
-            Some(path) => fs::File::open(path).with_context(|| path.display().to_string())?.into(),
-            None => Stdio::null(),
-        };
         self.command
-            .stdin(input)
+            .stdin(Stdio::null())
             .stdout(fs::File::create(stdout).with_context(|| stdout.display().to_string())?)
             .stderr(fs::File::create(&stderr)?);
         let start = Instant::now();
@@ -151,6 +159,11 @@ impl Finished {
 
     /// What `check` reported in this file, whatever it found.
     pub fn report(&self, file: &Path) -> Result<Report> {
+        self.json(file)
+    }
+
+    /// The same for the report of any command.
+    pub fn json<T: DeserializeOwned>(&self, file: &Path) -> Result<T> {
         let text = fs::read_to_string(file).with_context(|| format!("`{}` wrote no report: {}", self.shown, self.why()))?;
         serde_json::from_str(&text).with_context(|| format!("`{}` wrote a report that cannot be read", self.shown))
     }
@@ -187,11 +200,11 @@ mod tests {
     }
 
     #[test]
-    fn input_and_output_may_be_files() {
+    fn output_may_go_to_a_file() {
         let folder = tempfile::tempdir().expect("a folder");
         let (from, to) = (folder.path().join("from"), folder.path().join("to"));
         fs::write(&from, "text").expect("written");
-        Child::new("cat", LIMIT).stdin(&from).stdout(&to).run().and_then(Finished::succeeded).expect("it copies");
+        Child::new("cat", LIMIT).arg(&from).stdout(&to).succeed().expect("it copies");
         assert_eq!(fs::read_to_string(&to).expect("read"), "text");
     }
 }

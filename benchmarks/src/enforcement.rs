@@ -1,20 +1,20 @@
 //! What enforced properties cost: time with readers and writers, memory with short-lived objects, and both in an unmodified pbzip2.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 
 use crate::child::Child;
 use crate::measure::{Cost, alternate, ratio};
-use crate::real::session::{LIMIT, atomfix, difference};
-use crate::real::{Environment, corpus, pbzip2};
-use crate::table::Table;
+use crate::real::{corpus, pbzip2};
+use crate::session::{Environment, LIMIT, Problems, bundled, difference};
+use crate::table::{Table, or_dash};
 
 /// The paper's overhead over no synchronization.
 const MOST_RATIO: f64 = 1.12;
 /// What a hundred times as many objects may add, in KiB.
 const MOST_GROWTH: u64 = 512;
+const ROUNDS: usize = 7;
 
 struct Bench<'a> {
     environment: &'a Environment,
@@ -22,47 +22,39 @@ struct Bench<'a> {
     problems: Vec<String>,
 }
 
-/// Shows three tables, and returns the targets that were missed.
-pub fn run(environment: &Environment, show: &dyn Fn(Table)) -> Result<Vec<String>> {
-    let mut bench = Bench { environment, folder: environment.work.join("properties"), problems: Vec::new() };
-    fs::create_dir_all(&bench.folder).with_context(|| bench.folder.display().to_string())?;
-    show(bench.readers_and_writers()?);
-    show(bench.objects()?);
-    show(bench.pbzip2()?);
+/// Prints three tables.
+pub fn run(environment: &Environment) -> Result<Problems> {
+    let mut bench = Bench { environment, folder: environment.folder("properties")?, problems: Vec::new() };
+    for part in [Bench::readers_and_writers, Bench::objects, Bench::pbzip2] {
+        println!("{}", part(&mut bench)?);
+    }
     Ok(bench.problems)
-}
-
-fn source(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("properties").join(name)
 }
 
 impl Bench<'_> {
     fn compiled(&self, name: &str) -> Result<PathBuf> {
-        let compiler = atomfix(self.environment, &self.folder, "cc").args(["-O2", "-g", "-pthread", "-o", name]);
-        compiler.arg(source(name).with_extension("c")).run()?.succeeded()?;
+        let compiler = self.environment.atomfix(&self.folder, "cc").args(["-O2", "-g", "-pthread", "-o", name]);
+        compiler.arg(bundled("properties").join(name).with_extension("c")).succeed()?;
         Ok(self.folder.join(name))
     }
 
     fn enforced(&self, program: &Path, property: &str, flags: &[&str]) -> Result<PathBuf> {
         let output = program.with_extension(format!("monitored{}", flags.concat()));
-        let command = atomfix(self.environment, &self.folder, "enforce").arg(program).arg("--property").arg(source(property));
-        command.args(flags).arg("-o").arg(&output).run()?.succeeded()?;
+        let command =
+            self.environment.atomfix(&self.folder, "enforce").arg(program).arg("--property").arg(bundled("properties").join(property));
+        command.args(flags).arg("-o").arg(&output).succeed()?;
         Ok(output)
     }
 
     /// For each command: its median cost, and the largest number that it printed last.
     fn compare<W, const N: usize>(&self, ways: &[W; N], command: impl Fn(&W) -> Child) -> Result<Vec<(Cost, Option<u64>)>> {
-        let (mut printed, command) = ([None; N], &command);
-        let runs = ways.iter().zip(&mut printed).map(|(way, most)| {
-            move || {
-                let end = command(way).run()?.succeeded()?;
-                *most = end.stdout.lines().chain(end.stderr.lines()).last().map(str::parse::<u64>).transpose()?.max(*most);
-                Ok(end.into())
-            }
-        });
-        let mut runs: Vec<_> = runs.collect();
-        let mut runs: Vec<_> = runs.iter_mut().map(|run| run as &mut dyn FnMut() -> Result<Cost>).collect();
-        Ok(alternate(self.environment.rounds, &mut runs)?.into_iter().zip(printed).collect())
+        let mut printed = [None; N];
+        let costs = alternate(ROUNDS, &Vec::from_iter(0..N), |&way| {
+            let end = command(&ways[way]).succeed()?;
+            printed[way] = end.stdout.lines().chain(end.stderr.lines()).last().map(str::parse::<u64>).transpose()?.max(printed[way]);
+            Ok(end.into())
+        })?;
+        Ok(costs.into_iter().zip(printed).collect())
     }
 
     fn expect(&mut self, holds: bool, problem: &str) {
@@ -80,7 +72,7 @@ impl Bench<'_> {
             let results = self.compare(&ways, |(_, program, locking)| Child::new(program, LIMIT).args([locking, operations, latency]))?;
             let relative = |cost: &Cost| ratio(cost.wall, results[0].0.wall);
             for ((name, ..), (cost, torn)) in ways.iter().zip(&results) {
-                table.row([latency.to_owned(), (*name).to_owned(), milliseconds(cost), format!("{:.2}", relative(cost)), number(*torn)]);
+                table.row([latency.to_owned(), (*name).to_owned(), milliseconds(cost), format!("{:.2}", relative(cost)), or_dash(*torn)]);
             }
             self.expect(results[1].1 == Some(0), "the reader/writer property let a writer in");
             self.expect(target.is_none_or(|most| relative(&results[1].0) <= most), "the reader/writer property costs more than 12%");
@@ -94,7 +86,7 @@ impl Bench<'_> {
         let (mut table, mut peaks) =
             (Table::new(["objects", "peak KiB, original", "peak KiB, enforced", "added ns per object"]), Vec::new());
         for count in [100_000, 1_000_000, 10_000_000u32] {
-            let run = |program| Child::new(program, LIMIT).arg(count.to_string()).run()?.succeeded();
+            let run = |program| Child::new(program, LIMIT).arg(count.to_string()).succeed();
             let (before, after) = (run(&plain)?, run(&enforced)?);
             let added = (after.cpu.saturating_sub(before.cpu) / count).as_nanos();
             table.row([count.to_string(), before.stdout.trim().to_owned(), after.stdout.trim().to_owned(), added.to_string()]);
@@ -114,7 +106,7 @@ impl Bench<'_> {
             self.compare(&ways, |(_, program)| Child::new(program, LIMIT).args(["-p8", "-k", "-c"]).arg(&data).stdout(&packed(program)))?;
         let mut table = Table::new(["pbzip2 -p8", "ms", "peak MiB", "most threads in libbz2"]);
         for ((name, _), (cost, most)) in ways.iter().zip(&results) {
-            table.row([(*name).to_owned(), milliseconds(cost), (cost.memory >> 20).to_string(), number(*most)]);
+            table.row([(*name).to_owned(), milliseconds(cost), (cost.memory >> 20).to_string(), or_dash(*most)]);
         }
         self.expect(results[1].1 > Some(2), "pbzip2 kept the property without enforcement");
         self.expect(results[2].1 == Some(2), "pbzip2 did not run exactly two compressors at a time");
@@ -125,8 +117,4 @@ impl Bench<'_> {
 
 fn milliseconds(cost: &Cost) -> String {
     format!("{:.1}", 1000.0 * cost.wall.as_secs_f64())
-}
-
-fn number(printed: Option<u64>) -> String {
-    printed.map_or_else(|| "-".to_owned(), |number| number.to_string())
 }

@@ -23,6 +23,9 @@ use anyhow::{Context, Result, bail};
 use model::report::FailureKind;
 use serde::Deserialize;
 
+use crate::child::Child;
+use crate::session::{LIMIT, bundled, chosen, compiler_of, files_of};
+
 /// What hardening is expected to do for a kernel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Verdict {
@@ -106,10 +109,20 @@ pub struct Kernel {
     pub location: Option<String>,
 }
 
+impl Kernel {
+    /// Builds `output` in a folder. It compiles a copy, so that reports name the file alone.
+    pub(crate) fn compile(&self, atomfix: &Path, folder: &Path, output: &str, flags: &[&str]) -> Result<()> {
+        let name = self.source.file_name().context("a source has a name")?;
+        fs::copy(&self.source, folder.join(name))?;
+        let child = Child::new(atomfix, LIMIT).within(folder).args([compiler_of(&self.source), "-g", "-O2", "-pthread"]);
+        child.args(flags).arg(name).args(&self.expectation.flags).args(["-o", output]).succeed().map(drop)
+    }
+}
+
 /// The folder of the kernels in this source tree.
 #[must_use]
 pub fn programs() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("programs")
+    bundled("programs")
 }
 
 /// Every kernel of a published bug, by name.
@@ -124,18 +137,11 @@ pub fn patterns() -> Result<Vec<Kernel>> {
 
 /// The kernels of both sets that have these names; all if there is no name.
 pub fn named(names: &[String]) -> Result<Vec<Kernel>> {
-    let all = [kernels()?, patterns()?].concat();
-    if let Some(unknown) = names.iter().find(|name| all.iter().all(|kernel| kernel.name != **name)) {
-        bail!("there is no kernel '{unknown}'");
-    }
-    Ok(all.into_iter().filter(|kernel| names.is_empty() || names.contains(&kernel.name)).collect())
+    chosen([kernels()?, patterns()?].concat(), names, |kernel| &kernel.name)
 }
 
 fn all_in(folder: &Path) -> Result<Vec<Kernel>> {
-    let entries = fs::read_dir(folder).with_context(|| folder.display().to_string())?;
-    let mut folders: Vec<PathBuf> = entries.collect::<Result<Vec<_>, _>>()?.iter().map(fs::DirEntry::path).collect();
-    folders.sort();
-    folders.iter().filter(|path| path.is_dir()).map(|path| kernel(path)).collect()
+    files_of(folder)?.iter().filter(|path| path.is_dir()).map(|path| kernel(path)).collect()
 }
 
 /// The kernel in a folder.

@@ -3,11 +3,17 @@
 //! It drives the `atomfix` command as a user would, and knows nothing of its insides but reports and plan files. The exceptions are
 //! `door`, which injects plans that no user could, `scale`, which infers for programs that nobody could compile, and `agreement`, which
 //! starts the engine's own searches.
+//!
+//! A benchmark is a function that takes the [`session::Environment`] and its options, prints its table, and returns its
+//! [`session::Problems`]. All share `child` to run commands, `session` to run atomfix, `source` to fetch and build Debian's packages,
+//! `journal` to resume, `measure` to time, and `table` to print.
+#![expect(clippy::print_stderr, clippy::print_stdout, reason = "benchmarks print their tables and their progress")]
 
 pub mod agreement;
 pub mod archive;
 pub mod campaign;
 pub mod changes;
+pub mod check_speed;
 pub mod child;
 pub mod cost;
 pub mod counts;
@@ -16,6 +22,7 @@ pub mod door;
 pub mod enforcement;
 pub mod expect;
 pub mod gate;
+mod journal;
 pub mod kernel;
 pub mod libraries;
 pub mod locks;
@@ -33,8 +40,8 @@ pub mod sandbox;
 pub mod scale;
 pub mod score;
 pub mod sct;
-pub mod searches;
+pub mod session;
 pub mod shipped;
-pub mod speed;
+mod source;
 pub mod table;
-pub mod verdict;
+mod verdict;

@@ -4,10 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::Result;
 use serde_json::Value;
 
 use crate::child::{Child, Finished};
+use crate::session::{Environment, Problems, chosen};
 use crate::table::Table;
 
 /// The runs of each program under ThreadSanitizer.
@@ -64,24 +65,20 @@ struct Reported {
     rate: f64,
 }
 
-/// Shows the table, and returns the targets that are missed.
-pub fn run(atomfix: &Path, work: &Path, options: &Options, show: &dyn Fn(&str)) -> Result<Vec<String>> {
-    if let Some(unknown) = options.names.iter().find(|name| LIBRARIES.iter().all(|library| library.name != **name)) {
-        bail!("there is no library '{unknown}'");
-    }
+/// Prints the table.
+pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
     let mut table = Table::new(["library", "found of 4", "false of 4", "schedules/s", "ThreadSanitizer found", "false"]);
     let (mut problems, mut found, mut all) = (Vec::new(), 0, 0);
-    for library in LIBRARIES.iter().filter(|own| options.names.is_empty() || options.names.iter().any(|name| name == own.name)) {
-        let measure = |form| measure(atomfix, &work.join("libraries").join(library.name).join(form), options, library, form);
+    for library in chosen(&LIBRARIES, &options.names, |library| library.name)? {
+        let measure =
+            |form| measure(&environment.atomfix, &environment.work.join("libraries").join(library.name).join(form), options, library, form);
         let (name, buggy, fixed) = (library.name, measure("BUGGY")?, measure("FIXED")?);
-        let [ours, wrong, theirs, their_wrong] =
-            [buggy.failures, fixed.failures_or_races, buggy.sanitized, fixed.sanitized].map(|n| n.to_string());
-        table.push(vec![name.to_owned(), ours, wrong, format!("{:.0}", fixed.rate), theirs, their_wrong]);
+        table.cells(&[&name, &buggy.failures, &fixed.failures_or_races, &format!("{:.0}", fixed.rate), &buggy.sanitized, &fixed.sanitized]);
         problems.extend((fixed.failures_or_races > 0).then(|| format!("{name}: a corrected program does not pass cleanly")));
         problems.extend((fixed.rate < LEAST_RATE).then(|| format!("{name}: fewer than {LEAST_RATE} schedules a second")));
         (found, all) = (found + buggy.failures, all + library.cases.len());
     }
-    show(&table.to_string());
+    println!("{table}");
     problems.extend((10 * found < 9 * all).then(|| format!("only {found} of {all} bugs are found")));
     Ok(problems)
 }
@@ -113,7 +110,7 @@ fn measure(atomfix: &Path, folder: &Path, options: &Options, library: &Library, 
         let test =
             format!(r#"rm -rf {case}.json *.atomfix/tests; "$ATOMFIX" test {file} {timeout} --json {case}.json -- {command} {case}"#);
         let end = shell("atomfix", &test)?;
-        let report: Value = serde_json::from_slice(&fs::read(folder.join(format!("atomfix/{case}.json"))).context(end.stderr)?)?;
+        let report: Value = end.json(&folder.join(format!("atomfix/{case}.json")))?;
         let test = &report["tests"][0];
         reported.failures += usize::from(test["status"] == "failed");
         reported.failures_or_races += usize::from(test["status"] != "passed" || !test["races"][0].is_null());

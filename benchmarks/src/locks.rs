@@ -6,18 +6,20 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 
 use crate::archive;
+use crate::child::Child;
+use crate::measure::median;
+use crate::session::{Environment, LIMIT, Problems, bundled};
 use crate::table::Table;
 
 /// What was measured: nanoseconds for an acquire and its release, by what and by the number of threads.
 #[derive(Clone, Debug, Default)]
-pub struct Costs(BTreeMap<(String, u32), f64>);
+struct Costs(BTreeMap<(String, u32), f64>);
 
 /// A ratio that is promised.
 struct Promise {
@@ -40,36 +42,30 @@ const PROMISES: [Promise; 7] = [
 /// Two threads that update disjoint objects reach at least this multiple of one thread's throughput.
 const SCALING: (&str, f64) = ("object X: disjoint", 1.8);
 
-/// Builds and runs everything.
-pub fn measure(work: &Path) -> Result<Costs> {
-    let folder = work.join("locks");
-    fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
+/// Builds and runs everything, and prints the table.
+pub fn run(environment: &Environment) -> Result<Problems> {
+    let folder = environment.folder("locks")?;
     let mut text = String::new();
     let (of_program, of_library) = (archive::lock(&folder)?, folder.join("libatomfix_rt_lock_hidden.a"));
     fs::write(&of_library, archives::LOCK_HIDDEN.content).with_context(|| format!("cannot write {}", of_library.display()))?;
     // `sections` has the runtime of shared libraries, which is the slower one.
     let (program, library) = ((&of_program, archives::LOCK_SHORT_WAYS), (&of_library, archives::LOCK_HIDDEN_SHORT_WAYS));
     for (name, (archive, ways)) in [("locks", program), ("kinds", program), ("sections", library)] {
-        let program = build(&folder, name, archive, ways)?;
-        let output = Command::new(&program).output().with_context(|| format!("cannot run {}", program.display()))?;
-        ensure!(output.status.success(), "{}: {}", program.display(), output.status);
-        text += &String::from_utf8_lossy(&output.stdout);
+        text += &Child::new(build(&folder, name, archive, ways)?, LIMIT).succeed()?.stdout;
     }
     let mut costs = parse(&text);
     parking_lot(&mut costs);
     parking_lot_among_threads(&mut costs);
-    Ok(costs)
+    print!("{}", costs.table());
+    Ok(costs.problems())
 }
 
 fn build(folder: &Path, name: &str, archive: &Path, ways: &str) -> Result<PathBuf> {
-    let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let (program, object) = (folder.join(name), folder.join(format!("{name}.o")));
     let clang = |arguments: &[&str], inputs: &[PathBuf], out: &Path| {
-        let status = Command::new("clang-22").args(arguments).args(inputs).arg("-o").arg(out).status().context("cannot start clang-22")?;
-        ensure!(status.success(), "{name}.c does not compile");
-        Ok(())
+        Child::new("clang-22", LIMIT).args(arguments).args(inputs).arg("-o").arg(out).succeed()
     };
-    clang(&["-O2", "-pthread", "-c", "-emit-llvm"], &[here.join(format!("locks/{name}.c"))], &object)?;
+    clang(&["-O2", "-pthread", "-c", "-emit-llvm"], &[bundled(&format!("locks/{name}.c"))], &object)?;
     archive::compile_with_short_ways(&object, ways)?;
     clang(&["-pthread"], &capture::with_lock_runtime(&[object], archive, folder)?, &program)?;
     Ok(program)
@@ -124,10 +120,8 @@ fn parking_lot_among_threads(costs: &mut Costs) {
                     let own = |thread| if is_spread { thread } else { 0 };
                     among(threads, &|thread, random| operation(&locks, own(thread), random % 10 < tenths))
                 };
-                let mut rounds: Vec<f64> = (0..ROUNDS).map(round).collect();
-                rounds.sort_by(f64::total_cmp);
                 let number = u32::try_from(threads).unwrap_or(u32::MAX);
-                costs.0.insert((format!("{what} {name}"), number), rounds[ROUNDS / 2]);
+                costs.0.insert((format!("{what} {name}"), number), median((0..ROUNDS).map(round)).unwrap_or(f64::NAN));
             }
         }
     }
@@ -137,7 +131,7 @@ fn parking_lot_among_threads(costs: &mut Costs) {
 fn among(threads: usize, operation: &(dyn Fn(usize, u32) + Sync)) -> f64 {
     let stop = AtomicBool::new(false);
     let began = Instant::now();
-    let work = |thread: usize| {
+    let work = &|thread: usize| {
         let (mut random, mut operations) = (u32::try_from(thread).unwrap_or(0), 0_u32);
         while !stop.load(Ordering::Relaxed) {
             for _ in 0..100 {
@@ -149,14 +143,7 @@ fn among(threads: usize, operation: &(dyn Fn(usize, u32) + Sync)) -> f64 {
         operations
     };
     let operations: u32 = std::thread::scope(|scope| {
-        let started: Vec<_> = (0..threads)
-            .map(|thread| {
-                scope.spawn({
-                    let work = &work;
-                    move || work(thread)
-                })
-            })
-            .collect();
+        let started: Vec<_> = (0..threads).map(|thread| scope.spawn(move || work(thread))).collect();
         std::thread::sleep(Duration::from_millis(100));
         stop.store(true, Ordering::Relaxed);
         started.into_iter().map(|thread| thread.join().unwrap_or(0)).sum()
@@ -181,8 +168,7 @@ impl Costs {
     }
 
     /// One line each, by threads.
-    #[must_use]
-    pub fn table(&self) -> Table {
+    fn table(&self) -> Table {
         let mut table = Table::new(["acquire + release", "1 thread", "2", "4", "8"]);
         let names: std::collections::BTreeSet<&str> = self.0.keys().map(|(what, _)| what.as_str()).collect();
         for what in names {
@@ -193,8 +179,7 @@ impl Costs {
     }
 
     /// Promises that were not kept.
-    #[must_use]
-    pub fn problems(&self) -> Vec<String> {
+    fn problems(&self) -> Vec<String> {
         let broken = |promise: &Promise| {
             let ratio = self.of(promise.what, promise.threads)? / self.of(promise.against, promise.threads)?;
             let Promise { what, against, threads, most } = promise;

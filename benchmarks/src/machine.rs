@@ -18,10 +18,5 @@ pub fn describe() -> String {
     let memory = field(&read("/proc/meminfo"), "MemTotal").and_then(|kib| kib.split(' ').next()?.parse::<u64>().ok()).unwrap_or(0);
     let kernel = read("/proc/sys/kernel/osrelease");
     let system = field(&read("/etc/os-release"), "PRETTY_NAME").unwrap_or_else(unknown);
-    format!("{processor}, {cores} cores, {:.1} GiB, Linux {}, {system}", gib(memory), kernel.trim())
-}
-
-#[expect(clippy::cast_precision_loss, reason = "for people, one digit behind the point")]
-fn gib(kib: u64) -> f64 {
-    kib as f64 / f64::from(1 << 20)
+    format!("{processor}, {cores} cores, {:.1} GiB, Linux {}, {system}", memory as f64 / f64::from(1 << 20), kernel.trim())
 }

@@ -1,5 +1,6 @@
 //! Comparing two ways of doing one thing: runs alternate, so that what disturbs the machine disturbs both; medians are compared.
 
+use std::cmp::Ordering;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -23,28 +24,38 @@ impl From<Finished> for Cost {
     }
 }
 
-/// Medians of several ways, in the order in which they were given, measured round by round.
-pub fn alternate(rounds: usize, ways: &mut [&mut dyn FnMut() -> Result<Cost>]) -> Result<Vec<Cost>> {
+/// The median cost of each way, part by part, measured round by round.
+pub(crate) fn alternate<W>(rounds: usize, ways: &[W], mut run: impl FnMut(&W) -> Result<Cost>) -> Result<Vec<Cost>> {
     let mut seen = vec![Vec::with_capacity(rounds); ways.len()];
     for _ in 0..rounds {
-        for (way, costs) in ways.iter_mut().zip(&mut seen) {
-            costs.push(way()?);
+        for (way, costs) in ways.iter().zip(&mut seen) {
+            costs.push(run(way)?);
         }
     }
-    Ok(seen.iter().map(|costs| median(costs)).collect())
+    let medians = |costs: &Vec<Cost>| Cost {
+        wall: median(costs.iter().map(|cost| cost.wall)).unwrap_or_default(),
+        cpu: median(costs.iter().map(|cost| cost.cpu)).unwrap_or_default(),
+        memory: median(costs.iter().map(|cost| cost.memory)).unwrap_or_default(),
+    };
+    Ok(seen.iter().map(medians).collect())
 }
 
-/// The median of each part on its own.
-fn median(costs: &[Cost]) -> Cost {
-    let middle = costs.len() / 2;
-    let mut walls: Vec<_> = costs.iter().map(|cost| cost.wall).collect();
-    let mut times: Vec<_> = costs.iter().map(|cost| cost.cpu).collect();
-    let mut memories: Vec<_> = costs.iter().map(|cost| cost.memory).collect();
-    walls.sort();
-    times.sort();
-    memories.sort();
-    let of = |sorted: &[Duration]| sorted.get(middle).copied().unwrap_or_default();
-    Cost { wall: of(&walls), cpu: of(&times), memory: memories.get(middle).copied().unwrap_or_default() }
+/// The middle value; of an even number, the upper one.
+pub(crate) fn median<T: PartialOrd>(values: impl IntoIterator<Item = T>) -> Option<T> {
+    let mut values = Vec::from_iter(values);
+    values.sort_by(|one, other| one.partial_cmp(other).unwrap_or(Ordering::Equal));
+    let middle = values.len() / 2;
+    values.into_iter().nth(middle)
+}
+
+/// The same, but of an even number the mean of both middle values.
+pub(crate) fn mean_median(values: impl IntoIterator<Item = f64>) -> Option<f64> {
+    let values = Vec::from_iter(values);
+    Some(median(values.iter().copied())?.midpoint(-median(values.iter().map(|value| -value))?))
+}
+
+pub(crate) fn mebibytes(bytes: u64) -> f64 {
+    bytes as f64 / f64::from(1 << 20)
 }
 
 /// How many times the base.
@@ -59,19 +70,23 @@ mod tests {
 
     #[test]
     fn medians_come_from_alternating_runs() {
-        let order = std::cell::RefCell::new(Vec::new());
-        let mut waits = [3, 1, 2].into_iter();
-        let mut first = || {
-            order.borrow_mut().push('a');
-            Ok(Cost { wall: Duration::from_secs(waits.next().unwrap_or(0)), cpu: Duration::ZERO, memory: 7 })
+        let (mut order, mut walls) = (String::new(), [3, 4, 1, 4, 2, 4].into_iter());
+        let run = |&(way, memory): &(char, u64)| {
+            order.push(way);
+            Ok(Cost { wall: Duration::from_secs(walls.next().unwrap_or(0)), cpu: Duration::ZERO, memory })
         };
-        let mut second = || {
-            order.borrow_mut().push('b');
-            Ok(Cost { wall: Duration::from_secs(4), cpu: Duration::ZERO, memory: 9 })
-        };
-        let medians = alternate(3, &mut [&mut first, &mut second]).expect("measured");
+        let medians = alternate(3, &[('a', 7), ('b', 9)], run).expect("measured");
         assert_eq!(medians.iter().map(|cost| (cost.wall.as_secs(), cost.memory)).collect::<Vec<_>>(), [(2, 7), (4, 9)]);
-        assert_eq!(order.into_inner().iter().collect::<String>(), "ababab");
+        assert_eq!(order, "ababab");
         assert!((ratio(Duration::from_secs(3), Duration::from_secs(2)) - 1.5).abs() < 1e-9);
+    }
+
+    #[test]
+    fn an_even_number_of_values_has_two_medians() {
+        let values = [4.0, 1.0, 8.0, 2.0];
+        assert_eq!(
+            [median(values), mean_median(values), mean_median([5.0, 1.0, 2.0]), mean_median([])],
+            [Some(4.0), Some(3.0), Some(2.0), None]
+        );
     }
 }

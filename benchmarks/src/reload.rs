@@ -10,8 +10,8 @@ use serde::Deserialize;
 
 use crate::child::Child;
 use crate::cost::programs::{Compiler, Program};
-use crate::real::outcome::Outcome;
-use crate::real::{Environment, session};
+use crate::session;
+use crate::session::{Environment, Problems};
 use crate::table::Table;
 
 const CLIENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/clients/memcached-reload.pl");
@@ -26,20 +26,21 @@ struct Counts {
     wrong: u64,
 }
 
-/// The counts of both builds after so many profiled runs and reloads, and the reason if they do not show a repair.
-pub fn run(environment: &Environment, runs: u32, reloads: u32) -> Result<(Table, Vec<String>)> {
+/// Prints the counts of both builds after so many reloads. It is a problem if they do not show a repair.
+pub fn run(environment: &Environment, reloads: u32) -> Result<Problems> {
     let original = Program::named("memcached")?.build(environment, Compiler::Atomfix)?;
     session::forget(&original)?;
-    session::profile(environment, &original, &["--runs", &runs.to_string(), "--swap", "--", "perl", CLIENT, "./memcached", "test", "1"])?;
-    let hardened = session::harden(environment, &original, &mut Outcome::default())?;
+    environment.profile(&original, 1, &["--runs", "20", "--swap", "--", "perl", CLIENT, "./memcached", "test", "1"])?;
+    let hardened = environment.harden(&original)?;
     let (before, after) = (stress(&original, reloads)?, stress(&hardened, reloads)?);
     let mut table = Table::new(["memcached 1.6.18", "reloads", "logins with a wrong password", "accepted", "throughput"]);
     for (build, counts) in [("original", &before), ("hardened", &after)] {
         // Reloads come once a second, so both builds are stressed for the same time.
         let throughput = format!("{:.2}", counts.logins as f64 / before.logins as f64);
-        table.row([build.to_owned(), counts.reloads.to_string(), counts.logins.to_string(), counts.wrong.to_string(), throughput]);
+        table.cells(&[&build, &counts.reloads, &counts.logins, &counts.wrong, &throughput]);
     }
-    Ok((table, problem(&before, &after).map(str::to_owned).into_iter().collect()))
+    print!("{table}");
+    Ok(problem(&before, &after).map(str::to_owned).into_iter().collect())
 }
 
 fn problem(before: &Counts, after: &Counts) -> Option<&'static str> {

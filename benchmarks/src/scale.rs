@@ -18,6 +18,14 @@ use model::profile::{Evidence, PairEvidence, PairKey, SiteEvidence};
 use model::program::{Access, Call, Callee, Function, Node, NodeKind, Place, Program};
 use model::site::Source;
 
+use crate::session::Problems;
+use crate::table::Table;
+
+/// Functions of the generated programs.
+const SIZES: [usize; 3] = [1_000, 10_000, 100_000];
+/// Time divided by n log n may grow by this factor from the smallest program to the largest: caches are small.
+const MOST_GROWTH: f64 = 2.0;
+
 /// Marsaglia's xorshift64, so that every run makes the same programs.
 struct Random(u64);
 
@@ -112,42 +120,32 @@ fn observe(nodes: &[Node], shared: &Place, random: &mut Random, evidence: &mut E
     }
 }
 
-/// One size of program.
-#[derive(Clone, Debug)]
-pub struct Measured {
-    /// How many functions it has.
-    pub functions: usize,
-    /// How many pairs its profile shows.
-    pub pairs: usize,
-    /// How many locks the plan has.
-    pub locks: usize,
-    /// Whether the checker accepts the plan.
-    pub checked: bool,
-    /// Processor time in seconds.
-    pub seconds: f64,
-}
-
-impl Measured {
-    /// Seconds for `functions` times their logarithm, in billionths.
-    #[must_use]
-    #[expect(clippy::cast_precision_loss, reason = "sizes are far below 2^52")]
-    pub fn per_size(&self) -> f64 {
-        let n = self.functions.max(2) as f64;
-        self.seconds * 1e9 / (n * n.log2())
+/// Generates programs, infers a plan for each, and prints the table.
+pub fn run() -> Result<Problems> {
+    let mut table = Table::new(["functions", "pairs seen", "locks", "processor time", "ns / (n log n)"]);
+    let (mut problems, mut first) = (Vec::new(), None);
+    for functions in SIZES {
+        let mut random = Random(0x9e37_79b9_7f4a_7c15);
+        let mut evidence = Evidence { runs: 1, ..Evidence::default() };
+        let all = (0..functions).map(|index| function(index, functions, &mut random, &mut evidence)).collect();
+        let program = Program { functions: all, ..Program::default() };
+        let start = on_processor()?;
+        let inferred = inference::paper::infer(&program, &evidence, "scale", &Config::default());
+        let seconds = on_processor()? - start;
+        let per_size = seconds * 1e9 / (functions as f64 * (functions as f64).log2());
+        let grows = per_size > *first.get_or_insert(per_size) * MOST_GROWTH;
+        problems.extend(grows.then(|| format!("inference grows faster than n log n: {per_size:.0} ns at {functions} functions")));
+        problems.extend((!inferred.certificate.checked).then(|| format!("{functions} functions: the checker rejects the plan")));
+        table.cells(&[
+            &functions,
+            &evidence.pairs.len(),
+            &inferred.plan.locks.len(),
+            &format!("{seconds:.2} s"),
+            &format!("{per_size:.0}"),
+        ]);
     }
-}
-
-/// Generates a program and infers a plan for it.
-pub fn measure(functions: usize) -> Result<Measured> {
-    let mut random = Random(0x9e37_79b9_7f4a_7c15);
-    let mut evidence = Evidence { runs: 1, ..Evidence::default() };
-    let all = (0..functions).map(|index| function(index, functions, &mut random, &mut evidence)).collect();
-    let program = Program { functions: all, ..Program::default() };
-    let start = on_processor()?;
-    let inferred = inference::paper::infer(&program, &evidence, "scale", &Config::default());
-    let seconds = on_processor()? - start;
-    let (locks, checked) = (inferred.plan.locks.len(), inferred.certificate.checked);
-    Ok(Measured { functions, pairs: evidence.pairs.len(), locks, checked, seconds })
+    print!("{table}");
+    Ok(problems)
 }
 
 /// Seconds that this thread has run.

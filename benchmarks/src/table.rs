@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// A table with a head.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Table {
     rows: Vec<Vec<String>>,
 }
@@ -11,19 +11,26 @@ pub struct Table {
 impl Table {
     /// A table with these column heads.
     #[must_use]
-    pub fn new<const N: usize>(head: [&str; N]) -> Self {
-        Self { rows: vec![head.map(str::to_owned).to_vec()] }
+    pub fn new(head: impl IntoIterator<Item = impl fmt::Display>) -> Self {
+        let mut table = Self { rows: Vec::new() };
+        table.row(head);
+        table
     }
 
     /// Adds a row.
-    pub fn row<const N: usize>(&mut self, cells: [String; N]) {
-        self.push(cells.to_vec());
+    pub fn row(&mut self, cells: impl IntoIterator<Item = impl fmt::Display>) {
+        self.rows.push(cells.into_iter().map(|cell| cell.to_string()).collect());
     }
 
-    /// Adds a row of any length; the first is the head.
-    pub fn push(&mut self, cells: Vec<String>) {
-        self.rows.push(cells);
+    /// Adds a row of values of several types.
+    pub fn cells(&mut self, cells: &[&dyn fmt::Display]) {
+        self.row(cells);
     }
+}
+
+/// A cell that has a dash in place of a missing value.
+pub(crate) fn or_dash(value: Option<impl fmt::Display>) -> String {
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
 fn is_number(cell: &str) -> bool {

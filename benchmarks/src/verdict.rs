@@ -2,15 +2,22 @@
 
 use std::fmt;
 
-use model::report::{CheckResult, Coverage};
+use anyhow::{Context, Result};
+use model::report::{Build, CheckResult, Coverage, Report};
 use serde::{Deserialize, Serialize};
 
 /// Schedules without a failure that are asked of a small program whose search is not exhaustive.
-pub const LEAST_SAMPLE: u64 = 10_000;
+pub(crate) const LEAST_SAMPLE: u64 = 10_000;
+
+/// The result of one build.
+pub(crate) fn result(report: &Report, build: Build) -> Result<CheckResult> {
+    let found = report.results.iter().find(|result| result.build == build);
+    found.cloned().with_context(|| format!("the report has no result for the {build} build"))
+}
 
 /// The failures of a result, in a few words.
 #[must_use]
-pub fn words(result: &CheckResult) -> String {
+pub(crate) fn words(result: &CheckResult) -> String {
     if result.failures.is_empty() {
         return "no failure".to_owned();
     }
@@ -21,7 +28,7 @@ pub fn words(result: &CheckResult) -> String {
 /// What became of a bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Verdict {
+pub(crate) enum Verdict {
     /// The original fails, and the hardened build does not in a search that is exhaustive or large enough.
     Suppressed,
     /// The hardened build fails.
@@ -37,7 +44,7 @@ pub enum Verdict {
 impl Verdict {
     /// A search that is not exhaustive must run `least` schedules to their end, and three times as many as the original needed to fail.
     #[must_use]
-    pub fn of(original: &CheckResult, hardened: &CheckResult, least: u64) -> Self {
+    pub(crate) fn of(original: &CheckResult, hardened: &CheckResult, least: u64) -> Self {
         let needed = original.failures.iter().map(|failure| failure.first.unwrap_or(1)).min();
         let finished = hardened.schedules.saturating_sub(hardened.cut);
         match needed {

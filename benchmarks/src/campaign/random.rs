@@ -11,7 +11,7 @@ use model::program::{Function, NodeKind, Program};
 
 /// A generator of numbers (splitmix64; Steele, Lea and Flood 2014): the same seed gives the same plan everywhere.
 #[derive(Clone, Copy, Debug)]
-pub struct Random(pub u64);
+pub(super) struct Random(pub(super) u64);
 
 impl Random {
     fn next(&mut self) -> u64 {
@@ -30,12 +30,12 @@ impl Random {
 
 /// Accesses to shared memory by the place that they go to.
 #[derive(Debug)]
-pub struct Variables<'a>(BTreeMap<String, Vec<(&'a Function, NodeId)>>);
+pub(super) struct Variables<'a>(BTreeMap<String, Vec<(&'a Function, NodeId)>>);
 
 impl<'a> Variables<'a> {
     /// Those of a program, in functions that locks may be injected into.
     #[must_use]
-    pub fn of(program: &'a Program) -> Self {
+    pub(super) fn of(program: &'a Program) -> Self {
         let mut variables: BTreeMap<String, Vec<(&Function, NodeId)>> = BTreeMap::new();
         for function in program.functions.iter().filter(|function| function.refused.is_none()) {
             for (index, node) in function.nodes.iter().enumerate() {
@@ -55,7 +55,7 @@ const MOST_REGIONS: usize = 4;
 
 /// A plan for a build, from a seed.
 #[must_use]
-pub fn plan(variables: &Variables<'_>, build: &str, mut random: Random) -> Plan {
+fn plan(variables: &Variables<'_>, build: &str, mut random: Random) -> Plan {
     let all: Vec<(&String, &Vec<(&Function, NodeId)>)> = variables.0.iter().collect();
     let mut plan = Plan { schema: PAPER_SCHEMA, build: build.to_owned(), ..Plan::default() };
     let mut labels = 0;
@@ -76,7 +76,7 @@ pub fn plan(variables: &Variables<'_>, build: &str, mut random: Random) -> Plan 
 
 /// The seed's plan with a random kind for each lock. A keyed lock lists all plain accesses of its variable, in a scope or not.
 #[must_use]
-pub fn repair(variables: &Variables<'_>, build: &str, mut random: Random) -> Plan {
+fn repair(variables: &Variables<'_>, build: &str, mut random: Random) -> Plan {
     const KINDS: [(Key, bool); 4] = [(Key::Type, false), (Key::Type, true), (Key::Object, false), (Key::Mutex, false)];
     let mut repair = Plan { schema: LISTING_SCHEMA, ..plan(variables, build, random) };
     let mut kinds = Random(random.next());
@@ -93,7 +93,7 @@ pub fn repair(variables: &Variables<'_>, build: &str, mut random: Random) -> Pla
 
 /// The seed's repair with about half of its locks as precautions.
 #[must_use]
-pub fn hardening(variables: &Variables<'_>, build: &str, random: Random) -> Plan {
+pub(super) fn hardening(variables: &Variables<'_>, build: &str, random: Random) -> Plan {
     let mut plan = Plan { schema: PLAN_SCHEMA, ..repair(variables, build, random) };
     let mut classes = Random(!random.0);
     for lock in plan.locks.iter_mut().filter(|_| classes.below(2) == 0) {

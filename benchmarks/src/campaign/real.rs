@@ -2,24 +2,21 @@
 //! error and end when it is told to.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
-use super::journal::Journal;
-use super::{Extent, LIMIT, Subject, Tally, examine};
+use super::{Judge, LIMIT};
 use crate::child::Child;
-use crate::real::{Environment, corpus, memcached, pbzip2};
+use crate::real::{corpus, memcached, pbzip2};
+use crate::session::Environment;
 
 /// pbzip2, packing and unpacking two megabytes in blocks of 100 kB.
-pub fn packer(environment: &Environment, archive: &Path, folder: &Path, extent: &Extent, journal: &Journal<'_>) -> Result<Tally> {
-    if let Some(tally) = journal.complete("pbzip2", extent) {
-        return Ok(tally);
-    }
+pub(super) fn packer(environment: &Environment) -> Result<(PathBuf, Judge<'static>)> {
     let original = pbzip2::build(environment)?;
     let data = corpus::file(&environment.work, 2)?;
     let wanted = fs::read(&data)?;
-    let judge = |program: &Path, options: &str| -> Result<Option<String>> {
+    let judge = move |program: &Path, options: &str| -> Result<Option<String>> {
         let folder = tempfile::tempdir()?;
         let (packed, unpacked) = (folder.path().join("data.bz2"), folder.path().join("data"));
         let run = |arguments: &[&str], from: &Path, to: &Path| {
@@ -33,15 +30,13 @@ pub fn packer(environment: &Environment, archive: &Path, folder: &Path, extent: 
         }
         Ok((fs::read(&unpacked)? != wanted).then(|| "unpacks to something else".to_owned()))
     };
-    examine(&Subject { name: "pbzip2".to_owned(), original, judge: &judge }, archive, folder, extent, journal)
+    Ok((original, Box::new(judge)))
 }
 
 /// memcached with four threads, under a short load.
-pub fn server(environment: &Environment, archive: &Path, folder: &Path, extent: &Extent, journal: &Journal<'_>) -> Result<Tally> {
-    if let Some(tally) = journal.complete("memcached", extent) {
-        return Ok(tally);
-    }
-    let original = memcached::build(environment, &environment.work.join("memcached"))?;
-    let judge = |program: &Path, options: &str| memcached::serve_once(program, options, LIMIT);
-    examine(&Subject { name: "memcached".to_owned(), original, judge: &judge }, archive, folder, extent, journal)
+pub(super) fn server(environment: &Environment) -> Result<(PathBuf, Judge<'static>)> {
+    Ok((
+        memcached::build(environment, memcached::Make::Debug)?,
+        Box::new(|program, options| memcached::serve_once(program, options, LIMIT)),
+    ))
 }

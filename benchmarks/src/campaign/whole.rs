@@ -1,70 +1,56 @@
-//! How many runs each program gets.
+//! The command: how many runs each program gets, and the table.
 
-use std::path::PathBuf;
+use anyhow::Result;
 
-use anyhow::{Result, bail};
-
-use super::journal::Journal;
-use super::{Extent, Tally, kernels, real};
-use crate::archive;
-use crate::expect::Kernel;
-use crate::real::{Environment, Length};
+use super::{Campaign, SEED, Tally, kernels, real};
+use crate::journal::{Journal, fingerprint};
+use crate::session::{Environment, Problems};
+use crate::table::Table;
+use crate::{archive, expect};
 
 /// Runs of one plan: enough for different schedules, few enough for many plans.
 const RUNS_OF_A_PLAN: usize = 20;
-/// Runs at a time. They mostly wait, so more than a processor can run are useful.
-const WORKERS: usize = 4;
-/// The groups, and how many of a hundred runs each gets.
-const SHARES: [(&str, usize); 3] = [("kernels", 80), ("pbzip2", 14), ("memcached", 6)];
+/// The runs of all kernels, of pbzip2 and of memcached.
+const RUNS: [usize; 3] = [8000, 1400, 600];
+/// The runs of the short form, which has one plan for each kernel.
+const SHORT_RUNS: usize = 100;
 
-/// What came out.
-#[derive(Clone, Debug)]
-pub struct Outcome {
-    /// One for each program and variant.
-    pub tallies: Vec<Tally>,
-    /// Where programs and plans of what went wrong are.
-    pub kept: Option<PathBuf>,
-}
-
-/// Takes the groups that are named, or all, to about so many runs in all, those of earlier campaigns with the same archive and seed
-/// included; `tell` hears a line after each plan. The short form leaves real programs out, and begins anew.
-pub fn campaign(
-    environment: &Environment,
-    kernels: &[Kernel],
-    seed: u64,
-    runs: usize,
-    names: &[String],
-    tell: &(dyn Fn(&str) + Sync),
-) -> Result<Outcome> {
-    if let Some(unknown) = names.iter().find(|name| SHARES.iter().all(|(known, _)| known != name)) {
-        bail!("there is no '{unknown}' in the campaign; there are kernels, pbzip2, memcached");
+/// Runs of earlier campaigns with the same archive count. The short form leaves real programs out, and begins anew.
+pub fn run(environment: &Environment, short: bool) -> Result<Problems> {
+    println!("seed {SEED}\n");
+    let (kernels, folder, scratch) = (expect::kernels()?, environment.folder("campaign")?, tempfile::tempdir()?);
+    let archive = archive::lock(&folder)?;
+    let journal = Journal::open(if short { scratch.path() } else { &folder }.join(format!("results-{}.json", fingerprint(&[&archive])?)))?;
+    // Both variants of each kernel.
+    let variants = 2 * kernels.len();
+    let (plans, runs) =
+        if short { (1, SHORT_RUNS.div_ceil(variants)) } else { (RUNS[0].div_ceil(variants * RUNS_OF_A_PLAN), RUNS_OF_A_PLAN) };
+    let mut campaign = Campaign { environment, archive: &archive, scratch: scratch.path(), plans, runs, journal };
+    let mut tallies = kernels.iter().map(|kernel| kernels::kernel(&mut campaign, kernel)).collect::<Result<Vec<_>>>()?.concat();
+    if !short {
+        campaign.plans = RUNS[1] / RUNS_OF_A_PLAN;
+        tallies.push(campaign.examine("pbzip2", || real::packer(environment))?);
+        campaign.plans = RUNS[2] / RUNS_OF_A_PLAN;
+        tallies.push(campaign.examine("memcached", || real::server(environment))?);
     }
-    let archive = archive::lock(&environment.work.join("campaign"))?;
-    let scratch = tempfile::tempdir()?;
-    let short = environment.length == Length::Short;
-    let mut tallies = Vec::new();
-    for (group, share) in SHARES {
-        if short && group != "kernels" || !names.is_empty() && !names.iter().any(|name| name == group) {
-            continue;
-        }
-        // Both variants of each kernel.
-        let programs = if group == "kernels" { kernels.len() * 2 } else { 1 };
-        let each = (runs * if short { 100 } else { share }).div_ceil(100 * programs);
-        let of_a_plan = if short { each } else { RUNS_OF_A_PLAN };
-        let extent = Extent { plans: each.div_ceil(of_a_plan), runs: of_a_plan, seed, workers: WORKERS };
-        let kept = if short { scratch.path() } else { archive.parent().unwrap_or(scratch.path()) };
-        let journal = Journal::open(&kept.join("results.tsv"), &archive, &extent, tell)?;
-        match group {
-            "kernels" => {
-                for kernel in kernels {
-                    tallies.extend(kernels::kernel(&environment.atomfix, kernel, &archive, scratch.path(), &extent, &journal)?);
-                }
-            }
-            "pbzip2" => tallies.push(real::packer(environment, &archive, scratch.path(), &extent, &journal)?),
-            _ => tallies.push(real::server(environment, &archive, scratch.path(), &extent, &journal)?),
-        }
+    let mut total = Tally { name: "all".to_owned(), ..Tally::default() };
+    tallies.iter().for_each(|tally| total.add(tally));
+    let mut table = Table::new(["program", "plans", "operations", "runs", "wrong", "holds ended early", "longest run, s"]);
+    for Tally { name, plans, operations, runs, events, longest, problems, .. } in tallies.iter().chain([&total]) {
+        table.cells(&[
+            name,
+            plans,
+            operations,
+            runs,
+            &problems.len(),
+            &events.values().sum::<u64>(),
+            &format!("{:.2}", longest.as_secs_f64()),
+        ]);
     }
-    let wrong = tallies.iter().any(|tally| !tally.problems.is_empty());
-    let kept = wrong.then(|| scratch.keep());
-    Ok(Outcome { tallies, kept })
+    let causes: Vec<String> = total.events.iter().map(|(cause, count)| format!("{cause} {count}")).collect();
+    println!("{table}\nended early, by cause: {}", causes.join(", "));
+    if !total.problems.is_empty() {
+        println!("programs and plans of what went wrong are in {}", scratch.keep().display());
+    }
+    Ok(total.problems)
 }

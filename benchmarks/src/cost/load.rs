@@ -2,7 +2,6 @@
 //!
 //! The programs are those of `benchmarks/load`. Times are reported, not judged; a failing run of the hardened build is an error.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -10,9 +9,9 @@ use model::abi::ENV_OPTIONS;
 
 use super::revocations::precautions_on;
 use crate::child::Child;
-use crate::measure::{Cost, alternate, ratio};
-use crate::real::outcome::{Outcome, mebibytes};
-use crate::real::{Environment, session};
+use crate::measure::{Cost, alternate, mebibytes, ratio};
+use crate::session;
+use crate::session::{Environment, LIMIT, Problems, bundled, compiler_of};
 use crate::table::Table;
 
 /// Each source file, with the size of its test and of its load.
@@ -30,40 +29,33 @@ const PROGRAMS: [(&str, &str, &str); 10] = [
 ];
 
 /// How to read the table.
-pub const LEGEND: &str = "\
+const LEGEND: &str = "\
 wall, CPU: hardened / source-level fix (the original where there is no bug). original, off=1: wall, against the same.
 stayed on: precautions that never paused. time on: the mean share of the run in which a precaution was on.";
 
-/// The table, from medians of so many alternating runs.
-pub fn run(environment: &Environment, rounds: usize) -> Result<Table> {
+/// Prints the table, from medians of so many alternating runs.
+pub fn run(environment: &Environment, rounds: usize) -> Result<Problems> {
     let mut table = Table::new(["program", "seconds", "wall", "CPU", "MiB more", "original", "off=1", "stayed on", "time on"]);
-    let folder = environment.work.join("load");
-    fs::create_dir_all(&folder)?;
+    let folder = environment.folder("load")?;
     for (name, test, load) in PROGRAMS {
-        let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("load").join(name);
+        let source = bundled("load").join(name);
         let original = folder.join(source.file_stem().context("a source has a name")?);
         let fixed = original.with_added_extension("fixed");
         for (output, variant) in [(&original, "-UFIXED"), (&fixed, "-DFIXED")] {
-            let compiler = session::atomfix(environment, &folder, if name.ends_with(".c") { "cc" } else { "c++" });
-            compiler.args(["-w", "-g", "-O2", "-pthread", variant]).arg(&source).arg("-o").arg(output).run()?.succeeded()?;
+            let compiler = environment.atomfix(&folder, compiler_of(&source));
+            compiler.args(["-w", "-g", "-O2", "-pthread", variant]).arg(&source).arg("-o").arg(output).succeed()?;
         }
         session::forget(&original)?;
-        session::profile(environment, &original, &["--", test])?;
-        let hardened = session::harden(environment, &original, &mut Outcome::default())?;
+        environment.profile(&original, 1, &["--", test])?;
+        let hardened = environment.harden(&original)?;
 
-        let child = |program: &Path| Child::new(program, session::LIMIT).arg(load);
+        let child = |program: &Path| Child::new(program, LIMIT).arg(load);
         // With its bug a build does all its work, and then reports a wrong result.
-        let buggy = |child: Child| child.run().map(Cost::from);
-        let medians = alternate(
-            rounds,
-            &mut [
-                &mut || session::cost(child(&fixed)),
-                &mut || session::cost(child(&hardened)),
-                &mut || buggy(child(&original)),
-                &mut || buggy(child(&hardened).env(ENV_OPTIONS, "off=1")),
-            ],
-        )?;
-        let counted = child(&hardened).env(ENV_OPTIONS, "stats=1").run()?.succeeded()?;
+        let buggy = || child(&original).run().map(Cost::from);
+        let off = || child(&hardened).env(ENV_OPTIONS, "off=1").run().map(Cost::from);
+        let ways: [&dyn Fn() -> Result<Cost>; 4] = [&|| child(&fixed).cost(), &|| child(&hardened).cost(), &buggy, &off];
+        let medians = alternate(rounds, &ways, |way| way())?;
+        let counted = child(&hardened).env(ENV_OPTIONS, "stats=1").succeed()?;
         let (base, after) = (medians[0], medians[1]);
         let [stayed_on, time_on] = precautions_on(&counted.stderr);
         table.row([
@@ -78,5 +70,6 @@ pub fn run(environment: &Environment, rounds: usize) -> Result<Table> {
             time_on,
         ]);
     }
-    Ok(table)
+    println!("{table}\n{LEGEND}");
+    Ok(Vec::new())
 }

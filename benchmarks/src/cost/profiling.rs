@@ -9,14 +9,14 @@ use super::programs::{Compiler, Kind, Program};
 use super::workload::Workload;
 use crate::child::Child;
 use crate::measure::{Cost, alternate, ratio};
-use crate::real::{Environment, session};
+use crate::session::{Environment, LIMIT};
 
 /// The default of `profile` without `--swap`.
 const RUNS: u32 = 20;
 
 /// `atomfix profile` for a workload, with these flags besides.
 pub(super) fn command(environment: &Environment, workload: &Workload<'_>, original: &Path, seed: u16, flags: &[&str]) -> Result<Child> {
-    let profile = session::atomfix(environment, original.parent().context("a program lies in a folder")?, "profile");
+    let profile = environment.atomfix(original.parent().context("a program lies in a folder")?, "profile");
     let profile = profile.arg(original).args(["--seed", &seed.to_string()]).args(flags);
     Ok(match workload.program.kind {
         Kind::Server { .. } | Kind::Creator { .. } => profile.args(["--swap", "--"]).args(driver(environment, workload.program, original)?),
@@ -35,15 +35,14 @@ fn driver(Environment { atomfix, work, .. }: &Environment, program: &Program, ex
 pub(super) fn against_tsan(environment: &Environment, program: &Program, original: &Path, rounds: usize) -> Result<String> {
     let workload = Workload::profiled(program, &environment.work);
     let sanitized = program.build(environment, Compiler::ThreadSanitizer)?;
-    let profile =
-        |runs: u32| session::cost(command(environment, &workload, original, 1, &["--no-experiments", "--runs", &runs.to_string()])?);
+    let profile = |runs: u32| command(environment, &workload, original, 1, &["--no-experiments", "--runs", &runs.to_string()])?.cost();
     // The first compiles the recording build, which is no more timed than ThreadSanitizer's.
     let profiled = profile(1).and_then(|_| profile(RUNS))?;
     let driver = driver(environment, program, &sanitized)?;
-    let mut run = || match program.kind {
-        Kind::Server { .. } | Kind::Creator { .. } => session::cost(Child::new(&driver[0], session::LIMIT).args(&driver[1..])),
+    let run = |(): &()| match program.kind {
+        Kind::Server { .. } | Kind::Creator { .. } => Child::new(&driver[0], LIMIT).args(&driver[1..]).cost(),
         Kind::Batch | Kind::Filter => workload.run(&sanitized, "").map(Cost::from),
     };
-    let tsan = alternate(rounds, &mut [&mut run])?[0];
+    let tsan = alternate(rounds, &[()], run)?[0];
     Ok(format!("{:.2} ({:.2})", ratio(profiled.wall / RUNS, tsan.wall), ratio(profiled.cpu / RUNS, tsan.cpu)))
 }

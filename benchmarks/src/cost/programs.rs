@@ -1,19 +1,19 @@
 //! The measured programs: Debian's source packages, unmodified, built with `-O2 -g`.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 
-use crate::real::session::shell;
-use crate::real::{Environment, source};
+use crate::journal::once;
+use crate::session::{Environment, chosen};
+use crate::source::{Form, Source, debian};
 
 /// A program and its workload. In arguments, `{threads}`, `{size}` and `{port}` are numbers, `{each}` is one thread's
 /// share of `size`, `{text}` is a file of `size` MiB, and `{tree}` is the folder of the build.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Program {
     pub name: &'static str,
-    package: (&'static str, &'static str),
+    package: Source,
     /// A bash script that builds `executable` by `$CC` and `$CXX`, and any input for the two `$SIZES`.
     build: &'static str,
     executable: &'static str,
@@ -45,10 +45,11 @@ pub(crate) enum Compiler {
     ThreadSanitizer,
 }
 
+/// Three are built as upstream released them. Not every mirror has Debian's patches of lbzip2 and ag, and those of minimap2 need SIMDe.
 pub(crate) const PROGRAMS: [Program; 15] = [
     Program {
         name: "leveldb",
-        package: ("leveldb", "1.23"),
+        package: debian("leveldb", "1.23"),
         build: "for file in {db,table,util}/!(*_test|env_windows|leveldbutil|c|repair|dumpfile).cc benchmarks/db_bench.cc; do
                     $CXX $CFLAGS -std=c++14 -fno-exceptions -DNDEBUG -DLEVELDB_PLATFORM_POSIX -I. -Iinclude -c $file
                 done
@@ -68,7 +69,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "memcached",
-        package: ("memcached", "1.6.18"),
+        package: debian("memcached", "1.6.18"),
         build: "./configure --disable-coverage; make memcached ACLOCAL=: AUTOCONF=: AUTOMAKE=: AUTOHEADER=:",
         executable: "memcached",
         arguments: "-u root -A -t {threads} -l 127.0.0.1 -U 0 -p {port}",
@@ -84,7 +85,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "sqlite",
-        package: ("sqlite3", "3.40.1"),
+        package: debian("sqlite3", "3.40.1"),
         build: "CC=cc CFLAGS= ./configure --disable-tcl --disable-readline; make sqlite3.c
                 $CC $CFLAGS -I. -c sqlite3.c \"$CLIENTS/sqlite-load.c\"; $CC sqlite3.o sqlite-load.o -pthread -lm -o load",
         executable: "load",
@@ -96,7 +97,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "redis",
-        package: ("redis", "7.0.15"),
+        package: debian("redis", "7.0.15"),
         build: "make -C src redis-server MALLOC=libc USE_SYSTEMD=no CC=\"$CC\"",
         executable: "src/redis-server",
         arguments: "--bind 127.0.0.1 --port {port} --io-threads {threads} --io-threads-do-reads yes",
@@ -110,7 +111,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "x264",
-        package: ("x264", "0.164"),
+        package: debian("x264", "0.164"),
         build: "./configure --bit-depth=8 --chroma-format=420 --enable-pic --disable-{opencl,avs,swscale,lavf,ffms,gpac,lsmash}; make x264",
         executable: "x264",
         arguments: "--quiet --threads {threads} --demuxer raw --input-res 256x256 -o - {text}",
@@ -121,7 +122,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "xz",
-        package: ("xz-utils", "5.4.1"),
+        package: debian("xz-utils", "5.4.1"),
         build: "./configure --disable-{shared,nls,doc}
                 for part in liblzma xz; do make -C src/$part ACLOCAL=: AUTOCONF=: AUTOMAKE=: AUTOHEADER=:; done",
         executable: "src/xz/xz",
@@ -133,7 +134,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "zstd",
-        package: ("libzstd", "1.5.4"),
+        package: debian("libzstd", "1.5.4"),
         build: "make -C programs zstd HAVE_ZLIB=0 HAVE_LZMA=0 HAVE_LZ4=0 ZSTD_LEGACY_SUPPORT=0 CFLAGS=\"$CFLAGS\"",
         executable: "programs/zstd",
         arguments: "-q -T{threads} --block-size=1M -c {text}",
@@ -147,7 +148,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "pbzip2",
-        package: ("pbzip2", "1.1.13"),
+        package: debian("pbzip2", "1.1.13"),
         build: "CXXFLAGS=\"$CFLAGS -Wno-reserved-user-defined-literal\" make pbzip2 CXX=\"$CXX\"",
         executable: "pbzip2",
         arguments: "-p{threads} -b2 -c {text}",
@@ -158,7 +159,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "lbzip2",
-        package: ("lbzip2", "2.5"),
+        package: debian("lbzip2", "2.5").in_form(Form::Tarball),
         // Its copy of gnulib recognizes glibc by a macro that glibc has dropped.
         build: r#"CC=cc ./configure CPPFLAGS=-D_IO_ftrylockfile; make CC="$CC""#,
         executable: "src/lbzip2",
@@ -170,7 +171,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "zpaq",
-        package: ("zpaq", "7.15"),
+        package: debian("zpaq", "7.15"),
         build: r#"make zpaq CXX="$CXX" CXXFLAGS="$CFLAGS""#,
         executable: "zpaq",
         arguments: "add out.zpaq {text} -method 20 -threads {threads}",
@@ -181,7 +182,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "mksquashfs",
-        package: ("squashfs-tools", "4.5.1"),
+        package: debian("squashfs-tools", "4.5.1"),
         build: "make -C squashfs-tools mksquashfs",
         executable: "squashfs-tools/mksquashfs",
         arguments: "{text} out.sqfs -noappend -quiet -no-progress -mem 64M -processors {threads}",
@@ -192,7 +193,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "minimap2",
-        package: ("minimap2", "2.24"),
+        package: debian("minimap2", "2.24").in_form(Form::Tarball),
         build: r#"make minimap2 sse2only=1
                 for size in $SIZES; do yes "$(head -n 30 test/MT-orang.fa)" | head -n $((30 * size)) >reads-$size.fa; done"#,
         executable: "minimap2",
@@ -204,7 +205,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "mktorrent",
-        package: ("mktorrent", "1.1"),
+        package: debian("mktorrent", "1.1"),
         build: "make USE_PTHREADS=1 USE_LARGE_FILES=1; for size in $SIZES; do truncate -s ${size}M zeros-$size; done",
         executable: "mktorrent",
         arguments: "-t {threads} -d -o out.torrent {tree}/zeros-{size}",
@@ -215,7 +216,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "ag",
-        package: ("silversearcher-ag", "2.2.0"),
+        package: debian("silversearcher-ag", "2.2.0").in_form(Form::Tarball),
         build: r#"autoreconf -fi; CC=cc ./configure; make CC="$CC"
                 for size in $SIZES; do mkdir files-$size; seq ${size}0000 | split -a 4 -l 10000 - files-$size/; done"#,
         executable: "ag",
@@ -227,7 +228,7 @@ pub(crate) const PROGRAMS: [Program; 15] = [
     },
     Program {
         name: "blosc",
-        package: ("c-blosc", "1.21.3"),
+        package: debian("c-blosc", "1.21.3"),
         build: r#"$CC $CFLAGS -DSHUFFLE_SSE2_ENABLED -Iblosc blosc/!(*avx2).c "$CLIENTS/blosc-load.c" -pthread -o load"#,
         executable: "load",
         arguments: "{threads} {size}",
@@ -241,16 +242,9 @@ pub(crate) const PROGRAMS: [Program; 15] = [
 /// The ten that are quickest to build and profile. Their loads take at least two seconds.
 pub(super) const QUICK: [&str; 10] = ["memcached", "xz", "zpaq", "minimap2", "mksquashfs", "lbzip2", "pbzip2", "ag", "blosc", "mktorrent"];
 
-/// Packages that are built as upstream released them. Not every mirror has Debian's patches of the first two, and those of the last need SIMDe.
-const UNPATCHED: [&str; 3] = ["lbzip2", "silversearcher-ag", "minimap2"];
-
 impl Program {
     pub(crate) fn named(name: &str) -> Result<&'static Self> {
-        let known = || PROGRAMS.map(|program| program.name).join(", ");
-        PROGRAMS
-            .iter()
-            .find(|program| program.name == name)
-            .with_context(|| format!("there is no program '{name}'; choose from {}", known()))
+        Ok(chosen(&PROGRAMS, &[name.to_owned()], |program| program.name)?[0])
     }
 
     /// The top of its source tree, in which it is built.
@@ -270,16 +264,7 @@ impl Program {
         let folder = self.folder(&environment.work, compiler);
         let script =
             format!("export {compilers} CFLAGS='-O2 -g'\n{}", self.build.replace("$SIZES", &format!("{} {}", self.size, self.load)));
-        let stamp = folder.join("built-by.sh");
-        if !fs::read_to_string(&stamp).is_ok_and(|earlier| earlier == script) {
-            let fetch = if UNPATCHED.contains(&self.package.0) { source::fetch_tarball } else { source::fetch };
-            source::copy(&fetch(&environment.work, self.package.0, self.package.1)?, &folder)?;
-            shell(environment, &folder, &script)
-                .env("CLIENTS", Path::new(env!("CARGO_MANIFEST_DIR")).join("clients"))
-                .run()?
-                .succeeded()?;
-            fs::write(stamp, script)?;
-        }
+        once(&folder.join("built-by.sh"), &script, || self.package.build(environment, &folder, &script))?;
         Ok(folder.join(self.executable))
     }
 }

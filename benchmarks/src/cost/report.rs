@@ -7,15 +7,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use model::plan::{Class, Plan};
-use rayon::prelude::*;
 
 use super::prepare::{self, Prepared};
 use super::programs::{Compiler, Kind, PROGRAMS, Program, QUICK};
 use super::workload::Workload;
 use super::{profiling, revocations};
-use crate::measure::{Cost, alternate, ratio};
-use crate::real::outcome::mebibytes;
-use crate::real::{Environment, session};
+use crate::measure::{Cost, alternate, mebibytes, median, ratio};
+use crate::session::{Environment, Problems, difference, in_parallel, noted, remove};
 use crate::table::Table;
 
 /// What to measure.
@@ -50,7 +48,7 @@ pub struct Options {
 }
 
 /// How to read the table.
-pub const LEGEND: &str = "\
+const LEGEND: &str = "\
 test: what was profiled, the project's own suite or a small input. plans: how many of the profiles gave different locks.
 certified: repairs whose pairs are all certified, in the first plan.
 profile/TSan: one profiled run of the small input against one under ThreadSanitizer, wall (CPU).
@@ -62,25 +60,23 @@ always-on repairs: their number and variables, in the plan that has the most.";
 const OF_PROGRAM: [&str; 5] = ["program", "test", "plans", "certified", "profile/TSan"];
 const OF_LOAD: [&str; 10] = ["threads", "seconds", "wall", "CPU", "off=1", "MiB", "MiB more", "stayed on", "time on", "revoked"];
 
-/// The table, and what went wrong.
-pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
+/// Prints the table.
+pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
     let programs: Vec<_> = match &options.names[..] {
         [] if options.quick => QUICK.into_iter().map(Program::named).collect::<Result<_>>()?,
         [] => PROGRAMS.iter().collect(),
         names => names.iter().map(|name| Program::named(name)).collect::<Result<_>>()?,
     };
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(options.jobs.get()).build()?;
-    let built: Vec<_> = pool.install(|| programs.par_iter().with_max_len(1).map(|program| builds(environment, options, program)).collect());
-    let mut report = Report { environment, options, table: Table::default(), problems: Vec::new() };
-    let of_load = OF_LOAD.iter().filter(|_| !options.no_load);
-    report.table.push(OF_PROGRAM.iter().chain(of_load).chain(&["always-on repairs"]).map(|&head| head.to_owned()).collect());
+    let built = in_parallel(options.jobs.get(), &programs, |program| builds(environment, options, program))?;
+    let table = Table::new(OF_PROGRAM.iter().chain(OF_LOAD.iter().filter(|_| !options.no_load)).chain(&["always-on repairs"]));
+    let mut report = Report { environment, options, table, problems: Vec::new() };
     for (program, builds) in programs.into_iter().zip(built) {
-        progress(program.name);
-        if let Err(error) = builds.and_then(|builds| report.add(program, builds)) {
-            report.problems.push(format!("{}: {error:#}", program.name));
-        }
+        eprintln!("measuring {}", program.name);
+        let added = builds.and_then(|builds| report.add(program, builds));
+        noted(&mut report.problems, program.name, added);
     }
-    Ok((report.table, report.problems))
+    println!("{}\n{LEGEND}", report.table);
+    Ok(report.problems)
 }
 
 /// A program's original, and what its profiles gave.
@@ -97,7 +93,7 @@ fn builds(environment: &Environment, options: &Options, program: &Program) -> Re
     let (mut builds, mut of_profiles): (Vec<Prepared>, _) = (Vec::new(), Vec::new());
     for seed in 1..=options.profiles {
         if options.profile_again {
-            prepare::forget(environment, program, seed)?;
+            remove(&prepare::results(environment, program, seed))?;
         }
         let new = prepare::prepare(environment, program, &original, seed).with_context(|| format!("seed {seed}"))?;
         let known = builds.iter().position(|build| build.is_like(&new));
@@ -126,13 +122,13 @@ impl Report<'_> {
         let mut of_program = [program.name.to_owned(), test.to_owned(), builds.len().to_string(), certified, profiling];
         let mut repairs = repairs(&builds);
         if options.no_load {
-            self.table.push(of_program.into_iter().chain([repairs]).collect());
+            self.table.row(of_program.into_iter().chain([repairs]));
             return Ok(());
         }
         for &threads in &options.threads {
             let load = Workload { program, work: &environment.work, threads, size: program.load };
             let of_load = self.compare(&load, &original, &builds, &of_profiles).with_context(|| format!("{threads} threads"))?;
-            self.table.push(std::mem::take(&mut of_program).into_iter().chain(of_load).chain([std::mem::take(&mut repairs)]).collect());
+            self.table.row(std::mem::take(&mut of_program).into_iter().chain(of_load).chain([std::mem::take(&mut repairs)]));
         }
         Ok(())
     }
@@ -147,21 +143,18 @@ impl Report<'_> {
     ) -> Result<[String; OF_LOAD.len()]> {
         let log = |build: &Prepared| build.hardened.with_added_extension("stats");
         builds.iter().try_for_each(|build| fs::write(log(build), ""))?;
-        let run_hardened = |Prepared { hardened, .. }: &Prepared, options: &str| {
-            let cost = load.run(hardened, options)?.into();
+        let mut ways = vec![(original, String::new()), (&builds[0].hardened, "off=1".to_owned())];
+        ways.extend(builds.iter().map(|build| (build.hardened.as_path(), format!("stats=1:log={}", log(build).display()))));
+        let medians = alternate(self.options.rounds.into(), &ways, |(build, options)| {
+            let cost = load.run(build, options)?.into();
             if load.program.kind == Kind::Filter
-                && let Some(why) = session::difference(&original.with_added_extension("out"), &hardened.with_added_extension("out"))?
+                && *build != original
+                && let Some(why) = difference(&original.with_added_extension("out"), &build.with_added_extension("out"))?
             {
                 bail!(why);
             }
             Ok(cost)
-        };
-        let (mut plain, mut off) = (|| load.run(original, "").map(Cost::from), || run_hardened(&builds[0], "off=1"));
-        let mut hardened: Vec<_> =
-            builds.iter().map(|build| || run_hardened(build, &format!("stats=1:log={}", log(build).display()))).collect();
-        let mut ways: Vec<&mut dyn FnMut() -> Result<Cost>> = vec![&mut plain, &mut off];
-        ways.extend(hardened.iter_mut().map(|way| way as &mut dyn FnMut() -> Result<Cost>));
-        let medians = alternate(self.options.rounds.into(), &mut ways)?;
+        })?;
 
         let mut all = String::new();
         for build in builds {
@@ -171,7 +164,10 @@ impl Report<'_> {
             all.push_str(&counters);
         }
         let (before, off, after) = (medians[0], medians[1], &medians[2..]);
-        let spread = |of: &dyn Fn(Cost) -> f64| median_and_worst(of_profiles.iter().map(|&build| of(after[build])).collect());
+        let spread = |of: &dyn Fn(Cost) -> f64| {
+            let values = of_profiles.iter().map(|&build| of(after[build]));
+            [median(values.clone()), values.reduce(f64::max)].map(|value| value.unwrap_or(f64::NAN))
+        };
         let shown = |[median, worst]: [f64; 2]| format!("{median:.2} ({worst:.2})");
         let [stayed_on, time_on] = revocations::precautions_on(&all);
         Ok([
@@ -203,10 +199,4 @@ fn problems(plan: &Plan, counters: &str) -> Vec<String> {
     let wrong =
         wrong.map(|wrong| format!("lock{} is certified, but was revoked {} times ({})", wrong.lock, wrong.count, wrong.cause.name()));
     wrong.chain(is_silent.then(|| "it wrote no counters".to_owned())).collect()
-}
-
-/// Of at least one value. The median of an even number is the upper one.
-fn median_and_worst(mut values: Vec<f64>) -> [f64; 2] {
-    values.sort_by(f64::total_cmp);
-    [values[values.len() / 2], values[values.len() - 1]]
 }

@@ -13,6 +13,7 @@ use model::abi::ENV_OPTIONS;
 use super::programs::{Compiler, Kind, Program};
 use crate::child::{Child, Finished};
 use crate::real::corpus;
+use crate::session::{Problems, remove};
 
 const LIMIT: Duration = Duration::from_secs(300);
 
@@ -26,8 +27,8 @@ pub(super) struct Workload<'a> {
 }
 
 /// Runs a program's profiling workload: the command that `profile --swap` is given where one command line is not enough.
-pub fn drive(work: &Path, name: &str, executable: &Path) -> Result<()> {
-    Workload::profiled(Program::named(name)?, work).run(executable, "").map(drop)
+pub fn drive(work: &Path, name: &str, executable: &Path) -> Result<Problems> {
+    Workload::profiled(Program::named(name)?, work).run(executable, "").map(|_| Vec::new())
 }
 
 impl<'a> Workload<'a> {
@@ -58,13 +59,11 @@ impl<'a> Workload<'a> {
             .stdout(&executable.with_added_extension("out"))
             .env(ENV_OPTIONS, options)
             .env("TSAN_OPTIONS", "report_bugs=0:atexit_sleep_ms=0");
-        if let Kind::Creator { file } = self.program.kind
-            && executable.with_file_name(file).exists()
-        {
-            fs::remove_file(executable.with_file_name(file))?;
+        if let Kind::Creator { file } = self.program.kind {
+            remove(&executable.with_file_name(file))?;
         }
         let end = match self.program.kind {
-            Kind::Batch | Kind::Filter | Kind::Creator { .. } => child.args(self.words(self.program.arguments)?).run()?.succeeded(),
+            Kind::Batch | Kind::Filter | Kind::Creator { .. } => child.args(self.words(self.program.arguments)?).succeed(),
             Kind::Server { client, shutdown } => self.serve(child, client, shutdown),
         }?;
         let kibibytes: u64 = fs::read_to_string(&peak)?.trim().parse().with_context(|| peak.display().to_string())?;

@@ -5,5 +5,8 @@
 //! of each. Executions with a blocked assumption end in a deadlock here, and are counted apart, as those suites do. Every
 //! memory access is sequentially consistent, whatever order the program names.
 
-pub mod measure;
-pub mod suite;
+mod compare;
+mod suite;
+
+pub use compare::run;
+pub use suite::Suite;

@@ -16,7 +16,7 @@ pub enum Suite {
 impl Suite {
     /// The folder of its programs, which the built ones mirror.
     #[must_use]
-    pub fn folder(self) -> &'static str {
+    pub(super) fn folder(self) -> &'static str {
         match self {
             Self::Genmc => "tests/correct",
             Self::Nidhugg => "tests/smoke/C-tests",
@@ -31,7 +31,7 @@ impl Suite {
     }
 
     /// Its counts.
-    pub fn counts(self) -> Result<Vec<Count>> {
+    pub(super) fn counts(self) -> Result<Vec<Count>> {
         let lines = self.text().lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
         lines.map(|line| count(line).with_context(|| format!("not a count: {line}"))).collect()
     }
@@ -39,7 +39,7 @@ impl Suite {
 
 /// What is counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unit {
+pub(super) enum Unit {
     /// Executions that run to their end. Usual.
     Ended,
     /// Executions, those too in which an assumption blocks a thread.
@@ -50,7 +50,7 @@ pub enum Unit {
 
 /// Why our count is another one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
+pub(super) struct Difference {
     /// Our count; `None`: no exploration ends.
     pub ours: Option<u64>,
     /// In words.
@@ -59,7 +59,7 @@ pub struct Difference {
 
 /// One program with one set of flags.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Count {
+pub(super) struct Count {
     /// How many there are.
     pub published: u64,
     /// Of what.
@@ -75,13 +75,13 @@ pub struct Count {
 impl Count {
     /// The built program, below the suite's folder: the source's path without its extension, followed by the parameters.
     #[must_use]
-    pub fn executable(&self) -> String {
+    pub(super) fn executable(&self) -> String {
         self.path.rsplit_once('.').map_or(self.path.as_str(), |(stem, _)| stem).to_owned() + &self.flags.concat()
     }
 
     /// The program's name and flags.
     #[must_use]
-    pub fn name(&self) -> String {
+    pub(super) fn name(&self) -> String {
         let folder = self.path.split("/variants/").next().unwrap_or(&self.path);
         [folder].into_iter().chain(self.flags.iter().map(String::as_str)).collect::<Vec<_>>().join(" ")
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::num::NonZeroUsize;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
@@ -11,7 +11,9 @@ use rayon::prelude::*;
 
 use super::damage::{KINDS, damaged};
 use super::subject::{Label, Subject};
-use crate::table::Table;
+use crate::measure::median;
+use crate::session::{Environment, Problems, bundled, chosen, files_of};
+use crate::table::{Table, or_dash};
 
 /// The kind of the undamaged patch.
 const RIGHT: &str = "right";
@@ -55,29 +57,24 @@ enum Verdict {
     Error,
 }
 
-/// Shows each trial and the table, and returns the targets that are missed.
-pub fn run(atomfix: &Path, work: &Path, options: &Options, show: &(dyn Fn(&str) + Sync)) -> Result<Vec<String>> {
-    let (all, work) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("patches"), work.join("damaged-patches"));
-    let mut names: BTreeSet<String> = options.names.iter().cloned().collect();
-    if names.is_empty() {
-        names.extend(
-            fs::read_dir(&all)?.flatten().filter(|entry| entry.path().is_dir()).filter_map(|entry| entry.file_name().into_string().ok()),
-        );
-    }
-    let subjects = names.iter().map(|name| Subject::open(atomfix, &all, name)).collect::<Result<Vec<_>>>()?;
+/// Prints each trial and the table.
+pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
+    let (all, work) = (bundled("patches"), environment.folder("damaged-patches")?);
+    let names = files_of(&all)?.into_iter().filter(|path| path.is_dir()).filter_map(|path| Some(path.file_name()?.to_str()?.to_owned()));
+    let names = chosen(names, &options.names, |name| name)?;
+    let subjects = names.iter().map(|name| Subject::open(&environment.atomfix, &all, name)).collect::<Result<Vec<_>>>()?;
     let right = subjects.iter().map(|subject| (subject, (0, (RIGHT, subject.right.clone()))));
     let others = subjects.iter().flat_map(|subject| std::iter::repeat(subject).zip((1..).zip(damaged(&subject.original, &subject.right))));
-    fs::create_dir_all(&work)?;
     let trials = right.chain(others.step_by(options.every.get())).par_bridge().map(|(subject, (number, (kind, text)))| {
         let diff = work.join(format!("{}-{number:02}-{kind}.patch", subject.name));
-        trial(options, subject, kind, &text, diff).inspect(|trial| show(&trial.line()))
+        trial(options, subject, kind, &text, diff).inspect(|trial| println!("{}", trial.line()))
     });
     let pool = rayon::ThreadPoolBuilder::new().num_threads(options.jobs.map_or(0, usize::from)).build()?;
     let mut trials: Vec<Trial> = pool.install(|| trials.collect::<Result<_>>())?;
     trials.sort_by(|one, other| one.diff.cmp(&other.diff));
-    show(&format!("\n{}\nThe diffs and the judge's output are in {}", table(&trials), work.display()));
+    println!("\n{}\nThe diffs and the judge's output are in {}", table(&trials), work.display());
     let (right, missed): (Vec<_>, Vec<_>) = trials.iter().filter(|trial| trial.is_missed()).partition(|trial| trial.kind == RIGHT);
-    missed.iter().for_each(|trial| show(&format!("missed: {}", trial.line())));
+    missed.iter().for_each(|trial| println!("missed: {}", trial.line()));
     let mut problems: Vec<String> = right.iter().map(|trial| format!("not verified: {}", trial.line())).collect();
     let wrong = trials.iter().filter(|trial| trial.is_wrong()).count();
     if wrong < LEAST_WRONG && options.names.is_empty() && options.every.get() == 1 {
@@ -141,7 +138,6 @@ fn table(trials: &[Trial]) -> Table {
                 refusing.iter().for_each(|rule| *rules.entry(rule).or_default() += 1);
             }
         }
-        times.sort();
         let count = |counts: fn(&Trial) -> bool| own().filter(|trial| counts(trial)).count().to_string();
         table.row([
             name.to_owned(),
@@ -151,7 +147,7 @@ fn table(trials: &[Trial]) -> Table {
             count(|trial| matches!(trial.judged, Some((Verdict::Refused(_), _)))),
             count(|trial| matches!(trial.judged, Some((Verdict::Verified, _)))),
             count(|trial| matches!(trial.judged, Some((Verdict::Error, _)))),
-            times.get(times.len() / 2).map_or_else(|| "-".to_owned(), |time| format!("{:.1}", time.as_secs_f64())),
+            or_dash(median(times).map(|time| format!("{:.1}", time.as_secs_f64()))),
             rules.iter().map(|(rule, count)| format!("{rule} {count}")).collect::<Vec<_>>().join(", "),
         ]);
     }

@@ -42,7 +42,7 @@ impl<'a> Subject<'a> {
         let right = diffy::apply(&original, &diffy::Patch::from_str(&patch)?)?;
         let own = Self { name: name.to_owned(), original, right, atomfix, folder, extension, client: tempfile::tempdir()? };
         let compiler = own.compiler(own.client.path()).arg("-I").arg(own.folder.join("project"));
-        compiler.arg("-c").arg(own.folder.join(format!("client.{extension}"))).run()?.succeeded()?;
+        compiler.arg("-c").arg(own.folder.join(format!("client.{extension}"))).succeed()?;
         Ok(own)
     }
 
@@ -60,8 +60,7 @@ impl<'a> Subject<'a> {
             return Ok(Label::DoesNotCompile);
         }
         let check = ["check", "./app", "--races", "--until-failure", "--jobs", "1", "--max-schedules", &schedules.to_string()];
-        let report = self.command(project.path()).args(check).explore(&project.path().join("report.json"), &[])?;
-        let result = report.results.first().context("an empty report")?;
+        let (result, _) = self.command(project.path()).args(check).search(&[])?;
         ensure!(!result.failures.is_empty() || result.schedules > result.cut, "{}: no execution of the client ended", self.name);
         Ok(result.failures.first().map_or(Label::Passes, |failure| Label::Fails(format!("{} at {}", failure.kind, failure.location))))
     }
@@ -69,7 +68,7 @@ impl<'a> Subject<'a> {
     /// How `fix --try` ended, and its JSON, which is null after an error.
     pub(super) fn judge(&self, text: &str) -> Result<(Finished, serde_json::Value)> {
         let project = self.project()?;
-        self.compiler(project.path()).args([&self.source(), &format!("test.{}", self.extension), "-o", "app"]).run()?.succeeded()?;
+        self.compiler(project.path()).args([&self.source(), &format!("test.{}", self.extension), "-o", "app"]).succeed()?;
         fs::write(project.path().join("my.patch"), self.diff(text))?;
         let end = self.command(project.path()).args(["fix", "./app", "--try", "my.patch", "--json", "verdict.json"]).run()?;
         Ok((end, serde_json::from_slice(&fs::read(project.path().join("verdict.json")).unwrap_or_default()).unwrap_or_default()))

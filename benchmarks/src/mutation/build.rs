@@ -1,13 +1,13 @@
 //! Builds a subject's files once, and variants of it that compile only the files that differ.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 
 use super::subject::Subject;
-use crate::real::session::shell;
-use crate::real::{Environment, source};
+use crate::session::{Environment, bundled};
+use crate::source;
 
 /// A subject's source tree with its objects in `objects/`.
 #[derive(Debug)]
@@ -25,8 +25,8 @@ impl<'a> Tree<'a> {
             return Ok(tree);
         }
         fs::create_dir_all(&tree.path)?;
-        source::copy(&source::fetch(&environment.work, subject.package.0, subject.package.1)?, &tree.path)?;
-        source::copy(&Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/mutation"), &tree.path.join("mutation"))?;
+        source::copy(&subject.package.fetch(environment)?, &tree.path)?;
+        source::copy(&bundled("clients/mutation"), &tree.path.join("mutation"))?;
         let Subject { prepare, flags, mutated, sources, plain, .. } = subject;
         let compile = tree.compile();
         tree.run(&format!(
@@ -79,6 +79,6 @@ impl<'a> Tree<'a> {
     }
 
     pub(super) fn run(&self, script: &str) -> Result<()> {
-        shell(self.environment, &self.path, script).run()?.succeeded().map(drop)
+        self.environment.shell(&self.path, script).succeed().map(drop)
     }
 }

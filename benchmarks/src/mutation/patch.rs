@@ -10,7 +10,6 @@ use super::build::Tree;
 use super::operators;
 use super::screen::Candidate;
 use super::trial::Trial;
-use crate::real::session::shell;
 use crate::verdict::Verdict;
 
 /// Builds a mutant on its own, patches it, and compares the result with the original.
@@ -19,7 +18,7 @@ pub(super) fn run(tree: &Tree<'_>, candidate: &Candidate, test: &str) -> Result<
     let folder = tree.variant(&candidate.name, &[(candidate.file, operators::apply(&source, &candidate.mutation))], "")?;
     let (arguments, name) = (tree.arguments(test).join(" "), candidate.file.rsplit('/').next().unwrap_or(candidate.file));
     let script = format!("rm -rf app.atomfix app.patch patched; \"$ATOMFIX\" fix ./app --patch app.patch -- {arguments} >patch.log 2>&1");
-    let status = shell(tree.environment, &folder, &script).run()?.status.code();
+    let status = tree.environment.shell(&folder, &script).run()?.status.code();
     let patch = fs::read_to_string(folder.join("app.patch")).unwrap_or_default();
     let verdict = match status {
         Some(0) if patch.is_empty() => Verdict::NotReproduced,
@@ -31,8 +30,7 @@ pub(super) fn run(tree: &Tree<'_>, candidate: &Candidate, test: &str) -> Result<
         return Ok(Trial { verdict, detail: format!("see {}", folder.join("patch.log").display()), restored: false });
     }
     // A patch that changes another file too does not apply to this one alone, and restores nothing.
-    let applies =
-        shell(tree.environment, &folder, &format!("cp {name} patched; patch -sf -r - patched <app.patch")).run()?.status.success();
+    let applies = tree.environment.shell(&folder, &format!("cp {name} patched; patch -sf -r - patched <app.patch")).run()?.status.success();
     let restored =
         applies && operators::is_restored(&source, &candidate.mutation, &String::from_utf8_lossy(&fs::read(folder.join("patched"))?));
     let title = patch.lines().next().unwrap_or_default();

@@ -13,8 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::build::Tree;
 use super::operators::{self, Mutation, Operator};
 use crate::child::Child;
-use crate::real::session::atomfix;
-use crate::score::result;
+use crate::verdict::result;
 
 /// So that a long section does not outweigh the others.
 const SPLITS_OF_A_SECTION: usize = 2;
@@ -101,6 +100,11 @@ pub(crate) fn with_candidates(file: &str, text: &str, candidates: &[Candidate]) 
     operators::apply_selectable(text, own.map(|(number, own)| (number, &own.mutation)))
 }
 
+/// The numbers of the candidates that a selector has printed as executed.
+pub(crate) fn reached_in(output: &str) -> BTreeSet<usize> {
+    output.lines().filter_map(|line| line.strip_prefix("reached ")?.parse().ok()).collect()
+}
+
 /// The executable with all candidates.
 pub(super) struct Screen<'a> {
     tree: &'a Tree<'a>,
@@ -117,8 +121,8 @@ impl<'a> Screen<'a> {
         for test in tree.subject.tests {
             let mut reached = BTreeSet::new();
             for _ in 0..PLAIN_RUNS {
-                let end = screen.plain("list", test).run()?.succeeded()?;
-                reached.extend(end.stderr.lines().filter_map(|line| line.strip_prefix("reached ")?.parse::<usize>().ok()));
+                let end = screen.plain("list", test).succeed()?;
+                reached.extend(reached_in(&end.stderr));
             }
             let failure = screen.explore("-1", test)?;
             ensure!(failure.is_none(), "test '{test}' fails without a mutation: {failure:?}");
@@ -158,7 +162,7 @@ impl<'a> Screen<'a> {
     }
 
     fn explore(&self, mutant: &str, test: &str) -> Result<Option<Failure>> {
-        let check = atomfix(self.tree.environment, &self.folder, "check").env("MUTANT", mutant);
+        let check = self.tree.environment.atomfix(&self.folder, "check").env("MUTANT", mutant);
         let check = check.args(["./app", "--until-failure", "--max-schedules", &self.tree.subject.schedules.to_string()]);
         let report = check.explore(&self.folder.join("report.json"), &self.tree.arguments(test))?;
         Ok(with_frequent_cuts(result(&report, Build::Original)?).failures.into_iter().next())

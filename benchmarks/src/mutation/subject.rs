@@ -2,12 +2,13 @@
 //!
 //! Lists are words for the shell, relative to the package's source tree. Assertions are on.
 
+use crate::source::{Source, debian};
+
 /// One executable.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Subject {
     pub name: &'static str,
-    /// The source package and its upstream version.
-    pub package: (&'static str, &'static str),
+    pub package: Source,
     /// A shell command that prepares the tree.
     pub prepare: &'static str,
     /// The `atomfix` command that compiles it.
@@ -29,7 +30,7 @@ pub(super) struct Subject {
 
 const LEVELDB_CACHE: Subject = Subject {
     name: "leveldb-cache",
-    package: ("leveldb", "1.23"),
+    package: debian("leveldb", "1.23"),
     prepare: "",
     driver: "c++",
     flags: "-std=c++14 -fno-exceptions -DLEVELDB_PLATFORM_POSIX -I. -Iinclude",
@@ -43,7 +44,7 @@ const LEVELDB_CACHE: Subject = Subject {
 
 const MEMCACHED_CACHE: Subject = Subject {
     name: "memcached-cache",
-    package: ("memcached", "1.6.18"),
+    package: debian("memcached", "1.6.18"),
     prepare: "",
     driver: "cc",
     flags: "-I. -include stddef.h -include stdint.h",
@@ -57,7 +58,7 @@ const MEMCACHED_CACHE: Subject = Subject {
 
 const ZSTD_POOL: Subject = Subject {
     name: "zstd-pool",
-    package: ("libzstd", "1.5.4"),
+    package: debian("libzstd", "1.5.4"),
     prepare: "",
     driver: "cc",
     flags: "-DZSTD_MULTITHREAD -DDEBUGLEVEL=1 -DZSTD_NO_INLINE -DZSTD_DISABLE_ASM -DZSTDMT_JOBSIZE_MIN=1024 -Ilib -Ilib/common",
@@ -115,7 +116,7 @@ pub(super) const SUBJECTS: [Subject; 8] = [
     },
     Subject {
         name: "pbzip2",
-        package: ("pbzip2", "1.1.13"),
+        package: debian("pbzip2", "1.1.13"),
         prepare: "head -c 200001 /dev/zero >input && for word in one two three; do echo $word | bzip2 -1; done >words.bz2",
         driver: "c++",
         flags: "-I. -Wno-reserved-user-defined-literal -D_FILE_OFFSET_BITS=64",

@@ -11,10 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::build::Tree;
 use super::operators;
 use super::screen::{Candidate, with_frequent_cuts};
-use crate::real::session::shell;
-use crate::score::result;
-use crate::verdict::Verdict;
-use crate::verdict::words;
+use crate::verdict::{Verdict, result, words};
 
 /// The hardened build is explored for this many times the schedules within which the mutant failed.
 const EFFORT: u64 = 5;
@@ -50,7 +47,7 @@ pub(super) fn prepare(tree: &Tree<'_>, candidate: &Candidate, test: &str, seed: 
 /// Runs the `repair.sh` of a prepared mutant.
 pub(super) fn run(tree: &Tree<'_>, candidate: &Candidate) -> Result<Trial> {
     let folder = tree.folder(&candidate.name);
-    let end = shell(tree.environment, &folder, "sh repair.sh >repair.log 2>&1").run()?;
+    let end = tree.environment.shell(&folder, "sh repair.sh >repair.log 2>&1").run()?;
     let Ok(report) = end.report(&folder.join("report.json")) else {
         return Ok(Trial { verdict: Verdict::Error, detail: format!("see {}", folder.join("repair.log").display()), restored: false });
     };

@@ -1,12 +1,10 @@
 //! Counts the directed runs that reach their target interleaving, over all kernels that have a failure.
 
 use std::path::Path;
-use std::time::Duration;
 
 use anyhow::{Context, Result};
 
 use super::equivalents::check;
-use crate::child::Child;
 use crate::expect;
 use crate::table::Table;
 
@@ -16,13 +14,11 @@ pub(super) fn table(atomfix: &Path) -> Result<Table> {
     let kernels: Vec<_> = expect::kernels()?.into_iter().filter(|kernel| kernel.expectation.failure.is_some()).collect();
     // Kernels that failed; runs that reached their interleaving, were directed, and failed on the way.
     let mut sums = [[0; 4]; STRATEGIES.len()];
-    for expect::Kernel { source, expectation, .. } in &kernels {
-        let (folder, driver) = (tempfile::tempdir()?, if source.extension() == Some("c".as_ref()) { "cc" } else { "c++" });
-        let compile =
-            Child::new(atomfix, Duration::from_secs(120)).within(folder.path()).args([driver, "-g", "-O2", "-pthread", "-o", "app"]);
-        compile.arg(source).args(&expectation.flags).run()?.succeeded()?;
+    for kernel in &kernels {
+        let folder = tempfile::tempdir()?;
+        kernel.compile(atomfix, folder.path(), "app", &[])?;
         for (strategy, sum) in STRATEGIES.iter().zip(&mut sums) {
-            let result = check(atomfix, folder.path(), &["--strategy", strategy], &expectation.arguments.check)?;
+            let result = check(atomfix, folder.path(), &["--strategy", strategy], &kernel.expectation.arguments.check)?;
             let note =
                 result.notes.iter().find_map(|note| note.strip_prefix("tried ")?.split_once(';')).context("no note on predictions")?;
             let counts = [u32::from(!result.failures.is_empty())].into_iter().chain(note.1.split(' ').filter_map(|word| word.parse().ok()));

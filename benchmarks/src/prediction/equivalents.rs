@@ -4,10 +4,11 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use model::report::CheckResult;
 
 use crate::child::Child;
+use crate::session::bundled;
 use crate::table::Table;
 
 /// A program in `benchmarks/equivalents`, and what was published about its original.
@@ -49,21 +50,19 @@ const LIMIT: Duration = Duration::from_secs(180);
 /// Explores `app` in a folder.
 pub(super) fn check(atomfix: &Path, folder: &Path, options: &[&str], arguments: &[String]) -> Result<CheckResult> {
     let check = Child::new(atomfix, LIMIT).within(folder).args(["check", "./app", "--timeout", "30"]).args(options);
-    check.explore(&folder.join("app.json"), arguments)?.results.pop().context("a report has a result")
+    Ok(check.search(arguments)?.0)
 }
 
 /// Builds `app` without the lines that end in `marker`: `// old` for the faulty version, `// new` for the correct one.
 pub fn build(atomfix: &Path, folder: &Path, file: &str, marker: &str) -> Result<()> {
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("equivalents");
+    let sources = bundled("equivalents");
     fs::write(folder.join("app.cpp"), crate::changes::without(&fs::read_to_string(sources.join(file).with_extension("cpp"))?, marker))?;
     let compile = Child::new(atomfix, LIMIT).within(folder).args("c++ -g -O1 -pthread -DREQUESTS=0 app.cpp -o app -I".split(' '));
-    compile.arg(sources).run()?.succeeded().map(drop)
+    compile.arg(sources).succeed().map(drop)
 }
 
 pub(super) fn table(atomfix: &Path) -> Result<Table> {
-    let mut table = Table::default();
-    let head = [&["C++ equivalent of"][..], &STRATEGIES, &["Java original", "mcr, corrected", "RV-CAUSAL"]].concat();
-    table.push(head.into_iter().map(str::to_owned).collect());
+    let mut table = Table::new([&["C++ equivalent of"][..], &STRATEGIES, &["Java original", "mcr, corrected", "RV-CAUSAL"]].concat());
     for Subject { name, file, published, corrected } in SUBJECTS {
         let (folder, mut row) = (tempfile::tempdir()?, vec![name.to_owned()]);
         build(atomfix, folder.path(), file, "// old")?;
@@ -75,7 +74,7 @@ pub(super) fn table(atomfix: &Path) -> Result<Table> {
         build(atomfix, folder.path(), file, "// new")?;
         let all = check(atomfix, folder.path(), &["--strategy", "mcr"], &[])?;
         let all = format!("{}{}", all.schedules, if all.complete && all.failures.is_empty() { "" } else { ", no proof" });
-        table.push([row, vec![published.to_owned(), all, corrected.map(|count| count.to_string()).unwrap_or_default()]].concat());
+        table.row([row, vec![published.to_owned(), all, corrected.map(|count| count.to_string()).unwrap_or_default()]].concat());
     }
     Ok(table)
 }

@@ -1,11 +1,9 @@
 //! `atomfix-bench prediction`: measures the time to the first bug, how often runs reach a predicted interleaving, or the analysis's cost.
 
-use std::path::Path;
-
 use anyhow::Result;
 
 use super::{adherence, equivalents, scale};
-use crate::table::Table;
+use crate::session::{Environment, Problems};
 
 /// One table.
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
@@ -18,11 +16,13 @@ pub enum Part {
     Scale,
 }
 
-/// Measures one part.
-pub fn run(atomfix: &Path, part: Part) -> Result<Table> {
-    match part {
-        Part::Bugs => equivalents::table(atomfix),
-        Part::Adherence => adherence::table(atomfix),
+/// Measures one part, and prints its table.
+pub fn run(environment: &Environment, part: Part) -> Result<Problems> {
+    let table = match part {
+        Part::Bugs => equivalents::table(&environment.atomfix),
+        Part::Adherence => adherence::table(&environment.atomfix),
         Part::Scale => scale::table(),
-    }
+    };
+    print!("{}", table?);
+    Ok(Vec::new())
 }

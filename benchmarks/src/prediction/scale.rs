@@ -13,6 +13,7 @@ use model::trace::{Operation, Record};
 use predictor::candidates::{Code, Scope, analyze};
 use predictor::execution::{Builder, Execution};
 
+use crate::measure::median;
 use crate::table::Table;
 
 const THREADS: u32 = 8;
@@ -50,9 +51,9 @@ fn measure(events: u32) -> Option<(f64, usize)> {
 pub(super) fn table() -> Result<Table> {
     let mut table = Table::new(["events", "cut-points", "seconds", "peak memory"]);
     for events in [1_000_000, 10_000_000] {
-        let mut rounds = (0..ROUNDS).map(|_| measure(events)).collect::<Option<Vec<_>>>().context("no schedule was planned")?;
-        rounds.sort_by(|a, b| a.0.total_cmp(&b.0));
-        let ((seconds, found), status) = (rounds[ROUNDS / 2], std::fs::read_to_string("/proc/self/status")?);
+        let rounds = (0..ROUNDS).map(|_| measure(events)).collect::<Option<Vec<_>>>();
+        let ((seconds, found), status) =
+            (rounds.and_then(median).context("no schedule was planned")?, std::fs::read_to_string("/proc/self/status")?);
         let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("the kernel reports no peak memory")?;
         table.row([events.to_string(), found.to_string(), format!("{seconds:.2}"), peak.trim().to_owned()]);
     }

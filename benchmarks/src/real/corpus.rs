@@ -13,7 +13,7 @@ const WORDS: [&str; 32] = [
 ];
 
 /// A file of this many mebibytes in `work/data`, made unless it is there.
-pub fn file(work: &Path, mebibytes: u64) -> Result<PathBuf> {
+pub(crate) fn file(work: &Path, mebibytes: u64) -> Result<PathBuf> {
     let folder = work.join("data");
     fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
     let path = folder.join(format!("log-{mebibytes}.txt"));

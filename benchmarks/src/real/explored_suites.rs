@@ -6,15 +6,14 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use model::report::CheckResult;
 use serde::Deserialize;
 
-use super::session::shell;
 use super::suite_catalog::{PRELUDE, SUITES, Suite};
-use super::test_suites::isolated;
-use super::{Environment, source};
-use crate::table::Table;
+use crate::measure::median;
+use crate::session::{Environment, Problems, chosen, noted};
+use crate::table::{Table, or_dash};
 
 /// The share of threaded tests that is to be explored, in percent.
 const EXPLORED: usize = 90;
@@ -51,18 +50,13 @@ pub(crate) struct Test {
     pub(crate) result: Option<CheckResult>,
 }
 
-/// Explores the named suites, or all. Returns the table, and what misses a target.
-pub fn run(environment: &Environment, options: &Options) -> Result<(Table, Vec<String>)> {
-    if let Some(unknown) = options.names.iter().find(|name| SUITES.iter().all(|suite| suite.name != **name)) {
-        bail!("there is no suite '{unknown}'");
-    }
+/// Explores the named suites, or all, and prints the table.
+pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
     let mut table = Table::new(HEAD);
     let (mut all, mut problems) = (Vec::new(), Vec::new());
-    for suite in SUITES.iter().filter(|suite| options.names.is_empty() || options.names.iter().any(|name| name == suite.name)) {
+    for suite in chosen(&SUITES, &options.names, |suite| suite.name)? {
         let mut explore_by = |launcher: &str, name: &str| {
-            let tests = explore(environment, suite, options.reuse || !launcher.is_empty(), launcher)
-                .inspect_err(|error| problems.push(format!("{name}: {error:#}")))
-                .ok()?;
+            let tests = noted(&mut problems, name, explore(environment, suite, options.reuse || !launcher.is_empty(), launcher))?;
             let is_new = |test: &&Test| test.status == "failed" && !suite.is_examined(&test.summary);
             problems.extend(tests.iter().filter(is_new).map(|test| format!("{}: to be examined: {}", test.name, test.summary)));
             table.row(row(name, &tests));
@@ -79,7 +73,8 @@ pub fn run(environment: &Environment, options: &Options) -> Result<(Table, Vec<S
     }
     table.row(row("all", &all));
     problems.extend(shortfall(&all));
-    Ok((table, problems))
+    print!("{table}");
+    Ok(problems)
 }
 
 /// The problem, if too few of these tests were explored.
@@ -93,8 +88,7 @@ pub(crate) fn shortfall(tests: &[Test]) -> Option<String> {
 fn explore(environment: &Environment, suite: &Suite, reuses: bool, launcher: &str) -> Result<Vec<Test>> {
     let folder = environment.work.join(format!("explored-{}", suite.name));
     if !(reuses && folder.join("built").exists()) {
-        source::copy(&source::fetch(&environment.work, suite.package.0, suite.package.1)?, &folder)?;
-        shell(environment, &folder, &format!("{PRELUDE}\n{}\ntouch built", suite.build)).run()?.succeeded()?;
+        suite.package.build(environment, &folder, &format!("{PRELUDE}\n{}\ntouch built", suite.build))?;
     }
     fs::write(folder.join("refuse.c"), REFUSE)?;
     let name = if launcher.is_empty() { "test" } else { "refused" };
@@ -103,7 +97,7 @@ fn explore(environment: &Environment, suite: &Suite, reuses: bool, launcher: &st
          {launcher} \"$ATOMFIX\" test {} --timeout {} -v --json {name}.json >{name}.log 2>&1",
         suite.target, suite.seconds
     );
-    isolated(environment, &folder, &script).run()?;
+    environment.isolated(&folder, &script).run()?;
     let file = folder.join(name);
     let tests = read(&file.with_extension("json")).with_context(|| format!("no report; see {}.log", file.display()))?;
     Ok(tests.into_iter().filter(|test| !test.summary.contains("not built")).collect())
@@ -126,9 +120,8 @@ fn counts(tests: &[Test]) -> (usize, usize) {
 pub(crate) fn row(name: &str, tests: &[Test]) -> [String; 8] {
     let (threaded, explored) = counts(tests);
     let passed = tests.iter().filter(|test| test.status == "passed");
-    let mut rates: Vec<f64> = passed.filter_map(|test| Some(test.result.as_ref()?.schedules_per_second)).collect();
-    rates.sort_by(f64::total_cmp);
-    let median = rates.get(rates.len() / 2).map_or_else(|| "-".to_owned(), |rate| format!("{rate:.0}"));
+    let median =
+        or_dash(median(passed.filter_map(|test| Some(test.result.as_ref()?.schedules_per_second))).map(|rate| format!("{rate:.0}")));
     let [failed, timing, inconclusive] = ["failed", "timing", "inconclusive"].map(|status| count(tests, status).to_string());
     [name.to_owned(), tests.len().to_string(), threaded.to_string(), explored.to_string(), failed, timing, inconclusive, median]
 }

@@ -4,16 +4,17 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
-use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+
+use crate::session::in_parallel;
 
 const CLIENTS: usize = 4;
 
 /// Of all requests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Latency {
+pub(super) struct Latency {
     /// Half of them take at most this long.
     pub half: Duration,
     /// 99 of 100 do.
@@ -21,16 +22,9 @@ pub struct Latency {
 }
 
 /// Sends so many requests from each client to a server that listens at `address`.
-pub fn measure(address: &str, requests: usize) -> Result<Latency> {
-    let clients: Vec<Result<Vec<Duration>>> = thread::scope(|scope| {
-        let started: Vec<_> = (0..CLIENTS).map(|client| scope.spawn(move || request(address, client, requests))).collect();
-        started.into_iter().map(|client| client.join().unwrap_or_else(|_| anyhow::bail!("a client died"))).collect()
-    });
-    let mut all = Vec::with_capacity(CLIENTS * requests);
-    for client in clients {
-        all.extend(client?);
-    }
-    Ok(of(all))
+pub(super) fn measure(address: &str, requests: usize) -> Result<Latency> {
+    let clients = in_parallel(CLIENTS, &Vec::from_iter(0..CLIENTS), |&client| request(address, client, requests))?;
+    Ok(of(clients.into_iter().collect::<Result<Vec<_>>>()?.concat()))
 }
 
 fn request(address: &str, client: usize, requests: usize) -> Result<Vec<Duration>> {

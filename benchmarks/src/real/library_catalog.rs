@@ -1,15 +1,15 @@
 //! The libraries of `generated`. Each is small, promises thread safety, and was chosen before atomfix ran on its package.
 
-/// A package of Debian 12, with its upstream version.
-pub(super) enum Package {
-    Source(&'static str, &'static str),
-    /// It installs the whole library as source.
-    Binary(&'static str, &'static str),
+use crate::source::{Form, Source, debian};
+
+/// A binary package that installs the whole library as source.
+const fn binary(name: &'static str, version: &'static str) -> Source {
+    debian(name, version).in_form(Form::Binary)
 }
 
 pub(super) struct Library {
     pub(super) name: &'static str,
-    pub(super) package: Package,
+    pub(super) package: Source,
     /// A script that follows the `PRELUDE` of the suites.
     pub(super) build: &'static str,
     /// Those of `atomfix api`.
@@ -20,7 +20,7 @@ pub(super) struct Library {
     pub(super) settings: &'static [&'static str],
 }
 
-const fn library(name: &'static str, package: Package, arguments: &'static str) -> Library {
+const fn library(name: &'static str, package: Source, arguments: &'static str) -> Library {
     Library { name, package, build: "", arguments, real: &[], settings: &[] }
 }
 
@@ -29,35 +29,35 @@ pub(super) const LIBRARIES: [Library; 10] = [
         settings: &[r#""was_*" = "not-atomic""#],
         ..library(
             "atomic-queue",
-            Package::Binary("libatomic-queue-dev", "0.0+git20220518"),
+            binary("libatomic-queue-dev", "0.0+git20220518"),
             "usr/include/atomic_queue/atomic_queue.h -- -Wno-missing-template-arg-list-after-template-kw",
         )
     },
     Library {
         settings: &[r#""ConcurrentQueue::*" = "not-atomic""#],
-        ..library("concurrentqueue", Package::Binary("libconcurrentqueue-dev", "1.0.3"), "usr/include/concurrentqueue/concurrentqueue.h")
+        ..library("concurrentqueue", binary("libconcurrentqueue-dev", "1.0.3"), "usr/include/concurrentqueue/concurrentqueue.h")
     },
-    Library { build: "configure; build all", ..library("critnib", Package::Source("critnib", "1.1"), "out") },
+    Library { build: "configure; build all", ..library("critnib", debian("critnib", "1.1"), "out") },
     Library {
         real: &[("use-after-free", "thpool.c:381"), ("livelock", "thpool_wait hangs"), ("livelock", "thpool_add_work hangs")],
         ..library(
             "cthreadpool",
-            Package::Binary("cthreadpool-dev", "0.0+git20201207"),
+            binary("cthreadpool-dev", "0.0+git20201207"),
             "usr/include/cthreadpool/thpool.h -- -Iusr/include/cthreadpool usr/share/cthreadpool/thpool.c",
         )
     },
     library(
         "leveldb",
-        Package::Source("leveldb", "1.23"),
+        debian("leveldb", "1.23"),
         "include/leveldb/cache.h --class Cache -- -Iinclude -I. -DLEVELDB_PLATFORM_POSIX util/cache.cc util/hash.cc",
     ),
     Library {
         settings: &[r#""rehash|reserve|size|empty|load_factor" = "not-atomic""#],
-        ..library("libcuckoo", Package::Binary("libcuckoo-dev", "0.3.1"), "usr/include/libcuckoo/cuckoohash_map.hh")
+        ..library("libcuckoo", binary("libcuckoo-dev", "0.3.1"), "usr/include/libcuckoo/cuckoohash_map.hh")
     },
     Library {
         build: "configure -DENABLE_{PULL,PUSH,COMPRESSION,TESTING}=OFF -DUSE_THIRDPARTY_LIBRARIES=OFF; build all",
-        ..library("prometheus-cpp", Package::Source("prometheus-cpp", "1.0.1"), "out")
+        ..library("prometheus-cpp", debian("prometheus-cpp", "1.0.1"), "out")
     },
     Library {
         real: &[("assert", "readerwriterqueue.h:351"), ("assert", "readerwriterqueue.h:416"), ("assert", "readerwriterqueue.h:467")],
@@ -66,15 +66,11 @@ pub(super) const LIBRARIES: [Library; 10] = [
             r#""*dequeue*|peek|pop" = { thread = "consumer" }"#,
             r#""size_approx|max_capacity" = "not-atomic""#,
         ],
-        ..library(
-            "readerwriterqueue",
-            Package::Binary("libreaderwriterqueue-dev", "1.0.6"),
-            "usr/include/readerwriterqueue/readerwriterqueue.h",
-        )
+        ..library("readerwriterqueue", binary("libreaderwriterqueue-dev", "1.0.6"), "usr/include/readerwriterqueue/readerwriterqueue.h")
     },
-    library("thread-pool", Package::Binary("libthread-pool-dev", "4.0.0"), "usr/include/thread_pool/thread_pool.hpp"),
+    library("thread-pool", binary("libthread-pool-dev", "4.0.0"), "usr/include/thread_pool/thread_pool.hpp"),
     Library {
         settings: &[r#""*_weak" = "not-atomic""#],
-        ..library("xenium", Package::Binary("libxenium-dev", "0.0.2"), "usr/include/xenium/vyukov_bounded_queue.hpp -- -Iusr/include")
+        ..library("xenium", binary("libxenium-dev", "0.0.2"), "usr/include/xenium/vyukov_bounded_queue.hpp -- -Iusr/include")
     },
 ];

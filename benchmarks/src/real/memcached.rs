@@ -13,11 +13,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 
-use super::outcome::{Measured, Outcome};
-use super::session::{LIMIT, harden, profile_with};
-use super::{Environment, Length, latency, source};
+use super::chain::{Chain, Options};
+use super::latency::{self, Latency};
 use crate::child::Child;
-use crate::measure::{Cost, alternate};
+use crate::measure::{Cost, median};
+use crate::session::{Environment, LIMIT, Problems};
+use crate::source;
+use crate::source::debian;
+use crate::table::Table;
 
 /// Tests that the server is profiled under: a quarter of the suite, several connections and threads among them. None has keys that live for
 /// seconds only, which a busy machine outlives.
@@ -45,7 +48,7 @@ const LESSONS: u64 = 4;
 
 /// Which of the two servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Make {
+pub(crate) enum Make {
     Debug,
     Production,
 }
@@ -59,24 +62,46 @@ impl Make {
     }
 }
 
-/// Takes the server that its suite runs through the chain.
-pub fn run(environment: &Environment) -> Result<Outcome> {
-    let folder = environment.work.join("memcached");
-    let original = build(environment, &folder)?;
-    chain(environment, Make::Debug, &folder, &original)
-}
+/// Takes a server through the chain.
+pub(super) fn run(environment: &Environment, &Options { short, rounds, .. }: &Options, which: Make) -> Result<Problems> {
+    let original = build(environment, which)?;
+    let folder = original.parent().context("a program lies in a folder")?;
+    if which == Make::Production {
+        redirect_suite(folder)?;
+    }
+    let (taught, lessons, tests) = if short { (SHORT, 1, SHORT) } else { (TAUGHT, LESSONS, &["t"][..]) };
+    // The short form tests that the chain works, and no bug is known that experiments could show.
+    let arguments = [short.then_some("--no-experiments").as_slice(), &["--swap", "--", "prove"], taught].concat();
+    for seed in 1..=lessons {
+        environment.profile(&original, seed, &arguments)?;
+    }
+    let (title, time) = match which {
+        Make::Debug => ("memcached 1.6.18", "600s"),
+        Make::Production => ("memcached 1.6.18, production build", "60s"),
+    };
+    let (time, operations) = if short { ("5s", "50000") } else { (time, "500000") };
+    let mut chain = Chain::harden(environment, title, original.clone())?;
+    chain.verify("the suite passes as far as it passes with the original", suite(which, folder, tests, &chain.hardened)?);
+    chain.verify(&format!("{time} of load from 4 threads, without an error, a hang or growth"), soak(&chain.hardened, time)?);
+    chain.measure(rounds, &[(&format!("{operations} operations from 4 threads"), &|build| load_cost(build, operations))])?;
 
-/// Takes the server that people run through the chain.
-pub fn run_production(environment: &Environment) -> Result<Outcome> {
-    let folder = environment.work.join("memcached-production");
-    let original = make(environment, Make::Production, &folder)?;
-    redirect_suite(&folder)?;
-    chain(environment, Make::Production, &folder, &original)
+    let round =
+        |_| [&original, &chain.hardened].into_iter().map(|build| latency::measure(&Server::start(build, "")?.address, 5_000)).collect();
+    let latencies: Vec<Vec<Latency>> = (0..rounds).map(round).collect::<Result<_>>()?;
+    let mut table = Table::new(["one request", "p50 µs", "p99 µs"]);
+    for (build, name) in ["original", "hardened"].into_iter().enumerate() {
+        let cell = |of: fn(Latency) -> Duration| {
+            format!("{:.0}", median(latencies.iter().map(|round| of(round[build]))).unwrap_or_default().as_secs_f64() * 1e6)
+        };
+        table.row([name, &cell(|latency| latency.half), &cell(|latency| latency.most)]);
+    }
+    println!("{table}");
+    Ok(chain.problems)
 }
 
 /// Has the suite start the production server.
 fn redirect_suite(folder: &Path) -> Result<()> {
-    let found = Child::new("grep", LIMIT).within(folder).args(["-rlE", "memcached-debug|relaxed_privileges", "t"]).run()?.succeeded()?;
+    let found = Child::new("grep", LIMIT).within(folder).args(["-rlE", "memcached-debug|relaxed_privileges", "t"]).succeed()?;
     for file in found.stdout.lines().map(|name| folder.join(name)) {
         let text = fs::read_to_string(&file).with_context(|| file.display().to_string())?;
         // The option lets the debug server do what its tests need.
@@ -86,73 +111,24 @@ fn redirect_suite(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-fn chain(environment: &Environment, which: Make, folder: &Path, original: &Path) -> Result<Outcome> {
-    let program = match which {
-        Make::Debug => "memcached 1.6.18",
-        Make::Production => "memcached 1.6.18, production build",
-    };
-    let mut outcome = Outcome { program: program.to_owned(), ..Outcome::default() };
-    let (taught, lessons) = if environment.length == Length::Full { (TAUGHT, LESSONS) } else { (SHORT, 1) };
-    // The short form tests that the chain works, and no bug is known that experiments could show.
-    let short = (environment.length == Length::Short).then_some("--no-experiments");
-    let tests: Vec<&str> = short.into_iter().chain(["--swap", "--", "prove"]).chain(taught.iter().copied()).collect();
-    for seed in 1..=lessons {
-        profile_with(environment, original, seed, &tests)?;
-    }
-    let hardened = harden(environment, original, &mut outcome)?;
-
-    let problem = suite(environment, which, folder, &hardened)?;
-    outcome.verify("the suite passes as far as it passes with the original", problem);
-    let time = match (environment.length, which) {
-        (Length::Full, Make::Debug) => "600s",
-        (Length::Full, Make::Production) => "60s",
-        (Length::Short, _) => "5s",
-    };
-    let problem = soak(&hardened, time)?;
-    outcome.verify(format!("{time} of load from 4 threads, without an error, a hang or growth"), problem);
-
-    let operations = if environment.length == Length::Full { "500000" } else { "50000" };
-    let rounds = environment.rounds;
-    let builds = [("original", original), ("hardened", &hardened)];
-    let mut ways = builds.map(|(_, build)| move || load_cost(build, operations));
-    let [one, two] = &mut ways;
-    let medians = alternate(rounds, &mut [one, two])?;
-    let work = format!("{operations} operations from 4 threads");
-    let others = builds.iter().zip(&medians).skip(1).map(|((name, _), cost)| (*name, *cost)).collect();
-    outcome.measured.push(Measured { work, rounds, original: medians[0], others });
-
-    let mut latencies = builds.map(|(name, _)| (name, Vec::new()));
-    for _ in 0..rounds {
-        for ((_, build), (_, seen)) in builds.iter().zip(&mut latencies) {
-            seen.push(latency::measure(&Server::start(build)?.address, 5_000)?);
-        }
-    }
-    outcome.latencies = latencies.into();
-    Ok(outcome)
-}
-
-/// Builds the server that its suite runs as its Makefile does, in this folder.
-pub fn build(environment: &Environment, folder: &Path) -> Result<PathBuf> {
-    make(environment, Make::Debug, folder)
-}
-
-fn make(environment: &Environment, which: Make, folder: &Path) -> Result<PathBuf> {
-    source::copy(&source::fetch(&environment.work, "memcached", "1.6.18")?, folder)?;
-    let compiler = format!("CC={} cc", environment.atomfix.display());
-    Child::new("./configure", LIMIT).within(folder).args([&compiler, "CFLAGS=-O2 -g", "--disable-coverage"]).run()?.succeeded()?;
-    Child::new("make", LIMIT)
-        .within(folder)
-        .args(["-j2", which.server(), "sizes", "testapp", "timedrun", "ACLOCAL=:", "AUTOCONF=:", "AUTOMAKE=:", "AUTOHEADER=:"])
-        .run()?
-        .succeeded()?;
+/// Builds a server and what its suite needs, as its Makefile does.
+pub(crate) fn build(environment: &Environment, which: Make) -> Result<PathBuf> {
+    let folder = environment.work.join(if which == Make::Debug { "memcached" } else { "memcached-production" });
+    make(environment, &folder, &format!("{} sizes testapp timedrun", which.server()))?;
     Ok(folder.join(which.server()))
 }
 
+/// Makes these targets in a fresh tree.
+pub(super) fn make(environment: &Environment, folder: &Path, targets: &str) -> Result<()> {
+    let script = format!(
+        r#"./configure CC="$ATOMFIX cc" CFLAGS='-O2 -g' --disable-coverage; make -j2 {targets} ACLOCAL=: AUTOCONF=: AUTOMAKE=: AUTOHEADER=:"#
+    );
+    debian("memcached", "1.6.18").build(environment, folder, &script)
+}
+
 /// Why the suite fails with the hardened server where it passes with the original, if it does.
-fn suite(environment: &Environment, which: Make, folder: &Path, hardened: &Path) -> Result<Option<String>> {
-    let tests = if environment.length == Length::Full { &["t"][..] } else { SHORT };
-    let with_original = failing(folder, tests)?;
-    let copy = environment.work.join(format!("{}-hardened", folder.file_name().context("a program lies in a folder")?.display()));
+fn suite(which: Make, folder: &Path, tests: &[&str], hardened: &Path) -> Result<Option<String>> {
+    let (with_original, copy) = (failing(folder, tests)?, PathBuf::from(format!("{}-hardened", folder.display())));
     source::copy(folder, &copy)?;
     fs::copy(hardened, copy.join(which.server()))?;
     let with_hardened = failing(&copy, tests)?;
@@ -176,10 +152,10 @@ fn failures(output: &str) -> BTreeSet<String> {
 
 /// Why the server did not stand a time of load, if it did not.
 fn soak(program: &Path, time: &str) -> Result<Option<String>> {
-    let mut server = Server::start(program)?;
-    let warm = server.load(&["-x", "100000"])?;
+    let mut server = Server::start(program, "")?;
+    let warm = server.load(&["-x", "100000"], LIMIT)?;
     let before = server.memory()?;
-    let load = server.load(&["-t", time, "-v", "0.02"])?;
+    let load = server.load(&["-t", time, "-v", "0.02"], LIMIT)?;
     if let Some(problem) = warm.or(load) {
         return Ok(Some(problem));
     }
@@ -192,28 +168,28 @@ fn soak(program: &Path, time: &str) -> Result<Option<String>> {
 }
 
 fn load_cost(program: &Path, operations: &str) -> Result<Cost> {
-    let mut server = Server::start(program)?;
+    let server = Server::start(program, "")?;
     let start = Instant::now();
-    if let Some(problem) = server.load(&["-x", operations])? {
+    if let Some(problem) = server.load(&["-x", operations], LIMIT)? {
         bail!("{}: {problem}", program.display());
     }
     Ok(Cost { wall: start.elapsed(), cpu: server.time()?, memory: server.memory()? })
 }
 
 /// Starts a server with these `ATOMFIX_OPTIONS`, puts a short load on it and tells it to end: what went wrong, if anything did.
-pub fn serve_once(program: &Path, options: &str, limit: Duration) -> Result<Option<String>> {
-    let mut server = match Server::start_with(program, options) {
+pub(crate) fn serve_once(program: &Path, options: &str, limit: Duration) -> Result<Option<String>> {
+    let mut server = match Server::start(program, options) {
         Ok(server) => server,
         Err(error) => return Ok(Some(format!("{error:#}"))),
     };
-    let problem = server.load_within(&["-x", "4000", "-v", "0.1"], limit)?;
+    let problem = server.load(&["-x", "4000", "-v", "0.1"], limit)?;
     if let Some(status) = server.process.try_wait()? {
         return Ok(Some(format!("the server ended with {status}")));
     }
     if problem.is_some() {
         return Ok(problem);
     }
-    Child::new("kill", limit).arg(server.process.id().to_string()).run()?.succeeded()?;
+    Child::new("kill", limit).arg(server.process.id().to_string()).succeed()?;
     let start = Instant::now();
     while start.elapsed() < limit {
         if let Some(status) = server.process.try_wait()? {
@@ -231,11 +207,7 @@ struct Server {
 }
 
 impl Server {
-    fn start(program: &Path) -> Result<Self> {
-        Self::start_with(program, "")
-    }
-
-    fn start_with(program: &Path, options: &str) -> Result<Self> {
+    fn start(program: &Path, options: &str) -> Result<Self> {
         // The server picks the port and tells it once it listens. A port that we had probed could live on in another thread's child.
         let folder = tempfile::tempdir()?;
         fs::set_permissions(&folder, fs::Permissions::from_mode(0o733))?;
@@ -261,11 +233,7 @@ impl Server {
     }
 
     /// Why a load of it failed, if it did.
-    fn load(&mut self, extent: &[&str]) -> Result<Option<String>> {
-        self.load_within(extent, LIMIT)
-    }
-
-    fn load_within(&mut self, extent: &[&str], limit: Duration) -> Result<Option<String>> {
+    fn load(&self, extent: &[&str], limit: Duration) -> Result<Option<String>> {
         let tool = Child::new("memcaslap", limit).args(["-s", &self.address, "-T", "4", "-c", "64"]).args(extent);
         let end = tool.run()?;
         let said = format!("{}{}", end.stdout, end.stderr);

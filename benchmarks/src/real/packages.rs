@@ -2,20 +2,20 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 
 use crate::child::{Child, Finished};
-use crate::real::source;
+use crate::session::{Environment, LIMIT, Problems, chosen, noted, remove};
+use crate::source;
+use crate::source::{Source, debian};
 use crate::table::Table;
 
-const LIMIT: Duration = Duration::from_secs(1800);
 const MANUAL: &str = include_str!("../../../docs/packages.md");
 
 struct Package {
-    source: [&'static str; 2],
+    source: Source,
     system: &'static str,
     /// Where `debian/rules` builds.
     build: &'static str,
@@ -29,13 +29,13 @@ struct Package {
 }
 
 const IN_TREE: Package =
-    Package { source: [""; 2], system: "", build: ".", prepare: "", tests: "make check", short_test: None, files: &[] };
+    Package { source: debian("", ""), system: "", build: ".", prepare: "", tests: "make check", short_test: None, files: &[] };
 
 const PACKAGES: [Package; 5] = [
-    Package { source: ["pixz", "1.0.7"], system: "Autotools", files: &[["usr/bin/pixz", "src/pixz"]], ..IN_TREE },
-    Package { source: ["pigz", "2.6"], system: "Make", tests: "make test", files: &[["usr/bin/pigz", "pigz"]], ..IN_TREE },
+    Package { source: debian("pixz", "1.0.7"), system: "Autotools", files: &[["usr/bin/pixz", "src/pixz"]], ..IN_TREE },
+    Package { source: debian("pigz", "2.6"), system: "Make", tests: "make test", files: &[["usr/bin/pigz", "pigz"]], ..IN_TREE },
     Package {
-        source: ["fstrm", "0.6.1"],
+        source: debian("fstrm", "0.6.1"),
         system: "Autotools",
         prepare: "make check TESTS=",
         short_test: Some("t/test_fstrm_io_file test.fstrm MPSC 4 1000"),
@@ -43,7 +43,7 @@ const PACKAGES: [Package; 5] = [
         ..IN_TREE
     },
     Package {
-        source: ["nanomsg", "1.1.5"],
+        source: debian("nanomsg", "1.1.5"),
         system: "CMake",
         build: "obj-x86_64-linux-gnu",
         tests: "ctest --test-dir obj-x86_64-linux-gnu",
@@ -51,7 +51,7 @@ const PACKAGES: [Package; 5] = [
         ..IN_TREE
     },
     Package {
-        source: ["wayland", "1.21.0"],
+        source: debian("wayland", "1.21.0"),
         system: "Meson",
         build: "build",
         tests: "meson test -C build --no-rebuild",
@@ -63,23 +63,15 @@ const PACKAGES: [Package; 5] = [
     },
 ];
 
-/// Takes the named packages, or all. Returns a row for each, and what went wrong.
-pub fn run(atomfix: &Path, work: &Path, names: &[String], show: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
-    if let Some(unknown) = names.iter().find(|name| PACKAGES.iter().all(|package| package.source[0] != **name)) {
-        bail!("there is no package '{unknown}'");
-    }
+/// Takes the named packages, or all, and prints a row for each.
+pub fn run(environment: &Environment, names: &[String]) -> Result<Problems> {
     let mut table = Table::new(["package", "build system", "profile, s", "export, KiB", "package build, s", "locks", "the same twice"]);
     let mut problems = Vec::new();
-    for package in PACKAGES.iter().filter(|own| names.is_empty() || names.iter().any(|name| name == own.source[0])) {
-        match Trial::prepare(atomfix, work, package).and_then(|trial| trial.run(show)) {
-            Ok(row) => table.row(row),
-            Err(error) => {
-                show(&format!("{}: {error:#}", package.source[0]));
-                problems.push(format!("{} failed", package.source[0]));
-            }
-        }
+    for package in chosen(&PACKAGES, names, |package| package.source.name)? {
+        noted(&mut problems, package.source.name, Trial::prepare(environment, package).and_then(|trial| trial.run(&mut table)));
     }
-    Ok((table, problems))
+    print!("{table}");
+    Ok(problems)
 }
 
 struct Trial<'p> {
@@ -89,16 +81,13 @@ struct Trial<'p> {
 }
 
 impl<'p> Trial<'p> {
-    fn prepare(atomfix: &Path, work: &Path, package: &'p Package) -> Result<Self> {
-        let [name, version] = package.source;
-        let (original, folder) = (source::fetch(work, name, version)?, std::path::absolute(work.join("packages").join(name))?);
+    fn prepare(environment: &Environment, package: &'p Package) -> Result<Self> {
+        let (original, folder) = (package.source.fetch(environment)?, environment.work.join("packages").join(package.source.name));
         source::install_build_dependencies(&original)?;
-        if folder.exists() {
-            fs::remove_dir_all(&folder).with_context(|| folder.display().to_string())?;
-        }
+        remove(&folder)?;
         fs::create_dir_all(folder.join("bin"))?;
         for command in ["atomfix", "atomfix-cc", "atomfix-c++"] {
-            std::os::unix::fs::symlink(fs::canonicalize(atomfix)?, folder.join("bin").join(command))?;
+            std::os::unix::fs::symlink(&environment.atomfix, folder.join("bin").join(command))?;
         }
         source::copy(&original, &folder.join("source"))?;
         let rules = folder.join("source/debian/rules");
@@ -106,8 +95,8 @@ impl<'p> Trial<'p> {
         Ok(Self { package, folder })
     }
 
-    fn run(&self, show: &dyn Fn(&str)) -> Result<[String; 7]> {
-        let Package { source: [name, _], system, build, prepare, tests, short_test, files } = self.package;
+    fn run(&self, table: &mut Table) -> Result<()> {
+        let Package { source: Source { name, .. }, system, build, prepare, tests, short_test, files } = self.package;
         self.in_copy("profiled", &format!("debian/rules build-arch\n{prepare}"))?;
         let profile = self.shell("profiled", &format!("atomfix profile --project {build} -- {}", short_test.unwrap_or(tests)))?;
         self.shell("profiled", &format!("atomfix export {build} -o ../../source/debian/hardening"))?;
@@ -120,7 +109,7 @@ impl<'p> Trial<'p> {
             .stdout
             .lines()
             .filter(|line| line.contains(" precaution") && !line.starts_with("tmp/"))
-            .for_each(|line| show(&format!("{name}: {line}")));
+            .for_each(|line| println!("{name}: {line}"));
         self.in_copy("a-second-folder", "dpkg-buildpackage -B -uc")?;
         let same = self.shell("first", r#"cd ..; for deb in *.deb; do cmp "$deb" "../a-second-folder/$deb" >&2; echo "$deb"; done"#)?;
 
@@ -134,17 +123,9 @@ impl<'p> Trial<'p> {
         let locks = reporting_locks(&fs::read_to_string(self.folder.join("first/locks")).unwrap_or_default());
         ensure!(locks > 0, "its tests have used no hardened file");
 
-        let seconds = |step: &Finished| step.wall.as_secs().to_string();
         let same = format!("{} packages", same.stdout.lines().count());
-        Ok([
-            name.to_string(),
-            system.to_string(),
-            seconds(&profile),
-            size.div_ceil(1024).to_string(),
-            seconds(&built),
-            locks.to_string(),
-            same,
-        ])
+        table.cells(&[name, system, &profile.wall.as_secs(), &size.div_ceil(1024), &built.wall.as_secs(), &locks, &same]);
+        Ok(())
     }
 
     fn in_copy(&self, copy: &str, script: &str) -> Result<Finished> {
@@ -157,7 +138,7 @@ impl<'p> Trial<'p> {
     fn shell(&self, copy: &str, script: &str) -> Result<Finished> {
         let shell = Child::new("sh", LIMIT).within(&self.folder.join(copy).join("source")).env("COMMANDS", self.folder.join("bin"));
         let shell = shell.env("DEB_BUILD_OPTIONS", "nocheck parallel=2").env("XDG_RUNTIME_DIR", std::env::temp_dir());
-        shell.args(["-ec", &format!("PATH=$COMMANDS:/usr/sbin:/usr/bin\n{script}")]).run()?.succeeded()
+        shell.args(["-ec", &format!("PATH=$COMMANDS:/usr/sbin:/usr/bin\n{script}")]).succeed()
     }
 }
 

@@ -5,73 +5,41 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
-use super::outcome::{Measured, Outcome};
-use super::session::{LIMIT, atomfix, cost, difference, harden};
-use super::{Environment, Length, corpus, source};
+use super::chain::{Chain, Options};
+use super::corpus;
 use crate::child::Child;
-use crate::measure::alternate;
+use crate::session::{Environment, LIMIT, Problems};
+use crate::source::debian;
 
-/// Takes pbzip2 through the chain.
-pub fn run(environment: &Environment) -> Result<Outcome> {
-    let mut outcome = Outcome { program: "pbzip2 1.1.13".to_owned(), ..Outcome::default() };
+/// Takes pbzip2 through the chain. It is profiled as it compresses and expands a small file in several blocks.
+pub(super) fn run(environment: &Environment, options: &Options) -> Result<Problems> {
     let original = build(environment)?;
-    let folder = environment.work.join("pbzip2");
-    profile(environment, &folder)?;
-    let hardened = harden(environment, &original, &mut outcome)?;
-
-    let data = corpus::file(&environment.work, if environment.length == Length::Full { 200 } else { 8 })?;
-    let (packed, unpacked) = (folder.join("data.bz2"), folder.join("data.out"));
-    let compress = |program: &Path| Child::new(program, LIMIT).args(["-p2", "-k", "-c"]).arg(&data).stdout(&packed);
-    let expand = |program: &Path| Child::new(program, LIMIT).args(["-p2", "-d", "-k", "-c"]).arg(&packed).stdout(&unpacked);
-    cost(compress(&hardened))?;
-    cost(expand(&hardened))?;
-    outcome.verify(format!("compress and expand {}", super::zstd::named(&data)), difference(&data, &unpacked)?);
-    cost(expand(&original))?;
-    outcome.verify("the original expands what the hardened build compressed", difference(&data, &unpacked)?);
-
-    let builds = [original.as_path(), &hardened];
-    outcome.measured.push(measure(environment, "compress", builds, compress)?);
-    outcome.measured.push(measure(environment, "expand", builds, expand)?);
-    Ok(outcome)
-}
-
-/// What some work costs the original and the hardened build.
-fn measure(environment: &Environment, name: &str, builds: [&Path; 2], work: impl Fn(&Path) -> Child) -> Result<Measured> {
-    let rounds = environment.rounds;
-    let [mut original, mut hardened] = builds.map(|build| || cost(work(build)));
-    let medians = alternate(rounds, &mut [&mut original, &mut hardened])?;
-    let others = vec![("hardened", medians[1])];
-    Ok(Measured { work: name.to_owned(), rounds, original: medians[0], others })
+    let [small, small_packed, packed, unpacked] =
+        ["small.txt", "small.bz2", "data.bz2", "data.out"].map(|name| original.with_file_name(name));
+    fs::copy(corpus::file(&environment.work, 2)?, &small)?;
+    Child::new(&original, LIMIT).args(["-p2", "-b2", "-k", "-c"]).arg(&small).stdout(&small_packed).succeed()?;
+    for [flag, file] in [["-b2", "small.txt"], ["-d", "small.bz2"]] {
+        environment.profile(&original, 1, &["--runs", "5", "--", "-p2", "-k", "-f", flag, file])?;
+    }
+    let data = corpus::file(&environment.work, if options.short { 8 } else { 200 })?;
+    let compress = |program: &Path| Child::new(program, LIMIT).args(["-p2", "-k", "-c"]).arg(&data).stdout(&packed).cost();
+    let expand = |program: &Path| Child::new(program, LIMIT).args(["-p2", "-d", "-k", "-c"]).arg(&packed).stdout(&unpacked).cost();
+    Chain::harden(environment, "pbzip2 1.1.13", original)?.round_trip(options.rounds, [&data, &unpacked], [&compress, &expand])
 }
 
 /// Builds it as its Makefile does; the flag lets clang read a string macro that C++11 parses otherwise.
-pub fn build(environment: &Environment) -> Result<PathBuf> {
+pub(crate) fn build(environment: &Environment) -> Result<PathBuf> {
+    let script = r#"CXXFLAGS='-O2 -g -Wno-reserved-user-defined-literal' make pbzip2 CXX="$ATOMFIX c++""#;
     let folder = environment.work.join("pbzip2");
-    source::copy(&source::fetch(&environment.work, "pbzip2", "1.1.13")?, &folder)?;
-    let compiler = format!("CXX={} c++", environment.atomfix.display());
-    let make = Child::new("make", LIMIT).within(&folder).args(["pbzip2", &compiler]);
-    make.env("CXXFLAGS", "-O2 -g -Wno-reserved-user-defined-literal").run()?.succeeded()?;
+    debian("pbzip2", "1.1.13").build(environment, &folder, script)?;
     Ok(folder.join("pbzip2"))
 }
 
-/// Builds it and puts data beside it: `small.txt` to learn from, `data.txt` to measure with.
-pub fn prepare(environment: &Environment) -> Result<PathBuf> {
-    build(environment)?;
-    let folder = environment.work.join("pbzip2");
-    fs::copy(corpus::file(&environment.work, 2)?, folder.join("small.txt"))?;
-    fs::copy(corpus::file(&environment.work, 50)?, folder.join("data.txt"))?;
-    Ok(folder)
-}
-
-/// Profiles compressing and expanding a small file in several blocks.
-pub fn profile(environment: &Environment, folder: &Path) -> Result<()> {
-    let small = corpus::file(&environment.work, 2)?;
-    let packed = folder.join("small.bz2");
-    cost(Child::new(folder.join("pbzip2"), LIMIT).args(["-p2", "-b2", "-k", "-c"]).arg(&small).stdout(&packed))?;
-    let taught = folder.join("small.txt");
-    fs::copy(&small, &taught)?;
-    let child = || atomfix(environment, folder, "profile").args(["./pbzip2", "--runs", "5", "--seed", "1", "--", "-p2", "-k", "-f"]);
-    child().args(["-b2", "small.txt"]).run()?.succeeded()?;
-    child().args(["-d", "small.bz2"]).run()?.succeeded()?;
-    Ok(())
+/// Builds it, puts data beside it, and prints the folder: `small.txt` to learn from, `data.txt` to measure with.
+pub fn prepare(environment: &Environment) -> Result<Problems> {
+    let program = build(environment)?;
+    fs::copy(corpus::file(&environment.work, 2)?, program.with_file_name("small.txt"))?;
+    fs::copy(corpus::file(&environment.work, 50)?, program.with_file_name("data.txt"))?;
+    println!("{}", environment.work.join("pbzip2").display());
+    Ok(Vec::new())
 }

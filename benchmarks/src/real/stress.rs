@@ -1,14 +1,15 @@
 //! Five stress tests of Debian's source packages, each with four planted bugs, under `atomfix test` and under ThreadSanitizer.
 
-use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, ensure};
 use serde_json::Value;
 
 use crate::child::Child;
-use crate::real::source;
+use crate::measure::median;
+use crate::session::{Environment, Problems, chosen};
+use crate::source::{Source, debian};
 use crate::table::Table;
 
 const LIMIT: Duration = Duration::from_secs(600);
@@ -16,7 +17,7 @@ const LIMIT: Duration = Duration::from_secs(600);
 const RACED: i32 = 66;
 
 struct Subject {
-    package: [&'static str; 2],
+    package: Source,
     /// Runs once for each tool, with `$CC` and `$CXX`.
     prepare: &'static str,
     /// Makes `app`.
@@ -29,7 +30,7 @@ struct Subject {
 
 const SUBJECTS: [Subject; 5] = [
     Subject {
-        package: ["readerwriterqueue", "1.0.6"],
+        package: debian("readerwriterqueue", "1.0.6"),
         prepare: "$CXX -c tests/common/simplethread.cpp",
         build: "$CXX tests/unittests/unittests.cpp simplethread.o",
         arguments: &["--disable-prompt", "--run", "threaded"],
@@ -37,7 +38,7 @@ const SUBJECTS: [Subject; 5] = [
         bugs: ["561,565{H;d};568G", "336d", "621,622{H;d};631G", "598{h;d};601G"],
     },
     Subject {
-        package: ["libatomic-ops", "7.6.14"],
+        package: debian("libatomic-ops", "7.6.14"),
         prepare: "$CC -Isrc -c tests/test_stack.c src/atomic_ops.c",
         build: "$CC -Isrc src/atomic_ops_stack.c test_stack.o atomic_ops.o",
         arguments: &["4"],
@@ -45,7 +46,7 @@ const SUBJECTS: [Subject; 5] = [
         bugs: ["78s/if .*/if (0)/", "186s/if .*/if (0)/", "72{h;d};108G", "108s/_release//"],
     },
     Subject {
-        package: ["leveldb", "1.23"],
+        package: debian("leveldb", "1.23"),
         prepare: "for unit in arena hash env env_posix status; do $CXX -I. -Iinclude -DLEVELDB_PLATFORM_POSIX -c util/$unit.cc; done",
         build: "$CXX -I. -Iinclude -DLEVELDB_PLATFORM_POSIX db/skiplist_test.cc *.o -lgtest",
         arguments: &["--gtest_filter=SkipTest.Concurrent1"],
@@ -58,7 +59,7 @@ const SUBJECTS: [Subject; 5] = [
         ],
     },
     Subject {
-        package: ["xenium", "0.0.2"],
+        package: debian("xenium", "0.0.2"),
         prepare: ":",
         build: "$CXX -I. test/vyukov_bounded_queue_test.cpp -lgtest -lgtest_main",
         arguments: &["--gtest_filter=VyukovBoundedQueue.parallel_usage"],
@@ -66,7 +67,7 @@ const SUBJECTS: [Subject; 5] = [
         bugs: ["219{h;d};221G", "250{h;d};252G", "203s/if .*/enqueue_pos = pos + 1;/", "244s/ && .*/)/"],
     },
     Subject {
-        package: ["ck", "0.7.1"],
+        package: debian("ck", "0.7.1"),
         prepare: "CC=cc ./configure --use-cc-builtins; $CC -Iinclude -DCK_USE_CC_BUILTINS=1 -c src/ck_barrier_centralized.c",
         build: "$CC -Iinclude -DCK_USE_CC_BUILTINS=1 -D_GNU_SOURCE -DCORES=2 regressions/ck_ring/validate/ck_ring_spsc.c *.o",
         arguments: &["2", "1", "2048"],
@@ -105,22 +106,18 @@ impl Seen {
     }
 }
 
-/// Shows the table, and returns the targets that are missed.
-pub fn run(atomfix: &Path, work: &Path, options: &Options, show: &dyn Fn(&str)) -> Result<Vec<String>> {
-    if let Some(unknown) = options.names.iter().find(|name| SUBJECTS.iter().all(|subject| subject.package[0] != **name)) {
-        bail!("there is no package '{unknown}'");
-    }
+/// Prints the table.
+pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
     let mut table = Table::new(["package", "sampled schedule", "ThreadSanitizer's run", "atomfix finds", "ThreadSanitizer finds"]);
     let mut problems = Vec::new();
-    for subject in SUBJECTS.iter().filter(|own| options.names.is_empty() || options.names.iter().any(|name| name == own.package[0])) {
-        let [name, version] = subject.package;
-        let (original, folder) = (source::fetch(work, name, version)?, work.join("stress").join(name));
-        fs::create_dir_all(&folder)?;
+    for subject in chosen(&SUBJECTS, &options.names, |subject| subject.package.name)? {
+        let (name, atomfix) = (subject.package.name, &environment.atomfix);
+        let (original, folder) = (subject.package.fetch(environment)?, environment.folder(&format!("stress/{name}"))?);
         let in_both = |script: &str| {
             [("explored", ""), ("sanitized", "-fsanitize=thread")].into_iter().try_for_each(|(tree, flag)| {
                 let compilers = format!("own() {{ \"$ATOMFIX\" \"$@\" -w -O2 -g -pthread {flag}; }}; CC='own cc' CXX='own c++'");
                 let shell = Child::new("sh", LIMIT).within(&folder).env("ATOMFIX", atomfix).env("ORIGINAL", &original).env("TREE", tree);
-                shell.args(["-ec", &format!("{compilers}; {script}")]).run()?.succeeded().map(drop)
+                shell.args(["-ec", &format!("{compilers}; {script}")]).succeed().map(drop)
             })
         };
         in_both(&format!("rm -rf $TREE; cp -r \"$ORIGINAL\" $TREE; cd $TREE; {}", subject.prepare))?;
@@ -143,9 +140,9 @@ pub fn run(atomfix: &Path, work: &Path, options: &Options, show: &dyn Fn(&str)) 
             found.iter_mut().zip(verdicts).for_each(|(all, verdict)| all.push(verdict.unwrap_or("-")));
         }
         let times = correct.map(|seen| format!("{:.2} s", seen.each));
-        table.push([name.to_owned()].into_iter().chain(times).chain(found.map(|all| all.join(", "))).collect());
+        table.row([name.to_owned()].into_iter().chain(times).chain(found.map(|all| all.join(", "))));
     }
-    show(&table.to_string());
+    println!("{table}");
     Ok(problems)
 }
 
@@ -154,7 +151,7 @@ fn explore(atomfix: &Path, folder: &Path, subject: &Subject, seconds: u32) -> Re
     let command = Child::new(atomfix, LIMIT).within(folder).args(["test", "./app", "--json", "report.json", "--timeout"]);
     let end = command.arg(seconds.to_string()).arg("--").args(subject.arguments).run()?;
     ensure!(matches!(end.status.code(), Some(0 | 1 | 4)), "`{}`: {}", end.shown, end.stderr);
-    let report: Value = serde_json::from_slice(&fs::read(folder.join("report.json"))?)?;
+    let report: Value = end.json(&folder.join("report.json"))?;
     let (test, number) = (&report["tests"][0], |value: &Value| value.as_f64().unwrap_or(0.0));
     let each = number(&test["sampled"]["seconds"]) / number(&test["sampled"]["schedules"]);
     let seen = Seen { fails: test["status"] == "failed", races: !test["races"][0].is_null(), each };
@@ -172,6 +169,5 @@ fn sanitize(folder: &Path, subject: &Subject, time: Duration) -> Result<Seen> {
         (seen.races, seen.fails) = (seen.races || races, !races && !end.status.success());
         times.push(end.cpu);
     }
-    times.sort();
-    Ok(Seen { each: times[times.len() / 2].as_secs_f64(), ..seen })
+    Ok(Seen { each: median(times).unwrap_or_default().as_secs_f64(), ..seen })
 }

@@ -3,9 +3,11 @@
 //! Only some test programs of the larger suites are built, chosen by topic. libuv and libevent have runners of their own that fork for each
 //! test, so their tests are listed for CTest, each with the runner's arguments to run it in place.
 
+use crate::source::{Source, debian};
+
 pub(super) struct Suite {
     pub(super) name: &'static str,
-    pub(super) package: (&'static str, &'static str),
+    pub(super) package: Source,
     /// A script that follows the `PRELUDE`.
     pub(super) build: &'static str,
     /// The build directory.
@@ -29,7 +31,7 @@ build() { cmake --build out --target "$@"; }"#;
 pub(super) const SUITES: [Suite; 11] = [
     Suite {
         name: "nng",
-        package: ("nng", "1.5.2"),
+        package: debian("nng", "1.5.2"),
         build: "configure; build {aio,sock,reconnect,pair0,pub,sub,push,pull,req,rep,bug1247,pair1,survey,respond}_test",
         target: "out",
         seconds: 220,
@@ -46,7 +48,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "libuv",
-        package: ("libuv1", "1.44.2"),
+        package: debian("libuv1", "1.44.2"),
         build: r#"configure; build uv_run_tests_a; mkdir listed
             topics='thread|async|barrier|condvar|semaphore|embed|eintr|fs_(poll|file|scandir|readdir|fstat|access|chmod|.*utime|read|mk)|signal_mul'
             for test in $(UV_RUN_AS_ROOT=1 out/uv_run_tests_a --list | grep -E "$topics" | grep -v fork_ | cut -d' ' -f1); do
@@ -59,7 +61,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "libevent",
-        package: ("libevent", "2.1.12"),
+        package: debian("libevent", "2.1.12"),
         build: r#"configure -DEVENT__DISABLE_OPENSSL=ON -DEVENT__LIBRARY_TYPE=STATIC; build regress; mkdir listed
             for test in thread/{basic,conditions_simple,no_events} main/{del_wait,del_notify}; do
                 echo "add_test($test $PWD/out/bin/regress --no-fork $test)"
@@ -70,7 +72,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "zeromq",
-        package: ("zeromq3", "4.3.4"),
+        package: debian("zeromq3", "4.3.4"),
         build: "configure -DBUILD_STATIC=OFF -DENABLE_DRAFTS=OFF -DENABLE_CURVE=OFF -DWITH_DOCS=OFF -DENABLE_PRECOMPILED=OFF
             build test_{pair_{inproc,tcp,ipc},reqrep_tcp,ctx_destroy,disconnect_inproc,timeo,proxy_terminate}",
         target: "out",
@@ -79,7 +81,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "czmq",
-        package: ("czmq", "4.2.1"),
+        package: debian("czmq", "4.2.1"),
         build: "configure -DCZMQ_BUILD_STATIC=OFF -DENABLE_DRAFTS=OFF; build czmq_selftest copy-selftest-ro make-selftest-rw",
         target: "out",
         seconds: 40,
@@ -87,7 +89,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "leveldb",
-        package: ("leveldb", "1.23"),
+        package: debian("leveldb", "1.23"),
         build: "configure -DLEVELDB_BUILD_BENCHMARKS=OFF; build {env,issue200,recovery}_test",
         target: "out",
         seconds: 30,
@@ -95,7 +97,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "blosc",
-        package: ("c-blosc", "1.21.3"),
+        package: debian("c-blosc", "1.21.3"),
         build: "configure -DBUILD_STATIC=OFF -DDEACTIVATE_{AVX2,LZ4,ZLIB,ZSTD,SYMBOLS_CHECK}=ON -DBUILD_{FUZZERS,BENCHMARKS}=OFF
             build test_{api,maxout,nolock,noinit,nthreads}",
         target: "out",
@@ -104,7 +106,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "fstrm",
-        package: ("fstrm", "0.6.1"),
+        package: debian("fstrm", "0.6.1"),
         build: "autoreconf -fi; ./configure --disable-programs --disable-static CFLAGS=-g; make t/test_{control,writer_hello,file_hello}",
         target: ".",
         seconds: 10,
@@ -112,7 +114,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "abseil",
-        package: ("abseil", "20220623.1"),
+        package: debian("abseil", "20220623.1"),
         build: "configure -DBUILD_TESTING=ON -DABSL_{BUILD_TESTING,USE_EXTERNAL_GOOGLETEST,FIND_GOOGLETEST}=ON
             build absl_{notification,barrier,blocking_counter}_test",
         target: "out",
@@ -121,7 +123,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "spdlog",
-        package: ("spdlog", "1.10.0"),
+        package: debian("spdlog", "1.10.0"),
         build: "configure -DSPDLOG_FMT_EXTERNAL=ON -DSPDLOG_BUILD_EXAMPLE=OFF; build spdlog
             $CXX -g -Iinclude -DSPDLOG_{COMPILED_LIB,FMT_EXTERNAL} tests/{main,utils,test_{async,mpmc_q,backtrace,errors}}.cpp \\
                 out/libspdlogd.a -lfmt -pthread -o out/utests",
@@ -131,7 +133,7 @@ pub(super) const SUITES: [Suite; 11] = [
     },
     Suite {
         name: "benchmark",
-        package: ("benchmark", "1.7.1"),
+        package: debian("benchmark", "1.7.1"),
         build: "configure -DGIT_VERSION=1.7.1 -DCMAKE_CXX_FLAGS=-Wno-c2y-extensions \\
                 -DBENCHMARK_ENABLE_{GTEST_TESTS,WERROR,ASSEMBLY_TESTS}=OFF
             build {benchmark_setup_teardown,fixture,skip_with_error,internal_threading}_test",

@@ -4,7 +4,8 @@ use anyhow::{Context, Result};
 
 use super::packages::Bench;
 use crate::real::explored_suites::Test;
-use crate::table::Table;
+use crate::session::{Problems, chosen};
+use crate::table::{Table, or_dash};
 
 /// The `--timeout` of each search.
 const SECONDS: &str = "10";
@@ -35,29 +36,23 @@ const BUGS: [Bug; 7] = [
     Bug { flags: &["--races"], ..bug("thread_local", "RUSTSEC-2022-0006", "1.1.3", "1.1.4") },
 ];
 
-pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
+pub(super) fn run(bench: &Bench<'_>) -> Result<Problems> {
     let mut table = Table::new(["crate", "advisory", "flags", "affected", "failure", "schedule", "seconds", "fixed", "result"]);
     let mut problems = Vec::new();
-    for bug in bench.chosen(&BUGS, |bug| bug.name)? {
+    for bug in chosen(&BUGS, bench.names, |bug| bug.name)? {
         let (affected, fixed) = (explore(bench, bug, bug.affected)?, explore(bench, bug, bug.fixed)?);
         let once_fixed = if bug.other_bug.is_some_and(|place| fixed.summary.contains(place)) { "failed" } else { "passed" };
         for (version, test, expected) in [(bug.affected, &affected, "failed"), (bug.fixed, &fixed, once_fixed)] {
             problems.extend((test.status != expected).then(|| format!("{} {version}: {}: {}", bug.name, test.status, test.summary)));
         }
         let failure = affected.result.as_ref().and_then(|result| result.failures.first());
-        table.row([
-            bug.name.to_owned(),
-            bug.advisory.to_owned(),
-            bug.flags.join(" "),
-            bug.affected.to_owned(),
-            failure.map_or_else(|| "none".to_owned(), |failure| failure.kind.to_string()),
-            failure.and_then(|failure| failure.first).map_or_else(|| "-".to_owned(), |first| first.to_string()),
-            format!("{:.2}", affected.seconds),
-            bug.fixed.to_owned(),
-            format!("{}: {}", fixed.status, fixed.summary),
-        ]);
+        let kind = failure.map_or_else(|| "none".to_owned(), |failure| failure.kind.to_string());
+        let (first, seconds) = (or_dash(failure.and_then(|failure| failure.first)), format!("{:.2}", affected.seconds));
+        let result = format!("{}: {}", fixed.status, fixed.summary);
+        table.row([bug.name, bug.advisory, &bug.flags.join(" "), bug.affected, &kind, &first, &seconds, bug.fixed, &result]);
     }
-    Ok((table, problems))
+    print!("{table}");
+    Ok(problems)
 }
 
 fn explore(bench: &Bench<'_>, Bug { name, features, flags, .. }: &Bug, version: &str) -> Result<Test> {
@@ -65,6 +60,6 @@ fn explore(bench: &Bench<'_>, Bug { name, features, flags, .. }: &Bug, version: 
     // A yanked version can be had only by `--precise`.
     let dependency = format!("[dependencies]\n{name} = {{ version = '*', features = {features:?} }}\n");
     let package = bench.package(&format!("{name}-{}", version.replace('.', "-")), &source, &dependency)?;
-    bench.cargo(&package).args(["update", name, "--precise", version]).run()?.succeeded()?;
+    bench.cargo(&package).args(["update", name, "--precise", version]).succeed()?;
     bench.test(&package, &[&["--locked", "--timeout", SECONDS], *flags].concat())?.pop().context("no test")
 }

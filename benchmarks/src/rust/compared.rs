@@ -9,8 +9,9 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
 use super::packages::{Bench, LIMIT};
-use crate::child::Child;
-use crate::measure::{Cost, alternate, ratio};
+use crate::child::{Child, Finished};
+use crate::measure::{alternate, ratio};
+use crate::session::{Problems, chosen};
 use crate::table::Table;
 
 const TESTS: [&str; 5] = ["mutex", "atomic", "rwlock", "condvar", "channel"];
@@ -32,9 +33,9 @@ struct Count {
     is_complete: bool,
 }
 
-pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
+pub(super) fn run(bench: &Bench<'_>) -> Result<Problems> {
     let package = bench.package("compared", include_str!("../../rust/compared.rs"), DEPENDENCIES)?;
-    let ours = package.join(bench.cargo_atomfix(&package).args(["build", "--tests", "--release"]).run()?.succeeded()?.stdout.trim());
+    let ours = package.join(bench.cargo_atomfix(&package).args(["build", "--tests", "--release"]).succeed()?.stdout.trim());
     let (loom, shuttle) = (build(bench, &package, "loom")?, build(bench, &package, "shuttle")?);
     let mut table = Table::new([
         "test",
@@ -50,28 +51,29 @@ pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
         "random/s",
         "rate/Shuttle",
     ]);
-    let (mut problems, report) = (Vec::new(), package.join("check.json"));
-    for test in bench.chosen(&TESTS, |test| test)? {
-        let check = |options: &[&str], count: &mut Count| {
-            let command = Child::new(bench.atomfix, LIMIT).arg("check").arg(&ours).args(options).arg("--json").arg(&report);
-            let ran = command.args(["--", "--exact", test]).run()?.succeeded()?;
-            let result = ran.report(&report)?.results.pop().context("no result")?;
-            *count = Count { schedules: result.schedules, is_complete: result.complete };
-            Ok(Cost::from(ran))
+    let mut problems = Vec::new();
+    for test in chosen(&TESTS, bench.names, |test| test)? {
+        let check = |options: &[&str]| {
+            let (result, ran) =
+                Child::new(bench.atomfix, LIMIT).arg("check").arg(&ours).args(options).search(&["--exact", test].map(str::to_owned))?;
+            Ok((Count { schedules: result.schedules, is_complete: result.complete }, ran.succeeded()?))
         };
         // This builds it with the gate.
-        check(&["--max-schedules", "1"], &mut Count::default())?;
-        let [mut by_loom, mut default, mut dpor, mut by_shuttle, mut random] = <[Count; 5]>::default();
-        let costs = alternate(
-            ROUNDS,
-            &mut [
-                &mut || other(&loom, test, &mut by_loom),
-                &mut || check(&["--timeout", SECONDS], &mut default),
-                &mut || check(&["--timeout", SECONDS, "--strategy", "dpor"], &mut dpor),
-                &mut || other(&shuttle, test, &mut by_shuttle),
-                &mut || check(&["--max-schedules", SAMPLES, "--strategy", "random"], &mut random),
-            ],
-        )?;
+        check(&["--max-schedules", "1"])?;
+        let ways: [&dyn Fn() -> Result<(Count, Finished)>; 5] = [
+            &|| other(&loom, test),
+            &|| check(&["--timeout", SECONDS]),
+            &|| check(&["--timeout", SECONDS, "--strategy", "dpor"]),
+            &|| other(&shuttle, test),
+            &|| check(&["--max-schedules", SAMPLES, "--strategy", "random"]),
+        ];
+        let mut counts = <[Count; 5]>::default();
+        let costs = alternate(ROUNDS, &[0, 1, 2, 3, 4], |&way| {
+            let ran;
+            (counts[way], ran) = ways[way]()?;
+            Ok(ran.into())
+        })?;
+        let [by_loom, default, dpor, by_shuttle, random] = counts;
         let milliseconds = |time: Duration| format!("{:.0}", 1000.0 * time.as_secs_f64());
         let mut row = vec![(*test).to_owned(), by_loom.schedules.to_string(), milliseconds(costs[0].cpu)];
         for (count, cost) in [(&default, costs[1]), (&dpor, costs[2])] {
@@ -81,7 +83,7 @@ pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
         let [theirs, own] =
             [(by_shuttle, costs[3]), (random, costs[4])].map(|(count, cost)| count.schedules as f64 / cost.cpu.as_secs_f64());
         row.extend([format!("{theirs:.0}"), format!("{own:.0}"), format!("{:.2}", own / theirs)]);
-        table.push(row);
+        table.row(row);
         let misses = [
             (!dpor.is_complete || costs[2].cpu > costs[0].cpu, "a complete search takes longer than loom's"),
             (2.0 * own < theirs, "sampling is less than half as fast as Shuttle's"),
@@ -89,21 +91,21 @@ pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
         ];
         problems.extend(misses.iter().filter(|(is_missed, _)| *is_missed).map(|(_, what)| format!("{test}: {what}")));
     }
-    Ok((table, problems))
+    print!("{table}");
+    Ok(problems)
 }
 
 /// The test binary with the types of another tool.
 fn build(bench: &Bench<'_>, package: &Path, tool: &str) -> Result<PathBuf> {
-    let built =
-        bench.cargo(package).args(["test", "--no-run", "--release", "--message-format=json", "--features", tool]).run()?.succeeded()?;
+    let built = bench.cargo(package).args(["test", "--no-run", "--release", "--message-format=json", "--features", tool]).succeed()?;
     let executable = |line| Some(serde_json::from_str::<Value>(line).ok()?["executable"].as_str()?.into());
     built.stdout.lines().find_map(executable).context("cargo built no test binary")
 }
 
-fn other(binary: &Path, test: &str, count: &mut Count) -> Result<Cost> {
+fn other(binary: &Path, test: &str) -> Result<(Count, Finished)> {
     let command = Child::new(binary, LIMIT).args(["--exact", test, "--nocapture"]).env("SAMPLES", SAMPLES).env("RUST_BACKTRACE", "0");
-    let ran = command.run()?.succeeded()?;
-    count.schedules = ran.stdout.lines().find_map(|line| line.strip_prefix("schedules: ")?.parse().ok()).unwrap_or_default();
-    ensure!(count.schedules > 0, "{test} ran no schedule");
-    Ok(ran.into())
+    let ran = command.succeed()?;
+    let schedules = ran.stdout.lines().find_map(|line| line.strip_prefix("schedules: ")?.parse().ok()).unwrap_or_default();
+    ensure!(schedules > 0, "{test} ran no schedule");
+    Ok((Count { schedules, is_complete: false }, ran))
 }

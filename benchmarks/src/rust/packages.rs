@@ -4,10 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 
 use crate::child::Child;
 use crate::real::explored_suites::{self, Test};
+use crate::session::remove;
 
 /// For one command, with its build.
 pub(super) const LIMIT: Duration = Duration::from_secs(3 * 3600);
@@ -19,14 +20,6 @@ pub(super) struct Bench<'a> {
 }
 
 impl Bench<'_> {
-    /// Those that the user named, or all.
-    pub(super) fn chosen<'t, T>(&self, all: &'t [T], name: fn(&T) -> &str) -> Result<Vec<&'t T>> {
-        if let Some(unknown) = self.names.iter().find(|given| all.iter().all(|one| name(one) != *given)) {
-            bail!("there is no '{unknown}'");
-        }
-        Ok(all.iter().filter(|one| self.names.is_empty() || self.names.iter().any(|given| given == name(one))).collect())
-    }
-
     /// Writes a library of one file. `rest` ends its manifest. What is already so stays, and is not built again.
     pub(super) fn package(&self, name: &str, source: &str, rest: &str) -> Result<PathBuf> {
         let folder = self.folder.join(name);
@@ -52,9 +45,7 @@ impl Bench<'_> {
     /// The verdicts of a run that has no stored schedules. Its output stays in the package, as `test.log`.
     pub(super) fn test(&self, package: &Path, arguments: &[&str]) -> Result<Vec<Test>> {
         let (report, schedules) = (package.join("test.json"), self.folder.join("target/atomfix/tests"));
-        if schedules.exists() {
-            fs::remove_dir_all(schedules)?;
-        }
+        remove(&schedules)?;
         fs::write(&report, "")?;
         let command = self.cargo_atomfix(package).args(["test", "-v", "--json", "test.json"]).args(arguments);
         let ran = command.stdout(&package.join("test.log")).run()?;

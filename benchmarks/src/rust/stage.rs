@@ -1,11 +1,10 @@
 //! The command line of `rust`, and its parts.
 
-use std::path::Path;
-
 use anyhow::Result;
 
 use super::packages::Bench;
 use super::{bugs, compared, suites, tasks};
+use crate::session::{Environment, Problems};
 
 /// The arguments of `rust`.
 #[derive(clap::Args)]
@@ -28,15 +27,13 @@ enum Part {
     Tasks,
 }
 
-/// Measures one part, and shows its table. Returns what misses a target.
-pub fn run(atomfix: &Path, work: &Path, options: &Options, show: &dyn Fn(&str)) -> Result<Vec<String>> {
-    let bench = Bench { atomfix, folder: work.join("rust"), names: &options.names };
-    let (table, problems) = match options.part {
+/// Measures one part, and prints its table.
+pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
+    let bench = Bench { atomfix: &environment.atomfix, folder: environment.work.join("rust"), names: &options.names };
+    match options.part {
         Part::Bugs => bugs::run(&bench),
         Part::Suites => suites::run(&bench),
         Part::Compared => compared::run(&bench),
         Part::Tasks => tasks::run(&bench),
-    }?;
-    show(&table.to_string());
-    Ok(problems)
+    }
 }

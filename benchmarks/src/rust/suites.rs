@@ -7,7 +7,9 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 
 use super::packages::Bench;
-use crate::real::{explored_suites, source};
+use crate::real::explored_suites;
+use crate::session::{Problems, chosen, remove};
+use crate::source;
 use crate::table::Table;
 
 struct Suite {
@@ -26,9 +28,9 @@ const SUITES: [Suite; 4] = [
     Suite { name: "async-executor", version: "1.13.3", unneeded: &["criterion"], flags: &["--timeout", "30"] },
 ];
 
-pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
+pub(super) fn run(bench: &Bench<'_>) -> Result<Problems> {
     let (mut table, mut all, mut problems) = (Table::new(explored_suites::HEAD), Vec::new(), Vec::new());
-    for suite in bench.chosen(&SUITES, |suite| suite.name)? {
+    for suite in chosen(&SUITES, bench.names, |suite| suite.name)? {
         let tests = bench.test(&unpack(bench, suite)?, suite.flags)?;
         let failed = tests.iter().filter(|test| test.status == "failed");
         problems.extend(failed.map(|test| format!("{}: to be examined: {}", test.name, test.summary)));
@@ -37,7 +39,8 @@ pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
     }
     table.row(explored_suites::row("all", &all));
     problems.extend(explored_suites::shortfall(&all));
-    Ok((table, problems))
+    print!("{table}");
+    Ok(problems)
 }
 
 /// A copy of the package as cargo downloads it, as a workspace of its own.
@@ -47,17 +50,15 @@ fn unpack(bench: &Bench<'_>, &Suite { name, version, unneeded, .. }: &Suite) -> 
         return Ok(folder);
     }
     let user = bench.package("download", "", &format!("[dependencies]\n{name} = '={version}'\n"))?;
-    let metadata: Value = serde_json::from_str(&bench.cargo(&user).args(["metadata", "--format-version", "1"]).run()?.succeeded()?.stdout)?;
+    let metadata: Value = serde_json::from_str(&bench.cargo(&user).args(["metadata", "--format-version", "1"]).succeed()?.stdout)?;
     let package = metadata["packages"].as_array().into_iter().flatten().find(|package| package["name"] == name);
     let manifest = PathBuf::from(package.and_then(|package| package["manifest_path"].as_str()).context("cargo did not download it")?);
     source::copy(manifest.parent().context("a manifest lies in a folder")?, &folder)?;
     fs::write(folder.join("Cargo.toml"), fs::read_to_string(manifest)? + "\n[workspace]\n")?;
     // dashmap pins its oldest supported release of Rust.
-    if folder.join("rust-toolchain.toml").exists() {
-        fs::remove_file(folder.join("rust-toolchain.toml"))?;
-    }
+    remove(&folder.join("rust-toolchain.toml"))?;
     for dependency in unneeded {
-        bench.cargo(&folder).args(["remove", "--dev", dependency]).run()?.succeeded()?;
+        bench.cargo(&folder).args(["remove", "--dev", dependency]).succeed()?;
     }
     fs::write(folder.join("unpacked"), "")?;
     Ok(folder)

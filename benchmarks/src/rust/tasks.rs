@@ -6,6 +6,7 @@ use anyhow::{Context, Result};
 
 use super::packages::{Bench, LIMIT};
 use crate::child::Child;
+use crate::session::{Problems, chosen};
 use crate::table::Table;
 
 const SOURCE: &str = include_str!("../../rust/tasks.rs");
@@ -19,22 +20,22 @@ const SECONDS: &str = "5";
 /// How many times as long as `cargo test --no-run` a rebuild may take.
 const MOST_REBUILD: f64 = 3.0;
 
-pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
+pub(super) fn run(bench: &Bench<'_>) -> Result<Problems> {
     let (mut table, mut problems) = (Table::new(["what", "measured", "target"]), Vec::new());
     // Up to the end of the first schedule.
     let build = |source: &str| {
         let package = bench.package("tasks", source, DEPENDENCIES)?;
-        let plain = bench.cargo(&package).args(["test", "--no-run"]).run()?.succeeded()?;
-        let ours = bench.cargo_atomfix(&package).args(["build", "--tests"]).run()?.succeeded()?;
+        let plain = bench.cargo(&package).args(["test", "--no-run"]).succeed()?;
+        let ours = bench.cargo_atomfix(&package).args(["build", "--tests"]).succeed()?;
         let program = package.join(ours.stdout.trim());
         let first = Child::new(bench.atomfix, LIMIT).arg("check").arg(program).args(["--max-schedules", "1", "--", "--exact", TESTS[0].0]);
-        let first = first.run()?.succeeded()?;
+        let first = first.succeed()?;
         anyhow::Ok((package, plain.cpu.as_secs_f64(), (ours.cpu + first.cpu).as_secs_f64()))
     };
     build(SOURCE)?;
     // The process number keeps the caches of an earlier run from having this edit.
     let (package, plain, ours) = build(&SOURCE.replace("= 100;", &format!("= 100 + {};", std::process::id())))?;
-    for &(test, target) in bench.chosen(&TESTS, |test| test.0)? {
+    for &(test, target) in chosen(&TESTS, bench.names, |test| test.0)? {
         let searched = bench.test(&package, &[test, "--timeout", SECONDS])?.pop().and_then(|test| test.result);
         let rate = searched.context("no result")?.schedules_per_second;
         table.row([format!("{test}: schedules/s"), format!("{rate:.0}"), format!("at least {target}")]);
@@ -44,5 +45,6 @@ pub(super) fn run(bench: &Bench<'_>) -> Result<(Table, Vec<String>)> {
     let measured = format!("{times:.1} ({ours:.1} s / {plain:.1} s)");
     table.row(["after an edit: time / `cargo test --no-run`".to_owned(), measured, format!("at most {MOST_REBUILD}")]);
     problems.extend((times > MOST_REBUILD).then(|| format!("a rebuild takes {times:.1} times as long as cargo's")));
-    Ok((table, problems))
+    print!("{table}");
+    Ok(problems)
 }

@@ -6,10 +6,9 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::Result;
 use model::report::{Coverage, Failure};
 
-use super::run::{Examined, Scored, Trial, without};
+use super::run::{Scored, Trial, without};
 use crate::expect::{self, Kernel, Search};
 use crate::table::Table;
 use crate::verdict::{LEAST_SAMPLE, Verdict, words};
@@ -18,33 +17,26 @@ impl Scored {
     /// Where the results differ from what was expected, lost outcomes included; empty if nowhere.
     #[must_use]
     pub fn problems(&self, kernel: &Kernel) -> Vec<String> {
-        let mut found = problems(kernel, &self.examined);
+        let mut problems = Vec::new();
+        if !self.fixed.failures.is_empty() {
+            problems.push(format!("the FIXED variant fails: {}", words(&self.fixed)));
+        }
+        for trial in &self.trials {
+            match trial {
+                Ok(trial) => problems.extend(violations(kernel, trial)),
+                Err(error) => problems.push(error.clone()),
+            }
+        }
+        if as_expected(kernel, self) < trials(self).count() {
+            let each: Vec<_> = trials(self).map(|trial| format!("{} ({})", verdict(trial), words(&trial.hardened))).collect();
+            problems.push(format!("expected '{}' for every seed, found: {}", wanted(kernel), each.join("; ")));
+        }
         for repaired in self.repaired.iter().filter(|repaired| repaired.coverage == Coverage::All) {
-            let lost = without(&self.examined.fixed, repaired);
-            found.extend(lost.iter().map(|text| format!("the FIXED variant can end with '{text}', and the repaired build cannot")));
+            let lost = without(&self.fixed, repaired);
+            problems.extend(lost.iter().map(|text| format!("the FIXED variant can end with '{text}', and the repaired build cannot")));
         }
-        found
+        problems
     }
-}
-
-/// Where verdicts and safety differ from what was expected; empty if nowhere.
-#[must_use]
-pub fn problems(kernel: &Kernel, examined: &Examined) -> Vec<String> {
-    let mut problems = Vec::new();
-    if !examined.fixed.failures.is_empty() {
-        problems.push(format!("the FIXED variant fails: {}", words(&examined.fixed)));
-    }
-    for trial in &examined.trials {
-        match trial {
-            Ok(trial) => problems.extend(violations(kernel, trial)),
-            Err(error) => problems.push(error.clone()),
-        }
-    }
-    if as_expected(kernel, examined) < trials(examined).count() {
-        let each: Vec<_> = trials(examined).map(|trial| format!("{} ({})", verdict(trial), words(&trial.hardened))).collect();
-        problems.push(format!("expected '{}' for every seed, found: {}", wanted(kernel), each.join("; ")));
-    }
-    problems
 }
 
 /// What must not happen whatever was profiled.
@@ -75,8 +67,8 @@ fn violations(kernel: &Kernel, Trial { original, hardened, disabled, .. }: &Tria
     problems
 }
 
-fn trials(examined: &Examined) -> impl Iterator<Item = &Trial> {
-    examined.trials.iter().flatten()
+fn trials(scored: &Scored) -> impl Iterator<Item = &Trial> {
+    scored.trials.iter().flatten()
 }
 
 fn verdict(trial: &Trial) -> Verdict {
@@ -91,14 +83,14 @@ fn wanted(kernel: &Kernel) -> Verdict {
     }
 }
 
-fn as_expected(kernel: &Kernel, examined: &Examined) -> usize {
-    trials(examined).filter(|trial| verdict(trial) == wanted(kernel)).count()
+fn as_expected(kernel: &Kernel, scored: &Scored) -> usize {
+    trials(scored).filter(|trial| verdict(trial) == wanted(kernel)).count()
 }
 
 /// Seeds that lose an outcome, of those whose search was exhaustive and can tell.
-fn losing(examined: &Examined) -> (usize, usize) {
-    let exhaustive = || trials(examined).filter(|trial| trial.hardened.coverage == Coverage::All);
-    (exhaustive().filter(|trial| !without(&examined.fixed, &trial.hardened).is_empty()).count(), exhaustive().count())
+fn losing(scored: &Scored) -> (usize, usize) {
+    let exhaustive = || trials(scored).filter(|trial| trial.hardened.coverage == Coverage::All);
+    (exhaustive().filter(|trial| !without(&scored.fixed, &trial.hardened).is_empty()).count(), exhaustive().count())
 }
 
 fn expected(kernel: &Kernel, failure: &Failure) -> bool {
@@ -109,16 +101,16 @@ fn expected(kernel: &Kernel, failure: &Failure) -> bool {
 
 /// A table of what came out, one kernel a row.
 #[must_use]
-pub fn table(rows: &[(Kernel, Result<Examined>)]) -> Table {
+pub(super) fn table(rows: &[(Kernel, Option<Scored>)]) -> Table {
     let mut table = Table::new(["kernel", "plain runs pass", "expected", "seeds", "lose an outcome", "pairs", "least coverage, hardened"]);
-    for (kernel, examined) in rows {
-        let Ok(examined) = examined else {
+    for (kernel, scored) in rows {
+        let Some(scored) = scored else {
             table.row([kernel.name.clone(), Verdict::Error.to_string()]);
             continue;
         };
         let rate = |(some, all): (usize, usize)| if all == 0 { "-".to_owned() } else { format!("{some}/{all}") };
-        let pairs: BTreeSet<_> = trials(examined).map(|trial| trial.pairs).collect();
-        let searches = trials(examined).filter(|trial| verdict(trial) == wanted(kernel)).map(|trial| &trial.hardened);
+        let pairs: BTreeSet<_> = trials(scored).map(|trial| trial.pairs).collect();
+        let searches = trials(scored).filter(|trial| verdict(trial) == wanted(kernel)).map(|trial| &trial.hardened);
         let coverage = match searches.min_by_key(|result| (result.coverage == Coverage::All, result.schedules)) {
             Some(least) if least.coverage == Coverage::All => "all schedules".to_owned(),
             Some(least) => format!("{} schedules ({})", least.schedules, least.coverage),
@@ -126,10 +118,10 @@ pub fn table(rows: &[(Kernel, Result<Examined>)]) -> Table {
         };
         table.row([
             kernel.name.clone(),
-            format!("{}/{}", examined.passed.0, examined.passed.1),
+            format!("{}/{}", scored.passed.0, scored.passed.1),
             wanted(kernel).to_string(),
-            rate((as_expected(kernel, examined), examined.trials.len())),
-            rate(losing(examined)),
+            rate((as_expected(kernel, scored), scored.trials.len())),
+            rate(losing(scored)),
             pairs.iter().map(usize::to_string).collect::<Vec<_>>().join(", "),
             coverage,
         ]);
@@ -139,14 +131,14 @@ pub fn table(rows: &[(Kernel, Result<Examined>)]) -> Table {
 
 /// The rates over all kernels that have an atomicity bug.
 #[must_use]
-pub fn summary(rows: &[(Kernel, Result<Examined>)]) -> String {
+pub(super) fn summary(rows: &[(Kernel, Option<Scored>)]) -> String {
     let [mut bugs, mut always, mut suppressed, mut profiles, mut lost, mut exhaustive] = [0; 6];
-    for (kernel, examined) in rows.iter().filter(|(kernel, _)| wanted(kernel) == Verdict::Suppressed) {
+    for (kernel, scored) in rows.iter().filter(|(kernel, _)| wanted(kernel) == Verdict::Suppressed) {
         bugs += 1;
-        let Ok(examined) = examined else { continue };
-        let (good, (some, all)) = (as_expected(kernel, examined), losing(examined));
-        always += usize::from(good == examined.trials.len());
-        (suppressed, profiles) = (suppressed + good, profiles + examined.trials.len());
+        let Some(scored) = scored else { continue };
+        let (good, (some, all)) = (as_expected(kernel, scored), losing(scored));
+        always += usize::from(good == scored.trials.len());
+        (suppressed, profiles) = (suppressed + good, profiles + scored.trials.len());
         (lost, exhaustive) = (lost + some, exhaustive + all);
     }
     format!(
@@ -195,15 +187,14 @@ mod tests {
         let mut trials = vec![Trial { pairs: 1, disabled: 0, original, hardened: checked(Build::Hardened, Vec::new()) }; 3];
         trials.iter_mut().take(changed).for_each(change);
         let repaired = trials.iter().map(|trial| trial.hardened.clone()).collect();
-        let examined =
-            Examined { passed: (1, 1), fixed: checked(Build::Original, Vec::new()), trials: trials.into_iter().map(Ok).collect() };
-        (kernel, Scored { examined, repaired })
+        let (fixed, trials) = (checked(Build::Original, Vec::new()), trials.into_iter().map(Ok).collect());
+        (kernel, Scored { passed: (1, 1), fixed, trials, repaired })
     }
 
     /// The number of problems, and the summary.
     fn check(changed: usize, change: fn(&mut Trial)) -> (usize, String) {
         let (kernel, scored) = scored(changed, change);
-        (scored.problems(&kernel).len(), summary(&[(kernel, Ok(scored.examined))]))
+        (scored.problems(&kernel).len(), summary(&[(kernel, Some(scored))]))
     }
 
     #[test]

@@ -6,6 +6,6 @@ mod all;
 mod judge;
 mod run;
 
-pub use all::score_all;
-pub use judge::{problems, summary, table};
-pub use run::{Examined, Scored, Settings, Trial, check, examine, result, score};
+pub use all::{Options, run};
+pub(crate) use run::check;
+pub use run::{Scored, Settings, Trial, score};

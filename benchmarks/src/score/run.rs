@@ -5,14 +5,14 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
-use model::plan::{Class, Plan};
+use anyhow::{Result, bail};
+use model::plan::Class;
 use model::report::{Build, CheckResult, Coverage, Outcome, Report};
 
 use crate::child::Child;
 use crate::expect::{Kernel, Search};
-use crate::real::session;
-use crate::verdict::LEAST_SAMPLE;
+use crate::session;
+use crate::verdict::{LEAST_SAMPLE, result};
 
 /// How thoroughly kernels are examined.
 #[derive(Clone, Debug)]
@@ -37,13 +37,15 @@ impl Default for Settings {
 
 /// What the chain made of one kernel.
 #[derive(Clone, Debug)]
-pub struct Examined {
+pub struct Scored {
     /// Plain runs that passed, of how many.
     pub passed: (u32, u32),
     /// The FIXED variant's schedules.
     pub fixed: CheckResult,
     /// For each seed, its result or the command that failed.
     pub trials: Vec<Result<Trial, String>>,
+    /// For each trial that has a result, the hardened build's schedules: without its precautions, if with them it loses an outcome.
+    pub repaired: Vec<CheckResult>,
 }
 
 /// What came of one profile.
@@ -59,25 +61,11 @@ pub struct Trial {
     pub hardened: CheckResult,
 }
 
-/// An [`Examined`] kernel, with what its repairs do alone.
-#[derive(Clone, Debug)]
-pub struct Scored {
-    /// With repairs and precautions.
-    pub examined: Examined,
-    /// For each trial that has a result, the hardened build's schedules: without its precautions, if with them it loses an outcome.
-    pub repaired: Vec<CheckResult>,
-}
-
-/// The first part of a [`score`].
-pub fn examine(atomfix: &Path, kernel: &Kernel, folder: &Path, settings: &Settings) -> Result<Examined> {
-    score(atomfix, kernel, folder, settings).map(|scored| scored.examined)
-}
-
 /// Takes a kernel through the chain in `folder`, which must be empty.
 pub fn score(atomfix: &Path, kernel: &Kernel, folder: &Path, settings: &Settings) -> Result<Scored> {
     let user = User { atomfix, kernel, folder, settings };
-    user.compile("app", &[])?;
-    user.compile("fixed", &["-DFIXED"])?;
+    kernel.compile(atomfix, folder, "app", &[])?;
+    kernel.compile(atomfix, folder, "fixed", &["-DFIXED"])?;
     let passed = user.plain_runs()?;
     let fixed = result(&user.check("fixed", "--outcomes")?, Build::Original)?;
     let mut repaired = Vec::new();
@@ -88,7 +76,7 @@ pub fn score(atomfix: &Path, kernel: &Kernel, folder: &Path, settings: &Settings
         Ok(trial)
     };
     let trials = (0..settings.seeds).map(|number| trial(number).map_err(|error| format!("{error:#}"))).collect();
-    Ok(Scored { examined: Examined { passed, fixed, trials }, repaired })
+    Ok(Scored { passed, fixed, trials, repaired })
 }
 
 /// What passing executions of one build print and those of another never do.
@@ -112,17 +100,6 @@ impl User<'_> {
         Child::new(self.atomfix, self.settings.limit).within(self.folder).arg(command)
     }
 
-    /// Compiles a copy, so that reports name the file alone.
-    fn compile(&self, output: &str, flags: &[&str]) -> Result<()> {
-        let source = &self.kernel.source;
-        let name = source.file_name().context("a source has a name")?;
-        fs::copy(source, self.folder.join(name))?;
-        let driver = if source.extension().is_some_and(|extension| extension == "c") { "cc" } else { "c++" };
-        let child = self.atomfix(driver).args(["-g", "-O2", "-pthread"]).args(flags).arg(name);
-        child.args(&self.kernel.expectation.flags).args(["-o", output]).run()?.succeeded()?;
-        Ok(())
-    }
-
     fn plain_runs(&self) -> Result<(u32, u32)> {
         let mut passed = 0;
         for _ in 0..self.settings.plain_runs {
@@ -136,8 +113,8 @@ impl User<'_> {
         let program = self.folder.join("app");
         session::forget_results(&program)?;
         let profile = self.atomfix("profile").args(["./app", "--runs", &self.settings.profile_runs.to_string()]);
-        profile.args(["--seed", &seed.to_string(), "--"]).args(&self.kernel.expectation.arguments.profile).run()?.succeeded()?;
-        self.atomfix("harden").args(["./app", "-o", "app.hard"]).run()?.succeeded()?;
+        profile.args(["--seed", &seed.to_string(), "--"]).args(&self.kernel.expectation.arguments.profile).succeed()?;
+        self.atomfix("harden").args(["./app", "-o", "app.hard"]).succeed()?;
         let (enabled, disabled): (Vec<_>, Vec<_>) = session::plan(&program)?.locks.into_iter().partition(|lock| lock.enabled);
         let report = self.check("app.hard", "--kept")?;
         Ok(Trial {
@@ -150,19 +127,19 @@ impl User<'_> {
 
     /// The schedules of a build with the repairs of the last plan; `None` if that has no precautions.
     fn without_precautions(&self) -> Result<Option<CheckResult>> {
-        let plan: Plan = toml::from_str(&fs::read_to_string(self.folder.join("app.atomfix/plan.toml"))?)?;
+        let plan = session::plan(&self.folder.join("app"))?;
         if plan.of_class(Class::Precaution).next().is_none() {
             return Ok(None);
         }
         fs::write(self.folder.join("repairs.toml"), toml::to_string(&plan.repairs())?)?;
-        self.atomfix("harden").args(["./app", "--plan", "repairs.toml", "-o", "app.repaired"]).run()?.succeeded()?;
+        self.atomfix("harden").args(["./app", "--plan", "repairs.toml", "-o", "app.repaired"]).succeed()?;
         result(&self.check("app.repaired", "--outcomes")?, Build::Hardened).map(Some)
     }
 
     fn check(&self, program: &str, option: &str) -> Result<Report> {
         let arguments = &self.kernel.expectation.arguments.check;
         match self.kernel.expectation.search {
-            Search::Exhaustive => Ok(check(self.atomfix, self.folder, program, self.settings.limit, &[option], arguments)?.0),
+            Search::Exhaustive => check(self.atomfix, self.folder, program, self.settings.limit, option, arguments),
             Search::Sampled => {
                 // The bound also counts executions that are abandoned as redundant.
                 let check = self.atomfix("check").arg(format!("./{program}")).args(["--max-schedules", &(2 * LEAST_SAMPLE).to_string()]);
@@ -172,32 +149,19 @@ impl User<'_> {
     }
 }
 
-/// Explores a program of `folder` completely: what `check` reports, and how long it took.
+/// Explores a program of `folder` completely, and reads the report.
 ///
 /// # Errors
 /// When `check` neither finds a failure nor finds none, or writes no report that can be read.
-pub fn check(
-    atomfix: &Path,
-    folder: &Path,
-    program: &str,
-    limit: Duration,
-    options: &[&str],
-    arguments: &[String],
-) -> Result<(Report, Duration)> {
+pub(crate) fn check(atomfix: &Path, folder: &Path, program: &str, limit: Duration, option: &str, arguments: &[String]) -> Result<Report> {
     let json = format!("{program}.json");
     let seconds = limit.as_secs().to_string();
     let child = Child::new(atomfix, limit * 3).within(folder).arg("check").arg(format!("./{program}"));
     let child = child.args(["--strategy", "dfs", "--preemptions", "none", "--timeout", &seconds, "--json", &json]);
-    let end = child.args(options).arg("--").args(arguments).run()?;
+    let end = child.args([option, "--"]).args(arguments).run()?;
     if !matches!(end.status.code(), Some(0 | 1)) {
         end.succeeded()?;
         bail!("`check` neither succeeded nor failed");
     }
-    Ok((end.report(&folder.join(&json))?, end.wall))
-}
-
-/// The result of one build.
-pub fn result(report: &Report, build: Build) -> Result<CheckResult> {
-    let found = report.results.iter().find(|result| result.build == build);
-    found.cloned().with_context(|| format!("the report has no result for the {build} build"))
+    end.report(&folder.join(&json))
 }

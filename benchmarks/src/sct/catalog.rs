@@ -1,12 +1,16 @@
 //! The table of programs: how each is run, and what is known of it.
 
-use anyhow::{Context, Result, bail};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
+use tempfile::TempDir;
 
 /// A program of the suite.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub struct Program {
+pub(super) struct Program {
     /// Its name in the suite's own list.
     pub name: String,
     /// Whether it is one of the small C programs on which throughput is measured.
@@ -32,77 +36,12 @@ pub struct Program {
     /// Why it is not run.
     #[serde(default)]
     pub obstacle: Option<String>,
-
-    // The remaining fields are for callers that build the programs. The table leaves them empty.
-    /// What to compile, below `benchmarks/` of the checkout.
-    #[serde(default)]
-    pub sources: Vec<String>,
-    /// Headers to take through the macro processor.
-    #[serde(default)]
-    pub headers: Vec<String>,
-    /// Folders to include from.
-    #[serde(default)]
-    pub include: Vec<String>,
-    /// Macros to define.
-    #[serde(default)]
-    pub define: Vec<String>,
-    /// Libraries to link.
-    #[serde(default)]
-    pub libraries: Vec<String>,
-    /// What else the linker is told: programs that keep pointers in 32 bits are not position-independent.
-    #[serde(default)]
-    pub link: Vec<String>,
-    /// Definitions for m4, which the sources go through first.
-    #[serde(default)]
-    pub macros: Option<String>,
-    /// Which C it is.
-    #[serde(default)]
-    pub dialect: Dialect,
-    /// Whether its `main` is one that today's compilers take.
-    #[serde(default)]
-    pub main: Main,
-    /// What memory of the stack holds that it does not initialize.
-    #[serde(default)]
-    pub stack: Stack,
-}
-
-/// Which C a program is written in.
-#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "kebab-case")]
-pub enum Dialect {
-    /// Today's.
-    #[default]
-    Modern,
-    /// C89 as it was written then: implicit declarations and conversions.
-    Old,
-}
-
-/// How a program is entered.
-#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "kebab-case")]
-pub enum Main {
-    /// By its own `main`.
-    #[default]
-    Own,
-    /// By a `main` of ours that calls its own one under another name: the types of its parameters are not allowed any more.
-    Renamed,
-}
-
-/// What is on the stack when a program's own `main` begins.
-#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "kebab-case")]
-pub enum Stack {
-    /// Whatever there is; mostly zeros.
-    #[default]
-    AsFound,
-    /// All bits set, by a `main` of ours: the bug is that variables are not initialized, and zeros hide it.
-    Ones,
 }
 
 /// Whether a program has a bug.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
 #[serde(rename_all = "kebab-case")]
-pub enum Verdict {
+pub(super) enum Verdict {
     /// Some schedule fails.
     Fails,
     /// None does.
@@ -112,7 +51,7 @@ pub enum Verdict {
 /// What hardening should do.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
 #[serde(rename_all = "kebab-case")]
-pub enum Hardening {
+pub(super) enum Hardening {
     /// The failure is gone.
     Suppressed,
     /// No atomicity violation: the outcomes stay as they are.
@@ -120,7 +59,7 @@ pub enum Hardening {
 }
 
 /// The columns of [`Program::published`].
-pub const PUBLISHED: [&str; 7] = ["POS", "PCT 3", "QLearning", "RFF", "PERIOD", "PERIOD's own", "GenMC"];
+pub(super) const PUBLISHED: [&str; 7] = ["POS", "PCT 3", "QLearning", "RFF", "PERIOD", "PERIOD's own", "GenMC"];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -128,13 +67,50 @@ struct Programs {
     program: Vec<Program>,
 }
 
-/// The programs with these names; all if none is named.
-pub fn programs(names: &[String]) -> Result<Vec<Program>> {
-    let Programs { program: all } = toml::from_str(include_str!("../../sct/programs.toml")).context("the table of programs")?;
-    if let Some(unknown) = names.iter().find(|name| all.iter().all(|program| program.name != **name)) {
-        bail!("there is no program '{unknown}'");
+/// The argument of the commands that run a public suite.
+#[derive(clap::Args)]
+pub struct Built {
+    /// Take the suite's programs, already built with `atomfix cc`, from this folder
+    #[arg(long, value_name = "DIR", value_parser = folder)]
+    dir: PathBuf,
+}
+
+fn folder(text: &str) -> Result<PathBuf> {
+    ensure!(Path::new(text).is_dir(), "there is no such folder; point --dir at the suite's programs, built with `atomfix cc`");
+    Ok(text.into())
+}
+
+impl Built {
+    /// A scratch folder with a program as `app`, so that every measurement starts without a profile or cached builds.
+    pub(crate) fn copy(&self, executable: &str) -> Result<TempDir> {
+        let (file, folder) = (self.dir.join(executable), tempfile::tempdir()?);
+        fs::copy(&file, folder.path().join("app"))
+            .with_context(|| format!("cannot copy {}; build it there with `atomfix cc`", file.display()))?;
+        Ok(folder)
     }
-    Ok(all.into_iter().filter(|program| names.is_empty() || names.contains(&program.name)).collect())
+
+    /// The same with its input files.
+    pub(super) fn stage(&self, program: &Program) -> Result<TempDir> {
+        if let Some(obstacle) = &program.obstacle {
+            bail!("not run: {obstacle}");
+        }
+        let folder = self.copy(&program.name)?;
+        for name in &program.data {
+            let file = self.dir.join(name);
+            fs::copy(&file, folder.path().join(name))
+                .with_context(|| format!("cannot copy {}; put this input of the suite there", file.display()))?;
+        }
+        Ok(folder)
+    }
+}
+
+pub(super) fn programs() -> Result<Vec<Program>> {
+    Ok(toml::from_str::<Programs>(include_str!("../../sct/programs.toml")).context("the table of programs")?.program)
+}
+
+#[cfg(test)]
+pub(super) fn named(name: &str) -> Program {
+    programs().expect("a table").into_iter().find(|program| program.name == name).expect("in the table")
 }
 
 #[cfg(test)]
@@ -143,12 +119,24 @@ mod tests {
 
     #[test]
     fn the_table_is_well_formed() {
-        let all = programs(&[]).expect("a well-formed table");
+        let all = programs().expect("a well-formed table");
         for program in &all {
             assert!(program.published.is_empty() || program.published.len() == PUBLISHED.len(), "{}", program.name);
         }
         assert_eq!(all.iter().filter(|program| !program.published.is_empty()).count(), 36);
         assert_eq!(all.iter().filter(|program| program.small).count(), 57);
-        assert!(programs(&["no_such".to_owned()]).is_err());
+    }
+
+    #[test]
+    fn a_program_is_copied_with_its_input_and_a_missing_file_is_named() {
+        let programs = tempfile::tempdir().expect("a folder");
+        let stage = || Built { dir: programs.path().to_owned() }.stage(&named("pbzip2-0.9.4"));
+        let files = ["pbzip2-0.9.4", "test.tar"];
+        for file in files {
+            assert!(stage().expect_err("a file is missing").to_string().contains(file));
+            fs::write(programs.path().join(file), file).expect("written");
+        }
+        let folder = stage().expect("all is there");
+        assert_eq!(["app", "test.tar"].map(|file| fs::read_to_string(folder.path().join(file)).expect("copied")), files);
     }
 }

@@ -4,10 +4,10 @@
 //! Names, arguments and published numbers are in `sct/programs.toml`; nothing of the programs is part of this project.
 //! Not run: what is built by build systems of its own time (parsec, radbench); the table says why.
 
-pub mod build;
-pub mod catalog;
+mod catalog;
 pub mod harden;
-pub mod report;
-pub mod results;
+mod report;
 pub mod search;
 pub mod throughput;
+
+pub use catalog::Built;

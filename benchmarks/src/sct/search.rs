@@ -3,41 +3,41 @@
 //! A sampler gets several trials with different seeds, and a strategy without a seed gets one. The score is the number of executions
 //! started up to the failure, including abandoned ones and those before a restart. Hitting the step limit is not a failure.
 
-use std::fs;
-use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::Result;
 use model::report::{Coverage, FailureKind};
-use serde::{Deserialize, Serialize};
 
-use super::build::{self, Built};
-use super::catalog::{Program, Verdict};
-use super::results::{Name, Results};
+use super::catalog::{Built, Program, Verdict, programs};
+use super::report;
 use crate::child::Child;
+use crate::session::{Environment, Problems, noted};
 
-/// How thoroughly to search.
-#[derive(Clone, Debug)]
-pub struct Settings {
-    /// Trials of strategies that have a seed.
-    pub trials: u32,
-    /// How long each may take.
-    pub limit: Duration,
-    /// After how many trials in a row that found nothing a strategy is given up on a program.
-    pub misses: u32,
-    /// The strategies, by the names that `check` has for them.
-    pub strategies: Vec<String>,
+/// The arguments of `sct`.
+#[derive(clap::Args)]
+pub struct Options {
+    #[command(flatten)]
+    built: Built,
+    /// Try strategies that have a seed this often
+    #[arg(long, default_value_t = 20)]
+    trials: usize,
+    /// Give up a trial after this many seconds
+    #[arg(long, default_value_t = 10)]
+    seconds: u64,
 }
 
-/// The strategy that `check` is judged by.
-pub const PORTFOLIO: &str = "portfolio";
-
+/// The first is judged.
+pub(super) const STRATEGIES: [&str; 9] = ["portfolio", "dfs", "dpor", "pairs", "pos", "pct:3", "random", "weighted", "surw"];
 /// Strategies whose trials are all alike.
-const WITHOUT_SEED: [&str; 7] = ["dfs", "delay", "sleep", "unpruned", "dpor", "pairs", "exitblock"];
+const WITHOUT_SEED: [&str; 3] = ["dfs", "dpor", "pairs"];
+/// A strategy is given up on a program after so many trials in a row that found nothing.
+const MISSES: usize = 5;
+/// What a trial may take besides its search.
+const GRACE: u64 = 90;
 
 /// One exploration, up to its first failure.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Trial {
+#[derive(Clone, Debug)]
+pub(super) struct Trial {
     /// The execution in which the failure came, and after how many seconds of exploring.
     pub found: Option<(u64, f64)>,
     /// Schedules that were run.
@@ -48,72 +48,44 @@ pub struct Trial {
     pub complete: bool,
 }
 
-/// What came of a program, strategy by strategy.
-#[derive(Debug)]
-pub struct Row {
-    /// Which one.
-    pub program: Program,
-    /// The trials of each strategy, in the order of the settings; or why there are none.
-    pub trials: Result<Vec<Vec<Trial>>>,
+/// A program, with the trials of each of [`STRATEGIES`]. It has none if it could not be run.
+pub(super) type Row = (Program, Vec<Vec<Trial>>);
+
+/// Searches program by program, and prints the tables.
+pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
+    let (mut rows, mut problems) = (Vec::new(), Vec::new());
+    for program in programs()? {
+        eprintln!("{}", program.name);
+        let trials = program.obstacle.is_none().then(|| noted(&mut problems, &program.name, search(environment, options, &program)));
+        rows.push((program, trials.flatten().unwrap_or_default()));
+    }
+    println!("{}\n{}\n{}", report::bugs(&rows), report::correct(&rows), report::summary(&rows));
+    problems.extend(rows.iter().filter_map(report::problem));
+    Ok(problems)
 }
 
-/// Searches one program of the folder `programs`, as far as that was not done.
-#[must_use]
-pub fn search(atomfix: &Path, programs: &Path, program: Program, settings: &Settings, results: &mut Results) -> Row {
-    let trials = (|| {
-        if let Some(obstacle) = &program.obstacle {
-            bail!("not run: {obstacle}");
+fn search(environment: &Environment, options: &Options, program: &Program) -> Result<Vec<Vec<Trial>>> {
+    let folder = options.built.stage(program)?;
+    let trials = |strategy: &str| {
+        let mut made = Vec::new();
+        while wants_more(program, strategy, options.trials, &made) {
+            let check = Child::new(&environment.atomfix, Duration::from_secs(options.seconds + GRACE)).within(folder.path());
+            let check = check.args(["check", "./app", "--until-failure", "--strategy", strategy, "--seed", &made.len().to_string()]);
+            let (result, _) = check.args(["--timeout", &options.seconds.to_string()]).search(&program.arguments)?;
+            let failure = result.failures.iter().find(|failure| failure.kind != FailureKind::StepLimit);
+            let found = failure.and_then(|failure| failure.first).map(|first| (first, result.seconds));
+            made.push(Trial { found, schedules: result.schedules, coverage: result.coverage, complete: result.complete });
         }
-        let folder = tempfile::tempdir()?;
-        let mut built = None;
-        let mut trials = Vec::new();
-        for strategy in &settings.strategies {
-            let mut made = Vec::new();
-            while wants_more(&program, strategy, settings, &made) {
-                let seed = u32::try_from(made.len()).unwrap_or(u32::MAX);
-                let name = Name::new(settings.limit, &program.name, strategy, seed);
-                let known = results.get(&name);
-                made.push(match known {
-                    Some(known) => known,
-                    None => {
-                        let app = match &built {
-                            Some(built) => built,
-                            None => built.insert(build::stage(programs, &program, folder.path())?),
-                        };
-                        let made = trial(atomfix, app, &program, strategy, seed, settings.limit)?;
-                        results.put(name, made.clone())?;
-                        made
-                    }
-                });
-            }
-            trials.push(made);
-        }
-        Ok(trials)
-    })();
-    Row { program, trials }
+        Ok(made)
+    };
+    STRATEGIES.into_iter().map(trials).collect()
 }
 
 /// Whether a strategy has trials left on a program.
-fn wants_more(program: &Program, strategy: &str, settings: &Settings, made: &[Trial]) -> bool {
+fn wants_more(program: &Program, strategy: &str, trials: usize, made: &[Trial]) -> bool {
     let has_seed = !WITHOUT_SEED.contains(&strategy) && program.verdict == Verdict::Fails;
-    let count = if has_seed { settings.trials } else { 1 };
     let missed = made.iter().rev().take_while(|trial| trial.found.is_none()).count();
-    made.len() < count as usize && missed < settings.misses as usize
-}
-
-fn trial(atomfix: &Path, built: &Built, program: &Program, strategy: &str, seed: u32, limit: Duration) -> Result<Trial> {
-    const GRACE: Duration = Duration::from_secs(90);
-    let report = built.folder.join("app.json");
-    let _ = fs::remove_file(&report);
-    let check = Child::new(atomfix, limit + GRACE).within(&built.folder).args(["check", "./app", "--until-failure", "--json", "app.json"]);
-    let seconds = limit.as_secs_f64().to_string();
-    let check = check.args(["--strategy", strategy, "--seed", &seed.to_string(), "--timeout", &seconds, "--"]);
-    let end = check.args(&program.arguments).run()?;
-    let report = end.report(&report)?;
-    let result = report.results.into_iter().next().context("a report has a result")?;
-    let failure = result.failures.iter().find(|failure| failure.kind != FailureKind::StepLimit);
-    let found = failure.and_then(|failure| failure.first).map(|first| (first, result.seconds));
-    Ok(Trial { found, schedules: result.schedules, coverage: result.coverage, complete: result.complete })
+    made.len() < if has_seed { trials } else { 1 } && missed < MISSES
 }
 
 #[cfg(test)]
@@ -122,20 +94,19 @@ mod tests {
 
     #[test]
     fn a_strategy_is_given_up_after_some_misses_in_a_row() {
-        let settings = Settings { trials: 6, limit: Duration::from_secs(1), misses: 2, strategies: Vec::new() };
-        let program = super::super::catalog::programs(&["qsort_mt".to_owned()]).expect("a table").remove(0);
+        let program = super::super::catalog::named("qsort_mt");
         let check = |strategy: &str, made: &[bool], expected: bool| {
             let trial = |found: &bool| {
                 let found = found.then_some((1, 0.5));
                 Trial { found, schedules: 1, coverage: Coverage::Sampled(1), complete: false }
             };
             let made: Vec<Trial> = made.iter().map(trial).collect();
-            assert_eq!(wants_more(&program, strategy, &settings, &made), expected, "{strategy} {}", made.len());
+            assert_eq!(wants_more(&program, strategy, 7, &made), expected, "{strategy} {}", made.len());
         };
         check("pos", &[], true);
-        check("pos", &[false, true, false], true);
-        check("pos", &[true, false, false], false);
-        check("pos", &[true; 6], false);
+        check("pos", &[false, true, false, false, false, false], true);
+        check("pos", &[true, false, false, false, false, false], false);
+        check("pos", &[true; 7], false);
         check("dpor", &[], true);
         check("dpor", &[true], false);
     }

@@ -1,55 +1,47 @@
 //! Schedules a second of the suite's small C programs, driver by driver.
 
-use std::path::Path;
-use std::time::Duration;
+use anyhow::Result;
 
-use anyhow::{Context, Result};
-use model::report::CheckResult;
+use super::catalog::{Built, Program, programs};
+use crate::measure::median;
+use crate::session::{Environment, Problems, noted};
+use crate::table::{Table, or_dash};
 
-use super::build::{self, Built};
-use super::catalog::Program;
-use crate::child::Child;
+/// The drivers that are measured, each with its schedules.
+const DRIVERS: [(&str, u32); 2] = [("restore", 100_000), ("fork", 5000)];
 
-/// The folder whose programs are measured.
-pub const FOLDER: &str = "concurrent-software-benchmarks/";
-
-/// The drivers that are measured.
-pub const DRIVERS: [&str; 2] = ["restore", "fork"];
-
-/// How fast one driver is.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Speed {
-    /// Schedules a second of exploring.
-    pub per_second: f64,
-    /// Schedules a second of processor time, the command's start left out: on a busy machine the better measure.
-    pub per_processor_second: f64,
-}
-
-/// The speed of a program under the random walk, for each of [`DRIVERS`].
-pub fn measure(atomfix: &Path, programs: &Path, program: &Program, schedules: u64) -> Result<[Speed; 2]> {
-    let folder = tempfile::tempdir()?;
-    let built = build::stage(programs, program, folder.path())?;
-    let mut speeds = [Speed::default(); 2];
-    for (speed, driver) in speeds.iter_mut().zip(DRIVERS) {
-        let count = if driver == "fork" { (schedules / 20).max(1) } else { schedules };
-        // The first one builds what is explored.
-        check(atomfix, &built, program, driver, 1)?;
-        let (_, start) = check(atomfix, &built, program, driver, 1)?;
-        let (result, whole) = check(atomfix, &built, program, driver, count)?;
-        #[expect(clippy::cast_precision_loss, reason = "a rate for people")]
-        let schedules = result.schedules as f64;
-        let processor = whole.saturating_sub(start).as_secs_f64().max(1e-6);
-        *speed = Speed { per_second: result.schedules_per_second, per_processor_second: schedules / processor };
+/// Prints a row for each program, and their medians.
+pub fn run(environment: &Environment, built: &Built) -> Result<Problems> {
+    let mut table = Table::new(["program", DRIVERS[0].0, "a processor second", DRIVERS[1].0, "a processor second"]);
+    let (mut all, mut problems) = (Vec::new(), Vec::new());
+    for program in programs()?.iter().filter(|program| program.small) {
+        let Some(rates) = noted(&mut problems, &program.name, measure(environment, built, program)) else { continue };
+        let row = Vec::from_iter([program.name.clone()].into_iter().chain(rates.iter().map(|rate| format!("{rate:.0}"))));
+        // Says how far it is, as it takes long.
+        eprintln!("{}", row.join(" "));
+        table.row(row);
+        all.push(rates);
     }
-    Ok(speeds)
+    let medians =
+        (0..2 * DRIVERS.len()).map(|column| or_dash(median(all.iter().map(|rates| rates[column])).map(|rate| format!("{rate:.0}"))));
+    table.row(["median".to_owned()].into_iter().chain(medians));
+    print!("{table}");
+    Ok(problems)
 }
 
-/// One exploration, and its processor time.
-fn check(atomfix: &Path, built: &Built, program: &Program, driver: &str, schedules: u64) -> Result<(CheckResult, Duration)> {
-    const LIMIT: Duration = Duration::from_secs(60);
-    let check = Child::new(atomfix, LIMIT * 2).within(&built.folder);
-    let check = check.args(["check", "./app", "--strategy", "random", "--driver", driver, "--json", "app.json"]);
-    let end = check.args(["--max-schedules", &schedules.to_string(), "--timeout", "30", "--"]).args(&program.arguments).run()?;
-    let report = end.report(&built.folder.join("app.json"))?;
-    Ok((report.results.into_iter().next().context("a report has a result")?, end.cpu))
+/// For each driver, the random walk's schedules a second of exploring, and a second of processor time without the command's start.
+/// On a busy machine that is the better measure.
+fn measure(environment: &Environment, built: &Built, program: &Program) -> Result<Vec<f64>> {
+    let (folder, mut rates) = (built.stage(program)?, Vec::new());
+    for (driver, schedules) in DRIVERS {
+        let check = |schedules: u32| {
+            let check = environment.atomfix(folder.path(), "check").args(["./app", "--strategy", "random", "--driver", driver]);
+            check.args(["--max-schedules", &schedules.to_string(), "--timeout", "30"]).search(&program.arguments)
+        };
+        // The first one builds what is explored.
+        check(1)?;
+        let ((_, start), (result, whole)) = (check(1)?, check(schedules)?);
+        rates.extend([result.schedules_per_second, result.schedules as f64 / whole.cpu.saturating_sub(start.cpu).as_secs_f64().max(1e-6)]);
+    }
+    Ok(rates)
 }

@@ -1,8 +1,10 @@
 //! The packages whose results may guide work on atomfix. The others are in `held_out`.
 
+use crate::source::{Source, debian};
+
 pub(super) struct Package {
     pub(super) name: &'static str,
-    pub(super) source: (&'static str, &'static str),
+    pub(super) source: Source,
     /// The files whose critical sections are mutated.
     pub(super) mutated: &'static str,
     /// A script that follows the `PRELUDE`, and runs once in a fresh tree.
@@ -27,7 +29,7 @@ build() { cmake --build out --target "$@"; }"#;
 pub(super) const VISIBLE: [Package; 12] = [
     Package {
         name: "libuv",
-        source: ("libuv1", "1.44.2"),
+        source: debian("libuv1", "1.44.2"),
         mutated: "src/threadpool.c",
         configure: "configure",
         build: "build uv_run_tests",
@@ -41,7 +43,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "memcached",
-        source: ("memcached", "1.6.18"),
+        source: debian("memcached", "1.6.18"),
         mutated: "items.c slabs.c thread.c memcached.c cache.c proto_text.c",
         // The suite starts `memcached-debug`, with an option that only that build has.
         configure: "./configure --disable-coverage CFLAGS='-O2 -g -w'; cc timedrun.c -o timedrun
@@ -54,7 +56,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "leveldb",
-        source: ("leveldb", "1.23"),
+        source: debian("leveldb", "1.23"),
         mutated: "db/db_impl.cc util/cache.cc util/env_posix.cc",
         // Upstream builds `db_test` only with the static library, because the shared one hides its internals.
         // `MultiThreaded` would run for ten seconds with each of four sets of options.
@@ -70,7 +72,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "libevent",
-        source: ("libevent", "2.1.12"),
+        source: debian("libevent", "2.1.12"),
         mutated: "buffer.c event.c",
         // Debian's patches add tests of functions that the library would hide.
         configure: "sed -i 's/-fvisibility=hidden/-fvisibility=default/' CMakeLists.txt
@@ -83,7 +85,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "nng",
-        source: ("nng", "1.5.2"),
+        source: debian("nng", "1.5.2"),
         mutated: "src/core/aio.c src/core/socket.c src/core/taskq.c src/core/pipe.c src/sp/transport/inproc/inproc.c
             src/sp/protocol/pipeline0/pull.c src/sp/protocol/pipeline0/push.c src/sp/protocol/reqrep0/req.c src/sp/protocol/reqrep0/rep.c",
         // Upstream links its tests with a second, static build of the library.
@@ -100,7 +102,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "zeromq",
-        source: ("zeromq3", "4.3.4"),
+        source: debian("zeromq3", "4.3.4"),
         mutated: "src/ctx.cpp src/mailbox.cpp",
         configure: "configure -DBUILD_STATIC=OFF -DENABLE_{DRAFTS,CURVE,PRECOMPILED,WS}=OFF -DWITH_{DOCS,PERF_TOOL}=OFF",
         build: "build test_{pair_inproc,reqrep_inproc,ctx_destroy,inproc_connect}",
@@ -111,7 +113,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "apr",
-        source: ("apr", "1.7.2"),
+        source: debian("apr", "1.7.2"),
         mutated: "memory/unix/apr_pools.c file_io/unix/readwrite.c",
         // Debian's patches change the sources of `configure`.
         configure: "./buildconf; ./configure --disable-static CFLAGS='-O2 -g -w'",
@@ -123,7 +125,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "htslib",
-        source: ("htslib", "1.16"),
+        source: debian("htslib", "1.16"),
         mutated: "thread_pool.c bgzf.c",
         configure: "autoreconf -i; ./configure --with-external-htscodecs --disable-{bz2,lzma,libcurl} --without-libdeflate CFLAGS='-O2 -g -w'",
         // Upstream links its tests with the static library.
@@ -136,7 +138,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "log4cplus",
-        source: ("log4cplus", "2.0.8"),
+        source: debian("log4cplus", "2.0.8"),
         mutated: "src/hierarchy.cxx src/appender.cxx src/appenderattachableimpl.cxx",
         configure: "configure -DWITH_UNIT_TESTS=OFF -DLOG4CPLUS_BUILD_LOGGINGSERVER=OFF",
         build: "build {thread,appender,hierarchy,filter}_test",
@@ -147,7 +149,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "glog",
-        source: ("google-glog", "0.6.0"),
+        source: debian("google-glog", "0.6.0"),
         mutated: "src/logging.cc src/vlog_is_on.cc",
         // Upstream links its tests with a static library, because the shared one hides its internals.
         // Clang would remove an allocation that a test expects, and one of Debian's patches breaks the expected output.
@@ -164,7 +166,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "librdkafka",
-        source: ("librdkafka", "2.0.2"),
+        source: debian("librdkafka", "2.0.2"),
         mutated: "src/rdkafka_queue.c src/rdkafka_partition.c",
         // Upstream builds all its tests into one runner. With weak declarations it links with a few of them.
         configure: "sed -i 's/extern int main_##NAME/__attribute__((weak)) &/' tests/test.c
@@ -178,7 +180,7 @@ pub(super) const VISIBLE: [Package; 12] = [
     },
     Package {
         name: "liburcu",
-        source: ("liburcu", "0.13.2"),
+        source: debian("liburcu", "0.13.2"),
         mutated: "src/urcu.c src/urcu-call-rcu-impl.h",
         // Each stress test would run for ten seconds.
         configure: "sed -i 's/sleep(10)/usleep(500000)/' tests/regression/rcutorture.h
@@ -196,7 +198,7 @@ pub(super) const VISIBLE: [Package; 12] = [
 pub(super) const CORRECT: [Package; 2] = [
     Package {
         name: "libb2",
-        source: ("libb2", "0.98.1"),
+        source: debian("libb2", "0.98.1"),
         mutated: "",
         configure: "autoreconf -fi; ./configure --disable-static --disable-native --enable-openmp CFLAGS='-O2 -g -w'",
         build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL check TESTS=",
@@ -207,7 +209,7 @@ pub(super) const CORRECT: [Package; 2] = [
     },
     Package {
         name: "gobject",
-        source: ("glib2.0", "2.74.6"),
+        source: debian("glib2.0", "2.74.6"),
         mutated: "",
         configure: "meson setup out --buildtype debugoptimized -D{selinux,libmount,nls,libelf}=disabled -Dc_args=-w",
         build: "ninja -C out gobject/tests/{threadtests,dynamictests,binding,properties}",

@@ -9,8 +9,8 @@ use super::load::Load;
 use super::screen::Baseline;
 use super::tree::Tree;
 use super::trial::{self, Flags, Timed};
+use crate::journal::kept_under;
 use crate::measure::{alternate, ratio};
-use crate::real::session::kept_under;
 
 /// The own tests take longer than a load, and get at most so many rounds.
 const TEST_ROUNDS: usize = 5;
@@ -35,8 +35,8 @@ pub(super) fn overhead(tree: &Tree<'_>, baseline: Baseline, flags: Flags, rounds
 
 /// The overhead of the build in this folder, against the original without a bug.
 pub(super) fn beside_original(tree: &Tree<'_>, baseline: Baseline, build: &Path, rounds: usize) -> Result<Overhead> {
-    let [original, hardened] = [&tree.unmutated()?.original(), build].map(|build| Load::new(tree, build, trial::hang_limit(baseline)));
-    let costs = alternate(rounds, &mut [&mut || original.cost(), &mut || hardened.cost()])?;
+    let loads = [&tree.unmutated()?.original(), build].map(|build| Load::new(tree, build, trial::hang_limit(baseline)));
+    let costs = alternate(rounds, &loads, Load::cost)?;
     Ok(Overhead { time: ratio(costs[1].wall, costs[0].wall), memory: [costs[0].memory, costs[1].memory] })
 }
 
@@ -46,10 +46,7 @@ pub(super) fn of_tests(tree: &Tree<'_>, rounds: usize) -> Result<Result<f64, Str
     let Some(build) = trial::hardened(tree, &unmutated, Flags::Default)? else { return Ok(Err("profile or harden failed".to_owned())) };
     kept_under(&format!("{} {rounds}", tree.atomfix), &Flags::Default.timing(&unmutated, Timed::Tests), || {
         unmutated.plant()?;
-        let costs = alternate(
-            rounds.min(TEST_ROUNDS),
-            &mut [&mut || unmutated.tests_with(&unmutated.original()), &mut || unmutated.tests_with(&build)],
-        );
+        let costs = alternate(rounds.min(TEST_ROUNDS), &[unmutated.original(), build], |build| unmutated.tests_with(build));
         Ok(costs.map(|costs| ratio(costs[1].wall, costs[0].wall)).map_err(|error| format!("{error:#}")))
     })
 }

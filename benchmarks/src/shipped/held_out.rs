@@ -1,11 +1,12 @@
 //! The packages that show whether work on atomfix carries over to other programs. Once their failures have guided that work, replace them.
 
 use super::catalog::Package;
+use crate::source::debian;
 
 pub(super) const HELD_OUT: [Package; 5] = [
     Package {
         name: "apr-util",
-        source: ("apr-util", "1.6.3"),
+        source: debian("apr-util", "1.6.3"),
         mutated: "misc/apr_reslist.c misc/apr_thread_pool.c misc/apr_rmm.c",
         // The rules and the libtool that come with apr name the compiler that built it.
         configure: r#"./configure --with-apr=$(command -v apr-1-config) --without-{pgsql,sqlite2,sqlite3,odbc}
@@ -19,7 +20,7 @@ pub(super) const HELD_OUT: [Package; 5] = [
     },
     Package {
         name: "nanomsg",
-        source: ("nanomsg", "1.1.5"),
+        source: debian("nanomsg", "1.1.5"),
         mutated: "src/core/global.c src/transports/inproc/ins.c",
         configure: "configure -DNN_{ENABLE_DOC,TOOLS}=OFF",
         build: "build inproc inproc_shutdown pair pipeline block term",
@@ -30,7 +31,7 @@ pub(super) const HELD_OUT: [Package; 5] = [
     },
     Package {
         name: "libgc",
-        source: ("libgc", "8.2.2"),
+        source: debian("libgc", "8.2.2"),
         mutated: "malloc.c finalize.c",
         configure: "configure -Dbuild_tests=ON -Dbuild_cord=OFF",
         build: "build {threadleak,middle}test {threadkey,subthreadcreate,initsecondarythread,disclaim}_test",
@@ -41,7 +42,7 @@ pub(super) const HELD_OUT: [Package; 5] = [
     },
     Package {
         name: "wayland",
-        source: ("wayland", "1.21.0"),
+        source: debian("wayland", "1.21.0"),
         mutated: "src/wayland-client.c",
         configure: "meson setup out --buildtype debugoptimized -D{documentation,dtd_validation}=false -Dc_args=-w",
         build: "ninja -j$CMAKE_BUILD_PARALLEL_LEVEL -C out tests/{display,queue}-test",
@@ -53,7 +54,7 @@ pub(super) const HELD_OUT: [Package; 5] = [
     },
     Package {
         name: "prometheus-cpp",
-        source: ("prometheus-cpp", "1.0.1"),
+        source: debian("prometheus-cpp", "1.0.1"),
         mutated: "core/src/family.cc core/src/registry.cc core/src/histogram.cc core/src/summary.cc",
         // To build faster, the tests are one translation unit, and use the machine's GoogleTest.
         configure: "sed -i 's/googlemock-3rdparty/GTest/' CMakeLists.txt

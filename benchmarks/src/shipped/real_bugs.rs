@@ -3,19 +3,19 @@
 //!
 //! A bug that stays is a result. It is an error if atomfix fails, or if the load cannot tell: it fails serially, or never.
 
-use std::fs;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
-use model::plan::{Class, Plan};
+use anyhow::{Context, Result, ensure};
+use model::plan::Class;
 
+use super::catalog::Package;
 use super::load::{FEWEST_RUNS, Load, Rate};
-use super::real_catalog::{BUGS, Bug};
+use super::real_catalog::BUGS;
 use super::tree::{Tree, Variant};
 use super::trial::Flags;
 use crate::measure::{alternate, ratio};
-use crate::real::Environment;
-use crate::real::session::LIMIT;
+use crate::session;
+use crate::session::{Environment, LIMIT, Problems, chosen, noted};
 use crate::table::Table;
 
 /// Each load takes a fraction of a second.
@@ -37,24 +37,19 @@ const HEAD: [&str; 11] = [
     "its serial load",
 ];
 
-/// The table of the named packages, or of all, and the errors. `progress` gets a line for each package.
-pub fn real_bugs(environment: &Environment, names: &[String], progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
-    if let Some(unknown) = names.iter().find(|name| BUGS.iter().all(|bug| bug.package.name != **name)) {
-        bail!("there is no package '{unknown}'");
-    }
+/// Prints the table of the named packages, or of all.
+pub fn real_bugs(environment: &Environment, names: &[String]) -> Result<Problems> {
     let (mut table, mut problems) = (Table::new(HEAD), Vec::new());
-    for bug in BUGS.iter().filter(|bug| names.is_empty() || names.iter().any(|name| name == bug.package.name)) {
-        progress(&format!("measuring {}", bug.package.name));
-        match row(environment, bug) {
-            Ok(row) => table.row(row),
-            Err(error) => problems.push(format!("{}: {error:#}", bug.package.name)),
-        }
+    for package in chosen(&BUGS, names, |package| package.name)? {
+        println!("measuring {}", package.name);
+        noted(&mut problems, package.name, row(environment, package).map(|row| table.row(row)));
     }
-    Ok((table, problems))
+    print!("\n{table}");
+    Ok(problems)
 }
 
-fn row(environment: &Environment, Bug { fetch, package }: &Bug) -> Result<[String; HEAD.len()]> {
-    let tree = Tree::of_source(environment, package, fetch(&environment.work, package.source.0, package.source.1)?)?;
+fn row(environment: &Environment, package: &Package) -> Result<[String; HEAD.len()]> {
+    let tree = Tree::open(environment, package)?;
     let variant = tree.unmutated()?;
     let build = Flags::Default.build(&variant);
     let loads = || [&variant.original(), &build].map(|build| Load::new(&tree, build, HANG));
@@ -66,10 +61,10 @@ fn row(environment: &Environment, Bug { fetch, package }: &Bug) -> Result<[Strin
 
     let took = variant.step(Flags::Default.name(), LIMIT)?.succeeded();
     let took = took.with_context(|| format!("profile or harden failed; the logs are in {}", build.display()))?;
-    let plan: Plan = toml::from_str(&fs::read_to_string(build.join("plan.toml")).context("harden left no plan")?)?;
+    let plan = session::plan_in(&build)?;
 
     let after = hardened.rate(Rate { wrong: FEWEST_RUNS, runs: HARDENED_RUNS })?;
-    let costs = alternate(TIMED_ROUNDS, &mut [&mut || serial[0].cost(), &mut || serial[1].cost()])?;
+    let costs = alternate(TIMED_ROUNDS, &serial, Load::cost)?;
     let [fixed, fix_time, fixed_cost] = hotfix(&tree, &variant, &serial[0])?;
     Ok([
         package.name.to_owned(),
@@ -95,6 +90,6 @@ fn hotfix(tree: &Tree<'_>, variant: &Variant, original: &Load) -> Result<[String
         return Ok(["no file".to_owned(), time, "-".to_owned()]);
     }
     let (after, serial) = (load.rate(Rate { wrong: FEWEST_RUNS, runs: HARDENED_RUNS })?, load.serial());
-    let costs = alternate(TIMED_ROUNDS, &mut [&mut || original.cost(), &mut || serial.cost()])?;
+    let costs = alternate(TIMED_ROUNDS, &[original, &serial], |load| load.cost())?;
     Ok([format!("{}/{}", after.wrong, after.runs), time, format!("{:.2}", ratio(costs[1].cpu, costs[0].cpu))])
 }

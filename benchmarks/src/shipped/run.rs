@@ -1,6 +1,6 @@
 //! The command: takes each package through screening, the trials of its bugs, and timing.
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 
 use super::catalog::{CORRECT, Package, VISIBLE};
 use super::held_out::HELD_OUT;
@@ -8,8 +8,7 @@ use super::summary::{self, Column, Scored};
 use super::tree::Tree;
 use super::trial::{self, Flags};
 use super::{cost, screen};
-use crate::real::Environment;
-use crate::table::Table;
+use crate::session::{Environment, Problems, chosen, noted};
 
 /// So that no package outweighs the others.
 const MOST_BUGS: usize = 12;
@@ -39,34 +38,26 @@ pub struct Options {
     names: Vec<String>,
 }
 
-/// The table, and the goals that are missed. `progress` gets a line for each mutant.
-pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
+/// Prints a line for each mutant, and the table.
+pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
     let packages = || VISIBLE.iter().chain(&CORRECT).chain(&HELD_OUT);
-    if let Some(unknown) = options.names.iter().find(|name| packages().all(|package| package.name != **name)) {
-        bail!("there is no package '{unknown}'");
-    }
-    let is_taken = |package: &&Package| match &options.names[..] {
-        [] => options.held_out || !is_held_out(package),
-        names => names.iter().any(|name| name == package.name),
-    };
+    let is_taken = |package: &&Package| options.held_out || !options.names.is_empty() || !is_held_out(package);
     let (mut all, mut problems) = (Vec::new(), Vec::new());
-    for package in packages().filter(is_taken) {
-        match score(environment, package, options, &|line| progress(&format!("{} {line}", package.name))) {
-            Ok(scored) => all.push(scored),
-            Err(error) => problems.push(format!("{}: {error:#}", package.name)),
-        }
+    for package in chosen(packages().filter(is_taken), &options.names, |package| package.name)? {
+        all.extend(noted(&mut problems, package.name, score(environment, package, options)));
     }
     problems.extend(summary::missed(&all));
     if all.len() == packages().count() && options.most >= MOST_BUGS {
         problems.extend(summary::too_few_bugs(&all));
     }
-    Ok((summary::table(&all), problems))
+    print!("\n{}", summary::table(&all));
+    Ok(problems)
 }
 
-fn score(environment: &Environment, package: &Package, options: &Options, progress: &dyn Fn(&str)) -> Result<Scored> {
+fn score(environment: &Environment, package: &Package, options: &Options) -> Result<Scored> {
     let tree = Tree::open(environment, package)?;
     let baseline = (!package.load.is_empty()).then(|| screen::baseline(&tree)).transpose()?;
-    let bugs = baseline.map(|baseline| screen::bugs(&tree, baseline, options.most, progress)).transpose()?.unwrap_or_default();
+    let bugs = baseline.map(|baseline| screen::bugs(&tree, baseline, options.most)).transpose()?.unwrap_or_default();
     let column = |flags: Flags| {
         if options.screen_only || options.no_paper && flags == Flags::Paper {
             return Ok(Column::default());
@@ -78,12 +69,12 @@ fn score(environment: &Environment, package: &Package, options: &Options, progre
         let mut trials = Vec::new();
         for bug in &bugs {
             let trial = trial::trial(&tree, baseline, &bug.variant, flags)?;
-            progress(&format!("{}, {}: {trial}", bug.name, flags.name()));
+            println!("{} {}, {}: {trial}", package.name, bug.name, flags.name());
             trials.push(trial);
         }
         let overhead = (options.rounds > 0).then(|| cost::overhead(&tree, baseline, flags, options.rounds)).transpose()?;
         if let Some(Err(why)) = &overhead {
-            progress(&format!("without a bug, {}: {why}", flags.name()));
+            println!("{} without a bug, {}: {why}", package.name, flags.name());
         }
         anyhow::Ok(Column { trials, overhead })
     };

@@ -11,10 +11,11 @@ use serde::{Deserialize, Serialize};
 
 use super::load::{Load, Rate};
 use super::tree::{Tree, Variant};
+use crate::journal::kept;
 use crate::measure::alternate;
 use crate::mutation::operators::{self, Operator};
-use crate::mutation::screen::{Candidate, candidates_in, with_candidates};
-use crate::real::session::{LIMIT, kept};
+use crate::mutation::screen::{Candidate, candidates_in, reached_in, with_candidates};
+use crate::session::LIMIT;
 
 const SEED: u64 = 1;
 const SPLITS_OF_A_SECTION: usize = 2;
@@ -53,20 +54,19 @@ pub(super) fn baseline(tree: &Tree<'_>) -> Result<Baseline> {
         unmutated.plant()?;
         let tests = unmutated.step("tests", LIMIT)?.succeeded().context("the tests fail without a bug")?.wall;
         let load = Load::new(tree, &unmutated.original(), Duration::from_secs(60));
-        let medians = alternate(UNMUTATED_RUNS, &mut [&mut || load.cost()]).context("the load fails without a bug")?;
+        let medians = alternate(UNMUTATED_RUNS, &[load], Load::cost).context("the load fails without a bug")?;
         Ok(Baseline { load: medians[0].wall, tests })
     })
 }
 
 /// The first bugs in the order of the seed. A critical section gives at most one.
-pub(super) fn bugs(tree: &Tree<'_>, baseline: Baseline, most: usize, progress: &dyn Fn(&str)) -> Result<Vec<Bug>> {
+pub(super) fn bugs(tree: &Tree<'_>, baseline: Baseline, most: usize) -> Result<Vec<Bug>> {
     let candidates = candidates_in(tree.package.mutated, &|file| tree.read(file), SEED, SPLITS_OF_A_SECTION)?;
     let selectable = |file| Ok((file, with_candidates(file, &tree.read(file)?, &candidates) + SELECTOR));
     let all = tree.variant("screening", &tree.package.mutated.split_whitespace().map(selectable).collect::<Result<Vec<_>>>()?)?;
     let reached: BTreeSet<usize> = kept(&all.folder.join("reached.json"), || {
         all.plant()?;
-        let end = Load::new(tree, &all.original(), LIMIT).run()?.succeeded()?;
-        Ok(end.stderr.lines().filter_map(|line| line.strip_prefix("reached ")?.parse().ok()).collect())
+        Ok(reached_in(&Load::new(tree, &all.original(), LIMIT).run()?.succeeded()?.stderr))
     })?;
     let (mut bugs, mut sections) = (Vec::new(), BTreeSet::new());
     for number in reached {
@@ -79,7 +79,7 @@ pub(super) fn bugs(tree: &Tree<'_>, baseline: Baseline, most: usize, progress: &
             let runs = if matches!(mutation.operator, Operator::Split { .. }) { 3 } else { 8 };
             let rate = Load::new(tree, &all.original(), hang_limit(baseline.load)).with_mutant(number).rate(Rate { wrong: 1, runs })?;
             let screened = if rate.wrong == 0 { Screened::PassesLoad } else { confirm(tree, baseline, candidate)? };
-            progress(&format!("screened {name}: {screened:?}"));
+            println!("{} screened {name}: {screened:?}", tree.package.name);
             Ok(screened)
         })?;
         if screened == Screened::Kept {

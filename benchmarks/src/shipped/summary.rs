@@ -1,7 +1,10 @@
 //! Counts the results, and compares those of the default flags with the goals.
 
+use anyhow::Result;
+
 use super::cost::Overhead;
 use super::trial::{Trial, Verdict};
+use crate::measure::mean_median;
 use crate::table::Table;
 
 const FEWEST_BUGS: usize = 40;
@@ -39,9 +42,9 @@ pub(super) fn table(all: &[Scored]) -> Table {
         let default: Vec<_> = packages.iter().map(|package| &package.default).collect();
         let paper: Vec<_> = packages.iter().map(|package| &package.paper).collect();
         let share = |columns| gone(columns).map_or_else(String::new, |(gone, of)| format!("{gone}/{of}"));
-        let time = |columns| median(times(columns)).map_or_else(String::new, |time| format!("{time:.3}"));
+        let time = |columns| mean_median(times(columns)).map_or_else(String::new, |time| format!("{time:.3}"));
         let growth = overheads(&default).map(|Overhead { memory: [before, after], .. }| after.saturating_sub(before) >> 10).max();
-        let took = median(default.iter().flat_map(|column| &column.trials).filter_map(|trial| Some(trial.took?.as_secs_f64())).collect());
+        let took = mean_median(default.iter().flat_map(|column| &column.trials).filter_map(|trial| Some(trial.took?.as_secs_f64())));
         let tests = packages.iter().filter_map(|package| package.tests.clone()?.ok()).max_by(f64::total_cmp);
         table.row([
             name.to_owned(),
@@ -66,7 +69,7 @@ pub(super) fn missed(all: &[Scored]) -> Vec<String> {
         let too_few = counted.filter(|(gone, of)| gone * 100 < of * GONE_PERCENT);
         missed.extend(too_few.map(|(gone, of)| format!("{name}: {gone} of {of} bugs are gone, less than {GONE_PERCENT}%")));
     }
-    let time = median(times(&all.iter().map(|package| &package.default).collect::<Vec<_>>()));
+    let time = mean_median(times(&all.iter().map(|package| &package.default).collect::<Vec<_>>()));
     missed.extend(time.filter(|&time| time > MEDIAN_TIME).map(|time| format!("the median time is {time:.3}, over {MEDIAN_TIME}")));
     for Scored { name, default, tests, .. } in all {
         match tests {
@@ -111,11 +114,6 @@ fn overheads(columns: &[&Column]) -> impl Iterator<Item = Overhead> {
 
 fn times(columns: &[&Column]) -> Vec<f64> {
     overheads(columns).map(|overhead| overhead.time).collect()
-}
-
-fn median(mut values: Vec<f64>) -> Option<f64> {
-    values.sort_by(f64::total_cmp);
-    Some(f64::midpoint(*values.get(values.len() / 2)?, values[(values.len() - 1) / 2]))
 }
 
 #[cfg(test)]

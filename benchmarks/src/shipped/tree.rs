@@ -8,13 +8,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use model::ids::fnv1a;
 
 use super::catalog::{PRELUDE, Package};
 use crate::child::{Child, Finished};
+use crate::journal::{fingerprint, once};
 use crate::measure::Cost;
-use crate::real::session::{LIMIT, shell};
-use crate::real::{Environment, source};
+use crate::session::{Environment, LIMIT, bundled};
 
 const STEPS: &str = include_str!("../../clients/shipped/steps.sh");
 
@@ -38,32 +37,20 @@ pub(super) struct Variant {
 impl<'a> Tree<'a> {
     /// Builds the package unless an earlier run did, and its load.
     pub(super) fn open(environment: &'a Environment, package: &'a Package) -> Result<Self> {
-        Self::of_source(environment, package, source::fetch(&environment.work, package.source.0, package.source.1)?)
-    }
-
-    /// The same, from a source that is already unpacked.
-    pub(super) fn of_source(environment: &'a Environment, package: &'a Package, source: PathBuf) -> Result<Self> {
-        let folder = environment.work.join("shipped").join(package.name);
-        fs::create_dir_all(&folder)?;
+        let (source, folder) = (package.source.fetch(environment)?, environment.folder(&format!("shipped/{}", package.name))?);
         let turn = File::open(&folder)?;
         turn.lock()?;
-        let (tree, stamp) = (folder.join("tree"), folder.join("configured-by.sh"));
+        let tree = folder.join("tree");
         let configure = format!("{PRELUDE}\n{}\n", package.configure);
-        if !fs::read_to_string(&stamp).is_ok_and(|earlier| earlier == configure) {
-            source::copy(&source, &tree)?;
-            shell(environment, &tree, &configure).run()?.succeeded()?;
-            fs::write(stamp, configure)?;
-        }
+        once(&folder.join("configured-by.sh"), &configure, || package.source.build(environment, &tree, &configure))?;
         fs::write(folder.join("build.sh"), format!("{PRELUDE}\n{}\n", package.build))?;
         fs::write(folder.join("tests.sh"), format!("{}\n", package.tests))?;
-        let hash =
-            |path: PathBuf| fs::read(&path).map(|bytes| format!("{:016x}", fnv1a(&bytes))).with_context(|| path.display().to_string());
-        let atomfix = hash(environment.atomfix.clone())? + &hash(environment.atomfix.with_file_name("atomfix-passes"))?;
+        let atomfix = fingerprint(&[&environment.atomfix, &environment.atomfix.with_file_name("atomfix-passes")])?;
         let opened = Self { package, folder, atomfix, environment, source, _turn: turn };
         opened.unmutated()?.plant()?;
         if !package.load.is_empty() {
-            let load = shell(environment, &tree, &format!("{} -O2 -g -pthread -o ../load", package.load));
-            load.env("LOADS", Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/shipped")).run()?.succeeded()?;
+            let load = environment.shell(&tree, &format!("{} -O2 -g -pthread -o ../load", package.load));
+            load.env("LOADS", bundled("clients/shipped")).succeed()?;
         }
         Ok(opened)
     }
@@ -114,7 +101,7 @@ impl Variant {
     /// One passing run of the package's own tests, with the build in this folder in the shipped file's place.
     pub(super) fn tests_with(&self, build: &Path) -> Result<Cost> {
         let child = Child::new("bash", LIMIT).arg(self.folder.join("commands.sh")).arg("swapped");
-        Ok(child.env("BUILD", build.file_name().unwrap_or_default()).run()?.succeeded()?.into())
+        child.env("BUILD", build.file_name().unwrap_or_default()).cost()
     }
 
     pub(super) fn step(&self, step: &str, limit: Duration) -> Result<Finished> {

@@ -1,8 +1,8 @@
 //! Profiles a variant under its package's own tests, hardens it, and sees whether its bug is gone under load. Nothing is retried.
 
+use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
-use std::{fmt, fs};
 
 use anyhow::Result;
 use serde::{Deserialize, Serialize};
@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 use super::load::{Load, Rate};
 use super::screen::Baseline;
 use super::tree::{Tree, Variant};
-use crate::real::session::{LIMIT, kept_under};
+use crate::journal::kept_under;
+use crate::session::{LIMIT, remove};
 
 /// The rate of a bug is measured until one of these is reached.
 const MEASURED: Rate = Rate { wrong: 5, runs: 50 };
@@ -101,7 +102,7 @@ pub(super) fn hardened(tree: &Tree<'_>, variant: &Variant, flags: Flags) -> Resu
 /// Deletes the stored results, so that the variant is hardened and timed again.
 pub(super) fn forget(variant: &Variant, flags: Flags) -> Result<()> {
     let results = [flags.timing(variant, Timed::Load), flags.timing(variant, Timed::Tests), flags.result(variant)];
-    Ok(results.iter().filter(|result| result.exists()).try_for_each(fs::remove_file)?)
+    results.iter().try_for_each(|result| remove(result))
 }
 
 /// Wide, so that a slow build does not pass for one that hangs.

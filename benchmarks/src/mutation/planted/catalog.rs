@@ -1,8 +1,10 @@
 //! The packages that get planted bugs: the files that are mutated, and those of their own tests that run.
 
+use crate::source::{Source, debian};
+
 pub(super) struct Package {
     pub(super) name: &'static str,
-    pub(super) source: (&'static str, &'static str),
+    pub(super) source: Source,
     /// The files whose critical sections are mutated.
     pub(super) mutated: &'static str,
     /// A script that follows the `PRELUDE`. It builds with `$CC`, `$CXX` and their flags, and calls `list` for each test.
@@ -21,7 +23,7 @@ list() { echo "add_test($1 $PWD/${*:2})" >>listed/CTestTestfile.cmake; }"#;
 pub(super) const PACKAGES: [Package; 5] = [
     Package {
         name: "nng",
-        source: ("nng", "1.5.2"),
+        source: debian("nng", "1.5.2"),
         mutated: "src/core/aio.c src/core/dialer.c src/core/listener.c src/core/pipe.c src/core/reap.c src/core/socket.c src/core/taskq.c
             src/sp/protocol/pipeline0/pull.c src/sp/protocol/pipeline0/push.c src/sp/transport/inproc/inproc.c",
         build: "configure; build {push,pull}_test
@@ -29,7 +31,7 @@ pub(super) const PACKAGES: [Package; 5] = [
     },
     Package {
         name: "libuv",
-        source: ("libuv1", "1.44.2"),
+        source: debian("libuv1", "1.44.2"),
         mutated: "src/threadpool.c src/uv-common.c src/unix/thread.c",
         build: "configure; build uv_run_tests_a
             for test in threadpool_queue_work_simple threadpool_cancel_{work,single,random} metrics_idle_time_thread; do
@@ -38,13 +40,13 @@ pub(super) const PACKAGES: [Package; 5] = [
     },
     Package {
         name: "zstd",
-        source: ("libzstd", "1.5.4"),
+        source: debian("libzstd", "1.5.4"),
         mutated: "lib/common/pool.c",
         build: "make -C tests poolTests; list pool tests/poolTests",
     },
     Package {
         name: "leveldb",
-        source: ("leveldb", "1.23"),
+        source: debian("leveldb", "1.23"),
         mutated: "db/db_impl.cc util/cache.cc util/env_posix.cc",
         build: "configure -DLEVELDB_BUILD_BENCHMARKS=OFF -DBUILD_SHARED_LIBS=OFF; build {env,issue200,recovery}_test
             list env out/env_test --gtest_filter=EnvTest.Run*:EnvTest.StartThread
@@ -52,7 +54,7 @@ pub(super) const PACKAGES: [Package; 5] = [
     },
     Package {
         name: "zeromq",
-        source: ("zeromq3", "4.3.4"),
+        source: debian("zeromq3", "4.3.4"),
         mutated: "src/ctx.cpp src/mailbox.cpp src/socket_base.cpp",
         build: "configure -DBUILD_STATIC=OFF -DENABLE_DRAFTS=OFF -DENABLE_CURVE=OFF -DWITH_DOCS=OFF -DENABLE_PRECOMPILED=OFF
             tests='pair_inproc ctx_destroy inproc_connect'

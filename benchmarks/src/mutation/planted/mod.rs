@@ -8,15 +8,13 @@ mod ranks;
 mod tools;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 
 use self::catalog::{PACKAGES, Package};
 use self::tools::{Builds, Reports};
-use super::screen::candidates_in;
-use crate::real::session::kept;
-use crate::real::{Environment, source};
+use crate::journal::kept;
+use crate::session::{Environment, Problems, chosen};
 use crate::table::Table;
 
 /// The unmutated package gets this many runs, so that what is wrong with it anyway is known.
@@ -46,42 +44,35 @@ struct Compared {
     explored: Reports,
 }
 
-/// The table, and the targets that are missed. `progress` gets a line for each bug.
-pub fn run(environment: &Environment, options: &Options, progress: &dyn Fn(&str)) -> Result<(Table, Vec<String>)> {
-    if let Some(unknown) = options.names.iter().find(|name| PACKAGES.iter().all(|package| package.name != **name)) {
-        bail!("there is no package '{unknown}'");
-    }
-    let packages = PACKAGES.iter().filter(|package| options.names.is_empty() || options.names.iter().any(|name| name == package.name));
+/// Prints a line for each bug, and the table.
+pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
+    let packages = chosen(&PACKAGES, &options.names, |package| package.name)?;
     if options.suspects {
-        let ranked =
-            |own: &Package| Ok((own.name, ranks::measure(environment, own, options.seconds, options.most, progress).context(own.name)?));
-        return Ok(ranks::table(&packages.map(ranked).collect::<Result<Vec<_>>>()?));
+        let ranked = |own: &Package| Ok((own.name, ranks::measure(environment, own, options).context(own.name)?));
+        return Ok(ranks::report(&packages.into_iter().map(ranked).collect::<Result<Vec<_>>>()?));
     }
     let mut table = Table::new(["package", "planted", "ThreadSanitizer", "atomfix test", "as a failure", "only ThreadSanitizer"]);
     let mut all = Vec::new();
     for package in packages {
-        let compared = compare(environment, package, options, progress).with_context(|| package.name)?;
-        table.push(row(package.name, &compared));
+        let compared = compare(environment, package, options).with_context(|| package.name)?;
+        table.row(row(package.name, &compared));
         all.extend(compared);
     }
-    table.push(row("all", &all));
+    table.row(row("all", &all));
     let [_, theirs, ours, ..] = counts(&all);
     let mut problems: Vec<String> =
         all.iter().filter(|bug| bug.is_missed()).map(|bug| format!("{}: only ThreadSanitizer reports it", bug.name)).collect();
     problems
         .extend((5 * ours < 6 * theirs).then(|| format!("atomfix reports {ours} bugs, not a fifth more than ThreadSanitizer's {theirs}")));
-    Ok((table, problems))
+    print!("\n{table}");
+    Ok(problems)
 }
 
-fn compare(environment: &Environment, package: &Package, options: &Options, progress: &dyn Fn(&str)) -> Result<Vec<Compared>> {
-    let source = source::fetch(&environment.work, package.source.0, package.source.1)?;
-    let read = |file: &str| fs::read_to_string(source.join(file)).with_context(|| file.to_owned());
-    let (candidates, folder) = (candidates_in(package.mutated, &read, 1, 1)?, environment.work.join("planted").join(package.name));
-    let results = folder.join(format!("results-{}", options.seconds));
-    fs::create_dir_all(&results)?;
-    let builds = Builds::at(environment, package, &source, &folder);
-    builds.plant_in_both(&candidates)?;
-    let executed = kept(&folder.join("executed.json"), || builds.executed())?;
+fn compare(environment: &Environment, package: &Package, options: &Options) -> Result<Vec<Compared>> {
+    let builds = Builds::open(environment, package)?;
+    let (candidates, results) = (&builds.candidates, environment.folder(&format!("planted/{}/results-{}", package.name, options.seconds))?);
+    builds.plant_in_both()?;
+    let executed = kept(&builds.folder.join("executed.json"), || builds.executed())?;
     let known: [Reports; 2] = kept(&results.join("unmutated.json"), || {
         // The first search also makes the gated builds, which is not search time.
         builds.explore(None, 1, 0)?;
@@ -101,7 +92,7 @@ fn compare(environment: &Environment, package: &Package, options: &Options, prog
             Ok([builds.sanitize(Some(number), cpu, |reports| !reports.beyond(&known[0]).is_empty())?.beyond(&known[0]), explored])
         })?;
         let name = format!("{} {name}", package.name);
-        progress(&format!("{name}: ThreadSanitizer {}; atomfix {}", told(&sanitized), told(&explored)));
+        println!("{name}: ThreadSanitizer {}; atomfix {}", told(&sanitized), told(&explored));
         all.push(Compared { name, file: candidates[number].file, sanitized, explored });
     }
     drop_common_reports(&mut all, |bug| [&mut bug.sanitized, &mut bug.explored]);

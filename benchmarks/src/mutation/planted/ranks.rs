@@ -2,18 +2,17 @@
 //!
 //! A static analysis would see all mutants behind their selector, so each is built alone, as a person would have written it.
 
-use std::fs;
-
-use anyhow::{Context, Result};
+use anyhow::Result;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::Options;
 use super::catalog::Package;
 use super::tools::{Builds, Reports};
+use crate::journal::kept;
 use crate::mutation::operators::{self, Operator};
-use crate::mutation::screen::{Candidate, candidates_in};
-use crate::real::session::kept;
-use crate::real::{Environment, source};
+use crate::mutation::screen::Candidate;
+use crate::session::{Environment, Problems};
 use crate::table::Table;
 
 /// The terminal shows so many suspects.
@@ -30,29 +29,20 @@ pub(super) struct Ranked {
     rank: Option<usize>,
 }
 
-pub(super) fn measure(
-    environment: &Environment,
-    package: &Package,
-    seconds: u32,
-    most: usize,
-    progress: &dyn Fn(&str),
-) -> Result<Vec<Ranked>> {
-    let source = source::fetch(&environment.work, package.source.0, package.source.1)?;
-    let read = |file: &str| fs::read_to_string(source.join(file)).with_context(|| file.to_owned());
-    let (candidates, folder) = (candidates_in(package.mutated, &read, 1, 1)?, environment.work.join("planted").join(package.name));
-    let (results, builds) = (folder.join(format!("ranks-{seconds}")), Builds::at(environment, package, &source, &folder));
-    fs::create_dir_all(&results)?;
-    let executed = kept(&folder.join("executed.json"), || builds.plant_all(&candidates).and_then(|()| builds.executed()))?;
+pub(super) fn measure(environment: &Environment, package: &Package, &Options { seconds, most, .. }: &Options) -> Result<Vec<Ranked>> {
+    let (builds, results) =
+        (Builds::open(environment, package)?, environment.folder(&format!("planted/{}/ranks-{seconds}", package.name))?);
+    let executed = kept(&builds.folder.join("executed.json"), || builds.plant_all().and_then(|()| builds.executed()))?;
     let known = kept(&results.join("unmutated.json"), || {
         builds.plant(&|_, text| text.to_owned())?;
         let mut known = Reports::default();
         (0..BASELINE).try_for_each(|seed| builds.cover(seconds, seed).map(|(reports, _)| known.add(reports))).map(|()| known)
     })?;
     let ranked = |&number: &usize| {
-        let bug @ Candidate { name, mutation, .. } = &candidates[number];
+        let bug @ Candidate { name, mutation, .. } = &builds.candidates[number];
         let ranked = kept(&results.join(format!("{number}-{name}.json")), || {
             builds.plant(&|file, text| if file == bug.file { operators::apply(text, mutation) } else { text.to_owned() })?;
-            let ((reports, suspects), text) = (builds.cover(seconds, 0)?, read(bug.file)?);
+            let ((reports, suspects), text) = (builds.cover(seconds, 0)?, builds.read(bug.file)?);
             let rank = suspects.iter().position(|suspect| is_about(suspect, bug, &text)).map(|index| index + 1);
             Ok(Ranked {
                 is_split: matches!(mutation.operator, Operator::Split { .. }),
@@ -61,7 +51,7 @@ pub(super) fn measure(
             })
         })?;
         let rank = ranked.rank.map_or_else(|| "no suspect".to_owned(), |rank| format!("suspect {rank}"));
-        progress(&format!("{} {name}: {rank}{}", package.name, if ranked.is_revealed { "; a test reveals it" } else { "" }));
+        println!("{} {name}: {rank}{}", package.name, if ranked.is_revealed { "; a test reveals it" } else { "" });
         Ok(ranked)
     };
     executed.iter().take(most).map(ranked).collect()
@@ -79,8 +69,8 @@ fn is_about(suspect: &Value, bug: &Candidate, text: &str) -> bool {
         && named.any(|named| lines.clone().any(|line| *named == line + 1))
 }
 
-/// How many are among the first suspects, and the target if it is missed.
-pub(super) fn table(packages: &[(&str, Vec<Ranked>)]) -> (Table, Vec<String>) {
+/// Prints how many are among the first suspects. Returns the target if it is missed.
+pub(super) fn report(packages: &[(&str, Vec<Ranked>)]) -> Problems {
     let columns: [fn(&Ranked) -> bool; 3] = [|bug| !bug.is_revealed, |bug| bug.is_split, |bug| !bug.is_split];
     let count = |bugs: &[&Ranked], is_in: fn(&Ranked) -> bool| {
         let own = || bugs.iter().filter(|bug| is_in(bug));
@@ -90,8 +80,9 @@ pub(super) fn table(packages: &[(&str, Vec<Ranked>)]) -> (Table, Vec<String>) {
     let all: Vec<&Ranked> = packages.iter().flat_map(|(_, bugs)| bugs).collect();
     for (name, bugs) in packages.iter().map(|(name, bugs)| (*name, Vec::from_iter(bugs))).chain([("all", all.clone())]) {
         let cells = columns.map(|column| count(&bugs, column)).map(|(found, planted)| format!("{found} of {planted}"));
-        table.push([name.to_owned()].into_iter().chain(cells).collect::<Vec<_>>());
+        table.row([name.to_owned()].into_iter().chain(cells));
     }
     let (found, hidden) = count(&all, columns[0]);
-    (table, Vec::from_iter((5 * found < 4 * hidden).then(|| format!("{found} of {hidden} unrevealed bugs rank high, not 80 %"))))
+    print!("\n{table}");
+    Vec::from_iter((5 * found < 4 * hidden).then(|| format!("{found} of {hidden} unrevealed bugs rank high, not 80 %")))
 }

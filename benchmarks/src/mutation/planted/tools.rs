@@ -10,11 +10,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::catalog::{PRELUDE, Package};
-use crate::child::Finished;
-use crate::mutation::screen::{Candidate, with_candidates};
-use crate::real::session::shell;
-use crate::real::test_suites::isolated;
-use crate::real::{Environment, source};
+use crate::mutation::screen::{Candidate, candidates_in, reached_in, with_candidates};
+use crate::session::{Environment, bundled, in_parallel};
+use crate::source;
 
 /// Tests sleep most of the time, so up to this many copies of a suite run at once under ThreadSanitizer.
 const MOST_COPIES: u32 = 12;
@@ -57,26 +55,38 @@ impl Reports {
 pub(super) struct Builds<'a> {
     environment: &'a Environment,
     package: &'a Package,
-    source: &'a Path,
+    source: PathBuf,
+    /// Holds the builds and the results.
+    pub(super) folder: PathBuf,
+    pub(super) candidates: Vec<Candidate>,
     explored: PathBuf,
     sanitized: PathBuf,
 }
 
 impl<'a> Builds<'a> {
-    /// Those below `folder`, which need not exist yet.
-    pub(super) fn at(environment: &'a Environment, package: &'a Package, source: &'a Path, folder: &Path) -> Self {
-        Self { environment, package, source, explored: folder.join("atomfix"), sanitized: folder.join("tsan") }
+    /// Fetches the package, and finds its mutants. Nothing is built yet.
+    pub(super) fn open(environment: &'a Environment, package: &'a Package) -> Result<Self> {
+        let (source, folder) = (package.source.fetch(environment)?, environment.work.join("planted").join(package.name));
+        let candidates =
+            candidates_in(package.mutated, &|file| fs::read_to_string(source.join(file)).with_context(|| file.to_owned()), 1, 1)?;
+        Ok(Self { environment, package, source, candidates, explored: folder.join("atomfix"), sanitized: folder.join("tsan"), folder })
+    }
+
+    /// A file as Debian has it.
+    pub(super) fn read(&self, file: &str) -> Result<String> {
+        fs::read_to_string(self.source.join(file)).with_context(|| file.to_owned())
     }
 
     /// Gives both builds all mutants, of which the variable `MUTANT` selects one.
-    pub(super) fn plant_in_both(&self, all: &[Candidate]) -> Result<()> {
-        self.plant_all(all)?;
-        self.build(&self.sanitized, "CC=clang-22 CXX=clang++-22 FLAGS=-fsanitize=thread", &|file, text| with_candidates(file, text, all))
+    pub(super) fn plant_in_both(&self) -> Result<()> {
+        self.plant_all()?;
+        let tools = "CC=clang-22 CXX=clang++-22 FLAGS=-fsanitize=thread";
+        self.build(&self.sanitized, tools, &|file, text| with_candidates(file, text, &self.candidates))
     }
 
     /// The same for atomfix's build alone.
-    pub(super) fn plant_all(&self, all: &[Candidate]) -> Result<()> {
-        self.plant(&|file, text| with_candidates(file, text, all))
+    pub(super) fn plant_all(&self) -> Result<()> {
+        self.plant(&|file, text| with_candidates(file, text, &self.candidates))
     }
 
     /// Makes atomfix's build with what `edit` makes of each mutated file.
@@ -86,24 +96,24 @@ impl<'a> Builds<'a> {
 
     fn build(&self, tree: &Path, tools: &str, edit: &dyn Fn(&str, &str) -> String) -> Result<()> {
         if !tree.join("built").exists() {
-            source::copy(self.source, tree)?;
+            source::copy(&self.source, tree)?;
         }
         for file in self.package.mutated.split_whitespace() {
-            let text = edit(file, &fs::read_to_string(self.source.join(file)).with_context(|| file.to_owned())?);
+            let text = edit(file, &self.read(file)?);
             if fs::read_to_string(tree.join(file))? != text {
                 fs::write(tree.join(file), text)?;
             }
         }
-        let selector = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/mutation/selector.c");
+        let selector = bundled("clients/mutation/selector.c");
         let script = format!("export {tools}\n{PRELUDE}\n{}\ntouch built", self.package.build);
-        shell(self.environment, tree, &script).env("SELECTOR", &selector).run()?.succeeded().map(drop)
+        self.environment.shell(tree, &script).env("SELECTOR", &selector).succeed().map(drop)
     }
 
     /// The mutants that a test executes after it has started a thread.
     pub(super) fn executed(&self) -> Result<BTreeSet<usize>> {
         let script = format!("{COPY}; ctest -V | grep -o 'reached [0-9]*$' | sort -u; rm -r $TEST_TMPDIR");
-        let end = isolated(self.environment, &self.explored, &script).env("MUTANT", "threaded").run()?.succeeded()?;
-        Ok(end.stdout.lines().filter_map(|line| line.strip_prefix("reached ")?.parse().ok()).collect())
+        let end = self.environment.isolated(&self.explored, &script).env("MUTANT", "threaded").succeed()?;
+        Ok(reached_in(&end.stdout))
     }
 
     /// One `atomfix test`, without the schedules that earlier ones stored.
@@ -122,14 +132,13 @@ impl<'a> Builds<'a> {
             "rm -f test.json; find . -path '*.atomfix/tests' -prune -exec rm -r {{}} +; export TEST_TMPDIR=$(mktemp -d -p /dev/shm) UV_RUN_AS_ROOT=1
              \"$ATOMFIX\" test listed {flags} --json test.json >mutant{name}.log 2>&1; rm -r $TEST_TMPDIR"
         );
-        let end = isolated(self.environment, &self.explored, &script).env("MUTANT", &name).run()?;
+        let end = self.environment.isolated(&self.explored, &script).env("MUTANT", &name).run()?;
         let report: Value = serde_json::from_slice(&fs::read(&json).with_context(|| format!("no report; see mutant{name}.log"))?)?;
         let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
         let line = |location: &Value| location.as_str().unwrap_or("?").split(':').take(2).collect::<Vec<_>>().join(":");
         let lines = |race: &Value| [0, 1].map(|side| line(&race["accesses"][side]["stack"][0]["location"]));
-        let races = list(&report["tests"]).iter().flat_map(|test| list(&test["races"])).collect::<Vec<_>>();
-        let inversions = list(&report["tests"]).iter().flat_map(|test| list(&test["inversions"])).collect::<Vec<_>>();
-        let warnings = list(&report["tests"]).iter().flat_map(|test| list(&test["warnings"])).collect::<Vec<_>>();
+        let [races, inversions, warnings] = ["races", "inversions", "warnings"]
+            .map(|kind| Vec::from_iter(list(&report["tests"]).iter().flat_map(|test| list(&test[kind]))));
         let locks = inversions.iter().flat_map(|inversion| list(&inversion["locks"])).chain(warnings);
         let locks =
             locks.map(|lock| list(&lock["stack"]).iter().take(2).map(|frame| line(&frame["location"])).collect::<Vec<_>>().join(" "));
@@ -153,16 +162,11 @@ impl<'a> Builds<'a> {
     pub(super) fn sanitize(&self, mutant: Option<usize>, cpu: Duration, is_enough: impl Fn(&Reports) -> bool) -> Result<Reports> {
         let script = format!("{COPY}; ctest -V --timeout 60 2>&1 | grep -aE 'SUMMARY: |^\\s+[0-9]+ - '; rm -r $TEST_TMPDIR");
         // A report does not make its test fail, so that a failure is the test's own.
-        let run = || {
-            isolated(self.environment, &self.sanitized, &script).env("MUTANT", selection(mutant)).env("TSAN_OPTIONS", "exitcode=0").run()
-        };
+        let run =
+            || self.environment.isolated(&self.sanitized, &script).env("MUTANT", selection(mutant)).env("TSAN_OPTIONS", "exitcode=0").run();
         let (mut reports, mut copies, mut runs) = (Reports::default(), 1, 0);
         while reports.cpu < cpu && !is_enough(&reports) {
-            let ends: Vec<Result<Finished>> = std::thread::scope(|scope| {
-                let started: Vec<_> = (0..copies).map(|_| scope.spawn(run)).collect();
-                started.into_iter().map(|copy| copy.join().expect("a run does not panic")).collect()
-            });
-            for end in ends {
+            for end in in_parallel(copies as usize, &vec![(); copies as usize], |()| run())? {
                 let end = end?;
                 reports.cpu += end.cpu;
                 read_sanitized(&end.stdout, &mut reports);

@@ -11,70 +11,93 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 
 use crate::child::Child;
+use crate::session::{Environment, bundled, files_of, remove};
 
 const LIMIT: Duration = Duration::from_secs(600);
 const ADDED: &str = "/etc/apt/sources.list.d/atomfix-benchmarks";
 
-/// The unpacked source of a package, fetched into `work/src` unless it is there. The upstream version must be the one given.
-pub fn fetch(work: &Path, package: &str, version: &str) -> Result<PathBuf> {
-    let folder = work.join("src");
-    fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
-    if let Some(found) = unpacked(&folder, package, version)? {
-        return Ok(found);
-    }
-    let description = download(&folder, package, version)?;
-    Child::new("dpkg-source", LIMIT).within(&folder).arg("-x").arg(description).run()?.succeeded()?;
-    unpacked(&folder, package, version)?.with_context(|| format!("{package} did not unpack into {}", folder.display()))
+/// A package of Debian 12.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Source {
+    pub name: &'static str,
+    /// The upstream version, which the machine's Debian must offer.
+    version: &'static str,
+    form: Form,
 }
 
-/// The same without Debian's patches: what upstream released.
-pub fn fetch_upstream(work: &Path, package: &str, version: &str) -> Result<PathBuf> {
-    let folder = work.join("src");
-    let tree = folder.join(format!("upstream-{package}-{version}"));
-    if !tree.is_dir() {
-        fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
-        let description = download(&folder, package, version)?;
-        let unpack = Child::new("dpkg-source", LIMIT).within(&folder).args(["--skip-patches", "-x"]).arg(description).arg(&tree);
-        unpack.run()?.succeeded()?;
-    }
-    Ok(tree)
+/// What is unpacked of a package.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Form {
+    /// The source as Debian builds it.
+    Patched,
+    /// The source without Debian's patches: what upstream released.
+    Upstream,
+    /// Upstream's tarball alone. Unlike `Upstream`, it needs no other file of the source package.
+    Tarball,
+    /// The files of a binary package that holds a library as source. It is not installed.
+    Binary,
 }
 
-/// Upstream's tarball alone, unpacked. Unlike [`fetch_upstream`], it needs no other file of the source package.
-pub(crate) fn fetch_tarball(work: &Path, package: &str, version: &str) -> Result<PathBuf> {
-    let folder = work.join("src");
-    let tree = folder.join(format!("tarball-{package}-{version}"));
-    if !tree.is_dir() {
-        fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
-        // apt keeps the files that it got, even if it fails for another.
-        let downloaded = download(&folder, package, version);
-        let is_tarball = |name: &str| is_of(name, &format!("{package}_{version}")) && name.contains(".orig.tar.");
-        let Some(tarball) = files_of(&folder)?.into_iter().find(|path| is_tarball(&path.file_name().unwrap_or_default().to_string_lossy()))
-        else {
-            bail!("{} names no tarball of upstream", downloaded?.display());
+/// A source package as Debian builds it.
+pub(crate) const fn debian(name: &'static str, version: &'static str) -> Source {
+    Source { name, version, form: Form::Patched }
+}
+
+impl Source {
+    pub(crate) const fn in_form(self, form: Form) -> Self {
+        Self { form, ..self }
+    }
+
+    /// Its unpacked files, fetched into `WORK/src` unless they are there.
+    pub(crate) fn fetch(self, environment: &Environment) -> Result<PathBuf> {
+        let (Self { name, version, form }, folder) = (self, environment.folder("src")?);
+        let tree = |prefix: &str, unpack: fn(&Path, &str, &str, &Path) -> Result<()>| {
+            let tree = folder.join(format!("{prefix}-{name}-{version}"));
+            if tree.is_dir() { Ok(tree) } else { unpack(&folder, name, version, &tree).map(|()| tree) }
         };
-        let partial = tempfile::tempdir_in(&folder)?;
-        Child::new("tar", LIMIT).within(partial.path()).args(["--strip-components=1", "-xf"]).arg(tarball).run()?.succeeded()?;
-        fs::rename(partial.path(), &tree).with_context(|| tree.display().to_string())?;
+        match form {
+            Form::Patched => fetch_patched(&folder, name, version),
+            Form::Upstream => tree("upstream", unpack_upstream),
+            Form::Tarball => tree("tarball", unpack_tarball),
+            Form::Binary => tree("binary", unpack_binary),
+        }
     }
-    Ok(tree)
+
+    /// Makes `tree` a fresh copy, and runs a script there. That finds `benchmarks/clients` in `$CLIENTS`.
+    pub(crate) fn build(self, environment: &Environment, tree: &Path, script: &str) -> Result<()> {
+        copy(&self.fetch(environment)?, tree)?;
+        environment.shell(tree, script).env("CLIENTS", bundled("clients")).succeed().map(drop)
+    }
 }
 
-/// The files of a binary package that holds a library as source, unpacked and not installed.
-pub fn fetch_binary(work: &Path, package: &str, version: &str) -> Result<PathBuf> {
-    let folder = work.join("src");
-    let tree = folder.join(format!("binary-{package}-{version}"));
-    if !tree.is_dir() {
-        fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
-        let download = || apt_get(&folder, &["download", package]);
-        download().or_else(|error| apt_get(&folder, &["update"]).and_then(|()| download()).map_err(|_| error))?;
-        let start = format!("{package}_{version}");
-        let archive = files_of(&folder)?.into_iter().find(|path| is_of(&path.file_name().unwrap_or_default().to_string_lossy(), &start));
-        let archive =
-            archive.with_context(|| format!("{package}: this machine's Debian does not offer version {version} (Debian 12 does)"))?;
-        Child::new("dpkg-deb", LIMIT).arg("-x").arg(archive).arg(&tree).run()?.succeeded()?;
+fn fetch_patched(folder: &Path, package: &str, version: &str) -> Result<PathBuf> {
+    let unpacked = || find(folder, &format!("{package}-{version}"), Path::is_dir);
+    if unpacked()?.is_none() {
+        Child::new("dpkg-source", LIMIT).within(folder).arg("-x").arg(download(folder, package, version)?).succeed()?;
     }
-    Ok(tree)
+    unpacked()?.with_context(|| format!("{package} did not unpack into {}", folder.display()))
+}
+
+fn unpack_upstream(folder: &Path, package: &str, version: &str, tree: &Path) -> Result<()> {
+    let unpack = Child::new("dpkg-source", LIMIT).within(folder).args(["--skip-patches", "-x"]);
+    unpack.arg(download(folder, package, version)?).arg(tree).succeed().map(drop)
+}
+
+fn unpack_tarball(folder: &Path, package: &str, version: &str, tree: &Path) -> Result<()> {
+    // apt keeps the files that it got, even if it fails for another.
+    let downloaded = download(folder, package, version);
+    let is_tarball = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().contains(".orig.tar.");
+    let Some(tarball) = find(folder, &format!("{package}_{version}"), is_tarball)? else {
+        bail!("{} names no tarball of upstream", downloaded?.display());
+    };
+    let partial = tempfile::tempdir_in(folder)?;
+    Child::new("tar", LIMIT).within(partial.path()).args(["--strip-components=1", "-xf"]).arg(tarball).succeed()?;
+    fs::rename(partial.path(), tree).with_context(|| tree.display().to_string())
+}
+
+fn unpack_binary(folder: &Path, package: &str, version: &str, tree: &Path) -> Result<()> {
+    with_new_lists_if_needed(folder, || apt_get(folder, &["download", package]))?;
+    Child::new("dpkg-deb", LIMIT).arg("-x").arg(downloaded(folder, package, version, "deb")?).arg(tree).succeed().map(drop)
 }
 
 /// Installs what `dpkg-buildpackage -B` needs for an unpacked source. That takes root, unless nothing is missing.
@@ -92,18 +115,18 @@ fn download(folder: &Path, package: &str, version: &str) -> Result<PathBuf> {
         add_source_entries()?;
         apt_get(folder, &["update"])?;
     }
-    if let Err(error) = download_any(folder, package, version) {
-        // The lists may be older than what the mirror has. Who may not renew them is told what failed.
-        apt_get(folder, &["update"]).and_then(|()| download_any(folder, package, version)).map_err(|_| error)?;
-    }
-    let description = files_of(folder)?.into_iter().find(|path| {
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        name.strip_prefix(&format!("{package}_")).is_some_and(|name| is_of(name, version)) && name.ends_with(".dsc")
-    });
-    let Some(description) = description else {
-        bail!("{package}: this machine's Debian does not offer version {version} (Debian 12 does)");
-    };
-    Ok(description)
+    with_new_lists_if_needed(folder, || download_any(folder, package, version))?;
+    downloaded(folder, package, version, "dsc")
+}
+
+/// The lists may be older than what the mirror has. Who may not renew them is told what failed.
+fn with_new_lists_if_needed(folder: &Path, download: impl Fn() -> Result<()>) -> Result<()> {
+    download().or_else(|error| apt_get(folder, &["update"]).and_then(|()| download()).map_err(|_| error))
+}
+
+fn downloaded(folder: &Path, package: &str, version: &str, extension: &str) -> Result<PathBuf> {
+    let file = find(folder, &format!("{package}_{version}"), |path| path.extension() == Some(extension.as_ref()))?;
+    file.with_context(|| format!("{package}: this machine's Debian does not offer version {version} (Debian 12 does)"))
 }
 
 /// Downloads the newest revision, or else any other of this upstream version: a mirror may list one whose files it does not have.
@@ -121,8 +144,7 @@ fn download_any(folder: &Path, package: &str, version: &str) -> Result<()> {
 
 /// Runs `apt-get` in this folder, as who may write there.
 fn apt_get(folder: &Path, arguments: &[&str]) -> Result<()> {
-    Child::new("apt-get", LIMIT).within(folder).args(["-o", "APT::Sandbox::User=root"]).args(arguments).run()?.succeeded()?;
-    Ok(())
+    Child::new("apt-get", LIMIT).within(folder).args(["-o", "APT::Sandbox::User=root"]).args(arguments).succeed().map(drop)
 }
 
 /// The revisions of an upstream version that apt's lists have.
@@ -143,30 +165,14 @@ fn is_of(revision: &str, version: &str) -> bool {
 }
 
 /// A fresh copy of a source tree, for one build; an earlier copy is removed. Times are kept, or make would rebuild configure scripts.
-pub fn copy(source: &Path, target: &Path) -> Result<()> {
-    if target.exists() {
-        fs::remove_dir_all(target).with_context(|| target.display().to_string())?;
-    }
-    Child::new("cp", LIMIT).arg("-a").arg(source).arg(target).run()?.succeeded()?;
-    Ok(())
+pub(crate) fn copy(source: &Path, target: &Path) -> Result<()> {
+    remove(target)?;
+    Child::new("cp", LIMIT).arg("-a").arg(source).arg(target).succeed().map(drop)
 }
 
-fn unpacked(folder: &Path, package: &str, version: &str) -> Result<Option<PathBuf>> {
-    let begin = format!("{package}-");
-    let is_its = |path: &PathBuf| {
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        path.is_dir() && name.strip_prefix(&begin).is_some_and(|revision| is_of(revision, version))
-    };
-    Ok(files_of(folder)?.into_iter().find(is_its))
-}
-
-fn files_of(folder: &Path) -> Result<Vec<PathBuf>> {
-    let mut paths = Vec::new();
-    for entry in fs::read_dir(folder).with_context(|| folder.display().to_string())? {
-        paths.push(entry?.path());
-    }
-    paths.sort();
-    Ok(paths)
+/// The first entry of a folder that fits, and whose name begins with a package and its upstream version.
+fn find(folder: &Path, start: &str, fits: impl Fn(&Path) -> bool) -> Result<Option<PathBuf>> {
+    Ok(files_of(folder)?.into_iter().find(|path| is_of(&path.file_name().unwrap_or_default().to_string_lossy(), start) && fits(path)))
 }
 
 fn apt_entries() -> Result<Vec<(PathBuf, String)>> {

@@ -6,7 +6,7 @@ RELEASE = $${CARGO_TARGET_DIR:-target}/release
 # Always the whole workspace with one profile: another selection changes the features of dependencies, and builds them again.
 # One test more than there are cores, since many wait for their child processes.
 NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$(($$(nproc) + 1))
-LOOM = cargo test --release -p atomfix-rt-lock --features loom --test protocol --
+LOOM = cargo test --profile verify -p atomfix-rt-lock --features loom --test protocol --
 LONG_LOOM = a_parked_waiter_is_always_woken
 
 .PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-stress bench-shipped bench-shipped-real bench-packages bench-servers bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz

@@ -6,6 +6,9 @@ use std::process::Command;
 fn main() {
     let sources = ["copies", "fields", "linking", "loops", "overlap", "shim", "watch", "plugin"].map(|name| format!("src/llvm/{name}.cpp"));
     sources.iter().for_each(|source| println!("cargo:rerun-if-changed={source}"));
+    // As one file, since reading LLVM's headers takes most of the time.
+    let whole = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join("whole.cpp");
+    std::fs::write(&whole, sources.map(|source| format!("#include \"{source}\"\n")).concat()).expect("OUT_DIR can be written");
     println!("cargo:rerun-if-env-changed=LLVM_SYS_221_PREFIX");
     let prefix = std::env::var_os("LLVM_SYS_221_PREFIX").map_or_else(|| PathBuf::from("/usr/lib/llvm-22"), PathBuf::from);
     let config = prefix.join("bin/llvm-config");
@@ -17,7 +20,8 @@ fn main() {
     cc::Build::new()
         .cpp(true)
         .std("c++17")
-        .files(sources)
+        .file(whole)
+        .include(".")
         .flag(format!("-isystem{include}"))
         .flag("-fno-exceptions")
         .flag("-fno-rtti")

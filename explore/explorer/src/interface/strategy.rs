@@ -164,11 +164,6 @@ impl Counts {
 
 /// Whoever chooses the schedules of an exploration.
 pub trait Strategy {
-    /// Nothing asks for it.
-    fn name(&self) -> &'static str {
-        ""
-    }
-
     /// Whether another execution is wanted; it starts then. `false` is final.
     fn begin(&mut self) -> bool;
 

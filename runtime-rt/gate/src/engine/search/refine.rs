@@ -81,10 +81,6 @@ fn last_accesses(engine: &Engine) -> Vec<(ThreadId, u64)> {
 }
 
 impl Strategy for Refined<'_> {
-    fn name(&self) -> &'static str {
-        self.replay.name()
-    }
-
     fn begin(&mut self) -> bool {
         self.replay.begin()
     }

@@ -147,10 +147,6 @@ pub(super) fn strategy<'e>(engine: &'e Engine, setup: &Setup) -> Box<dyn Strateg
 }
 
 impl Strategy for Windows<'_> {
-    fn name(&self) -> &'static str {
-        "clients"
-    }
-
     fn begin(&mut self) -> bool {
         // A search that is to show a failure to be gone gets all windows that have failed on top.
         self.most = self.most.saturating_add((self.most > 1 && with_search(self.engine, |search| search.is_retrying())).into());

@@ -1,21 +1,25 @@
 //! The shared input of the phases that `decide` runs: a program, its profile, and facts derived from them.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use model::constraint::Constraint;
-use model::ids::VariableId;
+use model::ids::{FunctionId, VariableId};
 use model::observation::{Observations, Outcome};
-use model::program::{Call, Program};
-use predictor::ordered::Gather;
+use model::program::Program;
+use predictor::ordered::{Gather, set_of};
 
+use crate::base::sets::Set;
 use crate::locate::{MutexCalls, NOWHERE, Target};
-use crate::observed::code::{Code, Point};
+use crate::observed::code::{Code, Point, climb};
 use crate::observed::execution::Execution;
-use crate::observed::foreign::foreign_waits;
+use crate::observed::loops::{Seen, Walks, classify};
 use crate::observed::operands::Operands;
 use crate::observed::shared::{Shared, WeakOrder};
+use crate::observed::spans::Spans;
 use crate::observed::totals::Totals;
 use crate::options::Options;
+use crate::pointers::analyzed::Analyzed;
 use crate::pointers::points_to::PointsTo;
 use crate::rules::Rule;
 
@@ -28,18 +32,18 @@ pub(crate) struct Context<'a> {
     pub(crate) execution: Execution,
     pub(crate) operands: Operands<'a>,
     pub(crate) shared: Shared,
-    /// The executed calls that run a callback, themselves or further down.
-    pub(crate) callbacks: BTreeSet<Point>,
-    /// The calls of libraries that wait or work where the lock runtime does not see it, and the calls that lead to them.
-    pub(crate) foreign_waits: BTreeSet<Point>,
+    pub(crate) spans: Spans,
+    pub(crate) walks: Walks,
     /// A variable for each of the options' constraints.
     pub(crate) constrained: Vec<VariableId>,
     pub(crate) order: WeakOrder,
+    /// By function.
+    known_callers: Vec<OnceCell<Vec<Point>>>,
 }
 
 impl<'a> Context<'a> {
     /// For experiments, which find out whether an order that the runs saw was chance.
-    pub(crate) fn of(program: &'a Program, points_to: &PointsTo, observations: &Observations, options: &'a Options) -> Self {
+    pub(crate) fn of(Analyzed { program, points_to }: &'a Analyzed, observations: &Observations, options: &'a Options) -> Self {
         Self::new((program, points_to), observations, options, Target::new(NOWHERE, MutexCalls::Seen), WeakOrder::Doubted)
     }
 
@@ -74,21 +78,42 @@ impl<'a> Context<'a> {
         let mut shared = Shared::of(&code, &totals, &execution, &operands, order);
         let points = |constraint: &Constraint| constraint.sites().into_iter().filter_map(|site| code.point(site)).gather();
         let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
-        let ran = code.all_points().filter(|&point| execution.at(point).ran);
-        let callbacks = execution.with_callers(ran.filter(|&point| code.is_callback(point)));
-        let foreign_waits = foreign_waits(&code, &execution, &shared);
-        Self { options, target, code, totals, execution, operands, shared, callbacks, foreign_waits, constrained, order }
+        let mut spans = Spans::of(&code, &execution, &shared);
+        let walks = classify(&Seen { code: &code, totals: &totals, execution: &execution, shared: &shared }, &mut spans);
+        let known_callers = vec![OnceCell::new(); program.functions.len()];
+        Self { options, target, code, totals, execution, operands, shared, spans, walks, constrained, order, known_callers }
     }
 
-    /// The executed calls of the user's code that are of some kind, or lead to one that is, also through the C++ library.
-    pub(crate) fn executed_calls(&self, is_meant: impl Fn(&Call) -> bool) -> BTreeSet<Point> {
-        let code = &self.code;
-        let is_meant = |point: Point| code.call(point).is_some_and(&is_meant);
-        let library = code.calls.without(|f, node| !code.is_library(f) || code.callee((f, node)).is_none());
-        let library = library.reaching(|f| code.is_library(f) && code.points(f).any(is_meant));
-        let leads =
-            |&point: &Point| is_meant(point) || code.calls.from_node(point.0, point.1).iter().any(|&callee| library.contains(callee));
-        let ran = code.all_points().filter(|&point| self.execution.at(point).ran);
-        self.execution.with_callers(ran.filter(leads))
+    /// The calls of a function that ran, and those in the user's code that name it.
+    pub(crate) fn known_callers(&self, function: FunctionId) -> impl Iterator<Item = Point> {
+        let (code, ran) = (&self.code, self.execution.callers(function));
+        let all = || {
+            let listed = set_of(ran.iter().copied());
+            let is_named = |call: Point| code.callee(call).is_some_and(|name| code.calls.is_defined(name));
+            let direct =
+                code.callers(function).iter().filter(|&&call| !code.is_library(call.0) && is_named(call) && !listed.contains(&call));
+            ran.iter().chain(direct).copied().collect()
+        };
+        self.known_callers[function.index()].get_or_init(all).iter().copied()
+    }
+
+    /// These nodes and the known calls that lead to them. It goes on to the calls of a function only from a node that `passes`.
+    pub(crate) fn with_known_callers(&self, points: impl IntoIterator<Item = Point>, passes: impl Fn(Point) -> bool) -> BTreeSet<Point> {
+        climb(points, |function| self.known_callers(function), passes)
+    }
+
+    /// These nodes and all calls that may lead to them.
+    pub(crate) fn with_possible_callers(&self, points: impl IntoIterator<Item = Point>) -> BTreeSet<Point> {
+        climb(points, |function| self.execution.callers(function).iter().chain(self.code.callers(function)).copied(), |_| true)
+    }
+
+    /// Whether a node is covered, or else a call on each chain of known calls that leads to it.
+    pub(crate) fn is_within(&self, point: Point, is_covered: impl Fn(Point) -> bool) -> bool {
+        let mut is_within = true;
+        Set::closure((!is_covered(point)).then_some(point.0), |function| {
+            is_within &= self.known_callers(function).next().is_some();
+            Vec::from_iter(self.known_callers(function).filter(|&call| is_within && !is_covered(call)).map(|call| call.0))
+        });
+        is_within
     }
 }

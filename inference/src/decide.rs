@@ -19,16 +19,13 @@ use crate::locks::select::{Selection, select};
 use crate::observed::lock_callbacks::with_lock_callbacks;
 use crate::options::Options;
 use crate::plan::{emit, orders, stand_in};
-use crate::pointers::indirect::resolved;
-use crate::pointers::points_to::PointsTo;
-use crate::pointers::wrapper::unwrapped;
-use crate::regions::loops::Loops;
+use crate::pointers::analyzed::Analyzed;
 use crate::rules::Rules;
 pub use crate::sources::discipline::suspects::Suspect;
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::{self, constrained, ruled, tentative};
 
-/// The result of [`infer`].
+/// The result of [`infer_for`].
 #[derive(Clone, Debug)]
 pub struct Decided {
     /// The repairs and precautions to inject.
@@ -55,17 +52,11 @@ pub struct Proposal {
 
 /// Infers a plan for `build` of `program`, and has the checker certify what it can.
 #[must_use]
-pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options, locator: Locator<'_>) -> Decided {
-    infer_for(program, observations, build, options, Target::new(locator, MutexCalls::Seen))
-}
-
-/// The same for a build in which some mechanisms may not work.
-#[must_use]
 pub fn infer_for(program: &Program, observations: &Observations, build: &str, options: &Options, target: Target<'_>) -> Decided {
-    with_locks(program, observations, (options, target), |analyzed, context, loops, selection, candidates| {
+    with_locks(program, observations, (options, target), |analyzed, context, selection, candidates| {
         let mut plan = emit::plan(context, &selection.locks, candidates, build);
         let certificate = certify(analyzed, &mut plan);
-        let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, loops, &options.constraints[n])).collect();
+        let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, &options.constraints[n])).collect();
         let (findings, mut unused_rules) = (emit::findings(context, selection), ruled::unused(context, candidates));
         unused_rules.retain(|rule| !selection.used_rules.contains(rule));
         Decided { plan, certificate, findings, unused_rules, unenforced }
@@ -75,12 +66,11 @@ pub fn infer_for(program: &Program, observations: &Observations, build: &str, op
 /// The ways to enforce some constraints, in their order. What the rules ignore is left out.
 #[must_use]
 pub fn proposals(program: &Program, observations: &Observations, options: &Options, constraints: Vec<Constraint>) -> Vec<Proposal> {
-    let (program, points_to) = analyzed(program);
-    let context = Context::of(&program, &points_to, observations, options);
-    let loops = Loops::of(&context);
-    let candidates = pairs::candidates(&context, &loops);
+    let analyzed = Analyzed::of(program);
+    let context = Context::of(&analyzed, observations, options);
+    let candidates = pairs::candidates(&context);
     let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
-    for constraint in constraints.into_iter().filter(|one| can_enforce(&context, &loops, one) && ruled::refusal(&context, one).is_none()) {
+    for constraint in constraints.into_iter().filter(|one| can_enforce(&context, one) && ruled::refusal(&context, one).is_none()) {
         let regions = constrained::observed_pairs(&context, &candidates, &constraint);
         let pairs: Vec<[SiteKey; 2]> = regions.iter().map(|region| [region.from, region.to]).collect();
         if !pairs.is_empty() && seen.insert(pairs.clone()) {
@@ -95,13 +85,12 @@ pub fn proposals(program: &Program, observations: &Observations, options: &Optio
 /// An operation that builds a message in a shared buffer has a pair for each of its steps.
 #[must_use]
 pub fn operations(program: &Program, observations: &Observations, options: &Options, constraints: &[Constraint]) -> Vec<Proposal> {
-    let (program, points_to) = analyzed(program);
-    let context = Context::of(&program, &points_to, observations, options);
-    let loops = Loops::of(&context);
-    let candidates = pairs::candidates(&context, &loops);
+    let analyzed = Analyzed::of(program);
+    let context = Context::of(&analyzed, observations, options);
+    let candidates = pairs::candidates(&context);
     let mut found: Vec<Proposal> = Vec::new();
     for mut regions in constrained::operations(&context, &candidates, constraints) {
-        regions.retain(|&region| can_enforce(&context, &loops, &Constraint::Exclusive(vec![region])));
+        regions.retain(|&region| can_enforce(&context, &Constraint::Exclusive(vec![region])));
         let pairs: Vec<[SiteKey; 2]> = regions.iter().map(|region| [region.from, region.to]).collect();
         if pairs.len() > 1 && found.iter().all(|known| known.pairs != pairs) {
             found.push(Proposal { constraint: Constraint::Exclusive(regions), pairs });
@@ -113,9 +102,9 @@ pub fn operations(program: &Program, observations: &Observations, options: &Opti
 /// Whether a result that a constraint excludes is one that no serial order gives. The options must not have the constraint yet.
 #[must_use]
 pub fn is_unserializable(program: &Program, observations: &Observations, options: &Options, constraint: &Constraint) -> bool {
-    let (program, points_to) = analyzed(program);
-    let context = Context::of(&program, &points_to, observations, options);
-    tentative::is_unserializable(&context, &pairs::candidates(&context, &Loops::of(&context)), constraint)
+    let analyzed = Analyzed::of(program);
+    let context = Context::of(&analyzed, observations, options);
+    tentative::is_unserializable(&context, &pairs::candidates(&context), constraint)
 }
 
 /// The code that breaks the program's own locking discipline, the likeliest bug first. It needs no profile, so all code counts as
@@ -126,27 +115,20 @@ pub fn suspects(program: &Program, readable: fn(&str) -> String) -> Vec<Suspect>
 }
 
 /// The [`suspects`], and the sites at which their function holds a mutex on some path.
-#[must_use]
-pub fn discipline(program: &Program, readable: fn(&str) -> String) -> (Vec<Suspect>, BTreeSet<SiteKey>) {
-    let (program, points_to) = analyzed(program);
+pub(crate) fn discipline(program: &Program, readable: fn(&str) -> String) -> (Vec<Suspect>, BTreeSet<SiteKey>) {
+    let analyzed = Analyzed::of(program);
     let options = Options { rules: Rules { list: Vec::new(), readable }, ..Options::default() };
-    crate::sources::discipline::suspects::suspects(&Context::of(&program, &points_to, &Observations::default(), &options))
+    crate::sources::discipline::suspects::suspects(&Context::of(&analyzed, &Observations::default(), &options))
 }
 
-fn can_enforce(context: &Context<'_>, loops: &Loops, constraint: &Constraint) -> bool {
-    orders::order(&context.code, constraint).is_some() || constrained::regions(context, loops, constraint).is_some()
+fn can_enforce(context: &Context<'_>, constraint: &Constraint) -> bool {
+    orders::order(&context.code, constraint).is_some() || constrained::regions(context, constraint).is_some()
 }
 
-/// Says for each site why it has a lock or none.
-#[must_use]
-pub fn explain(program: &Program, observations: &Observations, options: &Options, locator: Locator<'_>, sites: &[SiteKey]) -> String {
-    explain_for(program, observations, options, Target::new(locator, MutexCalls::Seen), sites)
-}
-
-/// The same for the plan of [`infer_for`].
+/// Says for each site why the plan of [`infer_for`] has a lock there or none.
 #[must_use]
 pub fn explain_for(program: &Program, observations: &Observations, options: &Options, target: Target<'_>, sites: &[SiteKey]) -> String {
-    with_locks(program, observations, (options, target), |_, context, _, selection, candidates| {
+    with_locks(program, observations, (options, target), |_, context, selection, candidates| {
         sites.iter().map(|&site| crate::plan::explain::explain(context, &selection.locks, candidates, site)).collect()
     })
 }
@@ -154,13 +136,13 @@ pub fn explain_for(program: &Program, observations: &Observations, options: &Opt
 /// The edges of a plan's lock-order graph.
 #[must_use]
 pub fn lock_order(program: &Program, plan: &Plan) -> Vec<[LockTitle; 2]> {
-    crate::check::lock_order(&analyzed(program).0, plan)
+    crate::check::lock_order(&Analyzed::of(program).program, plan)
 }
 
 /// Checks a plan that may have been edited.
 #[must_use]
 pub fn check(program: &Program, plan: &Plan) -> Certificate {
-    judge_plan(&analyzed(program).0, plan).0
+    judge_plan(&Analyzed::of(program).program, plan).0
 }
 
 /// Classifies the locks anew that were meant to be atomic instructions or copies, and cannot be: those that no failure asks for become precautions.
@@ -183,59 +165,51 @@ pub fn reclassify(program: &Program, plan: &mut Plan, unlowered: &[LockId]) -> O
 }
 
 /// Makes precautions of harmful races and guards that need an injected lock after all, and returns the new certificate. Repairs are certified among themselves, so tiers may change.
-pub fn demote(program: &Program, plan: &mut Plan, repairs: &[LockId]) -> Certificate {
+fn demote(program: &Program, plan: &mut Plan, repairs: &[LockId]) -> Certificate {
     for &lock in repairs {
         let lock = &mut plan.locks[lock.index()];
         let left = lock.evidence.iter().copied().find(|evidence| evidence.is_of_guard()).unwrap_or(Evidence::HarmfulRace);
         (lock.class, lock.evidence) = (evidence::class([left]), set_of([left]));
     }
-    certify(&analyzed(program).0, plan)
+    certify(&Analyzed::of(program).program, plan)
 }
 
 /// The plan with locks by type in place of those whose address cannot be had, and its certificate. A lock keeps its address if no code is
 /// seen to lock that mutex.
 #[must_use]
 pub fn without_addresses(program: &Program, plan: &Plan, locks: &[LockId]) -> (Plan, Certificate) {
-    let ((program, points_to), options) = (analyzed(program), Options::default());
-    let mut context = Context::of(&program, &points_to, &Observations::default(), &options);
+    let (analyzed, options) = (Analyzed::of(program), Options::default());
+    let mut context = Context::of(&analyzed, &Observations::default(), &options);
     context.execution.is_overlapped = true;
     let mut plan = stand_in::by_type(&context, plan, locks);
-    let certificate = certify(&program, &mut plan);
+    let certificate = certify(&analyzed.program, &mut plan);
     (plan, certificate)
 }
 
 /// Gives each pair the tier that the checker finds.
-pub(crate) fn certify(analyzed: &Program, plan: &mut Plan) -> Certificate {
+fn certify(analyzed: &Program, plan: &mut Plan) -> Certificate {
     plan.locks.iter_mut().flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = model::plan::Tier::Guarded);
     let (certificate, tiers) = judge_plan(analyzed, plan);
     plan.locks.iter_mut().flat_map(|lock| &mut lock.pairs).zip(tiers).for_each(|(pair, tier)| pair.tier = tier);
     certificate
 }
 
-/// The program with its lock wrappers and indirect calls resolved.
-pub(crate) fn analyzed(program: &Program) -> (Program, PointsTo) {
-    let program = unwrapped(program);
-    let points_to = PointsTo::of(&program);
-    (resolved(&program, &points_to), points_to)
-}
-
 pub(crate) fn with_locks<T>(
     program: &Program,
     observations: &Observations,
     (options, target): (&Options, Target<'_>),
-    report: impl FnOnce(&Program, &Context<'_>, &Loops, &Selection, &[Candidate]) -> T,
+    report: impl FnOnce(&Program, &Context<'_>, &Selection, &[Candidate]) -> T,
 ) -> T {
-    let (program, points_to) = analyzed(program);
-    let plain = Context::for_plan((&program, &points_to), observations, options, target);
+    let analyzed = Analyzed::of(program);
+    let plain = Context::for_plan((&analyzed.program, &analyzed.points_to), observations, options, target);
     let marked = with_lock_callbacks(&plain.code, &plain.totals, &plain.execution);
     let context = marked.as_ref().map_or(plain, |marked| {
         // The runtime does not see what a callback locks.
         let is_hidden = marked.has_callbacks && target.mutex_calls == MutexCalls::Seen;
         let mutex_calls = if is_hidden { MutexCalls::OwnSeen } else { target.mutex_calls };
-        Context::for_plan((&marked.program, &points_to), observations, options, Target { mutex_calls, ..target })
+        Context::for_plan((&marked.program, &analyzed.points_to), observations, options, Target { mutex_calls, ..target })
     });
-    let loops = Loops::of(&context);
-    let mut candidates = pairs::candidates(&context, &loops);
-    let locks = select(&context, &loops, &mut candidates);
-    report(&program, &context, &loops, &locks, &candidates)
+    let mut candidates = pairs::candidates(&context);
+    let locks = select(&context, &mut candidates);
+    report(&analyzed.program, &context, &locks, &candidates)
 }

@@ -13,6 +13,7 @@ use model::plan::{Action, At, Class, Key, Lock, Mechanism, Plan, Tier};
 use model::program::{Call, Callee, Function, NodeKind, Place, Program};
 
 use crate::base::sets::closure;
+use crate::pointers::analyzed::Analyzed;
 
 /// One reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,7 +33,7 @@ type Point = (FunctionKey, NodeId);
 /// The limits of the repairs that call the runtime.
 #[must_use]
 pub fn limits(program: &Program, plan: &Plan) -> Vec<(LockId, Limit)> {
-    let program = crate::decide::analyzed(program).0;
+    let program = Analyzed::of(program).program;
     let code = Code::of(&program);
     let called: BTreeSet<&str> = program.functions.iter().flat_map(calls).flat_map(named).map(String::as_str).collect();
     let with = |attribute| called.iter().copied().find(|name| external::has(name, attribute));

@@ -14,12 +14,12 @@ use model::program::{NodeKind, Program};
 use predictor::ordered::Arrange;
 
 use crate::context::Context;
-use crate::decide::analyzed;
 use crate::observed::code::{Point, Site};
+use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
 use crate::options::Options;
+use crate::pointers::analyzed::Analyzed;
 use crate::policy::MOST_IMPLICATED;
-use crate::regions::loops::Loops;
 use crate::regions::region::Region;
 use crate::sources::pairs;
 use crate::sources::pairs::candidate::{Candidate, Unit};
@@ -44,9 +44,9 @@ struct Pair {
 /// The places within all pairs that another thread was seen to conflict with, and that no failure implicates yet.
 #[must_use]
 pub fn places(program: &Program, observations: &Observations, options: &Options) -> Vec<Place> {
-    let (program, points_to) = analyzed(program);
-    let context = Context::of(&program, &points_to, observations, options);
-    let candidates = pairs::candidates(&context, &Loops::of(&context));
+    let analyzed = Analyzed::of(program);
+    let context = Context::of(&analyzed, observations, options);
+    let candidates = pairs::candidates(&context);
     let mut regions: Vec<(&Candidate, &Region)> =
         candidates.iter().filter(|one| can_be_forced(one)).filter_map(|one| Some((one, one.region.as_ref().ok()?))).collect();
     regions.arrange_by_key(|(_, region)| region.interior.len());
@@ -71,9 +71,9 @@ pub fn places(program: &Program, observations: &Observations, options: &Options)
 /// update before other pairs, and a short region before a long one.
 #[must_use]
 pub fn suspects(program: &Program, observations: &Observations, options: &Options) -> Vec<[SiteKey; 2]> {
-    let (program, points_to) = analyzed(program);
-    let context = Context::of(&program, &points_to, observations, options);
-    let mut candidates = pairs::candidates(&context, &Loops::of(&context));
+    let analyzed = Analyzed::of(program);
+    let context = Context::of(&analyzed, observations, options);
+    let mut candidates = pairs::candidates(&context);
     candidates.retain(|one| can_be_forced(one) && one.region.is_ok() && !is_demonstrated(&context, one));
     candidates.sort_by_cached_key(|one| {
         let length = one.region.as_ref().map_or(0, |region| region.interior.len());
@@ -125,7 +125,7 @@ fn after_head(region: &Region) -> impl Iterator<Item = Point> + '_ {
 
 /// The nodes of a region before which a thread pauses.
 fn within(context: &Context<'_>, candidate: &Candidate, region: &Region) -> Vec<Point> {
-    let locking: Vec<Point> = after_head(region).filter(|&point| context.execution.at(point).sections > 0.0).collect();
+    let locking: Vec<Point> = after_head(region).filter(|&point| context.spans.has(point, Does::SECTION)).collect();
     let races = candidate.races(context);
     if locking.is_empty() || races { vec![candidate.tail()] } else { locking }
 }

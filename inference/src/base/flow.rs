@@ -73,6 +73,11 @@ impl Flow {
         self.rank[node.index()].is_some()
     }
 
+    /// Whether it is the header of one of the [`Self::loops`].
+    pub(crate) fn is_header(&self, node: NodeId) -> bool {
+        self.predecessors(node).iter().any(|&from| self.is_reachable(from) && self.rank(node) <= self.rank(from))
+    }
+
     /// The nodes strictly inside paths from `head` to `tail` that have neither end, and no node of `barred`, in their
     /// interior; `None` where there is no such path. With `head == tail`: the loops through it.
     #[must_use]

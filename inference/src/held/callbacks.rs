@@ -39,7 +39,7 @@ fn open_calls(holds: &Holds<'_>) -> BTreeSet<Point> {
         code.is_callback(point) && code.call(point).is_some_and(|call| call.callee != Callee::Assembly) && !stays_in_library(holds, point)
     };
     let found = code.all_points().filter(|point| !called_locked.contains(point.0)).filter(is_callback).filter(is_open);
-    climb(found, |function| holds.nesting.known_callers(function).filter(is_open), |point| ran(point) || !code.points(point.0).any(ran))
+    climb(found, |function| holds.context.known_callers(function).filter(is_open), |point| ran(point) || !code.points(point.0).any(ran))
 }
 
 /// Whether each execution of a call through a pointer has entered a function of the library that makes it.

@@ -104,7 +104,7 @@ impl<'a> Held<'a> {
                 () => {
                     found.exposed.extend(execution.is_called_from_outside(function).then_some(point));
                     if entered.insert(function) {
-                        work.extend(self.holds.nesting.known_callers(function));
+                        work.extend(self.holds.context.known_callers(function));
                     }
                 }
             }

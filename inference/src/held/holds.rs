@@ -8,21 +8,21 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::external::{self, Attribute, SyncOp};
+use model::external::{self, SyncOp};
 use model::ids::{FunctionId, NodeId};
-use model::program::{Call, Callee, NodeKind};
+use model::program::NodeKind;
 use petgraph::graph::{DiGraph, NodeIndex};
 use petgraph::visit::{DfsPostOrder, Walker};
 use predictor::ordered::{Arrange, Gather, map_of, set_of};
 
 use super::builders::{Builders, builders};
-use super::nesting::{Nesting, Sections};
 use super::paths::{Path, Paths, Root, lock_pointer, name, record_of};
 use super::stripes::Stripes;
 use crate::base::sets::Set;
 use crate::context::Context;
 use crate::observed::code::Point;
 use crate::observed::once::initializers;
+use crate::observed::spans::{Does, locking};
 
 const ENTRY: NodeId = NodeId(0);
 
@@ -51,6 +51,9 @@ impl Operation {
 
 type Steps = Vec<(Operation, Path)>;
 
+/// By the node at which a critical section begins: the nodes in it.
+type Sections = BTreeMap<NodeId, Set<NodeId>>;
+
 /// One function.
 #[derive(Default)]
 struct Locking {
@@ -65,7 +68,7 @@ struct Locking {
 
 pub(crate) struct Holds<'a> {
     pub(crate) context: &'a Context<'a>,
-    pub(crate) nesting: &'a Nesting<'a>,
+
     /// The known calls in each function, with their callees.
     calls: Vec<Vec<(Point, FunctionId)>>,
     pub(crate) paths: Vec<Paths<'a>>,
@@ -77,13 +80,14 @@ pub(crate) struct Holds<'a> {
     /// The nodes that run only while the file is loaded, or in a one-time initializer.
     once: BTreeSet<Point>,
     stripes: Stripes,
+    sections: Vec<OnceCell<Sections>>,
     /// For `callbacks`.
     pub(crate) open_calls: OnceCell<BTreeSet<Point>>,
 }
 
 impl<'a> Holds<'a> {
-    pub(crate) fn of(nesting: &'a Nesting<'a>) -> Self {
-        let (context, all) = (nesting.context, &nesting.context.code.program.functions);
+    pub(crate) fn of(context: &'a Context<'a>) -> Self {
+        let all = &context.code.program.functions;
         let mut records = BTreeSet::new();
         for function in context.code.functions().map(|function| &all[function.index()]) {
             let accessed = function.nodes.iter().flat_map(|node| node.accesses()).filter_map(|access| record_of(&access.place));
@@ -98,13 +102,14 @@ impl<'a> Holds<'a> {
             let called: Vec<FunctionId> =
                 code.points(function).filter(|&point| once.insert(point)).flat_map(|call| callees(context, call)).collect();
             let is_early =
-                |callee: &FunctionId| all[callee.index()].local && nesting.known_callers(*callee).all(|call| once.contains(&call));
+                |callee: &FunctionId| all[callee.index()].local && context.known_callers(*callee).all(|call| once.contains(&call));
             early.extend(called.into_iter().filter(is_early));
         }
         let mut calls = vec![Vec::new(); all.len()];
-        code.functions().for_each(|callee| nesting.known_callers(callee).for_each(|call| calls[call.0.index()].push((call, callee))));
+        code.functions().for_each(|callee| context.known_callers(callee).for_each(|call| calls[call.0.index()].push((call, callee))));
         let (builders, stripes, open_calls) = (builders(context, &paths), Stripes::of(code), OnceCell::new());
-        let mut holds = Self { context, nesting, calls, paths, functions, records, builders, once, stripes, open_calls };
+        let sections = vec![OnceCell::new(); all.len()];
+        let mut holds = Self { context, calls, paths, sections, functions, records, builders, once, stripes, open_calls };
         for function in order {
             holds.functions[function.index()] = holds.locking(function);
         }
@@ -247,17 +252,22 @@ impl<'a> Holds<'a> {
         [guard.clone()].into_iter().chain(routes).filter(|route| !self.stripes.has(route)).collect()
     }
 
-    /// The critical sections that a function begins. A callee that may return with a mutex begins one only if the function unlocks it.
-    pub(crate) fn sections(&self, function: FunctionId) -> Sections {
-        let (own, mut all) = (&self.functions[function.index()], Sections::new());
-        for (&node, held) in &own.arriving {
-            let heads = held.iter().map(|&n| own.holds[n].0).filter(|&head| head != ENTRY && head != node);
-            heads.for_each(|head| _ = all.entry(head).or_default().insert(node));
-        }
-        for (&head, within) in &mut all {
-            *within = self.nesting.coverable((function, head), |node| within.contains(node) && !self.waits_unseen((function, node)));
-        }
-        all
+    /// The critical sections that a function begins, as far as an injected lock may cover them too: up to any wait that the runtime does not
+    /// see. A callee that may return with a mutex begins one only if the function unlocks it.
+    pub(crate) fn sections(&self, function: FunctionId) -> &Sections {
+        self.sections[function.index()].get_or_init(|| {
+            let (own, mut all) = (&self.functions[function.index()], Sections::new());
+            for (&node, held) in &own.arriving {
+                let heads = held.iter().map(|&n| own.holds[n].0).filter(|&head| head != ENTRY && head != node);
+                heads.for_each(|head| _ = all.entry(head).or_default().insert(node));
+            }
+            for (&head, within) in &mut all {
+                let is_covered =
+                    |node| within.contains(node) && !self.waits_unseen((function, node)) && !stalls(self.context, head, (function, node));
+                *within = self.context.code.flow(function).after(head, is_covered);
+            }
+            all
+        })
     }
 
     /// Whether a node waits for a condition in another linked file. An injected lock would stay held there.
@@ -300,8 +310,10 @@ impl<'a> Holds<'a> {
         while let Some(point) = work.pop() {
             let known = context.code.callee(point).and_then(external::lookup).and_then(|known| known.sync);
             match (known, context.code.call(point)) {
-                (Some((SyncOp::Lock | SyncOp::TryLock | SyncOp::Unlock, _)), Some(call)) if !is_other_lock(call) => found = true,
-                (_, Some(call)) if is_other_lock(call) => return false,
+                (Some((SyncOp::Lock | SyncOp::TryLock | SyncOp::Unlock, _)), Some(call)) if !locking(call).contains(Does::OTHER_LOCK) => {
+                    found = true
+                }
+                (_, Some(call)) if locking(call).contains(Does::OTHER_LOCK) => return false,
                 _ => work
                     .extend(callees(context, point).into_iter().filter(|&one| seen.insert(one)).flat_map(|one| context.code.points(one))),
             }
@@ -354,7 +366,7 @@ impl<'a> Holds<'a> {
                 return found;
             }
             level.retain(|point| !self.builders.contains_key(&point.0) && entered.insert(point.0));
-            level = level.iter().flat_map(|point| self.nesting.known_callers(point.0)).collect();
+            level = level.iter().flat_map(|point| self.context.known_callers(point.0)).collect();
         }
     }
 }
@@ -440,22 +452,24 @@ pub(crate) fn callees(context: &Context<'_>, point @ (function, node): Point) ->
     }
 }
 
+/// Whether a node spins or waits in a library, within a hold that begins at `head`. A loop that polls around `head` ends the hold in each turn.
+fn stalls(Context { code, execution, spans, .. }: &Context<'_>, head: NodeId, point @ (function, node): Point) -> bool {
+    let polls = || code.loop_around(function, node, node).is_some_and(|(_, body)| body.contains(head));
+    let spins_in_callee = || execution.at(point).callees.keys().any(|&callee| spans.has_in(callee, Does::SPIN));
+    spans.has(point, Does::FOREIGN_WAIT) || (spans.has(point, Does::SPIN) && (!polls() || spins_in_callee()))
+}
+
 /// The code after a node that has no loop, no atomic access and no call but of accessors, and the nodes at which that ends.
 pub(crate) fn straight(holds: &Holds<'_>, (function, from): Point) -> (Set<NodeId>, Set<NodeId>) {
     let code = &holds.context.code;
     let is_straight = |node: NodeId| match &code.node((function, node)).kind {
-        NodeKind::Access(access) => !access.atomic,
+        _ if holds.context.spans.has((function, node), Does::ENDS_GAP) => false,
         NodeKind::Call(call) => {
             call.sync.is_none() && holds.steps((function, node)).is_empty() && holds.paths[function.index()].only_accesses(node)
         }
-        kind => *kind == NodeKind::Block && !code.loops(function).contains_key(&node),
+        kind => matches!(kind, NodeKind::Block | NodeKind::Access(_)),
     };
     let next = |node| code.flow(function).successors(node).iter().copied();
     let reached = Set::closure(next(from), |node| next(node).filter(move |_| is_straight(node)));
     (reached.iter().filter(|&node| is_straight(node)).collect(), reached.iter().filter(|&node| !is_straight(node)).collect())
-}
-
-/// Whether a call is on a lock that has no reservations.
-pub(crate) fn is_other_lock(call: &Call) -> bool {
-    matches!(&call.callee, Callee::Direct(name) if external::has(name, Attribute::OtherLock))
 }

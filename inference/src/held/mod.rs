@@ -1,6 +1,5 @@
 //! Which of the program's own mutexes are held where, by its code. All sources and mechanisms ask here.
 
-pub(crate) mod nesting;
 pub(crate) mod paths;
 mod stripes;
 

@@ -31,10 +31,10 @@ pub(crate) fn may_be_new(held: &Held<'_>, (function, node): Point) -> bool {
 
 /// Whether `main` leads to a node by one chain of calls, through no loop.
 fn runs_once(held: &Held<'_>, (function, node): Point, seen: &mut Set<FunctionId>) -> bool {
-    let (nesting, code) = (held.holds.nesting, &held.holds.context.code);
+    let (context, code) = (held.holds.context, &held.holds.context.code);
     let is_once = code.loop_around(function, node, node).is_none() && seen.insert(function);
     is_once
-        && match Vec::from_iter(nesting.known_callers(function))[..] {
+        && match Vec::from_iter(context.known_callers(function))[..] {
             [] => code.program.function(function).name == "main",
             [call] => code.callee(call).is_some() && runs_once(held, call, seen),
             _ => false,
@@ -44,7 +44,7 @@ fn runs_once(held: &Held<'_>, (function, node): Point, seen: &mut Set<FunctionId
 /// Whether a function builds or destroys the guard's object, or only such functions call it. A `clear` that the constructor shares with a
 /// caller that never ran is none. If it never ran itself, its callers must lie in its own module.
 fn builds(held: &Held<'_>, function: FunctionId, seen: &mut Set<FunctionId>) -> bool {
-    let (context, known) = (held.holds.context, Vec::from_iter(held.holds.nesting.known_callers(function)));
+    let (context, known) = (held.holds.context, Vec::from_iter(held.holds.context.known_callers(function)));
     let module = |function: FunctionId| &context.code.program.function(function).module;
     let is_known = !context.execution.callers(function).is_empty() || known.iter().all(|call| module(call.0) == module(function));
     let is_inner = is_known && !known.is_empty() && !context.execution.is_called_from_outside(function);

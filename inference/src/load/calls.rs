@@ -41,7 +41,7 @@ impl<'a> Scope<'a> {
     }
 
     pub(super) fn callers(&self, function: FunctionId) -> impl Iterator<Item = Point> {
-        self.holds.nesting.known_callers(function).filter(move |call| !self.workers.contains(function) && self.open.contains(call.0))
+        self.holds.context.known_callers(function).filter(move |call| !self.workers.contains(function) && self.open.contains(call.0))
     }
 
     /// The nodes that have taken the mutexes which a node's own function holds there.

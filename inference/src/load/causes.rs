@@ -16,14 +16,11 @@ use predictor::ordered::Gather;
 
 use super::calls::Scope;
 use super::data::data;
-use crate::calls::program_lock::ProgramLocks;
 use crate::context::Context;
-use crate::decide::analyzed;
 use crate::held::holds::{Holds, Operation};
-use crate::held::nesting::{Nesting, Paths};
 use crate::observed::code::{Point, Site};
 use crate::options::Options;
-use crate::regions::loops::Loops;
+use crate::pointers::analyzed::Analyzed;
 use crate::witness::{StoredParty, StoredWitness};
 
 /// With so many stacks of an access, further callers are left out. Each is paired with so many other accesses.
@@ -84,12 +81,9 @@ impl Conflict {
 
 /// `seen` has the recordings as passing runs, and `plan` the locks of the `witnesses`.
 pub fn causes(program: &Program, seen: &Observations, witnesses: &[StoredWitness], plan: &Plan) -> Causes {
-    let ((program, points_to), options) = (analyzed(program), Options::default());
-    let context = &Context::of(&program, &points_to, seen, &options);
-    let (code, loops) = (&context.code, Loops::of(context));
-    let program_locks = ProgramLocks::of(&program, &code.calls, &code.flows);
-    let nesting = Nesting::of(context, &program_locks, &loops, Paths::Possible);
-    let holds = Holds::of(&nesting);
+    let (analyzed, options) = (Analyzed::of(program), Options::default());
+    let context = &Context::of(&analyzed, seen, &options);
+    let (code, holds) = (&context.code, Holds::of(context));
     let scope = Scope::new(context, &holds, code.functions().collect());
     let initializing: BTreeSet<Site> = data(context, &[]).into_iter().flat_map(|datum| datum.initializing).gather();
     let (conflicts, builders) = (conflicts(&holds, &initializing), initializing.iter().map(|site| site.point.0).gather());

@@ -13,14 +13,11 @@ use super::parties::Data::{Conflicting, Racing, Streams};
 use super::parties::Extent::{Calls, Levels, Operations, Reported};
 use super::parties::Guard::{Cheapest, New};
 use super::parties::{Step, witnesses};
-use crate::calls::program_lock::ProgramLocks;
 use crate::context::Context;
-use crate::decide::analyzed;
 use crate::held::holds::Holds;
-use crate::held::nesting::{Nesting, Paths};
 use crate::options::Options;
 use crate::overlap::boundary::positions;
-use crate::regions::loops::Loops;
+use crate::pointers::analyzed::Analyzed;
 use crate::rules::Rules;
 use crate::sources::discipline::uses::uses;
 use crate::witness::StoredWitness;
@@ -102,17 +99,15 @@ pub fn unjudged(subject: Subject<'_>) -> Vec<StoredWitness> {
 fn by_steps(subject: Subject<'_>, steps: [&[Step]; 2]) -> Vec<Repair> {
     // Constructors and destructors are known by their names in the source.
     let rules = Rules { list: Vec::new(), readable: subject.plain_name };
-    let ((program, points_to), options) = (analyzed(subject.program), Options { rules, ..Options::default() });
-    let context = &Context::of(&program, &points_to, subject.seen, &options);
-    let (program_locks, loops) = (ProgramLocks::of(&program, &context.code.calls, &context.code.flows), Loops::of(context));
-    let nesting = Nesting::of(context, &program_locks, &loops, Paths::Possible);
-    let holds = Holds::of(&nesting);
+    let (analyzed, options) = (Analyzed::of(subject.program), Options { rules, ..Options::default() });
+    let context = &Context::of(&analyzed, subject.seen, &options);
+    let holds = Holds::of(context);
     let (data, all) = (data(context, &uses(&holds)), || context.code.functions());
     let of = |open, steps: &[Step]| {
         let scope = Scope::new(context, &holds, open);
         Vec::from_iter(steps.iter().map(|&step| repair(context, subject, witnesses(&scope, &data, step))))
     };
-    let is_tested = |function: &FunctionId| !subject.tests.contains(&program.function(*function).key);
+    let is_tested = |function: &FunctionId| !subject.tests.contains(&analyzed.program.function(*function).key);
     let tested = of(all().filter(is_tested).collect(), steps[0]);
     let whole = if all().all(|function| is_tested(&function)) { tested[..steps[1].len()].to_vec() } else { of(all().collect(), steps[1]) };
     [tested, whole].concat()

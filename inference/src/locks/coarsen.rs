@@ -13,18 +13,18 @@ use model::ids::{FunctionId, NodeId};
 use model::plan::Key;
 use predictor::ordered::{Arrange, Gather};
 
+use super::nesting::Nesting;
 use super::place::exclusive_points;
 use crate::base::sets::Set;
 use crate::claim::Part;
 use crate::config::Optimization;
 use crate::context::Context;
-use crate::held::nesting::Nesting;
 use crate::mechanism::cost::CONTENDED_NS;
 use crate::mechanism::group::Group;
 use crate::observed::code::Point;
+use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
 use crate::regions::region::{Region, measured};
-use crate::sources::pairs::jobs::open_ended;
 
 /// Adds the bridges of each lock that `is_wanted`.
 pub(super) fn coarsen(nesting: &Nesting<'_>, groups: &mut [Group], is_wanted: impl Fn(&Group) -> bool) {
@@ -34,17 +34,14 @@ pub(super) fn coarsen(nesting: &Nesting<'_>, groups: &mut [Group], is_wanted: im
     if wanted.is_empty() || !context.options.config.optimizations.has(Optimization::Sequences) {
         return;
     }
-    let open_ended = open_ended(context);
+
     for n in wanted {
         let others = groups.iter().enumerate().filter(|&(other, _)| other != n).flat_map(|(_, group)| group.acquirers());
         let (group, foreign) = (&groups[n], nesting.with_callers(others));
         let (held, exclusive) = (group.held_on_arrival(context), exclusive_points(nesting, group));
-        let is_end = |point: &Point| context.execution.at(*point).waits == 0.0 && !foreign.contains(point);
-        let is_quiet = |point: &Point| {
-            let is_known = context.code.call(*point).is_none() || context.execution.at(*point).ran;
-            let is_header = context.code.loops(point.0).contains_key(&point.1);
-            is_end(point) && is_known && !is_header && !open_ended.contains(point) && !nesting.mutexes.contains(point)
-        };
+        let is_end = |point: &Point| !context.spans.has(*point, Does::WAITED) && !foreign.contains(point);
+        let is_quiet =
+            |&point: &Point| !context.spans.has(point, Does::ENDS_BRIDGE) && !foreign.contains(&point) && !nesting.may_lock(point);
         let mut bridges = Vec::new();
         for function in group.acquirers().filter(|&point| context.execution.at(point).ran).map(|point| point.0).gather::<BTreeSet<_>>() {
             let nodes = |test: &dyn Fn(&Point) -> bool| context.code.points(function).filter(test).map(|point| point.1).collect();

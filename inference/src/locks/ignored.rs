@@ -13,7 +13,7 @@ use predictor::ordered::Gather;
 
 use crate::held::holds::Holds;
 use crate::mechanism::group::Group;
-use crate::observed::code::{Point, climb};
+use crate::observed::code::Point;
 use crate::observed::operands::source_name;
 use crate::regions::refusal::Refusal;
 use crate::regions::region::Region;
@@ -93,7 +93,7 @@ impl<'a> Ignored<'a> {
                 && rule.variable.as_ref().is_none_or(|pattern| matches_variable(pattern, &name))
         };
         let own = by_place.into_iter().filter(|(place, _)| is_named(self.name(place))).flat_map(|(_, points)| points);
-        climb(own, |function| self.holds.nesting.known_callers(function), |_| rule.function.is_some())
+        self.holds.context.with_known_callers(own, |_| rule.function.is_some())
     }
 
     /// The globals and fields that a node accesses itself.

@@ -1,5 +1,7 @@
 //! Joins the claims into the locks of each class, orders these, and places their operations.
 
+pub(crate) mod nesting;
+
 mod grow;
 pub(crate) mod order;
 pub(crate) mod place;

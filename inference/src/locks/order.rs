@@ -17,9 +17,9 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 use predictor::ordered::{Arrange, Gather};
 
+use super::nesting::Nesting;
 use crate::base::sets::Set;
 use crate::claim::Part;
-use crate::held::nesting::Nesting;
 use crate::mechanism::group::{Allowance, Group, Price};
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
@@ -30,7 +30,7 @@ pub(crate) fn resolve(nesting: &Nesting<'_>, groups: Vec<Group>, inner: &[Group]
     let (mut typed, keyed): (Vec<Group>, Vec<Group>) = groups.into_iter().partition(|group| group.key == Key::Type);
     let scopes: Vec<&Region> = keyed.iter().chain(inner).flat_map(|group| group.regions.iter().chain(&group.hoists)).collect();
     let later = nesting.with_callers(keyed.iter().chain(inner).filter(|group| !group.only_keeps()).flat_map(Group::acquirers));
-    let may_wait = |point: &Point| nesting.mutexes.contains(point) || later.contains(point);
+    let may_wait = |point: &Point| nesting.may_lock(*point) || later.contains(point);
     typed.iter_mut().for_each(|group| group.is_hoisted = false);
     loop {
         let (graph, mut changed) = (graph(nesting, &typed), false);
@@ -125,7 +125,7 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
             break;
         }
         let function = own[0].0;
-        for (&head, within) in nesting.sections(function) {
+        for (&head, within) in nesting.holds.sections(function) {
             let covered = covered.entry((function, head)).or_default();
             for &(_, tail) in own.iter().filter(|point| within.contains(point.1)) {
                 let frontier = Frontier { function, head, tail };

@@ -11,18 +11,19 @@ use model::pair::Mode;
 use model::plan::Key;
 use predictor::ordered::Gather;
 
+use super::nesting::Nesting;
 use crate::base::sets::Set;
 use crate::config::Optimization;
 use crate::context::Context;
-use crate::held::nesting::Nesting;
 use crate::mechanism::group::Group;
 use crate::observed::code::Point;
+use crate::observed::spans::Does;
 use crate::place::constraint::{Constraint, Constraints, Origin};
 use crate::place::operation::{BetweenWrites, Demand, Placement, place};
 use crate::regions::region::Region;
 
 /// Places one lock.
-pub(crate) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
+pub(crate) fn placements(nesting @ Nesting { context, .. }: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
     let pairs = group.regions.iter().map(|region| (region, Origin::Pair));
     let regions: Vec<(&Region, Origin)> = pairs.chain(group.hoists.iter().map(|region| (region, Origin::Hoist))).collect();
     let exclusive = exclusive_points(nesting, group);
@@ -46,12 +47,8 @@ pub(crate) fn placements(context: &Context<'_>, nesting: &Nesting<'_>, group: &G
     }
     // The few recordings of a load do not show which input or output waits.
     let is_of_load = group.evidence.contains(&Evidence::Witness) && context.target.witnesses.iter().any(|witness| witness.is_of_load);
-    let points = context.code.functions().filter(|_| is_of_load).flat_map(|function| context.code.points(function));
-    let blocking = context.execution.with_callers(points.filter(|&at| context.execution.at(at).ran && context.code.is_input_or_output(at)));
-    functions
-        .into_iter()
-        .map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses, &blocking)))
-        .gather()
+    let waits = if is_of_load { Does::WAITED | Does::STREAM } else { Does::WAITED };
+    functions.into_iter().map(|(function, (list, accesses))| (function, in_function(context, function, list, &accesses, waits))).gather()
 }
 
 /// Begins a hold that lasts through a loop before that loop, so that no iteration has to acquire. The lock order stays as it is.
@@ -87,10 +84,10 @@ fn in_function(
     function: FunctionId,
     mut list: Vec<Constraint>,
     accesses: &BTreeMap<NodeId, Mode>,
-    blocking: &BTreeSet<Point>,
+    waiting: Does,
 ) -> Placement {
     let mut optimizations = context.options.config.optimizations;
-    let waits = |node: NodeId| context.execution.at((function, node)).waits > 0.0 || blocking.contains(&(function, node));
+    let waits = |node: NodeId| context.spans.has((function, node), waiting);
     // A wait ends the hold, so where one was observed every later access and head acquires again.
     if list.iter().any(|constraint| waits(constraint.head) || waits(constraint.tail) || constraint.interior.iter().any(waits)) {
         optimizations = optimizations.without([Optimization::Acquisitions]);

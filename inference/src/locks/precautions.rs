@@ -10,9 +10,9 @@ use model::plan::{Key, Risk};
 use predictor::ordered::Gather;
 
 use super::grow::Locks;
+use super::nesting::Nesting;
 use super::order::resolve;
 use super::repairs::Repairs;
-use crate::held::nesting::Nesting;
 use crate::mechanism::group::{Allowance, Group};
 use crate::mechanism::injected::crosses_mutex;
 use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};

@@ -48,13 +48,13 @@ pub(super) fn locate(ignored: &mut Ignored<'_>) -> Vec<Located> {
         let accesses =
             if code.is_library(function) { library_calls(code, &called, function) } else { set_of([(function, collision.node)]) };
         let Some(&first) = accesses.first().filter(|_| is_node) else { continue };
-        let callers = |callee| holds.nesting.known_callers(callee).filter(|call| called.contains(call.0));
+        let callers = |callee| holds.context.known_callers(callee).filter(|call| called.contains(call.0));
         let leading = climb(accesses.iter().copied(), callers, |point| point.0 != region);
         let mut writers = BTreeSet::<Point>::new();
         for uses in ignored.uses().iter().filter(|uses| !uses.is_generic && uses.points().any(|point| accesses.contains(&point))) {
             writers.extend(uses.updates().chain(uses.writes().filter(|&point| !may_set_up(holds, point))));
         }
-        writers.retain(|&point| !holds.nesting.is_within(point, |own| holds.is_locked(own)) && !ignored.has(point));
+        writers.retain(|&point| !holds.context.is_within(point, |own| holds.is_locked(own)) && !ignored.has(point));
         let mut named = leading.iter().filter(|point| point.0 == region).chain(&accesses);
         let (is_ignored, variable) = (named.any(|&point| ignored.has(point)), ignored.variable(first));
         let is_locked = leading.iter().any(|&point| holds.is_locked(point));
@@ -82,7 +82,7 @@ pub(super) fn pairs(ignored: &mut Ignored<'_>, all: &[Located], candidates: &mut
 /// Gives the evidence of a collision to the locks that cover it, or a writer of its data.
 pub(super) fn locks(holds: &Holds<'_>, all: &[Located], groups: &mut [Group]) {
     for one in all.iter().filter(|one| !one.is_ignored) {
-        let callers = |function| holds.nesting.known_callers(function).filter(|&call| !holds.is_locked(call));
+        let callers = |function| holds.context.known_callers(function).filter(|&call| !holds.is_locked(call));
         let writing = climb(one.writers.iter().copied(), callers, |_| true);
         let covers = |group: &Group| group.usage.keys().any(|&point| one.is_at(point) || writing.contains(&point));
         for group in groups.iter_mut().filter(|group| one.is_prevented_by(group) && covers(group)) {
@@ -104,7 +104,7 @@ pub(super) fn settle(holds: &Holds<'_>, all: &mut [Located], repairs: &[&Group])
         let variables = one.variables(holds.context);
         let has_data = of_pairs.any(|group| group.data.variables.keys().any(|id| variables.contains(id)));
         let has_access = repairs.iter().flat_map(|group| group.usage.keys()).any(|point| one.leading.contains(point));
-        one.is_open = !(has_data || (has_access && one.writers.iter().all(|&point| holds.nesting.is_within(point, is_covered))));
+        one.is_open = !(has_data || (has_access && one.writers.iter().all(|&point| holds.context.is_within(point, is_covered))));
     }
 }
 

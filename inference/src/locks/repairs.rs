@@ -15,12 +15,13 @@ use predictor::ordered::Gather;
 
 use super::coarsen::coarsen;
 use super::grow::Locks;
+use super::nesting::Nesting;
 use super::order::resolve;
-use crate::held::holds::Holds;
-use crate::held::nesting::Nesting;
+use crate::context::Context;
 use crate::mechanism::atomic::{is_atomic, is_free, sequences};
 use crate::mechanism::choose::addressed;
 use crate::mechanism::group::{Allowance, Group};
+use crate::observed::spans::Does;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::chains::Chain;
@@ -35,8 +36,8 @@ pub(super) struct Repairs {
 }
 
 /// The repairs, in lock order.
-pub(super) fn repairs(holds: &Holds<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
-    let Holds { context, nesting, .. } = holds;
+pub(super) fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
+    let Nesting { context, holds, .. } = nesting;
     let suspects: BTreeSet<usize> = (0..candidates.len()).filter(|&n| candidates[n].is_harmful(context)).gather();
     if suspects.is_empty() {
         return Repairs::default();
@@ -64,7 +65,7 @@ pub(super) fn repairs(holds: &Holds<'_>, candidates: &[Candidate], keys: &[Key],
 
     // A function that forgets a mutex takes it for all its races on the same data, as a guard in the source would. Neither that nor a
     // chain is worth the loss of the mutex as the mechanism.
-    let beside = found.locks.iter().filter(|group| group.takes_mutex()).flat_map(|group| beside(nesting, candidates, group)).gather();
+    let beside = found.locks.iter().filter(|group| group.takes_mutex()).flat_map(|group| beside(context, candidates, group)).gather();
     for more in [beside, under_mutex.into_iter().flatten().copied().gather::<BTreeSet<usize>>()] {
         let by_mutex = found.by_mutex();
         if !more.is_subset(&by_mutex) {
@@ -97,9 +98,9 @@ impl Repairs {
 }
 
 /// The races in the functions that take a lock's mutex, as far as they share variables with it or with each other.
-fn beside(nesting: &Nesting<'_>, candidates: &[Candidate], group: &Group) -> BTreeSet<usize> {
+fn beside(context: &Context<'_>, candidates: &[Candidate], group: &Group) -> BTreeSet<usize> {
     let functions: BTreeSet<FunctionId> = group.accesses().map(|(function, _)| function).gather();
-    let is_plain = |region: &Region| !region.points().any(|point| nesting.context.callbacks.contains(&point));
+    let is_plain = |region: &Region| !region.spans(context, Does::CALLBACK);
     let fits =
         |one: &Candidate| one.risk == Risk::Race && functions.contains(&one.frontier.function) && one.region.as_ref().is_ok_and(is_plain);
     let (mut left, mut found): (Vec<usize>, BTreeSet<usize>) =

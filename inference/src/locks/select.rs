@@ -9,24 +9,22 @@ use model::ids::FunctionId;
 use model::plan::{Class, Key, Mechanism, Risk};
 
 use super::ignored::Ignored;
+use super::nesting::{Nesting, Paths};
 use super::order::resolve;
 use super::place::placements;
 use super::precautions::precautions;
 use super::promote::{self, Located};
 use super::repairs::{Repairs, repairs};
-use crate::calls::program_lock::ProgramLocks;
 use crate::claim::{Data, Part};
 use crate::context::Context;
 use crate::held::holds::Holds;
 use crate::held::inversions::inversions;
-use crate::held::nesting::{Nesting, Paths};
 use crate::mechanism::atomic::{add_other_updates, cover, sequences};
 use crate::mechanism::choose::{build, keys, refusals};
 use crate::mechanism::group::{Allowance, Group};
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
 use crate::place::operation::Placement;
-use crate::regions::loops::Loops;
 use crate::regions::refusal::Refusal;
 use crate::regions::region::{Region, single};
 use crate::sources::discipline::guard::Guards;
@@ -55,19 +53,17 @@ pub(crate) struct Selection {
 }
 
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
-pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<Candidate>) -> Selection {
-    let program_locks = &ProgramLocks::of(context.code.program, &context.code.calls, &context.code.flows);
-    let [possible, executed, named] =
-        [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(context, program_locks, loops, paths));
+pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> Selection {
+    let holds = Holds::of(context);
+    let [possible, executed, named] = [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(&holds, paths));
     witnesses::leave_to_loads(context, candidates);
-    let holds = Holds::of(&possible);
     let mut ignored = Ignored::of(&holds);
     let mut collisions = promote::locate(&mut ignored);
     promote::pairs(&mut ignored, &collisions, candidates);
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
-    let mut repairs = repairs(&holds, candidates, &keys, &chains);
+    let mut repairs = repairs(&possible, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
-    let named = named.with_sections(|function| holds.sections(function));
+
     let (mut claimed, mut unlocked) = beyond_pairs(&holds, &repairs, candidates);
     ignored.leave(&mut claimed, candidates);
     promote::locks(&holds, &collisions, &mut claimed);
@@ -95,7 +91,7 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
         (repairs.locks, &possible, Mechanism::Lock),
         (repairs.atomic, &possible, Mechanism::Atomic),
     ] {
-        chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(context, nesting, &group), group, mechanism }));
+        chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(nesting, &group), group, mechanism }));
     }
     for n in 0..chosen.len() {
         let group = &chosen[n].group;
@@ -113,7 +109,7 @@ pub(crate) fn select(context: &Context<'_>, loops: &Loops, candidates: &mut Vec<
     }
     let is_locked = |at: Point| chosen.iter().any(|lock| lock.group.usage.contains_key(&at));
     let mut known: BTreeSet<Frontier> = candidates.iter().map(|candidate| candidate.frontier).collect();
-    unlocked.retain(|region| known.insert(region.frontier) && !possible.is_within(region.head(), is_locked));
+    unlocked.retain(|region| known.insert(region.frontier) && !context.is_within(region.head(), is_locked));
     candidates.extend(unlocked);
     let is_gated = |points: &[Point; 2]| always_on.iter().any(|group| points.iter().all(|point| group.usage.contains_key(point)));
     let inversions = inversions(&holds).into_iter().filter(|points| !is_gated(points)).collect();

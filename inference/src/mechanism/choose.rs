@@ -15,7 +15,7 @@ use super::object::{self, by_object};
 use crate::claim::Claim;
 use crate::context::Context;
 use crate::evidence;
-use crate::held::holds::{Holds, is_other_lock};
+use crate::held::holds::Holds;
 use crate::locate::{MutexCalls, Question, Sought};
 use crate::regions::refusal::Refusal;
 use crate::sources::pairs::candidate::{Candidate, Unit};
@@ -23,11 +23,10 @@ use crate::sources::pairs::ruled;
 
 /// The key of each candidate's lock.
 pub(crate) fn keys(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Key> {
-    let other_locks = context.executed_calls(is_other_lock);
     let can_reserve = context.target.mutex_calls == MutexCalls::Seen && can_reserve(context);
     let key = |candidate: &Candidate| match candidate.unit {
         Unit::Constraint => Key::Type,
-        _ if can_reserve && splits_critical_section(context, candidate, &other_locks) => Key::Mutex,
+        _ if can_reserve && splits_critical_section(context, candidate) => Key::Mutex,
         Unit::Address | Unit::Call if !crosses_mutex(context, candidate) && has_one_address(context, candidate) => Key::Object,
         _ => Key::Type,
     };

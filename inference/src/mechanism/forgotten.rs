@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 
 use model::address::Address;
-use model::external::SyncOp;
 use model::ids::FunctionId;
 use model::pair::Meeting;
 use model::plan::Key;
@@ -19,6 +18,7 @@ use crate::context::Context;
 use crate::held::holds::Holds;
 use crate::locate::MutexCalls;
 use crate::observed::code::{Point, Site, climb};
+use crate::observed::spans::Does;
 use crate::policy::LONGEST_REGION_NS;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::{Candidate, Unit};
@@ -68,7 +68,7 @@ impl<'a> Forgotten<'a> {
 
     /// The nodes that might have to take it.
     pub(crate) fn places(&self) -> BTreeSet<Point> {
-        let callers = |function| self.holds.nesting.known_callers(function).filter(|&call| !self.holds(call) && self.is_short(call));
+        let callers = |function| self.holds.context.known_callers(function).filter(|&call| !self.holds(call) && self.is_short(call));
         climb(self.group.accesses().chain(self.group.regions.iter().map(Region::head)), callers, |point| !self.holds(point))
     }
 
@@ -134,8 +134,8 @@ impl<'a> Forgotten<'a> {
         if !seen.insert(function) {
             return Some(());
         }
-        self.holds.nesting.known_callers(function).next()?;
-        self.holds.nesting.known_callers(function).filter(|&call| !self.is_guarded(call)).try_for_each(|call| {
+        self.holds.context.known_callers(function).next()?;
+        self.holds.context.known_callers(function).filter(|&call| !self.is_guarded(call)).try_for_each(|call| {
             match (self.is_short(call), locates(call)) {
                 (false, _) => None,
                 (true, true) => Some(_ = takers.insert(call)),
@@ -146,12 +146,9 @@ impl<'a> Forgotten<'a> {
 
     /// Whether a pair needs no scope: the mutex is held or taken around it, and stays so.
     fn is_enclosed(&self, candidate: &Candidate, region: &Region, takers: &BTreeSet<Point>) -> bool {
-        let context = self.context;
-        let unlocks = |point: Point| context.code.sync(point) == Some(SyncOp::Unlock);
-        let leaves = |point: Point| context.execution.at(point).sections > 0.0 || (unlocks(point) && context.execution.at(point).ran);
         let is_around = |point| self.holds(point) || (point != region.head() && takers.contains(&point));
-        let is_held = self.holds.nesting.is_within(region.head(), is_around);
-        is_held && candidate.sites().all(|site| !takers.contains(&site.point)) && !region.points().any(leaves)
+        let is_held = self.holds.context.is_within(region.head(), is_around);
+        is_held && candidate.sites().all(|site| !takers.contains(&site.point)) && !region.spans(self.context, Does::SECTION | Does::UNLOCK)
     }
 
     /// Whether a node's own function holds the mutex there.
@@ -161,7 +158,7 @@ impl<'a> Forgotten<'a> {
 
     /// Whether it does, or all its callers do.
     fn is_guarded(&self, point: Point) -> bool {
-        self.holds.nesting.is_within(point, |own| self.holds(own))
+        self.holds.context.is_within(point, |own| self.holds(own))
     }
 
     /// The code may lock on some paths only, so the runs have the last word.
@@ -171,9 +168,7 @@ impl<'a> Forgotten<'a> {
 
     /// Whether the mutex may be held over a whole call.
     fn is_short(&self, call: Point) -> bool {
-        let (context, node) = (self.context, self.context.execution.at(call));
-        let is_open = context.code.is_open(call.0);
-        let waits = node.waits > 0.0 || context.foreign_waits.contains(&call);
-        is_open && !waits && node.time <= LONGEST_REGION_NS && !context.callbacks.contains(&call)
+        let Context { code, execution, spans, .. } = self.context;
+        code.is_open(call.0) && !spans.has(call, Does::ENDS_TAKING) && execution.at(call).time <= LONGEST_REGION_NS
     }
 }

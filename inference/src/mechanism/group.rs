@@ -15,6 +15,7 @@ use crate::context::Context;
 use crate::evidence;
 use crate::observed::code::{Point, Site};
 use crate::observed::execution::Behavior;
+use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
 use crate::policy::MOST_PLACES;
 use crate::regions::region::Region;
@@ -138,7 +139,7 @@ impl Group {
         for region in self.regions.iter().chain(&self.hoists) {
             let Frontier { function, head, tail } = region.frontier;
             // After a wait the lock is acquired again.
-            let waits = region.points().any(|point| context.execution.at(point).waits > 0.0);
+            let waits = region.spans(context, Does::WAITED);
             for to in region.interior.iter().chain([tail]).filter(|_| !waits && !region.is_single()) {
                 let sources = context.code.flow(function).predecessors(to).iter().copied();
                 carried.entry((function, to)).or_default().extend(sources.filter(|&from| from == head || region.interior.contains(from)));

@@ -16,7 +16,7 @@ use crate::context::Context;
 use crate::held::paths::record_of;
 use crate::observed::code::{Point, Site};
 use crate::observed::mutation::field;
-use crate::regions::region::Region;
+use crate::observed::spans::Does;
 use crate::sources::pairs::candidate::{Candidate, Unit};
 
 /// One lock by type, which the critical sections of the claim's guard take too.
@@ -35,8 +35,7 @@ pub(super) fn by_type(context: &Context<'_>, claim: &Claim<'_>) -> Option<Group>
 
 /// Whether a region takes a mutex under which its own variables are accessed. Unless its lock is hoisted, any contention is a cycle.
 pub(crate) fn crosses_mutex(context: &Context<'_>, candidate: &Candidate) -> bool {
-    let takes_mutex = candidate.region.iter().flat_map(Region::points).any(|point| context.execution.at(point).sections > 0.0);
-    takes_mutex && sites(context, candidate).any(|site| context.totals.is_locked(site))
+    candidate.spans(context, Does::SECTION) && sites(context, candidate).any(|site| context.totals.is_locked(site))
 }
 
 /// Whether its variable has many instances, and each access names its instance by one address: that of a scalar, or of a library object.

@@ -3,10 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::ids::NodeId;
 use model::operation::Effect;
 use model::plan::{Key, Risk};
-use model::program::Callee;
 use predictor::ordered::set_of;
 
 use super::group::Group;
@@ -14,6 +12,7 @@ use crate::claim::{Claim, Entry, Part, Taking};
 use crate::context::Context;
 use crate::locate::{MutexCalls, Question};
 use crate::observed::code::{Point, Site};
+use crate::observed::spans::Does;
 use crate::regions::region::single;
 use crate::sources::pairs::candidate::{Candidate, Unit};
 
@@ -80,15 +79,13 @@ pub(super) fn held_from(nodes: impl IntoIterator<Item = Point>, part: Part) -> P
 
 /// Whether the runtime can keep or take the mutexes that the file locks itself. Rust's mutex has no room for a reservation.
 pub(crate) fn can_reserve(context: &Context<'_>) -> bool {
-    let is_rust = |name: &String| name.starts_with(model::rust::PRIMITIVE);
-    context.target.mutex_calls != MutexCalls::Unseen
-        && context.executed_calls(|call| matches!(&call.callee, Callee::Direct(name) if is_rust(name))).is_empty()
+    let locks_as_rust = |function| context.spans.has_in(function, Does::RUST_LOCK);
+    context.target.mutex_calls != MutexCalls::Unseen && !context.code.functions().any(locks_as_rust)
 }
 
 /// Whether keeping the program's own mutex from the first access to the second makes the pair atomic.
-pub(super) fn splits_critical_section(context: &Context<'_>, candidate: &Candidate, other_locks: &BTreeSet<Point>) -> bool {
-    let function = candidate.frontier.function;
-    let has_only_mutexes = other_locks.range((function, NodeId(0))..=(function, NodeId(u32::MAX))).next().is_none();
+pub(super) fn splits_critical_section(context: &Context<'_>, candidate: &Candidate) -> bool {
+    let has_only_mutexes = !context.spans.has_in(candidate.frontier.function, Does::OTHER_LOCK);
     let locks = |site: Site| context.totals.sites.get(&site).and_then(|seen| seen.locks.clone()).unwrap_or_default();
     // Reserving the first of two mutexes does not keep another thread out of the second.
     let has_one_mutex =

@@ -4,8 +4,7 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::external::SyncOp;
-use model::external::{self, Attribute, Blocking, handed};
+use model::external::{self, Attribute, Blocking, SyncOp, handed};
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::{Effect, is_standard_library};
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
@@ -14,7 +13,7 @@ use model::site::Position;
 
 use crate::base::flow::Flow;
 use crate::base::sets::{Set, closure};
-use crate::calls::summary::Calls;
+use crate::calls::Calls;
 
 /// A node of a function.
 pub(crate) type Point = (FunctionId, NodeId);
@@ -34,6 +33,7 @@ pub(crate) struct Code<'a> {
     pub(crate) program: &'a Program,
     pub(crate) calls: Calls,
     pub(crate) flows: Vec<Flow>,
+    callers: Vec<Vec<Point>>,
     library: Set<FunctionId>,
     is_async: bool,
     points: BTreeMap<SiteKey, Point>,
@@ -48,7 +48,13 @@ impl<'a> Code<'a> {
         points.retain(|_, (function, _)| !library.contains(*function));
         let flows = program.functions.iter().map(Flow::of).collect();
         let is_async = program.functions.iter().filter_map(origin).any(|position| rust::is_async_body(&position.function));
-        Self { program, calls, flows, library, is_async, points, loops: vec![OnceCell::new(); program.functions.len()] }
+        let mut callers = vec![Vec::new(); program.functions.len()];
+        for function in calls.functions() {
+            for (node, callees) in calls.of_function(function) {
+                callees.iter().for_each(|callee| callers[callee.index()].push((function, node)));
+            }
+        }
+        Self { program, calls, flows, callers, library, is_async, points, loops: vec![OnceCell::new(); program.functions.len()] }
     }
 
     /// The site that the recorder knows by this key.
@@ -79,6 +85,11 @@ impl<'a> Code<'a> {
     /// The linkage name that a node calls directly.
     pub(crate) fn callee(&self, point: Point) -> Option<&'a str> {
         if let Callee::Direct(name) = &self.call(point)?.callee { Some(name) } else { None }
+    }
+
+    /// All calls that the code allows to enter a function.
+    pub(crate) fn callers(&self, function: FunctionId) -> &[Point] {
+        &self.callers[function.index()]
     }
 
     /// Whether a node calls through a pointer, a `std::function` or a `std::packaged_task`: what runs there may be another job in production.
@@ -118,6 +129,11 @@ impl<'a> Code<'a> {
     pub(crate) fn loop_around(&self, function: FunctionId, one: NodeId, other: NodeId) -> Option<(NodeId, &Set<NodeId>)> {
         let around = self.loops(function).iter().filter(|(_, body)| body.contains(one) && body.contains(other));
         around.min_by_key(|(_, body)| body.len()).map(|(header, body)| (*header, body))
+    }
+
+    /// Whether a counter ends the loop with this header, whatever other threads do.
+    pub(crate) fn is_counted(&self, (function, header): Point) -> bool {
+        self.program.function(function).counted.iter().any(|counted| counted.header == header)
     }
 
     /// Whether a node lies on a path that returns, and does not only unwind or abort.

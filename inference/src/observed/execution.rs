@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::{Blocking, SyncOp};
-use model::ids::{FunctionId, SiteKey};
+use model::ids::{FunctionId, NodeId, SiteKey};
 use model::observation::{Activity, Observations, Observed, Outcome};
 use model::operation::entry_of;
 use model::program::NodeKind;
@@ -112,6 +112,21 @@ impl Execution {
     /// Whether a node can run beside another thread under any load. A library's callers may have threads where its tests have none.
     pub(crate) fn may_have_rivals(&self, point: Point) -> bool {
         self.is_open || self.is_overlapped || self.at(point).threaded
+    }
+
+    /// Iterations of a loop for each entry, at least 1. Blocks without sites have no count, so the nearest ones that have stand in.
+    pub(crate) fn iterations(&self, code: &Code<'_>, function: FunctionId, header: NodeId) -> f64 {
+        let (flow, loops) = (code.flow(function), code.loops(function));
+        let count = |node: NodeId| self.at((function, node)).count;
+        let inner: Vec<&Set<NodeId>> =
+            loops.iter().filter(|(other, _)| **other != header && loops[&header].contains(**other)).map(|(_, body)| body).collect();
+        let own = loops[&header].iter().filter(|&node| !inner.iter().any(|body| body.contains(node))).map(count).fold(0.0, f64::max);
+        let earlier = |&node: &NodeId| {
+            flow.predecessors(node).iter().copied().filter(|&from| flow.rank(from) < flow.rank(node)).min_by_key(|&from| flow.rank(from))
+        };
+        let is_beside = |node: &NodeId| loops.values().all(|body| !body.contains(*node) || body.contains(header));
+        let entries = std::iter::successors(earlier(&header), earlier).filter(is_beside).map(count).find(|&count| count > 0.0);
+        entries.map_or(1.0, |entries| (own / entries).max(1.0))
     }
 
     /// Whether code of another linked file has called a function.

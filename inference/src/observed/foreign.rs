@@ -4,8 +4,6 @@
 //! The runtime releases a thread's injected locks before each wait that it intercepts. It cannot intercept these waits, so no injected lock
 //! may be held across such a call.
 
-use std::collections::BTreeSet;
-
 use model::external::is_of_libraries;
 use model::ids::FunctionId;
 use model::operation::is_standard_library;
@@ -20,20 +18,17 @@ pub(super) fn is_foreign(code: &Code<'_>, point: Point) -> bool {
     code.call(point).is_some_and(|call| call.calls_back.is_empty()) && code.callee(point).is_some_and(is_unknown)
 }
 
-/// These calls, and those that lead to them.
-pub(crate) fn foreign_waits(code: &Code<'_>, execution: &Execution, shared: &Shared) -> BTreeSet<Point> {
+/// Whether a node is such a call.
+pub(super) fn waits_in_library(code: &Code<'_>, execution: &Execution, shared: &Shared, point: Point) -> bool {
     // A comparison or a hash function is part of the call, and so is the program's own allocator.
     let works = |&callee: &FunctionId| {
         !is_of_libraries(&code.program.function(callee).name) && code.points(callee).any(|point| shared.writers.contains(&point))
     };
-    let waits = |&point: &Point| {
-        let call = execution.at(point);
-        if code.is_callback(point) {
-            // The runtime in a library sees no call of its host.
-            call.spun || (execution.is_open() && call.waits > 0.0 && call.callees.is_empty())
-        } else {
-            (call.spun || call.callees.keys().any(works)) && is_foreign(code, point)
-        }
-    };
-    execution.with_callers(code.all_points().filter(waits))
+    let call = execution.at(point);
+    if code.is_callback(point) {
+        // The runtime in a library sees no call of its host.
+        call.spun || (execution.is_open() && call.waits > 0.0 && call.callees.is_empty())
+    } else {
+        (call.spun || !call.callees.is_empty()) && is_foreign(code, point) && (call.spun || call.callees.keys().any(works))
+    }
 }

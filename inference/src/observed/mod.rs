@@ -14,6 +14,10 @@ pub(super) mod once;
 
 pub(super) mod shared;
 
-pub(crate) mod foreign;
+mod foreign;
+
+pub(crate) mod spans;
+
+pub(crate) mod loops;
 
 pub(crate) mod lock_callbacks;

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::VariableId;
+use model::ids::{FunctionId, NodeId, VariableId};
 use model::operation::Effect;
 use model::pair::Meeting;
 use model::program::Place;
@@ -17,6 +17,7 @@ use super::execution::Execution;
 use super::once::initializers;
 use super::operands::{Memory, Operands};
 use super::totals::Totals;
+use crate::base::sets::Set;
 use crate::policy::{ENOUGH_EXECUTIONS, MOST_JOINED};
 
 /// One shared variable.
@@ -119,6 +120,11 @@ impl Shared {
 
     pub(crate) fn conflicts(&self, site: Site) -> &Conflicts {
         self.conflicts.get(&site).unwrap_or(&self.none)
+    }
+
+    /// Whether some nodes write no shared variable.
+    pub(crate) fn only_reads(&self, function: FunctionId, nodes: &Set<NodeId>) -> bool {
+        !nodes.iter().any(|node| self.writers.contains(&(function, node)))
     }
 
     /// The sites that have conflicts.

@@ -9,9 +9,9 @@ use model::program::{Callee, NodeKind, Program};
 
 use crate::base::flow::Flow;
 use crate::base::sets::Set;
-use crate::calls::early::Early;
-use crate::calls::graph::Calls;
-use crate::calls::summary::{Summary, Touch, Touching, waits};
+use crate::calls::{Calls, waits};
+use crate::paper::calls::early::Early;
+use crate::paper::calls::summary::{Summary, Touch, Touching};
 use crate::paper::evidence::correlate::Correlated;
 use crate::paper::evidence::exposure::Exposure;
 use crate::paper::evidence::observed::Observed;
@@ -91,7 +91,7 @@ pub(crate) fn unknown_code(facts: &Facts<'_>, function: FunctionId, node: NodeId
 pub(crate) fn blocks(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> Option<String> {
     let NodeKind::Call(call) = &facts.program.function(function).node(node).kind else { return None };
     let callees = facts.calls.from_node(function, node).iter();
-    waits(call).or_else(|| callees.filter_map(|callee| facts.summaries[callee.index()].blocks.clone()).next())
+    waits(call).map(str::to_owned).or_else(|| callees.filter_map(|callee| facts.summaries[callee.index()].blocks.clone()).next())
 }
 
 /// `file:line (function)`.

@@ -2,6 +2,8 @@
 //!
 //! The phases run in the order of the modules below; `pipeline::infer` runs them. The default engine imports nothing from here.
 
+pub(crate) mod calls;
+
 pub(crate) mod evidence;
 
 pub(crate) mod facts;

@@ -10,16 +10,15 @@ use model::program::{Place, Program};
 
 use crate::base::flow::Flow;
 use crate::base::sets::Set;
-use crate::calls::early::Early;
-use crate::calls::ends::{endings, is_ending, returning};
-use crate::calls::graph::Calls;
-use crate::calls::program_lock::ProgramLocks;
-use crate::calls::summary::summaries;
+use crate::calls::Calls;
 use crate::check::{check, judge};
-use crate::decide::analyzed;
 use crate::paper::admission::admit::admit;
 use crate::paper::admission::pair::Admission;
 use crate::paper::admission::{budget, joint};
+use crate::paper::calls::early::Early;
+use crate::paper::calls::ends::{endings, is_ending, returning};
+use crate::paper::calls::program_lock::ProgramLocks;
+use crate::paper::calls::summary::summaries;
 use crate::paper::evidence::exposure::Exposure;
 use crate::paper::evidence::{correlate, observed};
 use crate::paper::facts::Facts;
@@ -28,6 +27,7 @@ use crate::paper::output::emit;
 use crate::paper::output::statistics::Statistics;
 use crate::paper::placement::Placements;
 use crate::paper::resolve::resolve;
+use crate::pointers::analyzed::Analyzed;
 use crate::pointers::points_to::PointsTo;
 use crate::variables::access::Accesses;
 use crate::variables::explain::explain;
@@ -68,7 +68,7 @@ impl Inferred {
 /// Infers a plan for `build` of `program` from `evidence`.
 #[must_use]
 pub fn infer(program: &Program, evidence: &Evidence, build: &str, config: &Config) -> Inferred {
-    let (ref program, points_to) = analyzed(program);
+    let Analyzed { ref program, points_to } = Analyzed::of(program);
     let mut variables = Variables::of(program, evidence, &points_to);
     let correlated = correlate::join(program, &mut variables, evidence, &config.correlation);
     let accesses = Accesses::of(program, &variables);
@@ -141,7 +141,7 @@ fn certify(program: &Program, plan: &mut Plan, protects: &[BTreeSet<Place>]) -> 
 /// Checks a plan that people have edited. A lock is known by the name of its variable.
 #[must_use]
 pub fn check_plan(program: &Program, evidence: &Evidence, plan: &Plan) -> Certificate {
-    let (ref program, points_to) = analyzed(program);
+    let Analyzed { ref program, points_to } = Analyzed::of(program);
     let mut variables = Variables::of(program, evidence, &points_to);
     correlate::unite_all(&mut variables, evidence);
     let mut by_name: BTreeMap<String, &BTreeSet<Place>> = BTreeMap::new();

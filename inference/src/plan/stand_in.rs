@@ -12,29 +12,24 @@ use model::plan::{Action, At, Key, Lock, Plan};
 use predictor::ordered::{Arrange, Gather};
 
 use crate::base::sets::Set;
-use crate::calls::program_lock::ProgramLocks;
 use crate::check::machine::{AllOperations, arriving, operations};
 use crate::claim::Part;
 use crate::context::Context;
 use crate::held::holds::Holds;
-use crate::held::nesting::{Nesting, Paths};
+use crate::locks::nesting::{Nesting, Paths};
 use crate::locks::order::resolve;
 use crate::locks::place::placements;
 use crate::mechanism::group::{Allowance, Group};
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
 use crate::place::actions::{Labels, operations_of};
-use crate::regions::loops::Loops;
 use crate::regions::region::measured;
 use crate::sources::discipline::extent::{sections_around, shared_by};
 
 /// The plan with these locks by type. One stays as it is if no code is seen to lock its mutex, since it would then exclude nothing.
 pub(crate) fn by_type(context: &Context<'_>, old: &Plan, locks: &[LockId]) -> Plan {
-    let (code, loops) = (&context.code, Loops::of(context));
-    let program_locks = ProgramLocks::of(code.program, &code.calls, &code.flows);
-    let [possible, named] = [Paths::Possible, Paths::Named].map(|paths| Nesting::of(context, &program_locks, &loops, paths));
-    let (holds, all) = (Holds::of(&possible), operations(old));
-    let named = named.with_sections(|function| holds.sections(function));
+    let (code, holds, all) = (&context.code, Holds::of(context), operations(old));
+    let named = Nesting::of(&holds, Paths::Named);
     let (mut plan, mut labels) = (old.clone(), Labels::after(old.locks.iter().flat_map(|lock| &lock.operations)));
     for lock in plan.locks.iter_mut().filter(|lock| locks.contains(&lock.id)) {
         let mut parts = held(context, &all, lock);
@@ -45,7 +40,7 @@ pub(crate) fn by_type(context: &Context<'_>, old: &Plan, locks: &[LockId]) -> Pl
         let mut group = Group::default();
         parts.into_iter().for_each(|part| group.cover(context, part));
         let group = resolve(&named, vec![group], &[], Allowance::UNLIMITED).swap_remove(0);
-        let placed = placements(context, &named, &group);
+        let placed = placements(&named, &group);
         lock.operations =
             placed.iter().flat_map(|(&function, own)| operations_of(code.program.function(function), own, &mut labels)).collect();
         lock.operations.arrange_by(Ord::cmp);

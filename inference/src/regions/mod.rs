@@ -1,5 +1,4 @@
 //! The code that one hold of a lock may cover.
 
-pub(crate) mod loops;
 pub(crate) mod refusal;
 pub(crate) mod region;

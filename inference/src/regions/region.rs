@@ -5,15 +5,14 @@
 
 use std::collections::BTreeMap;
 
-use model::external::{self, Attribute};
-use model::ids::{FunctionId, NodeId};
+use model::ids::NodeId;
 
-use super::loops::{Loops, iterations};
 use super::refusal::Refusal;
 use crate::base::sets::Set;
-use crate::calls::summary::waits;
+use crate::calls::waits;
 use crate::context::Context;
 use crate::observed::code::Point;
+use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
 
 /// The code over which a lock is held.
@@ -44,6 +43,39 @@ pub(crate) enum Span {
 }
 
 impl Region {
+    /// The region of a pair.
+    pub(crate) fn of(context: &Context<'_>, frontier: Frontier, span: Span) -> Result<Self, Refusal> {
+        let Frontier { function, head, tail } = frontier;
+        let (flow, loops) = (context.code.flow(function), context.code.loops(function));
+        let all = flow.between(head, tail, &Set::default()).ok_or(Refusal::SpansIterations)?;
+        if [head, tail].iter().any(|&end| context.spans.has((function, end), Does::UNSEEN_WAIT)) {
+            return Err(Refusal::Waits);
+        }
+        let own = context.code.loop_around(function, head, tail).filter(|_| span == Span::OwnLoop).map(|(header, _)| header);
+        let leaves_unit = |node: NodeId| match loops.get(&node) {
+            Some(body) if body.contains(head) && !body.contains(tail) && span == Span::FromLoop => {
+                context.spans.has((function, node), Does::WORK_LOOP)
+            }
+            Some(body) if body.contains(head) => !context.walks.contains_key(&(function, node)),
+            Some(body) if body.contains(tail) => false,
+            _ => !matches!(span, Span::OverLoops | Span::FromLoop) && context.spans.has((function, node), Does::WORK_LOOP),
+        };
+        let mut barred: Set<NodeId> = all.iter().chain([head, tail]).filter(|&node| Some(node) != own && leaves_unit(node)).collect();
+        let within = flow.between(head, tail, &barred).filter(|_| !barred.contains(head) && !barred.contains(tail));
+        // Only a gate lock begins at a semaphore, and it keeps the others in its region free.
+        let is_gated = |node: NodeId| [head, node].iter().all(|&at| context.code.call((function, at)).and_then(waits) == Some("sem_wait"));
+        let waiting: Vec<NodeId> = within
+            .ok_or(Refusal::SpansIterations)?
+            .iter()
+            .filter(|&node| context.spans.has((function, node), Does::WAIT) && !is_gated(node))
+            .collect();
+        barred.extend(waiting.iter().copied());
+        let interior = flow.between(head, tail, &barred).ok_or(Refusal::Waits)?;
+        let mut region = Self { except: waiting.first().copied(), ..bounded(context, frontier, interior) };
+        region.ends_at.retain(|&node| all.contains(node));
+        Ok(region)
+    }
+
     /// Whether it is one execution of one node.
     pub(crate) fn is_single(&self) -> bool {
         self.frontier.head == self.frontier.tail && self.interior.is_empty()
@@ -62,58 +94,10 @@ impl Region {
     pub(crate) fn contains(&self, point: Point) -> bool {
         self.points().any(|own| own == point)
     }
-}
 
-impl Loops {
-    /// Whether a node waits as a rule.
-    pub(crate) fn waits(&self, context: &Context<'_>, point: Point) -> bool {
-        let is_wait = context.code.call(point).and_then(waits).is_some_and(|name| !external::has(&name, Attribute::OftenReady));
-        is_wait || self.waits_unseen(context, point) || context.execution.at(point).waits >= 0.5
-    }
-
-    /// Whether a node waits without the runtime's knowledge. A lock would stay held, so it cannot even be an end of a region.
-    pub(crate) fn waits_unseen(&self, context: &Context<'_>, point: Point) -> bool {
-        self.spins.contains(&point) || context.foreign_waits.contains(&point)
-    }
-
-    /// Whether such a wait lies within a hold that begins at `head`. A loop that polls around `head` ends the hold in each turn.
-    pub(crate) fn waits_unseen_after(&self, context: &Context<'_>, head: NodeId, point @ (function, node): Point) -> bool {
-        let spins = |&callee: &FunctionId| self.spins.range((callee, NodeId(0))..).next().is_some_and(|spin| spin.0 == callee);
-        let waits_in_callee = || context.foreign_waits.contains(&point) || context.execution.at(point).callees.keys().any(spins);
-        let polls = || context.code.loop_around(function, node, node).is_some_and(|(_, body)| body.contains(head));
-        self.waits_unseen(context, point) && (!polls() || waits_in_callee())
-    }
-
-    /// The region of a pair.
-    pub(crate) fn region(&self, context: &Context<'_>, frontier: Frontier, span: Span) -> Result<Region, Refusal> {
-        let Frontier { function, head, tail } = frontier;
-        let (flow, loops) = (context.code.flow(function), context.code.loops(function));
-        let all = flow.between(head, tail, &Set::default()).ok_or(Refusal::SpansIterations)?;
-        if [head, tail].iter().any(|&end| self.waits_unseen(context, (function, end))) {
-            return Err(Refusal::Waits);
-        }
-        let own = context.code.loop_around(function, head, tail).filter(|_| span == Span::OwnLoop).map(|(header, _)| header);
-        let leaves_unit = |node: NodeId| match loops.get(&node) {
-            Some(body) if body.contains(head) && !body.contains(tail) && span == Span::FromLoop => self.work.contains(&(function, node)),
-            Some(body) if body.contains(head) => !self.walks.contains_key(&(function, node)),
-            Some(body) if body.contains(tail) => false,
-            _ => !matches!(span, Span::OverLoops | Span::FromLoop) && self.work.contains(&(function, node)),
-        };
-        let mut barred: Set<NodeId> = all.iter().chain([head, tail]).filter(|&node| Some(node) != own && leaves_unit(node)).collect();
-        let within = flow.between(head, tail, &barred).filter(|_| !barred.contains(head) && !barred.contains(tail));
-        // Only a gate lock begins at a semaphore, and it keeps the others in its region free.
-        let is_gated =
-            |node: NodeId| [head, node].iter().all(|&at| context.code.call((function, at)).and_then(waits).as_deref() == Some("sem_wait"));
-        let waiting: Vec<NodeId> = within
-            .ok_or(Refusal::SpansIterations)?
-            .iter()
-            .filter(|&node| self.waits(context, (function, node)) && !is_gated(node))
-            .collect();
-        barred.extend(waiting.iter().copied());
-        let interior = flow.between(head, tail, &barred).ok_or(Refusal::Waits)?;
-        let mut region = Region { except: waiting.first().copied(), ..bounded(context, frontier, interior) };
-        region.ends_at.retain(|&node| all.contains(node));
-        Ok(region)
+    /// Whether one of its nodes does anything of a mask.
+    pub(crate) fn spans(&self, context: &Context<'_>, mask: Does) -> bool {
+        self.points().any(|point| context.spans.has(point, mask))
     }
 }
 
@@ -138,10 +122,10 @@ pub(crate) fn measured(context: &Context<'_>, frontier: Frontier, interior: Set<
     for (&header, body) in context.code.loops(function).iter().filter(|(header, _)| interior.contains(**header)) {
         let is_closed = flow.predecessors(header).iter().any(|&from| body.contains(from) && (interior.contains(from) || from == head));
         if is_closed && !body.contains(head) {
-            let iterations = iterations(context, function, header);
+            let iterations = context.execution.iterations(&context.code, function, header);
             body.iter().filter(|&node| node != tail).for_each(|node| *repeats.entry(node).or_insert(1.0) *= iterations);
         } else if is_closed && flow.rank(tail) <= flow.rank(head) {
-            holds /= iterations(context, function, header);
+            holds /= context.execution.iterations(&context.code, function, header);
         }
     }
     let nodes: Set<NodeId> = interior.iter().chain([head, tail]).filter(|&node| at(node).count > 0.0).collect();

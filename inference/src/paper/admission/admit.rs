@@ -20,8 +20,8 @@ use predictor::ordered::{Arrange, Gather, set_of};
 use super::spin::refuse_spins;
 use super::weaken::weakened;
 use crate::base::sets::Set;
-use crate::calls::summary::{Touch, Touching};
 use crate::config::{Config, Reads};
+use crate::paper::calls::summary::{Touch, Touching};
 use crate::paper::evidence::meeting::Meetings;
 use crate::paper::facts::{Place, region, site_text};
 

@@ -12,7 +12,7 @@ use model::program::Counted;
 use super::pair::{Admission, AdmittedPair, refusal};
 use crate::base::flow::Flow;
 use crate::base::sets::Set;
-use crate::calls::summary::{Touch, Touching};
+use crate::paper::calls::summary::{Touch, Touching};
 use crate::paper::facts::{Facts, node_text};
 
 /// The most turns, on average, of a loop that counts for a region to last for all of it.

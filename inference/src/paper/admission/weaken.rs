@@ -13,7 +13,7 @@ use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Atomicity;
 
 use crate::base::sets::closure;
-use crate::calls::summary::Touching;
+use crate::paper::calls::summary::Touching;
 use crate::paper::facts::{Facts, Place};
 
 /// Which of these observed pairs become READ.

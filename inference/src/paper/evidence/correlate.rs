@@ -19,14 +19,12 @@ use model::program::{Place, Program};
 use predictor::ordered::{Arrange, Gather, set_of};
 
 use super::exposure::Exposure;
-use crate::calls::early::Early;
-use crate::pointers::indirect::resolved;
-use crate::pointers::points_to::PointsTo;
-use crate::pointers::wrapper::unwrapped;
+use crate::config::Thresholds;
+use crate::paper::calls::early::Early;
 use crate::variables::access::Accesses;
 use crate::variables::variable::Variables;
 
-pub use crate::config::Thresholds;
+pub use crate::pointers::analyzed::Analyzed as Subject;
 
 /// How strongly variables are correlated: of all pairs of variables in a set, the weakest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,24 +71,6 @@ pub struct Correlated {
     pub strength: Strength,
     /// How many runs watched it.
     pub runs: u32,
-}
-
-/// A program to find sets in, and what does not change from run to run.
-#[derive(Debug)]
-pub struct Subject {
-    points_to: PointsTo,
-    program: Program,
-}
-
-impl Subject {
-    /// Looks where its pointers lead.
-    #[must_use]
-    pub fn of(program: &Program) -> Self {
-        let program = &unwrapped(program);
-        let points_to = PointsTo::of(program);
-        let program = resolved(program, &points_to);
-        Self { points_to, program }
-    }
 }
 
 /// Step one: the sets to watch, from what runs have shown so far.

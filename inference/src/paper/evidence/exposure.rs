@@ -13,8 +13,8 @@ use model::profile::Evidence;
 use model::program::Program;
 
 use crate::base::sets::Set;
-use crate::calls::early::Early;
-use crate::calls::summary::Touch;
+use crate::paper::calls::early::Early;
+use crate::paper::calls::summary::Touch;
 use crate::variables::access::Accesses;
 use crate::variables::variable::Variables;
 

@@ -23,7 +23,7 @@ use predictor::ordered::Arrange;
 use super::Counts;
 use crate::base::flow::Flow;
 use crate::base::sets::Set;
-use crate::calls::summary::Touch;
+use crate::paper::calls::summary::Touch;
 use crate::paper::facts::{Facts, blocks, unknown_code};
 use crate::paper::placement::{Placements, Spot};
 use crate::place::constraint::{Constraint, Origin};

@@ -13,8 +13,8 @@ use super::Tangle;
 use super::graph::{Edge, LockKey, OrderFacts, OrderGraph, Origin, Rank, Witness};
 use super::local::{Known, Local, Moment};
 use super::state::Order;
-use crate::calls::graph::Calls;
-use crate::calls::reach::{Reach, Slot, pieces};
+use crate::calls::Calls;
+use crate::paper::calls::reach::{Reach, Slot, pieces};
 use crate::paper::placement::{Placements, Spot};
 
 /// Edges that are made at most; beyond, pairs are given up until there are fewer.

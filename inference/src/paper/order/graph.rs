@@ -10,8 +10,8 @@ use petgraph::graph::{DiGraph, NodeIndex};
 use predictor::ordered::{Arrange, Gather};
 
 use crate::base::flow::Flow;
-use crate::calls::graph::Calls;
-use crate::calls::program_lock::{ProgramLockId, ProgramLocks};
+use crate::calls::Calls;
+use crate::paper::calls::program_lock::{ProgramLockId, ProgramLocks};
 
 /// A lock of either kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

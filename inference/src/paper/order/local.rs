@@ -7,7 +7,7 @@ use model::pair::Mode;
 
 use super::graph::{Edge, LockKey, OrderFacts, Origin, Witness};
 use crate::base::sets::Set;
-use crate::calls::program_lock::LockStep;
+use crate::paper::calls::program_lock::LockStep;
 use crate::place::operation::{Holds, Placement, follow_along};
 
 /// What the lock order needs to know of one function.

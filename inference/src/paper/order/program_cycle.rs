@@ -9,7 +9,7 @@ use predictor::ordered::Gather;
 
 use super::{Edge, LockKey, OrderGraph, Witness};
 use crate::base::name::source_name;
-use crate::calls::program_lock::{ProgramLockId, ProgramLocks};
+use crate::paper::calls::program_lock::{ProgramLockId, ProgramLocks};
 
 /// Places that are told of one cycle, at most.
 const SHOWN: usize = 6;

@@ -13,7 +13,7 @@ use petgraph::graph::{DiGraph, NodeIndex};
 
 use super::graph::{LockKey, Rank};
 use super::state::Order;
-use crate::calls::program_lock::ProgramLockId;
+use crate::paper::calls::program_lock::ProgramLockId;
 use crate::paper::placement::Placements;
 
 /// Locks that are on common cycles of the skeleton, sorted: one alone, if it is on none.

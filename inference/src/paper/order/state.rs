@@ -8,7 +8,7 @@ use predictor::ordered::Gather;
 
 use super::graph::OrderFacts;
 use super::local::{Local, Takes};
-use crate::calls::program_lock::{LockStep, ProgramLockId};
+use crate::paper::calls::program_lock::{LockStep, ProgramLockId};
 use crate::paper::placement::Placements;
 
 /// What every function holds and takes, kept up to date while placements change.

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use model::ids::{FunctionId, NodeId, VariableId};
 
 use crate::base::sets::Set;
-use crate::calls::summary::{Touch, Touching};
 use crate::paper::admission::spin::waits;
+use crate::paper::calls::summary::{Touch, Touching};
 use crate::paper::facts::Facts;
 use crate::paper::placement::Placements;
 use crate::place::operation::{EdgeAction, Placement};

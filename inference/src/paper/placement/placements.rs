@@ -11,10 +11,10 @@ use model::pair::Mode;
 use predictor::ordered::Gather;
 
 use crate::base::flow::Flow;
-use crate::calls::graph::Calls;
-use crate::calls::reach::{Reach, Slot};
+use crate::calls::Calls;
 use crate::config::Optimizations;
 use crate::paper::admission::pair::AdmittedPair;
+use crate::paper::calls::reach::{Reach, Slot};
 use crate::place::constraint::Constraints;
 use crate::place::operation::{BetweenWrites, Demand, Placement, place};
 

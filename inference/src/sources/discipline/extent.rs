@@ -19,11 +19,10 @@ use crate::claim::Part;
 use crate::held::callbacks::{is_open_call, without_open_calls};
 use crate::held::guard::Held;
 use crate::held::holds::{Holds, Operation};
-use crate::held::nesting::Nesting;
 use crate::observed::code::Point;
+use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
 use crate::policy::{HANDOVER_NS, LONGEST_REGION_NS};
-use crate::regions::loops::is_counted;
 use crate::regions::region::{Region, Span, bounded, measured, single};
 
 /// The regions of one function, around its `uses`.
@@ -55,8 +54,8 @@ pub(super) fn extent(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Poin
 
 /// The regions from a check to the locks that rely on it, over the paths that neither wait, lock nor make an open call.
 pub(super) fn up_to_locks(holds: &Holds<'_>, (function, head): Point, locks: &[Point]) -> Vec<Region> {
-    let Nesting { context, loops, .. } = holds.nesting;
-    let ends = |&point: &Point| loops.waits(context, point) || is_open_call(holds, point) || !holds.steps(point).is_empty();
+    let context = holds.context;
+    let ends = |&point: &Point| context.spans.has(point, Does::WAIT) || is_open_call(holds, point) || !holds.steps(point).is_empty();
     let barred: Set<NodeId> = context.code.points(function).filter(ends).map(|point| point.1).collect();
     let region = |&(_, tail): &Point| {
         Some(bounded(context, Frontier { function, head, tail }, context.code.flow(function).between(head, tail, &barred)?))
@@ -67,7 +66,7 @@ pub(super) fn up_to_locks(holds: &Holds<'_>, (function, head): Point, locks: &[P
 /// The ways back to the start of each loop that goes on with what was read before it, as an iteration over a container does, or that
 /// only scans an array.
 fn walks(holds: &Holds<'_>, function: FunctionId, points: &BTreeSet<Point>) -> impl Iterator<Item = Region> {
-    let Nesting { context, loops, .. } = holds.nesting;
+    let context = holds.context;
     let (code, mut nodes) = (&context.code, Vec::from_iter(points.iter().map(|point| point.1)));
     nodes.arrange_by_key(|&node| code.flow(function).rank(node));
     let mut ways = Vec::new();
@@ -77,17 +76,19 @@ fn walks(holds: &Holds<'_>, function: FunctionId, points: &BTreeSet<Point>) -> i
         places.any(|place| matches!(place, Place::GlobalElement { .. })) || paths.used(node).any(|pointer| paths.is_element(pointer))
     };
     let scans = |header: NodeId, body: &Set<NodeId>| {
-        is_counted(context, (function, header))
+        context.code.is_counted((function, header))
             && body.iter().all(|node| code.call((function, node)).is_none())
             && nodes.iter().any(|&node| body.contains(node) && is_element(node))
     };
     let goes_on = |body: &Set<NodeId>| nodes.first().is_some_and(|&first| !body.contains(first));
     for (&header, body) in code.loops(function).iter().filter(|&(&header, body)| goes_on(body) || scans(header, body)) {
-        let polls = body.iter().any(|node| code.node((function, node)).accesses().iter().any(|access| access.atomic));
-        let own = || nodes.iter().copied().filter(|&node| body.contains(node) && !polls && !loops.work.contains(&(function, header)));
+        let polls = body.iter().any(|node| context.spans.has((function, node), Does::ATOMIC));
+        let own = || {
+            nodes.iter().copied().filter(|&node| body.contains(node) && !polls && !context.spans.has((function, header), Does::WORK_LOOP))
+        };
         ways.extend(own().next().into_iter().flat_map(|tail| own().map(move |head| Frontier { function, head, tail })));
     }
-    ways.into_iter().filter_map(|way| loops.region(context, way, Span::OwnLoop).ok()).filter(|region| region.length <= LONGEST_REGION_NS)
+    ways.into_iter().filter_map(|way| Region::of(context, way, Span::OwnLoop).ok()).filter(|region| region.length <= LONGEST_REGION_NS)
 }
 
 /// The loads by which a function finds the objects of its `uses`, if it searches for them in a loop.
@@ -134,9 +135,9 @@ pub(crate) fn sections_around(holds: &Holds<'_>, points: &BTreeSet<Point>, is_me
     };
     let mut found = Vec::new();
     for (function, head) in points.iter().copied().flat_map(begins).gather::<BTreeSet<Point>>() {
-        let within = holds.sections(function).remove(&head).unwrap_or_default();
+        let Some(within) = holds.sections(function).get(&head) else { continue };
         let unlocks = within.iter().filter(|&node| holds.steps((function, node)).iter().any(|step| step.0 == Operation::Unlock));
-        let section = |tail| measured(context, Frontier { function, head, tail }, context.code.flow(function).inside(head, tail, &within));
+        let section = |tail| measured(context, Frontier { function, head, tail }, context.code.flow(function).inside(head, tail, within));
         found.extend(unlocks.map(section));
     }
     found
@@ -144,13 +145,13 @@ pub(crate) fn sections_around(holds: &Holds<'_>, points: &BTreeSet<Point>, is_me
 
 /// A region for each node that does not wait, and for each two of one function that only nodes of one kind lie between.
 fn spanning(holds: &Holds<'_>, points: &BTreeSet<Point>, is_alike: &dyn Fn(Point) -> bool) -> Vec<Region> {
-    let Nesting { context, loops, .. } = holds.nesting;
-    let mut points: Vec<Point> = points.iter().copied().filter(|&point| !loops.waits(context, point)).collect();
+    let context = holds.context;
+    let mut points: Vec<Point> = points.iter().copied().filter(|&point| !context.spans.has(point, Does::WAIT)).collect();
     points.arrange_by_key(|&(function, node)| (function, context.code.flow(function).rank(node)));
     let mut regions: Vec<Region> = points.iter().map(|&point| single(context, point)).collect();
     for own in points.chunk_by(|a, b| a.0 == b.0) {
         let between = |head: NodeId, tail: NodeId| {
-            let region = loops.region(context, Frontier { function: own[0].0, head, tail }, Span::OverLoops).ok()?;
+            let region = Region::of(context, Frontier { function: own[0].0, head, tail }, Span::OverLoops).ok()?;
             without_open_calls(holds, region).filter(|region| region.points().all(is_alike))
         };
         for (n, &(_, tail)) in own.iter().enumerate() {

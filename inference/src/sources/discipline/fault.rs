@@ -11,8 +11,8 @@ use predictor::ordered::Gather;
 use super::effects::Reach;
 use super::guard::{Guarded, Tie, functions};
 use super::recheck::relying_locks;
+use crate::context::Context;
 use crate::held::guard::Contexts;
-use crate::held::nesting::Nesting;
 use crate::held::set_up::{is_set_up, may_be_new};
 use crate::observed::code::Point;
 use crate::policy::{DOUBTED, MOST_LACKING};
@@ -93,7 +93,7 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
         points.retain(|point| !blamed.contains(&point.0));
         blamed.extend(functions(&points));
         let rivals = if points.is_disjoint(&writing) { &writes } else { &all };
-        let points = in_one_function(held.holds.nesting, &points).unwrap_or(points);
+        let points = in_one_function(held.holds.context, &points).unwrap_or(points);
         let lacking = functions(&points).len().max(updaters);
         updaters = if fault == Fault::Updates { lacking } else { updaters };
         found.extend(rated(fault, &points, lacking, rivals));
@@ -117,18 +117,18 @@ fn unheld(Guarded { held, .. }: Guarded<'_, '_>, contexts: &Contexts) -> BTreeSe
 }
 
 /// Some nodes as those of the one among their functions through which all are reached.
-fn in_one_function(nesting: &Nesting<'_>, points: &BTreeSet<Point>) -> Option<BTreeSet<Point>> {
+fn in_one_function(context: &Context<'_>, points: &BTreeSet<Point>) -> Option<BTreeSet<Point>> {
     functions(points).into_iter().find_map(|function| {
-        let lifted = points.iter().map(|&point| calls_in(nesting, function, point, &mut BTreeSet::new()));
+        let lifted = points.iter().map(|&point| calls_in(context, function, point, &mut BTreeSet::new()));
         Some(lifted.collect::<Option<Vec<_>>>()?.into_iter().flatten().gather())
     })
 }
 
 /// The nodes of a function that lead to a node, if no other way does.
-pub(super) fn calls_in(nesting: &Nesting<'_>, function: FunctionId, point: Point, seen: &mut BTreeSet<FunctionId>) -> Option<Vec<Point>> {
+pub(super) fn calls_in(context: &Context<'_>, function: FunctionId, point: Point, seen: &mut BTreeSet<FunctionId>) -> Option<Vec<Point>> {
     if point.0 == function || !seen.insert(point.0) {
         return Some(Vec::from_iter((point.0 == function).then_some(point)));
     }
-    nesting.known_callers(point.0).next()?;
-    nesting.known_callers(point.0).map(|call| calls_in(nesting, function, call, seen)).collect::<Option<Vec<_>>>().map(|all| all.concat())
+    context.known_callers(point.0).next()?;
+    context.known_callers(point.0).map(|call| calls_in(context, function, call, seen)).collect::<Option<Vec<_>>>().map(|all| all.concat())
 }

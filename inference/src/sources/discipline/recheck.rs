@@ -31,7 +31,7 @@ fn relies(held: &Held<'_>, uses: &Uses<'_>, (function, lock): Point) -> bool {
     let is_within = |node: NodeId| holds.has(held.guard, (function, node)) && holds.steps((function, node)).is_empty();
     let stores = |node: NodeId| code.node((function, node)).accesses().iter().any(|access| access.rw.writes());
     // A function of the user's may repeat the check.
-    let callers = holds.nesting.with_callers(uses.points());
+    let callers = holds.context.with_possible_callers(uses.points());
     let reads: Set<NodeId> = callers.iter().filter(|point| point.0 == function && !stores(point.1)).map(|point| point.1).collect();
     let before = code.flow(function).after(lock, |node| is_within(node) && !reads.contains(node));
     let mut firsts = before

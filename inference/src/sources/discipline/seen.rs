@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::evidence::Evidence;
-use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId};
 use predictor::ordered::Gather;
 
@@ -16,8 +15,8 @@ use super::uses::Uses;
 use crate::base::sets::{Set, closure};
 use crate::context::Context;
 use crate::held::guard::Held;
-use crate::held::nesting::Nesting;
 use crate::observed::code::{Point, Site};
+use crate::observed::spans::Does;
 use crate::sources::pairs::candidate::Candidate;
 
 /// The recorded order and ownership.
@@ -38,8 +37,7 @@ pub(super) struct Seen<'a> {
 }
 
 impl<'a> Seen<'a> {
-    pub(super) fn of(nesting: &Nesting<'a>, candidates: &[Candidate]) -> Self {
-        let context = nesting.context;
+    pub(super) fn of(context: &'a Context<'a>, candidates: &[Candidate]) -> Self {
         let Context { code, totals, execution, .. } = context;
         let ends = |one: &Candidate| [one.head(), one.tail()].into_iter().flat_map(|point| context.totals.recorded(point));
         let harmful = candidates.iter().filter(|one| one.is_harmful(context)).flat_map(|one| one.sites().chain(ends(one))).gather();
@@ -55,7 +53,7 @@ impl<'a> Seen<'a> {
             neighbors.entry(a).or_default().push(b);
             let changes_threads = execution.at(b.point).migrates > 0.0 && !threads.contains_key(&(a, b));
             // A helper that also runs without a wait may have been ordered by anything.
-            if changes_threads && (a.effect.writes() || b.effect.writes()) && nesting.is_within(b.point, |own| woken.contains(&own)) {
+            if changes_threads && (a.effect.writes() || b.effect.writes()) && context.is_within(b.point, |own| woken.contains(&own)) {
                 received.extend([a, b]);
             }
         }
@@ -125,9 +123,9 @@ impl<'a> Seen<'a> {
 
 /// The nodes that follow an executed wait for a condition, a semaphore or a barrier, in the function of that or in a caller.
 fn after_waits(context: &Context<'_>) -> BTreeSet<Point> {
-    let waits = context.executed_calls(|call| matches!(call.sync, Some((SyncOp::Wait | SyncOp::Meet, _))));
+    let waits = context.code.all_points().filter(|&point| context.spans.has(point, Does::CONDITION | Does::MEETING));
     let next = |(function, node): Point| context.code.flow(function).successors(node).iter().map(move |&next| (function, next));
-    closure(waits.into_iter().flat_map(next), next)
+    closure(waits.flat_map(next), next)
 }
 
 /// These nodes, and those of the functions that they were seen to lead to.

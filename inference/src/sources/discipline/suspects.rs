@@ -12,14 +12,11 @@ use super::fault::lacks;
 use super::gaps::all_gaps;
 use super::guard::{Guarded, Guards, Tie};
 use super::uses::uses;
-use crate::calls::program_lock::ProgramLocks;
 use crate::context::Context;
 use crate::held::holds::Holds;
-use crate::held::nesting::{Nesting, Paths};
 use crate::held::paths::owner;
 use crate::observed::code::Point;
 use crate::observed::operands::source_name;
-use crate::regions::loops::Loops;
 
 /// One function that lacks the mutex of some data, or splits a critical section. It need not be wrong.
 #[derive(Clone, Debug, PartialEq)]
@@ -43,10 +40,7 @@ pub struct Suspect {
 
 /// The best first.
 pub(crate) fn suspects(context: &Context<'_>) -> (Vec<Suspect>, BTreeSet<SiteKey>) {
-    let code = &context.code;
-    let (program_locks, loops) = (ProgramLocks::of(code.program, &code.calls, &code.flows), Loops::of(context));
-    let nesting = Nesting::of(context, &program_locks, &loops, Paths::Possible);
-    let holds = Holds::of(&nesting);
+    let (code, holds) = (&context.code, Holds::of(context));
     let (uses, guards, mut found) = (uses(&holds), Guards::of(&holds), Vec::new());
     let site = |point: Point| code.node(point).site;
     let locks = |mutex: &Address| Vec::from_iter(holds.acquisitions(mutex).filter_map(|(lock, _)| site(lock)));

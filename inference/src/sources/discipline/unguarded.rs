@@ -67,12 +67,12 @@ pub(crate) fn claims<'a>(
     candidates: &[Candidate],
     cover: &dyn Fn(Point, &[Point]) -> Option<Cover>,
 ) -> Vec<Claim<'a>> {
-    let Holds { context, nesting, .. } = guards.holds;
+    let context = guards.holds.context;
     let has = |one: &Deviation<'_, '_>, least: Cover| {
         let updates = Vec::from_iter(one.uses.updates().filter(|&at| context.execution.at(at).ran && context.code.call(at).is_none()));
         // A precaution that has collided keeps its extent, which may be wider than that of the other lock.
         context.target.collisions.iter().all(|collision| collision.region != context.code.program.function(one.function).key)
-            && one.faulty.iter().all(|&point| nesting.is_within(point, |own| cover(own, &updates) >= Some(least)))
+            && one.faulty.iter().all(|&point| context.is_within(point, |own| cover(own, &updates) >= Some(least)))
     };
     let open = |one: Deviation<'a, '_>| {
         let [injected, precaution, repair] = [Cover::InjectedLock, Cover::Precaution, Cover::Repair].map(|least| has(&one, least));
@@ -85,7 +85,7 @@ pub(crate) fn claims<'a>(
         claim.guard.iter_mut().filter(|_| injected).for_each(|guard| guard.sections = Box::new(|| None));
         (!precaution).then_some(claim)
     };
-    let found = deviations(&Seen::of(nesting, candidates), &guards.guarded(uses)).into_iter();
+    let found = deviations(&Seen::of(context, candidates), &guards.guarded(uses)).into_iter();
     found.filter(|one| context.code.is_open(one.function)).filter_map(open).collect()
 }
 
@@ -131,7 +131,7 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
 
 /// The nodes of a function that lead to some accesses with no lock.
 fn nodes_of(holds: &Holds<'_>, function: FunctionId, contexts: &Contexts) -> Vec<Point> {
-    let bare = contexts.bare.iter().filter_map(|&point| calls_in(holds.nesting, function, point, &mut BTreeSet::new())).flatten();
+    let bare = contexts.bare.iter().filter_map(|&point| calls_in(holds.context, function, point, &mut BTreeSet::new())).flatten();
     bare.chain(contexts.exposed.iter().copied().filter(|point| point.0 == function)).filter(|&point| !holds.is_locked(point)).collect()
 }
 

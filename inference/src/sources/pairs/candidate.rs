@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use model::evidence::Evidence;
-use model::external::{Blocking, SyncOp};
 use model::ids::{NodeId, SiteKey, VariableId};
 use model::operation::Effect;
 use model::plan::{Key, Risk};
@@ -14,6 +13,7 @@ use crate::base::sets::Set;
 use crate::claim::{Claim, Data, Part, Rivals};
 use crate::context::Context;
 use crate::observed::code::{Point, Site};
+use crate::observed::spans::Does;
 use crate::observed::totals::{Counts, Frontier, Remotes};
 use crate::regions::refusal::Refusal;
 use crate::regions::region::Region;
@@ -89,9 +89,8 @@ impl Candidate {
     /// Whether the program's own locks make it atomic: one is held across it, and its rivals hold the same. A mutex that is unlocked
     /// within the region may be the one that they hold, while the outer one belongs to another object.
     pub(crate) fn is_guaranteed(&self, context: &Context<'_>) -> bool {
-        let is_first_call = context.code.call(self.head()).is_some() && context.execution.at(self.head()).sections > 0.0;
-        let unlocks = |point: Point| context.execution.at(point).ran && context.code.sync(point) == Some(SyncOp::Unlock);
-        let leaves_section = is_first_call || self.region.iter().flat_map(Region::points).any(unlocks);
+        let is_first_call = context.code.call(self.head()).is_some() && context.spans.has(self.head(), Does::SECTION);
+        let leaves_section = is_first_call || self.spans(context, Does::UNLOCK);
         self.counts.is_locked() && self.has_locked_rivals(context) && (!leaves_section || self.has_global_mutex(context))
     }
 
@@ -109,7 +108,8 @@ impl Candidate {
     pub(crate) fn claim(&self, context: &Context<'_>, key: Key, evidence: Evidence, has: impl Fn(VariableId, Rivals) -> bool) -> Claim<'_> {
         let rivals = if self.excludes_readers(context) { Rivals::All } else { Rivals::Writers };
         let others = self.variables.iter().filter(|&&id| !has(id, rivals)).flat_map(|&id| &context.shared.get(id).sites);
-        let others = others.filter(|site| (rivals == Rivals::All || site.effect.writes()) && !blocks(context, site.point)).copied();
+        let others =
+            others.filter(|site| (rivals == Rivals::All || site.effect.writes()) && !context.spans.has(site.point, Does::STALLS)).copied();
         let accesses = if key == Key::Mutex { self.firsts.iter().copied().collect() } else { others.chain(self.sites()).collect() };
         let writes = self.region.iter().flat_map(Region::points).any(|point| self.is_written_at(context, point));
         let (regions, is_exclusive) = (Vec::from_iter(self.region.clone()), key == Key::Mutex || rivals == Rivals::All || writes);
@@ -136,6 +136,11 @@ impl Candidate {
 
     pub(crate) fn sites(&self) -> impl Iterator<Item = Site> + '_ {
         self.firsts.iter().chain(&self.seconds).copied()
+    }
+
+    /// Whether it has a region that does anything of a mask.
+    pub(crate) fn spans(&self, context: &Context<'_>, mask: Does) -> bool {
+        self.region.as_ref().is_ok_and(|region| region.spans(context, mask))
     }
 
     /// Whether a node writes one of its variables, itself or in a call.
@@ -185,7 +190,7 @@ impl Candidate {
         let updates = |site: &Site| site.effect.writes() || (is_stored && self.checks_then_acts(context));
         let writes = self.precedes_update || self.seconds.iter().any(|site| is_plain(site) && updates(site));
         let reads = self.firsts.iter().any(|site| is_plain(site) && !site.effect.writes());
-        let has_callback = self.region.iter().flat_map(Region::points).any(|point| context.callbacks.contains(&point));
+        let has_callback = self.spans(context, Does::CALLBACK);
         self.risk == Risk::Race
             && writes
             && (self.unit == Unit::Call || (self.unit == Unit::Address && reads && !has_callback && !self.has_unrelated_write(context)))
@@ -213,12 +218,4 @@ impl Candidate {
         let mut conflicts = self.sites().map(|site| context.shared.conflicts(site));
         !conflicts.any(|known| known.unlocked_writer || (readers_matter && known.unlocked_reader))
     }
-}
-
-/// Whether a rival access is a call that waits, or input or output of unknown duration: a lock around it would stall the others.
-fn blocks(context: &Context<'_>, point: Point) -> bool {
-    let node = context.execution.at(point);
-    node.waits >= 0.5
-        || context.foreign_waits.contains(&point)
-        || (!node.ran && context.code.call(point).is_some_and(|call| matches!(call.blocking, Some(Blocking::Peer | Blocking::Descriptor))))
 }

@@ -10,22 +10,21 @@ use petgraph::unionfind::UnionFind;
 use predictor::ordered::Gather;
 
 use super::candidate::{Candidate, Unit};
-use super::jobs::open_ended;
 use crate::context::Context;
 use crate::observed::code::Point;
+use crate::observed::spans::Does;
 
 /// Candidates by number, each of which has an end in common with another.
 pub(crate) type Chain = BTreeSet<usize>;
 
 /// The chains of two or more pairs.
 pub(crate) fn chains(context: &Context<'_>, candidates: &[Candidate]) -> Vec<Chain> {
-    let open_ended = open_ended(context);
     let races = |pair: &Candidate| pair.unit == Unit::Address && pair.races(context);
     let steps: BTreeSet<_> =
         candidates.iter().filter(|pair| races(pair)).flat_map(|pair| [pair.head(), pair.tail()].map(|end| (end, &pair.variables))).gather();
     let is_link = |pair: &Candidate| {
         let is_other_work = |point: Point| {
-            open_ended.contains(&point) && !(context.code.call(point).is_some() && steps.contains(&(point, &pair.variables)))
+            context.spans.has(point, Does::OPEN_ENDED) && !(context.code.call(point).is_some() && steps.contains(&(point, &pair.variables)))
         };
         races(pair) && pair.region.as_ref().is_ok_and(|region| pair.is_demonstrated() || !region.points().any(is_other_work))
     };

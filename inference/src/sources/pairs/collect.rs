@@ -13,22 +13,22 @@ use super::verdict::{implicate, implicate_if_named, objection};
 use super::{constrained, ruled, tentative};
 use crate::context::Context;
 use crate::observed::code::{Point, Site};
+use crate::observed::spans::Does;
 use crate::observed::totals::{Counts, Frontier};
 use crate::policy::ENOUGH_EXECUTIONS;
-use crate::regions::loops::{Loops, is_counted, only_reads};
 use crate::regions::refusal::Refusal;
-use crate::regions::region::{Span, single};
+use crate::regions::region::{Region, Span, single};
 
 /// All candidates. Pairs that the program's own locks make atomic are none.
-pub(crate) fn candidates(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
-    let mut found = on_one_address(context, loops);
-    found.extend(library_calls(context, loops));
-    found.extend(walks(context, loops));
+pub(crate) fn candidates(context: &Context<'_>) -> Vec<Candidate> {
+    let mut found = on_one_address(context);
+    found.extend(library_calls(context));
+    found.extend(walks(context));
     implicate(context, &mut found);
-    continue_into_loops(context, loops, &mut found);
+    continue_into_loops(context, &mut found);
     found.iter_mut().for_each(|candidate| implicate_if_named(context, candidate));
     judge(context, &mut found);
-    let mut across = links(context, loops, &found);
+    let mut across = links(context, &found);
     // A frontier names the pairs on one address if there are any: their lock is the smaller one.
     let named: BTreeSet<Frontier> = found.iter().filter(|pair| pair.risk.ignores_budget()).map(|pair| pair.frontier).gather();
     across.iter_mut().filter(|link| !named.contains(&link.frontier)).for_each(|link| implicate_if_named(context, link));
@@ -41,7 +41,7 @@ pub(crate) fn candidates(context: &Context<'_>, loops: &Loops) -> Vec<Candidate>
             .for_each(|walk| walk.risk = walk.risk.min(link.risk));
     }
     found.extend(across);
-    found.extend(constrained::candidates(context, loops, &found));
+    found.extend(constrained::candidates(context, &found));
     tentative::mark(context, &mut found);
     found
 }
@@ -60,7 +60,7 @@ fn judge(context: &Context<'_>, candidates: &mut [Candidate]) {
     }
 }
 
-fn on_one_address(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
+fn on_one_address(context: &Context<'_>) -> Vec<Candidate> {
     let mut found: BTreeMap<(Frontier, VariableId), Candidate> = BTreeMap::new();
     for (pair, counts) in &context.totals.pairs {
         let is_threaded = context.execution.at((pair.frontier.function, pair.frontier.head)).threaded;
@@ -81,7 +81,7 @@ fn on_one_address(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
             let waits = 2 * candidate.counts.waited > candidate.counts.seen;
             // An update belongs to its check, whatever lies between.
             let span = if candidate.checks_then_acts(context) { Span::OverLoops } else { Span::OneUnit };
-            Candidate { region: if waits { Err(Refusal::Waits) } else { loops.region(context, candidate.frontier, span) }, ..candidate }
+            Candidate { region: if waits { Err(Refusal::Waits) } else { Region::of(context, candidate.frontier, span) }, ..candidate }
         })
         .filter(|candidate| !candidate.is_guaranteed(context))
         .collect()
@@ -103,7 +103,7 @@ fn mark_checks(context: &Context<'_>, candidates: &mut [Candidate]) {
 }
 
 /// A loop belongs to the access before it if it fills what that one reset, or counts up to what that one read.
-fn continue_into_loops(context: &Context<'_>, loops: &Loops, candidates: &mut [Candidate]) {
+fn continue_into_loops(context: &Context<'_>, candidates: &mut [Candidate]) {
     let mut begun: BTreeSet<(Point, VariableId)> = BTreeSet::new();
     for candidate in candidates.iter().filter(|candidate| candidate.region.is_ok()) {
         let Frontier { function, head, tail } = candidate.frontier;
@@ -114,8 +114,8 @@ fn continue_into_loops(context: &Context<'_>, loops: &Loops, candidates: &mut [C
         let fills = candidate.races(context)
             && candidate.is_written_at(context, candidate.head())
             && body.iter().any(|node| candidate.is_written_at(context, (function, node)));
-        let scans = only_reads(context, function, body) && is_counted(context, (function, header));
-        if (fills || scans) && !loops.work.contains(&(function, header)) {
+        let scans = context.shared.only_reads(function, body) && context.code.is_counted((function, header));
+        if (fills || scans) && !context.spans.has((function, header), Does::WORK_LOOP) {
             begun.extend(candidate.variables.iter().map(|&id| ((function, header), id)));
         }
     }
@@ -123,7 +123,7 @@ fn continue_into_loops(context: &Context<'_>, loops: &Loops, candidates: &mut [C
         let Frontier { function, head, tail } = candidate.frontier;
         if let Some((header, _)) = context.code.loop_around(function, head, tail)
             && candidate.variables.iter().any(|&id| begun.contains(&((function, header), id)))
-            && let Ok(region) = loops.region(context, candidate.frontier, Span::OwnLoop)
+            && let Ok(region) = Region::of(context, candidate.frontier, Span::OwnLoop)
         {
             candidate.region = Ok(region);
         }
@@ -144,22 +144,22 @@ fn at_one_node(context: &Context<'_>, unit: Unit, (function, node): Point, sites
 }
 
 /// Calls of library code that race: each is many accesses.
-fn library_calls(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
+fn library_calls(context: &Context<'_>) -> Vec<Candidate> {
     let is_call =
         |site: &Site| context.code.call(site.point).is_some_and(|call| !call.gives_back() && call.blocking != Some(Blocking::Peer));
     let unlocked = context.shared.conflicting().filter(|(_, conflicts)| conflicts.unlocked_reader || conflicts.unlocked_writer);
     let sites: Vec<Site> = unlocked.map(|(site, _)| site).filter(|site| is_call(site) && !site.effect.is_atomic()).collect();
     let candidate = |sites: &[Site]| {
-        let region = if loops.waits(context, sites[0].point) { Err(Refusal::Waits) } else { Ok(single(context, sites[0].point)) };
+        let region = if context.spans.has(sites[0].point, Does::WAIT) { Err(Refusal::Waits) } else { Ok(single(context, sites[0].point)) };
         Candidate { region, ..at_one_node(context, Unit::Call, sites[0].point, sites) }
     };
     sites.chunk_by(|a, b| a.point == b.point).map(candidate).filter(|candidate| !candidate.variables.is_empty()).collect()
 }
 
-fn walks(context: &Context<'_>, loops: &Loops) -> Vec<Candidate> {
-    let visits = loops.walks.iter().flat_map(|(&(function, _), visits)| visits.iter().map(move |&(node, site)| ((function, node), site)));
+fn walks(context: &Context<'_>) -> Vec<Candidate> {
+    let visits = context.walks.iter().flat_map(|(&(function, _), visits)| visits.iter().map(move |&(node, site)| ((function, node), site)));
     let found = visits.map(|(point, site)| at_one_node(context, Unit::Walk, point, &[site]));
-    found.map(|candidate| Candidate { region: loops.region(context, candidate.frontier, Span::OneUnit), ..candidate }).collect()
+    found.map(|candidate| Candidate { region: Region::of(context, candidate.frontier, Span::OneUnit), ..candidate }).collect()
 }
 
 /// The option of the user's that rules a candidate out, if one does.

@@ -11,14 +11,14 @@ use predictor::ordered::{Gather, set_of};
 use super::candidate::{Candidate, Unit};
 use super::ruled::refusal;
 use crate::context::Context;
+use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
 use crate::policy::LONGEST_REGION_NS;
-use crate::regions::loops::Loops;
 use crate::regions::refusal::Refusal;
 use crate::regions::region::{Region, Span, single};
 
 /// The candidates of the constraints that need a lock of their own: all but those whose regions are implicated pairs among `known`.
-pub(super) fn candidates(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -> Vec<Candidate> {
+pub(super) fn candidates(context: &Context<'_>, known: &[Candidate]) -> Vec<Candidate> {
     let is_pair = |region: &Region| {
         let head = context.code.node((region.frontier.function, region.frontier.head)).site;
         let is_named = context.options.implicated.iter().any(|[from, _]| Some(*from) == head);
@@ -26,7 +26,7 @@ pub(super) fn candidates(context: &Context<'_>, loops: &Loops, known: &[Candidat
     };
     let mut found = Vec::new();
     for (constraint, &variable) in context.options.constraints.iter().zip(&context.constrained) {
-        for region in regions(context, loops, constraint).filter(|regions| !regions.iter().all(is_pair)).unwrap_or_default() {
+        for region in regions(context, constraint).filter(|regions| !regions.iter().all(is_pair)).unwrap_or_default() {
             let new = Candidate::new(Unit::Constraint, region.frontier);
             let region = refusal(context, constraint).map_or(Ok(region), Err);
             found.push(Candidate { variables: set_of([variable]), risk: Risk::Required, region, ..new });
@@ -76,14 +76,14 @@ pub(crate) fn operations(context: &Context<'_>, candidates: &[Candidate], constr
 }
 
 /// `None` if a region's code is gone, waits on every path, or runs so long that a lock would serialize the threads.
-pub(crate) fn regions(context: &Context<'_>, loops: &Loops, constraint: &Constraint) -> Option<Vec<Region>> {
+pub(crate) fn regions(context: &Context<'_>, constraint: &Constraint) -> Option<Vec<Region>> {
     let Constraint::Exclusive(regions) = constraint else { return None };
     let region = |&constraint::Region { from, to, iterates }: &constraint::Region| {
         let ((function, head), (other, tail)) = (context.code.open_point(from)?, context.code.open_point(to)?);
-        let of = |tail, span| loops.region(context, Frontier { function, head, tail }, span).ok();
+        let of = |tail, span| Region::of(context, Frontier { function, head, tail }, span).ok();
         let found = match (function == other, head == tail, iterates) {
             (false, ..) => return None,
-            _ if context.foreign_waits.contains(&(function, head)) => return None,
+            _ if context.spans.has((function, head), Does::FOREIGN_WAIT) => return None,
             (_, true, false) => vec![single(context, (function, head))],
             (_, _, true) => vec![of(tail, Span::OwnLoop)?],
             _ => {

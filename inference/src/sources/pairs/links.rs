@@ -20,7 +20,6 @@ use super::ruled::are_correlated;
 use crate::context::Context;
 use crate::observed::code::Site;
 use crate::observed::totals::{Counts, Frontier, Pair};
-use crate::regions::loops::Loops;
 use crate::regions::refusal::Refusal;
 use crate::regions::region::{Region, Span};
 
@@ -35,7 +34,7 @@ struct Use {
 type Uses = BTreeMap<[VariableId; 2], BTreeSet<Use>>;
 
 /// The candidates across variables. `known` are those on one address.
-pub(super) fn links(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -> Vec<Candidate> {
+pub(super) fn links(context: &Context<'_>, known: &[Candidate]) -> Vec<Candidate> {
     let is_forward = |Frontier { function, head, tail }| context.code.flow(function).rank(head) < context.code.flow(function).rank(tail);
     let observed = context.totals.links.iter().filter(|(pair, (counts, _))| is_frequent(context, pair, counts));
     let observed = observed.filter(|(pair, _)| context.execution.at((pair.frontier.function, pair.frontier.head)).threaded);
@@ -63,7 +62,7 @@ pub(super) fn links(context: &Context<'_>, loops: &Loops, known: &[Candidate]) -
         if borrowed.is_empty() && meant.is_empty() && variables(context, pair).next().is_none() {
             continue;
         }
-        let Some(region) = regions.entry(pair.frontier).or_insert_with(|| loops.region(context, pair.frontier, Span::OneUnit).ok()) else {
+        let Some(region) = regions.entry(pair.frontier).or_insert_with(|| Region::of(context, pair.frontier, Span::OneUnit).ok()) else {
             continue;
         };
         // A thread that takes the object out owns it.

@@ -1,7 +1,7 @@
 //! The pairs of the profile that should be atomic, whatever it costs, and the regions of constraints.
 
 pub(crate) mod candidate;
-pub(crate) mod jobs;
+mod jobs;
 pub(crate) mod ruled;
 
 pub(crate) mod chains;

@@ -7,9 +7,9 @@ use model::operation::Effect;
 use model::plan::Risk;
 
 use super::candidate::{Candidate, Unit};
-use super::jobs::open_ended;
 use crate::context::Context;
 use crate::observed::code::{Point, Site};
+use crate::observed::spans::Does;
 
 /// Marks the candidates that only these constraints ask for.
 pub(super) fn mark(context: &Context<'_>, candidates: &mut [Candidate]) {
@@ -25,10 +25,10 @@ pub(super) fn mark(context: &Context<'_>, candidates: &mut [Candidate]) {
 
 /// Whether a region of a constraint has a data race or can lose an update. Otherwise it only fixes the order of whole critical sections.
 pub(crate) fn is_unserializable(context: &Context<'_>, candidates: &[Candidate], constraint: &Constraint) -> bool {
-    let (ends, open) = (ends(context, constraint), open_ended(context));
+    let ends = ends(context, constraint);
     let races = |site: Site| context.shared.conflicts(site).races;
     // A program that unlocks for long work, as a cache does on a miss, may well mean the last write to win.
-    let is_work = |point: Point| open.contains(&point) && context.code.call(point).is_none_or(|call| call.sync.is_none());
+    let is_work = |point: Point| context.spans.has(point, Does::OPEN_ENDED) && context.code.sync(point).is_none();
     let loses_update = |pair: &Candidate| {
         pair.unit == Unit::Address
             && !pair.excludes_readers(context)

@@ -23,11 +23,10 @@ use crate::context::Context;
 use crate::held::callbacks::is_open_call;
 use crate::held::guard::Held;
 use crate::held::holds::{Holds, callees};
-use crate::held::nesting::Nesting;
-use crate::observed::code::{Point, Site, climb};
+use crate::observed::code::{Point, Site};
 use crate::observed::operands::source_name;
+use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
-use crate::regions::loops::is_counted;
 use crate::regions::region::{Region, bounded, single};
 use crate::sources::discipline::extent::shared_by;
 use crate::sources::discipline::uses::Uses;
@@ -185,7 +184,7 @@ impl<'a> Cluster<'a> {
         let own: BTreeSet<Point> = witnesses.iter().flat_map(|witness| points(context, &witness.data)).gather();
         let used = Vec::from_iter(uses.iter().filter(|uses| is_witnessed(context, uses, &own)));
 
-        let mut leading = climb(self.data.clone(), |function| holds.nesting.known_callers(function), |_| true);
+        let mut leading = holds.context.with_known_callers(self.data.clone(), |_| true);
         leading.retain(|&point| context.code.may_return(point));
         self.add_parties(&leading);
         // With several mutexes, or one without a name, nothing tells which of them a function lacks.
@@ -214,7 +213,7 @@ impl<'a> Cluster<'a> {
         let routes = Vec::from_iter(set_of(guards.iter().flat_map(|held| records.iter().flat_map(|&record| held.routes(record)))));
         let sections = Box::new(move || {
             let named = guards.iter().flat_map(|held| held.contexts(self.data.iter().copied()).holding);
-            let inner = climb(self.data.clone(), |function| holds.nesting.known_callers(function), |point| !holds.is_locked(point));
+            let inner = holds.context.with_known_callers(self.data.clone(), |point| !holds.is_locked(point));
             let all = named.chain(inner.into_iter().filter(|&point| has_unnamed && holds.is_locked(point)));
             Some(shared_by(holds, &all.filter(|point| context.code.is_open(point.0)).gather()))
         });
@@ -227,12 +226,12 @@ impl<'a> Cluster<'a> {
     }
 
     fn parts(&self, has_guard: bool, needs_lock: bool) -> Vec<Part> {
-        let (holds, context) = (self.holds, self.holds.context);
+        let context = self.holds.context;
         Vec::from_iter(self.members.iter().map(|(&(function, is_at_fault), member)| {
             // Critical sections share an injected lock, so a reader that lacks their mutex needs it exclusively.
             let (regions, is_exclusive) = (self.regions(&member.points), is_at_fault && (member.writes || has_guard));
             let site = |point| Site { point, effect: if is_exclusive && stores(context, point) { Effect::Write } else { Effect::Read } };
-            let accesses = member.points.iter().copied().filter(|&point| !holds.nesting.loops.waits(context, point)).map(site).collect();
+            let accesses = member.points.iter().copied().filter(|&point| !context.spans.has(point, Does::WAIT)).map(site).collect();
             let (listed, entry) = if is_at_fault { (regions.clone(), self.entry(function, member)) } else { (Vec::new(), Entry::Holds) };
             Part { regions, listed, hoists: Vec::new(), is_exclusive, accesses, entry: if needs_lock { Entry::Impossible } else { entry } }
         }))
@@ -278,7 +277,7 @@ impl<'a> Cluster<'a> {
         }
         // A caller that keeps the mutex covers it, at less cost than an injected lock.
         let is_kept = |at: &Point| self.members.get(&(at.0, true)).is_some_and(|own| !own.may_begin_unlocked && own.points.contains(at));
-        let is_optional = member.is_sibling || self.holds.nesting.with_callers(member.points.iter().copied()).iter().any(is_kept);
+        let is_optional = member.is_sibling || self.holds.context.with_possible_callers(member.points.iter().copied()).iter().any(is_kept);
         let stacks = member.callers.iter().map(|stack| stack.iter().map(|&call| (call, !self.avoids(function, call))).collect()).collect();
         Entry::Takes(Taking { nodes: self.firsts(&member.points).map(|first| vec![first]).collect(), stacks, is_optional })
     }
@@ -367,9 +366,8 @@ impl<'a> Cluster<'a> {
 
     /// Where a hold ends that covers this node: at a wait or a callback, and with each turn of a loop around it that may be polling.
     fn ends(&self, (function, node): Point) -> Set<NodeId> {
-        let (Nesting { context, loops, .. }, code) = (self.holds.nesting, &self.holds.context.code);
-        let is_atomic = |at: Point| code.node(at).accesses().iter().any(|own| own.atomic);
-        let synchronizes = |at: Point| !self.holds.steps(at).is_empty() || context.execution.at(at).sections > 0.0 || is_atomic(at);
+        let (context, code) = (self.holds.context, &self.holds.context.code);
+        let synchronizes = |at: Point| !self.holds.steps(at).is_empty() || context.spans.has(at, Does::SECTION | Does::ATOMIC);
         let around = || code.loops(function).iter().filter(|(_, body)| body.contains(node));
         let ends_hold = |&(&header, body): &(&NodeId, &Set<NodeId>)| match self.members.get(&(function, true)) {
             Some(Member { iterations: Iterations::Together, .. }) => false,
@@ -378,16 +376,20 @@ impl<'a> Cluster<'a> {
             {
                 true
             }
-            _ => !is_counted(context, (function, header)) && body.iter().any(|at| synchronizes((function, at))),
+            _ => !context.code.is_counted((function, header)) && body.iter().any(|at| synchronizes((function, at))),
         };
         let polling = around().filter(ends_hold).map(|(header, _)| *header);
-        code.points(function).filter(|&at| loops.waits(context, at) || self.avoids(function, at)).map(|at| at.1).chain(polling).collect()
+        code.points(function)
+            .filter(|&at| context.spans.has(at, Does::WAIT) || self.avoids(function, at))
+            .map(|at| at.1)
+            .chain(polling)
+            .collect()
     }
 
     /// Regions that lie end to end over all paths between some nodes of one function.
     fn regions(&self, points: &BTreeSet<Point>) -> Vec<Region> {
-        let Nesting { context, loops, .. } = self.holds.nesting;
-        let points = Vec::from_iter(points.iter().copied().filter(|&point| !loops.waits_unseen(context, point)));
+        let context = self.holds.context;
+        let points = Vec::from_iter(points.iter().copied().filter(|&point| !context.spans.has(point, Does::UNSEEN_WAIT)));
         let mut found: Vec<Region> = Vec::new();
         for &(function, head) in &points {
             let (flow, mut barred) = (context.code.flow(function), self.ends((function, head)));

@@ -22,7 +22,7 @@ pub(super) fn users(holds: &Holds<'_>, is_locked: &dyn Fn(Point) -> bool) -> Vec
         let (_, users) = states.entry(state as u8).or_insert((name, Users::new()));
         add_users(users, points.map(|point| (point.0, (BTreeSet::from([point]), true))));
     }
-    let lacks_lock = |users: &Users| users.values().flat_map(|(points, _)| points).any(|&at| !holds.nesting.is_within(at, is_locked));
+    let lacks_lock = |users: &Users| users.values().flat_map(|(points, _)| points).any(|&at| !holds.context.is_within(at, is_locked));
     let lacking = states.into_values().filter(|(_, users)| lacks_lock(users));
     lacking.map(|(name, users)| (format!("the static data of {name}"), users)).collect()
 }
@@ -41,7 +41,7 @@ fn uses_of_result(holds: &Holds<'_>, call: Point) -> Vec<Point> {
     let receivers = |call: Point| {
         let own = derived(call);
         let is_returned = flows(call).iter().any(|flow| matches!(flow, Flow::Return { value } if own.contains(value)));
-        is_returned.then(|| holds.nesting.known_callers(call.0)).into_iter().flatten()
+        is_returned.then(|| holds.context.known_callers(call.0)).into_iter().flatten()
     };
     let uses = |call @ (function, node): Point| {
         let (own, paths) = (derived(call), &holds.paths[function.index()]);

@@ -12,7 +12,7 @@ use predictor::ordered::Gather;
 
 use crate::base::sets::Set;
 use crate::held::holds::{Holds, callees};
-use crate::observed::code::{Point, climb};
+use crate::observed::code::Point;
 use crate::sources::discipline::effects::Reach;
 use crate::sources::discipline::uses::Uses;
 
@@ -39,7 +39,7 @@ pub(super) fn passers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId
     let (mut work, mut setters) = (Vec::from_iter(passed.keys().copied()), Set::default());
     while let Some(function) = work.pop() {
         if unset(function, &passed).iter().all(|node| code.node((function, node)).kind != NodeKind::Return) && setters.insert(function) {
-            for (caller, node) in holds.nesting.known_callers(function).filter(|&call| callees(context, call) == [function]) {
+            for (caller, node) in holds.context.known_callers(function).filter(|&call| callees(context, call) == [function]) {
                 [&mut setting, &mut passed].into_iter().for_each(|nodes| _ = nodes.entry(caller).or_default().insert(node));
                 work.push(caller);
             }
@@ -49,7 +49,7 @@ pub(super) fn passers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId
     let is_unset = |(function, node): Point| unset.get(&function).is_none_or(|nodes| nodes.contains(node));
     let reads = uses.all.iter().filter(|site| !site.effect.writes()).map(|site| site.point).chain(updates.iter().copied());
     let mut found = BTreeMap::<FunctionId, BTreeSet<Point>>::new();
-    for read @ (function, _) in climb(reads, |function| holds.nesting.known_callers(function), is_unset) {
+    for read @ (function, _) in holds.context.with_known_callers(reads, is_unset) {
         if !is_unset(read) && code.is_open(function) && !code.is_library(function) && code.may_return(read) {
             found.entry(function).or_insert_with(|| setting[&function].iter().map(|node| (function, node)).gather()).insert(read);
         }

@@ -38,7 +38,7 @@ pub(super) fn siblings(
     used: &[&Uses<'_>],
     covered: &BTreeSet<Point>,
 ) -> Users {
-    let (nesting, code, mut found) = (holds.nesting, &holds.context.code, Users::new());
+    let (context, code, mut found) = (holds.context, &holds.context.code, Users::new());
     let is_plain = |point: &Point| code.call(*point).is_some() || code.node(*point).accesses().iter().any(|own| !own.atomic);
     let is_given = |function, record| parameters(holds, function, record).len() == 1;
     let is_of_object = |uses: &Uses<'_>, function| uses.record() == record || record.is_some_and(|record| is_given(function, record));
@@ -57,7 +57,7 @@ pub(super) fn siblings(
     }
     found.retain(|&function, (points, is_writer)| {
         let is_reader = guard.is_none() && (points.len() > 1 || points.iter().any(|&point| code.call(point).is_some()));
-        let is_covered = |&point: &Point| nesting.is_within(point, |own| covered.contains(&own));
+        let is_covered = |&point: &Point| context.is_within(point, |own| covered.contains(&own));
         (*is_writer || is_reader) && code.is_open(function) && !points.iter().all(is_covered)
     });
     // A callee may write a field under the name of a member's own record. So a sibling also covers its reads of the fields that the
@@ -82,12 +82,12 @@ pub(super) fn like_callers(holds: &Holds<'_>, covered: &BTreeSet<Point>) -> BTre
     for own in steps.values() {
         let mut callers = BTreeMap::<FunctionId, Vec<(FunctionId, Point)>>::new();
         for &step in own {
-            holds.nesting.known_callers(step).for_each(|call| callers.entry(call.0).or_default().push((step, call)));
+            holds.context.known_callers(step).for_each(|call| callers.entry(call.0).or_default().push((step, call)));
         }
         callers.retain(|&caller, calls| context.code.is_open(caller) && calls.iter().any(|(step, _)| *step != calls[0].0));
         callers.into_iter().for_each(|(caller, calls)| found.entry(caller).or_default().extend(calls.into_iter().map(|(_, call)| call)));
     }
-    found.retain(|_, calls| !calls.iter().all(|&call| holds.nesting.is_within(call, |own| covered.contains(&own))));
+    found.retain(|_, calls| !calls.iter().all(|&call| holds.context.is_within(call, |own| covered.contains(&own))));
     found
 }
 
@@ -126,10 +126,9 @@ fn is_shared_object(holds: &Holds<'_>, uses: &Uses<'_>, (function, node): Point)
 /// The nodes that lead to some accesses without the data's own mutex. A function that also sets the object up leaves it to its other callers,
 /// unless it locks another mutex, and so expects other threads.
 fn unlocked(held: &Held<'_>, uses: &Uses<'_>, accesses: Vec<Point>) -> Vec<Point> {
-    let nesting = held.holds.nesting;
+    let context = held.holds.context;
     let is_own = uses.record().is_none_or(|record| owner(held.guard) == Some(record)) || uses.attached.contains(held.guard);
-    let is_shared =
-        |point: &Point| is_own && (uses.record().is_none() || nesting.context.code.call(*point).is_some() || !may_be_new(held, *point));
+    let is_shared = |point: &Point| is_own && (uses.record().is_none() || context.code.call(*point).is_some() || !may_be_new(held, *point));
     let (mut pending, mut found) = (Vec::from_iter(held.contexts(accesses.into_iter().filter(is_shared)).bare), Vec::new());
     let mut left = Set::<FunctionId>::default();
     while let Some(point) = pending.pop() {
@@ -138,10 +137,10 @@ fn unlocked(held: &Held<'_>, uses: &Uses<'_>, accesses: Vec<Point>) -> Vec<Point
         }
         if held.holds.is_locked(point) {
             found.push(point);
-        } else if !nesting.known_callers(point.0).any(|call| is_builder(held, call.0)) {
+        } else if !context.known_callers(point.0).any(|call| is_builder(held, call.0)) {
             found.extend((!is_set_up(held, point)).then_some(point));
         } else if left.insert(point.0) {
-            pending.extend(nesting.known_callers(point.0));
+            pending.extend(context.known_callers(point.0));
         }
     }
     found

@@ -21,7 +21,7 @@ use super::siblings::{Users, add_users};
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data};
 use crate::held::holds::Holds;
-use crate::observed::code::{Point, climb};
+use crate::observed::code::Point;
 use crate::observed::operands::source_name;
 use crate::sources::discipline::uses::Uses;
 
@@ -33,19 +33,19 @@ pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Po
     if is_program || !code.functions().any(|function| context.execution.is_called_from_outside(function)) {
         return Vec::new();
     }
-    let has_lock = |point: Point| is_locked(point) || holds.nesting.is_within(point, |own| holds.is_locked(own));
+    let has_lock = |point: Point| is_locked(point) || holds.context.is_within(point, |own| holds.is_locked(own));
     // What the profiled threads have shared is left to the pairs, unless a caller's lock kept them apart. Other callers may have none.
     let is_profiled = |uses: &Uses<'_>| {
         uses.all.iter().map(|&site| context.shared.conflicts(site)).any(|known| known.unlocked_reader || known.unlocked_writer)
     };
     let mut unguarded = Vec::from_iter(uses.iter().filter(|uses| uses.record().is_none() && !is_profiled(uses)));
     unguarded.retain(|own| !uses.iter().filter(|other| other.place == own.place).flat_map(Uses::points).any(has_lock));
-    let setting = climb(unguarded.iter().flat_map(|uses| uses.writes()), |function| holds.nesting.known_callers(function), |_| true);
+    let setting = holds.context.with_known_callers(unguarded.iter().flat_map(|uses| uses.writes()), |_| true);
     // Globals that one function uses share a lock.
     let mut groups = Vec::<(&Uses<'_>, Users)>::new();
     for uses in unguarded {
         let mut writers = writers(holds, uses);
-        writers.retain(|_, points| !points.iter().all(|&point| holds.nesting.is_within(point, is_locked)));
+        writers.retain(|_, points| !points.iter().all(|&point| holds.context.is_within(point, is_locked)));
         for (&function, points) in &mut writers {
             points.extend(decided(holds, function, uses).into_iter().filter(|point| setting.contains(point)));
         }
@@ -80,7 +80,7 @@ fn searchers(holds: &Holds<'_>, uses: &Uses<'_>) -> Users {
 fn writers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<Point>> {
     let (code, mut found) = (&holds.context.code, passers(holds, uses));
     let is_passed = found.keys().any(|&function| uses.writes().all(|write| write.0 != function));
-    let leading = |points: BTreeSet<Point>| climb(points, |function| holds.nesting.known_callers(function), |_| true);
+    let leading = |points: BTreeSet<Point>| holds.context.with_known_callers(points, |_| true);
     let writes: BTreeSet<Point> = uses.writes().gather();
     let all = leading(uses.points().gather());
     let reading = leading(uses.points().filter(|point| !writes.contains(point)).chain(uses.updates()).gather());

@@ -13,8 +13,8 @@ use model::ids::{FunctionId, NodeId};
 use model::program::{Call, Callee, Node, NodeKind, Program};
 use predictor::ordered::Gather;
 
-use super::graph::Calls;
 use crate::base::sets::Set;
+use crate::calls::Calls;
 
 /// For each function, the nodes that control may pass on its way back to the caller, by return or by an exception.
 #[must_use]

@@ -15,8 +15,8 @@ use model::pair::Mode;
 use model::program::{Callee, Node, NodeKind, Place, Program};
 use predictor::ordered::{Gather, set_of};
 
-use super::graph::Calls;
 use crate::base::flow::Flow;
+use crate::calls::Calls;
 
 /// A class of the program's locks, by its place in `ProgramLocks::names`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -15,8 +15,8 @@ use model::external::{is_of_libraries, sets_signal_handler, starts_no_thread};
 use model::ids::{FunctionId, NodeId};
 use model::program::{Call, Callee, Function, Gap, NodeKind, Program};
 
-use super::graph::Calls;
 use crate::base::sets::Set;
+use crate::calls::Calls;
 
 /// The early nodes of every function; by default, none is known to be early.
 #[derive(Clone, Debug, Default)]

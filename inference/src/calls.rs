@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::external::{Blocking, SyncOp};
 use model::ids::{FunctionId, NodeId};
 use model::program::{Call, Callee, NodeKind, Program};
 use petgraph::algo::kosaraju_scc;
@@ -199,4 +200,15 @@ fn components(callees: &ByNode<FunctionId>) -> Vec<Vec<FunctionId>> {
             functions
         })
         .collect()
+}
+
+/// What a call itself waits for, if it waits for another thread or a peer.
+#[must_use]
+pub(crate) fn waits(call: &Call) -> Option<&str> {
+    let waiting = matches!(call.sync, Some((SyncOp::Wait | SyncOp::Join | SyncOp::Meet, _)));
+    (waiting || call.blocking == Some(Blocking::Peer)).then(|| match &call.callee {
+        Callee::Direct(name) => name.as_str(),
+        Callee::Indirect(_) | Callee::OneOf(_) => "an indirect call",
+        Callee::Assembly => "inline assembly",
+    })
 }

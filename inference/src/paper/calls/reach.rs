@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use model::ids::FunctionId;
 
-use super::graph::Calls;
+use crate::calls::Calls;
 
 /// One of the 512 things that a `Reach` is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

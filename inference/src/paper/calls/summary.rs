@@ -5,16 +5,14 @@
 
 use std::collections::VecDeque;
 
-use model::external::{Blocking, SyncOp};
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Rw;
-use model::program::{Call, Callee, NodeKind, Program};
+use model::program::{NodeKind, Program};
 
 use super::reach::{Reach, Slot};
 use crate::base::sets::Set;
+use crate::calls::{Calls, waits};
 use crate::variables::access::{Accesses, NodeAccess};
-
-pub(crate) use super::graph::Calls;
 
 /// What one call of a function may do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -135,15 +133,4 @@ impl<'a> Touching<'a> {
         reach.close();
         reach
     }
-}
-
-/// What a call itself waits for, if it waits for another thread or a peer.
-#[must_use]
-pub(crate) fn waits(call: &Call) -> Option<String> {
-    let waiting = matches!(call.sync, Some((SyncOp::Wait | SyncOp::Join | SyncOp::Meet, _)));
-    (waiting || call.blocking == Some(Blocking::Peer)).then(|| match &call.callee {
-        Callee::Direct(name) => name.clone(),
-        Callee::Indirect(_) | Callee::OneOf(_) => "an indirect call".to_owned(),
-        Callee::Assembly => "inline assembly".to_owned(),
-    })
 }

@@ -1,8 +1,0 @@
-//! The call graph, and what a call may do: access variables, block, take locks, start threads or never return.
-
-pub(crate) mod early;
-pub(crate) mod ends;
-pub(crate) mod graph;
-pub(crate) mod program_lock;
-pub(crate) mod reach;
-pub(crate) mod summary;

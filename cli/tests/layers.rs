@@ -16,6 +16,7 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("inference", &["observed"]),
     ("inference", &["regions"]),
     ("inference", &["held"]),
+    ("inference", &["uses"]),
     ("inference", &["sources"]),
     ("inference", &["sources", "pairs"]),
     ("inference", &["sources", "discipline"]),

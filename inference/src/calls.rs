@@ -65,7 +65,7 @@ impl Calls {
             Callee::OneOf(names) => named(names),
             Callee::Assembly => Vec::new(),
         };
-        let mut callees = ByNode::new();
+        let mut callees = ByNode::default();
         for function in &program.functions {
             let calls = function.nodes.iter().enumerate().filter_map(|(n, node)| match &node.kind {
                 NodeKind::Call(call) => Some((NodeId::new(n), reached(call))),
@@ -79,7 +79,7 @@ impl Calls {
     /// The same without some of the calls.
     #[must_use]
     pub fn without(&self, is_left_out: impl Fn(FunctionId, NodeId) -> bool) -> Self {
-        let mut kept = ByNode::new();
+        let mut kept = ByNode::default();
         for function in (0..self.callees.len()).map(FunctionId::new) {
             let calls = self.callees.of_function(function).filter(|(node, _)| !is_left_out(function, *node));
             kept.push(calls.map(|(node, callees)| (node, callees.iter().copied())));

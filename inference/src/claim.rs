@@ -6,6 +6,7 @@ use model::address::Address;
 use model::evidence::Evidence;
 use model::ids::{FunctionId, VariableId};
 
+use crate::held::classes::MutexId;
 use crate::observed::code::{Point, Site};
 use crate::regions::region::Region;
 
@@ -89,7 +90,7 @@ pub(crate) enum Rivals {
 
 /// The mutex that the program has for the data.
 pub(crate) struct Guard<'a> {
-    pub(crate) name: Option<&'a Address>,
+    pub(crate) class: Option<MutexId>,
     /// The addresses by which it may be taken, the best first.
     pub(crate) routes: Vec<Address>,
     /// Whether the evidence is only enough to take it. An injected lock then stands in only where the mutex is in reach, and not proven alive.

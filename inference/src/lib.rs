@@ -40,6 +40,8 @@ mod regions;
 
 mod held;
 
+mod uses;
+
 mod claim;
 
 mod evidence;

@@ -13,12 +13,13 @@ pub(crate) struct ByNode<T> {
     items: Vec<T>,
 }
 
-impl<T> ByNode<T> {
-    /// A table without functions.
-    pub(crate) fn new() -> Self {
+impl<T> Default for ByNode<T> {
+    fn default() -> Self {
         Self { functions: Vec::new(), nodes: Vec::new(), ends: Vec::new(), items: Vec::new() }
     }
+}
 
+impl<T> ByNode<T> {
     /// Adds a function: some of its nodes in order, with what they have. A node that has nothing is left out.
     pub(crate) fn push<I: IntoIterator<Item = T>>(&mut self, nodes: impl IntoIterator<Item = (NodeId, I)>) {
         for (node, items) in nodes {
@@ -69,7 +70,7 @@ mod tests {
 
     #[test]
     fn nodes_keep_what_they_have_and_others_have_nothing() {
-        let mut table = ByNode::new();
+        let mut table = ByNode::default();
         let function = |nodes: &[(u32, &[u8])]| nodes.iter().map(|&(n, items)| (NodeId(n), items.to_vec())).collect::<Vec<_>>();
         table.push(function(&[]));
         table.push(function(&[(2, &[7, 8]), (3, &[]), (5, &[9])]));

@@ -33,7 +33,7 @@ pub(crate) fn without_open_calls(holds: &Holds<'_>, region: Region) -> Option<Re
 /// A path that the runs of a function never took does not count for its callers.
 fn open_calls(holds: &Holds<'_>) -> BTreeSet<Point> {
     let (code, ran) = (&holds.context.code, |point: Point| holds.context.execution.at(point).ran);
-    let called_locked = holds.called_under(|call| holds.is_locked(call), |_, _| true);
+    let called_locked = holds.called_under(code.all_points().filter(|&point| holds.is_locked(point)), |_, _| true);
     let is_open = |point: &Point| !holds.is_locked(*point) && holds.steps(*point).is_empty() && code.may_return(*point);
     let is_callback = |&point: &Point| {
         code.is_callback(point) && code.call(point).is_some_and(|call| call.callee != Callee::Assembly) && !stays_in_library(holds, point)

@@ -1,13 +1,15 @@
 //! Finds where one of the program's mutexes (a *guard*) is held, either by a function itself or by some of its callers.
 
-use std::cell::OnceCell;
-use std::collections::{BTreeSet, VecDeque};
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use model::address::Address;
 use model::ids::FunctionId;
 use predictor::ordered::Gather;
 
-use super::holds::{Holds, Operation, callees};
+use super::classes::{Class, MutexId};
+use super::holds::{Holds, callees};
+use super::locking::Operation;
 use super::paths::{Path, owner};
 use crate::base::sets::Set;
 use crate::observed::code::Point;
@@ -15,11 +17,12 @@ use crate::observed::code::Point;
 /// One guard.
 pub(crate) struct Held<'a> {
     pub(crate) holds: &'a Holds<'a>,
+    pub(crate) id: MutexId,
     pub(crate) guard: &'a Address,
     /// The functions that are called with it, at least sometimes, and do not unlock their caller's hold.
     under: Set<FunctionId>,
     /// By function, for `set_up`: whether it builds an object that has this guard.
-    pub(crate) builds: Vec<OnceCell<bool>>,
+    pub(super) builds: RefCell<BTreeMap<FunctionId, bool>>,
 }
 
 /// The outermost nodes that lead to some accesses without passing a critical section's border.
@@ -34,16 +37,26 @@ pub(crate) struct Contexts {
 }
 
 impl<'a> Held<'a> {
-    pub(crate) fn of(holds: &'a Holds<'a>, guard: &'a Address) -> Self {
-        let execution = &holds.context.execution;
+    pub(crate) fn of(holds: &'a Holds<'a>, id: MutexId) -> Self {
+        let (execution, Class { name: guard, held_at, .. }) = (&holds.context.execution, holds.classes.get(id));
         // Only a run can show that a function locks a mutex again, or another of its name, which its caller holds.
         let is_own_matter = |call: Point, callee: FunctionId| {
             let locks = || holds.operations(callee, guard).any(|(_, operation)| operation == Operation::Lock);
             holds.inherits(callee, guard) || (!execution.at(call).ran && locks())
         };
         let passes = |call, callee| execution.may_have_rivals(call) && !is_own_matter(call, callee);
-        let under = holds.called_under(|call| holds.has(guard, call), passes);
-        Self { holds, guard, under, builds: vec![OnceCell::new(); holds.paths.len()] }
+        let under = holds.called_under(held_at.iter().copied(), passes);
+        Self { holds, id, guard, under, builds: RefCell::default() }
+    }
+
+    /// Whether a node's own function holds it there.
+    pub(crate) fn has(&self, point: Point) -> bool {
+        self.holds.has(self.id, point)
+    }
+
+    /// The nodes of the user's code at which that is so.
+    pub(crate) fn points(&self) -> impl Iterator<Item = Point> {
+        self.holds.classes.get(self.id).held_at.iter().copied()
     }
 
     /// Whether a function locks or unlocks it anywhere.
@@ -64,13 +77,13 @@ impl<'a> Held<'a> {
 
     /// The addresses by which a user of a record's fields, or of a global, may take it: its name, and the pointers that its holders follow from there.
     pub(crate) fn routes(&self, record: Option<&str>) -> Vec<Address> {
-        let is_near = |route: &Address| route == self.guard || (owner(route) == record && owner(self.guard) != record);
-        self.holds.routes(self.guard).into_iter().filter(is_near).collect()
+        let is_near = |&route: &&Address| route == self.guard || (owner(route) == record && owner(self.guard) != record);
+        self.holds.routes(self.id).iter().filter(is_near).cloned().collect()
     }
 
     /// Whether neither a node's function nor any caller holds it.
     pub(crate) fn is_bare(&self, point: Point) -> bool {
-        !self.holds.has(self.guard, point) && !self.under.contains(point.0)
+        !self.has(point) && !self.under.contains(point.0)
     }
 
     /// Whether a node's function has locked another mutex after it.
@@ -89,7 +102,7 @@ impl<'a> Held<'a> {
         };
         let has_object =
             |&point: &Point| self.holds.at(point).any(|(_, mutex)| mutex.name.as_ref() == Some(self.guard) && is_given(point, mutex));
-        code.all_points().filter(|&point| code.is_callback(point)).filter(has_object).gather()
+        self.points().filter(|&point| code.is_callback(point)).filter(has_object).gather()
     }
 
     /// Those of some accesses. What runs before the first thread is left out.
@@ -99,7 +112,7 @@ impl<'a> Held<'a> {
         while let Some(point @ (function, _)) = work.pop_front() {
             match () {
                 () if !self.holds.has_rivals(point) => {}
-                () if self.holds.has(self.guard, point) => _ = found.holding.insert(point),
+                () if self.has(point) => _ = found.holding.insert(point),
                 () if self.is_bare(point) || self.holds.is_locked(point) || self.is_built_by(function) => _ = found.bare.insert(point),
                 () => {
                     found.exposed.extend(execution.is_called_from_outside(function).then_some(point));

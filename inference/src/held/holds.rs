@@ -1,8 +1,6 @@
 //! Computes which mutexes a function holds at each control-flow node. Mutexes are identified by access path, such as `queue->lock`.
 //!
-//! A mutex that is held on some path counts as held. After `if (c) unlock(m);`, with no `else` and no other lock operation, `m` counts as
-//! released on both paths, since it was presumably locked under the same condition. A function that unlocks a mutex without locking it is
-//! assumed to hold it on entry.
+//! Callees come first, so that a call does what its callee leaves undone (`locking`). Other modules know a mutex by its class (`classes`).
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +14,8 @@ use petgraph::visit::{DfsPostOrder, Walker};
 use predictor::ordered::{Arrange, Gather, map_of, set_of};
 
 use super::builders::{Builders, builders};
+use super::classes::{Class, Classes, MutexId};
+use super::locking::{ENTRY, Locking, Operation, Steps, is_alike, is_vague};
 use super::paths::{Path, Paths, Root, lock_pointer, name, record_of};
 use super::stripes::Stripes;
 use crate::base::sets::Set;
@@ -24,55 +24,19 @@ use crate::observed::code::Point;
 use crate::observed::once::initializers;
 use crate::observed::spans::{Does, locking};
 
-const ENTRY: NodeId = NodeId(0);
-
-/// What a node does to a mutex, itself or in a callee.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Operation {
-    Unlock,
-    /// It waits for it and does nothing before.
-    Lock,
-    /// It gets it otherwise: by trying, or after other work.
-    Get,
-    /// It gets it as a reader.
-    Share,
-    /// A callee returns with it on some paths and unlocks it on others. This counts if the caller unlocks it.
-    MayGet,
-    /// It initializes or destroys it.
-    Manage,
-}
-
-impl Operation {
-    /// Whether the node leaves its thread with the mutex, unless it tries and fails.
-    pub(crate) fn acquires(self) -> bool {
-        matches!(self, Self::Lock | Self::Get | Self::Share)
-    }
-}
-
-type Steps = Vec<(Operation, Path)>;
-
 /// By the node at which a critical section begins: the nodes in it.
 type Sections = BTreeMap<NodeId, Set<NodeId>>;
-
-/// One function.
-#[derive(Default)]
-struct Locking {
-    steps: BTreeMap<NodeId, Steps>,
-    /// Each acquisition with its node.
-    holds: Vec<(NodeId, Path)>,
-    /// Those on arrival at a node, by number.
-    arriving: BTreeMap<NodeId, BTreeSet<usize>>,
-    /// What a call of it does.
-    summary: Steps,
-}
 
 pub(crate) struct Holds<'a> {
     pub(crate) context: &'a Context<'a>,
 
-    /// The known calls in each function, with their callees.
+    /// The known calls in each function, in order, with their callees.
     calls: Vec<Vec<(Point, FunctionId)>>,
     pub(crate) paths: Vec<Paths<'a>>,
     functions: Vec<Locking>,
+    pub(crate) classes: Classes,
+    /// By class.
+    routes: Vec<OnceCell<Vec<Address>>>,
     /// The records whose fields each module accesses.
     records: BTreeSet<(&'a str, &'a str)>,
     /// What these do to an object needs no lock, so what their callers hold says nothing.
@@ -107,13 +71,16 @@ impl<'a> Holds<'a> {
         }
         let mut calls = vec![Vec::new(); all.len()];
         code.functions().for_each(|callee| context.known_callers(callee).for_each(|call| calls[call.0.index()].push((call, callee))));
+        calls.iter_mut().for_each(|own| own.sort_unstable());
         let (builders, stripes, open_calls) = (builders(context, &paths), Stripes::of(code), OnceCell::new());
         let sections = vec![OnceCell::new(); all.len()];
-        let mut holds = Self { context, calls, paths, sections, functions, records, builders, once, stripes, open_calls };
+        let (classes, routes) = Default::default();
+        let mut holds = Self { context, classes, routes, calls, paths, sections, functions, records, builders, once, stripes, open_calls };
         for function in order {
             holds.functions[function.index()] = holds.locking(function);
         }
-        holds
+        let classes = Classes::of(code, &holds.functions);
+        Self { routes: classes.ids().map(|_| OnceCell::new()).collect(), classes, ..holds }
     }
 
     fn locking(&self, function: FunctionId) -> Locking {
@@ -219,37 +186,23 @@ impl<'a> Holds<'a> {
         all.filter(move |(_, (_, mutex))| mutex.name.as_ref() == Some(guard)).map(|(node, step)| (node, step.0))
     }
 
-    /// The names of the mutexes that the user's code locks, with repeats.
-    pub(crate) fn names(&self) -> impl Iterator<Item = &Address> {
-        let holds = self.context.code.functions().flat_map(|function| &self.functions[function.index()].holds);
-        holds.filter_map(|(_, mutex)| mutex.name.as_ref())
-    }
-
     /// The holds of a node's own function on arrival there, each with the node that took it.
     pub(crate) fn at(&self, (function, node): Point) -> impl Iterator<Item = &(NodeId, Path)> {
         let own = &self.functions[function.index()];
         own.arriving.get(&node).into_iter().flatten().map(|&n| &own.holds[n])
     }
 
-    /// The names of those.
-    pub(crate) fn names_at(&self, point: Point) -> impl Iterator<Item = &Address> {
-        self.at(point).filter_map(|(_, mutex)| mutex.name.as_ref())
-    }
-
-    /// The nodes that take a mutex of this name.
-    pub(crate) fn acquisitions(&self, guard: &Address) -> impl Iterator<Item = (Point, Operation)> {
-        let of = move |function| self.operations(function, guard).map(move |(node, operation)| ((function, node), operation));
-        self.context.code.functions().flat_map(of).filter(|(_, operation)| operation.acquires())
-    }
-
-    /// The addresses by which the runtime can take it: its name, and the pointers that its holders follow.
-    pub(crate) fn routes(&self, guard: &Address) -> Vec<Address> {
-        if !self.acquisitions(guard).any(|(point, _)| self.is_reservable(point)) {
-            return Vec::new();
-        }
-        let paths = self.acquisitions(guard).flat_map(|(at, _)| self.steps(at)).filter(|(_, mutex)| mutex.name.as_ref() == Some(guard));
-        let routes: BTreeSet<Address> = paths.filter_map(|(_, mutex)| mutex.route()).filter(|route| route != guard).gather();
-        [guard.clone()].into_iter().chain(routes).filter(|route| !self.stripes.has(route)).collect()
+    /// The addresses by which the runtime can take a mutex: its name, and the pointers that its holders follow.
+    pub(crate) fn routes(&self, guard: MutexId) -> &[Address] {
+        self.routes[guard.index()].get_or_init(|| {
+            let Class { name, acquisitions, .. } = self.classes.get(guard);
+            if !acquisitions.iter().any(|&(point, _)| self.is_reservable(point)) {
+                return Vec::new();
+            }
+            let paths = acquisitions.iter().flat_map(|&(at, _)| self.steps(at)).filter(|(_, mutex)| mutex.name.as_ref() == Some(name));
+            let routes: BTreeSet<Address> = paths.filter_map(|(_, mutex)| mutex.route()).filter(|route| route != name).gather();
+            [name.clone()].into_iter().chain(routes).filter(|route| !self.stripes.has(route)).collect()
+        })
     }
 
     /// The critical sections that a function begins, as far as an injected lock may cover them too: up to any wait that the runtime does not
@@ -326,13 +279,19 @@ impl<'a> Holds<'a> {
         !self.functions[function.index()].steps.is_empty()
     }
 
+    /// Whether a function builds or destroys an object or a mutex, which then may not exist.
+    pub(crate) fn sets_up(&self, function: FunctionId) -> bool {
+        let mut steps = self.functions[function.index()].steps.values().flatten();
+        self.builders.contains_key(&function) || steps.any(|step| step.0 == Operation::Manage)
+    }
+
     /// Whether a function unlocks what its caller has locked.
     pub(crate) fn inherits(&self, function: FunctionId, guard: &Address) -> bool {
         self.functions[function.index()].holds.iter().any(|(since, mutex)| *since == ENTRY && mutex.name.as_ref() == Some(guard))
     }
 
-    pub(crate) fn has(&self, guard: &Address, point: Point) -> bool {
-        self.names_at(point).any(|name| name == guard)
+    pub(crate) fn has(&self, guard: MutexId, point: Point) -> bool {
+        self.classes.at(point).contains(&guard)
     }
 
     /// Whether a node's function holds any lock there.
@@ -340,24 +299,27 @@ impl<'a> Holds<'a> {
         self.at(point).next().is_some()
     }
 
-    /// The functions that are called from a node that `is_held`, directly or not, by calls that pass the hold on.
-    pub(super) fn called_under(&self, is_held: impl Fn(Point) -> bool, passes: impl Fn(Point, FunctionId) -> bool) -> Set<FunctionId> {
+    /// The functions that are called from some nodes, directly or not, by calls that pass a hold on.
+    pub(super) fn called_under(&self, held: impl Iterator<Item = Point>, passes: impl Fn(Point, FunctionId) -> bool) -> Set<FunctionId> {
         let entered = |&(call, callee): &(Point, FunctionId)| passes(call, callee).then_some(callee);
-        let first = self.context.code.functions().flat_map(|function| &self.calls[function.index()]).filter(|(call, _)| is_held(*call));
+        let first = held.flat_map(|point| {
+            let own = &self.calls[point.0.index()];
+            own[own.partition_point(|(call, _)| *call < point)..].iter().take_while(move |(call, _)| *call == point)
+        });
         Set::closure(first.filter_map(entered), |function| self.calls[function.index()].iter().filter_map(entered))
     }
 
     /// The mutexes that are held at some nodes, each with the functions that hold it there.
-    pub(crate) fn holders(&self, points: impl IntoIterator<Item = Point>) -> BTreeMap<&Address, BTreeSet<FunctionId>> {
+    pub(crate) fn holders(&self, points: impl IntoIterator<Item = Point>) -> BTreeMap<MutexId, BTreeSet<FunctionId>> {
         let mut found = BTreeMap::<_, BTreeSet<_>>::new();
         for point in points {
-            self.names_at(point).for_each(|guard| _ = found.entry(guard).or_default().insert(point.0));
+            self.classes.at(point).iter().for_each(|&guard| _ = found.entry(guard).or_default().insert(point.0));
         }
         found
     }
 
     /// The guards that are taken the fewest calls above some accesses, each with the functions that hold it there.
-    pub(crate) fn closest(&self, accesses: impl Iterator<Item = Point>) -> BTreeMap<&Address, BTreeSet<FunctionId>> {
+    pub(crate) fn closest(&self, accesses: impl Iterator<Item = Point>) -> BTreeMap<MutexId, BTreeSet<FunctionId>> {
         let (mut level, mut entered) = (Vec::from_iter(accesses), Set::<FunctionId>::default());
         loop {
             level.retain(|&point| self.has_rivals(point));
@@ -369,64 +331,6 @@ impl<'a> Holds<'a> {
             level = level.iter().flat_map(|point| self.context.known_callers(point.0)).collect();
         }
     }
-}
-
-impl Locking {
-    /// Finds what is held where, given the holds at the entry. Returns the mutexes that it unlocks although no path has locked them.
-    fn follow(&mut self, context: &Context<'_>, function: FunctionId, inherited: Vec<Path>) -> Vec<Path> {
-        let (flow, steps) = (context.code.flow(function), &self.steps);
-        let all = || steps.iter().flat_map(|(&node, own)| own.iter().map(move |(operation, mutex)| (node, *operation, mutex)));
-        let taken = all().filter(|step| step.1.acquires() || step.1 == Operation::MayGet);
-        let holds: Vec<(NodeId, Path)> =
-            inherited.into_iter().map(|mutex| (ENTRY, mutex)).chain(taken.map(|(node, _, mutex)| (node, mutex.clone()))).collect();
-        let unlocks = || all().filter(|step| step.1 == Operation::Unlock);
-        let joins: Vec<(NodeId, &Path)> = unlocks()
-            .filter_map(|(node, _, mutex)| Some((flow.after_optional(node, |other| steps.contains_key(&other))?, mutex)))
-            .collect();
-        // The holds that an unlock ends: of the same path, or else the same name, or else of a mutex that only a guard knows.
-        let ended = |held: &BTreeSet<usize>, mutex: &Path| {
-            let tests: [&dyn Fn(&Path) -> bool; 3] =
-                [&|own| own.is(mutex), &|own| is_alike(own, mutex), &|own| is_vague(own) || is_vague(mutex)];
-            let mut found = tests.iter().map(|test| set_of(held.iter().copied().filter(|&n| test(&holds[n].1))));
-            found.find(|found| !found.is_empty()).unwrap_or_default()
-        };
-        let mut arriving = map_of([(ENTRY, BTreeSet::new())]);
-        let mut work = set_of([flow.rank(ENTRY)]);
-        while let Some((_, node)) = work.pop_first() {
-            let mut held = arriving[&node].clone();
-            for (_, mutex) in steps.get(&node).into_iter().flatten().filter(|step| step.0 == Operation::Unlock) {
-                held = &held - &ended(&held, mutex);
-            }
-            held.extend((0..holds.len()).filter(|&n| holds[n].0 == node));
-            for &next in flow.successors(node) {
-                let is_ended = |n: &usize| joins.iter().any(|&(join, mutex)| join == next && holds[*n].1.is(mutex));
-                let before = arriving.get(&next).map(BTreeSet::len);
-                let into = arriving.entry(next).or_default();
-                into.extend(held.iter().filter(|n| !is_ended(n)));
-                work.extend((before != Some(into.len())).then(|| flow.rank(next)));
-            }
-        }
-        let unmatched = unlocks().filter(|&(node, _, mutex)| arriving.get(&node).is_some_and(|held| ended(held, mutex).is_empty()));
-        let is_the_callers = |mutex: &&Path| !matches!(mutex.root, Root::Local(_));
-        // A later unlock of what the function locks itself is on a path that cannot be taken.
-        let is_locked_before =
-            |node: NodeId, mutex: &Path| holds.iter().any(|(since, own)| flow.rank(*since) < flow.rank(node) && is_alike(own, mutex));
-        let unmatched: BTreeSet<&Path> =
-            unmatched.filter(|step| !is_locked_before(step.0, step.2)).map(|step| step.2).filter(is_the_callers).gather();
-        let unmatched = unmatched.into_iter().cloned().collect();
-        arriving.retain(|_, held| !held.is_empty());
-        (self.holds, self.arriving) = (holds, arriving);
-        unmatched
-    }
-}
-
-/// Whether a path may be that of any mutex.
-fn is_vague(path: &Path) -> bool {
-    path.name.is_none() || matches!(path.root, Root::Local(_))
-}
-
-fn is_alike(one: &Path, other: &Path) -> bool {
-    one.is(other) || (one.name.is_some() && one.name == other.name)
 }
 
 /// All functions, with callees before their callers.

@@ -7,34 +7,32 @@ use model::address::Address;
 use model::program::Place;
 use predictor::ordered::set_of;
 
-use super::holds::{Holds, Operation};
+use super::classes::MutexId;
+use super::holds::Holds;
+use super::locking::Operation;
 use crate::observed::code::Point;
 
 /// For each inversion, a node that takes the second mutex under the first, and one that does the opposite.
 pub(crate) fn inversions(holds: &Holds<'_>) -> Vec<[Point; 2]> {
     let (code, execution) = (&holds.context.code, &holds.context.execution);
-    let mut locks = BTreeMap::<&Address, Vec<Point>>::new();
-    for point in code.all_points().filter(|&point| execution.at(point).ran) {
-        let taken = holds.steps(point).iter().filter(|step| step.0 == Operation::Lock).filter_map(|step| step.1.name.as_ref());
-        taken.for_each(|name| locks.entry(name).or_default().push(point));
-    }
-    let held = |point: Point| set_of(holds.names_at(point));
+    let locks = |id: MutexId| {
+        let all = holds.classes.get(id).acquisitions.iter();
+        all.filter(|&&(point, operation)| operation == Operation::Lock && execution.at(point).ran).map(|&(point, _)| point)
+    };
     let mut nested = BTreeMap::new();
-    for (&inner, points) in &locks {
-        for point in
-            execution.with_callers(points.iter().copied()).into_iter().filter(|&point| holds.has_rivals(point) && !holds.has(inner, point))
-        {
-            held(point).into_iter().for_each(|outer| _ = nested.entry((outer, inner)).or_insert(point));
+    for inner in holds.classes.ids() {
+        for point in execution.with_callers(locks(inner)).into_iter().filter(|&point| holds.has_rivals(point) && !holds.has(inner, point)) {
+            holds.classes.at(point).iter().for_each(|&outer| _ = nested.entry((outer, inner)).or_insert(point));
         }
     }
-    let is_unnamed = |name: &Address| {
-        let mut places = locks[name].iter().filter_map(|&point| code.call(point)?.sync.as_ref()).flat_map(|(_, places)| places);
+    let is_unnamed = |id: MutexId| {
+        let mut places = locks(id).filter_map(|point| code.call(point)?.sync.as_ref()).flat_map(|(_, places)| places);
         places.any(|place| matches!(place, Place::Pointer { .. }))
     };
-    let inversion = |(&(a, b), &one): (&(&Address, &Address), &Point)| {
+    let inversion = |(&(a, b), &one): (&(MutexId, MutexId), &Point)| {
         let other = *nested.get(&(b, a))?;
         // A third mutex around both keeps them apart.
-        (a < b && (is_unnamed(a) || is_unnamed(b)) && held(one).is_disjoint(&held(other))).then_some([one, other])
+        (a < b && (is_unnamed(a) || is_unnamed(b)) && !holds.classes.at(one).iter().any(|&id| holds.has(id, other))).then_some([one, other])
     };
     nested.iter().filter_map(inversion).collect()
 }

@@ -4,6 +4,10 @@ pub(crate) mod paths;
 mod stripes;
 
 pub(crate) mod builders;
+pub(crate) mod locking;
+
+pub(crate) mod classes;
+
 pub(crate) mod holds;
 
 pub(crate) mod guard;

@@ -10,7 +10,7 @@ use model::pointer::{Called, Flow};
 use model::program::{Function, Node, Place};
 use predictor::ordered::Gather;
 
-use crate::base::sets::closure;
+use crate::base::sets::{Set, closure};
 use crate::context::Context;
 use crate::observed::code::Point;
 use crate::pointers::origin::{Fillings, Origins, Value};
@@ -219,6 +219,17 @@ impl<'a> Paths<'a> {
     pub(crate) fn used(&self, node: NodeId) -> impl Iterator<Item = PointerId> {
         let node = self.function.node(node);
         node.accesses().iter().flat_map(|access| self.pointers_to(&access.place)).chain(self.arguments(node.site).iter().flatten().copied())
+    }
+
+    /// Whether a node uses one of some pointers.
+    pub(crate) fn uses_any(&self, node: NodeId, pointers: &BTreeSet<PointerId>) -> bool {
+        self.used(node).any(|pointer| pointers.contains(&pointer))
+    }
+
+    /// The nodes that use the objects of some pointers, or what is [`Self::derived`] from those.
+    pub(crate) fn users(&self, pointers: impl Iterator<Item = PointerId>, leads_in: &dyn Fn(&Called, usize) -> bool) -> Set<NodeId> {
+        let derived = self.derived(pointers.flat_map(|pointer| [pointer, self.object(pointer)]).gather(), leads_in);
+        (0..self.function.nodes.len()).map(NodeId::new).filter(|&node| self.uses_any(node, &derived)).collect()
     }
 
     /// The global or field that a pointer points to.

@@ -6,14 +6,15 @@ use model::ids::FunctionId;
 
 use super::builders::starts_threads;
 use super::guard::Held;
-use super::holds::Operation;
+use super::locking::Operation;
 use super::paths::Root;
 use crate::base::sets::Set;
 use crate::observed::code::Point;
 
 /// Whether a node runs while the guard or its object is built or destroyed, or only once in a profiled program.
 pub(crate) fn is_set_up(held: &Held<'_>, point @ (function, _): Point) -> bool {
-    *held.builds[function.index()].get_or_init(|| manages(held, function) || builds(held, function, &mut Set::default()))
+    let is_building = || manages(held, function) || builds(held, function, &mut Set::default());
+    *held.builds.borrow_mut().entry(function).or_insert_with(is_building)
         || (!held.holds.context.execution.is_open() && runs_once(held, point, &mut Set::default()))
 }
 

@@ -6,14 +6,12 @@ use model::ids::{FunctionId, NodeId};
 use model::program::NodeKind;
 use predictor::ordered::Gather;
 
-use super::data::Accesses;
 use crate::base::sets::Set;
 use crate::context::Context;
-use crate::held::holds::{Holds, Operation};
+use crate::held::holds::Holds;
+use crate::held::locking::Operation;
 use crate::observed::code::Point;
-
-/// By function: its accesses, and its calls that lead to others.
-pub(super) type Leading = BTreeMap<FunctionId, Accesses>;
+use crate::uses::users::{Accesses, Users};
 
 /// Which calls of a function count.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -49,12 +47,6 @@ impl<'a> Scope<'a> {
         self.holds.at(point).map(|&(since, _)| (point.0, since)).filter(|&since| self.context.code.node(since).site.is_some()).collect()
     }
 
-    /// Whether it builds or destroys an object or a mutex, which then may not exist.
-    pub(super) fn sets_up(&self, function: FunctionId) -> bool {
-        let mut steps = self.context.code.points(function).flat_map(|point| self.holds.steps(point));
-        self.holds.builders.contains_key(&function) || steps.any(|step| step.0 == Operation::Manage)
-    }
-
     /// Whether code that gets no locks has called it.
     pub(super) fn is_entry(&self, function: FunctionId) -> bool {
         let execution = &self.context.execution;
@@ -62,13 +54,13 @@ impl<'a> Scope<'a> {
     }
 
     /// Adds some accesses with their calls. Code that only unwinds or aborts is left out, unless it ran.
-    pub(super) fn add(&self, leading: &mut Leading, accesses: impl Iterator<Item = (Point, bool)>, callers: Callers) {
+    pub(super) fn add(&self, leading: &mut Users, accesses: impl Iterator<Item = (Point, bool)>, callers: Callers) {
         let ran = |point: Point| self.context.execution.at(point).ran;
         let counts = |point: Point| ran(point) || (callers == Callers::All && self.context.code.may_return(point));
         let (mut pending, mut entered) = (Vec::from_iter(accesses), BTreeSet::new());
         while let Some((point @ (function, _), writes)) = pending.pop() {
             if self.open.contains(function) && counts(point) {
-                *leading.entry(function).or_default().entry(point).or_default() |= writes;
+                leading.add(point, writes);
                 if entered.insert((function, writes)) {
                     pending.extend(self.callers(function).map(|call| (call, writes)));
                 }

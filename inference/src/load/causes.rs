@@ -15,9 +15,10 @@ use model::program::Program;
 use predictor::ordered::Gather;
 
 use super::calls::Scope;
-use super::data::data;
+use super::data::initializing;
 use crate::context::Context;
-use crate::held::holds::{Holds, Operation};
+use crate::held::holds::Holds;
+use crate::held::locking::Operation;
 use crate::observed::code::{Point, Site};
 use crate::options::Options;
 use crate::pointers::analyzed::Analyzed;
@@ -85,7 +86,7 @@ pub fn causes(program: &Program, seen: &Observations, witnesses: &[StoredWitness
     let context = &Context::of(&analyzed, seen, &options);
     let (code, holds) = (&context.code, Holds::of(context));
     let scope = Scope::new(context, &holds, code.functions().collect());
-    let initializing: BTreeSet<Site> = data(context, &[]).into_iter().flat_map(|datum| datum.initializing).gather();
+    let initializing = initializing(context);
     let (conflicts, builders) = (conflicts(&holds, &initializing), initializing.iter().map(|site| site.point.0).gather());
     let bugs = merged(witnesses).into_iter().map(|witness| cause(&scope, &conflicts, &builders, &witness, plan));
     let ran = code.functions().flat_map(|function| code.points(function)).filter(|&point| context.execution.at(point).ran);
@@ -175,7 +176,7 @@ fn cause(scope: &Scope<'_>, all: &[Conflict], builders: &BTreeSet<FunctionId>, w
             let is_lone = |site: &&SiteKey| pairs.iter().all(|pair| pair.from != **site && pair.to != **site);
             let lone = party.sites.iter().filter(is_lone).filter(|site| frames.is_empty() || frames.contains(site));
             regions.extend(lone.map(|&site| Region { from: site, to: site, iterates: false }).chain(pairs.iter().copied()));
-        } else if scope.holds.has_rivals(first) && !scope.sets_up(function) && !builders.contains(&function) && !directs_threads() {
+        } else if scope.holds.has_rivals(first) && !scope.holds.sets_up(function) && !builders.contains(&function) && !directs_threads() {
             siblings.extend(pairs);
         }
     }

@@ -6,10 +6,11 @@ use model::ids::{FunctionId, NodeId, SiteKey};
 use petgraph::unionfind::UnionFind;
 use predictor::ordered::Gather;
 
-use super::calls::{Callers, Leading, Scope};
-use super::data::{Accesses, Datum, Sharing};
+use super::calls::{Callers, Scope};
+use super::data::{Datum, Sharing};
 use crate::base::sets::Set;
 use crate::observed::code::Point;
+use crate::uses::users::{Accesses, Users};
 use crate::witness::{Iterations, StoredParty, StoredWitness};
 
 /// So many calls above a function may name the mutex for it.
@@ -50,9 +51,10 @@ pub(super) type Step = (Data, Extent, Guard);
 struct Builder<'a> {
     scope: &'a Scope<'a>,
     step: Step,
-    leading: Leading,
+    /// The accesses, and the calls that lead to them.
+    leading: Users,
     /// The uses of memory that is only initialized or freed. They lengthen a hold, but are no reason for one.
-    published: Leading,
+    published: Users,
     /// The functions that share a lock.
     joined: UnionFind<usize>,
 }
@@ -79,30 +81,22 @@ pub(super) fn witnesses(scope: &Scope<'_>, all: &[Datum], step: Step) -> Vec<(St
     found.into_values().filter_map(|(witness, data)| builder.finish(witness, &data)).collect()
 }
 
-fn each(accesses: &Accesses) -> impl Iterator<Item = (Point, bool)> {
-    accesses.iter().map(|(&point, &writes)| (point, writes))
-}
-
 impl<'a> Builder<'a> {
     fn new(scope: &'a Scope<'a>, chosen: &[&Datum], all: &[Datum], step: Step) -> Self {
-        let (mut leading, mut published) = (Leading::new(), Leading::new());
-        scope.add(&mut leading, chosen.iter().flat_map(|datum| each(&datum.seen)), Callers::Ran);
-        scope.add(&mut leading, chosen.iter().flat_map(|datum| each(&datum.named)), Callers::All);
+        let (mut leading, mut published) = (Users::default(), Users::default());
+        scope.add(&mut leading, chosen.iter().flat_map(|datum| datum.seen.iter()), Callers::Ran);
+        scope.add(&mut leading, chosen.iter().flat_map(|datum| datum.named.iter()), Callers::All);
         let others = all.iter().filter(|datum| datum.sharing == Sharing::Published);
-        let others = others.flat_map(|datum| each(&datum.seen).filter(|&(_, writes)| writes || datum.is_freed));
+        let others = others.flat_map(|datum| datum.seen.iter().filter(|&(_, writes)| writes || datum.is_freed));
         scope.add(&mut published, others, Callers::Ran);
         if step.1 == Extent::Reported {
-            scope.add(&mut published, chosen.iter().flat_map(|datum| each(&datum.pointed)), Callers::All);
+            scope.add(&mut published, chosen.iter().flat_map(|datum| datum.pointed.iter()), Callers::All);
         }
         Self { scope, step, leading, published, joined: UnionFind::new(scope.context.code.flows.len()) }
     }
 
-    fn leads(&self, point: &Point) -> bool {
-        self.leading.get(&point.0).is_some_and(|own| own.contains_key(point))
-    }
-
     fn points(&self, datum: &Datum) -> impl Iterator<Item = Point> {
-        datum.seen.keys().chain(datum.named.keys()).copied().filter(|point| self.leads(point))
+        datum.seen.iter().chain(datum.named.iter()).map(|(point, _)| point).filter(|&point| self.leading.contains(point))
     }
 
     fn sites(&self, points: impl Iterator<Item = Point>) -> impl Iterator<Item = SiteKey> {
@@ -110,14 +104,16 @@ impl<'a> Builder<'a> {
     }
 
     fn calls_of(&self, function: FunctionId) -> Vec<Point> {
-        self.scope.callers(function).filter(|call| self.leads(call)).collect()
+        self.scope.callers(function).filter(|&call| self.leading.contains(call)).collect()
     }
 
     /// All that a function's hold covers.
     fn covered(&self, function: FunctionId) -> Accesses {
         let is_whole = self.step.1 == Extent::Calls && self.scope.is_entry(function);
         let ends = is_whole.then(|| self.scope.ends(function)).into_iter().flatten().map(|point| (point, true));
-        super::data::accesses([&self.leading, &self.published].into_iter().filter_map(|all| all.get(&function)).flat_map(each).chain(ends))
+        let own = [&self.leading, &self.published].into_iter().filter_map(|all| all.by_function.get(&function)).flatten();
+        let mut all = Users::from_iter(own.map(|(&point, &writes)| (point, writes)).chain(ends));
+        all.by_function.remove(&function).unwrap_or_default()
     }
 
     /// The functions that access the data themselves.
@@ -133,11 +129,13 @@ impl<'a> Builder<'a> {
 
     fn add_callers(&mut self, holders: &mut Set<FunctionId>) {
         let (scope, mut level) = (self.scope, Vec::from_iter(holders.iter()));
-        let mut paired: Set<FunctionId> = self.leading.keys().copied().filter(|&own| scope.has_pair(own, &self.covered(own))).collect();
+        let mut paired: Set<FunctionId> =
+            self.leading.by_function.keys().copied().filter(|&own| scope.has_pair(own, &self.covered(own))).collect();
         let levels = match self.step.1 {
             Extent::Levels(levels) => levels,
             Extent::Reported => {
-                level.retain(|function| self.leading[function].values().min() == self.leading[function].values().max());
+                let writes = |function| self.leading.by_function[&function].values();
+                level.retain(|&function| writes(function).min() == writes(function).max());
                 paired = paired.iter().filter(|&function| scope.context.execution.at((function, NodeId(0))).ran).collect();
                 1
             }
@@ -150,8 +148,13 @@ impl<'a> Builder<'a> {
         // A critical section that fails to exclude still shows what the program means to be atomic.
         if self.step.2 == Guard::New {
             let is_section = |&point: &Point| scope.holds.is_locked(point) && scope.context.execution.at(point).ran;
-            let locking =
-                self.leading.iter().filter(|(_, own)| own.keys().any(is_section)).map(|(&function, _)| function).collect::<Set<_>>();
+            let locking = self
+                .leading
+                .by_function
+                .iter()
+                .filter(|(_, own)| own.keys().any(is_section))
+                .map(|(&function, _)| function)
+                .collect::<Set<_>>();
             let inner = holders.iter().filter(|&function| !locking.contains(function));
             holders.extend(Vec::from_iter(inner.flat_map(|function| self.nearest(function, &locking))));
         }
@@ -220,7 +223,7 @@ impl<'a> Builder<'a> {
                 _ => Iterations::ByCode,
             },
         };
-        if self.step.2 == Guard::Cheapest && held.is_empty() && self.scope.sets_up(function) && party.is_sibling {
+        if self.step.2 == Guard::Cheapest && held.is_empty() && self.scope.holds.sets_up(function) && party.is_sibling {
             return Vec::new();
         }
         let calls = self.calls_of(function);

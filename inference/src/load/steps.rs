@@ -19,7 +19,7 @@ use crate::options::Options;
 use crate::overlap::boundary::positions;
 use crate::pointers::analyzed::Analyzed;
 use crate::rules::Rules;
-use crate::sources::discipline::uses::uses;
+use crate::uses::table::Table;
 use crate::witness::StoredWitness;
 
 const STEPS: [Step; 13] = [
@@ -102,7 +102,7 @@ fn by_steps(subject: Subject<'_>, steps: [&[Step]; 2]) -> Vec<Repair> {
     let (analyzed, options) = (Analyzed::of(subject.program), Options { rules, ..Options::default() });
     let context = &Context::of(&analyzed, subject.seen, &options);
     let holds = Holds::of(context);
-    let (data, all) = (data(context, &uses(&holds)), || context.code.functions());
+    let (data, all) = (data(context, &Table::of(&holds)), || context.code.functions());
     let of = |open, steps: &[Step]| {
         let scope = Scope::new(context, &holds, open);
         Vec::from_iter(steps.iter().map(|&step| repair(context, subject, witnesses(&scope, &data, step))))

@@ -18,12 +18,12 @@ use crate::observed::operands::source_name;
 use crate::regions::refusal::Refusal;
 use crate::regions::region::Region;
 use crate::rules::{Rule, Selector, matches_end, matches_owner, matches_variable};
-use crate::sources::discipline::uses::{Uses, uses};
 use crate::sources::pairs::candidate::Candidate;
+use crate::uses::table::Table;
 
 pub(super) struct Ignored<'a> {
     pub(super) holds: &'a Holds<'a>,
-    uses: OnceCell<Vec<Uses<'a>>>,
+    pub(super) uses: &'a Table<'a>,
     /// By the number of a rule that names data: the nodes that use it.
     users: BTreeMap<usize, BTreeSet<Point>>,
     /// The numbers of the rules that had an effect.
@@ -31,20 +31,16 @@ pub(super) struct Ignored<'a> {
 }
 
 impl<'a> Ignored<'a> {
-    pub(super) fn of(holds: &'a Holds<'a>) -> Self {
-        let mut ignored = Self { holds, uses: OnceCell::new(), users: BTreeMap::new(), used: BTreeSet::new() };
+    pub(super) fn of(holds: &'a Holds<'a>, uses: &'a Table<'a>) -> Self {
+        let mut ignored = Self { holds, uses, users: BTreeMap::new(), used: BTreeSet::new() };
         let on_data = ignored.rules().filter(|(_, rule)| rule.record.is_some() || rule.variable.is_some());
         ignored.users = on_data.map(|(n, rule)| (n, ignored.users_of(rule))).gather();
         ignored
     }
 
-    pub(super) fn uses(&self) -> &[Uses<'a>] {
-        self.uses.get_or_init(|| uses(self.holds))
-    }
-
     /// The name by which a rule would know the data of a node.
     pub(super) fn variable(&self, point: Point) -> Option<String> {
-        let given = self.uses().iter().filter(|uses| uses.points().any(|own| own == point)).map(|uses| uses.place);
+        let given = self.uses.at([point]).map(|uses| uses.place);
         self.accessed(point).chain(given).next().map(|place| self.name(place))
     }
 
@@ -87,7 +83,7 @@ impl<'a> Ignored<'a> {
         for point in self.holds.context.code.all_points() {
             self.accessed(point).for_each(|place| by_place.entry(place).or_default().push(point));
         }
-        self.uses().iter().for_each(|uses| by_place.entry(uses.place).or_default().extend(uses.points()));
+        self.uses.rows.iter().for_each(|uses| by_place.entry(uses.place).or_default().extend(uses.points()));
         let is_named = |name: String| {
             rule.record.as_ref().is_none_or(|pattern| matches_owner(pattern, &name))
                 && rule.variable.as_ref().is_none_or(|pattern| matches_variable(pattern, &name))

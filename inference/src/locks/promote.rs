@@ -13,7 +13,8 @@ use super::ignored::Ignored;
 use crate::base::sets::Set;
 use crate::collision::Collision;
 use crate::context::Context;
-use crate::held::holds::{Holds, Operation};
+use crate::held::holds::Holds;
+use crate::held::locking::Operation;
 use crate::held::paths::Root;
 use crate::mechanism::group::Group;
 use crate::observed::code::{Code, Point, climb};
@@ -51,7 +52,7 @@ pub(super) fn locate(ignored: &mut Ignored<'_>) -> Vec<Located> {
         let callers = |callee| holds.context.known_callers(callee).filter(|call| called.contains(call.0));
         let leading = climb(accesses.iter().copied(), callers, |point| point.0 != region);
         let mut writers = BTreeSet::<Point>::new();
-        for uses in ignored.uses().iter().filter(|uses| !uses.is_generic && uses.points().any(|point| accesses.contains(&point))) {
+        for uses in ignored.uses.at(accesses.iter().copied()).filter(|uses| !uses.is_generic) {
             writers.extend(uses.updates().chain(uses.writes().filter(|&point| !may_set_up(holds, point))));
         }
         writers.retain(|&point| !holds.context.is_within(point, |own| holds.is_locked(own)) && !ignored.has(point));
@@ -134,8 +135,6 @@ fn library_calls(code: &Code<'_>, users: &Set<FunctionId>, function: FunctionId)
 
 /// Whether a node's function initializes or destroys a mutex, or the node uses an object that a call has returned.
 fn may_set_up(holds: &Holds<'_>, (function, node): Point) -> bool {
-    let (paths, mut points) = (&holds.paths[function.index()], holds.context.code.points(function));
-    holds.builders.contains_key(&function)
-        || points.any(|point| holds.steps(point).iter().any(|step| step.0 == Operation::Manage))
-        || paths.used(node).any(|pointer| matches!(paths.path(pointer).root, Root::Value(_)))
+    let paths = &holds.paths[function.index()];
+    holds.sets_up(function) || paths.used(node).any(|pointer| matches!(paths.path(pointer).root, Root::Value(_)))
 }

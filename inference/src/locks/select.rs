@@ -29,11 +29,11 @@ use crate::regions::refusal::Refusal;
 use crate::regions::region::{Region, single};
 use crate::sources::discipline::guard::Guards;
 use crate::sources::discipline::unguarded::Cover;
-use crate::sources::discipline::uses::uses;
 use crate::sources::discipline::{gaps, unguarded};
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::chains::chains;
 use crate::sources::witnesses;
+use crate::uses::table::Table;
 
 /// One lock of the plan.
 pub(crate) struct Chosen {
@@ -57,14 +57,15 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> 
     let holds = Holds::of(context);
     let [possible, executed, named] = [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(&holds, paths));
     witnesses::leave_to_loads(context, candidates);
-    let mut ignored = Ignored::of(&holds);
+    let uses = Table::of(&holds);
+    let mut ignored = Ignored::of(&holds, &uses);
     let mut collisions = promote::locate(&mut ignored);
     promote::pairs(&mut ignored, &collisions, candidates);
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let mut repairs = repairs(&possible, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
 
-    let (mut claimed, mut unlocked) = beyond_pairs(&holds, &repairs, candidates);
+    let (mut claimed, mut unlocked) = beyond_pairs(&holds, &uses, &repairs, candidates);
     ignored.leave(&mut claimed, candidates);
     promote::locks(&holds, &collisions, &mut claimed);
     let (witnessed, suspects) = claimed.into_iter().partition(|group| group.class() == Class::Repair);
@@ -119,9 +120,9 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> 
 }
 
 /// The locks of the witnesses and of the discipline, and a refusal for each of their regions that may be left without one.
-fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candidate>) -> (Vec<Group>, Vec<Candidate>) {
-    let (context, uses, guards) = (holds.context, uses(holds), Guards::of(holds));
-    let witnessed = witnesses::claims(holds, &uses);
+fn beyond_pairs(holds: &Holds<'_>, uses: &Table<'_>, repairs: &Repairs, candidates: &mut Vec<Candidate>) -> (Vec<Group>, Vec<Candidate>) {
+    let (context, guards) = (holds.context, Guards::of(holds));
+    let witnessed = witnesses::claims(holds, uses);
     let mut shown = Vec::from_iter(build(context, &witnessed, candidates).into_iter().map(|(_, group)| group));
     // A guard adds nothing to an atomic instruction on the same accesses.
     let is_atomic = |guard: &Group| repairs.atomic.iter().any(|repair| guard.usage.keys().all(|at| repair.usage.contains_key(at)));
@@ -137,18 +138,18 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
         _ => Cover::InjectedLock,
     };
     let cover = |at, updates: &[Point]| known().chain(&repairs.atomic).filter(|own| locks(own, at, updates)).map(kind).max();
-    let missing = unguarded::claims((&guards, &uses), candidates, &cover);
+    let missing = unguarded::claims((&guards, uses), candidates, &cover);
     let is_closed = |gap: &Region| {
         let covers = |group: &&Group| gap.points().all(|point| group.usage.contains_key(&point));
         let closes = |group: &Group| group.key == Key::Mutex || !gaps::stays_open(holds, gap, &group.usage);
-        shown.iter().filter(covers).any(closes) || repairs.locks.iter().any(|group| covers(&group))
+        repairs.locks.iter().any(|group| covers(&group)) || shown.iter().filter(covers).any(closes)
     };
 
     // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.
     let (mut taking, mut by_guard) = (Vec::new(), BTreeMap::<_, Group>::new());
     for (claim, group) in build(context, &missing, candidates) {
         match claim.guard.as_ref().filter(|_| group.key == Key::Type) {
-            Some(guard) => by_guard.entry((guard.name, group.class())).or_default().absorb(context, group),
+            Some(guard) => by_guard.entry((guard.class, group.class())).or_default().absorb(context, group),
             None => taking.push(group),
         }
     }
@@ -176,7 +177,7 @@ fn beyond_pairs(holds: &Holds<'_>, repairs: &Repairs, candidates: &mut Vec<Candi
     let mut all = Vec::from_iter(by_guard.into_values().chain(taking).chain(by_function.into_values()).chain(shown));
     let by_type = Vec::from_iter(all.iter().chain(&repairs.locks).filter(|group| group.key != Key::Object).chain(&repairs.atomic));
     let has_lock = |at: Point| by_type.iter().any(|group| group.usage.contains_key(&at));
-    let statics = witnesses::statics::claims(holds, &uses, &has_lock);
+    let statics = witnesses::statics::claims(holds, uses, &has_lock);
     all.extend(build(context, &statics, candidates).into_iter().map(|(_, group)| group));
     (all, [&witnessed, &missing].into_iter().flat_map(|claims| refusals(context, claims)).collect())
 }

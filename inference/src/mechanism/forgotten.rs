@@ -15,6 +15,7 @@ use super::group::Group;
 use super::mutex::held_from;
 use crate::claim::Part;
 use crate::context::Context;
+use crate::held::classes::MutexId;
 use crate::held::holds::Holds;
 use crate::locate::MutexCalls;
 use crate::observed::code::{Point, Site, climb};
@@ -29,7 +30,7 @@ pub(crate) struct Forgotten<'a> {
     candidates: &'a [Candidate],
     group: &'a Group,
     holds: &'a Holds<'a>,
-    guard: &'a Address,
+    guard: MutexId,
     /// How the accesses reach it.
     pub(crate) address: Address,
 }
@@ -51,7 +52,7 @@ impl<'a> Forgotten<'a> {
         };
         let holders = holds.holders(context.execution.with_callers(evidence));
         let way = |guard, address| Self { context, candidates, group, holds, guard, address };
-        let ways = holders.keys().flat_map(|&guard| holds.routes(guard).into_iter().map(move |address| way(guard, address)));
+        let ways = holders.keys().flat_map(|&guard| holds.routes(guard).iter().map(move |address| way(guard, address.clone())));
         let mut ways = Vec::from_iter(ways.filter(Self::fits));
         ways.arrange_by_key(|Self { guard, address, .. }| {
             (std::cmp::Reverse(holders[guard].len()), matches!(address, Address::Behind { .. }), matches!(address, Address::Global { .. }))

@@ -74,14 +74,14 @@ fn held(context: &Context<'_>, all: &AllOperations, lock: &Lock) -> Vec<Part> {
 
 /// The code that runs under the mutex at an address, if the program has any.
 fn rivals(holds: &Holds<'_>, (plan, all): (&Plan, &AllOperations), address: &Address) -> Option<Part> {
-    let (context, mut names) = (holds.context, holds.names().gather::<BTreeSet<&Address>>());
-    names.retain(|name| holds.routes(name).contains(address));
-    let routes: BTreeSet<Address> = names.iter().flat_map(|name| holds.routes(name)).gather();
-    let is_locked = |point: Point| holds.names_at(point).any(|name| names.contains(name));
-    let locked: BTreeSet<Point> = context.code.all_points().filter(|&point| is_locked(point)).gather();
+    let (context, mut classes) = (holds.context, Vec::from_iter(holds.classes.used()));
+    classes.retain(|&id| holds.routes(id).contains(address));
+    let routes: BTreeSet<&Address> = classes.iter().flat_map(|&id| holds.routes(id)).gather();
+    let is_locked = |point: Point| classes.iter().any(|&id| holds.has(id, point));
+    let locked: BTreeSet<Point> = classes.iter().flat_map(|&id| &holds.classes.get(id).held_at).copied().gather();
     // A function that returns with the mutex has no whole section.
     let mut part = shared_by(holds, &locked.iter().copied().filter(|&point| !context.code.node(point).accesses().is_empty()).gather());
-    part.hoists = sections_around(holds, &locked, &|name| names.contains(name));
+    part.hoists = sections_around(holds, &locked, &|id| classes.contains(&id));
     for other in plan.locks.iter().filter(|other| other.by == Key::Mutex) {
         let mut regions = Vec::from_iter(held(context, all, other).into_iter().flat_map(|own| own.regions));
         regions.retain(|region| other.address.as_ref().map_or_else(|| region.points().any(is_locked), |taken| routes.contains(taken)));

@@ -86,7 +86,7 @@ impl Accesses {
             }
             found
         };
-        let mut of = ByNode::new();
+        let mut of = ByNode::default();
         for function in &program.functions {
             of.push(function.nodes.iter().enumerate().map(|(n, node)| (NodeId::new(n), of_node(node))));
         }

@@ -17,8 +17,10 @@ use super::fault::Fault;
 use crate::base::sets::{Set, closure};
 use crate::claim::Part;
 use crate::held::callbacks::{is_open_call, without_open_calls};
+use crate::held::classes::MutexId;
 use crate::held::guard::Held;
-use crate::held::holds::{Holds, Operation};
+use crate::held::holds::Holds;
+use crate::held::locking::Operation;
 use crate::observed::code::Point;
 use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
@@ -28,8 +30,8 @@ use crate::regions::region::{Region, Span, bounded, measured, single};
 /// The regions of one function, around its `uses`.
 pub(super) fn extent(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>, fault: Fault) -> Vec<Region> {
     let context = held.holds.context;
-    let within = context.code.all_points().filter(|&point| held.holds.has(held.guard, point));
-    let times = within.map(|point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
+
+    let times = held.points().map(|point| context.execution.at(point)).filter(|node| node.waits == 0.0).map(|node| node.time);
     let slowest = times.fold(HANDOVER_NS, f64::max);
     let is_quick = |point: Point| context.execution.at(point).time <= slowest;
     let mut points = uses.clone();
@@ -43,7 +45,7 @@ pub(super) fn extent(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Poin
     let is_alike = |point: Point| {
         let changes_order = fault == Fault::HoldsAnother && !held.holds.steps(point).is_empty();
         let is_step = is_whole && !only_reads;
-        !held.holds.has(held.guard, point) && !changes_order && (points.contains(&point) || is_step || is_quick(point))
+        !held.has(point) && !changes_order && (points.contains(&point) || is_step || is_quick(point))
     };
     let mut regions = spanning(held.holds, &points, &is_alike);
     if is_whole {
@@ -112,13 +114,11 @@ pub(super) fn search(holds: &Holds<'_>, function: FunctionId, uses: &BTreeSet<Po
 /// The nodes after `uses` that use the same objects, or what those point to.
 fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>) -> Vec<Point> {
     let (code, paths) = (&held.holds.context.code, &held.holds.paths[function.index()]);
-    let used = |point: Point| paths.used(point.1);
-    let derived = paths.derived(uses.iter().flat_map(|&point| used(point)).map(|pointer| paths.object(pointer)).gather(), &|_, _| true);
+    let mut users = paths.users(uses.iter().flat_map(|point| paths.used(point.1)), &|_, _| true);
     let flow = code.flow(function);
     let onward = |node| flow.successors(node).iter().copied().filter(move |&next| flow.rank(next) > flow.rank(node));
-    let after = Set::closure(uses.iter().flat_map(|point| onward(point.1)), onward);
-    let is_meant = |&point: &Point| used(point).any(|pointer| derived.contains(&pointer));
-    after.iter().map(|node| (function, node)).filter(is_meant).collect()
+    users.intersect(&Set::closure(uses.iter().flat_map(|point| onward(point.1)), onward));
+    users.iter().map(|node| (function, node)).collect()
 }
 
 /// Where critical sections share a lock that stands in for their mutex: around their uses of its data.
@@ -127,10 +127,10 @@ pub(crate) fn shared_by(holds: &Holds<'_>, uses: &BTreeSet<Point>) -> Part {
 }
 
 /// The critical sections of some mutexes around some nodes, each from its lock to one of its unlocks.
-pub(crate) fn sections_around(holds: &Holds<'_>, points: &BTreeSet<Point>, is_meant: &dyn Fn(&Address) -> bool) -> Vec<Region> {
+pub(crate) fn sections_around(holds: &Holds<'_>, points: &BTreeSet<Point>, is_meant: &dyn Fn(MutexId) -> bool) -> Vec<Region> {
     let context = holds.context;
     let begins = |point: Point| {
-        let own = holds.at(point).filter(|(since, mutex)| since.index() != 0 && mutex.name.as_ref().is_some_and(is_meant));
+        let own = holds.at(point).filter(|(since, mutex)| since.index() != 0 && holds.classes.of_path(mutex).is_some_and(is_meant));
         own.map(move |&(since, _)| (point.0, since))
     };
     let mut found = Vec::new();

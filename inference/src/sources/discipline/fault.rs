@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::FunctionId;
 use predictor::ordered::Gather;
 
-use super::effects::Reach;
 use super::guard::{Guarded, Tie, functions};
 use super::recheck::relying_locks;
 use crate::context::Context;
@@ -16,6 +15,7 @@ use crate::held::guard::Contexts;
 use crate::held::set_up::{is_set_up, may_be_new};
 use crate::observed::code::Point;
 use crate::policy::{DOUBTED, MOST_LACKING};
+use crate::uses::effects::Reach;
 
 /// What a function does without the guard, the clearest fault first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -111,8 +111,8 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
 
 /// The nodes that no lock excludes from the holders of the guard. A mutex without a name may be the guard.
 fn unheld(Guarded { held, .. }: Guarded<'_, '_>, contexts: &Contexts) -> BTreeSet<Point> {
-    let is_common = |name| contexts.holding.iter().all(|&holder| held.holds.has(name, holder));
-    let is_excluded = |point: Point| held.holds.at(point).any(|(_, mutex)| mutex.name.as_ref().is_none_or(is_common));
+    let is_common = |id| contexts.holding.iter().all(|&holder| held.holds.has(id, holder));
+    let is_excluded = |point: Point| held.holds.at(point).any(|(_, mutex)| held.holds.classes.of_path(mutex).is_none_or(is_common));
     contexts.bare.iter().chain(&contexts.exposed).copied().filter(|&point| !is_excluded(point) && !is_set_up(held, point)).gather()
 }
 

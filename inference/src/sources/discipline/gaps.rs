@@ -15,7 +15,8 @@ use predictor::ordered::set_of;
 
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data, Entry, Guard, Part};
-use crate::held::holds::{Holds, Operation, straight};
+use crate::held::holds::{Holds, straight};
+use crate::held::locking::Operation;
 use crate::held::paths::{Path, lock_pointer};
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
@@ -34,29 +35,29 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, candidates: &[Candidate], is_clos
         excused.iter().any(|pair| pair.function == gap.function && rank(pair.head) <= rank(gap.head) && rank(gap.tail) <= rank(pair.tail))
     };
     let claim = |(mutex, gap): (&'a Path, Region)| {
-        let (name, unlock, reads) = (mutex.name.as_ref(), gap.head(), shares(holds, (gap.frontier.function, gap.frontier.tail)));
+        let (class, unlock, reads) = (holds.classes.of_path(mutex), gap.head(), shares(holds, (gap.frontier.function, gap.frontier.tail)));
         // An injected lock is shared while any function locks a mutex of this name. Between two read locks, it is the other way round.
         let sections = Box::new(move || {
             // After such a wait the lock would come after the mutex, in a cycle that the runtime does not see.
-            let name = name.filter(|_| !context.code.points(unlock.0).any(|point| holds.waits_unseen(point)))?;
-            let locks = holds.acquisitions(name).filter(|&(_, operation)| !(reads && operation == Operation::Share));
-            Some(Part { regions: locks.map(|(lock, _)| single(context, lock)).collect(), is_exclusive: reads, ..Part::default() })
+            let class = class.filter(|_| !context.code.points(unlock.0).any(|point| holds.waits_unseen(point)))?;
+            let locks = holds.classes.get(class).acquisitions.iter().filter(|&&(_, operation)| !(reads && operation == Operation::Share));
+            Some(Part { regions: locks.map(|&(lock, _)| single(context, lock)).collect(), is_exclusive: reads, ..Part::default() })
         });
         let data = Data { title: Some("a split critical section".to_owned()), ..Data::default() };
         let evidence = ruled::required(context, &gap, &data).unwrap_or(Evidence::Break);
         let entry = if holds.is_reservable(unlock) { Entry::Keeps(set_of([unlock])) } else { Entry::Impossible };
         let part = Part { regions: vec![gap.clone()], listed: vec![gap], is_exclusive: !reads, entry, ..Part::default() };
-        Claim { parts: vec![part], data, guard: Some(Guard { name, routes: Vec::new(), is_doubtful: false, sections }), evidence }
+        Claim { parts: vec![part], data, guard: Some(Guard { class, routes: Vec::new(), is_doubtful: false, sections }), evidence }
     };
-    all_gaps(holds).filter(|(_, gap)| !is_closed(gap) && !is_excused(gap)).map(claim).collect()
+    all_gaps(holds).filter(|(_, gap)| !is_excused(gap) && !is_closed(gap)).map(claim).collect()
 }
 
 /// Whether a gap that could be closed lets in a critical section which has none of these `locked` nodes. A witness's injected lock
 /// excludes only the code that the witness has led to.
 pub(crate) fn stays_open<T>(holds: &Holds<'_>, gap: &Region, locked: &BTreeMap<Point, T>) -> bool {
     let has_node = |lock: Point| locked.keys().any(|&at| at == lock || at.0 == lock.0 && holds.at(at).any(|hold| hold.0 == lock.1));
-    let names = holds.steps(gap.head()).iter().filter_map(|(_, mutex)| mutex.name.as_ref());
-    holds.is_reservable(gap.head()) && names.flat_map(|name| holds.acquisitions(name)).any(|(lock, _)| !has_node(lock))
+    let classes = holds.steps(gap.head()).iter().filter_map(|(_, mutex)| holds.classes.of_path(mutex));
+    holds.is_reservable(gap.head()) && classes.flat_map(|id| &holds.classes.get(id).acquisitions).any(|&(lock, _)| !has_node(lock))
 }
 
 /// Each gap with its mutex.

@@ -8,17 +8,19 @@ use model::ids::FunctionId;
 use model::operation::Effect;
 use predictor::ordered::Gather;
 
-use super::uses::Uses;
+use crate::held::classes::MutexId;
 use crate::held::guard::Held;
 use crate::held::holds::Holds;
 use crate::held::paths::owner;
 use crate::held::set_up::is_set_up;
 use crate::observed::code::{Point, Site};
+use crate::uses::row::Uses;
+use crate::uses::table::Table;
 
-/// The program's mutexes by name. Where each is held is found on demand.
+/// The program's mutexes by class. Where each is held is found on demand.
 pub(crate) struct Guards<'a> {
     pub(super) holds: &'a Holds<'a>,
-    held: BTreeMap<&'a Address, OnceCell<Held<'a>>>,
+    held: BTreeMap<MutexId, OnceCell<Held<'a>>>,
 }
 
 /// What ties a mutex to some data, the strongest first.
@@ -42,14 +44,14 @@ pub(super) struct Guarded<'g, 'a> {
 
 impl<'a> Guards<'a> {
     pub(crate) fn of(holds: &'a Holds<'a>) -> Self {
-        Self { holds, held: holds.names().map(|name| (name, OnceCell::new())).gather() }
+        Self { holds, held: holds.classes.used().map(|id| (id, OnceCell::new())).gather() }
     }
 
     /// The data that have a guard. The other fields of its record get it too, if one exported function makes all their updates: that
     /// function would have been the only one to lock.
-    pub(super) fn guarded<'g>(&'g self, all: &'g [Uses<'g>]) -> Vec<Guarded<'g, 'a>> {
+    pub(super) fn guarded<'g>(&'g self, table: &'g Table<'g>) -> Vec<Guarded<'g, 'a>> {
         let (mut found, mut rest) = (Vec::new(), BTreeMap::<&str, Vec<&Uses<'_>>>::new());
-        for uses in all {
+        for uses in &table.rows {
             match (self.guard(uses), uses.record()) {
                 (None, Some(record)) => rest.entry(record).or_default().push(uses),
                 (guarded, _) => found.extend(guarded),
@@ -70,24 +72,25 @@ impl<'a> Guards<'a> {
     /// The candidates are the mutexes that are closest to the writes in the most functions, and the data's own that are closest to any use.
     /// The one that the fewest writers lack wins, and of nested ones the inner.
     fn guard<'g>(&'g self, uses: &'g Uses<'g>) -> Option<Guarded<'g, 'a>> {
-        let (holds, context) = (self.holds, self.holds.context);
-        let is_own = |guard: &Address| {
-            uses.record().map_or_else(|| holds.is_global(guard), |record| owner(guard) == Some(record)) || uses.attached.contains(guard)
+        let holds = self.holds;
+        let is_own = |id: MutexId| {
+            let guard = &holds.classes.get(id).name;
+            uses.record().map_or_else(|| holds.is_global(guard), |record| owner(guard) == Some(record)) || uses.attached.contains(&id)
         };
-        let is_shared = |site: &Site| context.shared.conflicts(*site).rivals.iter().any(|rival| rival.effect != Effect::Free);
+
         let written = holds.closest(uses.writes());
         let most = written.values().map(BTreeSet::len).max();
         let usual = written.iter().filter(|(_, functions)| Some(functions.len()) == most).map(|(&guard, _)| guard);
-        let names: BTreeSet<&Address> = usual.chain(holds.closest(uses.points()).into_keys().filter(|guard| is_own(guard))).gather();
+        let names: BTreeSet<MutexId> = usual.chain(holds.closest(uses.points()).into_keys().filter(|&guard| is_own(guard))).gather();
         let rated = names.into_iter().filter_map(|guard| {
-            let held = self.held.get(guard)?.get_or_init(|| Held::of(holds, guard));
+            let held = self.held.get(&guard)?.get_or_init(|| Held::of(holds, guard));
             uses.writes().find(|&write| !is_set_up(held, write))?;
             let (writers, lacking) = (held.contexts(uses.writes()).holding, lacking(held, uses.writes()).len());
             let tie = match uses.record() {
                 record if is_own(guard) && (record.is_some() || !writers.is_empty()) => Tie::Own,
                 Some(_) if uses.is_generic => return None,
                 Some(record) if is_behind(held, record) && !held.contexts(uses.updates()).holding.is_empty() => Tie::Own,
-                Some(_) if !uses.all.iter().any(is_shared) => uses.points().any(|point| holds.has(guard, point)).then_some(Tie::Loose)?,
+                Some(_) if !uses.is_shared() => uses.is_used_under(guard).then_some(Tie::Loose)?,
                 _ => Tie::Shared,
             };
             let rank = (tie == Tie::Loose && lacking > 0, lacking, tie, writers.iter().any(|&point| held.is_outer(point)));

@@ -1,12 +1,9 @@
 //! Claims for code that breaks the program's own locking discipline. They need no observed race or failure, so they also protect code
 //! that the tests run in one thread only.
 //!
-//! `effects` and `uses` say who accesses which data, and `guard` infers the mutex that protects it. `fault` finds the functions that lack
+//! `guard` infers the mutex that protects each datum of the table of `uses`. `fault` finds the functions that lack
 //! this mutex, also only at a check (`recheck`), and `unguarded` claims a part of each likely one (`extent`), unless the runs clear it (`seen`). `gaps` claims needlessly
 //! split critical sections. `suspects` lists all findings for other commands.
-
-pub(crate) mod effects;
-pub(crate) mod uses;
 
 pub(crate) mod guard;
 

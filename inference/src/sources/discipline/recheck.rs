@@ -4,19 +4,19 @@
 
 use model::ids::NodeId;
 
-use super::uses::Uses;
 use crate::base::sets::Set;
 use crate::held::guard::Held;
 use crate::observed::code::Point;
+use crate::uses::row::Uses;
 
 /// The nodes that take the guard after an unlocked read of some data, if that read decides whether they run, and is not repeated.
 pub(super) fn relying_locks(held: &Held<'_>, uses: &Uses<'_>, check @ (function, from): Point) -> Vec<Point> {
     let (holds, flow) = (held.holds, held.holds.context.code.flow(function));
-    if holds.is_locked(check) || !uses.all.iter().any(|site| site.point == check) || uses.writes().any(|point| point == check) {
+    if holds.is_locked(check) || !uses.points().any(|point| point == check) || uses.writes().any(|point| point == check) {
         return Vec::new();
     }
     let is_ahead = |node: NodeId| flow.rank(from) < flow.rank(node);
-    let unlocked = flow.after(from, |node| is_ahead(node) && !holds.has(held.guard, (function, node)));
+    let unlocked = flow.after(from, |node| is_ahead(node) && !held.has((function, node)));
     // A loop that polls waits for its data, and then locks.
     let polls = |lock: NodeId| holds.context.code.loop_around(function, from, from).is_some_and(|(_, body)| !body.contains(lock));
     let branches =
@@ -28,7 +28,7 @@ pub(super) fn relying_locks(held: &Held<'_>, uses: &Uses<'_>, check @ (function,
 /// Whether the section that begins at a node acts before it has read the data again, or on the first value that it reads.
 fn relies(held: &Held<'_>, uses: &Uses<'_>, (function, lock): Point) -> bool {
     let (holds, code, paths) = (held.holds, &held.holds.context.code, &held.holds.paths[function.index()]);
-    let is_within = |node: NodeId| holds.has(held.guard, (function, node)) && holds.steps((function, node)).is_empty();
+    let is_within = |node: NodeId| held.has((function, node)) && holds.steps((function, node)).is_empty();
     let stores = |node: NodeId| code.node((function, node)).accesses().iter().any(|access| access.rw.writes());
     // A function of the user's may repeat the check.
     let callers = holds.context.with_possible_callers(uses.points());

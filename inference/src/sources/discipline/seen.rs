@@ -11,13 +11,13 @@ use predictor::ordered::Gather;
 
 use super::fault::Lack;
 use super::guard::functions;
-use super::uses::Uses;
 use crate::base::sets::{Set, closure};
 use crate::context::Context;
 use crate::held::guard::Held;
 use crate::observed::code::{Point, Site};
 use crate::observed::spans::Does;
 use crate::sources::pairs::candidate::Candidate;
+use crate::uses::row::Uses;
 
 /// The recorded order and ownership.
 pub(super) struct Seen<'a> {
@@ -75,7 +75,7 @@ impl<'a> Seen<'a> {
     pub(super) fn evidence(&self, held: &Held<'_>, uses: &Uses<'_>, Lack { points, is_clear, .. }: &Lack) -> Option<Evidence> {
         let context = self.context;
         let (own, reached) = (functions(points), with_callees(context, points.iter().copied()));
-        let is_meant = |point: &Point| (own.contains(&point.0) || reached.contains(point)) && !held.holds.has(held.guard, *point);
+        let is_meant = |point: &Point| (own.contains(&point.0) || reached.contains(point)) && !held.has(*point);
         let (bare, at) = (self.accesses(uses.points().filter(is_meant)), |point: &Point| context.execution.at(*point));
         if !bare.is_disjoint(&self.harmful) {
             return Some(Evidence::ConfirmedBreak);

@@ -11,12 +11,12 @@ use predictor::ordered::{Arrange, Gather};
 use super::fault::lacks;
 use super::gaps::all_gaps;
 use super::guard::{Guarded, Guards, Tie};
-use super::uses::uses;
 use crate::context::Context;
 use crate::held::holds::Holds;
 use crate::held::paths::owner;
 use crate::observed::code::Point;
 use crate::observed::operands::source_name;
+use crate::uses::table::Table;
 
 /// One function that lacks the mutex of some data, or splits a critical section. It need not be wrong.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,12 +41,12 @@ pub struct Suspect {
 /// The best first.
 pub(crate) fn suspects(context: &Context<'_>) -> (Vec<Suspect>, BTreeSet<SiteKey>) {
     let (code, holds) = (&context.code, Holds::of(context));
-    let (uses, guards, mut found) = (uses(&holds), Guards::of(&holds), Vec::new());
+    let (uses, guards, mut found) = (Table::of(&holds), Guards::of(&holds), Vec::new());
     let site = |point: Point| code.node(point).site;
-    let locks = |mutex: &Address| Vec::from_iter(holds.acquisitions(mutex).filter_map(|(lock, _)| site(lock)));
+    let locks = |id| Vec::from_iter(holds.classes.get(id).acquisitions.iter().filter_map(|&(lock, _)| site(lock)));
     for (mutex, gap) in all_gaps(&holds) {
         let sites = gap.points().take(2).filter_map(site).collect();
-        let locks = mutex.name.as_ref().map(locks).unwrap_or_default();
+        let locks = holds.classes.of_path(mutex).map(locks).unwrap_or_default();
         found.push(Suspect { data: None, score: 1.0, is_likely: true, has_own_mutex: false, sites, rivals: locks.clone(), locks });
     }
     for data @ Guarded { uses, held, tie } in guards.guarded(&uses) {
@@ -55,8 +55,7 @@ pub(crate) fn suspects(context: &Context<'_>) -> (Vec<Suspect>, BTreeSet<SiteKey
             continue;
         }
         let (writers, all) = (held.contexts(uses.writes()).holding, held.contexts(uses.points()));
-        let (rivals, locks) =
-            (Vec::from_iter(all.holding.difference(&writers).chain(&writers).copied().filter_map(site)), locks(held.guard));
+        let (rivals, locks) = (Vec::from_iter(all.holding.difference(&writers).chain(&writers).copied().filter_map(site)), locks(held.id));
         found.extend(lacks.into_iter().map(|lack| Suspect {
             data: Some((uses.place.clone(), source_name(code, uses.place))),
             score: lack.score,

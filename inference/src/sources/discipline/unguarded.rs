@@ -1,5 +1,6 @@
 //! Claims the functions that access data without the mutex that its other users hold.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
@@ -13,7 +14,6 @@ use super::fault::{Fault, Lack, calls_in, lacks};
 use super::guard::{Guarded, Guards};
 use super::recheck::relying_locks;
 use super::seen::Seen;
-use super::uses::Uses;
 use crate::claim::{Claim, Data, Entry, Guard, Part, Rivals, Taking};
 use crate::context::Context;
 use crate::evidence;
@@ -24,6 +24,8 @@ use crate::observed::operands::source_name;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::ruled;
+use crate::uses::row::Uses;
+use crate::uses::table::Table;
 
 /// One function that lacks one guard.
 struct Deviation<'a, 'h> {
@@ -63,7 +65,7 @@ pub(crate) enum Cover {
 
 /// A claim for each deviation that its locks leave open. `cover` gives the strongest lock of a node that excludes some updates.
 pub(crate) fn claims<'a>(
-    (guards, uses): (&'a Guards<'_>, &'a [Uses<'a>]),
+    (guards, uses): (&'a Guards<'_>, &'a Table<'a>),
     candidates: &[Candidate],
     cover: &dyn Fn(Point, &[Point]) -> Option<Cover>,
 ) -> Vec<Claim<'a>> {
@@ -97,7 +99,7 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
         let (evidence, Lack { fault, function, points, is_sole, .. }) = (seen.evidence(held, uses, &lack), lack);
         let [faulty, bare, aliased] = Default::default();
         let new = Deviation { held, function, fault, is_sole, evidence, uses, faulty, checks: Vec::new(), bare, aliased };
-        let deviation = found.entry((held.guard, function)).or_insert(new);
+        let deviation = found.entry((held.id, function)).or_insert(new);
         if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
             (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
         }
@@ -105,9 +107,9 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
         deviation.checks.extend(points.iter().flat_map(|&check| up_to_locks(held.holds, check, &relying_locks(held, uses, check))));
         deviation.faulty.extend(points);
     }
-    for (&(guard, function), deviation) in &mut found {
-        for Guarded { uses, held, .. } in guarded.iter().filter(|data| data.held.guard == guard) {
-            let (holds, contexts) = (held.holds, held.contexts(uses.points()));
+    for Guarded { uses, held, .. } in guarded {
+        let (holds, contexts) = (held.holds, LazyCell::new(|| held.contexts(uses.points())));
+        for (&(_, function), deviation) in found.range_mut((held.id, FunctionId(0))..=(held.id, FunctionId(u32::MAX))) {
             let mut own = nodes_of(holds, function, &contexts);
             if deviation.faulty.iter().any(|&point| !held.is_bare(point)) {
                 own.extend(uses.points().filter(|&point| point.0 == function && !holds.is_locked(point)));
@@ -120,9 +122,11 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
                 deviation.aliased.extend(contexts.bare.iter().filter(|&&other| holds.is_locked(other)));
             }
         }
+    }
+    for (&(_, function), deviation) in &mut found {
         // Only a global mutex can be taken before its object is found.
         let holds = deviation.held.holds;
-        if holds.is_global(guard) && !holds.locks_any(function) {
+        if holds.is_global(deviation.held.guard) && !holds.locks_any(function) {
             deviation.bare.extend(search(holds, function, &deviation.bare));
         }
     }
@@ -169,9 +173,9 @@ fn only_loads(context: &Context<'_>, (function, node): Point, seen: &mut BTreeSe
     })
 }
 
-fn claim<'a>(one: Deviation<'a, '_>, all: &'a [Uses<'a>]) -> Option<Claim<'a>> {
+fn claim<'a>(one: Deviation<'a, '_>, table: &'a Table<'a>) -> Option<Claim<'a>> {
     let (context, regions) = (one.held.holds.context, regions(&one)?);
-    let variables = one.uses.all.iter().flat_map(|&site| context.shared.of_site(site)).map(|&id| (id, Rivals::All)).gather();
+    let variables = one.uses.sites().flat_map(|site| context.shared.of_site(site)).map(|&id| (id, Rivals::All)).gather();
     let title = Some(format!("{}, which is locked elsewhere", source_name(&context.code, one.uses.place)));
     let data = Data { variables, title, ..Data::default() };
     let listed = Vec::from_iter(regions.iter().filter(|region| region.is_single() && one.faulty.contains(&region.head())).cloned());
@@ -187,15 +191,15 @@ fn claim<'a>(one: Deviation<'a, '_>, all: &'a [Uses<'a>]) -> Option<Claim<'a>> {
     let is_global = one.held.holds.is_global(one.held.guard) && one.faulty.iter().all(|&point| one.held.is_bare(point));
     let is_clear = one.is_sole || is_global || one.evidence == Some(Evidence::ConfirmedBreak);
     let is_doubtful = !is_clear || one.fault == Fault::HoldsAnother || one.may_initialize();
-    let guard = Some(Guard { name: Some(one.held.guard), routes, is_doubtful, sections: Box::new(move || sections(&one, all, &covered)) });
+    let guard = Some(Guard { class: Some(one.held.id), routes, is_doubtful, sections: Box::new(move || sections(&one, table, &covered)) });
     Some(Claim { parts: vec![Part { regions, listed, is_exclusive: true, entry, ..Part::default() }], data, guard, evidence })
 }
 
 /// The critical sections that use the same data as the `covered` nodes.
 /// The lock of a function which they call would make them exclusive too.
-fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, all: &[Uses<'_>], covered: &BTreeSet<Point>) -> Option<Part> {
+fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, table: &Table<'_>, covered: &BTreeSet<Point>) -> Option<Part> {
     let mut rivals = &one.aliased | &held.virtual_calls();
-    for uses in all {
+    for uses in &table.rows {
         let (contexts, under_another) = (held.contexts(uses.points()), uses.points().filter(|_| one.fault == Fault::HoldsAnother));
         if nodes_of(held.holds, one.function, &contexts).into_iter().chain(under_another).any(|point| covered.contains(&point)) {
             rivals.extend(contexts.holding);
@@ -204,7 +208,7 @@ fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, all: &[Uses<'_>], 
     rivals.retain(|point| held.holds.context.code.is_open(point.0));
     // In place of a global mutex, the lock keeps no thread waiting that the mutex would not.
     (!rivals.is_empty()).then(|| Part {
-        hoists: sections_around(held.holds, &rivals, &|name| held.holds.is_global(name)),
+        hoists: sections_around(held.holds, &rivals, &|id| held.holds.is_global(&held.holds.classes.get(id).name)),
         ..shared_by(held.holds, &rivals)
     })
 }

@@ -16,11 +16,12 @@ use predictor::ordered::{Gather, set_of};
 
 use super::object;
 use super::parameters::passers;
-use super::siblings::{Users, add_users, behind, like_callers, siblings};
+use super::siblings::{behind, like_callers, siblings};
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data, Entry, Guard, Object, Part, Taking};
 use crate::context::Context;
 use crate::held::callbacks::is_open_call;
+use crate::held::classes::MutexId;
 use crate::held::guard::Held;
 use crate::held::holds::{Holds, callees};
 use crate::observed::code::{Point, Site};
@@ -29,9 +30,11 @@ use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
 use crate::regions::region::{Region, bounded, single};
 use crate::sources::discipline::extent::shared_by;
-use crate::sources::discipline::uses::Uses;
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::ruled;
+use crate::uses::row::Uses;
+use crate::uses::table::Table;
+use crate::uses::users::{Accesses, Users};
 use crate::witness::{Iterations, Witness};
 
 /// The parties of one kind in one function.
@@ -49,6 +52,14 @@ struct Member {
     is_whole: bool,
 }
 
+impl Member {
+    /// One that has no mutex at these nodes.
+    fn unlocked(accesses: &Accesses) -> Self {
+        let (points, writes) = (accesses.keys().copied().gather(), accesses.values().any(|&writes| writes));
+        Self { points, writes, may_begin_unlocked: true, ..Self::default() }
+    }
+}
+
 /// The witnesses on the same data.
 struct Cluster<'a> {
     holds: &'a Holds<'a>,
@@ -64,7 +75,7 @@ struct Cluster<'a> {
 }
 
 /// Guards are kept apart from repairs, so that no guess becomes permanent by sharing data with one.
-pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>]) -> Vec<Claim<'a>> {
+pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &Table<'a>) -> Vec<Claim<'a>> {
     let context = holds.context;
     let (mut guessed, shown): (Vec<&Witness>, Vec<&Witness>) = context.target.witnesses.iter().partition(|witness| witness.is_precaution);
     let mut found = Vec::from_iter(clusters(holds, uses, shown).into_iter().map(|cluster| cluster.claim(uses)));
@@ -87,18 +98,17 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>]) -> Vec<Claim<'
 
 /// The parts that lock these nodes of some functions, as if they were parties at fault. Those that do not write share the lock.
 pub(super) fn parts_of(holds: &Holds<'_>, users: Users) -> Vec<Part> {
-    let member = |(points, writes)| Member { points, writes, may_begin_unlocked: true, ..Member::default() };
-    let members = users.into_iter().map(|(function, own)| ((function, true), member(own))).gather();
+    let members = users.by_function.iter().map(|(&function, own)| ((function, true), Member::unlocked(own))).gather();
     let mut cluster = Cluster { holds, witnesses: Vec::new(), record: None, data: BTreeSet::new(), members, wide: Set::default() };
     cluster.leave_out_callbacks(&BTreeSet::new());
     cluster.parts(false, true)
 }
 
-fn clusters<'a>(holds: &'a Holds<'a>, uses: &[Uses<'a>], witnesses: Vec<&'a Witness>) -> Vec<Cluster<'a>> {
+fn clusters<'a>(holds: &'a Holds<'a>, uses: &Table<'a>, witnesses: Vec<&'a Witness>) -> Vec<Cluster<'a>> {
     let (context, mut found) = (holds.context, Vec::<Cluster<'_>>::new());
     for witness in witnesses {
         let own = set_of(points(context, &witness.data));
-        let used = Vec::from_iter(uses.iter().filter(|uses| is_witnessed(context, uses, &own)));
+        let used = witnessed(context, uses, &own);
         let parties = Vec::from_iter(witness.parties.iter().map(|party| points(context, &party.sites)));
         let has_no_mutex = witness.parties.iter().all(|party| party.is_at_fault && party.lock.is_empty());
         let record = (has_no_mutex && !witness.needs_lock && !witness.is_of_load).then(|| object::record(holds, &used, &own, &parties));
@@ -139,11 +149,11 @@ fn points(context: &Context<'_>, sites: &[SiteKey]) -> Vec<Point> {
     sites.iter().filter_map(|&site| context.code.open_point(site)).collect()
 }
 
-/// Whether a witness with these nodes may conflict on some data. The nodes include the calls that lead to its accesses, and a global that
+/// The data on which a witness with these nodes may conflict. The nodes include the calls that lead to its accesses, and a global that
 /// such a call is only given to read takes no part.
-fn is_witnessed(context: &Context<'_>, uses: &Uses<'_>, nodes: &BTreeSet<Point>) -> bool {
-    let mut sites = uses.all.iter().filter(|site| nodes.contains(&site.point));
-    sites.any(|site| uses.record().is_some() || site.effect.writes() || context.code.call(site.point).is_none())
+fn witnessed<'t, 'a>(context: &Context<'_>, table: &'t Table<'a>, nodes: &BTreeSet<Point>) -> Vec<&'t Uses<'a>> {
+    let takes_part = |site: Site| nodes.contains(&site.point) && (site.effect.writes() || context.code.call(site.point).is_none());
+    table.at(nodes.iter().copied()).filter(|uses| uses.record().is_some() || uses.sites().any(takes_part)).collect()
 }
 
 /// The functions of these nodes that one of the nodes may call through a pointer.
@@ -174,15 +184,16 @@ impl<'a> Cluster<'a> {
         !self.data.is_disjoint(&other.data) || !functions(self).is_disjoint(&functions(other))
     }
 
-    fn claim(mut self, uses: &[Uses<'_>]) -> Claim<'a> {
+    fn claim(mut self, uses: &Table<'_>) -> Claim<'a> {
         let (holds, context, witnesses) = (self.holds, self.holds.context, self.witnesses.clone());
         let locks = witnesses.iter().flat_map(|witness| &witness.parties).map(|party| points(context, &party.lock));
         let locks: BTreeSet<Vec<Point>> = locks.filter(|stack| !stack.is_empty()).gather();
-        let named = |stack: &Vec<Point>| stack.iter().flat_map(|&point| holds.steps(point)).find_map(|(_, mutex)| mutex.name.as_ref());
-        let names: BTreeSet<Option<&Address>> = locks.iter().map(named).gather();
-        let (guards, has_unnamed) = (Vec::from_iter(names.iter().flatten().map(|name| Held::of(holds, name))), names.contains(&None));
+        let named =
+            |stack: &Vec<Point>| stack.iter().flat_map(|&point| holds.steps(point)).find_map(|(_, mutex)| holds.classes.of_path(mutex));
+        let names: BTreeSet<Option<MutexId>> = locks.iter().map(named).gather();
+        let (guards, has_unnamed) = (Vec::from_iter(names.iter().flatten().map(|&id| Held::of(holds, id))), names.contains(&None));
         let own: BTreeSet<Point> = witnesses.iter().flat_map(|witness| points(context, &witness.data)).gather();
-        let used = Vec::from_iter(uses.iter().filter(|uses| is_witnessed(context, uses, &own)));
+        let used = witnessed(context, uses, &own);
 
         let mut leading = holds.context.with_known_callers(self.data.clone(), |_| true);
         leading.retain(|&point| context.code.may_return(point));
@@ -220,7 +231,7 @@ impl<'a> Cluster<'a> {
         Claim {
             parts,
             data,
-            guard: has_guard.then_some(Guard { name: names.first().copied().flatten(), routes, is_doubtful: false, sections }),
+            guard: has_guard.then_some(Guard { class: names.first().copied().flatten(), routes, is_doubtful: false, sections }),
             evidence,
         }
     }
@@ -312,16 +323,14 @@ impl<'a> Cluster<'a> {
         let is_scratch = self.witnesses.iter().all(|it| !it.scratch.is_empty() || it.is_first_use || it.is_of_load);
         let mut found = siblings(self.holds, (guard, self.record), if is_scratch { &[] } else { used }, &covered);
         if guard.is_none() && self.record.is_none() {
-            let passing = used.iter().flat_map(|uses| passers(self.holds, uses));
-            let writers = like_callers(self.holds, &covered).into_iter().chain(passing);
-            add_users(&mut found, writers.map(|(function, calls)| (function, (calls, true))));
+            found.absorb(like_callers(self.holds, &covered));
+            used.iter().for_each(|uses| found.absorb(passers(self.holds, uses)));
         }
-        for (function, (points, writes)) in found {
+        for (function, accesses) in found.by_function {
             if self.witnesses.iter().all(|witness| witness.excluded.contains(&function)) {
                 continue;
             }
-            let new =
-                Member { points, callers: set_of([Vec::new()]), writes, may_begin_unlocked: true, is_sibling: true, ..Member::default() };
+            let new = Member { callers: set_of([Vec::new()]), is_sibling: true, ..Member::unlocked(&accesses) };
             self.members.entry((function, true)).or_insert(new);
         }
     }

@@ -6,10 +6,10 @@ use model::external::kept::{Kept, kept};
 use model::pointer::Flow;
 use predictor::ordered::Gather;
 
-use super::siblings::{Users, add_users};
 use crate::base::sets::{Set, closure};
 use crate::held::holds::Holds;
 use crate::observed::code::Point;
+use crate::uses::users::Users;
 
 /// Each such state with a title and its users, unless they all have an injected lock.
 pub(super) fn users(holds: &Holds<'_>, is_locked: &dyn Fn(Point) -> bool) -> Vec<(String, Users)> {
@@ -19,10 +19,10 @@ pub(super) fn users(holds: &Holds<'_>, is_locked: &dyn Fn(Point) -> bool) -> Vec
         let Some((state, _)) = state.filter(|_| !code.calls.is_defined(name)) else { continue };
         let points = if state == Kept::Tokens { vec![call] } else { uses_of_result(holds, call) };
         let points = points.into_iter().filter(|&point| code.is_open(point.0) && !code.is_library(point.0) && code.may_return(point));
-        let (_, users) = states.entry(state as u8).or_insert((name, Users::new()));
-        add_users(users, points.map(|point| (point.0, (BTreeSet::from([point]), true))));
+        let (_, users) = states.entry(state as u8).or_insert((name, Users::default()));
+        users.extend(points.map(|point| (point, true)));
     }
-    let lacks_lock = |users: &Users| users.values().flat_map(|(points, _)| points).any(|&at| !holds.context.is_within(at, is_locked));
+    let lacks_lock = |users: &Users| users.iter().any(|(at, _)| !holds.context.is_within(at, is_locked));
     let lacking = states.into_values().filter(|(_, users)| lacks_lock(users));
     lacking.map(|(name, users)| (format!("the static data of {name}"), users)).collect()
 }
@@ -46,7 +46,7 @@ fn uses_of_result(holds: &Holds<'_>, call: Point) -> Vec<Point> {
     let uses = |call @ (function, node): Point| {
         let (own, paths) = (derived(call), &holds.paths[function.index()]);
         let later = Set::closure([node], |node| code.flow(function).successors(node).iter().copied());
-        let is_use = |&other: &_| other == node || paths.used(other).any(|pointer| own.contains(&pointer));
+        let is_use = |&other: &_| other == node || paths.uses_any(other, &own);
         Vec::from_iter(later.iter().filter(is_use).map(|node| (function, node)))
     };
     closure([call], receivers).into_iter().flat_map(uses).collect()

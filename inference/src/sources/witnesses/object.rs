@@ -13,7 +13,7 @@ use crate::claim::Object;
 use crate::held::holds::{Holds, callees};
 use crate::held::paths::{Root, record_of};
 use crate::observed::code::Point;
-use crate::sources::discipline::uses::Uses;
+use crate::uses::row::Uses;
 
 /// The record of the objects, if a witness at these `nodes` has no static data. It is the one that most `parties` work on.
 pub(super) fn record<'a>(holds: &Holds<'a>, used: &[&Uses<'a>], nodes: &BTreeSet<Point>, parties: &[Vec<Point>]) -> Option<&'a str> {

@@ -13,11 +13,12 @@ use predictor::ordered::Gather;
 use crate::base::sets::Set;
 use crate::held::holds::{Holds, callees};
 use crate::observed::code::Point;
-use crate::sources::discipline::effects::Reach;
-use crate::sources::discipline::uses::Uses;
+use crate::uses::effects::Reach;
+use crate::uses::row::Uses;
+use crate::uses::users::Users;
 
-/// By function: its nodes that set the global, and those that read what these have set.
-pub(super) fn passers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<Point>> {
+/// The nodes of those functions that set the global, and those that read what these have set. All count as writes.
+pub(super) fn passers(holds: &Holds<'_>, uses: &Uses<'_>) -> Users {
     let (context, code) = (holds.context, &holds.context.code);
     let updates: BTreeSet<Point> = uses.updates().gather();
     let is_whole = uses.reach == Reach::Itself && matches!(uses.place, Place::Global { .. });
@@ -47,11 +48,11 @@ pub(super) fn passers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId
     }
     let unset: BTreeMap<FunctionId, Set<NodeId>> = passed.keys().map(|&function| (function, unset(function, &passed))).gather();
     let is_unset = |(function, node): Point| unset.get(&function).is_none_or(|nodes| nodes.contains(node));
-    let reads = uses.all.iter().filter(|site| !site.effect.writes()).map(|site| site.point).chain(updates.iter().copied());
-    let mut found = BTreeMap::<FunctionId, BTreeSet<Point>>::new();
+    let reads = uses.sites().filter(|site| !site.effect.writes()).map(|site| site.point).chain(updates.iter().copied());
+    let mut found = Users::default();
     for read @ (function, _) in holds.context.with_known_callers(reads, is_unset) {
         if !is_unset(read) && code.is_open(function) && !code.is_library(function) && code.may_return(read) {
-            found.entry(function).or_insert_with(|| setting[&function].iter().map(|node| (function, node)).gather()).insert(read);
+            found.extend(setting[&function].iter().chain([read.1]).map(|node| ((function, node), true)));
         }
     }
     found

@@ -17,16 +17,17 @@ use predictor::ordered::Gather;
 use super::cluster::parts_of;
 use super::libc;
 use super::parameters::passers;
-use super::siblings::{Users, add_users};
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data};
 use crate::held::holds::Holds;
 use crate::observed::code::Point;
 use crate::observed::operands::source_name;
-use crate::sources::discipline::uses::Uses;
+use crate::uses::row::Uses;
+use crate::uses::table::Table;
+use crate::uses::users::Users;
 
 /// `is_locked` says whether a node has an injected lock already, and not one for each object.
-pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Point) -> bool) -> Vec<Claim<'static>> {
+pub(crate) fn claims(holds: &Holds<'_>, table: &Table<'_>, is_locked: &dyn Fn(Point) -> bool) -> Vec<Claim<'static>> {
     let (context, code) = (holds.context, &holds.context.code);
     // A program has all its callers in itself.
     let is_program = code.program.functions.iter().any(|function| function.name == "main");
@@ -36,25 +37,25 @@ pub(crate) fn claims(holds: &Holds<'_>, uses: &[Uses<'_>], is_locked: &dyn Fn(Po
     let has_lock = |point: Point| is_locked(point) || holds.context.is_within(point, |own| holds.is_locked(own));
     // What the profiled threads have shared is left to the pairs, unless a caller's lock kept them apart. Other callers may have none.
     let is_profiled = |uses: &Uses<'_>| {
-        uses.all.iter().map(|&site| context.shared.conflicts(site)).any(|known| known.unlocked_reader || known.unlocked_writer)
+        uses.sites().map(|site| context.shared.conflicts(site)).any(|known| known.unlocked_reader || known.unlocked_writer)
     };
-    let mut unguarded = Vec::from_iter(uses.iter().filter(|uses| uses.record().is_none() && !is_profiled(uses)));
-    unguarded.retain(|own| !uses.iter().filter(|other| other.place == own.place).flat_map(Uses::points).any(has_lock));
+    let mut unguarded = Vec::from_iter(table.rows.iter().filter(|uses| uses.record().is_none() && !is_profiled(uses)));
+    unguarded.retain(|own| !table.of_place(own.place).iter().flat_map(Uses::points).any(has_lock));
     let setting = holds.context.with_known_callers(unguarded.iter().flat_map(|uses| uses.writes()), |_| true);
     // Globals that one function uses share a lock.
     let mut groups = Vec::<(&Uses<'_>, Users)>::new();
     for uses in unguarded {
         let mut writers = writers(holds, uses);
-        writers.retain(|_, points| !points.iter().all(|&point| holds.context.is_within(point, is_locked)));
-        for (&function, points) in &mut writers {
-            points.extend(decided(holds, function, uses).into_iter().filter(|point| setting.contains(point)));
-        }
-        let mut users = if writers.is_empty() { Users::new() } else { searchers(holds, uses) };
-        users.extend(writers.into_iter().map(|(function, points)| (function, (points, true))));
-        let joined = Vec::from_iter(groups.extract_if(.., |(_, others)| others.keys().any(|function| users.contains_key(function))));
+        writers.by_function.retain(|_, points| !points.keys().all(|&point| holds.context.is_within(point, is_locked)));
+        let decided = Vec::from_iter(writers.by_function.keys().flat_map(|&function| decided(holds, function, uses)));
+        writers.extend(decided.into_iter().filter(|point| setting.contains(point)).map(|point| (point, true)));
+        let mut users = if writers.by_function.is_empty() { Users::default() } else { searchers(holds, uses) };
+        users.by_function.extend(writers.by_function);
+        let meets = |(_, others): &mut (_, Users)| users.by_function.keys().any(|function| others.by_function.contains_key(function));
+        let joined = Vec::from_iter(groups.extract_if(.., meets));
         let first = joined.first().map_or(uses, |(first, _)| first);
-        add_users(&mut users, joined.into_iter().flat_map(|(_, others)| others));
-        groups.extend((!users.is_empty()).then_some((first, users)));
+        joined.into_iter().for_each(|(_, others)| users.absorb(others));
+        groups.extend((!users.by_function.is_empty()).then_some((first, users)));
     }
     let own = groups.into_iter().map(|(uses, users)| (format!("{}, which has no mutex", source_name(code, uses.place)), users));
     let claim = |(title, users): (String, Users)| {
@@ -70,16 +71,19 @@ fn searchers(holds: &Holds<'_>, uses: &Uses<'_>) -> Users {
     let is_call = |point: &Point| code.call(*point).is_some();
     let is_container = uses.updates().any(|point| is_call(&point));
     let functions = uses.points().filter(|point| is_container && is_call(point)).map(|point| point.0);
-    let own = |function| reached(holds, function, uses).filter(|&point| code.may_return(point)).gather();
+    let own = |function| {
+        let writes = uses.writes().any(|write| write.0 == function);
+        reached(holds, function, uses).into_iter().filter(|&point| code.may_return(point)).map(|point| (point, writes)).gather()
+    };
     let functions =
         functions.gather::<BTreeSet<FunctionId>>().into_iter().filter(|&function| code.is_open(function) && !code.is_library(function));
-    functions.map(|function| (function, (own(function), uses.writes().any(|write| write.0 == function)))).gather()
+    Users { by_function: functions.map(|function| (function, own(function))).gather() }
 }
 
 /// The functions that rely on what they write to some data, each with its nodes that lead to that data.
-fn writers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<Point>> {
+fn writers(holds: &Holds<'_>, uses: &Uses<'_>) -> Users {
     let (code, mut found) = (&holds.context.code, passers(holds, uses));
-    let is_passed = found.keys().any(|&function| uses.writes().all(|write| write.0 != function));
+    let is_passed = found.by_function.keys().any(|&function| uses.writes().all(|write| write.0 != function));
     let leading = |points: BTreeSet<Point>| holds.context.with_known_callers(points, |_| true);
     let writes: BTreeSet<Point> = uses.writes().gather();
     let all = leading(uses.points().gather());
@@ -89,11 +93,11 @@ fn writers(holds: &Holds<'_>, uses: &Uses<'_>) -> BTreeMap<FunctionId, BTreeSet<
             (code.flow(function), |points: &BTreeSet<Point>| Vec::from_iter(points.iter().copied().filter(|at| at.0 == function)));
         let next = |node: NodeId| flow.successors(node).iter().copied();
         let after = Set::closure(own(&writes).into_iter().flat_map(|point| next(point.1)), next);
-        let later = Vec::from_iter(reached(holds, function, uses).filter(|point| after.contains(point.1)));
+        let later = Vec::from_iter(reached(holds, function, uses).into_iter().filter(|point| after.contains(point.1)));
         let is_read = own(&reading).iter().any(|point| after.contains(point.1)) || later.iter().any(|point| !writes.contains(point));
         let counts = is_read || is_passed || uses.updates().any(|point| point.0 == function);
         if counts && code.is_open(function) && !code.is_library(function) {
-            found.entry(function).or_default().extend(own(&all).into_iter().chain(later).filter(|&point| code.may_return(point)));
+            found.extend(own(&all).into_iter().chain(later).filter(|&point| code.may_return(point)).map(|point| (point, true)));
         }
     }
     found
@@ -118,10 +122,9 @@ fn decided(holds: &Holds<'_>, function: FunctionId, uses: &Uses<'_>) -> Vec<Poin
 }
 
 /// The nodes of a function that use the address of a global, or a pointer that was loaded from it.
-fn reached(holds: &Holds<'_>, function: FunctionId, uses: &Uses<'_>) -> impl Iterator<Item = Point> {
-    let (code, paths) = (&holds.context.code, &holds.paths[function.index()]);
+fn reached(holds: &Holds<'_>, function: FunctionId, uses: &Uses<'_>) -> Vec<Point> {
+    let paths = &holds.paths[function.index()];
     // An iterator or an element leads into its container.
     let leads_in = |callee: &Called, argument| argument == 0 && matches!(callee, Called::Named(name) if is_standard_library(name));
-    let pointers = paths.derived(paths.pointers_to(uses.place).flat_map(|pointer| [pointer, paths.object(pointer)]).gather(), &leads_in);
-    code.points(function).filter(move |point| paths.used(point.1).any(|pointer| pointers.contains(&pointer)))
+    paths.users(paths.pointers_to(uses.place), &leads_in).iter().map(|node| (function, node)).collect()
 }

@@ -9,78 +9,86 @@ use model::ids::NodeId;
 use model::operation::{Effect, is_standard_library};
 use model::pair::Rw;
 use model::program::Place;
+use predictor::ordered::set_of;
 
-use super::effects::{Datum, Effects, Reach};
+use super::effects::{Datum, Effects};
+use super::row::{Phase, Use, Uses};
+use crate::held::classes::MutexId;
 use crate::held::holds::Holds;
 use crate::held::paths::{Path, Root, record_of};
 use crate::observed::code::{Point, Site};
 
-pub(crate) struct Uses<'a> {
-    pub(crate) place: &'a Place,
-    pub(crate) reach: Reach<'a>,
-    pub(crate) all: BTreeSet<Site>,
-    /// Those that read what was there before they write it, which initialization does not.
-    updates: BTreeSet<Point>,
-    /// Whether objects of its record are members of several kinds.
-    pub(crate) is_generic: bool,
-    /// The mutexes that some use holds, having reached them from the object that has the field, as with `queue->pool->mutex`,
-    /// or else the global ones that some function locks only to update it.
-    pub(crate) attached: BTreeSet<Address>,
+/// The uses of all memory that is written. It takes one pass over the program, and has one entry for each use.
+pub(crate) struct Table<'a> {
+    /// Sorted by datum.
+    pub(crate) rows: Vec<Uses<'a>>,
+    /// Each node with the number of each row that it uses, sorted.
+    by_point: Vec<(Point, usize)>,
 }
 
-impl<'a> Uses<'a> {
-    /// The record, if there is one of it in each of many objects.
-    pub(crate) fn record(&self) -> Option<&'a str> {
-        record_of(self.place)
+impl<'a> Table<'a> {
+    pub(crate) fn of(holds: &'a Holds<'a>) -> Self {
+        let members = members(holds);
+        // A record that is a member of one kind only is as generic as its owner.
+        let only = |record: &&'a str| record_of(members.get(record).filter(|kinds| kinds.len() == 1)?.first()?);
+        let is_generic = |uses: &Uses<'a>| {
+            let outermost = std::iter::successors(uses.record(), only).take(members.len() + 1).last();
+            outermost.and_then(|record| members.get(record)).is_some_and(|kinds| kinds.len() > 1)
+        };
+        let changed = collect(holds).filter(|uses| uses.writes().next().is_some() && !is_set_once(holds, uses));
+        let rows = Vec::from_iter(changed.map(|uses| Uses { is_generic: is_generic(&uses), ..uses }));
+        let mut by_point = Vec::from_iter(rows.iter().enumerate().flat_map(|(n, uses)| uses.points().map(move |point| (point, n))));
+        by_point.sort_unstable();
+        Self { rows, by_point }
     }
 
-    pub(crate) fn points(&self) -> impl Iterator<Item = Point> {
-        self.all.iter().map(|site| site.point)
+    /// The rows that some nodes use, in order.
+    pub(crate) fn at(&self, points: impl IntoIterator<Item = Point>) -> impl Iterator<Item = &Uses<'a>> {
+        let at = |point| self.by_point[self.by_point.partition_point(|own| own.0 < point)..].iter().take_while(move |own| own.0 == point);
+        set_of(points.into_iter().flat_map(at).map(|own| own.1)).into_iter().map(|n| &self.rows[n])
     }
 
-    pub(crate) fn updates(&self) -> impl Iterator<Item = Point> {
-        self.updates.iter().copied()
-    }
-
-    pub(crate) fn writes(&self) -> impl Iterator<Item = Point> {
-        self.all.iter().filter(|site| site.effect.writes()).map(|site| site.point)
+    /// The rows of a global or a field, and of what it points to.
+    pub(crate) fn of_place(&self, place: &Place) -> &[Uses<'a>] {
+        &self.rows[self.rows.partition_point(|uses| uses.place < place)..self.rows.partition_point(|uses| uses.place <= place)]
     }
 }
 
-/// Those of all memory that is written.
-pub(crate) fn uses<'a>(holds: &Holds<'a>) -> Vec<Uses<'a>> {
-    let (mut found, mut effects) = (BTreeMap::<Datum<'a>, Uses<'a>>::new(), Effects::new(holds));
-    let mut globals = BTreeMap::<Datum<'a>, BTreeSet<Address>>::new();
+/// A row for each datum.
+fn collect<'a>(holds: &'a Holds<'a>) -> impl Iterator<Item = Uses<'a>> {
+    // Each with the global mutexes that are dedicated to it.
+    let (mut found, mut effects) = (BTreeMap::<Datum<'a>, (Uses<'a>, BTreeSet<MutexId>)>::new(), Effects::new(holds));
     for function in holds.context.code.functions() {
-        let is_built = |record: &str| holds.builders.get(&function).is_some_and(|records| records.contains(record));
         let own = effects.of(function);
         for &(point, (place, reach), rw) in &own {
-            let (all, updates, is_generic, attached) = Default::default();
-            let uses = found.entry((place, reach)).or_insert(Uses { place, reach, all, updates, is_generic, attached });
-            if uses.record().is_some_and(is_built) && !holds.is_locked(point) {
-                continue;
-            }
+            let (all, is_generic, attached) = Default::default();
+            let (uses, globals) =
+                found.entry((place, reach)).or_insert((Uses { place, reach, all, is_generic, attached }, BTreeSet::new()));
             let site = Site { point, effect: if rw.writes() { Effect::Write } else { Effect::Read } };
-            uses.attached.extend(reached(holds, place, point, rw == Rw::Update).cloned());
-            uses.all.insert(site);
-            if rw == Rw::Update {
-                uses.updates.insert(point);
-                globals.entry((place, reach)).or_default().extend(dedicated(holds, &own, point, place).cloned());
+            let (is_update, phase) = (rw == Rw::Update, phase(holds, place, site));
+            uses.all.push(Use { site, is_update, held: holds.classes.at(point), phase });
+            if phase != Phase::SetUp {
+                uses.attached.extend(reached(holds, place, point, is_update));
+                globals.extend(is_update.then(|| dedicated(holds, &own, point, place)).into_iter().flatten());
             }
         }
     }
-    for (datum, uses) in found.iter_mut().filter(|(_, uses)| uses.attached.is_empty()) {
-        uses.attached = globals.remove(datum).unwrap_or_default();
+    found.into_values().map(|(mut uses, globals)| {
+        uses.all.sort_unstable_by_key(|one| (one.site, !one.is_update));
+        uses.all.dedup_by_key(|one| one.site);
+        if uses.attached.is_empty() { Uses { attached: globals, ..uses } } else { uses }
+    })
+}
+
+fn phase(holds: &Holds<'_>, place: &Place, site: Site) -> Phase {
+    let is_built = |record: &str| holds.builders.get(&site.point.0).is_some_and(|records| records.contains(record));
+    if record_of(place).is_some_and(is_built) && !holds.is_locked(site.point) {
+        Phase::SetUp
+    } else if holds.context.shared.conflicts(site).rivals.iter().any(|rival| rival.effect != Effect::Free) {
+        Phase::Shared
+    } else {
+        Phase::Private
     }
-    let members = members(holds);
-    // A record that is a member of one kind only is as generic as its owner.
-    let only = |record: &&'a str| record_of(members.get(record).filter(|kinds| kinds.len() == 1)?.first()?);
-    let is_generic = |uses: &Uses<'a>| {
-        let outermost = std::iter::successors(uses.record(), only).take(members.len() + 1).last();
-        outermost.and_then(|record| members.get(record)).is_some_and(|kinds| kinds.len() > 1)
-    };
-    let changed = found.into_values().filter(|uses| uses.writes().next().is_some() && !is_set_once(holds, uses));
-    changed.map(|uses| Uses { is_generic: is_generic(&uses), ..uses }).collect()
 }
 
 /// Whether a function sets a global of its own at one call in each process, and only reads it at the others. As in Eraser, that is
@@ -95,7 +103,7 @@ fn is_set_once(holds: &Holds<'_>, uses: &Uses<'_>) -> bool {
 
 /// The mutexes that a node's function holds, and has reached from the object whose field the node uses. Those in another
 /// object count only at an update: a message points to its queue too, and the holder of that sets fields which the sender owns.
-fn reached<'h>(holds: &'h Holds<'_>, field: &Place, point: Point, is_update: bool) -> impl Iterator<Item = &'h Address> {
+fn reached(holds: &Holds<'_>, field: &Place, point: Point, is_update: bool) -> impl Iterator<Item = MutexId> {
     let paths = &holds.paths[point.0.index()];
     let is_wanted = matches!(field, Place::Field { .. }) && holds.is_locked(point);
     let object = |pointer| {
@@ -110,25 +118,20 @@ fn reached<'h>(holds: &'h Holds<'_>, field: &Place, point: Point, is_update: boo
             |object: &Path| mutex.offsets.strip_prefix(&object.offsets[..]).filter(|_| object.root == mutex.root)?.len().checked_sub(1);
         objects.iter().filter_map(loads).any(|loads| loads == 0 || is_update)
     };
-    holds.at(point).map(|(_, mutex)| mutex).filter(is_reached).filter_map(|mutex| mutex.name.as_ref())
+    holds.at(point).map(|(_, mutex)| mutex).filter(is_reached).filter_map(|mutex| holds.classes.of_path(mutex))
 }
 
 /// The global mutexes whose critical section around an update writes nothing else and calls nothing, as that of a reference count.
 /// The object must be an argument: what a global points to says nothing about others of its type.
-fn dedicated<'h>(
-    holds: &'h Holds<'_>,
-    effects: &[(Point, Datum<'_>, Rw)],
-    update: Point,
-    place: &Place,
-) -> impl Iterator<Item = &'h Address> {
+fn dedicated(holds: &Holds<'_>, effects: &[(Point, Datum<'_>, Rw)], update: Point, place: &Place) -> impl Iterator<Item = MutexId> {
     let code = &holds.context.code;
     let paths = &holds.paths[update.0.index()];
     let is_any_object = paths.used(update.1).all(|pointer| matches!(paths.path(pointer).root, Root::Parameter(_)));
     holds.at(update).filter_map(move |hold @ (_, mutex)| {
-        let name = mutex.name.as_ref().filter(|name| is_any_object && holds.is_global(name))?;
+        let id = holds.classes.of_path(mutex).filter(|&id| is_any_object && holds.is_global(&holds.classes.get(id).name))?;
         let is_within = |point: Point| holds.at(point).any(|other| other == hold) && holds.steps(point).is_empty();
         let writes_more = effects.iter().any(|&(point, (other, _), rw)| rw.writes() && other != place && is_within(point));
-        (!writes_more && !code.points(update.0).any(|point| code.call(point).is_some() && is_within(point))).then_some(name)
+        (!writes_more && !code.points(update.0).any(|point| code.call(point).is_some() && is_within(point))).then_some(id)
     })
 }
 

@@ -43,7 +43,7 @@ impl<'h, 'a> Effects<'h, 'a> {
         let program = holds.context.code.program;
         Self {
             holds,
-            owners: holds.names().filter_map(owner).gather(),
+            owners: holds.classes.used().filter_map(|id| owner(&holds.classes.get(id).name)).gather(),
             own: Mutation::of_own_code(program),
             library: Mutation::of(program),
         }

@@ -14,7 +14,7 @@ use crate::base::sets::Set;
 
 /// Who calls whom.
 #[derive(Clone, Debug)]
-pub struct Calls {
+pub(crate) struct Calls {
     /// The functions of the program, as calls name them.
     defined: BTreeSet<String>,
     callees: ByNode<FunctionId>,
@@ -30,7 +30,7 @@ pub struct Calls {
 
 /// Functions that call each other, by their place in `Calls::components`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ComponentId(u32);
+pub(crate) struct ComponentId(u32);
 
 impl ComponentId {
     fn new(index: usize) -> Self {
@@ -39,7 +39,7 @@ impl ComponentId {
 
     /// The index into `Calls::components`.
     #[must_use]
-    pub fn index(self) -> usize {
+    pub(crate) fn index(self) -> usize {
         self.0 as usize
     }
 }
@@ -47,7 +47,7 @@ impl ComponentId {
 impl Calls {
     /// The call graph of `program`.
     #[must_use]
-    pub fn of(program: &Program) -> Self {
+    pub(crate) fn of(program: &Program) -> Self {
         let mut by_name: BTreeMap<String, Vec<FunctionId>> = BTreeMap::new();
         let mut by_signature: BTreeMap<&str, Vec<FunctionId>> = BTreeMap::new();
         for (f, function) in program.functions.iter().enumerate() {
@@ -78,7 +78,7 @@ impl Calls {
 
     /// The same without some of the calls.
     #[must_use]
-    pub fn without(&self, is_left_out: impl Fn(FunctionId, NodeId) -> bool) -> Self {
+    pub(crate) fn without(&self, is_left_out: impl Fn(FunctionId, NodeId) -> bool) -> Self {
         let mut kept = ByNode::default();
         for function in (0..self.callees.len()).map(FunctionId::new) {
             let calls = self.callees.of_function(function).filter(|(node, _)| !is_left_out(function, *node));
@@ -114,53 +114,53 @@ impl Calls {
 
     /// Whether a direct call of this name calls a function of the program.
     #[must_use]
-    pub fn is_defined(&self, name: &str) -> bool {
+    pub(crate) fn is_defined(&self, name: &str) -> bool {
         self.defined.contains(name)
     }
 
     /// The functions of the program that a node may call.
     #[must_use]
-    pub fn from_node(&self, function: FunctionId, node: NodeId) -> &[FunctionId] {
+    pub(crate) fn from_node(&self, function: FunctionId, node: NodeId) -> &[FunctionId] {
         self.callees.of_node(function, node)
     }
 
     /// The calls of a function into the program.
-    pub fn of_function(&self, function: FunctionId) -> impl Iterator<Item = (NodeId, &[FunctionId])> {
+    pub(crate) fn of_function(&self, function: FunctionId) -> impl Iterator<Item = (NodeId, &[FunctionId])> {
         self.callees.of_function(function)
     }
 
     /// The ids of all functions.
-    pub fn functions(&self) -> impl Iterator<Item = FunctionId> + use<> {
+    pub(crate) fn functions(&self) -> impl Iterator<Item = FunctionId> + use<> {
         (0..self.callees.len()).map(FunctionId::new)
     }
 
     /// Functions that call each other, callees before callers.
     #[must_use]
-    pub fn components(&self) -> &[Vec<FunctionId>] {
+    pub(crate) fn components(&self) -> &[Vec<FunctionId>] {
         &self.components
     }
 
     /// The ids of the components, callees before callers.
-    pub fn component_ids(&self) -> impl Iterator<Item = ComponentId> + use<> {
+    pub(crate) fn component_ids(&self) -> impl Iterator<Item = ComponentId> + use<> {
         (0..self.components.len()).map(ComponentId::new)
     }
 
     /// The component of a function.
     #[must_use]
-    pub fn component_of(&self, function: FunctionId) -> ComponentId {
+    pub(crate) fn component_of(&self, function: FunctionId) -> ComponentId {
         self.component_of[function.index()]
     }
 
     /// The other components that a component calls, sorted.
     #[must_use]
-    pub fn component_callees(&self, component: ComponentId) -> &[ComponentId] {
+    pub(crate) fn component_callees(&self, component: ComponentId) -> &[ComponentId] {
         let start = component.index().checked_sub(1).map_or(0, |before| self.callees_end[before]);
         &self.component_callees[start..self.callees_end[component.index()]]
     }
 
     /// The functions of which something holds, and those that may call one of them, directly or not.
     #[must_use]
-    pub fn reaching(&self, own: impl Fn(FunctionId) -> bool) -> Set<FunctionId> {
+    pub(crate) fn reaching(&self, own: impl Fn(FunctionId) -> bool) -> Set<FunctionId> {
         let mut found = Set::default();
         // Callees come before callers.
         for component in self.component_ids() {
@@ -175,7 +175,7 @@ impl Calls {
 
     /// Whether a function may call itself directly.
     #[must_use]
-    pub fn calls_itself(&self, function: FunctionId) -> bool {
+    pub(crate) fn calls_itself(&self, function: FunctionId) -> bool {
         self.callees.items_of(function).contains(&function)
     }
 }

@@ -113,23 +113,12 @@ impl fmt::Display for Optimization {
     }
 }
 
-/// A word that names no optimization.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UnknownOptimization(pub String);
-
-impl fmt::Display for UnknownOptimization {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "'{}' is none of {}", self.0, Optimization::ALL.map(Optimization::name).join(", "))
-    }
-}
-
-impl core::error::Error for UnknownOptimization {}
-
 impl FromStr for Optimization {
-    type Err = UnknownOptimization;
+    type Err = String;
 
-    fn from_str(text: &str) -> Result<Self, UnknownOptimization> {
-        Self::ALL.into_iter().find(|one| one.name() == text).ok_or_else(|| UnknownOptimization(text.to_owned()))
+    fn from_str(text: &str) -> Result<Self, String> {
+        let unknown = || format!("'{text}' is none of {}", Self::ALL.map(Self::name).join(", "));
+        Self::ALL.into_iter().find(|one| one.name() == text).ok_or_else(unknown)
     }
 }
 

@@ -19,7 +19,7 @@ use super::ways_out::WaysOut;
 
 /// A lock of either kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum AnyLock {
+pub(super) enum AnyLock {
     /// Of the plan.
     Injected(LockId),
     /// Of the program.
@@ -28,7 +28,7 @@ pub enum AnyLock {
 
 /// Whose a lock is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     /// The plan's.
     Injected,
     /// The program's.
@@ -38,7 +38,7 @@ pub enum Kind {
 impl AnyLock {
     /// Whose it is.
     #[must_use]
-    pub fn kind(&self) -> Kind {
+    pub(super) fn kind(&self) -> Kind {
         match self {
             Self::Injected(_) => Kind::Injected,
             Self::Program(_) => Kind::Program,
@@ -48,11 +48,11 @@ impl AnyLock {
 
 /// A lock of the program: the number of the place of its object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Name(pub u32);
+pub(super) struct Name(pub u32);
 
 /// What one function may do when called.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Effect {
+pub(super) struct Effect {
     /// Wait for another thread or a peer, and then return.
     pub waits: bool,
     /// Return with these held.
@@ -63,7 +63,7 @@ pub struct Effect {
 
 /// All functions' effects.
 #[derive(Clone, Debug)]
-pub struct Effects {
+pub(super) struct Effects {
     /// By index of the function.
     pub of: Vec<Effect>,
     targets: Vec<BTreeMap<NodeId, Vec<usize>>>,
@@ -84,7 +84,7 @@ pub struct Effects {
 
 /// What `Effects::strongest` found last: for one batch of injected locks, by group, which of them a call may take in each mode.
 #[derive(Clone, Debug, Default)]
-pub struct Asked {
+pub(super) struct Asked {
     batch: Option<usize>,
     masks: Vec<Masks>,
 }
@@ -96,12 +96,12 @@ const BATCH: usize = 512;
 type Masks = [[u64; BATCH / 64]; 3];
 
 /// The program's locks that may be held when control arrives at a node.
-pub type ProgramHolds = BTreeMap<NodeId, BTreeSet<(Name, Mode)>>;
+pub(super) type ProgramHolds = BTreeMap<NodeId, BTreeSet<(Name, Mode)>>;
 
 impl Effects {
     /// Computes them. Before calls of `endings` the thread gives up its injected locks.
     #[must_use]
-    pub fn of(program: &Program, operations: &AllOperations, endings: &[String]) -> Self {
+    pub(super) fn of(program: &Program, operations: &AllOperations, endings: &[String]) -> Self {
         let targets = resolve(program, program.functions.iter().map(calls).collect());
         let called: Vec<Vec<usize>> = targets.iter().map(|of| distinct(of.values().flatten().copied())).collect();
         let (mut callers, mut callers_going_on) = (vec![Vec::new(); called.len()], vec![Vec::new(); called.len()]);
@@ -179,47 +179,47 @@ impl Effects {
     }
 
     /// All locks that anything takes and may wait for, sorted.
-    pub fn locks(&self) -> impl Iterator<Item = AnyLock> + '_ {
+    pub(super) fn locks(&self) -> impl Iterator<Item = AnyLock> + '_ {
         self.takers.keys().copied()
     }
 
     /// The functions that a function calls.
-    pub fn called_by(&self, function: usize) -> impl Iterator<Item = usize> + '_ {
+    pub(super) fn called_by(&self, function: usize) -> impl Iterator<Item = usize> + '_ {
         self.targets[function].values().flatten().copied()
     }
 
     /// The functions that a node may call with a lock of this kind still held.
     #[must_use]
-    pub fn goes_on_to(&self, function: usize, at: NodeId, held: Kind) -> &[usize] {
+    pub(super) fn goes_on_to(&self, function: usize, at: NodeId, held: Kind) -> &[usize] {
         if held == Kind::Injected && self.gives_up(function, at) { &[] } else { self.targets(function, at) }
     }
 
     /// The functions that a function calls with injected locks still held.
-    pub fn goes_on_to_from(&self, function: usize) -> impl Iterator<Item = usize> + '_ {
+    pub(super) fn goes_on_to_from(&self, function: usize) -> impl Iterator<Item = usize> + '_ {
         self.targets[function].iter().filter(move |(at, _)| !self.gives_up(function, **at)).flat_map(|(_, callees)| callees.iter().copied())
     }
 
     /// Whether the thread gives up its injected locks before this node, which calls what does not come back.
     #[must_use]
-    pub fn gives_up(&self, function: usize, at: NodeId) -> bool {
+    pub(super) fn gives_up(&self, function: usize, at: NodeId) -> bool {
         self.ending[function].contains(&at)
     }
 
     /// Whether control may come back from a function.
     #[must_use]
-    pub fn comes_back(&self, function: usize) -> bool {
+    pub(super) fn comes_back(&self, function: usize) -> bool {
         self.ways_out.leads_out(function, NodeId(0))
     }
 
     /// The functions that take a lock themselves, at most how strongly.
     #[must_use]
-    pub fn takers(&self, lock: AnyLock) -> Option<&BTreeMap<usize, Mode>> {
+    pub(super) fn takers(&self, lock: AnyLock) -> Option<&BTreeMap<usize, Mode>> {
         self.takers.get(&lock)
     }
 
     /// Whether calls of some functions may come to one of `wanted`.
     #[must_use]
-    pub fn may_come_to(&self, functions: &[usize], wanted: &BTreeSet<usize>) -> bool {
+    pub(super) fn may_come_to(&self, functions: &[usize], wanted: &BTreeSet<usize>) -> bool {
         let mut seen: BTreeSet<usize> = BTreeSet::new();
         let mut work: Vec<usize> = if wanted.is_empty() { Vec::new() } else { functions.to_vec() };
         while let Some(function) = work.pop() {
@@ -235,7 +235,7 @@ impl Effects {
 
     /// For each function: how strongly, at most, a call of it may take a lock, if at all, with what is held of the one kind still held.
     #[must_use]
-    pub fn may_take(&self, lock: AnyLock, held: Kind) -> Vec<Option<Mode>> {
+    pub(super) fn may_take(&self, lock: AnyLock, held: Kind) -> Vec<Option<Mode>> {
         let callers = if held == Kind::Injected { &self.callers_going_on } else { &self.callers };
         let mut found = vec![None; self.of.len()];
         let Some(takers) = self.takers.get(&lock) else { return found };
@@ -254,7 +254,7 @@ impl Effects {
 
     /// How strongly, at most, calls of any of `functions` may take an injected lock, if at all. Answers are found for a batch of locks at a time
     /// and kept in `asked`, so it is best asked in the order of locks.
-    pub fn strongest(&self, asked: &mut Asked, lock: LockId, functions: &[usize]) -> Option<Mode> {
+    pub(super) fn strongest(&self, asked: &mut Asked, lock: LockId, functions: &[usize]) -> Option<Mode> {
         let (batch, bit) = (lock.index() / BATCH, lock.index() % BATCH);
         if asked.batch != Some(batch) {
             self.ask(asked, batch);
@@ -287,13 +287,13 @@ impl Effects {
 
     /// The functions of the program that a node may call.
     #[must_use]
-    pub fn targets(&self, function: usize, node: NodeId) -> &[usize] {
+    pub(super) fn targets(&self, function: usize, node: NodeId) -> &[usize] {
         self.targets[function].get(&node).map_or(&[], Vec::as_slice)
     }
 
     /// Whether a node may wait for another thread or a peer.
     #[must_use]
-    pub fn may_wait(&self, function: usize, at: NodeId, node: &Node) -> bool {
+    pub(super) fn may_wait(&self, function: usize, at: NodeId, node: &Node) -> bool {
         let NodeKind::Call(call) = &node.kind else { return false };
         call.blocking == Some(Blocking::Peer)
             || matches!(call.sync, Some((SyncOp::Wait | SyncOp::Join | SyncOp::Meet, _)))
@@ -311,7 +311,7 @@ impl Effects {
 
     /// The program's locks that may be held at each node.
     #[must_use]
-    pub fn program_holds(&self, f: usize, function: &Function) -> ProgramHolds {
+    pub(super) fn program_holds(&self, f: usize, function: &Function) -> ProgramHolds {
         self.program_holds_into(f, function, &mut Effect::default())
     }
 
@@ -341,7 +341,7 @@ impl Effects {
     }
 
     /// The locks of the program that a node takes, how, and whether it waits for them: for none with another one of these held.
-    pub fn takes<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = (Name, Mode, bool)> + 'a {
+    pub(super) fn takes<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = (Name, Mode, bool)> + 'a {
         objects(node).filter_map(|(op, object)| {
             let (mode, waits) = match op {
                 SyncOp::Lock => (Mode::X, true),
@@ -372,13 +372,13 @@ impl Effects {
 
     /// What people call a lock of the program.
     #[must_use]
-    pub fn text(&self, name: Name) -> String {
+    pub(super) fn text(&self, name: Name) -> String {
         format!("lock {}", self.names[name.0 as usize])
     }
 
     /// Whether, and how, one of the program's locks may be held after a node, given how it is held before.
     #[must_use]
-    pub fn program_step(&self, f: usize, at: NodeId, node: &Node, name: Name, before: Option<Mode>) -> BTreeSet<Option<Mode>> {
+    pub(super) fn program_step(&self, f: usize, at: NodeId, node: &Node, name: Name, before: Option<Mode>) -> BTreeSet<Option<Mode>> {
         let mut held: BTreeSet<(Name, Mode)> = before.map(|mode| (name, mode)).into_iter().gather();
         self.step(f, at, node, &mut held, &mut Effect::default());
         let modes: BTreeSet<Option<Mode>> = held.into_iter().filter(|(of, _)| *of == name).map(|(_, mode)| Some(mode)).gather();
@@ -470,7 +470,7 @@ fn resolve(program: &Program, calls: Vec<Vec<(NodeId, &Call)>>) -> Vec<BTreeMap<
 
 /// The modes in which a node's own operations take a lock.
 #[must_use]
-pub fn acquires_at(operations: &super::machine::Operations, node: NodeId) -> Vec<Mode> {
+pub(super) fn acquires_at(operations: &super::machine::Operations, node: NodeId) -> Vec<Mode> {
     let actions = operations.at(At::Before(node)).iter();
     actions.filter_map(|action| if let Action::Acquire(mode, _) = action { Some(*mode) } else { None }).collect()
 }

@@ -18,7 +18,7 @@ use super::spin::{Touchers, held_around_a_wait};
 
 /// One lock in one function.
 #[derive(Clone, Copy, Debug)]
-pub struct Frame<'a> {
+pub(super) struct Frame<'a> {
     /// Index of the function in the program.
     pub index: usize,
     /// The function.
@@ -37,7 +37,7 @@ pub struct Frame<'a> {
 
 /// Everything that is wrong, one sentence each. `touchers` are those of the lock's places.
 #[must_use]
-pub fn violations<'t>(frame: &Frame<'_>, asked: &mut Asked, touchers: impl FnOnce() -> &'t Touchers) -> Vec<Finding> {
+pub(super) fn violations<'t>(frame: &Frame<'_>, asked: &mut Asked, touchers: impl FnOnce() -> &'t Touchers) -> Vec<Finding> {
     let mut found = Vec::new();
     let arriving = arriving(frame.function, frame.operations);
     for (at, actions) in frame.operations.iter() {

@@ -15,19 +15,19 @@ use super::calls::Effects;
 
 /// The nodes, by index of the function, that only run before any thread is started.
 #[derive(Clone, Debug, Default)]
-pub struct Early(BTreeSet<(usize, NodeId)>);
+pub(super) struct Early(BTreeSet<(usize, NodeId)>);
 
 impl Early {
     /// Finds them.
     #[must_use]
-    pub fn of(program: &Program, effects: &Effects) -> Self {
+    pub(super) fn of(program: &Program, effects: &Effects) -> Self {
         let search = Search { program, effects, names: program.functions.iter().map(Function::call_name).gather() };
         search.early().map(Self).unwrap_or_default()
     }
 
     /// Whether a node is one of them.
     #[must_use]
-    pub fn has(&self, function: usize, node: NodeId) -> bool {
+    pub(super) fn has(&self, function: usize, node: NodeId) -> bool {
         self.0.contains(&(function, node))
     }
 }

@@ -41,9 +41,9 @@ pub(super) fn entangled(program: &Program, plan: &Plan, all: &AllOperations) -> 
         let mut inner: Vec<AnyLock> = within().filter(|taken| !is_scope(taken)).collect();
         // A scope within this lock stands for the mutex that it takes.
         let scopes = keyed.iter().filter(|other| other.by == Key::Mutex && within().any(|taken| taken == AnyLock::Injected(other.id)));
-        let taken = scopes.filter_map(|other| other.address.clone()).filter(|taken| Some(taken) != lock.address.clone().as_ref());
+        let taken = scopes.filter_map(|other| other.address.clone()).filter(|taken| Some(taken) != lock.address.as_ref());
         inner.extend(taken.flat_map(|taken| effects.names_at(&taken)).map(AnyLock::Program));
-        let (mutexes, mut more) = (lock.address.clone().map(|address| effects.names_at(&address)).unwrap_or_default(), Vec::<Edge>::new());
+        let (mutexes, mut more) = (lock.address.as_ref().map(|address| effects.names_at(address)).unwrap_or_default(), Vec::<Edge>::new());
         for (f, at) in lock.accesses.iter().filter_map(|access| Some((*functions.get(&access.function)?, access.node))) {
             let function = &program.functions[f];
             let holds = effects.program_holds(f, function).remove(&at).unwrap_or_default();
@@ -82,7 +82,7 @@ pub(super) fn entangled(program: &Program, plan: &Plan, all: &AllOperations) -> 
     let has_several_classes = |lock: &&&Lock| {
         let nodes = lock.accesses.iter().filter_map(|access| Some(program.functions[*functions.get(&access.function)?].node(access.node)));
         lock.by == Key::Object
-            && lock.address.clone().is_none()
+            && lock.address.is_none()
             && nodes.flat_map(Node::accesses).map(|access| &access.place).gather::<BTreeSet<_>>().len() > 1
     };
     on_cycles(&edges).into_iter().chain(keyed.iter().filter(has_several_classes).map(|lock| lock.id)).gather()

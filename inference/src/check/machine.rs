@@ -12,23 +12,23 @@ use model::program::Function;
 use predictor::ordered::Arrange;
 
 /// One frame's hold of one lock.
-pub type Hold = Option<(Label, Mode)>;
+pub(crate) type Hold = Option<(Label, Mode)>;
 
 /// The operations of one lock in one function, in the order in which they run at each place.
 #[derive(Clone, Debug, Default)]
-pub struct Operations {
+pub(crate) struct Operations {
     places: BTreeMap<At, Vec<Action>>,
 }
 
 /// The operations of an enabled plan, by lock and function.
-pub type AllOperations = BTreeMap<(LockId, FunctionKey), Operations>;
+pub(crate) type AllOperations = BTreeMap<(LockId, FunctionKey), Operations>;
 
 /// The same by function.
-pub type ByFunction<'a> = BTreeMap<FunctionKey, Vec<(LockId, &'a Operations)>>;
+pub(crate) type ByFunction<'a> = BTreeMap<FunctionKey, Vec<(LockId, &'a Operations)>>;
 
 /// Sorts a plan's operations by function.
 #[must_use]
-pub fn by_function(all: &AllOperations) -> ByFunction<'_> {
+pub(crate) fn by_function(all: &AllOperations) -> ByFunction<'_> {
     let mut found = ByFunction::new();
     for ((lock, function), operations) in all {
         found.entry(*function).or_default().push((*lock, operations));
@@ -38,7 +38,7 @@ pub fn by_function(all: &AllOperations) -> ByFunction<'_> {
 
 /// Sorts a plan's operations by lock and function; switched-off locks have none.
 #[must_use]
-pub fn operations(plan: &Plan) -> AllOperations {
+pub(crate) fn operations(plan: &Plan) -> AllOperations {
     let mut all = AllOperations::new();
     for lock in plan.locks.iter().filter(|lock| lock.enabled) {
         for operation in &lock.operations {
@@ -58,18 +58,18 @@ pub fn operations(plan: &Plan) -> AllOperations {
 impl Operations {
     /// What runs at a place, in order.
     #[must_use]
-    pub fn at(&self, place: At) -> &[Action] {
+    pub(crate) fn at(&self, place: At) -> &[Action] {
         self.places.get(&place).map_or(&[], Vec::as_slice)
     }
 
     /// Every place with operations.
-    pub fn iter(&self) -> impl Iterator<Item = (At, &[Action])> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (At, &[Action])> {
         self.places.iter().map(|(&at, actions)| (at, actions.as_slice()))
     }
 
     /// The holds before and after each operation at a place, in order, beginning with `hold`: at least one element.
     #[must_use]
-    pub fn trail(&self, place: At, hold: Hold) -> Vec<Hold> {
+    pub(crate) fn trail(&self, place: At, hold: Hold) -> Vec<Hold> {
         let mut trail = vec![hold];
         trail.extend(self.at(place).iter().scan(hold, |hold, &action| {
             *hold = apply(*hold, action);
@@ -80,14 +80,14 @@ impl Operations {
 
     /// The hold after all operations at a place.
     #[must_use]
-    pub fn after(&self, place: At, hold: Hold) -> Hold {
+    pub(crate) fn after(&self, place: At, hold: Hold) -> Hold {
         self.at(place).iter().fold(hold, |hold, &action| apply(hold, action))
     }
 }
 
 /// What one operation does.
 #[must_use]
-pub fn apply(hold: Hold, action: Action) -> Hold {
+pub(crate) fn apply(hold: Hold, action: Action) -> Hold {
     match (action, hold) {
         (Action::Acquire(mode, label), None) => Some((label, mode)),
         (Action::Acquire(mode, label), Some((_, held))) => Some((label, held.max(mode))),
@@ -100,7 +100,7 @@ pub fn apply(hold: Hold, action: Action) -> Hold {
 
 /// The holds that can exist on arrival at each node that control can reach, before the operations there.
 #[must_use]
-pub fn arriving(function: &Function, operations: &Operations) -> BTreeMap<NodeId, BTreeSet<Hold>> {
+pub(crate) fn arriving(function: &Function, operations: &Operations) -> BTreeMap<NodeId, BTreeSet<Hold>> {
     let mut found: BTreeMap<NodeId, BTreeSet<Hold>> = BTreeMap::new();
     if function.nodes.is_empty() {
         return found;

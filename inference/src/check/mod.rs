@@ -3,17 +3,17 @@
 //!
 //! Invariant: `Certificate::checked` is true only if no violation was found.
 
-pub mod calls;
+mod calls;
 mod components;
-pub mod coverage;
-pub mod early;
+mod coverage;
+mod early;
 mod keyed;
-pub mod machine;
+pub(crate) mod machine;
 mod mechanisms;
-pub mod order;
+mod order;
 mod repair;
-pub mod scene;
-pub mod spin;
+mod scene;
+mod spin;
 
 mod verdict;
 mod ways_out;

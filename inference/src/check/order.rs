@@ -18,11 +18,11 @@ use super::machine::ByFunction;
 use super::scene::{InCalls, Scene, Taking};
 
 /// A thread may hold the first and wait for the second.
-pub type Wait = ((AnyLock, Mode), (AnyLock, Mode));
+pub(super) type Wait = ((AnyLock, Mode), (AnyLock, Mode));
 
 /// What was found about the order of locks.
 #[derive(Clone, Debug, Default)]
-pub struct Order {
+pub(super) struct Order {
     /// Waits that form circles in which injected locks have part, with the functions in which each arises.
     pub circles: BTreeMap<Wait, BTreeSet<usize>>,
     /// The locks that are held while others are taken, or taken while others are held, in order.
@@ -31,7 +31,7 @@ pub struct Order {
 
 /// Looks at the whole program.
 #[must_use]
-pub fn order(program: &Program, operations: &ByFunction<'_>, effects: &Effects) -> Order {
+pub(super) fn order(program: &Program, operations: &ByFunction<'_>, effects: &Effects) -> Order {
     let rough = Rough::of(program, operations, effects);
     let mut found = Order::default();
     for locks in rough.groups {

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::certificate::{CERTIFICATE_SCHEMA, Certificate, Finding, LockTitle, Part, Unordered};
+use model::certificate::{Certificate, Finding, LockTitle, Part, Unordered};
 use model::ids::{FunctionKey, LockId, NodeId};
 use model::order::Role;
 use model::pair::Mode;
@@ -19,7 +19,7 @@ use super::early::Early;
 use super::keyed::entangled;
 use super::machine::{Operations, arriving, by_function, operations};
 use super::order::{Order, nested, order};
-use super::verdict::{grounds, rung, title};
+use super::verdict::{certificate, rung, title};
 
 /// What can end a hold of one lock early.
 #[derive(Default)]
@@ -77,8 +77,8 @@ fn judge(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
                 continue;
             };
             let (function, operations) = (&program.functions[index], all.get(&(lock.id, key)).unwrap_or(&nothing));
-            let frame = Frame { index, function, lock: lock, places: &places, operations, effects: &effects, early: &early };
-            wrong.extend(violations(&frame, lock, lock.by == Key::Mutex && lock.address.clone().is_none(), &mut hazards));
+            let frame = Frame { index, function, lock, places: &places, operations, effects: &effects, early: &early };
+            wrong.extend(violations(&frame, &mut hazards));
             find_hazards(&frame, &mut asked, &mut hazards);
         }
         // An injected order's wait ends holds like any other.
@@ -99,7 +99,10 @@ fn judge(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
             tiers.push(tier);
         }
     }
-    (certificate(plan, &effects, &order, wrong), tiers)
+    let own_cycles = order.rungs.iter().filter(|(_, why)| *why == Some(Unordered::Program));
+    let limits =
+        own_cycles.map(|(locks, why)| format!("possible deadlock that hardening leaves as it is: {}", rung(plan, &effects, locks, *why)));
+    (certificate(plan, &effects, &order, wrong, limits.collect()), tiers)
 }
 
 /// The edges of the lock-order graph: the second lock may be taken while the first is held. Keyed locks count as one lock each.
@@ -131,8 +134,9 @@ fn is_on_cycle(order: &Order, lock: LockId) -> bool {
     order.circles.keys().any(|((held, _), _)| *held == AnyLock::Injected(lock))
 }
 
-/// The accesses of a lock that `only_keeps` mutexes need no scope of their own.
-fn violations(frame: &Frame<'_>, lock: &Lock, only_keeps: bool, hazards: &mut Hazards) -> BTreeSet<Finding> {
+fn violations(frame @ Frame { lock, .. }: &Frame<'_>, hazards: &mut Hazards) -> BTreeSet<Finding> {
+    // The accesses of a lock that only keeps mutexes need no scope of their own.
+    let only_keeps = lock.by == Key::Mutex && lock.address.is_none();
     let (function, arriving) = (frame.function, arriving(frame.function, frame.operations));
     let running = |at: NodeId| arriving.get(&at).into_iter().flatten().map(move |&hold| frame.operations.after(At::Before(at), hold));
     let mut found = Vec::new();
@@ -153,8 +157,8 @@ fn violations(frame: &Frame<'_>, lock: &Lock, only_keeps: bool, hazards: &mut Ha
             found.push(frame.says(&format!("the access at {at} is not protected by {need}"), frame.at(at)));
         }
     }
-    for (n, (pair, lock)) in lock.pairs.iter().zip(&frame.lock.pairs).enumerate().filter(|(_, (pair, _))| pair.function == function.key) {
-        let region = pair_is_covered(frame, lock, &arriving, |node| pair.ends_at.contains(&node), &mut found);
+    for (n, pair) in lock.pairs.iter().enumerate().filter(|(_, pair)| pair.function == function.key) {
+        let region = pair_is_covered(frame, pair, &arriving, |node| pair.ends_at.contains(&node), &mut found);
         if region.into_iter().any(|at| frame.effects.may_wait(frame.index, at, function.node(at))) {
             hazards.waiting.insert(n);
         }
@@ -174,23 +178,5 @@ fn find_hazards(frame: &Frame<'_>, asked: &mut Asked, hazards: &mut Hazards) {
             let takes_mutex = frame.effects.takes(frame.function.node(at)).next().is_some();
             hazards.nests |= takes_mutex || !targets.is_empty();
         }
-    }
-}
-
-fn certificate(plan: &Plan, effects: &Effects, order: &Order, wrong: Vec<Finding>) -> Certificate {
-    let own_cycles = order.rungs.iter().filter(|(_, why)| *why == Some(Unordered::Program));
-    let limits = own_cycles
-        .map(|(locks, why)| format!("possible deadlock that hardening leaves as it is: {}", rung(plan, effects, locks, *why)))
-        .collect();
-    Certificate {
-        schema: CERTIFICATE_SCHEMA,
-        checked: wrong.is_empty(),
-        order: order.rungs.iter().map(|(locks, why)| rung(plan, effects, locks, *why)).collect(),
-        locks: plan.locks.iter().filter(|lock| lock.enabled).map(grounds).collect(),
-        build: plan.build.clone(),
-        refused: plan.refused.clone(),
-        savings: plan.savings.clone(),
-        wrong,
-        limits,
     }
 }

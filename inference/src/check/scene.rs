@@ -13,10 +13,10 @@ use super::machine::{ByFunction, Hold, Operations, arriving};
 use super::order::Wait;
 
 /// For some locks, by function: how strongly a call of it may take the lock.
-pub type InCalls = BTreeMap<AnyLock, Taking>;
+pub(super) type InCalls = BTreeMap<AnyLock, Taking>;
 
 /// How strongly a call of each function may take a lock, by what is still held then.
-pub struct Taking {
+pub(super) struct Taking {
     under_injected: Vec<Option<Mode>>,
     under_program: Vec<Option<Mode>>,
 }
@@ -24,14 +24,14 @@ pub struct Taking {
 impl Taking {
     /// Of one lock.
     #[must_use]
-    pub fn of(effects: &Effects, lock: AnyLock) -> Self {
+    pub(super) fn of(effects: &Effects, lock: AnyLock) -> Self {
         let under = |held| effects.may_take(lock, held);
         Self { under_injected: under(Kind::Injected), under_program: under(Kind::Program) }
     }
 }
 
 /// One function, with all locks that it takes.
-pub struct Scene<'a> {
+pub(super) struct Scene<'a> {
     index: usize,
     function: &'a Function,
     injected: BTreeMap<LockId, (&'a Operations, BTreeMap<NodeId, BTreeSet<Hold>>)>,
@@ -51,7 +51,7 @@ struct Taken {
 impl<'a> Scene<'a> {
     /// Follows every lock through the function.
     #[must_use]
-    pub fn of(program: &'a Program, index: usize, operations: &ByFunction<'a>, effects: &'a Effects) -> Self {
+    pub(super) fn of(program: &'a Program, index: usize, operations: &ByFunction<'a>, effects: &'a Effects) -> Self {
         let function = &program.functions[index];
         let own = operations.get(&function.key).into_iter().flatten();
         let injected = own.map(|&(lock, operations)| (lock, (operations, arriving(function, operations)))).gather();
@@ -90,7 +90,7 @@ impl<'a> Scene<'a> {
 
     /// Which locks are held when the function itself takes which others.
     #[must_use]
-    pub fn pairs(&self) -> BTreeSet<(AnyLock, AnyLock)> {
+    pub(super) fn pairs(&self) -> BTreeSet<(AnyLock, AnyLock)> {
         let mut found = BTreeSet::new();
         for at in (0..self.function.nodes.len()).map(NodeId::new) {
             for taken in self.own_at(at).iter().filter(|taken| self.is_wanting(at, taken)) {
@@ -102,7 +102,7 @@ impl<'a> Scene<'a> {
 
     /// Which locks are held when which functions are called.
     #[must_use]
-    pub fn held_at_calls(&self) -> BTreeSet<(AnyLock, usize)> {
+    pub(super) fn held_at_calls(&self) -> BTreeSet<(AnyLock, usize)> {
         let mut found = BTreeSet::new();
         for at in (0..self.function.nodes.len()).map(NodeId::new) {
             for lock in self.held_in_calls(at) {
@@ -151,7 +151,7 @@ impl<'a> Scene<'a> {
 
     /// Every wait between some locks that may arise here, each lock looked at by itself.
     #[must_use]
-    pub fn waits(&self, in_calls: &InCalls) -> BTreeSet<Wait> {
+    pub(super) fn waits(&self, in_calls: &InCalls) -> BTreeSet<Wait> {
         let mut found = BTreeSet::new();
         if self.injected.is_empty() && self.program.values().all(BTreeSet::is_empty) {
             return found;
@@ -178,7 +178,7 @@ impl<'a> Scene<'a> {
 
     /// Whether a wait can really arise here, both locks followed together.
     #[must_use]
-    pub fn can_wait(&self, wait: &Wait, in_calls: &InCalls) -> bool {
+    pub(super) fn can_wait(&self, wait: &Wait, in_calls: &InCalls) -> bool {
         let ((held, held_mode), (wanted, wanted_mode)) = wait;
         let AnyLock::Injected(wanted) = wanted else { return true };
         let Some((wanted_operations, _)) = self.injected.get(wanted) else { return true };

@@ -18,7 +18,7 @@ use super::machine::Hold;
 
 /// The functions that read some places themselves, and those that write them.
 #[derive(Clone, Debug)]
-pub struct Touchers {
+pub(super) struct Touchers {
     readers: BTreeSet<usize>,
     writers: BTreeSet<usize>,
 }
@@ -26,7 +26,7 @@ pub struct Touchers {
 impl Touchers {
     /// Finds them among the functions that access each place.
     #[must_use]
-    pub fn of(program: &Program, users: &BTreeMap<&Place, BTreeSet<usize>>, places: &BTreeSet<Place>) -> Self {
+    pub(super) fn of(program: &Program, users: &BTreeMap<&Place, BTreeSet<usize>>, places: &BTreeSet<Place>) -> Self {
         let all: BTreeSet<usize> = places.iter().filter_map(|place| users.get(place)).flatten().copied().gather();
         let of = |how: fn(Rw) -> bool| {
             let does = |f: &usize| program.functions[*f].nodes.iter().any(|node| touches(node, places, how));
@@ -48,7 +48,7 @@ fn touches(node: &Node, places: &BTreeSet<Place>, how: impl Fn(Rw) -> bool) -> b
 
 /// A node of a loop that may wait and around which the lock is held, if there is one. `touchers` is asked only where a lock is held around a loop.
 #[must_use]
-pub fn held_around_a_wait<'t>(
+pub(super) fn held_around_a_wait<'t>(
     frame: &Frame<'_>,
     arriving: &BTreeMap<NodeId, BTreeSet<Hold>>,
     touchers: impl FnOnce() -> &'t Touchers,

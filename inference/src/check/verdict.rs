@@ -13,7 +13,7 @@ use super::calls::{AnyLock, Asked, Effects};
 use super::coverage::{Frame, violations};
 use super::early::Early;
 use super::machine::{Operations, by_function, operations};
-use super::order::{Wait, order};
+use super::order::{Order, Wait, order};
 use super::spin::Touchers;
 
 /// What the checker found.
@@ -77,22 +77,25 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
     wrong.extend(plan.endings.iter().filter_map(|name| not_ending(program, &effects, name)));
     let order = order(program, &by_function(&all), &effects);
     wrong.extend(order.circles.iter().map(|(wait, functions)| in_a_circle(program, plan, &effects, wait, functions)));
-    let checked = wrong.is_empty();
+
     let mut suspects: BTreeSet<LockId> = wrong.iter().filter_map(|finding| finding.lock).gather();
     suspects.extend(order.circles.keys().flat_map(|((held, _), (wanted, _))| [held, wanted]).filter_map(injected));
 
-    let certificate = Certificate {
+    Verdict { certificate: certificate(plan, &effects, &order, wrong, limits), suspects }
+}
+
+pub(super) fn certificate(plan: &Plan, effects: &Effects, order: &Order, wrong: Vec<Finding>, limits: Vec<String>) -> Certificate {
+    Certificate {
         schema: CERTIFICATE_SCHEMA,
-        build: plan.build.clone(),
-        checked,
-        order: order.rungs.iter().map(|(locks, why)| rung(plan, &effects, locks, *why)).collect(),
+        checked: wrong.is_empty(),
+        order: order.rungs.iter().map(|(locks, why)| rung(plan, effects, locks, *why)).collect(),
         locks: plan.locks.iter().filter(|lock| lock.enabled).map(grounds).collect(),
+        build: plan.build.clone(),
         refused: plan.refused.clone(),
         savings: plan.savings.clone(),
         wrong,
         limits,
-    };
-    Verdict { certificate, suspects }
+    }
 }
 
 /// Why locks may not be given up before calls of a function as one that never comes back.
@@ -161,7 +164,7 @@ pub(super) fn title(plan: &Plan, effects: &Effects, lock: &AnyLock) -> LockTitle
     }
 }
 
-pub(super) fn grounds(lock: &Lock) -> Grounds {
+fn grounds(lock: &Lock) -> Grounds {
     Grounds { lock: lock.id, variable: lock.variable.clone(), pairs: lock.pairs.clone(), operations: lock.operations.len() as u64 }
 }
 

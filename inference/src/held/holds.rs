@@ -11,7 +11,7 @@ use model::ids::{FunctionId, NodeId};
 use model::program::NodeKind;
 use petgraph::graph::{DiGraph, NodeIndex};
 use petgraph::visit::{DfsPostOrder, Walker};
-use predictor::ordered::{Arrange, Gather, map_of, set_of};
+use predictor::ordered::{Arrange, Gather};
 
 use super::builders::{Builders, builders};
 use super::classes::{Class, Classes, MutexId};

@@ -3,9 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use model::address::Address;
 use model::program::Place;
-use predictor::ordered::set_of;
 
 use super::classes::MutexId;
 use super::holds::Holds;

@@ -1,6 +1,6 @@
 //! The calls that lead to some accesses. They end at the border of the code that may get locks, and at a thread's own loop.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use model::ids::{FunctionId, NodeId};
 use model::program::NodeKind;
@@ -9,7 +9,6 @@ use predictor::ordered::Gather;
 use crate::base::sets::Set;
 use crate::context::Context;
 use crate::held::holds::Holds;
-use crate::held::locking::Operation;
 use crate::observed::code::Point;
 use crate::uses::users::{Accesses, Users};
 

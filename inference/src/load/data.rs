@@ -1,6 +1,6 @@
 //! The variables on which the threads of a load conflict, each with the code that uses it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use model::external::kept::kept;
 use model::operation::Effect;

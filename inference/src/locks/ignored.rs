@@ -3,7 +3,6 @@
 //! A rule names a node by its place and by the data that it uses. One that names a function and data also names that function's calls
 //! which lead to the data.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::FunctionId;

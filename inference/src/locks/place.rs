@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::evidence::Evidence;
-use model::ids::{FunctionId, NodeId, VariableId};
+use model::ids::{FunctionId, NodeId};
 use model::pair::Mode;
 use model::plan::Key;
 use predictor::ordered::Gather;
@@ -99,7 +99,7 @@ fn in_function(
             interior: Set::default(),
         }));
     }
-    let constraints = &Constraints { function, variable: VariableId(0), list };
+    let constraints = &Constraints { list };
     let (flow, calls) = (context.code.flow(function), &BTreeMap::new());
     place(&Demand { flow, constraints, accesses, calls, between_writes: BetweenWrites::Nobody, optimizations }, &BTreeSet::new())
 }

@@ -14,7 +14,6 @@ use crate::base::sets::Set;
 use crate::collision::Collision;
 use crate::context::Context;
 use crate::held::holds::Holds;
-use crate::held::locking::Operation;
 use crate::held::paths::Root;
 use crate::mechanism::group::Group;
 use crate::observed::code::{Code, Point, climb};

@@ -25,10 +25,12 @@ pub(super) fn waits_in_library(code: &Code<'_>, execution: &Execution, shared: &
         !is_of_libraries(&code.program.function(callee).name) && code.points(callee).any(|point| shared.writers.contains(&point))
     };
     let call = execution.at(point);
-    if code.is_callback(point) {
+    if !call.spun && call.waits == 0.0 && call.callees.is_empty() {
+        false
+    } else if code.is_callback(point) {
         // The runtime in a library sees no call of its host.
         call.spun || (execution.is_open() && call.waits > 0.0 && call.callees.is_empty())
     } else {
-        (call.spun || !call.callees.is_empty()) && is_foreign(code, point) && (call.spun || call.callees.keys().any(works))
+        is_foreign(code, point) && (call.spun || call.callees.keys().any(works))
     }
 }

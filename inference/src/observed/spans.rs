@@ -116,14 +116,20 @@ impl Spans {
     pub(crate) fn of(code: &Code<'_>, execution: &Execution, shared: &Shared) -> Self {
         let nodes = code.flows.iter().map(|flow| vec![Does::empty(); flow.size()]).collect();
         let (mut spans, library) = (Self { nodes, functions: vec![Does::empty(); code.flows.len()] }, locking_in_library(code));
-        for point in code.calls.functions().flat_map(|function| code.points(function)) {
-            let mut does = of_node(code, execution, point);
-            if let Some(call) = code.call(point) {
-                does |= if execution.at(point).ran { of_executed(code, execution, &library, point, call) } else { of_unrun(call) };
-                does.set(Does::CALLS_WAIT, waits(call).is_some_and(|name| !external::has(name, Attribute::OftenReady)));
-                does.set(Does::FOREIGN_WAIT, waits_in_library(code, execution, shared, point));
+        for function in code.calls.functions() {
+            let has_run = code.points(function).any(|point| execution.at(point).ran);
+            for point in code.points(function) {
+                let mut does = of_node(code, execution, point);
+                if has_run && does.contains(Does::HEADER) {
+                    does.set(Does::LOOP, code.loops(function)[&point.1].iter().any(|node| execution.at((function, node)).ran));
+                }
+                if let Some(call) = code.call(point) {
+                    does |= if execution.at(point).ran { of_executed(code, execution, &library, point, call) } else { of_unrun(call) };
+                    does.set(Does::CALLS_WAIT, waits(call).is_some_and(|name| !external::has(name, Attribute::OftenReady)));
+                    does.set(Does::FOREIGN_WAIT, waits_in_library(code, execution, shared, point));
+                }
+                spans.add(execution, point, does);
             }
-            spans.add(execution, point, does);
         }
         spans
     }
@@ -162,10 +168,7 @@ impl Spans {
 /// What a node of any kind may do.
 fn of_node(code: &Code<'_>, execution: &Execution, point @ (function, node): Point) -> Does {
     let (seen, mut does) = (execution.at(point), Does::empty());
-    if code.flow(function).is_header(node) {
-        let has_run = !code.is_library(function) && code.loops(function)[&node].iter().any(|inner| execution.at((function, inner)).ran);
-        does = if has_run { Does::HEADER | Does::LOOP } else { Does::HEADER };
-    }
+    does.set(Does::HEADER, code.flow(function).is_header(node));
     does.set(Does::ATOMIC, code.node(point).accesses().iter().any(|access| access.atomic));
     does.set(Does::WAITED, seen.waits > 0.0);
     does.set(Does::MOSTLY_WAITED, seen.waits >= 0.5);

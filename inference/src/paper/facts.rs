@@ -10,40 +10,40 @@ use model::program::{Callee, NodeKind, Program};
 use crate::base::flow::Flow;
 use crate::base::sets::Set;
 use crate::calls::{Calls, waits};
+use crate::paper::calls::access::Accesses;
 use crate::paper::calls::early::Early;
-use crate::paper::calls::summary::{Summary, Touch, Touching};
-use crate::paper::evidence::correlate::Correlated;
+use crate::paper::calls::summary::{Touch, Touching};
+use crate::paper::evidence::counts::Counts;
 use crate::paper::evidence::exposure::Exposure;
 use crate::paper::evidence::observed::Observed;
-use crate::variables::access::Accesses;
 use crate::variables::variable::Variables;
 
 /// What the phases before found, for this one to read.
 #[derive(Clone, Copy, Debug)]
-pub struct Facts<'a> {
+pub(crate) struct Facts<'a> {
     /// The program.
     pub program: &'a Program,
     /// Where its sites stand.
     pub sites: &'a BTreeMap<SiteKey, (FunctionId, NodeId)>,
     /// Its runs.
     pub evidence: &'a Evidence,
+    /// How often its nodes ran.
+    pub counts: &'a Counts,
     /// Phase 1.
     pub variables: &'a Variables,
     /// Which node accesses what.
     pub accesses: &'a Accesses,
     /// The call graph.
     pub calls: &'a Calls,
-    /// Phase 2.
-    pub summaries: &'a [Summary],
+    /// Phase 2: why a call of each function may wait.
+    pub blocks: &'a [Option<String>],
     /// Which variables offer an opportunity.
     pub exposure: &'a Exposure,
     /// What runs before any thread is started.
     pub early: &'a Early,
     /// By `FunctionId`.
     pub flows: &'a [Flow],
-    /// Variables that stand for correlated sets.
-    pub correlated: &'a [Correlated],
-    /// What was seen of them.
+    /// The variables that stand for correlated sets, with what was seen of them.
     pub joint: &'a [Observed<'a>],
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn unknown_code(facts: &Facts<'_>, function: FunctionId, node: NodeId
 pub(crate) fn blocks(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> Option<String> {
     let NodeKind::Call(call) = &facts.program.function(function).node(node).kind else { return None };
     let callees = facts.calls.from_node(function, node).iter();
-    waits(call).map(str::to_owned).or_else(|| callees.filter_map(|callee| facts.summaries[callee.index()].blocks.clone()).next())
+    waits(call).map(str::to_owned).or_else(|| callees.filter_map(|callee| facts.blocks[callee.index()].clone()).next())
 }
 
 /// `file:line (function)`.

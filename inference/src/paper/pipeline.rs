@@ -12,28 +12,29 @@ use crate::base::flow::Flow;
 use crate::base::sets::Set;
 use crate::calls::Calls;
 use crate::check::{check, judge};
+use crate::config::Config;
 use crate::paper::admission::admit::admit;
 use crate::paper::admission::pair::Admission;
 use crate::paper::admission::{budget, joint};
+use crate::paper::calls::access::Accesses;
 use crate::paper::calls::early::Early;
 use crate::paper::calls::ends::{endings, is_ending, returning};
 use crate::paper::calls::program_lock::ProgramLocks;
-use crate::paper::calls::summary::summaries;
+use crate::paper::calls::summary::blocking;
+use crate::paper::evidence::counts::Counts;
 use crate::paper::evidence::exposure::Exposure;
+use crate::paper::evidence::observed::Observed;
 use crate::paper::evidence::{correlate, observed};
 use crate::paper::facts::Facts;
 use crate::paper::order::OrderFacts;
 use crate::paper::output::emit;
+use crate::paper::output::explain::explain;
 use crate::paper::output::statistics::Statistics;
 use crate::paper::placement::Placements;
 use crate::paper::resolve::resolve;
 use crate::pointers::analyzed::Analyzed;
 use crate::pointers::points_to::PointsTo;
-use crate::variables::access::Accesses;
-use crate::variables::explain::explain;
 use crate::variables::variable::Variables;
-
-pub(crate) use crate::config::Config;
 
 /// What inference made.
 #[derive(Clone, Debug)]
@@ -74,25 +75,24 @@ pub fn infer(program: &Program, evidence: &Evidence, build: &str, config: &Confi
     let accesses = Accesses::of(program, &variables);
     let calls = Calls::of(program);
     let returning = returning(program, &calls);
-    let summaries = summaries(program, &calls, &returning);
+
     let flows: Vec<Flow> = program.functions.iter().map(Flow::of).collect();
     let early = Early::of(program, &calls);
-    let exposure = Exposure::of(program, evidence, &accesses, &variables, &early);
-    let sites = program.sites();
-    let joint = observed::observed(evidence, &variables, &correlated.sets);
+
     let facts = Facts {
         program,
-        sites: &sites,
+        sites: &program.sites(),
         evidence,
         variables: &variables,
         accesses: &accesses,
         calls: &calls,
-        summaries: &summaries,
-        exposure: &exposure,
+        blocks: &blocking(program, &calls, &returning),
+        counts: &Counts::of(evidence),
+        exposure: &Exposure::of(program, evidence, &accesses, &variables, &early),
         early: &early,
         flows: &flows,
-        correlated: &correlated.sets,
-        joint: &joint,
+
+        joint: &observed::observed(evidence, &variables, &correlated.sets),
     };
     let mut admission = admit(&facts, config);
     let over_budget = budget::enforce(&facts, config.budget, &mut admission);
@@ -176,6 +176,6 @@ fn findings(facts: &Facts<'_>, admission: &Admission) -> Vec<String> {
     for (cause, count) in &facts.evidence.dropped {
         findings.push(format!("the profile is incomplete: {count} x {cause}"));
     }
-    findings.extend(facts.correlated.iter().map(|correlated| joint::finding(facts, admission, correlated)));
+    findings.extend(facts.joint.iter().map(|Observed { correlated, .. }| joint::finding(facts, admission, correlated)));
     findings
 }

@@ -20,34 +20,31 @@ use predictor::ordered::{Arrange, Gather};
 
 use crate::config::{Config, Optimization};
 use crate::paper::admission::pair::AdmittedPair;
+use crate::paper::evidence::observed::Observed;
 use crate::paper::facts::Facts;
 use crate::paper::optimize::lift::{Lift, lifts};
+use crate::paper::optimize::savings;
 use crate::paper::optimize::sequence::sequences;
-use crate::paper::optimize::{Counts, savings};
 use crate::paper::order::hoist::{Stuck, hoists, stuck_at, takes_part, too_dear, violates};
 use crate::paper::order::program_cycle::ProgramCycle;
-use crate::paper::order::{Detail, Heat, LockKey, Order, OrderFacts, OrderGraph, Rank, Spans, Tangle, rank};
+use crate::paper::order::{LockKey, Order, OrderFacts, OrderGraph, Rank, Spans, Tangle, rank};
 use crate::paper::placement::held_loops::held_around;
 use crate::paper::placement::{Placements, Spot, constraints, place_all, remove};
-use crate::place::constraint::Constraints;
 use crate::place::operation::EdgeAction;
 
 /// Deadlock-free placements, and what it took.
 #[derive(Clone, Debug, Default)]
-pub struct Resolution {
+pub(crate) struct Resolution {
     /// The operations.
     pub placements: Placements,
     /// Injected locks in lock order.
     pub order: Vec<VariableId>,
-    /// The pairs that are kept.
-    pub pairs: Vec<AdmittedPair>,
+
     /// Pairs given up, with why.
     pub refused: Vec<(AdmittedPair, String)>,
     /// How many constraints were added.
     pub hoists: usize,
-    /// How many operations there were before.
-    pub operations_before: usize,
-    /// How many of them were degrades.
+    /// How many degrades there were before.
     pub degrades_before: usize,
     /// Program locks that are taken in more than one order, cycle by cycle.
     pub program_cycles: Vec<ProgramCycle>,
@@ -78,7 +75,7 @@ struct State<'a> {
     demands: BTreeMap<Spot, BTreeMap<NodeId, Mode>>,
     /// How many acquisitions were added for each variable.
     added: BTreeMap<VariableId, usize>,
-    heat: Heat,
+
     refused: Vec<(AdmittedPair, String)>,
 }
 
@@ -89,7 +86,7 @@ pub(crate) fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[
     for pair in pairs {
         by_variable.entry(pair.variable).or_default().push(pair.clone());
     }
-    let sets = facts.correlated.iter().map(|correlated| correlated.variable).gather();
+    let sets = facts.joint.iter().map(|Observed { correlated, .. }| correlated.variable).gather();
     let placements = Placements { optimizations: config.optimizations, sets, ..Placements::default() };
     let mut state = State {
         facts,
@@ -99,12 +96,11 @@ pub(crate) fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[
         placements,
         demands: BTreeMap::new(),
         added: BTreeMap::new(),
-        heat: Heat::of(facts.evidence),
+
         refused: Vec::new(),
     };
     state.place(state.pairs.keys().copied().gather());
     loop {
-        let operations_before = state.operations();
         let degrades_before = state.degrades();
         match state.attempt(config) {
             Ok((rank, tangled)) => {
@@ -114,10 +110,10 @@ pub(crate) fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[
                 let program_cycles = state.program_cycles(&rank);
                 return Resolution {
                     order,
-                    pairs: state.pairs.into_values().flatten().collect(),
+
                     refused: state.refused,
                     hoists: state.added.values().sum(),
-                    operations_before,
+
                     degrades_before,
                     program_cycles,
                     tangled,
@@ -189,7 +185,7 @@ impl State<'_> {
     fn attempt(&mut self, config: &Config) -> Result<(Rank, usize), Setback> {
         let all = self.order.tangles(&self.placements, None);
         let graph = self.detail(None, &ours(&all))?;
-        let rank = rank(self.facts, &self.heat, &all, &graph);
+        let rank = rank(self.facts, &all, &graph);
         loop {
             let tangles = ours(&self.order.tangles(&self.placements, Some(&rank)));
             let tangled = tangles.iter().map(|tangle| tangle.locks.len()).sum();
@@ -211,7 +207,7 @@ impl State<'_> {
             }
             let mut changed: BTreeSet<Spot> = BTreeSet::new();
             for (spot, constraint) in found {
-                let list = self.placements.constraints.entry(spot).or_insert_with(|| Constraints::new(spot.1, spot.0));
+                let list = self.placements.constraints.entry(spot).or_default();
                 if list.add(constraint) {
                     *self.added.entry(spot.0).or_default() += 1;
                     changed.insert(spot);
@@ -228,14 +224,13 @@ impl State<'_> {
 
     /// Lifts what can be lifted, and counts what all optimizations saved.
     fn optimize(&mut self, rank: &Rank, config: &Config) -> Vec<Saving> {
-        let counts = Counts::of(self.facts.evidence);
-        let mut all = savings(self.facts.program, &counts, &self.placements);
+        let mut all = savings(self.facts.program, self.facts.counts, &self.placements);
         for optimization in [Optimization::Loops, Optimization::Sequences] {
             let mut saving = Saving { optimization: optimization.to_string(), operations: 0, executions: 0 };
             if config.optimizations.has(optimization) {
                 let find = if optimization == Optimization::Loops { lifts } else { sequences };
                 let before = self.operations();
-                saving.executions = self.lift(find(self.facts, &counts, &self.placements), rank);
+                saving.executions = self.lift(find(self.facts, &self.placements), rank);
                 saving.operations = before.saturating_sub(self.operations()) as u64;
             }
             all.push(saving);
@@ -249,8 +244,7 @@ impl State<'_> {
         while !lifts.is_empty() {
             let changed: BTreeSet<Spot> = lifts.iter().map(|lift| lift.spot).gather();
             for lift in &lifts {
-                let (variable, function) = lift.spot;
-                let list = self.placements.constraints.entry(lift.spot).or_insert_with(|| Constraints::new(function, variable));
+                let list = self.placements.constraints.entry(lift.spot).or_default();
                 for constraint in &lift.constraints {
                     list.add(constraint.clone());
                 }
@@ -293,20 +287,17 @@ impl State<'_> {
 
     /// The full graph of some tangles, or which pairs to give up since it is too large.
     fn detail(&self, rank: Option<&Rank>, tangles: &[Tangle]) -> Result<OrderGraph, Setback> {
-        match self.order.detail(&self.placements, rank, tangles) {
-            Detail::Graph(graph) => Ok(graph),
-            Detail::TooMany(spans) => {
-                let why = "it is held over calls that may take too many other locks to put them all in order";
-                let some = self.blamed(&spans, 2);
-                let pairs = if some.is_empty() {
-                    let variables = tangles.iter().flat_map(Tangle::variables);
-                    variables.filter_map(|variable| self.pairs.get(&variable)).flatten().cloned().collect()
-                } else {
-                    some
-                };
-                Err(Setback::Dear(pairs, why.to_owned()))
-            }
-        }
+        self.order.detail(&self.placements, rank, tangles).map_err(|spans| {
+            let why = "it is held over calls that may take too many other locks to put them all in order";
+            let some = self.blamed(&spans, 2);
+            let pairs = if some.is_empty() {
+                let variables = tangles.iter().flat_map(Tangle::variables);
+                variables.filter_map(|variable| self.pairs.get(&variable)).flatten().cloned().collect()
+            } else {
+                some
+            };
+            Setback::Dear(pairs, why.to_owned())
+        })
     }
 
     /// The pairs whose lock would be held around a loop that may wait for its variable.
@@ -379,8 +370,8 @@ impl State<'_> {
         let all = self.order.tangles(&self.placements, Some(rank));
         let cyclic: Vec<Tangle> = all.into_iter().filter(Tangle::is_cyclic).collect();
         match self.order.detail(&self.placements, Some(rank), &cyclic) {
-            Detail::Graph(graph) => graph.cycles().iter().map(|cycle| ProgramCycle::of(&graph, cycle)).collect(),
-            Detail::TooMany(_) => cyclic.iter().map(|tangle| ProgramCycle::of_tangle(&tangle.locks)).collect(),
+            Ok(graph) => graph.cycles().iter().map(|cycle| ProgramCycle::of(&graph, cycle)).collect(),
+            Err(_) => cyclic.iter().map(|tangle| ProgramCycle::of_tangle(&tangle.locks)).collect(),
         }
     }
 }

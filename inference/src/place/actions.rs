@@ -32,8 +32,7 @@ pub(crate) fn operations_of(function: &Function, placement: &Placement, labels: 
     let key = function.key;
     let of_node: BTreeMap<NodeId, Label> = placement.acquires.keys().map(|&node| (node, labels.fresh())).gather();
     let operation = |at: At, action: Action, node: NodeId| Operation { function: key, at, action, source: function.place_of(node) };
-    let acquires =
-        placement.acquires.iter().map(|(&node, acquire)| operation(At::Before(node), Action::Acquire(acquire.mode, of_node[&node]), node));
+    let acquires = placement.acquires.iter().map(|(&node, &mode)| operation(At::Before(node), Action::Acquire(mode, of_node[&node]), node));
     let edges =
         placement.edges.iter().flat_map(|(&(from, to), actions)| actions.iter().map(move |(label, action)| ((from, to), label, action)));
     let edges = edges.map(|((from, to), label, action)| {

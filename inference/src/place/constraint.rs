@@ -10,12 +10,9 @@
 //!
 //! No access ends a *hoisted* constraint (section 8), which holds a lock between two acquisitions, or one that spans a loop (`lift`).
 
-use std::fmt;
-
-use model::ids::{FunctionId, NodeId, VariableId};
+use model::ids::NodeId;
 use model::pair::Mode;
 
-use crate::base::flow::Flow;
 use crate::base::sets::{Dense, Set};
 
 /// A constraint of one function and variable, by its place in their list.
@@ -72,31 +69,14 @@ impl Constraint {
     }
 }
 
-/// `X(2,12)`.
-impl fmt::Display for Constraint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}({},{})", self.mode, self.head.0, self.tail.0)
-    }
-}
-
 /// All constraints on one variable in one function.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Constraints {
-    /// The function.
-    pub function: FunctionId,
-    /// The variable.
-    pub variable: VariableId,
     /// Sorted by (head, tail, mode), hoisted ones after those of pairs. Indexed by `ConstraintId`.
     pub list: Vec<Constraint>,
 }
 
 impl Constraints {
-    /// None yet.
-    #[must_use]
-    pub fn new(function: FunctionId, variable: VariableId) -> Self {
-        Self { function, variable, list: Vec::new() }
-    }
-
     /// Takes the lock for a write already where the write follows its head at once: one operation instead of two. Not so where the head
     /// writes: readers may see what it left.
     pub fn hasten(&mut self, writes: impl Fn(NodeId) -> bool) {
@@ -134,33 +114,5 @@ impl Constraints {
     #[must_use]
     pub fn at(&self, node: NodeId) -> Set<ConstraintId> {
         self.iter().filter(|(_, constraint)| constraint.covers(node)).map(|(id, _)| id).collect()
-    }
-
-    /// The strongest mode of a set; `None` when it is empty.
-    #[must_use]
-    pub fn strongest(&self, set: &Set<ConstraintId>) -> Option<Mode> {
-        set.iter().map(|id| self.get(id).mode).max()
-    }
-
-    /// The nodes whose `lc` holds NONE: those that some path reaches with no constraint in force.
-    #[must_use]
-    pub fn unconstrained(&self, flow: &Flow) -> Set<NodeId> {
-        let on_any = |node: NodeId| self.list.iter().any(|constraint| constraint.covers(node));
-        let heads: Set<NodeId> = self.list.iter().map(|constraint| constraint.head).collect();
-        let carried = |from: NodeId, to: NodeId| self.list.iter().any(|constraint| constraint.carries(from, to));
-        let mut none: Set<NodeId> = flow.nodes().filter(|&node| !on_any(node)).collect();
-        let mut stack: Vec<NodeId> = none.iter().collect();
-        // An edge that carries nothing out of a constrained node leaves its target unconstrained too.
-        for from in flow.nodes() {
-            stack.extend(flow.successors(from).iter().copied().filter(|&to| !heads.contains(to) && !carried(from, to) && none.insert(to)));
-        }
-        if let Some(entry) = flow.nodes().next().filter(|&entry| !heads.contains(entry)) {
-            none.insert(entry);
-            stack.push(entry);
-        }
-        while let Some(node) = stack.pop() {
-            stack.extend(flow.successors(node).iter().copied().filter(|&to| !heads.contains(to) && none.insert(to)));
-        }
-        none
     }
 }

@@ -49,24 +49,6 @@ pub(crate) enum BetweenWrites {
     Nobody,
 }
 
-/// Why a node acquires.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Reason {
-    /// It is the head of a constraint.
-    Head,
-    /// It is an access that no region protects.
-    Single,
-}
-
-/// One acquisition, before its node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Acquire {
-    /// How strongly.
-    pub mode: Mode,
-    /// Why.
-    pub reason: Reason,
-}
-
 /// What an edge does to a hold with a label.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EdgeAction {
@@ -96,13 +78,19 @@ pub struct Holds {
     pub labels: BTreeMap<NodeId, Strength>,
 }
 
+/// What is done on each edge, by label.
+pub(crate) type Edges = BTreeMap<(NodeId, NodeId), BTreeMap<NodeId, EdgeAction>>;
+
+/// What may be held on arrival at each node, and while it runs.
+pub(crate) type Followed = (BTreeMap<NodeId, Holds>, BTreeMap<NodeId, Holds>);
+
 /// All operations of one function on the lock of one variable.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Placement {
-    /// Before nodes.
-    pub acquires: BTreeMap<NodeId, Acquire>,
+    /// Before nodes, with how strongly.
+    pub acquires: BTreeMap<NodeId, Mode>,
     /// On edges, by label.
-    pub edges: BTreeMap<(NodeId, NodeId), BTreeMap<NodeId, EdgeAction>>,
+    pub edges: Edges,
     /// What may be held when control arrives at a node, before its acquisition; absent where nothing is.
     pub arriving: BTreeMap<NodeId, Holds>,
     /// What may be held while a node runs; absent where nothing is.
@@ -135,7 +123,7 @@ fn upgraded(demand: &Demand<'_>, placement: &Placement) -> BTreeSet<NodeId> {
         holds.labels.iter().filter(|(_, strength)| strength.least == Mode::R).map(|(&label, _)| label).collect()
     };
     let mut found = BTreeSet::new();
-    for (node, _) in placement.acquires.iter().filter(|(_, acquire)| acquire.mode > Mode::R) {
+    for (node, _) in placement.acquires.iter().filter(|&(_, &mode)| mode > Mode::R) {
         found.extend(placement.arriving.get(node).map(weak).unwrap_or_default());
     }
     for (node, _) in demand.calls.iter().filter(|&(_, &mode)| mode > Mode::R) {
@@ -147,7 +135,7 @@ fn upgraded(demand: &Demand<'_>, placement: &Placement) -> BTreeSet<NodeId> {
 /// What each node does on arrival.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Decisions {
-    acquires: BTreeMap<NodeId, Acquire>,
+    acquires: BTreeMap<NodeId, Mode>,
     joined: BTreeSet<NodeId>,
 }
 
@@ -158,22 +146,21 @@ fn settle(demand: &Demand<'_>, updates: &BTreeSet<NodeId>) -> Placement {
     for constraint in &demand.constraints.list {
         let own = demand.accesses.get(&constraint.head).copied().unwrap_or(Mode::R);
         let mode = mode_at(constraint.head, constraint.mode.max(own));
-        let acquire = decisions.acquires.entry(constraint.head).or_insert(Acquire { mode, reason: Reason::Head });
-        acquire.mode = acquire.mode.max(mode);
+        decisions.acquires.entry(constraint.head).and_modify(|known| *known = mode.max(*known)).or_insert(mode);
     }
     let heads = decisions.acquires.clone();
     let mut placement = solve(demand, &decisions, updates);
     for (&node, &mode) in demand.accesses {
         if !decisions.acquires.contains_key(&node) && !is_held(&placement, node, mode) {
-            decisions.acquires.insert(node, Acquire { mode: mode_at(node, mode), reason: Reason::Single });
+            decisions.acquires.insert(node, mode_at(node, mode));
         }
     }
     placement = solve(demand, &decisions, updates);
     if !demand.optimizations.has(Optimization::Acquisitions) {
         return placement;
     }
-    for (&node, acquire) in &heads {
-        if is_held(&placement, node, acquire.mode) {
+    for (&node, &mode) in &heads {
+        if is_held(&placement, node, mode) {
             decisions.acquires.remove(&node);
             decisions.joined.insert(node);
         }
@@ -181,8 +168,12 @@ fn settle(demand: &Demand<'_>, updates: &BTreeSet<NodeId>) -> Placement {
     // Joining makes labels more precise, and holds shorter: what relied on a longer one gets its acquisition after all.
     loop {
         placement = solve(demand, &decisions, updates);
-        let bare: Vec<NodeId> =
-            decisions.joined.iter().copied().filter(|node| heads.get(node).is_some_and(|a| !is_held(&placement, *node, a.mode))).collect();
+        let bare: Vec<NodeId> = decisions
+            .joined
+            .iter()
+            .copied()
+            .filter(|node| heads.get(node).is_some_and(|&mode| !is_held(&placement, *node, mode)))
+            .collect();
         let naked: Vec<(NodeId, Mode)> = demand
             .accesses
             .iter()
@@ -199,7 +190,7 @@ fn settle(demand: &Demand<'_>, updates: &BTreeSet<NodeId>) -> Placement {
             decisions.acquires.insert(node, heads[&node]);
         }
         for (node, mode) in naked {
-            decisions.acquires.insert(node, Acquire { mode: mode_at(node, mode), reason: Reason::Single });
+            decisions.acquires.insert(node, mode_at(node, mode));
         }
     }
 }
@@ -221,7 +212,10 @@ fn solve(demand: &Demand<'_>, decisions: &Decisions, updates: &BTreeSet<NodeId>)
         updates: updates.clone(),
         ..Placement::default()
     };
-    follow_holds(demand, &edges, &mut placement);
+    let entry = demand.flow.nodes().take(1).map(|entry| (entry, Holds { none: true, labels: BTreeMap::new() })).collect();
+    (placement.arriving, placement.running) = follow(demand.flow, (&placement, &edges), entry, &|_| true);
+    placement.arriving.retain(|_, holds| !holds.labels.is_empty());
+    placement.running.retain(|_, holds| !holds.labels.is_empty());
     // A degrade that can only meet holds in R, or a release of a label that is not held there, is left out.
     for ((from, to), actions) in edges {
         let Some(holds) = placement.running.get(&from) else { continue };
@@ -306,20 +300,15 @@ fn obligations(demand: &Demand<'_>, decisions: &Decisions) -> BTreeMap<NodeId, O
 }
 
 /// Per edge and label: release where no obligation stays, degrade where only READ ones do: to U where the hold may be upgraded later.
-fn edge_actions(
-    demand: &Demand<'_>,
-    decisions: &Decisions,
-    running: &BTreeMap<NodeId, Obligations>,
-    updates: &BTreeSet<NodeId>,
-) -> BTreeMap<(NodeId, NodeId), BTreeMap<NodeId, EdgeAction>> {
-    let mut edges: BTreeMap<(NodeId, NodeId), BTreeMap<NodeId, EdgeAction>> = BTreeMap::new();
+fn edge_actions(demand: &Demand<'_>, decisions: &Decisions, running: &BTreeMap<NodeId, Obligations>, updates: &BTreeSet<NodeId>) -> Edges {
+    let mut edges: Edges = BTreeMap::new();
     for (&node, labels) in running {
         for &to in demand.flow.successors(node) {
             for (&label, obligations) in labels {
                 let needed = obligations.iter().map(|id| demand.constraints.get(id)).filter(|c| c.carries(node, to)).map(|c| c.mode).max();
                 let action = match needed {
                     None => Some(EdgeAction::Release),
-                    Some(Mode::R | Mode::U) if !may_be_strong(demand, decisions) => None,
+                    Some(Mode::R | Mode::U) if !may_be_strong(decisions) => None,
                     Some(Mode::R) if !updates.contains(&label) => Some(EdgeAction::Degrade),
                     Some(Mode::R | Mode::U) if demand.between_writes == BetweenWrites::Readers => Some(EdgeAction::DegradeToUpdate),
                     Some(_) => None,
@@ -334,41 +323,38 @@ fn edge_actions(
 }
 
 /// Whether any acquisition is stronger than R, so that there can be anything to degrade.
-fn may_be_strong(_demand: &Demand<'_>, decisions: &Decisions) -> bool {
-    decisions.acquires.values().any(|acquire| acquire.mode > Mode::R)
+fn may_be_strong(decisions: &Decisions) -> bool {
+    decisions.acquires.values().any(|&mode| mode > Mode::R)
 }
 
-/// Which holds, how strong, may arrive at and exist during each node, given all operations.
-fn follow_holds(demand: &Demand<'_>, edges: &BTreeMap<(NodeId, NodeId), BTreeMap<NodeId, EdgeAction>>, placement: &mut Placement) {
-    let flow = demand.flow;
-    let Some(entry) = flow.nodes().next() else { return };
-    let mut arriving: BTreeMap<NodeId, Holds> = BTreeMap::from([(entry, Holds { none: true, labels: BTreeMap::new() })]);
-    let mut work = BTreeSet::from([(flow.rank(entry), entry)]);
-    while let Some((_, node)) = work.pop_first() {
-        let now = hold_running(placement, node, &arriving[&node]);
-        for &to in flow.successors(node) {
-            let left = over_edge(&now, edges.get(&(node, to)));
+/// Which holds, how strong, may arrive at and exist during each node, given all operations and what is `entering` some nodes.
+fn follow(
+    flow: &Flow,
+    (placement, edges): (&Placement, &Edges),
+    mut entering: Vec<(NodeId, Holds)>,
+    within: &dyn Fn(NodeId) -> bool,
+) -> Followed {
+    let (mut arriving, mut running, mut work) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
+    loop {
+        for (to, holds) in entering.drain(..).filter(|&(to, _)| within(to)) {
             let known = arriving.contains_key(&to);
-            if merge(arriving.entry(to).or_default(), &left) || !known {
-                work.insert((flow.rank(to), to));
+            if merge(arriving.entry(to).or_default(), &holds) || !known {
+                work.insert(flow.rank(to));
             }
         }
-        placement.running.insert(node, now);
+        let Some((_, node)) = work.pop_first() else { return (arriving, running) };
+        let now = hold_running(placement, node, &arriving[&node]);
+        entering.extend(flow.successors(node).iter().map(|&to| (to, over_edge(&now, edges.get(&(node, to))))));
+        running.insert(node, now);
     }
-    placement.arriving = arriving;
-    placement.arriving.retain(|_, holds| !holds.labels.is_empty());
-    placement.running.retain(|_, holds| !holds.labels.is_empty());
 }
 
 fn hold_running(placement: &Placement, node: NodeId, arriving: &Holds) -> Holds {
-    let Some(acquire) = placement.acquires.get(&node) else { return arriving.clone() };
+    let Some(&mode) = placement.acquires.get(&node) else { return arriving.clone() };
     let held = arriving.labels.values();
     let least = held.clone().map(|strength| strength.least).min().filter(|_| !arriving.none);
     let most = held.map(|strength| strength.most).max();
-    let strength = Strength {
-        least: least.map_or(acquire.mode, |least| least.max(acquire.mode)),
-        most: most.map_or(acquire.mode, |most| most.max(acquire.mode)),
-    };
+    let strength = Strength { least: least.map_or(mode, |least| least.max(mode)), most: most.map_or(mode, |most| most.max(mode)) };
     Holds { none: false, labels: map_of([(node, strength)]) }
 }
 
@@ -409,33 +395,10 @@ fn merge(into: &mut Holds, from: &Holds) -> bool {
 
 /// Which holds may arrive at and exist during each node of `within`, on paths that begin at `from` and stay in `within`.
 #[must_use]
-pub(crate) fn follow_along(
-    flow: &Flow,
-    placement: &Placement,
-    from: NodeId,
-    within: &Set<NodeId>,
-) -> (BTreeMap<NodeId, Holds>, BTreeMap<NodeId, Holds>) {
-    let nothing = Holds { none: true, labels: BTreeMap::new() };
-    let start = placement.running.get(&from).cloned().unwrap_or(nothing);
-    let mut arriving: BTreeMap<NodeId, Holds> = BTreeMap::new();
-    let mut running: BTreeMap<NodeId, Holds> = BTreeMap::new();
-    let mut work = BTreeSet::new();
-    let mut leave = |node: NodeId, now: &Holds, arriving: &mut BTreeMap<NodeId, Holds>| {
-        for &to in flow.successors(node).iter().filter(|&&to| within.contains(to)) {
-            let left = over_edge(now, placement.edges.get(&(node, to)));
-            let known = arriving.contains_key(&to);
-            if merge(arriving.entry(to).or_default(), &left) || !known {
-                work.insert((flow.rank(to), to));
-            }
-        }
-        work.pop_first().map(|(_, next)| next)
-    };
-    let mut next = leave(from, &start, &mut arriving);
-    while let Some(node) = next {
-        let now = hold_running(placement, node, &arriving[&node]);
-        next = leave(node, &now, &mut arriving);
-        running.insert(node, now);
-    }
+pub(crate) fn follow_along(flow: &Flow, placement: &Placement, from: NodeId, within: &Set<NodeId>) -> Followed {
+    let start = placement.running.get(&from).cloned().unwrap_or(Holds { none: true, labels: BTreeMap::new() });
+    let entering = flow.successors(from).iter().map(|&to| (to, over_edge(&start, placement.edges.get(&(from, to))))).collect();
+    let (arriving, mut running) = follow(flow, (placement, &placement.edges), entering, &|node| within.contains(node));
     running.insert(from, start);
     (arriving, running)
 }

@@ -4,7 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::address::Address;
 use model::ids::NodeId;
 use model::operation::{Effect, is_standard_library};
 use model::pair::Rw;

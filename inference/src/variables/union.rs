@@ -1,5 +1,4 @@
-//! Union-find that groups places (memory locations such as globals and fields) into variables. The root of a class is its smallest id, so
-//! the order of unions does not matter.
+//! Union-find that groups places (memory locations such as globals and fields) into variables.
 //!
 //! Places are slow to compare and numerous, so they are interned in a hash table, which is never iterated.
 
@@ -7,6 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use model::ids::SiteKey;
 use model::program::{Node, Place, Program};
+use petgraph::unionfind::UnionFind;
 use predictor::ordered::{Gather, set_of};
 
 /// The number of a place: an index into `Places`.
@@ -67,7 +67,7 @@ impl Places {
 #[derive(Default)]
 pub(crate) struct Union {
     pub(crate) places: Places,
-    parents: Vec<PlaceId>,
+    classes: UnionFind<u32>,
 }
 
 impl Union {
@@ -81,17 +81,14 @@ impl Union {
 
     fn index(&mut self, place: &Place) -> PlaceId {
         let id = self.places.number(place);
-        if id.index() == self.parents.len() {
-            self.parents.push(id);
+        if id.index() == self.classes.len() {
+            self.classes.new_set();
         }
         id
     }
 
-    pub(crate) fn root(&self, mut id: PlaceId) -> PlaceId {
-        while self.parents[id.index()] != id {
-            id = self.parents[id.index()];
-        }
-        id
+    pub(crate) fn root(&self, id: PlaceId) -> PlaceId {
+        PlaceId(self.classes.find(id.0))
     }
 
     /// The root of a place's class; `None` for a place that the program does not access.
@@ -101,10 +98,6 @@ impl Union {
 
     pub(crate) fn join(&mut self, x: &Place, y: &Place) {
         let (x, y) = (self.index(x), self.index(y));
-        let (a, b) = (self.root(x), self.root(y));
-        let root = a.min(b);
-        for id in [a, b, x, y] {
-            self.parents[id.index()] = root;
-        }
+        self.classes.union(x.0, y.0);
     }
 }

@@ -315,16 +315,37 @@ pub(crate) fn constraint_sets(case: &Case, inferred: &inference::paper::Inferred
     let flow = inference::flow::Flow::of(case.program.function(function));
     let mut lines = Vec::new();
     for (_, constraints) in inferred.placements.constraints.iter().filter(|(spot, _)| **spot == (variable, function)) {
-        let none = constraints.unconstrained(&flow);
+        let none = unconstrained(&constraints.list, &flow);
         for node in flow.nodes().filter(|&node| flow.is_reachable(node)) {
             let mut at: Vec<_> = constraints.at(node).iter().map(|id| constraints.get(id)).collect();
             at.sort_by_key(|constraint| (std::cmp::Reverse(constraint.mode), constraint.head, constraint.tail));
-            let mut words: Vec<String> = at.iter().map(ToString::to_string).collect();
-            words.extend(none.contains(node).then(|| "N".to_owned()));
+            let mut words: Vec<String> = at.iter().map(|one| format!("{}({},{})", one.mode, one.head.0, one.tail.0)).collect();
+            words.extend(none.contains(&node).then(|| "N".to_owned()));
             lines.push(format!("{}: {}", node.0, words.join(" ")));
         }
     }
     lines
+}
+
+/// The nodes whose `lc` holds NONE: those that some path reaches with no constraint in force.
+fn unconstrained(list: &[inference::constraint::Constraint], flow: &inference::flow::Flow) -> BTreeSet<NodeId> {
+    let on_any = |node: NodeId| list.iter().any(|constraint| constraint.covers(node));
+    let heads: BTreeSet<NodeId> = list.iter().map(|constraint| constraint.head).collect();
+    let carried = |from: NodeId, to: NodeId| list.iter().any(|constraint| constraint.carries(from, to));
+    let mut none: BTreeSet<NodeId> = flow.nodes().filter(|&node| !on_any(node)).collect();
+    let mut stack: Vec<NodeId> = none.iter().copied().collect();
+    // An edge that carries nothing out of a constrained node leaves its target unconstrained too.
+    for from in flow.nodes() {
+        stack.extend(flow.successors(from).iter().copied().filter(|&to| !heads.contains(&to) && !carried(from, to) && none.insert(to)));
+    }
+    if let Some(entry) = flow.nodes().next().filter(|&entry| !heads.contains(&entry)) {
+        none.insert(entry);
+        stack.push(entry);
+    }
+    while let Some(node) = stack.pop() {
+        stack.extend(flow.successors(node).iter().copied().filter(|&to| !heads.contains(&to) && none.insert(to)));
+    }
+    none
 }
 
 /// What each lock of a plan protects, where every variable is one place.

@@ -17,16 +17,14 @@ use model::plan::confidence;
 use model::profile::{LockName, PairEvidence, PairKey, SiteEvidence};
 use predictor::ordered::{Arrange, Gather, set_of};
 
+use super::pair::{Admission, AdmittedPair, refusal};
 use super::spin::refuse_spins;
 use super::weaken::weakened;
 use crate::base::sets::Set;
 use crate::config::{Config, Reads};
 use crate::paper::calls::summary::{Touch, Touching};
 use crate::paper::evidence::meeting::Meetings;
-use crate::paper::facts::{Place, region, site_text};
-
-pub(crate) use super::pair::{Admission, AdmittedPair, refusal};
-pub(crate) use crate::paper::facts::{Facts, node_text};
+use crate::paper::facts::{Facts, Place, node_text, region, site_text};
 
 struct Group {
     evidence: PairEvidence,

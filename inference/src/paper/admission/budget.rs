@@ -10,10 +10,9 @@ use model::ids::VariableId;
 use model::pair::Atomicity;
 use predictor::ordered::Gather;
 
-use super::pair::{Admission, AdmittedPair};
+use super::pair::Admission;
+use crate::config::Budget;
 use crate::paper::facts::Facts;
-
-pub(crate) use crate::config::Budget;
 
 /// Refuses the pairs of variables that are over budget. Returns a line about each.
 pub(crate) fn enforce(facts: &Facts<'_>, budget: Budget, admission: &mut Admission) -> Vec<String> {
@@ -23,14 +22,8 @@ pub(crate) fn enforce(facts: &Facts<'_>, budget: Budget, admission: &mut Admissi
     let hot: BTreeMap<VariableId, u64> =
         costs.into_iter().filter(|&(_, cost)| cost > budget.free * runs && cost * 1000 > all * budget.per_mille).gather();
     let share = |cost: u64| (cost * 100).checked_div(all).unwrap_or_default();
-    let refused: Vec<(AdmittedPair, String)> = admission
-        .pairs
-        .iter()
-        .filter_map(|pair| hot.get(&pair.variable).map(|&cost| (pair.clone(), cost)))
-        .map(|(pair, cost)| {
-            (pair, format!("its lock would be over budget: {} operations a run, {} % of all accesses", cost / runs, share(cost)))
-        })
-        .collect();
+    let why = |cost: u64| format!("its lock would be over budget: {} operations a run, {} % of all accesses", cost / runs, share(cost));
+    let refused = Vec::from_iter(admission.pairs.iter().filter_map(|pair| Some((pair.clone(), why(*hot.get(&pair.variable)?)))));
     admission.give_up(facts, &refused);
     hot.iter()
         .map(|(&variable, &cost)| {

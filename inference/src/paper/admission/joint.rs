@@ -16,9 +16,8 @@ use predictor::ordered::{Arrange, Gather};
 
 use super::pair::{Admission, AdmittedPair};
 use crate::paper::evidence::correlate::Correlated;
+use crate::paper::evidence::observed::Observed;
 use crate::paper::facts::{Facts, region};
-
-pub(crate) use crate::paper::evidence::observed::Observed;
 
 /// Gives the pairs of variables in a set that is in force to the set.
 pub(crate) fn gather(facts: &Facts<'_>, admission: &mut Admission) {
@@ -51,10 +50,9 @@ fn interleaved(facts: &Facts<'_>, observed: &Observed<'_>) -> BTreeSet<(Function
 
 /// Sorts pairs, and makes one of those that came to name the same ends.
 fn merge(pairs: &mut Vec<AdmittedPair>) {
-    pairs.arrange_by_key(|pair| (pair.variable, pair.function, pair.head, pair.tail));
+    pairs.arrange_by_key(AdmittedPair::key);
     pairs.dedup_by(|next, kept| {
-        let place = |pair: &AdmittedPair| (pair.variable, pair.function, pair.head, pair.tail);
-        let same = place(next) == place(kept);
+        let same = next.key() == kept.key();
         if same {
             // The stronger of the two, so that both are kept.
             kept.atomicity = kept.atomicity.max(next.atomicity);

@@ -12,7 +12,7 @@ use crate::paper::facts::{Facts, node_text};
 
 /// A pair that gets a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AdmittedPair {
+pub(crate) struct AdmittedPair {
     /// Which variable.
     pub variable: VariableId,
     /// The function of both ends.
@@ -40,20 +40,20 @@ pub struct AdmittedPair {
 impl AdmittedPair {
     /// What tells it from other pairs.
     #[must_use]
-    pub fn key(&self) -> (VariableId, FunctionId, NodeId, NodeId) {
+    pub(crate) fn key(&self) -> (VariableId, FunctionId, NodeId, NodeId) {
         (self.variable, self.function, self.head, self.tail)
     }
 
     /// Whether its lock is to be held while `node` runs.
     #[must_use]
-    pub fn covers(&self, node: NodeId) -> bool {
+    pub(crate) fn covers(&self, node: NodeId) -> bool {
         node == self.head || node == self.tail || self.interior.contains(node)
     }
 }
 
 /// What became of the observed pairs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Admission {
+pub(crate) struct Admission {
     /// Sorted by (variable, function, head, tail).
     pub pairs: Vec<AdmittedPair>,
     /// Sorted.
@@ -82,7 +82,7 @@ pub struct Admission {
 
 impl Admission {
     /// Moves pairs to the refused ones.
-    pub fn give_up(&mut self, facts: &Facts<'_>, refused: &[(AdmittedPair, String)]) {
+    pub(crate) fn give_up(&mut self, facts: &Facts<'_>, refused: &[(AdmittedPair, String)]) {
         let gone: BTreeSet<_> = refused.iter().map(|(pair, _)| pair.key()).gather();
         self.pairs.retain(|pair| !gone.contains(&pair.key()));
         for (pair, why) in refused {

@@ -9,11 +9,11 @@
 use model::ids::{FunctionId, NodeId};
 use model::program::Counted;
 
-use super::pair::{Admission, AdmittedPair, refusal};
+use super::pair::{Admission, AdmittedPair};
 use crate::base::flow::Flow;
 use crate::base::sets::Set;
 use crate::paper::calls::summary::{Touch, Touching};
-use crate::paper::facts::{Facts, node_text};
+use crate::paper::facts::Facts;
 
 /// The most turns, on average, of a loop that counts for a region to last for all of it.
 const LONGEST: u64 = 4096;
@@ -22,16 +22,8 @@ const LONGEST: u64 = 4096;
 pub(crate) fn refuse_spins(facts: &Facts<'_>, writing: &mut Touching<'_>, admission: &mut Admission) {
     let about = admission.pairs.iter().map(|pair| pair.variable).collect();
     let mut reading = Touching::of(facts.calls, facts.accesses, Touch::Reads, &about);
-    let mut kept = Vec::new();
-    for pair in core::mem::take(&mut admission.pairs) {
-        let Some(why) = spins(facts, writing, &mut reading, &pair) else {
-            kept.push(pair);
-            continue;
-        };
-        let ends = (node_text(facts, pair.function, pair.head), node_text(facts, pair.function, pair.tail));
-        admission.refused.push(refusal(facts, Some(pair.variable), ends, pair.seen, &why));
-    }
-    admission.pairs = kept;
+    let spinning = admission.pairs.iter().filter_map(|pair| Some((pair.clone(), spins(facts, writing, &mut reading, pair)?)));
+    admission.give_up(facts, &Vec::from_iter(spinning));
 }
 
 /// Whether a pair closes a loop in which nothing but itself could write the variable, and why it cannot be held around that.

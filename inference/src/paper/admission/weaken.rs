@@ -14,6 +14,7 @@ use model::pair::Atomicity;
 
 use crate::base::sets::closure;
 use crate::paper::calls::summary::Touching;
+use crate::paper::evidence::observed::Observed;
 use crate::paper::facts::{Facts, Place};
 
 /// Which of these observed pairs become READ.
@@ -51,5 +52,5 @@ fn between(facts: &Facts<'_>, (variable, function, head, tail): Place) -> impl I
 /// Whether a variable is a correlated set, or one of its members.
 fn is_correlated(facts: &Facts<'_>, variable: VariableId) -> bool {
     let shares_a_place = |set: VariableId| facts.variables.united(variable).any(|place| facts.variables.get(set).places.contains(place));
-    facts.correlated.iter().any(|correlated| shares_a_place(correlated.variable))
+    facts.joint.iter().any(|Observed { correlated, .. }| shares_a_place(correlated.variable))
 }

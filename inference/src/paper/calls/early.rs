@@ -20,7 +20,7 @@ use crate::calls::Calls;
 
 /// The early nodes of every function; by default, none is known to be early.
 #[derive(Clone, Debug, Default)]
-pub struct Early {
+pub(crate) struct Early {
     /// By `FunctionId`; empty for functions that may run late.
     nodes: Vec<Set<NodeId>>,
 }
@@ -28,7 +28,7 @@ pub struct Early {
 impl Early {
     /// Finds them.
     #[must_use]
-    pub fn of(program: &Program, calls: &Calls) -> Self {
+    pub(crate) fn of(program: &Program, calls: &Calls) -> Self {
         let nothing = Self { nodes: vec![Set::default(); program.functions.len()] };
         let Some(main) = main_function(program, calls) else { return nothing };
         let starts = Starts::of(program, calls);
@@ -53,7 +53,7 @@ impl Early {
 
     /// Whether a node only runs before any thread is started.
     #[must_use]
-    pub fn has(&self, function: FunctionId, node: NodeId) -> bool {
+    pub(crate) fn has(&self, function: FunctionId, node: NodeId) -> bool {
         self.nodes.get(function.index()).is_some_and(|nodes| nodes.contains(node))
     }
 }

@@ -20,14 +20,14 @@ use crate::calls::Calls;
 
 /// A class of the program's locks, by its place in `ProgramLocks::names`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ProgramLockId(pub u32);
+pub(crate) struct ProgramLockId(pub u32);
 
 /// Locks held, by class and by the node that took each.
 pub(crate) type Held = BTreeMap<(ProgramLockId, NodeId), Mode>;
 
 /// What one call of a function does to the program's locks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LockSummary {
+pub(crate) struct LockSummary {
     /// May return with these held that were not held before.
     pub leaves: BTreeMap<ProgramLockId, Mode>,
     /// May release these though the caller took them.
@@ -36,7 +36,7 @@ pub struct LockSummary {
 
 /// All that is known of the program's locks.
 #[derive(Clone, Debug, Default)]
-pub struct ProgramLocks {
+pub(crate) struct ProgramLocks {
     /// Sorted; indexed by `ProgramLockId`.
     pub names: Vec<Place>,
     /// By `FunctionId`: what nodes do to locks themselves.
@@ -49,7 +49,7 @@ pub struct ProgramLocks {
 
 /// What a node itself does to a lock; one that takes several waits for none with another one of these held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LockStep {
+pub(crate) enum LockStep {
     /// Waits for it, then holds it.
     Take(ProgramLockId, Mode),
     /// Holds it, or does not, without waiting.
@@ -78,13 +78,13 @@ fn step(op: SyncOp, lock: ProgramLockId) -> Option<LockStep> {
 impl ProgramLocks {
     /// The name of a class.
     #[must_use]
-    pub fn name(&self, lock: ProgramLockId) -> &Place {
+    pub(crate) fn name(&self, lock: ProgramLockId) -> &Place {
         &self.names[lock.0 as usize]
     }
 
     /// Follows the program's locks through all functions, callees before callers.
     #[must_use]
-    pub fn of(program: &Program, calls: &Calls, flows: &[Flow]) -> Self {
+    pub(crate) fn of(program: &Program, calls: &Calls, flows: &[Flow]) -> Self {
         let all = program.functions.iter().flat_map(|function| &function.nodes).filter_map(named);
         let names: Vec<Place> = all.flat_map(|(_, locks)| locks).cloned().gather::<BTreeSet<_>>().into_iter().collect();
         let id = |lock: &Place| names.binary_search(lock).ok().and_then(|index| u32::try_from(index).ok()).map(ProgramLockId);

@@ -12,19 +12,12 @@ use model::program::{NodeKind, Program};
 use super::reach::{Reach, Slot};
 use crate::base::sets::Set;
 use crate::calls::{Calls, waits};
-use crate::variables::access::{Accesses, NodeAccess};
+use crate::paper::calls::access::{Accesses, NodeAccess};
 
-/// What one call of a function may do.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Summary {
-    /// Why it may wait for another thread or a peer and then return, if it may.
-    pub blocks: Option<String>,
-}
-
-/// The summary of every function, indexed by `FunctionId`, as `returning` is (`ends`).
+/// Why each function may wait for another thread or a peer and then return, if it may. Indexed by `FunctionId`, as `returning` is (`ends`).
 #[must_use]
-pub(crate) fn summaries(program: &Program, calls: &Calls, returning: &[Set<NodeId>]) -> Vec<Summary> {
-    let mut all = vec![Summary::default(); program.functions.len()];
+pub(crate) fn blocking(program: &Program, calls: &Calls, returning: &[Set<NodeId>]) -> Vec<Option<String>> {
+    let mut all = vec![None; program.functions.len()];
     let mut callers: Vec<Vec<FunctionId>> = vec![Vec::new(); all.len()];
     let mut work = VecDeque::new();
     for (f, function) in program.functions.iter().enumerate() {
@@ -32,17 +25,17 @@ pub(crate) fn summaries(program: &Program, calls: &Calls, returning: &[Set<NodeI
         // What waits elsewhere, or calls what waits, does not come back.
         for node in returning[f].iter() {
             calls.from_node(id, node).iter().for_each(|callee| callers[callee.index()].push(id));
-            if let (NodeKind::Call(call), None) = (&function.node(node).kind, &all[f].blocks) {
-                all[f].blocks = waits(call).map(|what| format!("{what} in {}", function.name));
+            if let (NodeKind::Call(call), None) = (&function.node(node).kind, &all[f]) {
+                all[f] = waits(call).map(|what| format!("{what} in {}", function.name));
             }
         }
-        work.extend(all[f].blocks.as_ref().map(|_| id));
+        work.extend(all[f].as_ref().map(|_| id));
     }
     while let Some(function) = work.pop_front() {
-        let why = all[function.index()].blocks.clone();
+        let why = all[function.index()].clone();
         for caller in &callers[function.index()] {
-            if all[caller.index()].blocks.is_none() {
-                all[caller.index()].blocks.clone_from(&why);
+            if all[caller.index()].is_none() {
+                all[caller.index()].clone_from(&why);
                 work.push_back(*caller);
             }
         }

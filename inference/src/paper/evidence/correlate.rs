@@ -20,8 +20,8 @@ use predictor::ordered::{Arrange, Gather, set_of};
 
 use super::exposure::Exposure;
 use crate::config::Thresholds;
+use crate::paper::calls::access::Accesses;
 use crate::paper::calls::early::Early;
-use crate::variables::access::Accesses;
 use crate::variables::variable::Variables;
 
 pub use crate::pointers::analyzed::Analyzed as Subject;

@@ -13,14 +13,14 @@ use model::profile::Evidence;
 use model::program::Program;
 
 use crate::base::sets::Set;
+use crate::paper::calls::access::Accesses;
 use crate::paper::calls::early::Early;
 use crate::paper::calls::summary::Touch;
-use crate::variables::access::Accesses;
 use crate::variables::variable::Variables;
 
 /// The two kinds of opportunity.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Exposure {
+pub(crate) struct Exposure {
     /// Variables of which accesses by several threads could have come in another order.
     pub contended: Set<VariableId>,
     /// Variables with a write that could come between the accesses of others, or that never ran.
@@ -30,7 +30,7 @@ pub struct Exposure {
 impl Exposure {
     /// Collects both from what was seen of each site.
     #[must_use]
-    pub fn of(program: &Program, evidence: &Evidence, accesses: &Accesses, variables: &Variables, early: &Early) -> Self {
+    pub(crate) fn of(program: &Program, evidence: &Evidence, accesses: &Accesses, variables: &Variables, early: &Early) -> Self {
         let seen = |site: SiteKey| evidence.sites.get(&site).map(|site| site.concurrent);
         let (mut contended, mut written) = (Set::default(), Set::default());
         for (&site, _) in evidence.sites.iter().filter(|(site, seen)| seen.concurrent && !variables.gives_back(**site)) {

@@ -12,7 +12,7 @@ use crate::variables::variable::Variables;
 
 /// A set, and the observed pairs of it that are to be admitted or not.
 #[derive(Clone, Debug)]
-pub struct Observed<'a> {
+pub(crate) struct Observed<'a> {
     /// The set.
     pub correlated: &'a Correlated,
     /// Each with how often and in how many runs it was seen.

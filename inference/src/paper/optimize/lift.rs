@@ -20,7 +20,6 @@ use model::profile::Evidence;
 use model::program::{Callee, NodeKind};
 use predictor::ordered::Arrange;
 
-use super::Counts;
 use crate::base::flow::Flow;
 use crate::base::sets::Set;
 use crate::paper::calls::summary::Touch;
@@ -48,7 +47,7 @@ type Arrivals = BTreeMap<SiteKey, Vec<(SiteKey, u64)>>;
 /// What is looked at.
 struct View<'a> {
     facts: &'a Facts<'a>,
-    counts: &'a Counts,
+
     arrivals: &'a Arrivals,
     function: FunctionId,
     flow: &'a Flow,
@@ -57,7 +56,7 @@ struct View<'a> {
 }
 
 /// Every loop and lock that are worth it, outermost loops first; of loops in each other, one.
-pub(crate) fn lifts(facts: &Facts<'_>, counts: &Counts, placements: &Placements) -> Vec<Lift> {
+pub(crate) fn lifts(facts: &Facts<'_>, placements: &Placements) -> Vec<Lift> {
     let arrivals = arrivals(facts.evidence);
     let mut found = Vec::new();
     let mut loops: BTreeMap<FunctionId, Vec<(NodeId, Set<NodeId>)>> = BTreeMap::new();
@@ -68,7 +67,7 @@ pub(crate) fn lifts(facts: &Facts<'_>, counts: &Counts, placements: &Placements)
             loops.arrange_by_key(|(header, body)| (core::cmp::Reverse(body.len()), *header));
             loops
         });
-        let view = View { facts, counts, arrivals: &arrivals, function, flow, variable, placement };
+        let view = View { facts, arrivals: &arrivals, function, flow, variable, placement };
         let mut done: Set<NodeId> = Set::default();
         for (header, body) in loops.iter() {
             if let Some(lift) = (!done.contains(*header)).then(|| view.lift(*header, body)).flatten() {
@@ -91,7 +90,7 @@ fn arrivals(evidence: &Evidence) -> Arrivals {
 impl View<'_> {
     fn lift(&self, header: NodeId, body: &Set<NodeId>) -> Option<Lift> {
         let inner: Vec<NodeId> = self.placement.acquires.keys().copied().filter(|&node| body.contains(node)).collect();
-        let mode = inner.iter().map(|node| self.placement.acquires[node].mode).max()?;
+        let mode = inner.iter().map(|node| self.placement.acquires[node]).max()?;
         let entries = self.entries(header, body)?;
         if !entries.iter().all(|&node| self.is_quiet(node)) || !self.is_nearly_covered(body) {
             return None;
@@ -102,12 +101,12 @@ impl View<'_> {
             return None;
         }
         let constraint = |&head: &NodeId| Constraint { head, tail: header, mode, origin: Origin::Lift, interior: body.clone() };
-        let executions = (ran - entered) / self.counts.runs;
+        let executions = (ran - entered) / self.facts.counts.runs;
         Some(Lift { spot: (self.variable, self.function), constraints: entries.iter().map(constraint).collect(), executions })
     }
 
     fn count(&self, node: NodeId) -> Option<u64> {
-        self.counts.of_node(self.facts.program, self.function, node)
+        self.facts.counts.of_node(self.facts.program, self.function, node)
     }
 
     /// The nodes that lead into a loop and nowhere else; `None` where it has an entry beside its header, or one that leads elsewhere too.

@@ -8,4 +8,4 @@ pub(crate) mod lift;
 mod savings;
 pub(crate) mod sequence;
 
-pub(crate) use savings::{Counts, savings};
+pub(crate) use savings::savings;

@@ -17,7 +17,6 @@ use model::pair::Mode;
 use model::program::NodeKind;
 use predictor::ordered::Gather;
 
-use super::Counts;
 use super::lift::Lift;
 use crate::base::flow::Flow;
 use crate::base::sets::Set;
@@ -56,25 +55,24 @@ struct Ways {
 }
 
 /// All regions that are worth holding on to, spot by spot.
-pub(crate) fn sequences(facts: &Facts<'_>, counts: &Counts, placements: &Placements) -> Vec<Lift> {
-    let taken: BTreeSet<(Spot, NodeId)> =
-        placements.spots.iter().flat_map(|(&spot, placement)| placement.acquires.keys().map(move |&node| (spot, node))).gather();
+pub(crate) fn sequences(facts: &Facts<'_>, placements: &Placements) -> Vec<Lift> {
     let mut by_function: BTreeMap<FunctionId, BTreeSet<(Spot, NodeId)>> = BTreeMap::new();
-    for (spot, node) in taken {
-        by_function.entry(spot.1).or_default().insert((spot, node));
+    for (&spot, placement) in &placements.spots {
+        by_function.entry(spot.1).or_default().extend(placement.acquires.keys().map(|&node| (spot, node)));
     }
     let mut found = Vec::new();
     for (&spot, placement) in &placements.spots {
-        let Some(taken) = by_function.get(&spot.1) else { continue };
+        let taken = &by_function[&spot.1];
         let view = View { facts, flow: &facts.flows[spot.1.index()], function: spot.1, placement, taken, spot };
-        let often = |node: &NodeId| counts.of_node(facts.program, spot.1, *node).is_some_and(|count| count >= OFTEN);
+        let often = |node: &NodeId| facts.counts.of_node(facts.program, spot.1, *node).is_some_and(|count| count >= OFTEN);
         if !placement.acquires.keys().any(often) {
             continue;
         }
         let ways: Vec<Ways> = placement.edges.keys().filter_map(|&(from, to)| view.ways(from, to)).collect();
         let kept = view.complete(ways.into_iter().filter(|ways| ways.to.iter().any(often)).collect());
         let saved: BTreeSet<NodeId> = kept.iter().flat_map(|ways| ways.to.iter().copied()).gather();
-        let executions = saved.iter().filter_map(|&node| counts.of_node(facts.program, spot.1, node)).sum::<u64>() / counts.runs;
+        let executions =
+            saved.iter().filter_map(|&node| facts.counts.of_node(facts.program, spot.1, node)).sum::<u64>() / facts.counts.runs;
         let constraints = |ways: &Ways| -> Vec<Constraint> {
             let one = |&tail: &NodeId| {
                 let (head, mode, interior) = (ways.from, ways.mode, ways.between.clone());
@@ -104,9 +102,9 @@ impl View<'_> {
             if ways.edges.len() > LONGEST || self.flow.rank(node) <= self.flow.rank(before) || other_is_taken {
                 return None;
             }
-            if let Some(acquire) = self.placement.acquires.get(&node) {
+            if let Some(&acquired) = self.placement.acquires.get(&node) {
                 ways.to.insert(node);
-                if acquire.mode != mode || self.flow.innermost_loop(from, node).is_some() {
+                if acquired != mode || self.flow.innermost_loop(from, node).is_some() {
                     return None;
                 }
                 continue;

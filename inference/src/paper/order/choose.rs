@@ -6,51 +6,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::{FunctionId, NodeId, SiteKey, VariableId};
-use model::profile::Evidence;
+use model::ids::{FunctionId, NodeId, VariableId};
 use predictor::ordered::Gather;
 
 use super::Tangle;
 use super::graph::{LockKey, OrderGraph, Rank};
 use crate::paper::facts::Facts;
 
-/// How often sites ran in a profiled run, as far as accesses and the ends of pairs tell.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Heat {
-    by_site: BTreeMap<SiteKey, u64>,
-}
-
-impl Heat {
-    /// Collects it.
-    #[must_use]
-    pub(crate) fn of(evidence: &Evidence) -> Self {
-        let runs = u64::from(evidence.runs.max(1));
-        let mut by_site: BTreeMap<SiteKey, u64> = evidence.sites.iter().map(|(&site, known)| (site, known.seen / runs)).gather();
-        for (pair, (known, _)) in &evidence.pairs {
-            for end in [pair.head, pair.tail] {
-                let heat = by_site.entry(end).or_default();
-                *heat = (*heat).max(known.seen / runs);
-            }
-        }
-        Self { by_site }
-    }
-
-    /// What one more acquisition before a node costs: itself and its executions.
-    fn cost(&self, facts: &Facts<'_>, function: FunctionId, node: NodeId) -> i64 {
-        let site = facts.program.function(function).node(node).site;
-        let heat = site.and_then(|site| self.by_site.get(&site)).copied().unwrap_or_default();
-        i64::try_from(heat).unwrap_or(i64::MAX / 2).min(1 << 40) + 1
-    }
+/// What one more acquisition before a node costs: itself and its executions in a run.
+fn cost(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> i64 {
+    let executions = facts.counts.of_node(facts.program, function, node).unwrap_or_default() / facts.counts.runs;
+    executions.min(1 << 40).cast_signed() + 1
 }
 
 /// The place of every variable of `tangles` in the order.
 #[must_use]
-pub(crate) fn rank(facts: &Facts<'_>, heat: &Heat, tangles: &[Tangle], graph: &OrderGraph) -> Rank {
+pub(crate) fn rank(facts: &Facts<'_>, tangles: &[Tangle], graph: &OrderGraph) -> Rank {
     let mut weights: BTreeMap<(VariableId, VariableId), i64> = BTreeMap::new();
     for (edge, witnesses) in &graph.edges {
         if let (LockKey::Injected(held), LockKey::Injected(acquired)) = (edge.held, edge.acquired) {
-            let cost: i64 = witnesses.iter().map(|witness| heat.cost(facts, witness.function, witness.from)).sum();
-            *weights.entry((held, acquired)).or_default() += cost;
+            *weights.entry((held, acquired)).or_default() += witnesses.iter().map(|one| cost(facts, one.function, one.from)).sum::<i64>();
         }
     }
     let order = tangles.iter().flat_map(|tangle| sequence(tangle.variables().gather(), &weights));

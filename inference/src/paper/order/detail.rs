@@ -20,15 +20,6 @@ use crate::paper::placement::{Placements, Spot};
 /// Edges that are made at most; beyond, pairs are given up until there are fewer.
 const MOST_EDGES: usize = 400_000;
 
-/// What `Order::detail` found.
-#[derive(Clone, Debug)]
-pub(crate) enum Detail {
-    /// All edges.
-    Graph(OrderGraph),
-    /// There are too many.
-    TooMany(Spans),
-}
-
 /// For each injected lock, by function and node: how many other locks may be taken there while it is held.
 pub(crate) type Spans = BTreeMap<Spot, BTreeMap<NodeId, usize>>;
 
@@ -107,7 +98,7 @@ impl<'a> Row<'a> {
             match self.locks[index].1 {
                 LockKey::Injected(variable) => {
                     for (function, placement) in self.placements.of_variable(variable) {
-                        placement.acquires.values().map(|acquire| acquire.mode).max().into_iter().for_each(|mode| add(function, mode));
+                        placement.acquires.values().copied().max().into_iter().for_each(|mode| add(function, mode));
                     }
                 }
                 LockKey::Program(lock) => order.takers.get(&lock).into_iter().flatten().for_each(|&(function, mode)| add(function, mode)),
@@ -150,9 +141,8 @@ impl Modes<'_> {
 }
 
 impl Order<'_> {
-    /// The edges between the locks of each of the tangles.
-    #[must_use]
-    pub(crate) fn detail(&self, placements: &Placements, rank: Option<&Rank>, tangles: &[Tangle]) -> Detail {
+    /// The edges between the locks of each of the tangles, unless there are too many.
+    pub(crate) fn detail(&self, placements: &Placements, rank: Option<&Rank>, tangles: &[Tangle]) -> Result<OrderGraph, Spans> {
         let row = Row::of(tangles, placements);
         let together = |a: LockKey, b: LockKey| row.tangle_of.get(&a).is_some_and(|t| row.tangle_of.get(&b) == Some(t));
         let mut found: Vec<(Edge, Witness)> = Vec::new();
@@ -172,7 +162,7 @@ impl Order<'_> {
         self.call_edges(&row, &mut calls, found)
     }
 
-    fn call_edges(&self, row: &Row<'_>, calls: &mut [Vec<HeldCall<'_>>], mut found: Vec<(Edge, Witness)>) -> Detail {
+    fn call_edges(&self, row: &Row<'_>, calls: &mut [Vec<HeldCall<'_>>], mut found: Vec<(Edge, Witness)>) -> Result<OrderGraph, Spans> {
         let injected = row.placements.by_function(self.facts.program.functions.len());
         let mut known: BTreeMap<FunctionId, Known> = BTreeMap::new();
         let mut total = found.len();
@@ -206,7 +196,7 @@ impl Order<'_> {
                 }
             }
         }
-        if total > MOST_EDGES { Detail::TooMany(spans(calls)) } else { Detail::Graph(OrderGraph::new(found)) }
+        if total > MOST_EDGES { Err(spans(calls)) } else { Ok(OrderGraph::new(found)) }
     }
 }
 

@@ -15,7 +15,7 @@ use crate::paper::calls::program_lock::{ProgramLockId, ProgramLocks};
 
 /// A lock of either kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum LockKey {
+pub(crate) enum LockKey {
     /// Injected, for a variable.
     Injected(VariableId),
     /// The program's own.
@@ -24,7 +24,7 @@ pub enum LockKey {
 
 /// A thread may wait for `acquired` while it holds `held`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Edge {
+pub(crate) struct Edge {
     /// The lock held.
     pub held: LockKey,
     /// In at most this mode.
@@ -37,7 +37,7 @@ pub struct Edge {
 
 /// Where an edge arises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Witness {
+pub(crate) struct Witness {
     /// In this function.
     pub function: FunctionId,
     /// The held lock was taken here.
@@ -48,7 +48,7 @@ pub struct Witness {
 
 /// The lock-order graph.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct OrderGraph {
+pub(crate) struct OrderGraph {
     /// All edges with their witnesses, sorted.
     pub edges: BTreeMap<Edge, Vec<Witness>>,
 }
@@ -102,7 +102,7 @@ impl OrderGraph {
 
     /// The locks of each cycle of waits, largest sets that wait on each other: for each component, its edges.
     #[must_use]
-    pub fn cycles(&self) -> Vec<Vec<Edge>> {
+    pub(crate) fn cycles(&self) -> Vec<Vec<Edge>> {
         let edges: Vec<&Edge> = self.edges.keys().collect();
         let mut graph: DiGraph<(), ()> = DiGraph::new();
         let nodes: Vec<NodeIndex> = edges.iter().map(|_| graph.add_node(())).collect();

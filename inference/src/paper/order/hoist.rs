@@ -56,15 +56,11 @@ pub(crate) fn hoists(
 ) -> (Vec<(Spot, Constraint)>, Vec<Stuck>) {
     let mut found = Vec::new();
     let mut stuck: BTreeMap<VariableId, String> = BTreeMap::new();
-    let mut by_function: BTreeMap<FunctionId, BTreeMap<VariableId, &Placement>> = BTreeMap::new();
-    for (&(variable, function), placement) in &placements.spots {
-        by_function.entry(function).or_default().insert(variable, placement);
-    }
-    let none = BTreeMap::new();
+    let by_function = placements.by_function(facts.program.functions.len());
     for edge in cycles.iter().flatten() {
         let Some(variable) = violates(edge, rank) else { continue };
         for witness in &graph.edges[edge] {
-            let injected = by_function.get(&witness.function).unwrap_or(&none);
+            let injected = &by_function[witness.function.index()];
             match hoisted(facts, order_facts, injected, edge, witness, variable) {
                 Ok(constraint) => found.push(((variable, witness.function), constraint)),
                 Err(why) => {

@@ -8,7 +8,7 @@ use model::pair::Mode;
 use super::graph::{Edge, LockKey, OrderFacts, Origin, Witness};
 use crate::base::sets::Set;
 use crate::paper::calls::program_lock::LockStep;
-use crate::place::operation::{Holds, Placement, follow_along};
+use crate::place::operation::{Followed, Holds, Placement, follow_along};
 
 /// What the lock order needs to know of one function.
 #[derive(Clone, Debug, Default)]
@@ -49,12 +49,12 @@ impl Local<'_> {
         let (arriving, running) = (self.held(Moment::Arriving), self.held(Moment::Running));
         let mut acquires: BTreeMap<NodeId, Several> = BTreeMap::new();
         for (&variable, placement) in self.injected {
-            for (&at, acquire) in &placement.acquires {
+            for (&at, &acquired) in &placement.acquires {
                 let most = placement.running.get(&at).and_then(|holds| holds.labels.values().map(|strength| strength.most).max());
-                acquires.entry(at).or_default().push((variable, acquire.mode, most.unwrap_or(Mode::X)));
+                acquires.entry(at).or_default().push((variable, acquired, most.unwrap_or(Mode::X)));
                 for &(origin, mode) in arriving.get(&at).into_iter().flatten() {
-                    if !self.surely_held(&origin, variable, acquire.mode, (at, Moment::Arriving), &mut known) {
-                        takes.add((origin, mode), (LockKey::Injected(variable), acquire.mode), self.function, at);
+                    if !self.surely_held(&origin, variable, acquired, (at, Moment::Arriving), &mut known) {
+                        takes.add((origin, mode), (LockKey::Injected(variable), acquired), self.function, at);
                     }
                 }
             }
@@ -135,7 +135,7 @@ impl Takes {
 }
 
 /// One lock followed along the paths on which another is held; by the other, and the one.
-pub(super) type Known = BTreeMap<(Origin, VariableId), (BTreeMap<NodeId, Holds>, BTreeMap<NodeId, Holds>)>;
+pub(super) type Known = BTreeMap<(Origin, VariableId), Followed>;
 
 fn holds(placement: &Placement, at: NodeId, moment: Moment) -> Option<&Holds> {
     match moment {

@@ -28,8 +28,8 @@ mod skeleton;
 pub(crate) mod hoist;
 pub(crate) mod program_cycle;
 
-pub(crate) use choose::{Heat, rank};
-pub(crate) use detail::{Detail, Spans};
+pub(crate) use choose::rank;
+pub(crate) use detail::Spans;
 pub(crate) use graph::{Edge, LockKey, OrderFacts, OrderGraph, Origin, Rank, Witness};
 pub(crate) use local::region;
 pub(crate) use skeleton::Tangle;

@@ -16,7 +16,7 @@ const SHOWN: usize = 6;
 
 /// Locks that wait for each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ProgramCycle {
+pub(crate) struct ProgramCycle {
     /// Which.
     pub locks: BTreeSet<ProgramLockId>,
     /// Each way in which one of them is waited for while another is held, with one place for it; none where nobody looked so closely.
@@ -25,7 +25,7 @@ pub struct ProgramCycle {
 
 /// One lock is waited for while another is held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Nesting {
+pub(crate) struct Nesting {
     /// Held.
     pub held: ProgramLockId,
     /// Waited for.
@@ -41,7 +41,7 @@ fn program(lock: LockKey) -> Option<ProgramLockId> {
 impl ProgramCycle {
     /// A cycle of the full graph.
     #[must_use]
-    pub fn of(graph: &OrderGraph, cycle: &[Edge]) -> Self {
+    pub(crate) fn of(graph: &OrderGraph, cycle: &[Edge]) -> Self {
         let nesting = |edge: &Edge| {
             let at = *graph.edges.get(edge)?.first()?;
             Some(Nesting { held: program(edge.held)?, acquired: program(edge.acquired)?, at })
@@ -54,13 +54,13 @@ impl ProgramCycle {
 
     /// As far as the skeleton of the order tells.
     #[must_use]
-    pub fn of_tangle(locks: &[LockKey]) -> Self {
+    pub(crate) fn of_tangle(locks: &[LockKey]) -> Self {
         Self { locks: locks.iter().filter_map(|&lock| program(lock)).gather(), nestings: Vec::new() }
     }
 
     /// What a user must know.
     #[must_use]
-    pub fn finding(&self, names: &ProgramLocks, source: &Program) -> String {
+    pub(crate) fn finding(&self, names: &ProgramLocks, source: &Program) -> String {
         let sites = source.sites();
         let name = |lock: ProgramLockId| source_name(source, &sites, names.name(lock));
         let all: Vec<String> = self.locks.iter().map(|&lock| name(lock)).collect();

@@ -1,4 +1,5 @@
 //! Turns placed locks into a plan and its statistics.
 
 pub(crate) mod emit;
+pub(crate) mod explain;
 pub(crate) mod statistics;

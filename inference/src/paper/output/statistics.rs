@@ -48,7 +48,7 @@ impl Statistics {
 
     /// Counts.
     #[must_use]
-    pub fn of(facts: &Facts<'_>, admission: &Admission, resolution: &Resolution, plan: &Plan, program_locks: usize) -> Self {
+    pub(crate) fn of(facts: &Facts<'_>, admission: &Admission, resolution: &Resolution, plan: &Plan, program_locks: usize) -> Self {
         let mut rows = Vec::new();
         let mut row = |name: &str, value: String| rows.push((name.to_owned(), value));
         row("functions", facts.program.functions.len().to_string());

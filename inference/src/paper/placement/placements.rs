@@ -15,7 +15,7 @@ use crate::calls::Calls;
 use crate::config::Optimizations;
 use crate::paper::admission::pair::AdmittedPair;
 use crate::paper::calls::reach::{Reach, Slot};
-use crate::place::constraint::Constraints;
+use crate::place::constraint::{Constraint, Constraints, Origin};
 use crate::place::operation::{BetweenWrites, Demand, Placement, place};
 
 /// One variable in one function.
@@ -57,8 +57,9 @@ impl Placements {
 pub(crate) fn constraints(pairs: &[AdmittedPair]) -> BTreeMap<Spot, Constraints> {
     let mut all: BTreeMap<Spot, Constraints> = BTreeMap::new();
     for pair in pairs {
-        let spot = (pair.variable, pair.function);
-        all.entry(spot).or_insert_with(|| Constraints::new(pair.function, pair.variable)).add_pair(pair);
+        let constraint =
+            |mode| Constraint { head: pair.head, tail: pair.tail, mode, origin: Origin::Pair, interior: pair.interior.clone() };
+        all.entry((pair.variable, pair.function)).or_default().list.extend(Mode::demanded_by(pair.atomicity).map(constraint));
     }
     all
 }
@@ -110,7 +111,7 @@ fn placed(
     spot: Spot,
 ) -> Placement {
     let (variable, function) = spot;
-    let (none, empty) = (BTreeMap::new(), Constraints::new(function, variable));
+    let (none, empty) = (BTreeMap::new(), Constraints::default());
     let constraints = placements.constraints.get(&spot).unwrap_or(&empty);
     let covers_calls = !constraints.list.is_empty();
     let modes = calls.of_function(function).filter(|(_, callees)| covers_calls && strong.any(callees, variable));
@@ -141,7 +142,7 @@ impl<'a> Strong<'a> {
         let mut reach = Reach::new(calls);
         for (index, &variable) in variables.iter().enumerate() {
             for (function, placement) in placements.of_variable(variable) {
-                if placement.acquires.values().any(|acquire| acquire.mode > Mode::R) {
+                if placement.acquires.values().any(|&mode| mode > Mode::R) {
                     reach.add(function, Slot::of(index));
                 }
             }

@@ -99,9 +99,8 @@ impl Classes {
 
     /// Where the pointer in a cell points to.
     pub(super) fn pointee(&mut self, cell: Cell) -> Cell {
-        let at = self.find(cell);
-        let base = self.objects[at.object.0 as usize].contents;
-        let slot = self.find_contents(Cell { offset: base.offset.wrapping_add(at.offset), ..base });
+        let slot = self.in_contents(cell);
+        let slot = self.find_contents(slot);
         if let Some(&known) = self.contents[slot.object.0 as usize].pointers.get(&slot.offset) {
             return known;
         }

@@ -57,13 +57,8 @@ impl<'a> Solver<'a> {
     /// Where a value points to.
     pub(super) fn value(&mut self, function: usize, pointer: PointerId) -> Cell {
         // Ids beyond the count are no ids of ours; they get a cell that nothing else has.
-        match self.values[function].get(pointer.index()) {
-            Some(&Some(known)) => known,
-            Some(None) => {
-                let new = self.classes.fresh();
-                self.values[function][pointer.index()] = Some(new);
-                new
-            }
+        match self.values[function].get_mut(pointer.index()) {
+            Some(known) => *known.get_or_insert_with(|| self.classes.fresh()),
             None => self.classes.fresh(),
         }
     }
@@ -89,12 +84,7 @@ impl<'a> Solver<'a> {
     }
 
     fn result_of(&mut self, body: usize) -> Cell {
-        if let Some(known) = self.returned[body] {
-            return known;
-        }
-        let new = self.classes.fresh();
-        self.returned[body] = Some(new);
-        new
+        *self.returned[body].get_or_insert_with(|| self.classes.fresh())
     }
 
     fn flow(&mut self, f: usize, flow: &'a Flow, program: &Program) {
@@ -239,12 +229,7 @@ impl<'a> Solver<'a> {
     }
 
     fn kept(&mut self) -> Cell {
-        if let Some(kept) = self.kept {
-            return kept;
-        }
-        let new = self.classes.fresh();
-        self.kept = Some(new);
-        new
+        *self.kept.get_or_insert_with(|| self.classes.fresh())
     }
 
     /// Whether functions of the program lie in a cell, by their numbers.

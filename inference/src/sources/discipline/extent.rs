@@ -7,7 +7,6 @@
 
 use std::collections::BTreeSet;
 
-use model::address::Address;
 use model::ids::{FunctionId, NodeId, PointerId};
 use model::pointer::Flow;
 use model::program::{NodeKind, Place};

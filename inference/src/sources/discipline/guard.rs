@@ -3,9 +3,7 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::address::Address;
 use model::ids::FunctionId;
-use model::operation::Effect;
 use predictor::ordered::Gather;
 
 use crate::held::classes::MutexId;
@@ -13,7 +11,7 @@ use crate::held::guard::Held;
 use crate::held::holds::Holds;
 use crate::held::paths::owner;
 use crate::held::set_up::is_set_up;
-use crate::observed::code::{Point, Site};
+use crate::observed::code::Point;
 use crate::uses::row::Uses;
 use crate::uses::table::Table;
 

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use model::address::Address;
 use model::ids::SiteKey;
 use model::program::Place;
 use predictor::ordered::{Arrange, Gather};

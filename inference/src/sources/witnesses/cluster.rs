@@ -7,7 +7,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::address::Address;
 use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::Effect;

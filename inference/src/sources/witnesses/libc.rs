@@ -1,6 +1,6 @@
 //! Finds the functions that rely on the C library's static data: a buffer that `gmtime` returns, or the position of `strtok`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use model::external::kept::{Kept, kept};
 use model::pointer::Flow;

@@ -5,7 +5,7 @@
 //! it is left alone, since that is how a library is configured, unless another passes a value in that global, or it searches a
 //! container that another updates.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId};

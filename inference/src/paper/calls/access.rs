@@ -4,33 +4,26 @@
 //! functions, heap classes, array elements and merged variables are *may* accesses. Lemma 1 of Weeratunge et al. needs the
 //! difference: a may access never ends a pair. Not here: what calls into the program access (`summary`).
 
+use std::collections::BTreeSet;
+
 use model::external::Blocking;
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Rw;
-use model::program::{Access, NodeKind, Program};
+use model::program::{NodeKind, Program};
 
-use super::variable::Variables;
 use crate::base::by_node::ByNode;
 use crate::base::sets::Set;
-
-/// How surely a node accesses a variable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Certainty {
-    /// Another instance may be meant, or none.
-    May,
-    /// Whenever the node runs, it accesses the variable's one instance.
-    Must,
-}
+use crate::variables::variable::Variables;
 
 /// One node's access to one variable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct NodeAccess {
+pub(crate) struct NodeAccess {
     /// What is accessed.
     pub variable: VariableId,
     /// How.
     pub rw: Rw,
-    /// How surely.
-    pub certainty: Certainty,
+    /// Whether it is a must access: whenever the node runs, it accesses the variable's one instance.
+    pub is_certain: bool,
     /// Whether by an atomic instruction.
     pub atomic: bool,
     /// Whether it is a system call's that moves data between a descriptor and some instance of many. Alone it gets no lock: that
@@ -40,48 +33,28 @@ pub struct NodeAccess {
     pub ends: bool,
 }
 
-/// Which part of an access a variable is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Part {
-    /// Its own place.
-    Begins,
-    /// What it covers besides.
-    Covered,
-}
-
-/// The variables that an access touches, each once.
-fn variables_of(variables: &Variables, access: &Access) -> Vec<(VariableId, Part)> {
-    let mut found: Vec<(VariableId, Part)> = variables.of_place(&access.place).map(|variable| (variable, Part::Begins)).collect();
-    for variable in access.covers.iter().flat_map(|place| variables.of_place(place)) {
-        if found.iter().all(|(known, _)| *known != variable) {
-            found.push((variable, Part::Covered));
-        }
-    }
-    found
-}
-
 /// All accesses of a program.
 #[derive(Clone, Debug)]
-pub struct Accesses {
+pub(crate) struct Accesses {
     of: ByNode<NodeAccess>,
 }
 
 impl Accesses {
     /// Collects them.
     #[must_use]
-    pub fn of(program: &Program, variables: &Variables) -> Self {
+    pub(crate) fn of(program: &Program, variables: &Variables) -> Self {
         let of_node = |node: &model::program::Node| -> Vec<NodeAccess> {
             let direct = matches!(node.kind, NodeKind::Access(_));
             let moves = matches!(&node.kind, NodeKind::Call(call) if call.blocking == Some(Blocking::Descriptor));
             let ends = matches!(&node.kind, NodeKind::Call(call) if call.gives_back());
             let mut found = Vec::new();
             for access in node.accesses() {
-                for (variable, part) in variables_of(variables, access) {
-                    let one = variables.get(variable).is_single_instance();
-                    let must = direct && one && part == Part::Begins;
-                    let certainty = if must { Certainty::Must } else { Certainty::May };
-                    let (rw, atomic, transfer) = (access.rw, access.atomic, moves && !one);
-                    found.push(NodeAccess { variable, rw, certainty, atomic, transfer, ends });
+                // The variables of its own place, and then each other that it covers.
+                let (own, mut seen) = (variables.of_place(&access.place).map(|variable| (variable, direct)), BTreeSet::new());
+                let covered = access.covers.iter().flat_map(|place| variables.of_place(place)).map(|variable| (variable, false));
+                for (variable, is_exact) in own.chain(covered).filter(|&(variable, _)| seen.insert(variable)) {
+                    let (one, rw, atomic) = (variables.get(variable).is_single_instance(), access.rw, access.atomic);
+                    found.push(NodeAccess { variable, rw, is_certain: is_exact && one, atomic, transfer: moves && !one, ends });
                 }
             }
             found
@@ -95,21 +68,18 @@ impl Accesses {
 
     /// What one node accesses itself.
     #[must_use]
-    pub fn of_node(&self, function: FunctionId, node: NodeId) -> &[NodeAccess] {
+    pub(crate) fn of_node(&self, function: FunctionId, node: NodeId) -> &[NodeAccess] {
         self.of.of_node(function, node)
     }
 
     /// Every access of a function, by node.
-    pub fn of_function(&self, function: FunctionId) -> impl Iterator<Item = (NodeId, &NodeAccess)> {
+    pub(crate) fn of_function(&self, function: FunctionId) -> impl Iterator<Item = (NodeId, &NodeAccess)> {
         self.of.of_function(function).flat_map(|(node, found)| found.iter().map(move |access| (node, access)))
     }
 
     /// The nodes of a function that must access `variable`.
     #[must_use]
-    pub fn must(&self, function: FunctionId, variable: VariableId) -> Set<NodeId> {
-        self.of_function(function)
-            .filter(|(_, access)| access.variable == variable && access.certainty == Certainty::Must)
-            .map(|(node, _)| node)
-            .collect()
+    pub(crate) fn must(&self, function: FunctionId, variable: VariableId) -> Set<NodeId> {
+        self.of_function(function).filter(|(_, access)| access.variable == variable && access.is_certain).map(|(node, _)| node).collect()
     }
 }

@@ -6,8 +6,8 @@ use model::ids::{FunctionId, NodeId, SiteKey};
 use model::program::{Place, Program};
 use predictor::ordered::Gather;
 
-use super::variable::Variables;
 use crate::pointers::points_to::{Class, PointsTo};
+use crate::variables::variable::Variables;
 
 /// More members or observations than this are counted only.
 const SHOWN: usize = 8;

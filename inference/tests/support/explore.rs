@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::external::{SyncOp, ends_the_process};
 use model::ids::{Label, NodeId};
 use model::pair::{Atomicity, Mode, Rw};
-use model::plan::{Action, At, Key, Lock, Plan, Tier};
+use model::plan::{Action, At, Class, Key, Lock, Plan, Tier};
 use model::program::{Callee, NodeKind, Place, Program};
 
 /// What can go wrong.
@@ -24,7 +24,8 @@ pub(crate) enum Trouble {
     Interleaved,
     /// A thread ended with an injected lock held.
     Leaked,
-    /// No thread can go on, but the runtime may revoke what they wait for: no pair of it is certified.
+    /// No thread can go on, but the runtime may revoke what they wait for: no pair of it is certified. A cycle of repairs and
+    /// a precaution loses the precaution.
     Revoked,
 }
 
@@ -114,7 +115,9 @@ fn search(world: &World<'_>, starts: &[usize], limit: usize) -> Option<BTreeSet<
         }
         if stuck && state.threads.iter().any(|thread| !thread.frames.is_empty()) {
             let awaited: Vec<usize> = (0..state.threads.len()).flat_map(|thread| world.awaited(&state, thread)).collect();
-            let is_revocable = !awaited.is_empty() && awaited.iter().all(|&lock| world.is_guarded(lock));
+            let has_precaution = awaited.iter().any(|&lock| world.is_guarded(lock) && world.locks[lock].class == Class::Precaution);
+            let gives_way = |&lock: &usize| world.is_guarded(lock) || (has_precaution && world.locks[lock].class == Class::Repair);
+            let is_revocable = !awaited.is_empty() && awaited.iter().all(gives_way);
             troubles.insert(if is_revocable { Trouble::Revoked } else { Trouble::Deadlock });
         }
     }

@@ -57,7 +57,8 @@ fn judge(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
     let mut typed = all.clone();
     typed.retain(|(lock, _), _| plan.locks.get(lock.index()).is_some_and(|lock| lock.by == Key::Type));
     let effects = Effects::of(program, &typed, &[]);
-    let early = Early::of(program, &effects);
+    // A lock lists its accesses here, so none is excused as early.
+    let early = Early::default();
     let order = order(program, &by_function(&typed), &effects);
     let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
     let entangled = entangled(program, plan, &all);

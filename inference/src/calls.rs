@@ -120,7 +120,7 @@ impl Calls {
 
     /// The functions of the program that a node may call.
     #[must_use]
-    pub(crate) fn from_node(&self, function: FunctionId, node: NodeId) -> &[FunctionId] {
+    pub(crate) fn callees_at(&self, function: FunctionId, node: NodeId) -> &[FunctionId] {
         self.callees.of_node(function, node)
     }
 
@@ -206,7 +206,7 @@ fn components(callees: &ByNode<FunctionId>) -> Vec<Vec<FunctionId>> {
 #[must_use]
 pub(crate) fn waits(call: &Call) -> Option<&str> {
     let waiting = matches!(call.sync, Some((SyncOp::Wait | SyncOp::Join | SyncOp::Meet, _)));
-    (waiting || call.blocking == Some(Blocking::Peer)).then(|| match &call.callee {
+    (waiting || call.blocking == Some(Blocking::Peer)).then_some(match &call.callee {
         Callee::Direct(name) => name.as_str(),
         Callee::Indirect(_) | Callee::OneOf(_) => "an indirect call",
         Callee::Assembly => "inline assembly",

@@ -347,9 +347,11 @@ fn callees_first(context: &Context<'_>) -> Vec<FunctionId> {
 /// The function that a node names, or those that it was seen to call through a pointer, or else the only one that it can.
 pub(crate) fn callees(context: &Context<'_>, point @ (function, node): Point) -> Vec<FunctionId> {
     match context.code.callee(point) {
-        Some(name) if context.code.calls.is_defined(name) => context.code.calls.from_node(function, node).iter().take(1).copied().collect(),
+        Some(name) if context.code.calls.is_defined(name) => {
+            context.code.calls.callees_at(function, node).iter().take(1).copied().collect()
+        }
         Some(_) => Vec::new(),
-        None => match context.code.calls.from_node(function, node) {
+        None => match context.code.calls.callees_at(function, node) {
             [only] if !context.execution.at(point).ran => vec![*only],
             _ => context.execution.at(point).callees.keys().copied().collect(),
         },

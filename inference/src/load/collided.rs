@@ -61,7 +61,7 @@ fn stated(code: &Code<'_>, one: &Located) -> Observed {
         let Some(site) = code.node(point).site else { continue };
         observed.activity.extend([(site, ran), (entry(function), ran)]);
         let leads = |callee: &&FunctionId| one.leading.range((**callee, NodeId(0))..).next().is_some_and(|inner| inner.0 == **callee);
-        observed.calls.extend(code.calls.from_node(function, node).iter().filter(leads).map(|&callee| ((site, entry(callee)), 1)));
+        observed.calls.extend(code.calls.callees_at(function, node).iter().filter(leads).map(|&callee| ((site, entry(callee)), 1)));
     }
     // Without this a program would count as a library.
     observed.activity.extend(code.functions().filter(|&own| code.program.function(own).name == "main").map(|main| (entry(main), ran)));

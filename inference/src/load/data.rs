@@ -36,7 +36,7 @@ pub(super) struct Datum {
 }
 
 /// The conflicting accesses of each variable.
-fn conflicting<'c>(Context { shared, .. }: &'c Context<'_>) -> impl Iterator<Item = Vec<Site>> {
+fn conflicting(Context { shared, .. }: &Context<'_>) -> impl Iterator<Item = Vec<Site>> {
     let variables = shared.variables.iter().filter(|variable| variable.conflicted);
     variables.map(|variable| variable.sites.iter().copied().filter(|&site| !shared.conflicts(site).rivals.is_empty()).collect())
 }

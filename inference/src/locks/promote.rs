@@ -129,7 +129,7 @@ impl Located {
 fn library_calls(code: &Code<'_>, users: &Set<FunctionId>, function: FunctionId) -> BTreeSet<Point> {
     let library = code.calls.without(|caller, _| !code.is_library(caller)).reaching(|own| own == function);
     let points = users.iter().filter(|&user| !code.is_library(user)).flat_map(|user| code.points(user));
-    points.filter(|&(user, node)| code.calls.from_node(user, node).iter().any(|&callee| library.contains(callee))).gather()
+    points.filter(|&(user, node)| code.calls.callees_at(user, node).iter().any(|&callee| library.contains(callee))).gather()
 }
 
 /// Whether a node's function initializes or destroys a mutex, or the node uses an object that a call has returned.

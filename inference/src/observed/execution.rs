@@ -207,7 +207,7 @@ impl Execution {
         }
         while let Some(call @ (function, node)) = work.pop() {
             let direct =
-                code.calls.from_node(function, node).iter().filter(|_| code.call(call).is_some_and(|call| call.calls_back.is_empty()));
+                code.calls.callees_at(function, node).iter().filter(|_| code.call(call).is_some_and(|call| call.calls_back.is_empty()));
             for &callee in direct.filter(|&&callee| code.callee(call).is_some() && !code.is_library(callee)) {
                 if code.is_open(callee) && !self.nodes[callee.index()].iter().any(|node| node.ran) {
                     self.nodes[callee.index()].iter_mut().for_each(|node| node.ran = true);
@@ -290,7 +290,7 @@ impl Execution {
         while let Some(point @ (function, node)) = work.pop() {
             if !std::mem::replace(&mut self.at_mut(point).threaded, true) {
                 work.extend(code.flow(function).successors(node).iter().map(|&next| (function, next)));
-                let callees = code.calls.from_node(function, node).iter().copied().filter_map(entry);
+                let callees = code.calls.callees_at(function, node).iter().copied().filter_map(entry);
                 let is_unrun_call = !self.at(point).ran && !code.is_library(function) && code.callee(point).is_some();
                 work.extend(callees.filter(|&callee| is_unrun_call || !self.at(callee).ran));
             }

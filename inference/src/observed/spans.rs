@@ -189,7 +189,7 @@ fn of_executed(code: &Code<'_>, execution: &Execution, library: &[Does], point: 
         _ => Does::CALLS_LIBRARY,
     };
     does.set(Does::STREAM, code.is_input_or_output(point));
-    does | locking(call) | code.calls.from_node(point.0, point.1).iter().map(|callee| library[callee.index()]).collect()
+    does | locking(call) | code.calls.callees_at(point.0, point.1).iter().map(|callee| library[callee.index()]).collect()
 }
 
 fn of_unrun(call: &Call) -> Does {

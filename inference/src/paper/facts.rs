@@ -82,7 +82,7 @@ pub(crate) fn region(facts: &Facts<'_>, (variable, function, head, tail): Place)
 pub(crate) fn unknown_code(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> Option<String> {
     let NodeKind::Call(call) = &facts.program.function(function).node(node).kind else { return None };
     let Callee::Direct(name) = &call.callee else { return None };
-    let known = call.sync.is_some() || !facts.calls.from_node(function, node).is_empty() || external::is_quick(name);
+    let known = call.sync.is_some() || !facts.calls.callees_at(function, node).is_empty() || external::is_quick(name);
     (!known).then(|| name.clone())
 }
 
@@ -90,7 +90,7 @@ pub(crate) fn unknown_code(facts: &Facts<'_>, function: FunctionId, node: NodeId
 #[must_use]
 pub(crate) fn blocks(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> Option<String> {
     let NodeKind::Call(call) = &facts.program.function(function).node(node).kind else { return None };
-    let callees = facts.calls.from_node(function, node).iter();
+    let callees = facts.calls.callees_at(function, node).iter();
     waits(call).map(str::to_owned).or_else(|| callees.filter_map(|callee| facts.blocks[callee.index()].clone()).next())
 }
 
@@ -107,7 +107,7 @@ pub(crate) fn site_text(facts: &Facts<'_>, site: SiteKey) -> String {
 impl Facts<'_> {
     /// Whether a node may touch a variable in some way, itself or in a call.
     pub(crate) fn touches(&self, touching: &mut Touching<'_>, variable: VariableId, function: FunctionId, node: NodeId) -> bool {
-        self.touches_itself(touching.how(), variable, function, node) || touching.any_may(self.calls.from_node(function, node), variable)
+        self.touches_itself(touching.how(), variable, function, node) || touching.any_may(self.calls.callees_at(function, node), variable)
     }
 
     pub(crate) fn touches_itself(&self, how: Touch, variable: VariableId, function: FunctionId, node: NodeId) -> bool {

@@ -151,7 +151,7 @@ fn members<'a>(holds: &Holds<'a>) -> BTreeMap<&'a str, BTreeSet<&'a Place>> {
 /// The records as which a callee accesses one of its parameters.
 fn records_behind<'a>(holds: &Holds<'a>, (function, node): Point, parameter: usize) -> impl Iterator<Item = &'a str> {
     let code = &holds.context.code;
-    code.calls.from_node(function, node).iter().take(1).flat_map(move |&callee| {
+    code.calls.callees_at(function, node).iter().take(1).flat_map(move |&callee| {
         code.program.function(callee).pointers.behind.iter().filter_map(move |(place, pointer)| {
             let path = holds.paths[callee.index()].path(*pointer);
             record_of(place).filter(|_| path.root == Root::Parameter(parameter) && path.offsets.len() == 1)

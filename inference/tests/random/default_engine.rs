@@ -121,7 +121,7 @@ impl Subject {
         for mut troubles in self.new_troubles(plan) {
             explored.revoked |= troubles.remove(&Trouble::Revoked);
             explored.locks.extend(plan.locks.iter().flat_map(|lock| lock.pairs.iter().map(|pair| (lock.by, pair.tier))));
-            assert!(troubles.is_empty(), "{troubles:?}\n{}\n{}\n{:?}", self.text, operations(&self.case, &plan).join("\n"), plan.locks);
+            assert!(troubles.is_empty(), "{troubles:?}\n{}\n{}\n{:?}", self.text, operations(&self.case, plan).join("\n"), plan.locks);
         }
     }
 }
@@ -144,7 +144,7 @@ fn mutated(subject: &Subject, plan: &Plan) -> Vec<Plan> {
     };
     let mut certified = plan.clone();
     certified.locks.iter_mut().flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = Tier::Certified);
-    mutants(&subject.case, &plan).into_iter().map(transplanted).chain([certified]).collect()
+    mutants(&subject.case, plan).into_iter().map(transplanted).chain([certified]).collect()
 }
 
 #[test]

@@ -90,7 +90,7 @@ pub(crate) fn explore_repair(
     starts: &[usize],
     limit: usize,
 ) -> Option<BTreeSet<Trouble>> {
-    search(&World { program, plan: &repair, watched, locks: &repair.locks }, starts, limit)
+    search(&World { program, plan: repair, watched, locks: &repair.locks }, starts, limit)
 }
 
 fn search(world: &World<'_>, starts: &[usize], limit: usize) -> Option<BTreeSet<Trouble>> {

@@ -112,7 +112,7 @@ impl<'a> Starts<'a> {
         match &call.callee {
             Callee::Direct(name) if self.calls.is_defined(name) => false,
             Callee::Direct(name) => !starts_no_thread(name) || (self.handlers && sets_signal_handler(name)),
-            Callee::OneOf(_) => self.calls.from_node(function, node).is_empty(),
+            Callee::OneOf(_) => self.calls.callees_at(function, node).is_empty(),
             Callee::Indirect(_) | Callee::Assembly => true,
         }
     }
@@ -120,7 +120,7 @@ impl<'a> Starts<'a> {
     /// Whether a node may start a thread.
     fn at(&self, function: FunctionId, node: NodeId) -> bool {
         let itself = matches!(&self.program.function(function).node(node).kind, NodeKind::Call(call) if self.itself(function, node, call));
-        itself || self.calls.from_node(function, node).iter().any(|&callee| self.functions.contains(callee))
+        itself || self.calls.callees_at(function, node).iter().any(|&callee| self.functions.contains(callee))
     }
 
     /// The nodes of a function that no call which may start a thread comes before.

@@ -83,7 +83,7 @@ fn call_of(kind: &NodeKind) -> Option<&Call> {
 
 /// Whether an exception may come out of a call.
 fn throws_at(calls: &Calls, function: FunctionId, node: NodeId, call: &Call, throws: &Set<FunctionId>) -> bool {
-    let targets = calls.from_node(function, node);
+    let targets = calls.callees_at(function, node);
     let outside = || match &call.callee {
         Callee::Direct(name) => external::may_throw(name),
         Callee::Indirect(_) | Callee::OneOf(_) => true,
@@ -96,7 +96,7 @@ fn of_function(program: &Program, calls: &Calls, function: FunctionId, all: &[Se
     let body = program.function(function);
     let returns = |callee: &FunctionId| all[callee.index()].contains(NodeId(0));
     let ends = |node: NodeId, call: &Call| {
-        let targets = calls.from_node(function, node);
+        let targets = calls.callees_at(function, node);
         let named = matches!(&call.callee, Callee::Direct(name) if external::ends_the_process(name));
         named || (call.calls_back.is_empty() && !targets.is_empty() && !targets.iter().any(returns))
     };

@@ -133,7 +133,7 @@ impl ProgramLocks {
         while let Some((_, node)) = work.pop_first() {
             let mut held = arriving.get(&node).cloned().unwrap_or_default();
             let steps = self.steps[function.index()].get(&node).map_or(&[][..], Vec::as_slice);
-            self.effect(steps, calls.from_node(function, node), node, &mut held, &mut summary);
+            self.effect(steps, calls.callees_at(function, node), node, &mut held, &mut summary);
             if body.node(node).kind == NodeKind::Return {
                 for (&(lock, _), &mode) in &held {
                     raise(&mut summary.leaves, lock, mode);

@@ -24,7 +24,7 @@ pub(crate) fn blocking(program: &Program, calls: &Calls, returning: &[Set<NodeId
         let id = FunctionId::new(f);
         // What waits elsewhere, or calls what waits, does not come back.
         for node in returning[f].iter() {
-            calls.from_node(id, node).iter().for_each(|callee| callers[callee.index()].push(id));
+            calls.callees_at(id, node).iter().for_each(|callee| callers[callee.index()].push(id));
             if let (NodeKind::Call(call), None) = (&function.node(node).kind, &all[f]) {
                 all[f] = waits(call).map(|what| format!("{what} in {}", function.name));
             }

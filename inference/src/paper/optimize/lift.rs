@@ -124,7 +124,7 @@ impl View<'_> {
             NodeKind::Call(call) => {
                 let known = !matches!(call.callee, Callee::Indirect(_) | Callee::OneOf(_));
                 let takes_none = call.sync.as_ref().is_none_or(|(op, _)| matches!(op, SyncOp::Unlock | SyncOp::Signal | SyncOp::Manage));
-                let outside = self.facts.calls.from_node(self.function, node).is_empty();
+                let outside = self.facts.calls.callees_at(self.function, node).is_empty();
                 let waits = blocks(self.facts, self.function, node).is_some() || call.blocking.is_some();
                 known && takes_none && outside && !waits && unknown_code(self.facts, self.function, node).is_none()
             }
@@ -194,7 +194,7 @@ impl View<'_> {
     fn ends_by_itself(&self, body: &Set<NodeId>, entered: u64) -> bool {
         let (mut writes, mut accesses) = (false, 0_u64);
         for node in body.iter() {
-            if !self.facts.calls.from_node(self.function, node).is_empty() {
+            if !self.facts.calls.callees_at(self.function, node).is_empty() {
                 return false;
             }
             let of_node = self.facts.accesses.of_node(self.function, node);

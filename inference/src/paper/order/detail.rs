@@ -152,7 +152,7 @@ impl Order<'_> {
             found.extend(takes.edges.iter().filter(|(edge, _)| together(edge.held, edge.acquired)));
             for &(at, origin, mode) in &takes.at_calls {
                 if let Some(&tangle) = row.tangle_of.get(&origin.lock) {
-                    let callees = self.facts.calls_under(origin.lock).from_node(function, at);
+                    let callees = self.facts.calls_under(origin.lock).callees_at(function, at);
                     calls[tangle].push(HeldCall { function, at, callees, origin, mode, spans: 0 });
                 }
             }
@@ -182,7 +182,7 @@ impl Order<'_> {
                     let &mut HeldCall { function, at, origin, .. } = call;
                     let local = Local { facts: self.facts, function, injected: &injected[function.index()] };
                     let known = known.entry(function).or_default();
-                    let given_up = self.facts.going_on.from_node(function, at).is_empty();
+                    let given_up = self.facts.going_on.callees_at(function, at).is_empty();
                     for (index, mode) in modes.taken(call.callees, range) {
                         let lock = row.locks[index].1;
                         let is_held = |variable: VariableId, known| {

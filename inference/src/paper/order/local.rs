@@ -69,7 +69,7 @@ impl Local<'_> {
         }
         let held = running.iter().flat_map(|(&at, held)| held.iter().map(move |&(origin, mode)| (at, origin, mode)));
         let stays =
-            |&(at, origin, _): &(NodeId, Origin, Mode)| !self.facts.calls_under(origin.lock).from_node(self.function, at).is_empty();
+            |&(at, origin, _): &(NodeId, Origin, Mode)| !self.facts.calls_under(origin.lock).callees_at(self.function, at).is_empty();
         takes.at_calls = held.filter(stays).collect();
         takes
     }

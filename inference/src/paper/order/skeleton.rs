@@ -116,7 +116,7 @@ impl Order<'_> {
             edges.clear();
             edges.extend(takes.edges.iter().map(|(edge, _)| (vertices.of_lock(edge.held), vertices.of_lock(edge.acquired))));
             for (at, origin, _) in &takes.at_calls {
-                let callees = self.facts.calls_under(origin.lock).from_node(FunctionId::new(f), *at).iter();
+                let callees = self.facts.calls_under(origin.lock).callees_at(FunctionId::new(f), *at).iter();
                 let under = if same || matches!(origin.lock, LockKey::Injected(_)) { Under::Injected } else { Under::Program };
                 edges.extend(callees.map(|&callee| (vertices.of_lock(origin.lock), hub(under, callee))));
             }

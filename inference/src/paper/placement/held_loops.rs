@@ -24,7 +24,7 @@ pub(crate) fn held_around(facts: &Facts<'_>, placements: &Placements) -> BTreeMa
             // What is seen at once comes first: calls take a pass over the call graph.
             let any = |inner: &Set<NodeId>, touching: &mut Touching<'_>| {
                 let itself = inner.iter().any(|node| facts.touches_itself(touching.how(), variable, function, node));
-                itself || inner.iter().any(|node| touching.any_may(facts.calls.from_node(function, node), variable))
+                itself || inner.iter().any(|node| touching.any_may(facts.calls.callees_at(function, node), variable))
             };
             let mut only_reads = |inner: &Set<NodeId>| !any(inner, &mut writing) && any(inner, &mut reading);
             if waits(facts, function, &cycle, &mut only_reads) {

@@ -159,6 +159,6 @@ impl<'a> Strong<'a> {
     /// The calls during which a lock is held and may be acquired more strongly than R.
     fn calls(&self, calls: &Calls, (variable, function): Spot, placement: &Placement) -> Vec<NodeId> {
         let held = placement.running.keys().copied();
-        held.filter(|&node| self.any(calls.from_node(function, node), variable)).collect()
+        held.filter(|&node| self.any(calls.callees_at(function, node), variable)).collect()
     }
 }

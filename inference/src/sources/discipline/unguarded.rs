@@ -165,7 +165,7 @@ fn regions(deviation @ Deviation { held, .. }: &Deviation<'_, '_>) -> Option<Vec
 /// Whether a call stays in the C++ library and has no loop, as `size` does, and a lookup or a copy does not.
 fn only_loads(context: &Context<'_>, (function, node): Point, seen: &mut BTreeSet<FunctionId>) -> bool {
     let code = &context.code;
-    code.calls.from_node(function, node).first().is_some_and(|&callee| {
+    code.calls.callees_at(function, node).first().is_some_and(|&callee| {
         let mut calls = code.points(callee).filter(|&point| code.call(point).is_some() && code.may_return(point));
         code.is_library(callee)
             && code.loops(callee).is_empty()

@@ -159,7 +159,7 @@ fn witnessed<'t, 'a>(context: &Context<'_>, table: &'t Table<'a>, nodes: &BTreeS
 fn behind_pointers(context: &Context<'_>, nodes: &BTreeSet<Point>) -> BTreeSet<FunctionId> {
     let (code, functions) = (&context.code, set_of(nodes.iter().map(|point| point.0)));
     let calls = nodes.iter().filter(|&&point| code.call(point).is_some() && code.callee(point).is_none());
-    let reached = calls.flat_map(|&call| callees(context, call).into_iter().chain(code.calls.from_node(call.0, call.1).iter().copied()));
+    let reached = calls.flat_map(|&call| callees(context, call).into_iter().chain(code.calls.callees_at(call.0, call.1).iter().copied()));
     reached.filter(|callee| functions.contains(callee)).gather()
 }
 

@@ -1,21 +1,13 @@
 //! The folders of tests: their own, and those that several read.
 
-use std::cell::Cell;
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::{fs, io, thread};
 
 use tempfile::TempDir;
 
-/// An empty temporary folder. Programs hold the path that they were compiled in, so for the cache it is the same in each run of a test.
+/// An empty temporary folder.
 pub(crate) fn folder() -> TempDir {
-    thread_local!(static MADE: Cell<u32> = const { Cell::new(0) });
-    loop {
-        let hash = blake3::hash(format!("{:?} {}", thread::current().name(), MADE.replace(MADE.get() + 1)).as_bytes());
-        match tempfile::Builder::new().prefix(&format!(".t{}", &hash.to_hex()[..8])).rand_bytes(0).tempdir() {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-            made => return made.expect("a temporary folder"),
-        }
-    }
+    tempfile::tempdir().expect("a temporary folder")
 }
 
 /// The folder of this name, which `make` fills once for a run. nextest starts a process for each test, so a `static` cannot share it.

@@ -42,7 +42,7 @@ impl Place {
         if matches!(who, Who::Ordinary | Who::OrdinaryRefused) && folder.shell("id -u").out == "0\n" {
             folder.shell("mkdir bin; cp $(command -v atomfix) $(command -v atomfix-passes) bin; chown -R 65534:65534 .").has(0, &[]);
             let user = "setpriv --reuid=65534 --regid=65534 --clear-groups";
-            launcher = format!("ATOMFIX_LAUNCHER= HOME=$PWD PATH=$PWD/bin:/usr/bin:/bin {user} {launcher}");
+            launcher = format!("HOME=$PWD PATH=$PWD/bin:/usr/bin:/bin {user} {launcher}");
         }
         Self { folder, launcher }
     }

@@ -14,5 +14,6 @@ mod paper;
 mod patterns;
 mod plans;
 mod profile;
+mod sandbox;
 mod sandboxed;
 mod tidy;

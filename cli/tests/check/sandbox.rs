@@ -1,17 +1,13 @@
-//! A folder of its own for each test, and commands in it that have a time limit.
+//! What the tests of exploration do in their sandboxes.
 
 use std::fs;
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use model::report::{CheckResult, Report};
-use tempfile::TempDir;
 
 pub(crate) use crate::command::Said;
-use crate::command::{limited, said};
-
-/// Seconds after which a command counts as hung.
-const LIMIT: &str = "300";
+use crate::command::said;
+pub(crate) use crate::sandbox::Sandbox;
 
 /// Schedules bound every search, and time only guards against a hang.
 pub(crate) const BOUNDED: &str = "--max-schedules 300 --timeout 250";
@@ -36,58 +32,17 @@ int main(void) {
 }
 ";
 
-/// A folder that is removed at the end.
-pub(crate) struct Sandbox {
-    folder: TempDir,
-}
-
 impl Sandbox {
-    /// An empty folder.
-    pub(crate) fn new() -> Self {
-        Self { folder: crate::fixture::folder() }
-    }
-
-    /// A path in it.
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
-    }
-
-    /// Writes a file.
-    pub(crate) fn write(&self, name: &str, content: impl AsRef<[u8]>) {
-        fs::write(self.path(name), content).expect("a file in the sandbox");
-    }
-
-    /// Reads a file.
-    pub(crate) fn read(&self, name: impl AsRef<Path>) -> String {
-        fs::read_to_string(self.folder.path().join(name)).expect("a file of the sandbox")
-    }
-
-    /// Runs `atomfix`.
-    pub(crate) fn atomfix(&self, arguments: &[&str]) -> Said {
-        self.run(env!("CARGO_BIN_EXE_atomfix"), arguments)
-    }
-
-    /// Runs a shell script in which `atomfix` is a command. It ends at the first command that fails.
-    pub(crate) fn shell(&self, script: &str) -> Said {
-        let folder = Path::new(env!("CARGO_BIN_EXE_atomfix")).parent().expect("a folder");
-        self.run("sh", &["-ec", &format!("PATH='{}':$PATH\n{script}", folder.display())])
-    }
-
     /// Runs `atomfix test`, [`BOUNDED`].
     pub(crate) fn test(&self, arguments: &str) -> Said {
         self.shell(&format!("atomfix test {BOUNDED} {arguments}"))
-    }
-
-    /// Runs another command.
-    pub(crate) fn run(&self, program: &str, arguments: &[&str]) -> Said {
-        said(limited(LIMIT, program).args(arguments).current_dir(self.folder.path()))
     }
 
     /// Runs `atomfix`, and sends it SIGINT after a second.
     pub(crate) fn interrupted(&self, arguments: &[&str]) -> Said {
         let mut command = Command::new("timeout");
         command.args(["--preserve-status", "--signal=INT", "--kill-after=30", "1", env!("CARGO_BIN_EXE_atomfix")]).args(arguments);
-        said(command.current_dir(self.folder.path()))
+        said(command.current_dir(self.folder()))
     }
 
     /// Compiles a source file to `app`.

@@ -2,14 +2,14 @@
 
 use std::fs;
 
-use crate::harden::sandbox::Sandbox;
+use crate::sandbox::Sandbox;
 
 /// Hardens by a plan of this text, which must be refused with `words`.
 #[track_caller]
 fn refused(plan: &str, words: &str) {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     fs::write(sandbox.path("edited.toml"), plan).expect("a file");
-    let said = sandbox.shell("exec \"$ATOMFIX\" harden ./app -o app.hard --plan edited.toml");
+    let said = sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard --plan edited.toml");
     assert_eq!(said.code, 2, "{words}: {}{}", said.out, said.err);
     assert!(said.err.contains(words) && said.err.contains("help: "), "{words}: {}", said.err);
     sandbox.check_untouched(&["edited.toml"]);
@@ -24,7 +24,7 @@ fn edited(plan: &str, from: &str, to: &str) -> String {
 
 #[test]
 fn a_plan_that_is_no_plan_is_refused_with_its_line() {
-    let plan = Sandbox::new().plan();
+    let plan = Sandbox::with_project().plan();
     let cut = &plan[..plan.find("do = ").expect("an operation") + 3];
     refused(cut, "edited.toml: not a plan: TOML parse error at line");
     refused("", "edited.toml: not a plan: ");
@@ -37,7 +37,7 @@ fn a_plan_that_is_no_plan_is_refused_with_its_line() {
 
 #[test]
 fn a_large_plan_of_junk_is_refused_in_little_memory() {
-    let (sandbox, large) = (Sandbox::new(), |piece: &str| piece.repeat((30 << 20) / piece.len()));
+    let (sandbox, large) = (Sandbox::with_project(), |piece: &str| piece.repeat((30 << 20) / piece.len()));
     let plan = sandbox.plan();
     for (text, words) in [
         (format!("x = [{}]", large("1,")), "line 1: more than the limit of 1 MiB follows"),
@@ -45,7 +45,7 @@ fn a_large_plan_of_junk_is_refused_in_little_memory() {
         (format!("{plan}{}", large("[[lock]]\nid = 0\nvariable = ''\n")), "but locks are numbered in order"),
     ] {
         fs::write(sandbox.path("junk.toml"), text).expect("a file");
-        let said = sandbox.shell("/usr/bin/time -qo kilobytes -f %M \"$ATOMFIX\" harden ./app -o app.hard --plan junk.toml");
+        let said = sandbox.script("/usr/bin/time -qo kilobytes -f %M \"$ATOMFIX\" harden ./app -o app.hard --plan junk.toml");
         assert!(said.code == 2 && said.err.contains(words), "{words}: {}", said.err);
         let kilobytes: u32 = fs::read_to_string(sandbox.path("kilobytes")).expect("a file").trim().parse().expect("a number");
         assert!(kilobytes < 500_000, "{words}: {kilobytes} kB");
@@ -54,7 +54,7 @@ fn a_large_plan_of_junk_is_refused_in_little_memory() {
 
 #[test]
 fn a_plan_of_another_form_or_build_is_refused() {
-    let plan = Sandbox::new().plan();
+    let plan = Sandbox::with_project().plan();
     refused(&edited(&plan, "schema = 3", "schema = 99"), "schema 99 is not known to this atomfix, which reads 1 to 3");
     refused(&edited(&plan, "build = \"", "build = \"0"), "this plan was made for another build");
     refused(&edited(&plan, "id = 0", "id = 7"), "lock number 0 has the id lock7");
@@ -62,7 +62,7 @@ fn a_plan_of_another_form_or_build_is_refused() {
 
 #[test]
 fn a_plan_edited_into_nonsense_is_rejected_by_the_checker() {
-    let plan = Sandbox::new().plan();
+    let plan = Sandbox::with_project().plan();
     let function = plan.split("function = \"").nth(1).and_then(|rest| rest.split('"').next()).expect("a function");
     for nonsense in [
         // A pair that nothing protects.
@@ -81,9 +81,9 @@ fn a_plan_edited_into_nonsense_is_rejected_by_the_checker() {
 
 #[test]
 fn a_lock_can_be_switched_off() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     fs::write(sandbox.path("edited.toml"), edited(&sandbox.plan(), "enabled = true", "enabled = false")).expect("a file");
-    let said = sandbox.shell("exec \"$ATOMFIX\" harden ./app -o app.hard --plan edited.toml");
+    let said = sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard --plan edited.toml");
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     assert!(said.out.contains("0 locks, 0 operations injected"), "{}", said.out);
     sandbox.check_untouched(&["edited.toml", "app.hard"]);
@@ -107,9 +107,9 @@ fn what_is_missing_is_named() {
         ),
         ("ln -s app other; exec \"$ATOMFIX\" harden ./app -o other", "the output would overwrite the program itself"),
     ] {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::with_project();
         let before = fs::read(sandbox.path("app")).expect("the program");
-        let said = sandbox.shell(script);
+        let said = sandbox.script(script);
         assert_eq!(said.code, 2, "{script}: {}{}", said.out, said.err);
         assert!(said.err.contains(words) && said.err.contains("help: "), "{script}: {}", said.err);
         assert!(!sandbox.path("app.hard").exists());
@@ -121,7 +121,7 @@ fn what_is_missing_is_named() {
 fn a_line_without_accesses_is_told_with_what_it_calls() {
     for (line, words) in [("main.c:32", "possibly shared memory, only calls of append@main.c\n"), ("main.c:10", "possibly shared memory\n")]
     {
-        let said = Sandbox::new().shell(&format!("exec \"$ATOMFIX\" infer ./app --paper --explain {line}"));
+        let said = Sandbox::with_project().script(&format!("exec \"$ATOMFIX\" infer ./app --paper --explain {line}"));
         assert_eq!(said.code, 2, "{line}: {}{}", said.out, said.err);
         assert!(said.err.contains(words) && said.err.contains("help: "), "{line}: {}", said.err);
     }
@@ -132,10 +132,10 @@ fn a_full_disk_leaves_everything_as_it_was() {
     // Writing beyond a limit on the size of files fails, as on a full disk, instead of raising a signal. The last limit is beyond the
     // objects and short of the program.
     for blocks in [0, 1, 64, 256] {
-        let sandbox = Sandbox::new();
-        assert_eq!(sandbox.shell("exec \"$ATOMFIX\" harden ./app -o app.hard").code, 0);
+        let sandbox = Sandbox::with_project();
+        assert_eq!(sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard").code, 0);
         let before = fs::read(sandbox.path("app.hard")).expect("the old one");
-        let said = sandbox.shell(&format!("trap '' XFSZ; ulimit -f {blocks}; exec \"$ATOMFIX\" harden ./app -o app.hard"));
+        let said = sandbox.script(&format!("trap '' XFSZ; ulimit -f {blocks}; exec \"$ATOMFIX\" harden ./app -o app.hard"));
         assert!([2, 3].contains(&said.code), "{blocks}: {}{}", said.out, said.err);
         assert!(said.err.contains("help: "), "{blocks}: {}", said.err);
         assert!(fs::read(sandbox.path("app.hard")).expect("the old one") == before, "{blocks}: the old one is gone");
@@ -145,9 +145,9 @@ fn a_full_disk_leaves_everything_as_it_was() {
 
 #[test]
 fn a_file_in_the_place_of_the_project_folder_is_named() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     let script = "rm -r app.atomfix; echo in the way > app.atomfix; exec \"$ATOMFIX\" harden ./app -o app.hard";
-    let said = sandbox.shell(script);
+    let said = sandbox.script(script);
     assert_eq!(said.code, 2, "{}{}", said.out, said.err);
     assert!(said.err.contains("app.atomfix") && said.err.contains("help: "), "{}", said.err);
     assert_eq!(fs::read(sandbox.path("app.atomfix")).expect("a file"), b"in the way\n");

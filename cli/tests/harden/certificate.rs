@@ -3,17 +3,17 @@
 
 use std::fs;
 
-use crate::harden::sandbox::Sandbox;
+use crate::sandbox::Sandbox;
 
 #[test]
 fn the_hash_of_the_certificate_is_in_the_hardened_program() {
-    let sandbox = Sandbox::new();
-    let said = sandbox.shell("exec \"$ATOMFIX\" harden ./app -o app.hard");
+    let sandbox = Sandbox::with_project();
+    let said = sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard");
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     let json = fs::read(sandbox.path("app.atomfix/certificate.json")).expect("a certificate");
     let hash = blake3::hash(&json).to_hex().to_string();
     assert!(said.out.contains(&format!("certificate {hash}: ")), "{}", said.out);
-    let told = sandbox.shell("exec \"$ATOMFIX\" doctor app.hard");
+    let told = sandbox.script("exec \"$ATOMFIX\" doctor app.hard");
     assert!(told.out.contains(&format!("certificate {hash}")), "{}{}", told.out, told.err);
     let value: serde_json::Value = serde_json::from_slice(&json).expect("JSON");
     let certificate = &value["results"][0];
@@ -36,7 +36,7 @@ fn names_the_line(sandbox: &Sandbox, from: &str, to: &str, header: &str, words: 
     let at = plan[..plan.find(from).unwrap_or_else(|| panic!("no '{from}' in\n{plan}"))].matches('\n').count() + 1;
     let line = lines(&plan, header).into_iter().rfind(|line| *line <= at).expect("an entry");
     fs::write(sandbox.path("edited.toml"), plan.replacen(from, to, 1)).expect("a file");
-    let said = sandbox.shell("exec \"$ATOMFIX\" harden ./app -o app.hard --plan edited.toml");
+    let said = sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard --plan edited.toml");
     assert_eq!(said.code, 2, "{}{}", said.out, said.err);
     let found = said.err.lines().any(|said| said.contains(&format!("edited.toml:{line}: lock0")) && said.contains(words));
     assert!(found, "line {line}, {words}:\n{}\n{}", said.err, plan);
@@ -44,7 +44,7 @@ fn names_the_line(sandbox: &Sandbox, from: &str, to: &str, header: &str, words: 
 
 #[test]
 fn contradicting_edits_are_named_with_their_line() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     for rules in ["", "--paper"] {
         sandbox.succeed(&format!("infer ./app {rules}"));
         names_the_line(&sandbox, "acquire X l0", "release l0", "[[lock.operation]]", "is not covered at 'before n");
@@ -58,7 +58,7 @@ fn contradicting_edits_are_named_with_their_line() {
 
 #[test]
 fn a_missing_release_is_named_with_the_line_of_its_lock() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     let plan = sandbox.plan();
     let release = &plan[plan.rfind("[[lock.operation]]").expect("an operation")..];
     names_the_line(&sandbox, release, "", "[[lock]]", "still held when the function exits");
@@ -66,7 +66,7 @@ fn a_missing_release_is_named_with_the_line_of_its_lock() {
 
 #[test]
 fn a_guarded_pair_cannot_be_called_certified() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     // A read lock that is upgraded can deadlock.
     let plan = sandbox.plan();
     let acquire = plan.split("[[lock.operation]]").find(|entry| entry.contains("acquire X l0")).expect("an acquisition");
@@ -81,9 +81,9 @@ fn a_guarded_pair_cannot_be_called_certified() {
 
 #[test]
 fn optimizations_can_be_turned_off_by_name_and_what_each_saved_is_told() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     let said = sandbox
-        .shell("exec \"$ATOMFIX\" infer ./app --paper --stats --no-opt releases --no-opt acquisitions --no-opt loops --no-opt sequences");
+        .script("exec \"$ATOMFIX\" infer ./app --paper --stats --no-opt releases --no-opt acquisitions --no-opt loops --no-opt sequences");
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     let certificate = fs::read_to_string(sandbox.path("app.atomfix/certificate.txt")).expect("a certificate");
     for name in ["releases", "acquisitions", "loops", "sequences"] {
@@ -91,16 +91,16 @@ fn optimizations_can_be_turned_off_by_name_and_what_each_saved_is_told() {
         assert!(row.is_some_and(|row| row.ends_with("  0 operations, 0 executions a run")), "{name}: {}", said.out);
         assert!(certificate.contains(&format!("{name}: 0 operations, which would run 0 times a run")), "{certificate}");
     }
-    let said = sandbox.shell("exec \"$ATOMFIX\" harden ./app -o app.hard --no-opt unroll");
+    let said = sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard --no-opt unroll");
     assert_eq!(said.code, 2, "{}{}", said.out, said.err);
     assert!(said.err.contains("'unroll' is none of releases, acquisitions, loops, sequences"), "{}", said.err);
 }
 
 #[test]
 fn plans_do_not_depend_on_the_number_of_threads() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     let inferred = |threads: &str| {
-        let said = sandbox.shell(&format!("rm -rf app.atomfix/build; RAYON_NUM_THREADS={threads} exec \"$ATOMFIX\" infer ./app"));
+        let said = sandbox.script(&format!("rm -rf app.atomfix/build; RAYON_NUM_THREADS={threads} exec \"$ATOMFIX\" infer ./app"));
         assert_eq!(said.code, 0, "{}{}", said.out, said.err);
         ["plan.toml", "certificate.json", "certificate.txt"].map(|file| fs::read(sandbox.path("app.atomfix").join(file)).expect("a file"))
     };

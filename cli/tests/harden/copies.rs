@@ -6,7 +6,7 @@ use model::ids::LockId;
 use model::plan::{Key, Lock, Mechanism, PLAN_SCHEMA, Plan};
 use model::program::Program;
 
-use crate::harden::sandbox::run;
+use crate::sandbox::run;
 
 /// Which proofs fail.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::harden::sandbox::Sandbox;
+use crate::sandbox::Sandbox;
 
 /// The threads take turns by an atomic, which counts as no order, so that no run interleaves them.
 const PROGRAM: &str = "#include <pthread.h>
@@ -33,10 +33,10 @@ int main(int argc, char **argv) {
 
 #[test]
 fn code_before_the_first_thread_takes_no_lock() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     fs::write(sandbox.path("early.c"), PROGRAM).expect("a writable folder");
     let build = "\"$ATOMFIX\" cc -g early.c -o early -pthread && \"$ATOMFIX\" profile ./early --paper --runs 5 --seed 1";
-    let said = sandbox.shell(&format!(
+    let said = sandbox.script(&format!(
         "{build} && \"$ATOMFIX\" infer ./early --paper --stats && \"$ATOMFIX\" harden ./early --paper -o early.hard && ./early.hard"
     ));
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::harden::sandbox::run;
+use crate::sandbox::run;
 
 /// A value is read under the lock that keeps its owner in place, and again behind it; the other thread gives it up in between.
 fn used_behind_a_lock(declarations: &str, first: &str, second: &str, give_up: &str) -> String {

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::harden::sandbox::run;
+use crate::sandbox::run;
 
 const SOURCE: &str = "#include <mutex>
 #include <thread>

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use crate::harden::sandbox::run;
+use crate::sandbox::run;
 
 /// `locks FILE OUT` hardens a profiled file. `program NAME FLAGS..` makes `app` and `app.hard`, and `library FLAGS..` makes `libplugin.so` and
 /// `hard/libplugin.so`. `same A B` runs two commands, which must succeed and print the same.

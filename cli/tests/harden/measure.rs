@@ -2,13 +2,13 @@
 
 use std::fs;
 
-use crate::harden::sandbox::Sandbox;
+use crate::sandbox::Sandbox;
 
 const MEASURE: &str = "harden ./app -o app.hard --measure";
 
 #[test]
 fn a_workload_that_cannot_be_timed_changes_nothing() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     sandbox.succeed("harden ./app -o app.hard");
     fs::copy(sandbox.path("app"), sandbox.path("copy")).expect("a copy");
     let outputs = || ["app.hard", "app.atomfix/certificate.json"].map(|name| fs::read(sandbox.path(name)).expect("an output"));
@@ -20,7 +20,7 @@ fn a_workload_that_cannot_be_timed_changes_nothing() {
         ("./nothing", "./nothing: does not start"),
     ] {
         // With `--blocking` a stored plan would differ from the old one.
-        let said = sandbox.shell(&format!("exec \"$ATOMFIX\" {MEASURE} --blocking printf --swap -- {workload}"));
+        let said = sandbox.script(&format!("exec \"$ATOMFIX\" {MEASURE} --blocking printf --swap -- {workload}"));
         assert!(said.code == 2 && said.err.contains(words) && said.err.contains("help: "), "{workload}: {said:?}");
         assert!(outputs() == before, "{workload}: an output has changed");
         sandbox.check_untouched(&["app.hard", "copy", "swap.lock"]);
@@ -29,7 +29,7 @@ fn a_workload_that_cannot_be_timed_changes_nothing() {
 
 #[test]
 fn both_builds_run_in_turn_on_the_same_input() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     fs::copy(sandbox.path("app"), sandbox.path("copy")).expect("a copy");
     fs::write(sandbox.path("input"), "differs: ").expect("a file");
     let workload = "--swap -- sh -c 'sleep 0.06; exec >> log; cat; cmp -s app copy; echo $?' < input";
@@ -44,7 +44,7 @@ fn both_builds_run_in_turn_on_the_same_input() {
 
 #[test]
 fn the_status_of_a_main_that_returns_nothing_is_no_failure() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     let source = "#include <unistd.h>\nint x;\nint seven(void) { return 7; }\nvoid main(void) { x = 1; usleep(60000); seven(); }\n";
     fs::write(sandbox.path("old.c"), source).expect("a file");
     sandbox.succeed("cc -g -w old.c -o old");

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::harden::sandbox::Sandbox;
+use crate::sandbox::Sandbox;
 
 /// `app N` counts N times in each of two threads.
 const PROGRAM: &str = "#include <assert.h>
@@ -37,14 +37,14 @@ fn hardened(sandbox: &Sandbox, packing: &str) -> String {
 
 /// What a run that must pass prints with `stats=1`.
 fn statistics(sandbox: &Sandbox, options: &str, arguments: &str) -> String {
-    let said = sandbox.shell(&format!("ATOMFIX_OPTIONS=stats=1:{options} ./counter.hard {arguments}"));
+    let said = sandbox.script(&format!("ATOMFIX_OPTIONS=stats=1:{options} ./counter.hard {arguments}"));
     assert_eq!(said.code, 0, "{said:?}");
     said.err
 }
 
 #[test]
 fn a_lost_update_is_repaired_without_the_runtime() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     let plan = hardened(&sandbox, "");
     assert!(plan.contains(ATOMIC), "{plan}");
     assert_eq!(statistics(&sandbox, "", "500000"), "");
@@ -53,14 +53,14 @@ fn a_lost_update_is_repaired_without_the_runtime() {
 
 #[test]
 fn a_misaligned_counter_gets_a_lock_which_as_a_precaution_pauses_under_load_unless_it_is_promoted() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     let plan = hardened(&sandbox, "__attribute__((packed))");
     assert!(!plan.contains(ATOMIC), "{plan}");
     assert!(statistics(&sandbox, "max_overhead=0", "100000").contains(": 1 lock, "));
 
     fs::write(sandbox.path("edited.toml"), plan.replace("class = \"repair\"\n", &format!("class = \"repair\"\n{ATOMIC}")))
         .expect("written");
-    let said = sandbox.shell("exec \"$ATOMFIX\" harden ./counter --plan edited.toml -o counter.hard");
+    let said = sandbox.script("exec \"$ATOMFIX\" harden ./counter --plan edited.toml -o counter.hard");
     assert!(
         said.code == 2 && said.err.contains("lock0 cannot be an atomic instruction: in count, an access may be misaligned"),
         "{said:?}"
@@ -83,7 +83,7 @@ fn a_misaligned_counter_gets_a_lock_which_as_a_precaution_pauses_under_load_unle
 
 #[test]
 fn no_store_moves_above_a_volatile_one_that_a_signal_handler_may_read() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     let update = "static _Thread_local volatile long noted; long old = totals.count; noted = old; totals.count = old + 1;";
     fs::write(sandbox.path("counter.c"), PROGRAM.replace("PACKING", "").replace("totals.count++;", update)).expect("a writable folder");
     sandbox.succeed("cc -g -O2 counter.c -o counter -pthread");
@@ -125,7 +125,7 @@ int main(int argc, char **argv) {
 #[test]
 fn a_check_with_its_update_is_one_swap_that_writes_no_constant_or_a_lock_if_it_could_trap() {
     for (flags, swaps) in [("-O2 -DWRAPPED=0", 2), ("-O0 -DWRAPPED=turn%size", 1)] {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::with_project();
         fs::write(sandbox.path("counter.c"), SEQUENCES).expect("a writable folder");
         sandbox.succeed(&format!("cc -g {flags} counter.c -o counter -pthread"));
         sandbox.succeed("profile ./counter --seed 1");

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::harden::sandbox::Sandbox;
+use crate::sandbox::Sandbox;
 
 /// The return address leaves the stack 8 bytes short of the alignment that a call needs.
 const ASSEMBLY: &str = ".text
@@ -33,16 +33,16 @@ int main(void) {
 
 #[test]
 fn a_leaf_function_is_profiled_repaired_and_explored() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_project();
     fs::write(sandbox.path("leaf.c"), PROGRAM).expect("a writable folder");
     fs::write(sandbox.path("shortcut.s"), ASSEMBLY).expect("a writable folder");
     sandbox.succeed("cc -c shortcut.s");
     sandbox.succeed("cc -g -O2 leaf.c shortcut.o -o leaf -pthread");
-    let before = sandbox.shell("exec \"$ATOMFIX\" check ./leaf");
+    let before = sandbox.script("exec \"$ATOMFIX\" check ./leaf");
     assert!(before.code == 1 && before.out.contains("count == 2"), "{before:?}");
 
     sandbox.succeed("profile ./leaf --seed 1");
     sandbox.succeed("harden ./leaf -o leaf.hard");
-    assert_eq!(sandbox.shell("./leaf.hard").code, 0);
+    assert_eq!(sandbox.script("./leaf.hard").code, 0);
     sandbox.succeed("check ./leaf.hard");
 }

@@ -2,7 +2,8 @@
 
 use std::fs;
 
-use crate::harden::sandbox::{run, succeed};
+use crate::harden::sandbox::succeed;
+use crate::sandbox::run;
 
 /// Workers check for a job and take it in two critical sections. The output says whether two were inside a job at once.
 const SOURCE: &str = r#"#include <atomic>

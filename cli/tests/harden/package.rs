@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::harden::harm::script;
-use crate::harden::sandbox::run;
+use crate::sandbox::run;
 
 /// `cmake_build FOLDER` builds a copy of the sources there and installs it into its `root`. `is_hardened` checks what lies in `root`.
 const PRELUDE: &str = r#"

@@ -1,15 +1,9 @@
-//! A folder with a kernel, its profile and its plan, made once for all tests, and commands in copies of it that have a time limit.
+//! A folder with a kernel, its profile and its plan, made once for all tests, and sandboxes with copies of it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use tempfile::TempDir;
-
-pub(crate) use crate::command::Said;
-use crate::command::{limited, said};
-
-/// Seconds after which a command counts as hung.
-const LIMIT: &str = "120";
+use crate::sandbox::{Sandbox, run};
 
 /// What a project consists of, as paths in its folder.
 const FILES: [&str; 3] = ["app", "app.atomfix/profile", "app.atomfix/plan.toml"];
@@ -25,11 +19,6 @@ fn project() -> PathBuf {
     })
 }
 
-/// Runs a shell script in a folder, in which `$ATOMFIX` is our program.
-pub(crate) fn run(folder: &Path, script: &str) -> Said {
-    said(limited(LIMIT, "sh").args(["-c", script]).env("ATOMFIX", env!("CARGO_BIN_EXE_atomfix")).current_dir(folder))
-}
-
 /// Runs `atomfix` in a folder, and fails the test unless it succeeds. Returns its standard output.
 #[track_caller]
 pub(crate) fn succeed(folder: &Path, arguments: &str) -> String {
@@ -38,45 +27,31 @@ pub(crate) fn succeed(folder: &Path, arguments: &str) -> String {
     said.out
 }
 
-/// A copy of the project in a folder of its own. The program in it still links from the objects of the first one.
-pub(crate) struct Sandbox {
-    folder: TempDir,
-}
-
 impl Sandbox {
-    pub(crate) fn new() -> Self {
-        let folder = crate::fixture::folder();
-        fs::create_dir(folder.path().join("app.atomfix")).expect("a folder");
+    /// With a copy of the project. The program in it still links from the objects of the first one.
+    pub(super) fn with_project() -> Self {
+        let sandbox = Self::new();
+        fs::create_dir(sandbox.path("app.atomfix")).expect("a folder");
         for file in FILES {
-            fs::copy(project().join(file), folder.path().join(file)).expect("a copy");
+            fs::copy(project().join(file), sandbox.path(file)).expect("a copy");
         }
-        Self { folder }
-    }
-
-    /// A path in it.
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        sandbox
     }
 
     /// Its plan.
-    pub(crate) fn plan(&self) -> String {
-        fs::read_to_string(self.path("app.atomfix/plan.toml")).expect("a plan")
-    }
-
-    /// Runs a shell script in it, in which `$ATOMFIX` is our program.
-    pub(crate) fn shell(&self, script: &str) -> Said {
-        run(self.folder.path(), script)
+    pub(super) fn plan(&self) -> String {
+        self.read("app.atomfix/plan.toml")
     }
 
     /// Runs `atomfix` in it, which must succeed. Returns its standard output.
     #[track_caller]
-    pub(crate) fn succeed(&self, arguments: &str) -> String {
-        succeed(self.folder.path(), arguments)
+    pub(super) fn succeed(&self, arguments: &str) -> String {
+        succeed(self.folder(), arguments)
     }
 
     /// Fails the test unless program, profile and plan are what they were, and nothing else was left in the folders beside `expected`.
     #[track_caller]
-    pub(crate) fn check_untouched(&self, expected: &[&str]) {
+    pub(super) fn check_untouched(&self, expected: &[&str]) {
         for file in FILES {
             let same = fs::read(self.path(file)).ok() == fs::read(project().join(file)).ok();
             assert!(same, "{file} is not what it was");

@@ -2,11 +2,11 @@
 
 use std::fs;
 
-use crate::profile::sandbox::Sandbox;
+use crate::sandbox::Sandbox;
 
 #[test]
 fn a_program_that_fails_in_every_run_teaches_nothing() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     for (how, runs, words) in [
         ("fail", "2", "0 runs passed, 2 failed (2 exit status 3)\n  the last one wrote: no good"),
         ("abort", "2", "0 runs passed, 2 failed (2 killed by signal 6 (SIGABRT))"),
@@ -20,7 +20,7 @@ fn a_program_that_fails_in_every_run_teaches_nothing() {
 
 #[test]
 fn what_is_not_a_program_of_ours_is_refused() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     sandbox.write("script", "#!/bin/sh\n");
     sandbox.atomfix(&["profile", "./script"]).refused("not a 64-bit ELF program");
     sandbox.atomfix(&["profile", "./nothing"]).refused("there is no such program");
@@ -31,7 +31,7 @@ fn what_is_not_a_program_of_ours_is_refused() {
 
 #[test]
 fn wrong_usage_is_refused() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     for arguments in [&["--runs", "0"][..], &["--runs", "x"], &["--timeout", "0"], &["--swap"], &["--swap", "--expect", "f", "--", "true"]]
     {
         let said = sandbox.atomfix(&[&["profile", "./app"], arguments].concat());
@@ -42,9 +42,9 @@ fn wrong_usage_is_refused() {
 
 #[test]
 fn a_damaged_profile_is_refused_with_its_offset_and_left_alone() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     sandbox.atomfix(&["profile", "./app", "--runs", "1"]).good();
-    let whole = sandbox.read("app.atomfix/profile");
+    let whole = sandbox.bytes("app.atomfix/profile");
     let mut flipped = whole.clone();
     flipped[whole.len() / 2] ^= 4;
     for (bytes, words) in [
@@ -56,42 +56,42 @@ fn a_damaged_profile_is_refused_with_its_offset_and_left_alone() {
         sandbox.write("app.atomfix/profile", bytes);
         sandbox.atomfix(&["profile", "./app", "--runs", "1"]).refused(&words);
         sandbox.atomfix(&["infer", "./app"]).refused(&words);
-        assert_eq!(sandbox.read("app.atomfix/profile"), bytes);
+        assert_eq!(sandbox.bytes("app.atomfix/profile"), bytes);
     }
 }
 
 #[test]
 fn a_profile_of_another_build_is_refused_and_left_alone() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     sandbox.write("other.c", "static int n; int main(void) { volatile int *p = &n; return *p; }");
     sandbox.atomfix(&["cc", "other.c", "-o", "other"]).good();
     sandbox.atomfix(&["profile", "./other", "--runs", "1"]).good();
     fs::create_dir(sandbox.path("app.atomfix")).expect("a folder");
     fs::copy(sandbox.path("other.atomfix/profile"), sandbox.path("app.atomfix/profile")).expect("copied");
-    let before = sandbox.read("app.atomfix/profile");
+    let before = sandbox.bytes("app.atomfix/profile");
     sandbox.atomfix(&["profile", "./app", "--runs", "1"]).refused("this is a profile of another build");
-    assert_eq!(sandbox.read("app.atomfix/profile"), before);
+    assert_eq!(sandbox.bytes("app.atomfix/profile"), before);
 }
 
 #[test]
 fn a_folder_that_cannot_be_written_is_named() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     // Also root cannot make a folder where a file is.
     sandbox.write("app.atomfix", "in the way");
     sandbox.atomfix(&["profile", "./app", "--runs", "1"]).refused("app.atomfix/build: cannot write: ");
-    assert_eq!(sandbox.read("app.atomfix"), b"in the way");
+    assert_eq!(sandbox.bytes("app.atomfix"), b"in the way");
 }
 
 #[test]
 fn a_full_disk_leaves_the_old_profile_as_it_was() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     sandbox.atomfix(&["profile", "./app", "--runs", "1"]).good();
-    let before = sandbox.read("app.atomfix/profile");
+    let before = sandbox.bytes("app.atomfix/profile");
     // Writing beyond this limit on the size of files fails, as on a full disk, instead of raising a signal.
     let script = "trap '' XFSZ; ulimit -f 1; exec \"$ATOMFIX\" profile ./app --seed 1 --runs 1";
-    let said = sandbox.shell(script);
+    let said = sandbox.script(script);
     said.refused("no room for the recording of a process");
-    assert_eq!(sandbox.read("app.atomfix/profile"), before);
+    assert_eq!(sandbox.bytes("app.atomfix/profile"), before);
     let left: Vec<_> =
         fs::read_dir(sandbox.path("app.atomfix")).expect("the folder").map(|entry| entry.expect("an entry").file_name()).collect();
     assert!(left.iter().all(|name| !name.to_string_lossy().contains(".part")), "{left:?}");

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use model::pair::Atomicity;
 use model::profile::LockName;
 
-use crate::profile::sandbox::Sandbox;
+use crate::sandbox::Sandbox;
 
 #[test]
 fn each_passing_run_is_merged_and_the_seed_is_printed() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     let said = sandbox.atomfix(&["profile", "./app", "--no-experiments", "--runs", "3", "--seed", "7"]).good();
     assert!(said.out.starts_with("seed 7: 3 runs passed, 0 failed\n"), "{}", said.out);
     assert_eq!(said.err, "");
@@ -22,7 +22,7 @@ fn each_passing_run_is_merged_and_the_seed_is_printed() {
 
 #[test]
 fn the_programs_lock_is_known_by_its_name() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     sandbox.atomfix(&["profile", "./app", "--runs", "1", "--seed", "1"]).good();
     let evidence = sandbox.profile().evidence();
     let lock = LockName::Global { symbol: "lock".into(), offset: 0 };
@@ -37,7 +37,7 @@ fn the_programs_lock_is_known_by_its_name() {
 #[test]
 fn the_same_seed_gives_the_same_delays_to_the_same_run() {
     // What a run records depends on the machine too; that its seed is kept shows that it can be run again.
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     for _ in 0..2 {
         sandbox.atomfix(&["profile", "./app", "--runs", "1", "--seed", "5"]).good();
     }
@@ -71,7 +71,7 @@ int main(void) {
   return 0;
 }
 ";
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     sandbox.write("rare.c", SOURCE);
     sandbox.atomfix(&["cc", "-g", "rare.c", "-o", "rare", "-pthread"]).good();
     let said = sandbox.atomfix(&["profile", "./rare", "--no-experiments", "--runs", "20", "--seed", "1", "--directed"]).good();
@@ -89,7 +89,7 @@ int main(void) {
 
 #[test]
 fn a_forked_child_is_a_run_of_its_own() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "1", "--", "fork"]).good();
     assert!(said.out.contains("2 processes recorded"), "{}", said.out);
     let profile = sandbox.profile();
@@ -99,7 +99,7 @@ fn a_forked_child_is_a_run_of_its_own() {
 
 #[test]
 fn what_a_passing_run_must_print_can_be_given() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     sandbox.write("right", "6\n");
     sandbox.write("wrong", "7\n");
     sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "2", "--expect", "right"]).good();
@@ -110,7 +110,7 @@ fn what_a_passing_run_must_print_can_be_given() {
 
 #[test]
 fn nothing_is_learnt_from_a_process_that_uses_freed_memory() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     let line = 1 + crate::profile::sandbox::SOURCE.lines().position(|line| line.contains("too late")).expect("such a line");
     let place = format!("app.c:{line} (stale)");
     let note = |count| format!("note: use after free at {place} in {count}, counted as failed\n");
@@ -125,7 +125,7 @@ fn nothing_is_learnt_from_a_process_that_uses_freed_memory() {
 
 #[test]
 fn a_program_is_read_and_instrumented_once() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     let made = || -> Vec<std::path::PathBuf> {
         let entries = std::fs::read_dir(sandbox.path("app.atomfix/build")).expect("builds");
         let mut paths: Vec<_> = entries.map(|entry| entry.expect("an entry").path()).filter(|path| path.is_file()).collect();
@@ -149,7 +149,7 @@ fn a_program_is_read_and_instrumented_once() {
 
 #[test]
 fn the_status_of_a_main_that_returns_nothing_is_not_looked_at() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_program();
     sandbox.write("old.c", "int x;\nint seven(void) { return 7; }\nvoid main(void) { x = 1; seven(); }\n");
     sandbox.atomfix(&["cc", "-g", "-w", "old.c", "-o", "old"]).good();
     let said = sandbox.atomfix(&["profile", "./old", "--runs", "2", "--seed", "1"]).good();
@@ -159,7 +159,7 @@ fn the_status_of_a_main_that_returns_nothing_is_not_looked_at() {
 
 #[test]
 fn a_deadlocked_run_ends_before_its_time_limit() {
-    let said = Sandbox::new().atomfix(&["profile", "./app", "--seed", "1", "--runs", "1", "--timeout", "3600", "--", "deadlock"]);
+    let said = Sandbox::with_program().atomfix(&["profile", "./app", "--seed", "1", "--runs", "1", "--timeout", "3600", "--", "deadlock"]);
     said.refused("0 runs passed, 1 failed (1 deadlocked)");
 }
 
@@ -183,7 +183,7 @@ fn processes_that_fail_whenever_they_overlap_pass_in_a_serial_run() {
           while (wait(0) > 0) {}
           return *count != 4;
         }";
-    let sandbox = crate::check::sandbox::Sandbox::new();
+    let sandbox = Sandbox::new();
     sandbox.compile("app.c", source, &[]);
     sandbox.shell("atomfix profile ./app --seed 1 --runs 6 --no-experiments").has(0, &["exit status 1"]);
 }

@@ -1,4 +1,4 @@
-//! A folder with one program, built once for all tests, and commands in it that have a time limit.
+//! A folder with one program, built once for all tests, and sandboxes with copies of it.
 
 use std::fs;
 use std::path::PathBuf;
@@ -7,13 +7,8 @@ use std::process::{Child, Command, Stdio};
 use model::observation::{OBSERVATIONS, Observations};
 use model::profile::Profile;
 use model::wire::unframe;
-use tempfile::TempDir;
 
-pub(crate) use crate::command::Said;
-use crate::command::{limited, said};
-
-/// Seconds after which a command counts as hung.
-const LIMIT: &str = "120";
+use crate::sandbox::{Sandbox, run};
 
 /// What it does depends on its first argument.
 pub(crate) const SOURCE: &str = r#"
@@ -72,80 +67,46 @@ int main(int argc, char **argv) {
 fn program() -> PathBuf {
     crate::fixture::shared("profiled", |folder| {
         fs::write(folder.join("app.c"), SOURCE).expect("a file");
-        let said = said(timed().args(["cc", "-g", "app.c", "-o", "app", "-pthread"]).current_dir(folder));
-        assert_eq!(said.code, 0, "{}", said.err);
+        run(folder, r#""$ATOMFIX" cc -g app.c -o app -pthread"#).good();
     })
 }
 
-fn timed() -> Command {
-    limited(LIMIT, env!("CARGO_BIN_EXE_atomfix"))
-}
-
-/// A copy of the program in a folder of its own.
-pub(crate) struct Sandbox {
-    folder: TempDir,
-}
-
 impl Sandbox {
-    pub(crate) fn new() -> Self {
-        let folder = crate::fixture::folder();
-        fs::copy(program().join("app"), folder.path().join("app")).expect("a copy");
-        Self { folder }
-    }
-
-    /// A path in it.
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
-    }
-
-    /// Writes a file.
-    pub(crate) fn write(&self, name: &str, content: impl AsRef<[u8]>) {
-        fs::write(self.path(name), content).expect("a file in the sandbox");
-    }
-
-    /// Reads a file.
-    pub(crate) fn read(&self, name: &str) -> Vec<u8> {
-        fs::read(self.path(name)).expect("a file of the sandbox")
-    }
-
-    /// Runs `atomfix`.
-    pub(crate) fn atomfix(&self, arguments: &[&str]) -> Said {
-        said(timed().args(arguments).current_dir(self.folder.path()))
+    /// With a copy of the program.
+    pub(super) fn with_program() -> Self {
+        let sandbox = Self::new();
+        fs::copy(program().join("app"), sandbox.path("app")).expect("a copy");
+        sandbox
     }
 
     /// Starts `atomfix`, without a time limit in between, so that signals reach it.
-    pub(crate) fn start(&self, arguments: &[&str], output: impl Into<Stdio>) -> Child {
+    pub(super) fn start(&self, arguments: &[&str], output: impl Into<Stdio>) -> Child {
         let mut command = Command::new(env!("CARGO_BIN_EXE_atomfix"));
-        command.args(arguments).current_dir(self.folder.path()).stdin(Stdio::null()).stdout(output).stderr(Stdio::null());
+        command.args(arguments).current_dir(self.folder()).stdin(Stdio::null()).stdout(output).stderr(Stdio::null());
         command.spawn().expect("atomfix starts")
     }
 
-    /// Runs a shell script, in which `$ATOMFIX` is our program.
-    pub(crate) fn shell(&self, script: &str) -> Said {
-        said(limited(LIMIT, "sh").args(["-c", script]).env("ATOMFIX", env!("CARGO_BIN_EXE_atomfix")).current_dir(self.folder.path()))
-    }
-
     /// The passing runs of the profile that was stored.
-    pub(crate) fn profile(&self) -> Profile {
+    pub(super) fn profile(&self) -> Profile {
         self.profile_of("app")
     }
 
     /// That of another program.
-    pub(crate) fn profile_of(&self, program: &str) -> Profile {
-        let bytes = self.read(&format!("{program}.atomfix/profile"));
+    pub(super) fn profile_of(&self, program: &str) -> Profile {
+        let bytes = self.bytes(&format!("{program}.atomfix/profile"));
         postcard::from_bytes::<Observations>(unframe(OBSERVATIONS, &bytes).expect("framed")).expect("a profile").profile()
     }
 
     /// Whether a profile was stored.
-    pub(crate) fn has_profile(&self) -> bool {
+    pub(super) fn has_profile(&self) -> bool {
         self.path("app.atomfix/profile").exists()
     }
 
     /// Whether the program is what was built, and nothing of a swap is left.
     #[track_caller]
-    pub(crate) fn check_original(&self) {
+    pub(super) fn check_original(&self) {
         let built = fs::read(program().join("app")).expect("the program");
-        assert!(self.read("app") == built, "the program is not the original");
+        assert!(self.bytes("app") == built, "the program is not the original");
         assert!(!self.path("app.atomfix/swap.journal").exists() && !self.path("app.atomfix/original").exists());
         let recordings = fs::read_dir(self.path("app.atomfix/recordings")).map_or(0, Iterator::count);
         assert_eq!(recordings, 0, "recordings were left");

@@ -1,5 +1,4 @@
 // abort inside a region, with a handler that runs a region of its own: the process dies of it, and prints nothing.
-// languages: c c++
 // stats: silent
 // status: 134
 #include <signal.h>

@@ -1,6 +1,5 @@
 // Regions held across waits for asynchronous operations (POSIX's, the kernel's two interfaces) and for several futex words at once,
 // while the thread that ends them needs the lock. Kernels without an interface refuse the wait, before which all is given up just so.
-// languages: c c++
 // stats: poll=8 meet=1
 #include <aio.h>
 #include <linux/aio_abi.h>

@@ -1,5 +1,4 @@
 // C11's waits that end at a time, and an initializer that another thread runs.
-// languages: c c++
 // stats: condition=1 meet=1 cycle|program-lock=1
 #include <threads.h>
 #include "hooks.h"

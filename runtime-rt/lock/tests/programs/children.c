@@ -1,5 +1,4 @@
 // Regions held across waits for processes, which wait for a thread that needs the lock.
-// languages: c c++
 // stats: poll=7
 #include <fcntl.h>
 #include <sys/resource.h>

@@ -1,6 +1,5 @@
 // Regions held across accept, and across connects: one that waits because the queue of connections is full, and one that nobody could
 // have known not to wait.
-// languages: c c++
 // stats: stream=3
 #include <stddef.h>
 #include <sys/socket.h>

@@ -1,5 +1,4 @@
 // A thread that ends without any of its ways out.
-// languages: c c++
 // stats: dead-thread=2
 // options: inspect_ms=20
 #include "hooks.h"

@@ -1,5 +1,4 @@
 // A holder that a debugger stops for many inspection intervals, while the thread that waits for it runs: it keeps the lock.
-// languages: c c++
 // stats: none
 // options: inspect_ms=20
 #include <sys/mman.h>

@@ -1,6 +1,5 @@
 // Regions held across reads and writes of descriptors that count events, tell the time, or report signals and changes of files, while
 // the thread that makes them ready needs the lock.
-// languages: c c++
 // stats: stream=7
 #include <signal.h>
 #include <sys/eventfd.h>

@@ -1,6 +1,5 @@
 // A library that is opened while a region is held; its waits are seen because
 // the program exports the functions that stand in front of libc's.
-// languages: c c++
 // stats: meet=1 condition=1
 // library: libopened.c
 #include <dlfcn.h>

@@ -1,5 +1,4 @@
 // errno is kept by everything that a hook does: parking, inspecting, revoking, sweeping, being told that the table is full.
-// languages: c c++
 // stats: spinning|timeout=1
 // options: inspect_ms=20
 #include "hooks.h"

@@ -1,5 +1,4 @@
 // Regions held across waits for locks of files.
-// languages: c c++
 // stats: meet=6
 #include <fcntl.h>
 #include <sys/file.h>

@@ -1,5 +1,4 @@
 // A futex wait on memory that cannot be read is an error, and no crash.
-// languages: c c++
 // stats: none
 #include <linux/futex.h>
 #include <sys/mman.h>

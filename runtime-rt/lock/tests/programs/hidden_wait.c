@@ -1,5 +1,4 @@
 // A wait that nothing shows (a system call without libc): patience runs out at the 50th inspection.
-// languages: c c++
 // stats: timeout=1
 // options: inspect_ms=5
 #include "hooks.h"

@@ -1,6 +1,5 @@
 // Regions held across the calls that wait for message queues and semaphores of System V and POSIX.
 // The other thread's calls could wait too: five of them give up what it holds.
-// languages: c c++
 // stats: meet=13
 #include <fcntl.h>
 #include <mqueue.h>

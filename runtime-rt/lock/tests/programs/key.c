@@ -1,5 +1,4 @@
 // Destructors of thread-specific data run regions, before and after the thread has given its record back.
-// languages: c c++
 // stats: none
 #include "hooks.h"
 static pthread_key_t early, late;

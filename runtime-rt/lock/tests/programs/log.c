@@ -1,7 +1,6 @@
 // A log with a relative name goes where the process was started, whatever folder it is in at its end; one whose descriptor the program
 // closed, and uses for a file of its own, is opened by its name again, also after the program has moved and overwritten its environment.
 // Neither takes a low descriptor from the program. Without a log, nothing goes to a file that has got the number of standard error.
-// languages: c c++
 // stats: none
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,6 +1,5 @@
 // Regions held across the calls that receive from an empty socket, send into a full one, or take a connection, while the thread at the
 // other end needs the lock.
-// languages: c c++
 // stats: stream=13
 #include <fcntl.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 // A callee under its caller's hold needs no room, and its release ends nothing. It gets a hold of its own if that of the caller is too weak or gone.
-// languages: c c++
 // stats: sleep=1
 #include "hooks.h"
 __attribute__((noinline)) static void descend(int depth, int mode, int excluded) {

@@ -1,5 +1,4 @@
 // Locks that are switched off by number and by one of their variables; an option that nobody knows is warned of.
-// languages: c c++
 // stats: none
 // options: off=lock0:off=third:nonsense=1
 // stderr: atomfix: ATOMFIX_OPTIONS: not understood: 'nonsense=1'

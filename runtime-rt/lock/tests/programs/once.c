@@ -1,5 +1,4 @@
 // A region held across pthread_once, whose initializer, in another thread, needs the lock; and C++'s and ours inside one.
-// languages: c c++
 // stats: meet=1
 #include "hooks.h"
 static pthread_once_t once = PTHREAD_ONCE_INIT;

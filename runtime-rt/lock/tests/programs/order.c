@@ -1,5 +1,4 @@
 // Two locks in both orders: one of the holds is revoked, once.
-// languages: c c++
 // stats: cycle>=1
 // options: inspect_ms=20
 #include "hooks.h"

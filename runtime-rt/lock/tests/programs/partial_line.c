@@ -1,5 +1,4 @@
 // A line whose beginning is there and whose end waits for the lock: nothing is given up, and the first inspection sees a blocked thread.
-// languages: c c++
 // stats: blocked=1
 // options: inspect_ms=20
 #include "hooks.h"

@@ -1,5 +1,4 @@
 // Regions held across each of the calls that wait for events, while the thread that brings the event about needs the lock.
-// languages: c c++
 // stats: poll=7
 #include <poll.h>
 #include <signal.h>

@@ -1,5 +1,4 @@
 // Regions held across the calls that may ask name servers: all is given up before. The names are numbers, so that nobody is asked here.
-// languages: c c++
 // stats: poll=8
 #include <arpa/inet.h>
 #include <netdb.h>

@@ -1,5 +1,4 @@
 // Returns out of regions, by every way out of a function, with releases that only act for their own acquisition.
-// languages: c c++
 // stats: none
 #include "hooks.h"
 __attribute__((noinline)) static int find(int wanted, int depth) {

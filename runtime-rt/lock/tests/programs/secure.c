@@ -1,6 +1,5 @@
 // A process with more rights than its user (here: one whose auxiliary vector says so) reads no options: no lock is off, and neither
 // statistics nor a log are written.
-// languages: c c++
 // stats: silent
 // options: off=1:nonsense=1
 #include <sys/auxv.h>

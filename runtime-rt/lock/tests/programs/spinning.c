@@ -1,5 +1,4 @@
 // A region that spins on a flag which another thread sets under the lock.
-// languages: c c++
 // stats: spinning|timeout=1
 // options: inspect_ms=20
 #include "hooks.h"

@@ -1,5 +1,4 @@
 // Streams on a pipe: what is in the buffer or ready gives nothing up, a line that nobody has written yet gives up everything.
-// languages: c c++
 // stats: stream=6
 #include "hooks.h"
 static int ends[2];

@@ -1,5 +1,4 @@
 // Streams that write to a pipe which is full: holds are given up until somebody reads. With room in it, nothing is.
-// languages: c c++
 // stats: stream=3
 #include <fcntl.h>
 #include "hooks.h"

@@ -1,5 +1,4 @@
 // While a thread has a stream locked, its pointers need not fit together, as when glibc sets up the buffer. Another reader waits for that lock.
-// languages: c c++
 // stats: none
 #include "hooks.h"
 static FILE *stream;

@@ -1,5 +1,4 @@
 // A process that is stopped for longer than a holder's patience: nobody loses anything.
-// languages: c c++
 // stats: none
 // options: inspect_ms=5
 #include <signal.h>

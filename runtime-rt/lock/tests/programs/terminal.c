@@ -1,6 +1,5 @@
 // Reading a terminal, by descriptor and by stream, while the thread that types needs the lock; waiting until one has sent everything,
 // which cannot be known before.
-// languages: c c++
 // stats: stream=3
 #include <fcntl.h>
 #include <termios.h>

@@ -1,6 +1,5 @@
 // Regions held across the waits for a condition, a semaphore or a thread that end at a time, while the thread that ends them needs the
 // lock. A thread that has ended, and a semaphore with a count left, give nothing up.
-// languages: c c++
 // stats: condition=2 meet=2 join=2
 #include <semaphore.h>
 #include "takes_turns.h"

@@ -1,6 +1,5 @@
 // The waits for locks of the program that end at a time: the owner of each waits for our lock, which its holder gives up before it
 // waits for that one, or, should the owner be late, at an inspection.
-// languages: c c++
 // stats: cycle|program-lock=6
 #include "hooks.h"
 enum { CALLS = 6 };

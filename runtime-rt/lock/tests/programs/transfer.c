@@ -1,5 +1,4 @@
 // Regions held across transfers between descriptors, and across the opening of a named pipe, while the other end needs the lock.
-// languages: c c++
 // stats: stream=8
 #include <fcntl.h>
 #include <sys/sendfile.h>

@@ -7,7 +7,7 @@
 //! | `// stats: spinning\|timeout=1` | … so many of both together: on a crowded machine a spinning thread may not get to run |
 //! | `// options: …` | added to `ATOMFIX_OPTIONS` |
 //! | `// stderr: …` | the first line on standard error |
-//! | `// languages: c c++` | a C program that is compiled as both |
+//! | `// languages: c c++` | a C program that is compiled as both, because it unwinds, exits or calls other symbols as C++ |
 //! | `// library: FILE` | a shared library that it opens, beside it in the folder of programs |
 //! | `// status: N` | its exit status, 0 if not given; 128 + N for a signal |
 //! | `// flags: …` | added to the compiler's arguments |

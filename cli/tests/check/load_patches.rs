@@ -1,6 +1,6 @@
 //! `fix --patch` and `fix --try` with a stress load.
 
-use super::loads::{UNLOCKED, client, library};
+use super::loads::{self, UNLOCKED, client, library};
 use super::sandbox::Sandbox;
 
 const FIX: &str = "atomfix fix libn.so --timeout 400";
@@ -17,7 +17,9 @@ fn a_forgotten_mutex_is_also_taken_where_the_load_does_not_run_and_reports_show_
     let sandbox =
         library(&format!("{UNLOCKED}void skip(void) {{\n  pthread_mutex_lock(&mutex);\n  next++;\n  pthread_mutex_unlock(&mutex);\n}}\n"));
     let said = ["Hold mutex in take and take_two", "under a stress load", "patches for 1 of 1 bug"];
-    sandbox.shell(&format!("{FIX} --patch n.patch --json fix.json -- ./load")).has(0, &said);
+    let fixed = sandbox.shell(&format!("{FIX} -v -o dist/libn.so --patch n.patch --json fix.json -- ./load")).has(0, &said);
+    fixed.has(0, &["dist/libn.so: repaired", "by taking the program's mutex"]);
+    loads::passes(&sandbox, "load");
     sandbox.shell("atomfix report libn.so -o again.patch; cmp n.patch again.patch; atomfix report libn.so -o n.html").good();
     assert!(sandbox.read("fix.json").contains(said[0]) && sandbox.read("n.html").contains(said[0]));
     passes(&sandbox, ["take_two"; 2]);
@@ -41,8 +43,9 @@ long book(void) {
     let sandbox = library(&format!("{UNLOCKED}{split}"));
     client(&sandbox, "load", ["take", "book"]);
     sandbox
-        .shell(&format!("{FIX} -o dist/libn.so --patch n.patch -- ./load"))
-        .has(0, &["dist/libn.so: repaired", "patches for 2 of 2 bugs"]);
+        .shell(&format!("{FIX} -v -o dist/libn.so --patch n.patch -- ./load"))
+        .has(0, &["dist/libn.so: repaired", "protects next", "protects seat", "patches for 2 of 2 bugs"]);
+    loads::passes(&sandbox, "load");
     passes(&sandbox, ["take", "book"]);
 }
 

@@ -56,7 +56,7 @@ pub(super) fn client(sandbox: &Sandbox, name: &str, [first, second]: [&str; 2]) 
 }
 
 #[track_caller]
-fn passes(sandbox: &Sandbox, client: &str) {
+pub(super) fn passes(sandbox: &Sandbox, client: &str) {
     sandbox.shell(&format!("for _ in 1 2 3; do ATOMFIX_OPTIONS=max_overhead=0 LD_LIBRARY_PATH=dist ./{client}; done")).good();
 }
 
@@ -81,12 +81,6 @@ fn a_load_that_never_passes_repairs_all_users_of_its_data_and_harden_keeps_that(
     let rebuild = "sed -i 's/+ 1; return own/+ 2; return own/' n.c; atomfix cc -w -g -O2 -pthread -fPIC -shared n.c -o libn.so";
     sandbox.shell(&format!("{rebuild}; atomfix infer libn.so")).has(0, &["has changed and lost protection"]);
     sandbox.shell("atomfix harden libn.so -o dist/libn.so").has(2, &["witnesses.toml: give the load or the race report again"]);
-}
-
-#[test]
-fn a_forgotten_mutex_is_taken() {
-    let sandbox = library(&format!("{UNLOCKED}void skip(void) {{ LOCKED(next++); }}\n"));
-    repaired(&sandbox).has(0, &["by taking the program's mutex"]);
 }
 
 #[test]
@@ -120,13 +114,6 @@ static long last(void) { return next; }
 long take(void) { advance(); return last(); }
 ";
     repaired(&library(code)).has(0, &["tried ", "(take)"]);
-}
-
-#[test]
-fn the_bug_behind_the_first_is_repaired_too() {
-    let sandbox = library(&format!("{UNLOCKED}static long seat;\nlong book(void) {{ long own = seat; seat = after(own); return own; }}\n"));
-    client(&sandbox, "load", ["take", "book"]);
-    repaired(&sandbox).has(0, &["protects next", "protects seat"]);
 }
 
 #[test]

@@ -69,7 +69,8 @@ fn a_stored_patch_is_reported_and_removes_its_bug() {
 #[test]
 fn a_stored_patch_is_judged_again_by_another_build() {
     let sandbox = compiled(include_str!("../patches/twin_stores.c"));
-    let (patch, stored) = ("atomfix fix ./app --patch app.patch >/dev/null; head -1 app.patch", "app.atomfix/build/bugs-*.json");
+    let (patch, stored) =
+        ("atomfix fix ./app --patch app.patch --max-schedules 100 >/dev/null; head -1 app.patch", "app.atomfix/build/bugs-*.json");
     let title = sandbox.shell(patch).has(0, &["Notify "]).out;
     sandbox.shell(&format!("sed -i 's/{}/Stale/' {stored}; {patch}", title.trim())).has(0, &["Stale"]);
     let again = sandbox.shell(&format!(r#"sed -i 's/"judged_by":"/&other /' {stored}; {patch}"#));

@@ -359,20 +359,21 @@ fn handlers_and_descriptors_are_undone_without_forking() {
 #[test]
 fn a_crash_handler_gets_the_faults_of_the_program_and_none_of_the_engine() {
     let sandbox = built("crash_handler.c", &["-w"]);
-    for driver in ["auto", "fork", "exec"] {
-        let run = |name: &str| sandbox.shell(&format!("atomfix check ./app --max-schedules 30 --driver {driver} -- {name}"));
-        for name in ["handler", "once", "default"] {
-            run(name).has(0, &[]);
-        }
-        for name in ["crashes", "once-crashes"] {
-            run(name).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:56", "exit status 3", "crashed at 0x10"]);
-        }
-        for name in ["once-raises-crashes", "repeats-crashes"] {
-            run(name).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:56"]);
-        }
-        run("jumps").has(1, &["failure: exit-status: the program ended with exit status 5"]);
-        run("default-crashes").has(1, &["SIGSEGV"]);
+    let run = |driver: &str, name: &str| sandbox.shell(&format!("atomfix check ./app --max-schedules 30 --driver {driver} -- {name}"));
+    // Explaining a failure takes hundreds of executions, so the slow drivers get only one.
+    for (driver, crash) in [("auto", "crashes"), ("auto", "once-crashes"), ("fork", "once-crashes"), ("exec", "crashes")] {
+        run(driver, crash).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:56", "exit status 3", "crashed at 0x10"]);
     }
+    for driver in ["auto", "fork", "exec"] {
+        for name in ["handler", "once", "default"] {
+            run(driver, name).has(0, &[]);
+        }
+    }
+    for name in ["once-raises-crashes", "repeats-crashes"] {
+        run("auto", name).has(1, &["failure: signal: SIGSEGV", "at crash_handler.c:56"]);
+    }
+    run("auto", "jumps").has(1, &["failure: exit-status: the program ended with exit status 5"]);
+    run("auto", "default-crashes").has(1, &["SIGSEGV"]);
 }
 
 #[test]

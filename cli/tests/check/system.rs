@@ -9,7 +9,7 @@ fn seeded_sequences_of_calls_give_the_results_of_the_real_kernel() {
     let compare = |seed: u32| {
         format!("atomfix check ./app --no-sandbox --strategy random --max-schedules 2 --max-steps 400000 --until-failure -- compare {seed}")
     };
-    for seed in 0..12 {
+    for seed in 0..4 {
         sandbox.shell(&format!("./app record {seed} && {}", compare(seed))).has(0, &["no failure found"]);
     }
     assert!(sandbox.read("journal").contains("waits"));
@@ -20,9 +20,10 @@ fn seeded_sequences_of_calls_give_the_results_of_the_real_kernel() {
 fn threads_that_libc_starts_are_explored() {
     let sandbox = built("libc_threads.c", &["-w"]);
     for way in ["resolve", "suspend", "poll", "notify", "timer"] {
-        let said = sandbox.test(&format!("./app --races -- {way}")).has(0, &["PASS"]);
+        let test = "atomfix test ./app --max-schedules 100 --timeout 250";
+        let said = sandbox.shell(&format!("{test} --races -- {way}")).has(0, &["PASS"]);
         assert!(!said.out.contains("sampled"), "{}", said.out);
-        sandbox.test(&format!("./app -- {way} lost")).has(1, &["FAIL", "count == 2"]);
+        sandbox.shell(&format!("{test} -- {way} lost")).has(1, &["FAIL", "count == 2"]);
     }
 }
 

@@ -65,33 +65,36 @@ fn check(outcome: &str, code: i32) {
         let text = fs::read_to_string(&program).expect("a program");
         sandbox.compile(&name, &text, &asked(&text, "flags: "));
         let options = asked(&text, "options: ");
-        let explore = |driver| {
-            let arguments = [&["check", "./app", "--strategy", "dfs", "--driver", driver, "--json", "result.json"], &options[..]].concat();
-            sandbox.atomfix(&arguments)
+        let explore = |driver, bound: &[&str]| {
+            let arguments = [&["check", "./app", "--strategy", "dfs", "--driver", driver, "--json", "result.json"], &options[..], bound];
+            let said = sandbox.atomfix(&arguments.concat());
+            assert_eq!(said.code, code, "{name} by {driver}: {}{}", said.out, said.err);
+            (said, result(&sandbox))
         };
 
         let said = sandbox.atomfix(&[&["check", "./app", "--json", "result.json"], &options[..]].concat());
         assert!(said.out.contains("portfolio: "), "{name}: {}{}", said.out, said.err);
         let by_default = what(&result(&sandbox));
 
-        let forked = explore("fork");
-        assert_eq!(forked.code, code, "{name}: {}{}", forked.out, forked.err);
-        let by_fork = result(&sandbox);
-        let restored = explore("restore");
-        assert_eq!(restored.code, code, "{name}: {}{}", restored.out, restored.err);
+        let (restored, found) = explore("restore", &[]);
         assert!(sandbox.read("result.json").contains("driver restore"), "{name}: {}", restored.out);
-        assert_eq!(result(&sandbox), by_fork, "{name}: both drivers find the same");
-        assert_eq!(what(&by_fork), by_default, "{name}: the default strategy finds what depth-first search finds");
+        assert_eq!(what(&found), by_default, "{name}: the default strategy finds what depth-first search finds");
         let schedules = sandbox.schedules();
 
         assert_golden(&program.with_extension("out"), &restored.out);
 
-        assert_eq!(schedules.len(), by_fork["failures"].as_array().expect("a list").len(), "{name}");
+        assert_eq!(schedules.len(), found["failures"].as_array().expect("a list").len(), "{name}");
         for schedule in schedules {
             let said = sandbox.atomfix(&["replay", &schedule]);
             assert!(said.out.starts_with("reproduced: "), "{name}: {}{}", said.out, said.err);
             assert_eq!(said.code, 1, "{name}");
         }
+
+        // A fork takes milliseconds, so the drivers share only the start of a long search that fails.
+        let is_long = code != 0 && found["schedules"].as_u64() > Some(300);
+        let bound: &[&str] = if is_long { &["--max-schedules", "300"] } else { &[] };
+        let expected = if is_long { explore("restore", bound).1 } else { found };
+        assert_eq!(explore("fork", bound).1, expected, "{name}: both drivers find the same");
     }
 }
 

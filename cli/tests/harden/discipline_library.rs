@@ -5,16 +5,17 @@ use crate::check::sandbox::Sandbox;
 
 /// What `harden` says of a C++ library that a host without threads has profiled. The host's `load` then runs `operation` in two threads.
 fn hardened_library(library: &str, setup: &str) -> (Sandbox, String) {
-    let host = "#include <thread>
+    let host = "#include <pthread.h>
         void set_up(), operation(long round);
         bool is_right(long operations);
+        static long rounds;
+        static void *work(void *unused) { for (long round = 0; round < rounds; round++) operation(round); return unused; }
         int main(int count, char **) {
-            long rounds = count == 1 ? 3 : 200000;
-            auto work = [=] { for (long round = 0; round < rounds; round++) operation(round); };
+            rounds = count == 1 ? 3 : 200000;
             set_up();
-            if (count == 1) return work(), !is_right(rounds);
-            std::thread other(work);
-            work(), other.join();
+            if (count == 1) return work(0), !is_right(rounds);
+            pthread_t other;
+            pthread_create(&other, 0, work, 0), work(0), pthread_join(other, 0);
             return !is_right(2 * rounds);
         }";
     hardened_for(&format!("#include <cstdlib>\n#include <mutex>\n#include <vector>\n{library}\nvoid set_up() {{ {setup} }}"), host)

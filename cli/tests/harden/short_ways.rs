@@ -31,13 +31,14 @@ const LOAD: &str = r#"#define _GNU_SOURCE
 #include <signal.h>
 #include <stdio.h>
 #define TRAP_FLAG(change) __asm__ volatile("lea -128(%%rsp), %%rsp; pushfq; " change ", (%%rsp); popfq; lea 128(%%rsp), %%rsp" ::: "memory", "cc")
-enum { CALLS = 50000, STEPPED = 300, CALL = 0xe8 };
+enum { CALLS = 50000, COUNTED = 30, CALL = 0xe8 };
 extern struct account { _Alignas(64) pthread_mutex_t mutex; long count, sum; } shared, own;
 void add(struct account *);
 static volatile long steps, calls, interrupted;
 static void step(int signal, siginfo_t *info, void *context) {
-    calls += *(unsigned char *)((ucontext_t *)context)->uc_mcontext.gregs[REG_RIP] == CALL;
-    if (++steps == interrupted) add(&own);
+    greg_t *registers = ((ucontext_t *)context)->uc_mcontext.gregs;
+    calls += *(unsigned char *)registers[REG_RIP] == CALL;
+    if (++steps == interrupted) add(&own), registers[REG_EFL] &= ~256;
 }
 static long stepped(void) { steps = calls = 0; TRAP_FLAG("orq $256"); add(&shared); TRAP_FLAG("andq $-257"); return calls; }
 static void *often(void *p) { for (int i = 0; i < CALLS; i++) add(&shared); return p; }
@@ -45,11 +46,11 @@ int load(void) {
     pthread_t other;
     long fewest = 1 << 20;
     sigaction(SIGTRAP, &(struct sigaction){.sa_sigaction = step, .sa_flags = SA_SIGINFO}, 0), often(0);
-    for (int i = 0; i < STEPPED / 10; i++) if (stepped() < fewest) fewest = calls;
-    for (interrupted = 1; interrupted <= STEPPED; interrupted++) stepped();
+    for (int i = 0; i < COUNTED; i++) if (stepped() < fewest) fewest = calls;
+    do interrupted++, stepped(); while (steps == interrupted && interrupted < 300);
     pthread_create(&other, 0, often, 0), often(0), pthread_join(other, 0);
     printf("%ld\n", fewest);
-    return shared.count != 3 * CALLS + STEPPED + STEPPED / 10 || shared.sum != 2 * shared.count || !own.count;
+    return shared.count != 3 * CALLS + COUNTED + interrupted || shared.sum != 2 * shared.count || !own.count;
 }
 "#;
 

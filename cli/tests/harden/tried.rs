@@ -37,7 +37,7 @@ fn tried(sandbox: &Sandbox) -> Value {
 
 #[test]
 fn the_file_runs_in_the_place_of_its_original_and_changes_nothing() {
-    let sandbox = profiled("--swap --runs 5 -- sh -c './app; ./app; true'");
+    let sandbox = profiled("--swap --runs 5 --no-experiments -- sh -c './app; ./app; true'");
     sandbox.shell("atomfix harden ./app -o app.hard --json out.json").has(0, &["tried under the profiled command: passes\n"]);
     assert_eq!(tried(&sandbox)["processes"], 2);
     sandbox.shell("cmp app original; cmp runs before; [ ! -e app.hardened ]").has(0, &[]);

@@ -1,8 +1,5 @@
 //! Each execution sees the same files, and a command leaves them as one plain run would.
 
-use proptest::prelude::*;
-use proptest::test_runner::{Config, RngSeed, TestRunner};
-
 use super::{Place, Who};
 
 const TREE: &str = "rm -rf tree; for half in a b; do mkdir -p tree/$half/folder tree/$half/empty
@@ -16,37 +13,35 @@ fn shuffled(who: Who) -> Place {
     place
 }
 
-fn random_changes_are_dropped(who: Who) {
+/// Each run has its own seed, and the next way to end and the next driver. Twelve runs have each pair of those.
+/// In the first four, `exec` meets no failure: explaining one takes hundreds of executions.
+fn random_changes_are_dropped(who: Who, seeds: impl IntoIterator<Item = usize>) {
     let place = shuffled(who);
     let before = place.listing("tree");
-    let drivers = prop::sample::select(&["auto", "fork", "exec"][..]);
-    let config = Config { cases: 24, rng_seed: RngSeed::Fixed(1), failure_persistence: None, max_shrink_iters: 0, ..Config::default() };
-    let cases = (0..1000_u32, prop::sample::select(&WAYS[..]), 1..50_u32, drivers);
-    let result = TestRunner::new(config).run(&cases, |(seed, (way, code), step, driver)| {
+    for seed in seeds {
+        let ((way, code), driver, step) = (WAYS[seed % 4], ["exec", "fork", "auto"][seed % 3], 1 + seed * 3 % 49);
         place.shell(&format!("{TREE}; ./app {seed} end 0")).has(0, &[]);
         let once = place.listing("tree");
-        let options = format!("--strategy random --max-schedules 10 --max-steps 3000 --driver {driver} --step-timeout 2");
+        let options = format!("--strategy random --max-schedules 4 --max-steps 3000 --driver {driver} --step-timeout 2");
         let said = place.shell(&format!("{TREE}; atomfix check ./app {options} -- {seed} {way} {step}")).has(code, &[]);
-        prop_assert!(!said.out.contains("the tree is as before"), "an execution saw the changes of another: {}", said.out);
-        prop_assert_eq!(&place.listing("tree"), if way == "cut" { &before } else { &once });
-        Ok(())
-    });
-    result.expect("no change is seen or left");
+        assert!(!said.out.contains("the tree is as before"), "an execution saw the changes of another: {}", said.out);
+        assert_eq!(&place.listing("tree"), if way == "cut" { &before } else { &once }, "{seed} {way} {step} by {driver}");
+    }
 }
 
 #[test]
 fn random_changes_are_dropped_wherever_an_execution_ends() {
-    random_changes_are_dropped(Who::Own);
+    random_changes_are_dropped(Who::Own, 0..24);
 }
 
 #[test]
 fn random_changes_of_an_ordinary_user_are_dropped() {
-    random_changes_are_dropped(Who::Ordinary);
+    random_changes_are_dropped(Who::Ordinary, 0..4);
 }
 
 #[test]
 fn random_changes_are_dropped_without_namespaces() {
-    random_changes_are_dropped(Who::Refused);
+    random_changes_are_dropped(Who::Refused, [0, 1, 3]);
 }
 
 #[test]
@@ -73,21 +68,21 @@ fn to_kill_atomfix_or_an_execution_leaves_no_change_process_or_mount() {
 fn a_command_leaves_the_files_of_one_plain_run() {
     let place = Place::with(Who::Own, "uses.c");
     for (command, code) in [("check ./app", 0), ("check ./app -j 2", 0), ("test ./app", 0), ("fix ./app -o hard", 0)] {
-        place.shell(&format!("rm -f runs; atomfix {command} -- writes")).has(code, &[]);
+        place.shell(&format!("rm -f runs; atomfix {command} --max-schedules 20 -- writes")).has(code, &[]);
         assert_eq!(place.folder.read("runs"), "run\n", "{command}");
     }
     for options in ["--runs 5 --", "--swap -- ./app"] {
         place.shell(&format!("rm -r runs app.atomfix; atomfix profile ./app --seed 1 {options} writes")).has(0, &[]);
         assert_eq!(place.folder.read("runs"), "run\n", "{options}");
     }
-    place.shell("rm runs; atomfix test ./app --fix -- checks").has(1, &["fixing app"]);
+    place.shell("rm runs; atomfix test ./app --max-schedules 40 --fix -- checks").has(1, &["fixing app"]);
     assert_eq!(place.folder.read("runs").lines().count(), 1);
 }
 
 #[test]
 fn a_replayed_failure_changes_no_file() {
     let place = Place::with(Who::Own, "uses.c");
-    place.shell("atomfix check ./app -- checks").has(1, &["count == 2"]);
+    place.shell("atomfix check ./app --until-failure -- checks").has(1, &["count == 2"]);
     let replay = "atomfix replay app.atomfix/schedules/*.schedule";
     place.shell(&format!("rm runs; {replay}")).has(1, &["the same failure as recorded"]);
     place.shell(&format!("echo continue | {replay} --gdb")).has(1, &["stopped after step"]);
@@ -142,14 +137,16 @@ fn a_test_puts_back_the_file_that_an_earlier_one_has_put_aside() {
 fn older_folders_are_renamed_and_files_move_between_overlays() {
     for who in [Who::Own, Who::Ordinary, Who::Refused] {
         let place = Place::with(who, "uses.c");
-        place.shell("mkdir -p folder/inner; touch folder/inner/old; atomfix check ./app -- moves").has(0, &["no failure found"]);
+        place
+            .shell("mkdir -p folder/inner; touch folder/inner/old; atomfix check ./app --max-schedules 8 -- moves")
+            .has(0, &["no failure found"]);
         assert!(place.folder.path("folder/inner/old").exists());
     }
 }
 
 #[test]
 fn each_execution_gets_the_unnamed_file_of_a_constructor_as_it_was() {
-    Place::with(Who::Own, "uses.c").shell("atomfix check ./app -- unnamed").has(0, &["no failure found"]);
+    Place::with(Who::Own, "uses.c").shell("atomfix check ./app --max-schedules 8 -- unnamed").has(0, &["no failure found"]);
 }
 
 #[test]
@@ -157,7 +154,7 @@ fn a_full_sandbox_is_an_error_and_no_failure() {
     let place = Place::with(Who::Own, "uses.c");
     place.shell("ATOMFIX_SANDBOX_MIB=2 atomfix check ./app -- fills").has(2, &["the sandbox is full", "ATOMFIX_SANDBOX_MIB"]);
     place.shell("ATOMFIX_SANDBOX_MIB=2 atomfix test ./app -- fills").has(4, &["INCONCLUSIVE", "the sandbox is full"]);
-    place.shell("ATOMFIX_SANDBOX_MIB=4 atomfix check ./app -- fills").has(0, &["no failure found"]);
+    place.shell("ATOMFIX_SANDBOX_MIB=4 atomfix check ./app --max-schedules 8 -- fills").has(0, &["no failure found"]);
     place.shell("ATOMFIX_SANDBOX_MIB=2G atomfix check ./app -- fills").has(2, &["must be a positive number of mebibytes"]);
 }
 

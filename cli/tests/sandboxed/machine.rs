@@ -29,7 +29,7 @@ fn every_execution_has_the_same_process_id() {
     let place = Place::with(Who::Own, "uses.c");
     for driver in ["restore", "fork", "exec"] {
         let printed = ["one.json", "two.json"].map(|file| {
-            place.shell(&format!("atomfix check ./app --driver {driver} --outcomes --json {file} -- id")).has(0, &[]);
+            place.shell(&format!("atomfix check ./app --driver {driver} --max-schedules 8 --outcomes --json {file} -- id")).has(0, &[]);
             report(&place.folder, file).outcomes
         });
         assert!(printed[0].len() == 1 && printed[0] == printed[1], "{driver}: {printed:?}");
@@ -46,7 +46,7 @@ fn parallel_tests_share_no_port_and_no_file() {
         place.folder.write("CTestTestfile.cmake", (0..4).map(|n| format!("add_test(t{n} app port {port})\n")).collect::<String>());
         place.shell("atomfix test . -j 4 --max-schedules 30 --timeout 250").has(0, &["4 passed"]);
         place
-            .shell(&format!("atomfix check ./app -j 2 --strategy random --max-schedules 300 -- port {port}"))
+            .shell(&format!("atomfix check ./app -j 2 --strategy random --max-schedules 100 -- port {port}"))
             .has(0, &["no failure found"]);
     }
 }

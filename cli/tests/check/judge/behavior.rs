@@ -96,7 +96,10 @@ fn a_new_endless_loop_is_not_verified() {
     let (sandbox, add) = (built("atomfix cc -g -pthread spinning.c -o app"), "  count = count + 1;\n");
     let waits_if_late = "  static _Atomic long inside, turns;\n  if (inside++) for (;;) turns++;\n";
     let endless = format!("{waits_if_late}  lock();\n{add}  unlock();\n  inside--;\n");
-    refuses(&sandbox, &[("spinning.c", add, &endless)], &["not-judged: ", "it may add an endless loop"]);
+    write_diff(&sandbox, &[("spinning.c", add, &endless)]);
+    // Each execution that meets the loop runs up to the step limit.
+    let said = sandbox.shell("atomfix fix ./app --try my.patch --max-schedules 30");
+    said.has(1, &["my.patch: not verified", "not-judged: ", "it may add an endless loop"]);
 }
 
 #[test]

@@ -252,16 +252,27 @@ fn declarations_flags_and_other_branches_are_kept() {
     let sandbox = cache();
     let with =
         |edits: &[Edit<'_>], text: &str| refuses(&sandbox, &[&[LOCKED_ADD, LOCKED_IS_EMPTY], edits].concat(), &["declarations: ", text]);
-    let deliberate =
-        |edits: &[Edit<'_>], text: &str| warns(&sandbox, &[&[LOCKED_ADD, LOCKED_IS_EMPTY], edits].concat(), &["declarations: ", text]);
-    deliberate(&[("cache.c", "_Alignas(64) int caches", "int caches")], "drops the alignment of caches");
-    deliberate(&[("cache.h", "_Alignas(64) int hits", "int hits")], "drops the alignment of cache::hits");
-    deliberate(&[("cache.c", "_Alignas(64) int caches", "static _Alignas(64) int caches")], "changes the linkage of caches");
+    warns_of_declaration(&sandbox, ("cache.c", "_Alignas(64) int caches", "int caches"), "drops the alignment of caches");
     with(&[("cache.c", ADD, "  int count = cache->count;\n  cache->count = next(count);\n")], "-Wdeclaration-after-statement");
     with(
         &[("cache.c", "int next(", "int after("), ("cache.c", "next(cache->count)", "after(cache->count)")],
         "does not compile with -DPREDICT",
     );
+}
+
+fn the_alignment_of_a_field_and_a_linkage_are_kept() {
+    let sandbox = cache();
+    warns_of_declaration(&sandbox, ("cache.h", "_Alignas(64) int hits", "int hits"), "drops the alignment of cache::hits");
+    warns_of_declaration(
+        &sandbox,
+        ("cache.c", "_Alignas(64) int caches", "static _Alignas(64) int caches"),
+        "changes the linkage of caches",
+    );
+}
+
+#[track_caller]
+fn warns_of_declaration(sandbox: &Sandbox, edit: Edit<'_>, text: &str) {
+    warns(sandbox, &[LOCKED_ADD, LOCKED_IS_EMPTY, edit], &["declarations: ", text]);
 }
 
 #[test]
@@ -338,4 +349,5 @@ both_ways! {
     a_wait_under_a_mutex_may_move_to_a_function_of_another_name,
     taking_over_the_critical_section_of_a_callee_protects_nothing_new,
     guards_and_a_projects_own_mutex_class_are_followed,
+    the_alignment_of_a_field_and_a_linkage_are_kept,
 }

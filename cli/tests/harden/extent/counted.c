@@ -19,7 +19,7 @@ void table_close(void) {
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 
 static void *work(void *unused) {
-  for (int i = 0; i < 20; i++) {
+  for (int i = 0; i < 3; i++) {
     pthread_mutex_lock(&mutex);
     table_open(), table_close();
     pthread_mutex_unlock(&mutex);

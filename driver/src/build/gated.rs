@@ -13,12 +13,12 @@ use std::sync::atomic::AtomicU64;
 use capture::CaptureError;
 use capture::find::record_of;
 use explorer::target::process::Program as Process;
+use explorer::target::surroundings::Surroundings;
 use model::ids::{LockId, fnv1a, fnv1a_from};
 use model::pass::Hooks;
 use model::plan::{LISTING_SCHEMA, Lock, Plan};
 use model::program::{Gap, Program, Uncovered};
 use model::report::Build;
-use model::wire;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -184,7 +184,7 @@ impl Subject {
             };
             hosted.into_iter().try_for_each(|folder| support::launcher(instrumented.replaced(), folder, &path))?;
             let lines: String = refused.iter().map(|one| format!("{}\t{}\n", one.what, one.why)).collect();
-            wire::write_atomically(&listing, lines.as_bytes()).map_err(|error| unlisted(&listing, &error))?;
+            input::replace(&listing, lines.as_bytes(), 0o666).map_err(|error| unlisted(&listing, &error))?;
         }
         let lines = std::fs::read_to_string(&listing).map_err(|error| unlisted(&listing, &error))?;
         let entry = |(what, why): (&str, &str)| Uncovered { what: what.to_owned(), why: why.to_owned(), gap: Gap::Function };
@@ -192,11 +192,11 @@ impl Subject {
         Ok(Gated { path, identity, build, unseen, schedules: Arc::default() })
     }
 
-    /// A gated build as a process to start.
+    /// A gated build as a process to start, in the default surroundings.
     pub(crate) fn process(&self, gated: &Gated, arguments: &[OsString]) -> Process {
         let host = arguments.split_first().filter(|_| self.has_own_host).map(|(host, arguments)| (host.as_os_str(), arguments));
         let (name, arguments) = host.unwrap_or((self.name(gated.build).as_os_str(), arguments));
-        Process { path: gated.path.clone(), name: name.to_owned(), arguments: arguments.to_vec() }
+        Process { path: gated.path.clone(), name: name.to_owned(), arguments: arguments.to_vec(), surroundings: Surroundings::default() }
     }
 }
 

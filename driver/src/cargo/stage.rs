@@ -14,7 +14,6 @@ use super::runner::Run;
 use super::workspace::{self, Workspace};
 use crate::base::error::Failure;
 use crate::base::event::Observer;
-use crate::base::settings::SearchSettings;
 use crate::replay::{self, Refusal, Replayed};
 
 /// The result of [`build`].
@@ -69,9 +68,9 @@ pub fn rebuild(schedule: &Path, atomfix: &Path, observer: Observer<'_>) -> Resul
     binary.ok_or_else(|| Failure::usage(format!("{name}: cargo no longer builds {program}"), "run `cargo atomfix test` again"))
 }
 
-/// As [`replay::replay`], for the binary that [`rebuild`] returns and within its surroundings. Its advice names cargo's commands.
+/// As [`replay::replay`], for the binary that [`rebuild`] returns, with its surroundings in the options. Its advice names cargo's commands.
 pub fn replay(options: &replay::Options, observer: Observer<'_>) -> Result<Replayed, Failure> {
-    replay::attempt(options, SearchSettings::default(), observer).map_err(|refusal| match refusal {
+    replay::attempt(options, observer).map_err(|refusal| match refusal {
         Refusal::Schedule(failure) => test_again(failure),
         Refusal::Other(failure) => failure,
     })
@@ -102,8 +101,7 @@ fn surroundings(run: &Run, cargo: &Command) -> Surroundings {
     let is_cargos = |(name, value): &(&String, &String)| {
         !cargo.get_envs().any(|(ours, _)| ours == name.as_str()) && std::env::var(name).ok().as_ref() != Some(value)
     };
-    let mut surroundings = Surroundings::default();
-    surroundings.folder = Some(run.folder.clone());
+    let mut surroundings = Surroundings::of(Some(run.folder.clone()), Vec::new());
     surroundings.variables.extend(run.variables.iter().filter(is_cargos).map(|(name, value)| (name.into(), value.into())));
     // A backtrace would add its steps to a schedule, which would then replay only with the same setting.
     surroundings.variables.extend(["RUST_BACKTRACE", "RUST_LIB_BACKTRACE"].map(|name| (name.into(), OsString::from("0"))));

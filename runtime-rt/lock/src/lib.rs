@@ -26,7 +26,7 @@ pub mod options;
 #[cfg(not(feature = "loom"))]
 pub mod table;
 #[cfg(not(feature = "loom"))]
-pub mod text;
+mod text;
 
 #[cfg(not(feature = "loom"))]
 pub mod block;
@@ -58,7 +58,6 @@ pub mod fork;
 #[cfg(not(feature = "loom"))]
 pub mod start;
 
-#[cfg(not(any(feature = "loom", panic = "abort")))]
 #[cfg(not(feature = "loom"))]
 pub mod hooks;
 #[cfg(all(not(feature = "loom"), panic = "abort"))]

@@ -12,6 +12,7 @@ use explorer::target::message::{Message, messages};
 use explorer::target::surroundings::Surroundings;
 
 use crate::base::error::Failure;
+use crate::base::plain_run::PlainRun;
 use crate::base::{child, starts};
 
 /// The exit status by which a test skips itself in Automake and Meson.
@@ -85,8 +86,7 @@ impl Case {
 
     /// The test that runs a command in a folder.
     pub(super) fn new(name: String, folder: &Path, command: Vec<String>) -> Self {
-        let (mut words, mut surroundings) = (command.into_iter(), Surroundings::default());
-        surroundings.folder = Some(folder.to_owned());
+        let (mut words, surroundings) = (command.into_iter(), Surroundings::of(Some(folder.to_owned()), Vec::new()));
         let program = words.next();
         Self {
             excluded: program.is_none().then_some("its program is not built"),
@@ -108,6 +108,11 @@ impl Case {
     /// The same with a further library in all its processes.
     pub(crate) fn preloading(&self, library: &Path) -> Self {
         Self { surroundings: starts::preloading(&self.surroundings, library), ..self.clone() }
+    }
+
+    /// A run of the test itself, on real threads.
+    pub(crate) fn plain_run(&self) -> PlainRun {
+        PlainRun::new(&self.program, &self.arguments, &self.surroundings)
     }
 
     /// Whether it is a server under recorded clients.

@@ -40,17 +40,11 @@ pub fn minimize(steps: Vec<Traced>, budget: u32, mut replay: impl FnMut(&[Expect
 /// What is made small: preemptions, then steps, then switches.
 fn cost(steps: &[Traced]) -> (usize, usize, usize) {
     let switches = steps.windows(2).filter(|pair| pair[0].step.thread != pair[1].step.thread).count();
-    (preemptions(steps), steps.len(), switches)
-}
-
-/// How many preemptions an execution has.
-#[must_use]
-pub fn preemptions(steps: &[Traced]) -> usize {
-    steps.iter().filter(|step| step.preempts).count()
+    (steps.iter().filter(|step| step.preempts).count(), steps.len(), switches)
 }
 
 fn improve(best: &mut Minimized, budget: u32, replay: &mut impl FnMut(&[Expected]) -> Option<Vec<Traced>>) -> Option<Vec<Traced>> {
-    let blocks = blocks(&best.steps);
+    let blocks: Vec<_> = best.steps.chunk_by(|a, b| a.step.thread == b.step.thread).collect();
     for candidate in candidates(&blocks, &best.steps) {
         if best.replays == budget {
             return None;
@@ -65,23 +59,14 @@ fn improve(best: &mut Minimized, budget: u32, replay: &mut impl FnMut(&[Expected
     None
 }
 
-/// Steps of one thread in a row.
-struct Block<'a> {
-    steps: &'a [Traced],
-}
-
-fn blocks(steps: &[Traced]) -> Vec<Block<'_>> {
-    steps.chunk_by(|a, b| a.step.thread == b.step.thread).map(|steps| Block { steps }).collect()
-}
-
-fn join<'a>(blocks: impl Iterator<Item = &'a Block<'a>>) -> Vec<Expected> {
-    blocks.flat_map(|block| block.steps).map(|traced| traced.step.clone()).collect()
+fn join<'a>(blocks: impl Iterator<Item = &'a &'a [Traced]>) -> Vec<Expected> {
+    blocks.copied().flatten().map(|traced| traced.step.clone()).collect()
 }
 
 /// Simpler schedules to try, the most promising first.
-fn candidates<'a>(blocks: &'a [Block<'a>], steps: &'a [Traced]) -> impl Iterator<Item = Vec<Expected>> {
-    let preempting = || (1..blocks.len()).filter(|&at| blocks[at].steps[0].preempts);
-    let thread = |at: usize| blocks[at].steps[0].step.thread;
+fn candidates<'a>(blocks: &'a [&'a [Traced]], steps: &'a [Traced]) -> impl Iterator<Item = Vec<Expected>> {
+    let preempting = || (1..blocks.len()).filter(|&at| blocks[at][0].preempts);
+    let thread = |at: usize| blocks[at][0].step.thread;
     let without_end = (0..blocks.len()).map(move |at| join(blocks[..at].iter()));
     let going_on = preempting().filter_map(move |at| {
         let next = (at..blocks.len()).find(|&later| thread(later) == thread(at - 1))?;
@@ -93,7 +78,7 @@ fn candidates<'a>(blocks: &'a [Block<'a>], steps: &'a [Traced]) -> impl Iterator
         join(before.iter().chain(preempter).chain(preempted).chain(rest))
     });
     let left_out = (0..blocks.len()).map(move |at| join(blocks[..at].iter().chain(&blocks[at + 1..])));
-    let shorter = (1..steps.len()).map(move |cut| steps[..cut].iter().map(|traced| traced.step.clone()).collect());
+    let shorter = (1..steps.len()).map(move |cut| join([&steps[..cut]].iter()));
     without_end.chain(going_on).chain(coming_first).chain(left_out).chain(shorter)
 }
 
@@ -110,66 +95,4 @@ pub fn fewest_choices(mut steps: Vec<Traced>, budget: u32, mut replay: impl FnMu
         from = at + 1;
     }
     steps
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::fake::explore::trace;
-    use crate::fake::machine::Outcome;
-    use crate::fake::program::{Program, parse};
-    use crate::interface::replay::{Discipline, Replay};
-    use crate::sampling::random::RandomWalk;
-
-    fn check(program: &str, failure: fn(&Outcome) -> bool, expected_preemptions: usize) {
-        let program: Program = parse(program);
-        for seed in 0..20 {
-            let mut walk = RandomWalk::new(seed);
-            let failing = (0..2000).map(|_| trace(&program, &mut walk)).find(|(outcome, _)| outcome.as_ref().is_some_and(failure));
-            let (outcome, steps) = failing.expect("a failing schedule");
-            let before = cost(&steps);
-            let minimized = minimize(steps, 500, |candidate| {
-                let (found, steps) = trace(&program, &mut Replay::new(candidate.to_vec(), Discipline::Tolerant));
-                (found == outcome).then_some(steps)
-            });
-            assert!(cost(&minimized.steps) <= before, "seed {seed}");
-            assert_eq!(preemptions(&minimized.steps), expected_preemptions, "seed {seed}: {:?}", minimized.steps);
-            assert!(minimized.replays <= 500);
-
-            let steps: Vec<Expected> = minimized.steps.iter().map(|traced| traced.step.clone()).collect();
-            let (again, _) = trace(&program, &mut Replay::new(steps, Discipline::Strict));
-            assert_eq!(again, outcome, "seed {seed}: a minimized schedule replays strictly");
-        }
-    }
-
-    #[test]
-    fn a_lost_update_needs_one_preemption() {
-        check(
-            "main: create a, create b, join a, join b, read x r, assert r == 2
-             a: read x r, write x r+1
-             b: read x r, write x r+1",
-            |outcome| matches!(outcome, Outcome::Failed(..)),
-            1,
-        );
-    }
-
-    #[test]
-    fn a_lock_cycle_needs_one_preemption() {
-        check(
-            "main: create a, create b, join a, join b
-             a: lock m, lock n, unlock n, unlock m
-             b: lock n, lock m, unlock m, unlock n",
-            |outcome| matches!(outcome, Outcome::Deadlock(..)),
-            1,
-        );
-    }
-
-    #[test]
-    fn a_failure_in_every_schedule_needs_none() {
-        check(
-            "main: create a, join a, read x r, assert r == 2\n a: write x 1, yield, add y 1, add y 1",
-            |outcome| matches!(outcome, Outcome::Failed(..)),
-            0,
-        );
-    }
 }

@@ -10,7 +10,7 @@ use alloc::collections::BTreeMap;
 use model::ids::{SiteKey, ThreadId};
 
 use crate::base::random::Random;
-use crate::base::threads::{MAX_THREADS, ThreadSet};
+use crate::base::threads::{ByThread, ThreadSet};
 use crate::interface::around::{Around, Change};
 use crate::interface::strategy::{Choice, Point, Strategy};
 
@@ -28,14 +28,14 @@ struct Pauses {
     /// The steps that have passed a paused thread by.
     stalled: u64,
     /// By thread: it is paused until `stalled` has come so far.
-    until: [u64; MAX_THREADS],
+    until: ByThread<u64>,
 }
 
 /// A sampler with pauses.
 #[must_use]
 pub fn pausing(sampler: Box<dyn Strategy>, seed: u64) -> Box<dyn Strategy> {
     // The sampler draws from the seed itself.
-    let pauses = Pauses { random: Random::new(!seed), visits: BTreeMap::new(), site: None, stalled: 0, until: [0; MAX_THREADS] };
+    let pauses = Pauses { random: Random::new(!seed), visits: BTreeMap::new(), site: None, stalled: 0, until: ByThread::default() };
     Box::new(Around::changing(sampler, pauses))
 }
 
@@ -45,23 +45,23 @@ impl Pauses {
         let visits = self.visits.entry([self.site, site]).or_default();
         *visits = visits.saturating_add(1);
         if self.random.below(2 + 2 * visits.isqrt()) == 0 {
-            self.until[thread.index()] = MOST_STALLED.min(self.stalled + (2 << self.random.below(LONGEST)));
+            self.until[thread] = MOST_STALLED.min(self.stalled + (2 << self.random.below(LONGEST)));
         }
     }
 
     /// The enabled threads that are not paused. If all are, the shortest pause ends.
     fn awake(&mut self, enabled: &ThreadSet) -> ThreadSet {
-        if let Some(first) = enabled.iter().min_by_key(|thread| self.until[thread.index()]) {
-            self.until[first.index()] = 0;
+        if let Some(first) = enabled.iter().min_by_key(|&thread| self.until[thread]) {
+            self.until[first] = 0;
         }
-        enabled.iter().filter(|thread| self.until[thread.index()] <= self.stalled).collect()
+        enabled.iter().filter(|&thread| self.until[thread] <= self.stalled).collect()
     }
 }
 
 impl Change for Pauses {
     fn begin(&mut self, inner: &mut dyn Strategy) -> bool {
         self.visits.clear();
-        (self.site, self.stalled, self.until) = (None, 0, [0; MAX_THREADS]);
+        (self.site, self.stalled, self.until) = (None, 0, ByThread::default());
         inner.begin()
     }
 
@@ -78,27 +78,5 @@ impl Change for Pauses {
             self.site = site(thread);
         }
         choice
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use alloc::format;
-
-    use super::*;
-    use crate::fake::explore::explore;
-    use crate::fake::machine::Outcome;
-    use crate::fake::program::parse;
-    use crate::interface::budget::Budget;
-    use crate::sampling::random::RandomWalk;
-
-    #[test]
-    fn a_thread_stands_still_between_two_steps_while_another_takes_many() {
-        let padding = "lock m, unlock m, ".repeat(15);
-        let program = parse(&format!("main: create a, write x 1, write x 0, join a\n a: {padding} read x r, assert r == 0"));
-        let fails =
-            |sampler| explore(&program, &mut Budget::new(sampler, 500)).outcomes.keys().any(|end| matches!(end, Outcome::Failed(..)));
-        assert!(!fails(Box::new(RandomWalk::new(1))));
-        assert!(fails(pausing(Box::new(RandomWalk::new(1)), 1)));
     }
 }

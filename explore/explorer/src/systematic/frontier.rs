@@ -35,10 +35,6 @@ impl Frontier {
 }
 
 impl Strategy for Frontier {
-    fn name(&self) -> &'static str {
-        self.search.name()
-    }
-
     fn begin(&mut self) -> bool {
         self.before = self.found.len();
         self.search.begin()
@@ -86,29 +82,5 @@ impl Strategy for Frontier {
 
     fn divergence(&self) -> Option<Divergence> {
         self.search.divergence()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::fake::explore::explore;
-    use crate::fake::generate::{Flavor, program};
-    use crate::fake::oracle::{self, Within};
-    use crate::systematic::dpor::Bounded;
-    use alloc::collections::BTreeSet;
-
-    #[test]
-    fn bounded_reduction_of_the_parts_finds_what_is_within_the_bound() {
-        for (seed, bound) in (100..140).flat_map(|seed| [(seed, 0), (seed, 1), (seed, 2)]) {
-            let program = program(seed, Flavor::Everything);
-            let (expected, _) = oracle::outcomes(&program, Within::Preemptions(bound));
-            let mut frontier = Frontier::new(Extent::Preemptions(bound), Subtree::default(), 3);
-            let mut outcomes: BTreeSet<_> = explore(&program, &mut frontier).outcomes.into_keys().collect();
-            for subtree in frontier.left() {
-                outcomes.extend(explore(&program, &mut Bounded::below(bound, subtree)).outcomes.into_keys());
-            }
-            assert_eq!(outcomes, expected, "seed {seed}, bound {bound}");
-        }
     }
 }

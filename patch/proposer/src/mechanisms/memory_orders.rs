@@ -11,8 +11,7 @@ use std::ops::Range;
 use model::memory::{Operation, Order, OrderSite, Orders};
 use model::rust;
 
-use crate::change::Change;
-use crate::change::SourceFile;
+use crate::change::{Change, SourceFile, decode, encode};
 
 /// So many macros or callers are followed.
 const DEEPEST: usize = 4;
@@ -25,7 +24,9 @@ pub fn reworded(files: &BTreeMap<String, SourceFile>, changes: &[(OrderSite, Ord
         let missing = || format!("the source does not name the order of the {} at {}", site.operation, site.position);
         let file = files.get(&site.position.file).ok_or_else(missing)?;
         let line: usize = file.text.split_inclusive('\n').take(site.position.line.saturating_sub(1) as usize).map(str::len).sum();
-        let call = atomic_call(files, file, line + site.position.column.saturating_sub(1) as usize, site, DEEPEST).ok_or_else(missing)?;
+        // A column counts the bytes of the file on disk.
+        let before = decode(encode(&file.text[line..]).get(..site.position.column.saturating_sub(1) as usize).ok_or_else(missing)?);
+        let call = atomic_call(files, file, line + before.len(), site, DEEPEST).ok_or_else(missing)?;
         let orders = [(site.orders.failure, to.failure), (site.orders.order, to.order)];
         for (argument, &(old, new)) in call.arguments.iter().rev().zip(&orders[usize::from(site.operation != Operation::Compare)..]) {
             if old != new {
@@ -248,8 +249,8 @@ mod tests {
 
     fn edited(name: &str, operation: Operation, marked: &str, to: Order) -> Option<String> {
         let (before, _) = marked.split_once('@').expect("a mark");
-        let [line, column] =
-            [before.split('\n').count(), before.rsplit('\n').next().map_or(0, str::len) + 1].map(|n| u32::try_from(n).expect("small"));
+        let [line, column] = [before.split('\n').count(), before.rsplit('\n').next().map_or(0, |line| encode(line).len()) + 1]
+            .map(|n| u32::try_from(n).expect("small"));
         let position = Position { file: name.into(), line, column, function: "f".into() };
         let site = OrderSite {
             function: FunctionKey(0),
@@ -282,6 +283,12 @@ mod tests {
         check("c", Load, "n = @atomic_load_explicit(&x, LOAD);", Some("n = atomic_load_explicit(&x, memory_order_seq_cst);"));
         let swap = "x.compare_exchange_weak(a, b, memory_order_seq_cst, memory_order_seq_cst);";
         check("C", Compare, &swap.replace("seq_cst", "relaxed").replace('.', ".@"), Some(swap));
+    }
+
+    #[test]
+    fn a_column_counts_bytes_that_are_not_utf8() {
+        let own = decode(b"/* Gr\xf6\xdfe */ __atomic_load_n(p, __ATOMIC_SEQ_CST);");
+        check("c", Operation::Load, &own.replace("SEQ_CST", "RELAXED").replace("__atomic", "@__atomic"), Some(&own));
     }
 
     #[test]

@@ -32,6 +32,17 @@ fn a_source_in_latin_1_keeps_its_bytes() {
 }
 
 #[test]
+fn code_that_a_patch_copies_keeps_its_bytes_and_line_ends() {
+    let source = RANGE.replace("/* NOTE */ int from = low;\n  int to = high;\n  return to - from;", "return high /* NOTE */ - low;");
+    let (sandbox, source, shift_jis) = (Sandbox::new(), source.replace('\n', "\r\n"), b"\x95\x5c\x8e\xa6");
+    sandbox.write("app.c", Vec::from_iter(source.split("NOTE").map(str::as_bytes)).join(&shift_jis[..]));
+    patch(&sandbox, "atomfix cc -g app.c -o app");
+    let patched = std::fs::read(sandbox.path("app.c")).expect("the source");
+    let copied = [b"result = high /* ", &shift_jis[..], b" */ - low;\r\n"].concat();
+    assert!(patched.windows(copied.len()).any(|bytes| bytes == copied), "{}", patched.escape_ascii());
+}
+
+#[test]
 fn a_source_is_found_through_a_prefix_map() {
     let sandbox = Sandbox::new();
     sandbox.write("app.c", RANGE);

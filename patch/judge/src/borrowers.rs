@@ -17,7 +17,7 @@ use crate::version::Version;
 pub(crate) fn left(compared: &Compared<'_>) -> Vec<Line> {
     let (before, after, mut mended) = (&compared.before.version, &compared.after.version, BTreeSet::new());
     let locks = |version: &Version<'_>, function| version.own_sites(function).any(|site| matches!(site.act, Act::Acquire { .. }));
-    for (function, earlier) in compared.after.edited.iter().filter_map(|&function| Some((function, compared.earlier(function)?))) {
+    for (function, earlier) in compared.edited() {
         let kept = if locks(after, function) && !locks(before, earlier) { Vec::new() } else { lenders(after, function) };
         mended.extend(lenders(before, earlier).into_iter().filter(|lender| !kept.contains(lender)));
     }

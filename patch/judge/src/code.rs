@@ -71,6 +71,7 @@ pub(crate) enum Target {
     Closed(Vec<FunctionId>),
 }
 
+#[derive(Default)]
 pub(crate) struct Code<'u> {
     /// Sorted by symbol.
     pub(crate) functions: Vec<Function<'u>>,
@@ -146,19 +147,7 @@ impl<'u> Code<'u> {
             symbols.entry(function.symbol.clone()).and_modify(|symbol| symbol.function = Some(id));
         }
         let own_records = units.iter().map(|linked| linked.unit.records.iter().map(|record| is_project(&record.file)).collect()).collect();
-        let (targets, parts, streams) = Default::default();
-        Self {
-            functions,
-            initializers,
-            targets,
-            parts,
-            streams,
-            symbols,
-            units: units.to_vec(),
-            lent: BTreeSet::new(),
-            tables,
-            own_records,
-        }
+        Self { functions, initializers, symbols, units: units.to_vec(), tables, own_records, ..Self::default() }
     }
 
     /// A symbol that a function names.
@@ -241,6 +230,11 @@ impl<'u> Code<'u> {
 impl<'u> Function<'u> {
     pub(crate) fn operations(&self) -> impl Iterator<Item = &'u Operation> + use<'u> {
         self.outline.blocks.iter().flat_map(|block| &block.operations).map(|(operation, _)| operation)
+    }
+
+    /// The values that it returns.
+    pub(crate) fn results(&self) -> impl Iterator<Item = Operand> {
+        self.outline.blocks.iter().filter_map(|block| if let End::Return(own) = block.end { Some(own) } else { None })
     }
 
     /// `Queue::put`.

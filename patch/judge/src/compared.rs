@@ -68,6 +68,11 @@ impl<'u> Compared<'u> {
         self.before.version.code.function(&self.after.version.code.functions[function].symbol)
     }
 
+    /// The edited functions that both builds have, each with what it was before.
+    pub(crate) fn edited(&self) -> impl Iterator<Item = (FunctionId, FunctionId)> {
+        self.after.edited.iter().filter_map(|&function| Some((function, self.earlier(function)?)))
+    }
+
     /// A mutex as a message names it.
     pub(crate) fn told(&self, mutex: Option<&Name>) -> String {
         mutex.map_or_else(|| "a mutex".to_owned(), |name| name.told(&self.after.version.code))

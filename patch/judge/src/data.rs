@@ -58,12 +58,9 @@ impl Version<'_> {
     /// library's call that touches an object and what lies behind it, only the former count: a pointer that was copied under a mutex may
     /// be followed without it.
     pub(crate) fn accesses_at(&self, stacks: impl Iterator<Item = Vec<Frame>>) -> Vec<Reached> {
-        let mut found: Vec<Reached> = stacks
-            .gather::<BTreeSet<_>>()
-            .iter()
-            .flat_map(|stack| (0..stack.len()).find_map(|n| self.along(&stack[n..])))
-            .flatten()
-            .collect();
+        let stacks: BTreeSet<_> = stacks.gather();
+        let mut found: Vec<Reached> =
+            stacks.iter().flat_map(|stack| (0..stack.len()).find_map(|n| self.along(&stack[n..]))).flatten().collect();
         let leaf = |reached: &Reached| Some((*reached.frame(), reached.access()?.0.leaf()?));
         let leaves: BTreeSet<_> = found.iter().filter_map(leaf).gather();
         let is_kept = |(frame, leaf): (Frame, Leaf)| !leaf.is_behind || !leaves.contains(&(frame, Leaf { is_behind: false, ..leaf }));
@@ -73,19 +70,14 @@ impl Version<'_> {
 
     /// `None` if the calls of a stack are not all direct.
     fn along(&self, stack: &[Frame]) -> Option<Vec<Reached>> {
-        let is_on_it = |site: &Site| site.stack.iter().all(|frame| stack.contains(frame));
-        let mut open: Vec<Reached> = self.facts[stack[0].function].sites.iter().filter(|site| is_on_it(site)).map(Reached::of).collect();
+        let on_it =
+            |function: FunctionId| self.facts[function].sites.iter().filter(|site| site.stack.iter().all(|frame| stack.contains(frame)));
+        let mut open: Vec<Reached> = on_it(stack[0].function).map(Reached::of).collect();
         let mut found = Vec::new();
         while let Some(reached) = open.pop() {
             match (&reached.act, stack.strip_prefix(&reached.stack[..])) {
                 (Act::Call { function, arguments, .. }, Some([next, ..])) if next.function == *function => {
-                    open.extend(
-                        self.facts[*function]
-                            .sites
-                            .iter()
-                            .filter(|site| is_on_it(site))
-                            .filter_map(|site| self.below(&reached, arguments, site)),
-                    );
+                    open.extend(on_it(*function).filter_map(|site| self.below(&reached, arguments, site)));
                 }
                 (Act::Access { .. } | Act::Free(_), Some([])) => found.push(reached),
                 _ => {}

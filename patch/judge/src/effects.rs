@@ -108,7 +108,7 @@ fn call(version: &Version<'_>, caller: FunctionId, symbol: &str) -> Effect {
     let is_its_end = |id: &FunctionId| code.functions[*id].outline.role == Role::Destructor && code.functions[*id].scope == callee.scope;
     let makes_guard =
         callee.outline.role == Role::Constructor && code.called(caller).filter_map(|own| code.function(own)).filter(is_its_end).any(locks);
-    let manages = !sites.is_empty() && sites.iter().all(|site| matches!(site.act, Act::Initialize { .. } | Act::Destroy(_)));
+    let manages = !sites.is_empty() && sites.iter().all(|site| site.act.manages_mutex());
     match () {
         () if locks(id) || makes_guard || manages => Effect::Guard(callee.name()),
         () if callee.is_project => Effect::Call(Some(callee.name())),

@@ -90,7 +90,7 @@ pub(crate) fn lookalikes(compared: &Compared<'_>) -> Vec<Line> {
     let written = sites.filter_map(|site| if let Act::Access { at, writes: true, .. } = &site.act { at.leaf() } else { None });
     let written: BTreeSet<_> = written.gather();
     let is_sync = |effect: &&Effect| matches!(effect, Effect::Guard(_) | Effect::Synchronization(_));
-    for (function, earlier) in after.edited.iter().filter_map(|&function| Some((function, compared.earlier(function)?))) {
+    for (function, earlier) in compared.edited() {
         let (own, was, is) = (&version.code.functions[function], shape(&compared.before, earlier), shape(after, function));
         for id in version.project().filter(|id| !after.edited.contains(id) && version.is_special[*id] == version.is_special[function]) {
             let other = &version.code.functions[id];

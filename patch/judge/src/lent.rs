@@ -12,7 +12,7 @@ pub(crate) fn lent(code: &Code<'_>) -> BTreeSet<FunctionId> {
     let symbols = code.units.iter().flat_map(|linked| &linked.unit.symbols).filter(|symbol| symbol.is_taken && symbol.is_only_passed);
     let mut found: BTreeSet<FunctionId> = symbols.filter_map(|symbol| code.function(&symbol.name)).gather();
     for (id, function) in code.functions.iter().enumerate() {
-        for (operation, _) in function.outline.blocks.iter().flat_map(|block| &block.operations) {
+        for operation in function.operations() {
             let Operation::Call { callee, arguments, .. } = operation else { continue };
             for (n, argument) in (0..).zip(arguments) {
                 if let Some(passed) = named(code, id, *argument).filter(|passed| found.contains(passed))

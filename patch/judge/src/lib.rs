@@ -61,6 +61,5 @@ pub use extent::{Changed, Concerned};
 pub use locking::{Body, Locking};
 pub use rules::Judge;
 pub use uses::{Use, uses};
-pub use verdict::Findings;
-pub use verdict::{Line, Refusal, Rule};
+pub use verdict::{Findings, Line, Refusal, Rule};
 pub use witness::{Outcome, Witness};

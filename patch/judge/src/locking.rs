@@ -45,8 +45,8 @@ pub(crate) fn locking(compared: &Compared<'_>) -> Locking {
         return Locking::default();
     }
     let sites = || edited.iter().flat_map(|&id| &version.facts[id].sites);
-    let taken = sites().filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None });
-    let mutexes = taken.filter_map(|name| Some(name.told(code).rsplit("::").next()?.to_owned())).gather();
+    let mutexes =
+        compared.guards.taken(sites()).into_iter().filter_map(|name| Some(name.told(code).rsplit("::").next()?.to_owned())).gather();
     // A callee that does nothing in this build has no site to say what is held over it.
     let may_be_under = |&callee: &FunctionId| {
         let mut own = sites().filter(|site| is_in(site, callee)).peekable();

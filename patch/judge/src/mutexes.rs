@@ -43,6 +43,11 @@ impl Guards {
         let last_object = mutex.hops.iter().rev().find_map(|hop| hop.fields.first()).filter(|_| !is_process_wide(mutex));
         guard.or_else(|| last_object.cloned().map(Name::Field)).or_else(|| mutex.names().next())
     }
+
+    /// The names of the mutexes that some sites take.
+    pub(crate) fn taken<'s>(&self, sites: impl IntoIterator<Item = &'s Site>) -> BTreeSet<Name> {
+        sites.into_iter().filter_map(|site| self.name(&site.acquires()?.mutex)).gather()
+    }
 }
 
 /// Whether there is one such mutex in the process.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use outline::{End, Operand, Operation, Register};
+use outline::{Operand, Operation, Register};
 use predictor::ordered::Gather;
 
 use crate::code::{Code, Field, Function};
@@ -47,9 +47,7 @@ impl<'c, 'u> Registers<'c, 'u> {
 
     /// The values that go into a phi or back to the caller.
     pub(crate) fn handed_on(&self) -> impl Iterator<Item = Operand> {
-        let results =
-            self.function.outline.blocks.iter().filter_map(|block| if let End::Return(own) = block.end { Some(own) } else { None });
-        self.phis.values().flatten().copied().chain(results)
+        self.phis.values().flatten().copied().chain(self.function.results())
     }
 
     pub(crate) fn symbol(&self, value: Operand) -> Option<&'c Rc<str>> {

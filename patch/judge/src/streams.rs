@@ -9,11 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use model::external::{self, Attribute, handed};
-use outline::{End, Linkage, Operand, Operation};
+use outline::{Linkage, Operand, Operation};
 
 use crate::code::{Code, Function, StreamCall, is_allocator};
 use crate::registers::Registers;
-use crate::targets::{Slot, slots};
+use crate::targets::{Slot, copies, slots};
 
 /// A value, with the index of its function in [`Copies::functions`].
 type Held = (usize, Operand);
@@ -73,15 +73,8 @@ impl<'c, 'u> Copies<'c, 'u> {
         let functions: Vec<_> = functions.chain(code.initializers.iter().map(Some)).map(|own| Some(Registers::of(code, own?))).collect();
         let mut stored = BTreeMap::<Slot, Vec<Held>>::new();
         for (n, registers) in functions.iter().enumerate().filter_map(|(n, own)| Some((n, own.as_ref()?))) {
-            let mut copy = |to: Slot, value: Operand| stored.entry(to).or_default().push((n, value));
-            for operation in registers.function.operations() {
-                match operation {
-                    &Operation::Access { at, stored: Some(value), .. } => slots(registers, at).for_each(|to| copy(to, value)),
-                    Operation::Call { callee, arguments, .. } if let Some(callee) = registers.symbol(*callee) => {
-                        (0..).zip(arguments).for_each(|(number, value)| copy(Slot::Parameter(callee.clone(), number), *value));
-                    }
-                    _ => {}
-                }
+            for (to, value) in registers.function.operations().flat_map(|operation| copies(registers, operation)) {
+                stored.entry(to).or_default().push((n, value));
             }
         }
         Self { code, functions, stored }
@@ -130,8 +123,7 @@ impl<'c, 'u> Copies<'c, 'u> {
                 symbol if opens(symbol) || is_allocator(symbol) || is_of_cpp_stream(symbol) => made,
                 symbol => {
                     let callee = self.code.function(symbol)?;
-                    let ends = self.code.functions[callee].outline.blocks.iter().map(|block| &block.end);
-                    Some(ends.filter_map(|end| if let End::Return(own) = *end { Some((callee, own)) } else { None }).collect())
+                    Some(self.code.functions[callee].results().map(|own| (callee, own)).collect())
                 }
             },
             _ => None,

@@ -38,16 +38,12 @@ impl Stores {
             let registers = Registers::of(code, function);
             let mut exposed: Vec<Operand> = registers.handed_on().collect();
             for operation in function.operations() {
-                let mut copy = |to: Slot, value: Operand| stores.copied.entry(to).or_default().extend(origins(&registers, value));
-                match operation {
-                    Operation::Access { stored: None, .. } | Operation::Step { .. } => continue,
-                    &Operation::Access { at, stored: Some(value), .. } => slots(&registers, at).for_each(|to| copy(to, value)),
-                    Operation::Call { callee, arguments, .. } if let Some(callee) = registers.symbol(*callee) => {
-                        (0..).zip(arguments).for_each(|(n, value)| copy(Slot::Parameter(callee.clone(), n), *value));
-                    }
-                    _ => {}
+                for (to, value) in copies(&registers, operation) {
+                    stores.copied.entry(to).or_default().extend(origins(&registers, value));
                 }
-                exposed.extend(operation.inputs());
+                if !matches!(operation, Operation::Access { stored: None, .. } | Operation::Step { .. }) {
+                    exposed.extend(operation.inputs());
+                }
             }
             let exposed = exposed.into_iter().filter_map(|value| Some(registers.global(value)?.0));
             stores.exposed.extend(exposed.filter(|&global| *global != function.symbol).cloned());
@@ -124,6 +120,17 @@ impl Stores {
 pub(crate) fn slots(registers: &Registers<'_, '_>, address: Operand) -> impl Iterator<Item = Slot> {
     let global = registers.global(address).and_then(|(global, offset)| Some(Slot::Global(global.clone(), offset?)));
     registers.field(address).map(Slot::Field).into_iter().chain(global)
+}
+
+/// The values that an operation stores or passes, each with the slot that gets it.
+pub(crate) fn copies(registers: &Registers<'_, '_>, operation: &Operation) -> Vec<(Slot, Operand)> {
+    match operation {
+        &Operation::Access { at, stored: Some(value), .. } => slots(registers, at).map(|to| (to, value)).collect(),
+        Operation::Call { callee, arguments, .. } if let Some(callee) = registers.symbol(*callee) => {
+            (0..).zip(arguments).map(|(n, value)| (Slot::Parameter(callee.clone(), n), *value)).collect()
+        }
+        _ => Vec::new(),
+    }
 }
 
 /// Where a value may be copied from.

@@ -8,7 +8,6 @@ use predictor::ordered::Gather;
 
 use crate::compared::{Compared, Edit};
 use crate::flow::pointer::Name;
-use crate::flow::site::Act;
 
 /// If the edited files name the data or a newly locked mutex in lines that have no code, the instances of templates that they define.
 pub(crate) fn templates<'n>(compared: &Compared<'_>, edits: &[Edit<'_>], data: impl Iterator<Item = &'n Name>) -> Option<BTreeSet<String>> {
@@ -16,7 +15,7 @@ pub(crate) fn templates<'n>(compared: &Compared<'_>, edits: &[Edit<'_>], data: i
     let sites = after.version.facts.iter().flat_map(|facts| &facts.sites);
     let new =
         sites.filter(|site| site.stack.first().is_some_and(|frame| after.is_changed(&code.functions[frame.function], frame.position[0])));
-    let mutexes = new.filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None });
+    let mutexes = compared.guards.taken(new);
     // A setter that nothing calls may put a client's object in place of a part.
     let parts = code.parts.keys().map(|(field, _)| Name::Field(field.clone()));
     let names: BTreeSet<String> =

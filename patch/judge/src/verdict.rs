@@ -108,18 +108,7 @@ impl Refusal {
 
 impl fmt::Display for Rule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Declarations => "declarations",
-            Self::Owner => "owner",
-            Self::ForeignCode => "foreign-code",
-            Self::Order => "order",
-            Self::Concurrency => "concurrency",
-            Self::Coverage => "coverage",
-            Self::Failure => "failure",
-            Self::OtherClients => "other-clients",
-            Self::NotJudged => "not-judged",
-            Self::Behavior => "behavior",
-        })
+        self.serialize(f)
     }
 }
 

@@ -32,9 +32,13 @@ impl Facts {
         self.is_wrapper && self.cost <= SMALL && !self.sites.iter().any(|site| matches!(site.act, Act::Access { writes: true, .. }))
     }
 
+    pub(crate) fn locks(&self) -> bool {
+        self.sites.iter().any(|site| site.acquires().is_some())
+    }
+
     /// Whether it only moves a few values. A function that takes a mutex for itself is never followed, so it names that mutex in one way.
     fn is_accessor(&self) -> bool {
-        self.cost <= SMALL && !self.loops && !self.sites.iter().any(|site| matches!(site.act, Act::Acquire { .. }))
+        self.cost <= SMALL && !self.loops && !self.locks()
     }
 }
 
@@ -133,24 +137,17 @@ impl Run<'_, '_> {
 
     fn note_passed(&mut self, arguments: &[Value]) {
         let (code, pointers) = (self.code, || arguments.iter().filter_map(Value::pointer));
-        for pointer in pointers().filter(|_| self.frames.len() == 1) {
-            if let Root::Global(symbol) = &pointer.root
-                && let Some(function) = code.function(symbol)
-            {
-                self.facts.passed.insert((function, pointers().map(|own| own.resolved(code)).collect()));
-            }
+        for function in pointers().filter(|_| self.frames.len() == 1).filter_map(|pointer| pointer.function(code)) {
+            self.facts.passed.insert((function, pointers().map(|own| own.resolved(code)).collect()));
         }
     }
 
     /// A function that is lent to a call runs under the mutexes that the caller holds.
     fn lend(&mut self, state: &State, arguments: &[Value]) {
-        for argument in arguments.iter().filter_map(Value::pointer) {
-            if let Root::Global(symbol) = &argument.root
-                && let Some(function) = self.code.function(symbol).filter(|function| self.code.lent.contains(function))
-            {
-                self.facts.callees.insert(function);
-                self.record(state, Act::Call { function, arguments: Vec::new(), is_used: true, is_invoked: true });
-            }
+        let code = self.code;
+        for function in arguments.iter().filter_map(|own| own.pointer()?.function(code)).filter(|own| code.lent.contains(own)) {
+            self.facts.callees.insert(function);
+            self.record(state, Act::Call { function, arguments: Vec::new(), is_used: true, is_invoked: true });
         }
     }
 

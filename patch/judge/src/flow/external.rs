@@ -56,9 +56,8 @@ impl Run<'_, '_> {
             Some(SyncOp::Signal) => Act::Notify,
             Some(SyncOp::Join) => Act::Join,
             Some(SyncOp::Create) => {
-                let routine =
-                    |argument: &Value| if let Root::Global(name) = &argument.pointer()?.root { self.code.function(name) } else { None };
-                Act::Start(arguments.iter().find_map(routine).filter(|&routine| self.code.functions[routine].is_project))
+                let routine = arguments.iter().find_map(|argument| argument.pointer()?.function(self.code));
+                Act::Start(routine.filter(|&routine| self.code.functions[routine].is_project))
             }
             Some(SyncOp::Manage) if has(Attribute::KindInFlags) => {
                 let is_recursive = matches!(arguments.get(1), Some(Value::Number(kind)) if kind & RECURSIVE != 0);

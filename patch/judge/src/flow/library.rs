@@ -3,8 +3,6 @@
 //! An indirect call in a library counts only if it can run code supplied by the project's users: invoking a function object, or destroying
 //! what a smart pointer owns. Internal indirect calls, as in allocators, are ignored. For streams, see `streams`.
 
-use std::collections::BTreeSet;
-
 use predictor::ordered::Gather;
 
 use super::pointer::Pointer;
@@ -99,5 +97,5 @@ pub(super) fn condensed(facts: Facts) -> Facts {
         };
         Some(Site { place: (0, 0), stack: Vec::new(), act: act?, ..site })
     };
-    Facts { sites: facts.sites.into_iter().filter_map(condensed).gather::<BTreeSet<_>>(), ..facts }
+    Facts { sites: facts.sites.into_iter().filter_map(condensed).gather(), ..facts }
 }

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use crate::code::FunctionId;
 use crate::code::{Code, Field};
 
 /// A longer chain of loads keeps only its end.
@@ -132,6 +133,11 @@ impl Pointer {
     pub(crate) fn names(&self) -> impl DoubleEndedIterator<Item = Name> {
         let global = if let Root::Global(symbol) = &self.root { Some(Name::Global(symbol.clone())) } else { None };
         global.into_iter().chain(self.fields().cloned().map(Name::Field))
+    }
+
+    /// The function whose address it starts from.
+    pub(crate) fn function(&self, code: &Code<'_>) -> Option<FunctionId> {
+        if let Root::Global(symbol) = &self.root { code.function(symbol) } else { None }
     }
 
     /// The local variable and the offset that it points to, if it is certain.

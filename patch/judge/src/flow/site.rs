@@ -148,6 +148,11 @@ impl Act {
         own.into_iter().chain(arguments.iter().filter_map(Value::pointer))
     }
 
+    /// Whether it initializes or destroys a mutex.
+    pub(crate) fn manages_mutex(&self) -> bool {
+        matches!(self, Self::Initialize { .. } | Self::Destroy(_))
+    }
+
     /// The same with each pointer replaced. `None` if one that it needs is null.
     pub(crate) fn mapped(&self, map: impl Fn(&Pointer) -> Option<Pointer>) -> Option<Self> {
         let mut act = self.clone();
@@ -166,6 +171,13 @@ impl Act {
             _ => {}
         }
         Some(act)
+    }
+}
+
+impl Site {
+    /// The hold that it begins, if it locks or tries to.
+    pub(crate) fn acquires(&self) -> Option<&Hold> {
+        if let Act::Acquire { hold, .. } = &self.act { Some(hold) } else { None }
     }
 }
 

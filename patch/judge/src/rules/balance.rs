@@ -59,11 +59,8 @@ fn is_certain(compared: &Compared<'_>, function: FunctionId, fault: &Imbalance) 
         }
         _ => false,
     };
-    let mut locks = facts
-        .sites
-        .iter()
-        .filter(|site| matches!(&site.act, Act::Acquire { hold, .. } if compared.guards.name(&hold.mutex) == mutex))
-        .peekable();
+    let takes = |site: &&Site| site.acquires().is_some_and(|hold| compared.guards.name(&hold.mutex) == mutex);
+    let mut locks = facts.sites.iter().filter(takes).peekable();
     let is_guarded = fault.is_held && locks.peek().is_some() && locks.all(is_by_guard);
     // A caller that the patch leaves alone makes up for nothing, unless another of its callees has changed to match.
     let has_counterpart = compared.after.edited.iter().flat_map(|&own| new_imbalances(compared, own)).any(is_opposite);

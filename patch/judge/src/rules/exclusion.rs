@@ -50,11 +50,9 @@ pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
         let mut all = build.version.accesses_to(&data);
         // A walk enters a helper only for the first of its callers that hold the same mutexes.
         for &entry in build.edited.intersection(&build.version.entries) {
-            build
-                .version
-                .accesses_from(&set_of([entry]), &data)
-                .into_iter()
-                .for_each(|(leaf, own)| all.entry(leaf).or_default().extend(own));
+            for (leaf, own) in build.version.accesses_from(&set_of([entry]), &data) {
+                all.entry(leaf).or_default().extend(own);
+            }
         }
         all
     });
@@ -89,14 +87,12 @@ fn guarded(compared: &Compared<'_>) -> BTreeSet<(Leaf, Claim)> {
 
 /// The mutexes that an edited function still takes, and no longer leaves locked. What followed it in the original held them by accident.
 fn mended_leaks(compared: &Compared<'_>) -> BTreeSet<Name> {
+    let (before, after) = (&compared.before.version, &compared.after.version);
     let left = |facts: &Facts| -> BTreeSet<Name> {
         facts.imbalances.iter().filter(|own| own.is_held).filter_map(|own| compared.guards.name(&own.mutex)).gather()
     };
-    let mended = compared.after.edited.iter().filter_map(|&function| {
-        let (old, new) = (&compared.before.version.facts[compared.earlier(function)?], &compared.after.version.facts[function]);
-        new.sites.iter().any(|site| matches!(site.act, Act::Acquire { .. })).then(|| &left(old) - &left(new))
-    });
-    mended.flatten().gather()
+    let mended = compared.edited().filter(|&(function, _)| after.facts[function].locks());
+    mended.flat_map(|(function, earlier)| &left(&before.facts[earlier]) - &left(&after.facts[function])).gather()
 }
 
 /// `covered` has the places that may hold a mutex which the original takes only under a condition. Their ways without it do not count.
@@ -120,13 +116,8 @@ fn shared<'r>(
             let (frame, kind) = (reached.frame(), Kind { writes, is_atomic, held });
             let (function, line) = (version.code.functions[frame.function].name(), build.unchanged(frame));
             let entry = build.edited.get(&reached.stack[0].function).map(|&own| &*version.code.functions[own].symbol);
-            found.entry((frame, entry, kind.clone(), version.starts_unlocked(reached.stack[0].function))).or_insert(Shared {
-                reached,
-                function,
-                entry,
-                line,
-                kind,
-            });
+            let key = (frame, entry, kind.clone(), version.starts_unlocked(reached.stack[0].function));
+            found.entry(key).or_insert(Shared { reached, function, entry, line, kind });
         }
     }
     found.into_values().collect()
@@ -160,8 +151,7 @@ fn lost(compared: &Compared<'_>, (leaf, claim): (&Leaf, &Claim), old: &[Shared<'
         // If no access holds the mutex any more, new code may synchronize in a way that is not seen.
         let is_only_deleted = bare.reached.stack.iter().all(|frame| compared.after.changed_lines(frame.function).next().is_none());
         // A shorter section may have handed its data over. Without any section, nothing has.
-        let mut sites = bare.reached.stack.iter().flat_map(|frame| &after.facts[frame.function].sites);
-        let has_no_section = is_only_deleted && !sites.any(|site| matches!(site.act, Act::Acquire { .. }));
+        let has_no_section = is_only_deleted && !bare.reached.stack.iter().any(|frame| after.facts[frame.function].locks());
         let is_certain = (holds(&other.kind) || is_only_deleted)
             && !bare.kind.is_atomic
             && holds_no_more(after, bare.reached)

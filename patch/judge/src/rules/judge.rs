@@ -43,13 +43,7 @@ impl<'u> Judge<'u> {
         self.unemitted.as_ref()
     }
 
-    /// All that the code alone says against the patch, certain or not: the gravest finding of each rule.
-    #[must_use]
-    pub fn refusals(&self) -> Vec<Refusal> {
-        self.found().into_iter().map(Finding::refusal).collect()
-    }
-
-    /// The same, by how certain each is.
+    /// All that the code alone says against the patch, by how certain it is: the gravest finding of each rule.
     #[must_use]
     pub fn findings(&self) -> Findings {
         let mut findings = Findings::default();
@@ -63,7 +57,7 @@ impl<'u> Judge<'u> {
         findings
     }
 
-    fn found(&self) -> Vec<Finding> {
+    pub(super) fn found(&self) -> Vec<Finding> {
         let compared = &self.compared;
         let (imbalance, unresolved) = (balance::check(compared), balance::unresolved(compared));
         // All that follows such a path seems to run under the mutex.

@@ -17,6 +17,7 @@ use crate::flow::successors_of;
 use crate::mutexes::Under;
 use crate::verdict::{Finding, Refusal, Rule, gravest};
 use crate::version::Version;
+use crate::walk::Reached;
 use crate::walk::Search;
 
 pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
@@ -127,12 +128,8 @@ fn out_of_lifetime<'v>(version: &'v Version<'_>, function: FunctionId) -> Option
             is_wanted: &is_lock,
             enters: &|_, arguments| arguments.iter().any(|own| own.pointer().is_some_and(|own| own.root == mutex.root)),
         };
-        let locks = |site: &&Site| {
-            version
-                .walk([*site].into_iter(), &search)
-                .iter()
-                .any(|own| matches!(&own.act, Act::Acquire { hold, .. } if hold.mutex.is(mutex)))
-        };
+        let takes = |own: &Reached| matches!(&own.act, Act::Acquire { hold, .. } if hold.mutex.is(mutex));
+        let locks = |site: &&Site| version.walk([*site].into_iter(), &search).iter().any(takes);
         let may_lock = sites.iter().filter(|site| is_lock(site) || matches!(site.act, Act::Call { .. }));
         let mut outside = may_lock.filter(|site| if is_start { precedes(site, bound) } else { precedes(bound, site) });
         if let Some(site) = outside.find(locks).filter(|_| !sites.iter().any(undoes)) {

@@ -19,11 +19,10 @@ use crate::witness::Side;
 pub(super) fn check(compared: &Compared<'_>) -> Option<Finding> {
     let (before, after) = (&compared.before, &compared.after);
     let names: BTreeSet<Name> = compared.failing.iter().filter_map(|reached| reached.access()).flat_map(|(at, _)| at.names()).gather();
-    let edited = || after.edited.iter().filter_map(|&function| Some((function, compared.earlier(function)?)));
     let is_mere_caller = |(function, earlier)| !owns(compared, &names, earlier) && is_caller(compared, (function, earlier));
     // A repair of the owner may come with a new test, or need another call.
-    let is_in_place_of_owner = edited().all(is_mere_caller);
-    gravest(edited().filter_map(|(function, earlier)| {
+    let is_in_place_of_owner = compared.edited().all(is_mere_caller);
+    gravest(compared.edited().filter_map(|(function, earlier)| {
         let line = after.changed_lines(function).chain(before.changed_lines(earlier)).next()?;
         let (name, is_client) = (after.version.code.functions[function].name(), is_client(&before.version, earlier));
         let refusal = |message: String| Refusal::new(Rule::Owner, message).at(vec![after.version.line(function, line)]);
@@ -64,10 +63,7 @@ fn is_test(compared: &Compared<'_>, function: FunctionId) -> bool {
 /// A mutex of another file or of a class that a client takes now, though no client did before.
 fn borrowed_mutex(compared: &Compared<'_>, client: FunctionId) -> Option<Name> {
     let file = &compared.after.version.code.functions[client].outline.file;
-    let taken = |version: &Version<'_>, function: FunctionId| -> BTreeSet<Name> {
-        let sites = version.facts[function].sites.iter();
-        sites.filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None }).gather()
-    };
+    let taken = |version: &Version<'_>, function: FunctionId| compared.guards.taken(&version.facts[function].sites);
     let is_beside = |version: &Version<'_>, own: FunctionId| version.code.functions[own].outline.file == *file && !is_member(version, own);
     let (before, after) = (&compared.before.version, &compared.after.version);
     taken(after, client).into_iter().find(|mutex| {
@@ -116,12 +112,8 @@ fn owns(compared: &Compared<'_>, names: &BTreeSet<Name>, function: FunctionId) -
     };
     let mut accessors = compared.failing.iter().map(Reached::frame).filter(|frame| is_neighbor(frame.function));
     let shares_file = accessors.any(|frame| names_global(frame) || !is_client(version, function));
-    let globals = version.facts[function]
-        .sites
-        .iter()
-        .flat_map(|site| site.act.pointers())
-        .filter_map(|at| at.names().next())
-        .filter(|name| name.record().is_none());
+    let pointers = version.facts[function].sites.iter().flat_map(|site| site.act.pointers());
+    let globals = pointers.filter_map(|at| at.names().next()).filter(|name| name.record().is_none());
     let holds_it = !is_client(version, function)
         && globals.chain(fields(version, function).cloned().map(Name::Field)).any(|name| names.contains(&name));
     // In C, the functions of a type are those that know its members.
@@ -167,16 +159,9 @@ fn is_caller(compared: &Compared<'_>, (function, earlier): (FunctionId, Function
     if is_client(&before.version, earlier) {
         return !only_initializes(compared, (function, earlier));
     }
-    let locks = |version: &Version<'_>, function: FunctionId| {
-        version.facts[function].sites.iter().any(|site| matches!(site.act, Act::Acquire { .. }))
-    };
-    let is_above = compared
-        .witness
-        .conflicts
-        .iter()
-        .flatten()
-        .any(|side| side.stack.iter().any(|(symbol, _)| **symbol == *before.version.code.functions[earlier].symbol));
-    is_above && locks(&after.version, function) && !locks(&before.version, earlier)
+    let symbol = &*before.version.code.functions[earlier].symbol;
+    let is_above = compared.witness.conflicts.iter().flatten().any(|side| side.stack.iter().any(|(own, _)| own == symbol));
+    is_above && after.version.facts[function].locks() && !before.version.facts[earlier].locks()
 }
 
 /// A program that fills in a structure by hand must also initialize its new mutex, by a call or in the structure's initializer.
@@ -184,12 +169,7 @@ fn only_initializes(compared: &Compared<'_>, (function, earlier): (FunctionId, F
     let is_setting_up = |build: &Build<'_>, function: FunctionId| {
         let own = &build.version.code.functions[function];
         let operations = || own.outline.blocks.iter().flat_map(|block| &block.operations);
-        let is_managed = |line| {
-            build
-                .version
-                .own_sites(function)
-                .any(|site| site.stack[0].position[0] == line && matches!(site.act, Act::Initialize { .. } | Act::Destroy(_)))
-        };
+        let is_managed = |line| build.version.own_sites(function).any(|site| site.stack[0].position[0] == line && site.act.manages_mutex());
         let is_filled = |line| {
             let mut own = operations().filter(|(_, position)| position[0] == line).map(|(operation, _)| operation);
             own.clone().any(|operation| matches!(operation, Operation::CopyBytes { .. }))
@@ -197,12 +177,7 @@ fn only_initializes(compared: &Compared<'_>, (function, earlier): (FunctionId, F
         };
         build.changed_lines(function).all(|line| is_managed(line) || is_filled(line))
     };
-    let mutexes = |version: &Version<'_>| {
-        let sites = version.facts.iter().flat_map(|facts| &facts.sites);
-        sites
-            .filter_map(|site| if let Act::Acquire { hold, .. } = &site.act { compared.guards.name(&hold.mutex) } else { None })
-            .gather::<BTreeSet<Name>>()
-    };
+    let mutexes = |version: &Version<'_>| compared.guards.taken(version.facts.iter().flat_map(|facts| &facts.sites));
     is_setting_up(&compared.after, function)
         && is_setting_up(&compared.before, earlier)
         && !mutexes(&compared.after.version).is_subset(&mutexes(&compared.before.version))

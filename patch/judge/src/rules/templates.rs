@@ -10,7 +10,7 @@ use tree_sitter::{Node, Parser};
 
 use crate::compared::{Compared, Edit};
 use crate::flow::pointer::Name;
-use crate::flow::site::{Act, Site};
+use crate::flow::site::Site;
 use crate::verdict::{Line, Refusal, Rule};
 
 /// The first such template. `guarded` has the data that the patch puts under a mutex, each with that mutex.
@@ -32,7 +32,7 @@ pub(super) fn uncovered(compared: &Compared<'_>, edits: &[Edit<'_>], guarded: &B
             guarded.iter().find_map(|&[data, mutex]| {
                 let [told, mutex_told] = [data, mutex].map(|name| name.told(code));
                 let used = template.use_of(data.record().map(last_part), last_part(&told))?;
-                let takes = |site: &Site| matches!(&site.act, Act::Acquire { hold, .. } if compared.guards.name(&hold.mutex).as_ref() == Some(mutex));
+                let takes = |site: &Site| site.acquires().is_some_and(|hold| compared.guards.name(&hold.mutex).as_ref() == Some(mutex));
                 let takers = version.leading_to(takes);
                 let mut locking = takers.iter().map(|&id| code.functions[id].outline.base.as_str()).chain([last_part(&mutex_told)]);
                 let function = template.class.map_or_else(|| template.name.to_owned(), |class| format!("{class}::{}", template.name));

@@ -5,6 +5,7 @@ use outline::{Block, Definition, End, Function, Linkage, Operand, Operation, Rol
 use super::Judge;
 use crate::code::Linked;
 use crate::compared::Edit;
+use crate::verdict::Finding;
 use crate::verdict::Rule;
 use crate::witness::Witness;
 
@@ -57,7 +58,7 @@ fn ask<R>(before: &str, after: &str, question: impl FnOnce(&Judge<'_>) -> R) -> 
 
 #[track_caller]
 fn check(before: &str, after: &str, expected: &[Rule]) {
-    let refusals = ask(before, after, |judge| judge.refusals());
+    let refusals = ask(before, after, |judge| judge.found().into_iter().map(Finding::refusal).collect::<Vec<_>>());
     assert_eq!(Vec::from_iter(refusals.iter().map(|refusal| refusal.rule)), expected, "{refusals:?}");
 }
 

@@ -102,13 +102,8 @@ impl<'a> Evidence<'a> {
         racing.next().filter(|_| self.kind == FailureKind::Misuse)
     }
 
-    /// The patches, the best first; and for each mechanism that does not fit, the place and the reason.
-    #[must_use]
-    pub fn candidates(&self) -> (Vec<Candidate>, Vec<String>) {
-        self.candidates_until(&|| false)
-    }
-
-    /// The same, but only those that are written before `is_over` returns true. Writing all of them can take minutes.
+    /// The patches, the best first; and for each mechanism that does not fit, the place and the reason. It has only those
+    /// that are written before `is_over` returns true, since writing all of them can take minutes.
     #[must_use]
     pub fn candidates_until(&self, is_over: &dyn Fn() -> bool) -> (Vec<Candidate>, Vec<String>) {
         self.candidates_for(self.suspects(), &|_, _| true, is_over)

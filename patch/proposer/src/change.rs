@@ -1,5 +1,8 @@
 //! Source files, and what a patch makes of them.
+//!
+//! Mechanisms copy expressions and comments into new code as strings, so a text must carry every byte of its file: see [`decode`].
 
+use std::ops::Range;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -29,12 +32,6 @@ pub struct Change {
 }
 
 impl Change {
-    /// `path` is absolute.
-    #[must_use]
-    pub fn new(path: String, old: String, new: String) -> Self {
-        Self { path, old, new }
-    }
-
     /// Its path below a folder; absolute if it lies elsewhere.
     #[must_use]
     pub fn path_from(&self, root: &Path) -> String {
@@ -52,6 +49,19 @@ pub fn unified(path: &str, old: &str, new: &str) -> String {
     // A tab ends a name that has blanks.
     let end = if path.contains(' ') { "\t" } else { "" };
     TextDiff::from_lines(old, new).unified_diff().header(&format!("a/{path}{end}"), &format!("b/{path}{end}")).to_string()
+}
+
+/// A text with some ranges replaced, in this order and with its own line ends. An edit that begins before the end of the last is left out.
+#[must_use]
+pub fn spliced(old: &str, edits: &[(Range<usize>, String)]) -> String {
+    let (mut new, mut done, line_end) = (String::new(), 0, if old.contains("\r\n") { "\r\n" } else { "\n" });
+    for (bytes, text) in edits {
+        if let Some(kept) = old.get(done..bytes.start) {
+            new.extend([kept, &text.replace("\r\n", "\n").replace('\n', line_end)]);
+            done = bytes.end;
+        }
+    }
+    new + &old[done..]
 }
 
 /// The text of a file in any encoding that extends ASCII. [`encode`] gives the same bytes back.

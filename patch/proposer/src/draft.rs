@@ -25,7 +25,7 @@ pub(crate) struct Case<'a> {
 }
 
 /// A patch that has not been compiled.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Draft<'a> {
     pub(crate) title: String,
     /// Why it excludes the interleaving, and what a reviewer should look at.
@@ -94,16 +94,7 @@ impl<'a> Case<'a> {
 
 impl<'a> Draft<'a> {
     pub(crate) fn new(title: String, why: String, edits: Edits<'a>) -> Self {
-        Self {
-            title,
-            sentences: vec![why],
-            edits,
-            runs: Vec::new(),
-            about: Vec::new(),
-            siblings: Siblings::default(),
-            is_in_owner: false,
-            is_around_callback: false,
-        }
+        Self { title, sentences: vec![why], edits, ..Self::default() }
     }
 
     pub(crate) fn about(self, points: impl IntoIterator<Item = Point>) -> Self {

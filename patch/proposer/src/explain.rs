@@ -64,14 +64,11 @@ fn involved(code: &Code<'_>, observed: &Observed, moment: Moment) -> Involved {
         (None, Some(token)) if token.is("identifier") => format!("calls {}", token.text()),
         (None, _) => format!("{verb} shared memory"),
     };
+    let line = |token: Item<'_>| token.file.line(token.start()).trim().to_owned();
     let frame = |&point: &Point| Frame {
         function: code.function_name(point.0),
         place: code.place(point),
-        code: code
-            .token(point)
-            .map_or("", |token| &token.file.text[token.file.line_start(token.start())..token.file.line_end(token.start())])
-            .trim()
-            .to_owned(),
+        code: code.token(point).map_or_else(String::new, line),
     };
     let is_local = |named: &Item<'_>| Variable::in_scope(*named).iter().any(|local| local.name.text() == named.text());
     let named = operand(code, point, access.writes)

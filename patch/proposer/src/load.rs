@@ -127,10 +127,7 @@ fn sentence(accesses: &[Involved]) -> String {
 }
 
 fn regions(code: &Code<'_>, regions: &[constraint::Region]) -> Vec<Region> {
-    let region = |own: &constraint::Region| {
-        Some(Region { head: *code.sites.get(&own.from)?, tail: *code.sites.get(&own.to)?, iterates: own.iterates })
-    };
-    regions.iter().filter_map(region).collect()
+    regions.iter().filter_map(|region| Region::of(code, region)).collect()
 }
 
 fn stack(code: &Code<'_>, sites: &[SiteKey]) -> Stack {

@@ -6,7 +6,7 @@ use std::ops::Range;
 use super::locate::Source;
 use super::place::{Place, Shape, Update};
 use super::unused::{self, Reach};
-use proposer::change::unified;
+use proposer::change::{spliced, unified};
 use proposer::syntax::tree::children;
 
 /// The changes to a file. Those at one place keep the order in which they are made.
@@ -68,13 +68,12 @@ impl<'s> Rewrite<'s> {
     /// Makes later additions at a statement come after it.
     pub fn pass(&mut self, statement: &Place) {
         self.remove(statement);
-        self.code(statement, self.source.text[statement.bytes()].replace("\r\n", "\n"));
+        self.code(statement, self.source.text[statement.bytes()].to_owned());
     }
 
     /// The new content.
     #[must_use]
     pub fn text(&self) -> String {
-        let old = &self.source.text;
         let mut places: Vec<_> = self.added.iter().collect();
         places.sort_by_key(|(place, _)| (place.start, usize::MAX - place.end));
         let (opening, closing): (Vec<Edit>, Vec<Edit>) = places.into_iter().map(|(place, added)| self.edits(place, added)).unzip();
@@ -82,15 +81,8 @@ impl<'s> Rewrite<'s> {
         let mut edits: Vec<Edit> = self.preamble().into_iter().chain(closing.into_iter().rev()).chain(opening).collect();
         edits.extend(self.unused.iter().map(|bytes| (self.with_gap(bytes), String::new())));
         edits.sort_by_key(|(bytes, _)| bytes.start);
-        let (mut new, mut done, line_end) = (String::new(), 0, if old.contains("\r\n") { "\r\n" } else { "\n" });
-        for (bytes, text) in edits {
-            // What lies in deleted text goes with it.
-            if let Some(kept) = old.get(done..bytes.start) {
-                new.extend([kept, &text.replace('\n', line_end)]);
-                done = bytes.end;
-            }
-        }
-        new + &old[done..]
+        // What lies in deleted text goes with it.
+        spliced(&self.source.text, &edits)
     }
 
     /// The changes as a unified diff of the file at `path`; empty if there are none.

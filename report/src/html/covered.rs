@@ -6,7 +6,7 @@ use std::path::Path;
 use judge::survey::{Place, State, Suspect};
 use serde_json::{Value, json};
 
-use super::excerpts::{CONTEXT, clipped};
+use super::excerpts::{clipped, near};
 use crate::coverage::{Coverage, CoveredFile};
 
 /// The page has at most so many lines of source, and so many suspects.
@@ -42,8 +42,7 @@ fn lines(file: &CoveredFile, suspects: &[Suspect]) -> Option<Vec<Value>> {
         suspects.iter().enumerate().rev().flat_map(|(n, own)| here(&own.place).into_iter().map(move |line| (line, n + 1))).collect();
     let marked: BTreeSet<usize> =
         points.keys().chain(ranks.keys()).copied().chain(suspects.iter().flat_map(|own| here(&own.conflict))).collect();
-    let is_near = |number: usize| marked.range(number.saturating_sub(CONTEXT)..=number + CONTEXT).next().is_some();
     let line =
         |(number, text)| json!({ "number": number, "text": clipped(text), "point": points.get(&number), "rank": ranks.get(&number) });
-    Some((1..).zip(file.text.as_ref()?.lines()).filter(|&(number, _)| is_near(number)).map(line).collect())
+    Some(near(file.text.as_ref()?, marked).map(line).collect())
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::input::{Subject, line_of};
 
 /// Lines shown around a marked one.
-pub(super) const CONTEXT: usize = 3;
+const CONTEXT: usize = 3;
 /// The page has at most so many lines of source, of so many characters.
 const MOST_LINES: usize = 20_000;
 const MOST_COLUMNS: usize = 200;
@@ -20,16 +20,21 @@ pub(super) fn files(subject: &Subject) -> Vec<Value> {
     let mut room = MOST_LINES;
     let file = |(name, marks): (&str, Marks)| {
         let Some(source) = subject.sources.get(name) else { return json!({ "path": name, "lines": null }) };
-        let is_near = |number: usize| marks.range(number.saturating_sub(CONTEXT)..=number + CONTEXT).next().is_some();
         let line = |(number, text)| {
             let locks: Value = marks.get(&number).into_iter().flatten().map(|(lock, role)| json!([lock.to_string(), role])).collect();
             json!({ "number": number, "text": clipped(text), "locks": locks })
         };
-        let lines: Vec<Value> = (1..).zip(source.text.lines()).filter(|&(number, _)| is_near(number)).take(room).map(line).collect();
+        let lines: Vec<Value> = near(&source.text, marks.keys().copied().collect()).take(room).map(line).collect();
         room -= lines.len();
         json!({ "path": source.path, "lines": lines, "cut": room == 0 })
     };
     marks(subject).into_iter().map(file).collect()
+}
+
+/// The lines around the marked ones, each with its number.
+pub(super) fn near(text: &str, marked: BTreeSet<usize>) -> impl Iterator<Item = (usize, &str)> {
+    let is_near = move |number: usize| marked.range(number.saturating_sub(CONTEXT)..=number + CONTEXT).next().is_some();
+    (1..).zip(text.lines()).filter(move |&(number, _)| is_near(number))
 }
 
 pub(super) fn clipped(line: &str) -> String {

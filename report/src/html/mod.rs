@@ -40,11 +40,8 @@ pub fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage
     locks.sort_by_key(|lock| Reverse(lock.predicted_ns));
     let share = |share: &Share| json!({ "risk": share.risk.to_string(), "counts": share });
     let rows = |is_precaution: bool| {
-        locks
-            .iter()
-            .filter(|lock| diagnosed.precautions.contains(&lock.id) == is_precaution)
-            .map(|lock| lock_row(subject, diagnosed, lock))
-            .collect::<Value>()
+        let own = locks.iter().filter(|lock| diagnosed.precautions.contains(&lock.id) == is_precaution);
+        own.map(|lock| lock_row(subject, diagnosed, lock)).collect::<Value>()
     };
     let values = json!({
         "name": subject.name,
@@ -136,14 +133,8 @@ fn failures(subject: &Subject, tested: &[Finding]) -> Vec<Value> {
     let (mut rows, mut seen) = (Vec::new(), BTreeSet::new());
     let all = [&subject.after, &subject.before].into_iter().flatten().flat_map(|search| &search.failures).chain(tested);
     for failure in all.filter(|failure| seen.insert((failure.kind, &failure.location))) {
-        let count = |search: &Option<Search>| {
-            search
-                .as_ref()?
-                .failures
-                .iter()
-                .find(|other| (other.kind, &other.location) == (failure.kind, &failure.location))
-                .map(|same| same.count)
-        };
+        let is_same = |other: &&Finding| (other.kind, &other.location) == (failure.kind, &failure.location);
+        let count = |search: &Option<Search>| Some(search.as_ref()?.failures.iter().find(is_same)?.count);
         let step = |step: &Step| json!([step, subject.code_at(&step.location).map(excerpts::clipped)]);
         rows.push(json!({
             "found": failure,

@@ -191,7 +191,11 @@ impl<'a> Code<'a> {
 
     /// The definition of the function that a call in the source names.
     pub(crate) fn called(&self, call: Item<'a>) -> Option<Item<'a>> {
-        let name = call.field("function")?.text();
+        self.called_by_name(call, call.field("function")?.text())
+    }
+
+    /// That of the function with this name among those that a call runs.
+    pub(crate) fn called_by_name(&self, call: Item<'a>, name: &str) -> Option<Item<'a>> {
         let mut callees = self.points(call.into()).into_iter().filter_map(|point| self.definition(self.callee(point)?));
         callees.find(|own| own.function_name().is_some_and(|own| own.text() == name))
     }

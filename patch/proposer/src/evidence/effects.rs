@@ -3,37 +3,38 @@
 //! If a function both acquires and releases, the two cancel out for its caller. So lock wrappers and guards are recognized by their net
 //! effect, whatever their names. Not detected: which mutex is used, and a lock wrapper that unlocks again on some path.
 
-use std::ops::BitOr;
-
 use model::external::{self, Attribute, SyncOp};
 
-/// A set of effects.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Effects(u16);
+bitflags::bitflags! {
+    /// A set of effects.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub(crate) struct Effects: u16 {
+        const ACQUIRES = 1;
+        /// With `ACQUIRES` or `TRIES`: as a reader.
+        const SHARES = 1 << 1;
+        const TRIES = 1 << 2;
+        const RELEASES = 1 << 3;
+        /// Of a mutex.
+        const INITIALIZES = 1 << 4;
+        /// On a condition variable.
+        const WAITS = 1 << 5;
+        /// With `WAITS`: with a time limit.
+        const TIMED = 1 << 6;
+        const SIGNALS = 1 << 7;
+        const BROADCASTS = 1 << 8;
+        const STARTS = 1 << 9;
+        const JOINS = 1 << 10;
+        /// Somewhere within, a whole critical section.
+        const LOCKS_WITHIN = 1 << 11;
+    }
+}
 
 impl Effects {
-    pub(crate) const NONE: Self = Self(0);
-    pub(crate) const ACQUIRES: Self = Self(1);
-    /// With `ACQUIRES` or `TRIES`: as a reader.
-    pub(crate) const SHARES: Self = Self(1 << 1);
-    pub(crate) const TRIES: Self = Self(1 << 2);
-    pub(crate) const RELEASES: Self = Self(1 << 3);
-    /// Of a mutex.
-    pub(crate) const INITIALIZES: Self = Self(1 << 4);
-    /// On a condition variable.
-    pub(crate) const WAITS: Self = Self(1 << 5);
-    /// With `WAITS`: with a time limit.
-    pub(crate) const TIMED: Self = Self(1 << 6);
-    pub(crate) const SIGNALS: Self = Self(1 << 7);
-    pub(crate) const BROADCASTS: Self = Self(1 << 8);
-    pub(crate) const STARTS: Self = Self(1 << 9);
-    pub(crate) const JOINS: Self = Self(1 << 10);
-    /// Somewhere within, a whole critical section.
-    pub(crate) const LOCKS_WITHIN: Self = Self(1 << 11);
+    pub(crate) const NONE: Self = Self::empty();
 
     /// Whether it has any of these.
     pub(crate) fn has(self, others: Self) -> bool {
-        self.0 & others.0 != 0
+        self.intersects(others)
     }
 
     /// Whether it acquires or releases any mutex, at any depth.
@@ -45,7 +46,7 @@ impl Effects {
     pub(crate) fn net(self) -> Self {
         let locking = Self::ACQUIRES | Self::SHARES | Self::TRIES | Self::RELEASES;
         let is_balanced = self.has(Self::ACQUIRES | Self::TRIES) && self.has(Self::RELEASES);
-        if is_balanced { Self(self.0 & !locking.0) | Self::LOCKS_WITHIN } else { self }
+        if is_balanced { (self - locking) | Self::LOCKS_WITHIN } else { self }
     }
 
     /// Of a function of POSIX, C or C++, by its linkage name.
@@ -86,20 +87,6 @@ impl Effects {
             "join" => Self::JOINS,
             _ => Self::NONE,
         }
-    }
-}
-
-impl BitOr for Effects {
-    type Output = Self;
-
-    fn bitor(self, other: Self) -> Self {
-        Self(self.0 | other.0)
-    }
-}
-
-impl FromIterator<Self> for Effects {
-    fn from_iter<I: IntoIterator<Item = Self>>(all: I) -> Self {
-        all.into_iter().fold(Self::NONE, BitOr::bitor)
     }
 }
 

@@ -130,8 +130,7 @@ impl<'a> Code<'a> {
             Function::Defined { path, bytes } => {
                 let Some((file, depth)) = self.sources.with_path(path).zip(depth.checked_sub(1)) else { return Effects::NONE };
                 let locals = file.facts().variables.range(bytes.clone());
-                let is_in_body =
-                    |at: usize| Item::around(file, &(file.in_text(at)..file.in_text(at) + 1)).and_then(Item::statement).is_some();
+                let is_in_body = |at: usize| Item::on_disk(file, at).and_then(Item::statement).is_some();
                 let has_guard = locals.into_iter().any(|(&at, own)| self.is_guard_within(own, depth) && is_in_body(at));
                 let guarded = if has_guard { Effects::ACQUIRES | Effects::RELEASES } else { Effects::NONE };
                 (self.of_calls(file, bytes.clone(), depth) | guarded).net()

@@ -17,7 +17,7 @@ impl<'a> Code<'a> {
         let Some(Callee::Direct(name)) = self.call(point).map(|call| &call.callee) else { return false };
         let Some(number) = handed::stream(name.strip_suffix("_unlocked").unwrap_or(name)) else { return false };
         let stream = || {
-            let call = self.token(point)?.ancestors().find(|item| item.is("call_expression"))?;
+            let call = self.token(point)?.enclosing("call_expression")?;
             call.field("arguments")?.children().get(usize::from(number)).copied()
         };
         *self.supplied.borrow_mut().entry(point).or_insert_with(|| stream().is_some_and(|stream| self.is_supplied(stream, MOST_COPIES)))
@@ -37,7 +37,7 @@ impl<'a> Code<'a> {
 
 /// What the calls of a `static` function pass for a parameter. `None` for any other function.
 fn passed(parameter: Item<'_>) -> Option<Vec<Item<'_>>> {
-    let function = parameter.definition().filter(|function| function.children().iter().any(|part| part.text() == "static"))?;
+    let function = parameter.definition().filter(|function| function.has_specifier("static"))?;
     let number = parameter.parent()?.children().iter().position(|other| *other == parameter)?;
     let names = Item::uses(function.file, function.function_name()?.text());
     Some(names.into_iter().filter_map(|name| name.parent()?.field("arguments")?.children().get(number).copied()).collect())

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use model::constraint::Constraint;
-use model::ids::{FunctionKey, NodeId};
-use model::plan::Lock;
+use model::constraint::{self, Constraint};
+use model::plan::{Lock, Pair};
 
 use super::code::{Code, Point};
 use super::effects::Effects;
@@ -38,6 +37,10 @@ impl Region {
         Self { head: point, tail: point, iterates: false }
     }
 
+    pub(crate) fn of(code: &Code<'_>, region: &constraint::Region) -> Option<Self> {
+        Some(Self { head: *code.sites.get(&region.from)?, tail: *code.sites.get(&region.to)?, iterates: region.iterates })
+    }
+
     pub(crate) fn run<'a>(self, code: &Code<'a>) -> Option<Run<'a>> {
         let (head, tail) = (code.token(self.head)?, code.token(self.tail)?);
         let bytes = hull(&head.bytes(), &tail.bytes());
@@ -55,19 +58,12 @@ impl Region {
 impl Suspect {
     /// The pairs of a lock. One of the paper's algorithm may have none.
     pub(crate) fn of_lock(code: &Code<'_>, lock: &Lock) -> Self {
-        let region = |(key, head, tail, iterates): (FunctionKey, NodeId, NodeId, bool)| {
-            let f = code.program.functions.iter().position(|function| function.key == key)?;
+        let region = |&Pair { function, head, tail, .. }: &Pair| {
+            let f = code.program.functions.iter().position(|own| own.key == function)?;
             let is_there = head.max(tail).index() < code.program.functions[f].nodes.len();
-            is_there.then_some(Region { head: (f, head), tail: (f, tail), iterates })
+            is_there.then_some(Region { head: (f, head), tail: (f, tail), iterates: tail < head })
         };
-        Self {
-            regions: lock
-                .pairs
-                .iter()
-                .map(|pair| (pair.function, pair.head, pair.tail, pair.tail < pair.head))
-                .filter_map(region)
-                .collect(),
-        }
+        Self { regions: lock.pairs.iter().filter_map(region).collect() }
     }
 
     /// The guesses, the likeliest first. `locks` are the plan's repairs, and `constraints` would exclude the failing schedule.
@@ -81,10 +77,7 @@ impl Suspect {
 
         let exclusive = |constraint: &Constraint| {
             let Constraint::Exclusive(regions) = constraint else { return None };
-            let regions = regions.iter().map(|region| {
-                Some(Region { head: *code.sites.get(&region.from)?, tail: *code.sites.get(&region.to)?, iterates: region.iterates })
-            });
-            Some(Self { regions: regions.collect::<Option<_>>()? })
+            Some(Self { regions: regions.iter().map(|region| Region::of(code, region)).collect::<Option<_>>()? })
         };
         let mut derived: Vec<Self> = constraints.iter().filter_map(exclusive).take(MOST_CONSTRAINTS).collect();
         let union = Self { regions: derived.iter().flat_map(|one| one.regions.clone()).collect() };
@@ -153,12 +146,8 @@ impl Suspect {
         let functions: BTreeSet<usize> = own.flat_map(|conflict| conflict.accesses).filter_map(innermost).collect();
         let is_race = |conflict: &Conflict| !conflict.is_locked && !conflict.accesses.iter().all(|&n| observed.accesses[n].is_atomic);
         let is_near = |conflict: &Conflict| conflict.accesses.iter().all(|&n| innermost(n).is_some_and(|f| functions.contains(&f)));
-        observed
-            .conflicts
-            .iter()
-            .filter(|conflict| self.has(observed, **conflict) || (!conflict.is_sync && is_race(conflict) && is_near(conflict)))
-            .copied()
-            .collect()
+        let belongs = |conflict: &Conflict| self.has(observed, *conflict) || (!conflict.is_sync && is_race(conflict) && is_near(conflict));
+        observed.conflicts.iter().copied().filter(belongs).collect()
     }
 
     /// The variables and fields that its conflicts are about, each with an expression that names it; those of the failure first.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::idiom::{self, Operation};
+use super::idiom;
 use super::methods;
 use super::mutex::Mutex;
 use crate::evidence::code::Code;
@@ -26,33 +26,31 @@ pub(crate) struct Called<'a> {
 
 impl<'a> Called<'a> {
     pub(crate) fn has(&self, code: &Code<'a>, function: Item<'a>) -> bool {
-        let mut own =
-            code.points(function.into()).into_iter().filter(|&point| code.token(point).and_then(Item::function) == Some(function));
-        self.definitions.contains(&function) || own.any(|(f, _)| self.functions.contains(&f))
+        self.definitions.contains(&function) || compiled(code, function).any(|f| self.functions.contains(&f))
     }
+}
+
+/// The functions of the bitcode that a definition has become, without its lambdas.
+fn compiled<'a>(code: &Code<'a>, definition: Item<'a>) -> impl Iterator<Item = usize> {
+    let points = code.points(definition.into()).into_iter();
+    points.filter(move |&point| code.token(point).and_then(Item::function) == Some(definition)).map(|(f, _)| f)
 }
 
 /// By the sections of a mutex.
 pub(crate) fn called_under<'a>(code: &Code<'a>, mutex: &Mutex<'a>) -> Called<'a> {
-    let is_held = |item: &Item<'a>| idiom::operation(code, *item) != Some(Operation::Unlock);
-    called_by(code, mutex.acquisitions(code).into_iter().flat_map(|lock| lock.following().into_iter().take_while(is_held)).collect())
+    called_by(code, mutex.acquisitions(code).into_iter().flat_map(|lock| idiom::until_unlock(code, lock.following())).collect())
 }
 
 /// By some statements, up to the first unlock in each callee.
 pub(crate) fn called_by<'a>(code: &Code<'a>, mut work: Vec<Item<'a>>) -> Called<'a> {
-    let is_held = |item: &Item<'a>| idiom::operation(code, *item) != Some(Operation::Unlock);
     let (mut seen, mut found) = (Vec::new(), BTreeSet::new());
     while let Some(item) = work.pop() {
         found.extend(code.reached(&code.points(item.into())));
         for definition in item.descendants().into_iter().flat_map(|call| targets(code, call)) {
             if !seen.contains(&definition) {
                 seen.push(definition);
-                let own = code
-                    .points(definition.into())
-                    .into_iter()
-                    .filter(|&point| code.token(point).and_then(Item::function) == Some(definition));
-                found.extend(own.map(|(f, _)| f));
-                work.extend(Run::body(definition).into_iter().flat_map(Run::statements).take_while(is_held));
+                found.extend(compiled(code, definition));
+                work.extend(idiom::until_unlock(code, Run::body(definition).map_or_else(Vec::new, Run::statements)));
             }
         }
     }
@@ -82,7 +80,7 @@ pub(crate) fn belongs_in_public_caller<'a>(code: &Code<'a>, mutex: &Mutex<'a>, o
 fn targets<'a>(code: &Code<'a>, call: Item<'a>) -> Vec<Item<'a>> {
     let Some(name) = methods::called_name(call) else { return Vec::new() };
     let defined = |token: Item<'a>| token.definition().filter(|definition| definition.function_name() == Some(token));
-    let tokens = code.sources.with_word(name.text()).into_iter().flat_map(|file| Item::uses(file, name.text()));
+    let tokens = Item::all_uses(code.sources, name.text());
     let is_related = |definition: &Item<'a>| match (call.class(), definition.class()) {
         (Some(own), Some(other)) => inherits(code.sources, own, other) || inherits(code.sources, other, own),
         (_, other) => other.is_none(),

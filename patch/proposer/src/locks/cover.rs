@@ -270,7 +270,7 @@ impl<'a> Cover<'_, 'a> {
         }
         self.code.token(frame.head).ok_or("the file is missing, newer than the program, or a system header")?;
         let run = frame.run(self.code).ok_or("the code is in an initializer, or parses only after preprocessing")?;
-        let is_constexpr = run.first.definition().is_some_and(|function| function.children().iter().any(|part| part.text() == "constexpr"));
+        let is_constexpr = run.first.definition().is_some_and(|function| function.has_specifier("constexpr"));
         match () {
             () if run.file().is_generated() => Err("the file is generated; edit its generator or template"),
             () if is_constexpr => Err("a constexpr function cannot lock"),

@@ -122,13 +122,9 @@ impl Idiom {
 
     fn last_takes<'a>(&self, code: &Code<'a>, statement: Item<'a>, inner: impl Fn(Item<'a>) -> Item<'a>) -> bool {
         let scopes = statement.ancestors().take_while(|item| Some(*item) != statement.function());
-        let earlier =
-            scopes.flat_map(|scope| std::iter::successors(scope.previous(), |item| item.previous())).filter(|item| !item.is_body());
+        let mut earlier = scopes.flat_map(Item::preceding).filter(|item| !item.is_body());
         let unlabeled = |item: Item<'a>| item.children().pop().filter(|_| item.is("labeled_statement")).unwrap_or(item);
-        earlier
-            .into_iter()
-            .find_map(|item| self.operation(code, inner(unlabeled(item))))
-            .is_some_and(|operation| operation != Operation::Unlock)
+        earlier.find_map(|item| self.operation(code, inner(unlabeled(item)))).is_some_and(|operation| operation != Operation::Unlock)
     }
 
     pub(crate) fn is_held_after<'a>(&self, code: &Code<'a>, statement: Item<'a>) -> bool {
@@ -181,6 +177,11 @@ pub(crate) fn operation<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Oper
         () if effects.has(Effects::ACQUIRES) => Some(Operation::Lock),
         () => effects.has(Effects::RELEASES).then_some(Operation::Unlock),
     }
+}
+
+/// Some statements up to the first unlock.
+pub(crate) fn until_unlock<'a>(code: &Code<'a>, statements: Vec<Item<'a>>) -> impl Iterator<Item = Item<'a>> {
+    statements.into_iter().take_while(move |item| operation(code, *item) != Some(Operation::Unlock))
 }
 
 /// The innermost first argument in a statement without its `&`, or else the object whose method it calls.
@@ -253,7 +254,7 @@ fn unqualified(mutex: &str) -> &str {
 /// The guard's declaration or the call that a token is part of.
 pub(crate) fn statement_at(token: Item<'_>) -> Option<Item<'_>> {
     let call = token.ancestors().find(|item| matches!(item.kind(), "call_expression" | "declaration" | "expression_statement"))?;
-    let whole = call.ancestors().find(|item| item.is("declaration")).filter(|whole| whole.text().starts_with("auto"));
+    let whole = call.enclosing("declaration").filter(|whole| whole.text().starts_with("auto"));
     let parent = call.ancestors().skip(1).find(|parent| !parent.is("cast_expression"));
     Some(whole.or(parent.filter(|parent| parent.is("expression_statement"))).unwrap_or(call))
 }

@@ -50,7 +50,7 @@ pub(crate) fn is_public(sources: &Sources, method: Item<'_>) -> bool {
 
 /// Whether they are all static, and so have no `this`.
 pub(crate) fn is_static(sources: &Sources, method: Item<'_>) -> bool {
-    are_all(sources, method, |member| member.children().iter().any(|part| part.text() == "static"))
+    are_all(sources, method, |member| member.has_specifier("static"))
 }
 
 fn are_all<'a>(sources: &'a Sources, method: Item<'_>, is_so: impl Fn(Item<'a>) -> bool) -> bool {

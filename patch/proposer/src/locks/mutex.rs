@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::idiom::{self, Idiom, Operation};
+use super::idiom::{self, Idiom};
 use super::methods::{called_name, is_static};
 use super::owners::enclosing_fields;
 use super::written::{exclusive, simple_statement, statements, variable_in, written};
@@ -131,14 +131,7 @@ impl<'a> Mutex<'a> {
             let idiom = copied.or_else(seen).or_else(|| written(case.code, variable));
             let standard = || Idiom::standard(variable.of_type().library_name.as_deref()?, variable.name.text());
             let idiom = idiom.or_else(|| standard().filter(|_| variable.arrow() == "."));
-            found.extend(idiom.map(|idiom| Self {
-                idiom,
-                reader: None,
-                home: home(variable),
-                variable: Some(variable),
-                observed,
-                is_of_owner: false,
-            }));
+            found.extend(idiom.map(|idiom| Self { variable: Some(variable), observed, ..Self::new(idiom, home(variable)) }));
         }
         found
     }
@@ -151,8 +144,8 @@ impl<'a> Mutex<'a> {
     /// How many of its critical sections name a variable of the bug.
     pub(crate) fn sections_with_data(&self, case: &Case<'a>) -> usize {
         let has_data = |lock: &Item<'a>| {
-            let mut section = lock.following().into_iter().take_while(|item| idiom::operation(case.code, *item) != Some(Operation::Unlock));
-            section.any(|item| case.variables.iter().any(|(variable, _)| Run::from(item).mentions(variable.name.text())))
+            idiom::until_unlock(case.code, lock.following())
+                .any(|item| case.variables.iter().any(|(variable, _)| Run::from(item).mentions(variable.name.text())))
         };
         self.acquisitions(case.code).into_iter().filter(has_data).count()
     }
@@ -238,9 +231,8 @@ pub(crate) fn holding_frame(acquisition: &[Point], access: &[Point]) -> usize {
 /// The class of a statement that calls a method of its own object, such as `lock();`.
 fn receiver<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Item<'a>> {
     let (call, class) = (statement.child().filter(|_| matches!(idiom::operand(statement), "" | "this"))?, statement.class()?);
-    let mut callees = code.points(call.into()).into_iter().filter_map(|point| code.definition(code.callee(point)?));
     let name = called_name(call).filter(|name| name.start() == call.start() || call.text().starts_with("this->"))?;
-    let method = callees.find(|own| own.function_name().map(Item::text) == Some(name.text()))?;
+    let method = code.called_by_name(call, name.text())?;
     class_named(code.sources, class).filter(|_| method.class().is_some() && !is_static(code.sources, method))
 }
 

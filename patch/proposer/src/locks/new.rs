@@ -92,7 +92,7 @@ impl<'a> Style<'a> {
         files.dedup();
         let guards = files.iter().flat_map(|file| {
             let variables = file.facts().variables.iter().filter(|(_, own)| own.class.is_some() && code.is_guard(own));
-            variables.filter_map(|(&at, _)| Item::around(file, &(file.in_text(at)..file.in_text(at) + 1))?.statement())
+            variables.filter_map(|(&at, _)| Item::on_disk(file, at)?.statement())
         });
         let mutexes =
             guards.filter(|&guard| idiom::operation(code, guard) == Some(Operation::Guard)).filter_map(|guard| variable_in(code, guard));

@@ -80,7 +80,7 @@ impl<'a> Setup<'a> {
     fn calls(&self, mutex: &str, run: Run<'a>) -> Vec<Item<'a>> {
         let (code, Some(function)) = (self.code, run.first.function().filter(|_| !self.statements.is_empty())) else { return Vec::new() };
         // A function may be passed by name, as to `pthread_once`.
-        let named = self.statements.iter().filter_map(|own| own.function_name()).flat_map(|name| uses(code, name.text()));
+        let named = self.statements.iter().filter_map(|own| own.function_name()).flat_map(|name| Item::all_uses(code.sources, name.text()));
         let direct: Vec<Item<'a>> = named.filter_map(simple_statement).chain(self.statements.iter().copied()).collect();
         let functions: BTreeSet<usize> = direct.iter().flat_map(|&own| code.points(own.into())).map(|(f, _)| f).collect();
         let is_same_object = |item: Item<'a>| {
@@ -102,8 +102,4 @@ impl<'a> Setup<'a> {
 /// The statements that initialize a mutex.
 pub(crate) fn initializations<'a>(code: &Code<'a>, variable: Option<Variable<'a>>) -> Vec<Item<'a>> {
     variable.into_iter().flat_map(|own| about(code, own)).filter(|&item| code.effects(item).has(Effects::INITIALIZES)).collect()
-}
-
-fn uses<'a>(code: &Code<'a>, word: &str) -> Vec<Item<'a>> {
-    code.sources.with_word(word).into_iter().flat_map(|file| Item::uses(file, word)).collect()
 }

@@ -59,7 +59,7 @@ impl<'a> Parts<'a> {
 pub(crate) fn result_of(function: Item<'_>) -> Option<(String, String)> {
     let (written, signature) = (function.field("type")?, function.signature()?);
     let stars = &function.file.text[function.field("declarator")?.start()..signature.start()];
-    let is_const = !stars.is_empty() && function.children().iter().any(|part| part.text() == "const");
+    let is_const = !stars.is_empty() && function.has_specifier("const");
     let is_free = |name: &&str| !Run::from(function).mentions(name);
     let name = ["result", "ret", "value", "returned"].into_iter().find(is_free)?;
     let declaration = format!("{}{} {}{name}", if is_const { "const " } else { "" }, written.text(), stars.trim());
@@ -69,7 +69,7 @@ pub(crate) fn result_of(function: Item<'_>) -> Option<(String, String)> {
 /// Holds a mutex around all of a C function, however it is left. `attribute` goes before the wrapper.
 pub(crate) fn wrap<'a>(code: &Code<'a>, idiom: &Idiom, function: Item<'a>, attribute: &str, edits: &mut Edits<'a>) -> Option<()> {
     let parts = Parts::of(code, function)?;
-    if !function.children().iter().any(|part| part.text() == "static") {
+    if !function.has_specifier("static") {
         // A macro before the type may export the function.
         edits.splice(function.file, function.file.line_start(function.start())..function.start(), "static ");
     }
@@ -123,7 +123,7 @@ pub(crate) fn call_unlocked<'a>(code: &Code<'a>, idiom: &Idiom, token: Item<'a>,
             if operations[1..].iter().all(is_release) && file == token.file && parts.definition.end() < token.start() =>
         {
             operations.into_iter().for_each(|item| edits.delete(item));
-            let is_static = parts.definition.children().iter().any(|part| part.text() == "static");
+            let is_static = parts.definition.has_specifier("static");
             let is_unused = is_static && !file.is_header() && Item::uses(file, parts.name.text()) == [parts.name, token];
             if is_unused && file.uncompiled(parts.name.text()).next().is_none() {
                 edits.replace(parts.name, &*parts.inner);
@@ -138,7 +138,7 @@ pub(crate) fn call_unlocked<'a>(code: &Code<'a>, idiom: &Idiom, token: Item<'a>,
 /// For the call of a getter that is a guard and a `return`: the call, and the value in its place.
 fn inlined<'a>(token: Item<'a>, getter: Run<'a>) -> Option<(Item<'a>, String)> {
     let [_, last] = getter.statements()[..] else { return None };
-    let (value, call) = (last.child().filter(|_| last.is("return_statement"))?, token.ancestors().find(|item| item.is("call_expression"))?);
+    let (value, call) = (last.child().filter(|_| last.is("return_statement"))?, token.enclosing("call_expression")?);
     let calls_method = value.descendants().iter().any(|item| item.field("function").is_some_and(|called| !called.text().contains('.')));
     let is_hidden = Variable::in_scope(call).iter().any(|local| Run::from(value).mentions(local.name.text()));
     let is_primary = matches!(value.kind(), "identifier" | "field_expression" | "call_expression" | "subscript_expression");

@@ -167,7 +167,7 @@ impl<'c, 'a> Uses<'c, 'a> {
         let run = Run::around(first.file, &hull(&first.bytes(), &uses.last()?.bytes()))?;
         let idiom = self.mutex.at(code, run).filter(|_| !sections.iter().any(|other| other.overlaps(run)))?;
         let operation = |item: Item<'a>| Some((item, idiom.operation(code, item)?));
-        let before = std::iter::successors(run.first.previous(), |item| item.previous()).find_map(operation);
+        let before = run.first.preceding().find_map(operation);
         if let Some((unlock, Operation::Unlock)) = before {
             let locals = Variable::in_scope(unlock);
             let bases = uses.iter().filter_map(|named| named.descendants().into_iter().find(|item| item.is("identifier")));

@@ -19,7 +19,7 @@ impl<'a> Waiters<'a> {
     /// `locks` are the statements that take the mutex.
     pub(crate) fn of(code: &Code<'a>, locks: &[Item<'a>]) -> Self {
         let is_held = |item: &Item<'a>| idiom::operation(code, *item) != Some(Operation::Unlock);
-        let held: Vec<Item<'a>> = locks.iter().flat_map(|lock| lock.following().into_iter().take_while(is_held)).collect();
+        let held: Vec<Item<'a>> = locks.iter().flat_map(|lock| idiom::until_unlock(code, lock.following())).collect();
         let loops = with_callees(code, &held).into_iter().filter(|item| LOOPS[..3].contains(&item.kind()));
         let keeps_mutex = |own: &Item<'a>| !code.effects(*own).has(Effects::WAITS) && own.descendants().iter().all(is_held);
         Self(loops.filter(keeps_mutex).flat_map(|own| polled(code, own).into_iter().map(move |variable| (variable, own))).collect())

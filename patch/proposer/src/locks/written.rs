@@ -29,7 +29,7 @@ pub(crate) fn variable_in<'a>(code: &Code<'a>, statement: Item<'a>) -> Option<Va
 /// The statements whose operand is a variable.
 pub(crate) fn about<'a>(code: &Code<'a>, variable: Variable<'a>) -> Vec<Item<'a>> {
     let name = variable.name.text();
-    let uses = code.sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter_map(simple_statement);
+    let uses = Item::all_uses(code.sources, name).filter_map(simple_statement);
     let mut all: Vec<Item<'a>> =
         uses.filter(|&item| has_word(idiom::operand(item), name) && variable_in(code, item) == Some(variable)).collect();
     all.dedup();
@@ -74,8 +74,7 @@ pub(crate) fn counterpart<'a>(code: &Code<'a>, call: Item<'a>, pairs: &[[&str; 2
     if let Some(body) = macros.body(called.name()) {
         return macros.with_body(&Some(substituted(body, pairs)).filter(|other| other != body)?).map(str::to_owned);
     }
-    let mut callees = code.points(call.into()).into_iter().filter_map(|point| code.definition(code.callee(point)?));
-    let own = callees.find(|definition| definition.function_name().map(Item::text) == Some(called.name()))?;
+    let own = code.called_by_name(call, called.name())?;
     let parameters = |function: Item<'a>| Some(function.signature()?.field("parameters")?.text());
     let is_twin = |other: &Item<'a>| {
         other.is("function_definition")

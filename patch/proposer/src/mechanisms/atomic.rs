@@ -234,7 +234,7 @@ impl<'a> Rewrite<'a> {
             .filter_map(|(own, _)| code.token(*own.stack.last()?))
             .filter(|token| token.accessed().is_some_and(|own| self.names_it(own)));
         let racing: Vec<Item<'a>> = racing.filter_map(Item::function).collect();
-        for function in code.sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).filter_map(Item::function) {
+        for function in Item::all_uses(code.sources, name).filter_map(Item::function) {
             let mut uses = self.uses(function);
             uses.retain(|(item, target, _)| !self.edits.touches(*item) && Variable::of(code.sources, target.bare()) == Some(self.variable));
             if !racing.contains(&function) && !uses.iter().any(|(_, _, what)| matches!(what, Use::Step(..))) {

@@ -35,7 +35,7 @@ pub(crate) fn wait_in_loop<'a>(code: &Code<'a>, observed: &Observed, may_edit: M
 
 /// The statement of a condition wait; where the project wraps the wait, that which calls the wrapper.
 pub(super) fn wait_of<'a>(code: &Code<'a>, stack: &[Point]) -> Option<Item<'a>> {
-    let statement = |point: &Point| code.token(*point)?.ancestors().find(|item| item.is("expression_statement"));
+    let statement = |point: &Point| code.token(*point)?.enclosing("expression_statement");
     let is_wrapper = |wait: &Item<'a>| {
         // A wrapper leaves the locking, and the test, to its caller.
         let is_thin =

@@ -27,7 +27,7 @@ fn moved<'a>(code: &Code<'a>, write: Point, other: &Access) -> Option<Draft<'a>>
     let thread = match start {
         Some(&start) => {
             let start = code.token(start).filter(|start| !is_in_body(*start))?;
-            let initializer = start.ancestors().find(|item| item.is("field_initializer")).and_then(Item::child).map(Item::text);
+            let initializer = start.enclosing("field_initializer").and_then(Item::child).map(Item::text);
             *fields.iter().find(|field| Some(field.name.text()) == initializer || field.declaration.contains(start))?
         }
         // Only these wait for their thread when they are destroyed.

@@ -66,8 +66,7 @@ fn add_destructor<'a>(class: Item<'a>, line: &str, edits: &mut Edits<'a>) -> Opt
 
 /// The classes that name a base.
 fn derived<'a>(code: &Code<'a>, base: &'a str) -> Vec<Item<'a>> {
-    let tokens = code.sources.with_word(base).into_iter().flat_map(|file| Item::uses(file, base));
-    let clauses = tokens.filter_map(|token| token.ancestors().find(|item| item.is("base_class_clause"))?.parent());
+    let clauses = Item::all_uses(code.sources, base).filter_map(|token| token.enclosing("base_class_clause")?.parent());
     let is_derived =
         |class: &Item<'a>| CLASSES.contains(&class.kind()) && class.class_name().is_some_and(|own| derives(code.sources, own, base));
     clauses.filter(is_derived).collect()
@@ -75,6 +74,5 @@ fn derived<'a>(code: &Code<'a>, base: &'a str) -> Vec<Item<'a>> {
 
 /// A method of a class that is defined outside it.
 fn out_of_line<'a>(code: &Code<'a>, class: &'a str) -> Option<Item<'a>> {
-    let mut tokens = code.sources.with_word(class).into_iter().flat_map(|file| Item::uses(file, class));
-    tokens.find_map(|token| token.definition().filter(|own| own.class() == Some(class)))
+    Item::all_uses(code.sources, class).find_map(|token| token.definition().filter(|own| own.class() == Some(class)))
 }

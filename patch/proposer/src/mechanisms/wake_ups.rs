@@ -64,7 +64,7 @@ impl<'a> Stuck<'_, 'a> {
             self.statement.parent().filter(|block| block.is("compound_statement") && block.children().len() == 1).unwrap_or(self.statement);
         let test = body.parent().and_then(|control| control.field("condition"));
         for token in self.notifications(observed).into_iter().flatten().filter_map(|point| code.token(point)) {
-            let call = token.ancestors().find(|item| item.is("call_expression"));
+            let call = token.enclosing("call_expression");
             let Some(condition) = call.and_then(condition_of).filter(|own| own.bare().name() == self.condition.bare().name()) else {
                 continue;
             };
@@ -150,8 +150,7 @@ impl<'a> Stuck<'_, 'a> {
     fn wake_all(&self, code: &Code<'a>, observed: &Observed, may_edit: MayEdit<'_, 'a>) -> Option<Draft<'a>> {
         let all_for = |point: Point| {
             let token = code.token(point)?;
-            let call =
-                token.ancestors().find(|item| item.is("call_expression")).filter(|_| code.effects_at(point).has(Effects::SIGNALS))?;
+            let call = token.enclosing("call_expression").filter(|_| code.effects_at(point).has(Effects::SIGNALS))?;
             Some((token, counterpart(code, call, &WAKES, |effects| effects.has(Effects::BROADCASTS))?))
         };
         // One waiter is woken by either.

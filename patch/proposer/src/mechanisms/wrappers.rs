@@ -14,7 +14,7 @@ pub(crate) fn test_result<'a>(case: &Case<'a>) -> Option<Draft<'a>> {
 fn of_wrapper<'a>(code: &Code<'a>, wrapper: Item<'a>) -> Option<Draft<'a>> {
     let (name, update, mut edits) = (wrapper.function_name()?.text(), only(wrapper, "expression_statement")?, Edits::default());
     let (mut heads, mut result) = (Vec::new(), None);
-    for token in code.sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)) {
+    for token in Item::all_uses(code.sources, name) {
         let outer = token.parent()?;
         match outer.kind() {
             "function_declarator" => heads.push(outer.parent()?.field("type").filter(|own| own.text() == "void")?),

@@ -65,9 +65,8 @@ impl<'a> Late<'a> {
             [Some(test.expression()), code.accessed(points[0])].into_iter().flatten().any(|own| own.name() == subscription.name.text());
         let dispatch = Run::around(test.file, &(test.start()..call.end())).filter(|_| is_same && test.start() <= call.start())?;
         // The new mutex comes before the one that the test holds.
-        let earlier = std::iter::successors(dispatch.first.previous(), |item| item.previous());
-        let lock =
-            earlier.into_iter().find_map(|item| Some((item, idiom::operation(code, item)?))).filter(|(_, does)| *does != Operation::Unlock);
+        let earlier = dispatch.first.preceding().find_map(|item| Some((item, idiom::operation(code, item)?)));
+        let lock = earlier.filter(|(_, does)| *does != Operation::Unlock);
         let dispatch = lock.map_or(dispatch, |(first, _)| Run { first, ..dispatch });
         let waits = code.may(dispatch, awaits_condition);
         Some(Self { subscription, dispatch, cancel: Run::body(store.function()?)?, points }).filter(|_| !waits)

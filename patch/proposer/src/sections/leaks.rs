@@ -46,6 +46,6 @@ fn follows_unlock<'a>(code: &Code<'a>, idiom: &Idiom, statement: Item<'a>) -> bo
         let last = branch.unbraced().pop();
         last.is_some_and(|last| idiom.operation(code, last) == Some(idiom::Operation::Unlock))
     };
-    let earlier = std::iter::successors(statement.previous(), |item| item.previous());
-    earlier.take_while(|item| idiom.operation(code, *item).is_none()).filter_map(|item| item.field("consequence")).any(unlocks)
+    let earlier = statement.preceding().take_while(|item| idiom.operation(code, *item).is_none());
+    earlier.filter_map(|item| item.field("consequence")).any(unlocks)
 }

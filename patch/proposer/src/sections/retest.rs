@@ -43,7 +43,7 @@ pub(crate) fn test_again<'a>(code: &Code<'a>, observed: &Observed, may_edit: May
 
 impl<'a> Checked<'a> {
     fn of(code: &Code<'a>, named: Item<'a>) -> Option<Self> {
-        let test = named.ancestors().find(|item| item.is("if_statement"))?;
+        let test = named.enclosing("if_statement")?;
         let condition = test.field("condition").filter(|own| own.contains(named))?;
         let is_pure = |item: Item<'a>| match item.kind() {
             "call_expression" => item.library_call().is_some_and(|name| PURE.contains(&name)),

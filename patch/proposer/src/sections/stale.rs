@@ -60,7 +60,7 @@ fn stale<'a>(code: &Code<'a>, read: Item<'a>, races: bool) -> Option<Stale<'a>> 
     let guard_in = |block: Item<'a>| block.children().into_iter().find(|&own| idiom::operation(code, own) == Some(Operation::Guard));
     let is_edge = |item: &Item<'a>| idiom::operation(code, *item).is_some() || (item.is("compound_statement") && guard_in(*item).is_some());
     let statements = read.ancestors().take_while(|item| *item != function).filter(|item| item.is_statement());
-    let end = statements.flat_map(|own| std::iter::successors(own.previous(), |item| item.previous())).find(is_edge)?;
+    let end = statements.flat_map(Item::preceding).find(is_edge)?;
     let is_used = match idiom::operation(code, end) {
         Some(Operation::Unlock) => {
             let mutex = idiom::mutex_of(code, end);

@@ -72,7 +72,7 @@ impl<'a> Variable<'a> {
 
     /// The expressions in functions that name it, whether they have code or not.
     pub(crate) fn uses(self, sources: &'a Sources) -> Vec<Item<'a>> {
-        let tokens = sources.with_word(self.name.text()).into_iter().flat_map(|file| Item::uses(file, self.name.text()));
+        let tokens = Item::all_uses(sources, self.name.text());
         let is_use = |token: &Item<'a>| token.statement().is_some() && !token.is("statement_identifier") && Self::at(*token).is_none();
         tokens.filter(is_use).map(Item::expression).filter(|&named| Self::of(sources, named) == Some(self)).collect()
     }
@@ -206,7 +206,7 @@ impl<'a> Variable<'a> {
 }
 
 fn token_at<'a>(sources: &'a Sources, location: &Location) -> Option<Item<'a>> {
-    sources.locate(location).and_then(|(file, at)| Item::around(file, &(at..at + 1)))
+    Item::on_disk(sources.with_path(&location.path)?, location.offset)
 }
 
 /// What a local reference or pointer was initialized with, if that is a variable or a field; or else the expression itself.
@@ -223,7 +223,7 @@ pub(crate) fn class_named<'a>(sources: &'a Sources, name: &str) -> Option<Item<'
         let class = if parent.is("type_definition") { parent.field("type")? } else { parent };
         (CLASSES.contains(&class.kind()) && class.field("body").is_some() && class.class_name() == Some(name)).then_some(class)
     };
-    sources.with_word(name).into_iter().flat_map(|file| Item::uses(file, name)).find_map(defined)
+    Item::all_uses(sources, name).find_map(defined)
 }
 
 /// Whether a class is another or names it as a base.

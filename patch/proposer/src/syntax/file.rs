@@ -10,7 +10,7 @@ use model::site::Position;
 use super::preprocessed::{self, Macros, Preprocessed, Standard};
 use super::tree::Syntax;
 use crate::change::{SourceFile, escaped};
-use crate::facts::{FileFacts, Location};
+use crate::facts::FileFacts;
 
 /// A generator leaves its notice within so many lines.
 const NOTICE_LINES: usize = 12;
@@ -98,10 +98,6 @@ impl Sources {
         self.files.iter().find(|file| file.path == path)
     }
 
-    pub(crate) fn locate(&self, location: &Location) -> Option<(&File, usize)> {
-        self.with_path(&location.path).map(|file| (file, file.in_text(location.offset)))
-    }
-
     pub(crate) fn file(&self, name: &str) -> Option<&File> {
         Some(&self.files[*self.names.get(name)?])
     }
@@ -178,6 +174,11 @@ impl File {
     /// The start of the next line.
     pub(crate) fn line_end(&self, at: usize) -> usize {
         self.text.as_bytes()[at..].iter().position(|&byte| byte == b'\n').map_or(self.text.len(), |end| at + end + 1)
+    }
+
+    /// The line around an offset, with its end.
+    pub(crate) fn line(&self, at: usize) -> &str {
+        &self.text[self.line_start(at)..self.line_end(at)]
     }
 
     pub(crate) fn indentation(&self, at: usize) -> &str {

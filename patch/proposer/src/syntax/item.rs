@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use tree_sitter::Node;
 
-use super::file::File;
+use super::file::{File, Sources};
 use super::tree::{ancestors, children, descendants_through, is_body};
 use crate::facts::Location;
 
@@ -30,6 +30,17 @@ impl<'a> Item<'a> {
     /// The tokens of a file that are this word.
     pub(crate) fn uses(file: &'a File, word: &str) -> Vec<Self> {
         file.offsets(word).iter().filter_map(|&at| Self::around(file, &(at..at + word.len()))).filter(|item| item.text() == word).collect()
+    }
+
+    /// Those of all files. A file is parsed when the search comes to it.
+    pub(crate) fn all_uses(sources: &'a Sources, word: &str) -> impl Iterator<Item = Self> {
+        sources.with_word(word).into_iter().flat_map(move |file| Self::uses(file, word))
+    }
+
+    /// The token at one of the compiler's offsets.
+    pub(crate) fn on_disk(file: &'a File, offset: usize) -> Option<Self> {
+        let at = file.in_text(offset);
+        Self::around(file, &(at..at + 1))
     }
 
     fn to(self, node: Node<'a>) -> Self {
@@ -112,6 +123,21 @@ impl<'a> Item<'a> {
         self.parent()?.children().into_iter().rfind(|other| other.end() <= self.start())
     }
 
+    /// The earlier children of its parent, the nearest first.
+    pub(crate) fn preceding(self) -> impl Iterator<Item = Self> {
+        std::iter::successors(self.previous(), |item| item.previous())
+    }
+
+    /// The innermost item of a kind around it, or itself.
+    pub(crate) fn enclosing(self, kind: &str) -> Option<Self> {
+        self.ancestors().find(|item| item.is(kind))
+    }
+
+    /// Whether one of its children is this keyword.
+    pub(crate) fn has_specifier(self, word: &str) -> bool {
+        self.children().iter().any(|part| part.text() == word)
+    }
+
     /// Whether it is what an `if`, `else` or loop controls, or a label stands before.
     pub(crate) fn is_body(self) -> bool {
         is_body(&self.node)
@@ -129,12 +155,12 @@ impl<'a> Item<'a> {
 
     /// Whether the function around it is a const method.
     pub(crate) fn is_const(self) -> bool {
-        self.definition().and_then(Self::signature).is_some_and(|own| own.children().iter().any(|part| part.text() == "const"))
+        self.definition().and_then(Self::signature).is_some_and(|own| own.has_specifier("const"))
     }
 
     /// Of a member of a class; anything else is public.
     pub(crate) fn is_public(self) -> bool {
-        let label = std::iter::successors(self.previous(), |item| item.previous()).find(|item| item.is("access_specifier"));
+        let label = self.preceding().find(|item| item.is("access_specifier"));
         let is_in_class = self.parent().and_then(Self::parent).is_some_and(|owner| owner.is("class_specifier"));
         label.map_or(!is_in_class, |label| label.text().starts_with("public"))
     }
@@ -146,7 +172,7 @@ impl<'a> Item<'a> {
 
     /// The innermost function around it that has a name.
     pub(crate) fn definition(self) -> Option<Self> {
-        self.ancestors().find(|item| item.is("function_definition"))
+        self.enclosing("function_definition")
     }
 
     /// Of a function's definition or declaration: its name with its parameters.

@@ -7,6 +7,7 @@ use super::edits::{Anchor, Edit, Edits};
 use super::file::File;
 use super::item::Item;
 use super::run::Run;
+use crate::change::spliced;
 
 /// Replacements of text, by the path of their file.
 #[derive(Default)]
@@ -30,26 +31,29 @@ pub(crate) fn render<'a>(edits: &Edits<'a>) -> Option<Vec<(&'a File, String)>> {
 
 impl<'a> Splices<'a> {
     fn add(&mut self, edit: &Edit<'a>) {
-        fn borrowed(lines: &[String]) -> Vec<&str> {
-            lines.iter().map(String::as_str).collect()
-        }
         match edit {
-            Edit::Insert { at: Anchor::Before(run), lines } => self.before(*run, &borrowed(lines)),
-            Edit::Insert { at: Anchor::After(run), lines } => self.after(*run, &borrowed(lines)),
+            Edit::Insert { at: Anchor::Before(run), lines } => self.before(*run, lines),
+            Edit::Insert { at: Anchor::After(run), lines } => self.after(*run, lines),
             Edit::Declare { before, declaration, value, .. } => self.before(*before, &[&format!("{declaration} = {value};")]),
-            Edit::Move { item, to: Anchor::Before(run) } => self.move_before(*item, *run),
-            Edit::Move { item, to: Anchor::After(run) } => self.move_after(*item, *run),
-            Edit::Delete(item) => self.delete(*item),
+            Edit::Move { item, to: Anchor::Before(run) } => {
+                let (lines, blank) = self.take(*item);
+                self.before(*run, &Vec::from_iter(lines.into_iter().chain(blank)));
+            }
+            Edit::Move { item, to: Anchor::After(run) } => {
+                let (lines, blank) = self.take(*item);
+                self.after(*run, &Vec::from_iter(blank.into_iter().chain(lines)));
+            }
+            Edit::Delete(item) => self.delete(item.file, item.bytes()),
             Edit::Replace { file, bytes, text } => self.splice(file, bytes.clone(), text),
-            Edit::Enclose { run, before, after } => self.braced(*run, &borrowed(before), &borrowed(after)),
+            Edit::Enclose { run, before, after } => self.braced(*run, before, after),
             Edit::Condition { run, test } => {
                 self.before(*run, &[&format!("if ({test}) {{")]);
                 self.after(*run, &["}"]);
                 self.shift(run.file(), first_line(*run)..end_of_lines(*run), 1);
             }
             Edit::Unwrap(block) => {
-                self.delete_bytes(block.file, block.start()..block.start() + 1);
-                self.delete_bytes(block.file, block.end() - 1..block.end());
+                self.delete(block.file, block.start()..block.start() + 1);
+                self.delete(block.file, block.end() - 1..block.end());
                 self.shift(block.file, block.start() + 1..block.end() - 1, -1);
             }
             Edit::Include { file, directive } => self.include_line(file, directive.clone()),
@@ -70,12 +74,8 @@ impl<'a> Splices<'a> {
         self.splice(file, at..at, text);
     }
 
-    fn delete(&mut self, item: Item<'a>) {
-        self.delete_bytes(item.file, item.bytes());
-    }
-
     /// With its line, if it has that to itself.
-    fn delete_bytes(&mut self, file: &'a File, Range { start, end }: Range<usize>) {
+    fn delete(&mut self, file: &'a File, Range { start, end }: Range<usize>) {
         let bytes = match file.starts_line(start) && file.text[end..file.line_end(end)].trim().is_empty() {
             true => file.line_start(start)..file.line_end(end),
             false => start..end + usize::from(file.text[end..].starts_with(' ')),
@@ -84,53 +84,40 @@ impl<'a> Splices<'a> {
     }
 
     /// Lines before a run, above the comment that introduces it, and outside any `#if` that ends within it.
-    fn before(&mut self, run: Run<'a>, lines: &[&str]) {
+    fn before(&mut self, run: Run<'a>, lines: &[impl AsRef<str>]) {
         let (file, start) = (run.file(), run.first.start());
         if !file.starts_line(start) {
-            return self.insert(file, start, lines.iter().map(|line| format!("{} ", line.trim())).collect::<String>());
+            return self.insert(file, start, lines.iter().map(|line| format!("{} ", line.as_ref().trim())).collect::<String>());
         }
         self.insert(file, first_line(run), indented(file.indentation(start), lines));
     }
 
     /// Lines after a run, outside any `#if` that begins within it.
-    fn after(&mut self, run: Run<'a>, lines: &[&str]) {
+    fn after(&mut self, run: Run<'a>, lines: &[impl AsRef<str>]) {
         let (file, end) = (run.file(), run.last.end());
         if !file.starts_line(run.first.start()) || !file.ends_line(end) {
-            return self.insert(file, end, lines.iter().map(|line| format!(" {}", line.trim())).collect::<String>());
+            return self.insert(file, end, lines.iter().map(|line| format!(" {}", line.as_ref().trim())).collect::<String>());
         }
         self.insert(file, end_of_lines(run), indented(file.indentation(run.first.start()), lines));
     }
 
-    /// Moves a statement, with its comments, before a run.
-    fn move_before(&mut self, item: Item<'a>, run: Run<'a>) {
-        let (mut lines, is_paragraph) = self.take(item);
-        lines.extend(is_paragraph.then_some(""));
-        self.before(run, &lines);
-    }
-
-    /// Moves a statement or a member, with its comments, after a run.
-    fn move_after(&mut self, item: Item<'a>, run: Run<'a>) {
-        let (lines, is_paragraph) = self.take(item);
-        self.after(run, &is_paragraph.then_some("").into_iter().chain(lines).collect::<Vec<_>>());
-    }
-
-    /// Deletes an item. Returns its lines without their indentation, and whether blank lines stood around them.
-    fn take(&mut self, item: Item<'a>) -> (Vec<&'a str>, bool) {
+    /// Deletes an item with its comments. Returns its lines without their indentation, and a blank line if such stood around them.
+    fn take(&mut self, item: Item<'a>) -> (Vec<&'a str>, Option<&'a str>) {
         let (file, indentation) = (item.file, item.file.indentation(item.start()));
         let lines = |text: &'a str| text.lines().map(|line| line.strip_prefix(indentation).unwrap_or(line)).collect();
         if !file.starts_line(item.start()) || !file.ends_line(item.end()) {
-            self.delete(item);
-            return (lines(item.text()), false);
+            self.delete(file, item.bytes());
+            return (lines(item.text()), None);
         }
         let (start, end) = (first_line(item.into()), file.line_end(item.end()));
-        let is_blank = |at: usize| file.text[file.line_start(at)..file.line_end(at)].trim().is_empty();
+        let is_blank = |at: usize| file.line(at).trim().is_empty();
         let is_paragraph = start > 0 && is_blank(start - 1) && is_blank(end);
         self.splice(file, start..if is_paragraph { file.line_end(end) } else { end }, "");
-        (lines(&file.text[start..end]), is_paragraph)
+        (lines(&file.text[start..end]), is_paragraph.then_some(""))
     }
 
     /// Puts lines around a run, and braces around these.
-    fn braced(&mut self, run: Run<'a>, before: &[&str], after: &[&str]) {
+    fn braced(&mut self, run: Run<'a>, before: &[String], after: &[String]) {
         let (file, unit) = (run.file(), run.file().indent_unit());
         let has_lines = file.starts_line(run.first.start()) && file.ends_line(run.last.end());
         match run.first.parent().filter(|_| run.is_bare() && has_lines) {
@@ -143,10 +130,9 @@ impl<'a> Splices<'a> {
                 self.insert(file, end_of_lines(run), indented(file.indentation(control.start()), &["}"]));
             }
             None => {
-                let inside = |lines: &[&str]| lines.iter().map(|&line| indented(unit, &[line]).trim_end().to_owned()).collect::<Vec<_>>();
-                let (before, after) = (inside(before), inside(after));
-                self.before(run, &std::iter::once("{").chain(before.iter().map(String::as_str)).collect::<Vec<_>>());
-                self.after(run, &after.iter().map(String::as_str).chain(["}"]).collect::<Vec<_>>());
+                let inside = |line: &String| indented(unit, &[line]).trim_end().to_owned();
+                self.before(run, &Vec::from_iter(["{".to_owned()].into_iter().chain(before.iter().map(inside))));
+                self.after(run, &Vec::from_iter(after.iter().map(inside).chain(["}".to_owned()])));
                 if has_lines {
                     self.shift(file, first_line(run)..end_of_lines(run), 1);
                 }
@@ -158,7 +144,7 @@ impl<'a> Splices<'a> {
     fn shift(&mut self, file: &'a File, bytes: Range<usize>, levels: i32) {
         let first = if file.line_start(bytes.start) == bytes.start { bytes.start } else { file.line_end(bytes.start) };
         for start in std::iter::successors(Some(first), |&at| Some(file.line_end(at))).take_while(|&at| at < bytes.end) {
-            let line = file.text[start..file.line_end(start)].trim();
+            let line = file.line(start).trim();
             if !line.is_empty() && !line.starts_with('#') {
                 *self.of(file).shifts.entry(start).or_default() += levels;
             }
@@ -198,13 +184,7 @@ impl OfFile<'_> {
             });
         }
         edits.sort_by_key(|(bytes, _)| (bytes.start, bytes.end));
-        let (mut new, mut done, line_end) = (String::new(), 0, if old.contains("\r\n") { "\r\n" } else { "\n" });
-        for (bytes, text) in edits {
-            new += old.get(done..bytes.start)?;
-            new += &text.replace("\r\n", "\n").replace('\n', line_end);
-            done = bytes.end;
-        }
-        Some(new + &old[done..])
+        edits.is_sorted_by(|(one, _), (next, _)| one.end <= next.start).then(|| spliced(old, &edits))
     }
 }
 
@@ -228,10 +208,10 @@ fn end_of_lines(run: Run<'_>) -> usize {
 }
 
 /// An entry may be several lines, of which directives stay at the margin.
-pub(crate) fn indented(indentation: &str, lines: &[&str]) -> String {
+pub(crate) fn indented(indentation: &str, lines: &[impl AsRef<str>]) -> String {
     let line = |line: &str| match line.trim_start() {
         bare if bare.is_empty() || bare.starts_with('#') => format!("{bare}\n"),
         _ => format!("{indentation}{line}\n"),
     };
-    lines.iter().flat_map(|entry| entry.split('\n')).map(line).collect()
+    lines.iter().flat_map(|entry| entry.as_ref().split('\n')).map(line).collect()
 }

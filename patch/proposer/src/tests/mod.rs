@@ -22,7 +22,7 @@ fn check(kind: FailureKind, schedule: &str, title: &str, patch: &str) {
     observed.add_failing(&code, &scene.trace(schedule), 0);
     let evidence = Evidence::new(&code, &observed, kind, &[], &constraints);
     assert!(evidence.candidates_until(&|| true).0.is_empty(), "a mechanism ran after the time was over");
-    let (candidates, reasons) = evidence.candidates();
+    let (candidates, reasons) = evidence.candidates_until(&|| false);
     let best = candidates.first().unwrap_or_else(|| panic!("no candidate: {reasons:?}"));
     let diff = TextDiff::from_lines(&before, &best.changes[0].new);
     let shown: String = diff.iter_all_changes().map(|line| format!("{}{}", line.tag(), line.value())).collect();

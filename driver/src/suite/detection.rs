@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use explorer::target::habits::Feature;
 use explorer::target::message::{Message, messages};
-use explorer::target::notes::Notes;
 use explorer::target::watch::Explored;
 
 use super::aims::Aims;
@@ -28,14 +27,10 @@ pub(super) struct Detection {
     pub(super) aims: Aims,
     /// Its runs, if one came to its end. They count in a long test, and if no search has time for that.
     pub(super) ended: Option<Explored>,
-    /// Those of all its runs.
-    pub(super) notes: Notes,
     /// How many races its last runs have left unconfirmed.
     unconfirmed: Option<u64>,
     /// Whether it has run at all.
-    has_run: bool,
-    /// How long one run took.
-    pub(super) execution: Option<Duration>,
+    pub(super) has_run: bool,
 }
 
 impl Detection {
@@ -44,7 +39,6 @@ impl Detection {
         races::add(&mut self.races, runner, explored, &self.suppressions, sources)?;
         self.warnings.add(runner, explored, &self.suppressions, sources)?;
         self.unconfirmed = unconfirmed(explored).next();
-        self.notes = self.notes.with(explored.notes());
         (self.aims, self.has_run) = (Aims::of(explored), true);
         // Nearly all steps of an async test are its runtime's, so a sampler seldom lets the test's own atomics meet.
         if explored.has(Feature::Tasks) && explored.threads > 1 {
@@ -53,16 +47,14 @@ impl Detection {
         Ok(())
     }
 
-    /// Keeps the runs that were last added, none of which has failed.
-    pub(super) fn keep(&mut self, mut explored: Explored) {
+    /// Keeps the runs that were last added, none of which has failed. Returns how long one took, if one came to its end.
+    pub(super) fn keep(&mut self, mut explored: Explored) -> Option<Duration> {
         // A depth-first search takes an execution that was stopped for one that has ended.
         explored.found.coverage.take_if(|covered| explored.timed_out && covered.is_complete());
-        if has_ended(&explored) {
-            if let Some(earlier) = self.ended.take() {
-                explored = joined(earlier, explored);
-            }
-            (self.execution, self.ended) = (Some(self.aims.execution), Some(explored));
-        }
+        has_ended(&explored).then(|| {
+            self.ended = self.ended.take().into_iter().chain([explored]).reduce(joined);
+            self.aims.execution
+        })
     }
 
     /// Gives the notes of a result one count of the unconfirmed races.
@@ -70,21 +62,6 @@ impl Detection {
         let note = |count| Message::Unconfirmed(count).to_string();
         unconfirmed(explored).map(note).for_each(|earlier| notes.retain(|own| *own != earlier));
         notes.extend(self.unconfirmed.map(note));
-    }
-
-    /// Whether it has run, but never to the end of the test.
-    pub(super) fn is_partial(&self) -> bool {
-        self.has_run && self.execution.is_none()
-    }
-
-    /// How many runs are known to end within this time.
-    pub(super) fn runs_in(&self, time: Duration) -> u64 {
-        self.execution.and_then(|one| time.as_nanos().checked_div(one.as_nanos())).map_or(0, |runs| u64::try_from(runs).unwrap_or(u64::MAX))
-    }
-
-    /// Whether one run is known to end within this time.
-    pub(super) fn fits(&self, time: Duration) -> bool {
-        self.execution.is_some_and(|one| one < time)
     }
 }
 

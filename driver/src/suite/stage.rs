@@ -28,6 +28,7 @@ use crate::base::event::{Event, Observer};
 use crate::base::plain_run::{FAILS_OUTSIDE, Left, ONLY_OUTSIDE};
 use crate::build::gated::Subject;
 use crate::check::budget::{Part, with_overtime};
+use crate::check::plan::Turn;
 use crate::coverage::Meter;
 use crate::project::{Project, mutexes};
 
@@ -320,7 +321,7 @@ fn search(options: &Options, trials: Trials<'_>, deadline: Instant, listener: &m
         let of_others = if is_divided { left().saturating_sub(share) } else { Duration::ZERO };
         of_others - Part::Judging.of(of_others)
     };
-    let is_short = |(_, trial): &(usize, Trial<'_>)| trial.length.is_short();
+    let is_short = |(_, trial): &(usize, Trial<'_>)| trial.seen.length.is_short();
     let weight = |trials: &Trials<'_>| trials.iter().map(|(_, trial)| trial.weight).sum::<f64>();
     let (all, time) = (weight(&trials).max(1.0), left());
     let (short, long): (Trials<'_>, Trials<'_>) = trials.into_iter().partition(is_short);
@@ -329,9 +330,11 @@ fn search(options: &Options, trials: Trials<'_>, deadline: Instant, listener: &m
         let part = Part::Detector { leads };
         let end = Instant::now() + part.of(time.mul_f64(weight(&trials) / all));
         round(options, trials, end, listener, |trial, share| {
-            let shares = [share, part.whole(share).max(LEAST_SEARCH)];
-            trial.reserved = reserved(shares[1]);
-            trial.advance(|trial| if left().is_zero() || trial.has_known_failure() { Ok(None) } else { trial.detect_races(shares, left()) })
+            let whole = part.whole(share).max(LEAST_SEARCH);
+            trial.reserved = reserved(whole);
+            trial.advance(|trial| {
+                if left().is_zero() || trial.has_known_failure() { Ok(None) } else { trial.take_turn(Turn::Races { share, whole }, left()) }
+            })
         })
     });
     let (mut trials, mut long): (Trials<'_>, Trials<'_>) = detected.into_iter().flatten().partition(is_short);
@@ -343,7 +346,11 @@ fn search(options: &Options, trials: Trials<'_>, deadline: Instant, listener: &m
         trials = round(options, trials, end, listener, |trial, share| {
             trial.reserved = reserved(share);
             trial.advance(|trial| {
-                if left().is_zero() || trial.has_known_failure() { Ok(None) } else { trial.search_first(share.max(least_first(trial))) }
+                if left().is_zero() || trial.has_known_failure() {
+                    Ok(None)
+                } else {
+                    trial.take_turn(Turn::First, share.max(least_first(trial)))
+                }
             })
         });
     }
@@ -352,12 +359,12 @@ fn search(options: &Options, trials: Trials<'_>, deadline: Instant, listener: &m
     trials.extend(long);
     let trials = round(options, trials, deadline, listener, |trial, share| {
         trial.reserved = reserved(share);
-        trial.advance(|trial| match is_divided && trial.length.is_short() {
+        trial.advance(|trial| match is_divided && trial.seen.length.is_short() {
             _ if left().is_zero() => Ok(None),
             _ if trial.has_known_failure() => trial.search_past_known(share.max(LEAST_SEARCH)),
             true if until(turn_of_long).is_zero() => Ok(None),
-            true => trial.search_last(share.max(LEAST_SEARCH), 1),
-            false => trial.search_last(share.max(least_first(trial)), is_divided.into()),
+            true => trial.take_turn(Turn::Last { round: 1 }, share.max(LEAST_SEARCH)),
+            false => trial.take_turn(Turn::Last { round: is_divided.into() }, share.max(least_first(trial))),
         })
     });
     round(options, trials, deadline, listener, |trial, share| {

@@ -75,9 +75,10 @@ pub(crate) enum Step {
 }
 
 /// What is known of a test's executions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Length {
     /// The first run came to its end, and nothing was searched yet.
+    #[default]
     Short,
     /// It is left to the portfolio: a few schedules do not cover it, or it hits another limit than that of steps.
     Ordinary,

@@ -16,7 +16,7 @@ use crate::check::budget::{Budget, Share};
 use crate::check::exploration::{MOST_STEPS, endless_after, fails, is_failure, misses_store};
 
 /// The portfolio is worth its start if there is room for so many executions, and they have no more steps than it measures.
-pub(crate) const MANY: u32 = 50;
+pub(super) const MANY: u32 = 50;
 /// The executions of each sampler of a test.
 const SAMPLES: u64 = 5_000;
 /// Those that follow the portfolio, for what it cannot explore.

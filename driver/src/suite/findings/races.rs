@@ -23,10 +23,8 @@ use crate::base::error::Failure;
 use crate::build::sources::Sources;
 use crate::check::explanation::frames::{Frame, file_of};
 use crate::check::exploration::{self, MOST_STEPS};
+use crate::check::plan::RACE_RUNS;
 use crate::check::runner::Runner;
-
-/// The schedules that run under the race detector before a search.
-pub(crate) const RACE_RUNS: u64 = 16;
 
 /// Two accesses to one place, one of them a write, that nothing orders.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -44,8 +44,8 @@ impl<'a> Trial<'a> {
             }
         };
         let outcome = outcome.and_then(|outcome| self.unless_known(self.settled(outcome)));
-        self.spent += begin.elapsed();
-        outcome.map(|outcome| Outcome { time: self.spent, ..outcome })
+        self.seen.spent += begin.elapsed();
+        outcome.map(|outcome| Outcome { time: self.seen.spent, ..outcome })
     }
 
     pub(super) fn runner(&self, setup: Setup, time: Duration) -> Runner<'a> {

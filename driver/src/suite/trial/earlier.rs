@@ -31,7 +31,7 @@ impl Trial<'_> {
                     (near, Origin::Search(self.first))
                 }
             };
-            self.is_timed |= explored.shows(Sign::Timers);
+            self.seen.is_timed |= explored.shows(Sign::Timers);
             if fails(&explored)
                 && let Some(outcome) = self.judge(explored, origin, time)?
             {

@@ -62,7 +62,7 @@ impl Trial<'_> {
     /// Its verdict: a new failure, or the known one. It is inconclusive if the search cannot tell whether there is a new one.
     pub(in crate::suite) fn search_past_known(&mut self, time: Duration) -> Judged {
         let setup = Setup { races: self.options.races, ..self.setup(0) }.until(End::Strategy).in_model(self.options.memory_model);
-        let mut explored = self.explore(Goal::PastFailures { is_timed: self.is_timed }, setup.clone(), Part::PastFailures.of(time))?;
+        let mut explored = self.explore(Goal::PastFailures { is_timed: self.seen.is_timed }, setup.clone(), Part::PastFailures.of(time))?;
         if self.options.races {
             self.list_races(setup.clone(), time, &mut explored, &Suppressions::of(self.case)?)?;
         }

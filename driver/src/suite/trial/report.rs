@@ -62,8 +62,8 @@ impl Trial<'_> {
         let plugins =
             checked.as_ref().and_then(|checked| conclusion::unexplored_plugins(&checked.explored)).map(|note| format!("; {note}"));
         let may_hide_races =
-            matches!(status, Status::Passed | Status::Timing) || (status == Status::Inconclusive && !self.length.is_short());
-        let is_partial = may_hide_races && self.detection.is_partial() && !self.seeks_races;
+            matches!(status, Status::Passed | Status::Timing) || (status == Status::Inconclusive && !self.seen.length.is_short());
+        let is_partial = may_hide_races && self.detection.has_run && self.seen.execution.is_none() && !self.seen.seeks_races;
         let is_gone = status == Status::Passed && self.known.names(&self.case.name);
         let remarks = [
             (status == Status::Passed && self.sampled.is_some(), "; steps were sampled"),
@@ -76,8 +76,8 @@ impl Trial<'_> {
         ];
         let summary = remarks.iter().filter(|(holds, _)| *holds).fold(readable(&summary), |line, (_, remark)| line + remark);
         Outcome {
-            time: self.spent,
-            lacks_whole_run: is_partial || (status == Status::Inconclusive && self.detection.execution.is_none()),
+            time: self.seen.spent,
+            lacks_whole_run: is_partial || (status == Status::Inconclusive && self.seen.execution.is_none()),
             is_only_slow: checked.as_ref().is_some_and(|own| !own.explored.has_hung() && own.explored.found.failures.is_empty()),
             checked,
             sampled: self.sampled,

@@ -276,7 +276,7 @@ fn judge(schedule: &Schedule, explored: &Explored, sources: &Sources<'_>, caller
         };
     };
     let location = exploration::location(&found, sources);
-    let details = sentences(&found.details).map(|detail| sources.resolve(detail)).collect();
+    let details = sentences(&found.details).map(|detail| sources.resolve(&detail)).collect();
     let observed = Observed { kind: found.kind, message: sources.resolve(&found.message), location, details };
     if same.is_some() { Verdict::Reproduced(observed) } else { Verdict::Different(observed) }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use explorer::strategy::config::{Config, Name};
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::{Habits, Request};
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::setup::{End, MostSteps, Setup};
 use explorer::target::watch::Explored;
 use model::report::FailureKind;
@@ -36,14 +36,14 @@ impl Seeded {
         for found in explored.found.failures.iter_mut().filter(|_| habits.has(Request::StopsAtOnce)).filter(is_long) {
             (found.steps, found.minimized, found.critical) = (Vec::new(), None, None);
             let seeded = Self { name, seed, executions: found.first, steps, threads: setup.threads, habits };
-            explored.found.remarks.extend(Message::Search(&seeded.to_string()).lines());
+            explored.found.remarks.push(Message::Search(seeded.to_string()));
         }
     }
 
     /// The search of a failure without a schedule.
     pub(crate) fn of(explored: &Explored, found: &FoundFailure) -> Option<Self> {
-        let search = |message| if let Message::Search(search) = message { Self::read(search) } else { None };
-        messages(&explored.found.remarks).filter(|_| found.steps.is_empty()).find_map(search)
+        let search = |message: &Message| if let Message::Search(search) = message { Self::read(search) } else { None };
+        explored.found.remarks.iter().filter(|_| found.steps.is_empty()).find_map(search)
     }
 
     /// Reads the `strategy` line of a schedule.

@@ -55,7 +55,7 @@ pub(super) fn run(runner: &Runner<'_>, options: &Options, cluster: &Cluster) -> 
     if !is_finished {
         let what = if left > 0 { format!("{left} of {of} shards") } else { "the merge".to_owned() };
         let resume = if has_begun { format!("; resume with `--checkpoint {}`", pasted(&root)) } else { String::new() };
-        explored.found.remarks.insert(0, format!("{what} did not finish{resume}"));
+        explored.found.remarks.insert(0, format!("{what} did not finish{resume}").into());
     }
     if options.checkpoint.is_none() && (!has_begun || is_finished) {
         // A folder that stays costs only space.

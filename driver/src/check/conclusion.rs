@@ -4,9 +4,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use explorer::strategy::config::Name;
-use explorer::target::detail::Remark;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
-use explorer::target::message::sentences;
+use explorer::target::message::Message;
 use explorer::target::notes::Sign;
 use explorer::target::page::EarlyEnd;
 use explorer::target::watch::{Ending, Explored};
@@ -15,7 +14,7 @@ use model::plan::{Action, Operation};
 use model::report::{Build, CheckResult, Coverage, Failure as Reported, FailureKind};
 use model::schedule::{Schedule, ScheduleFailure};
 
-use super::exploration::{cut, drivers, has_unexplored_tasks, is_failure, location, steps, to_schedule};
+use super::exploration::{cut, driver_note, has_unexplored_tasks, is_failure, location, steps, to_schedule};
 use super::runner::Runner;
 use crate::base::error::Failure;
 use crate::base::input;
@@ -131,11 +130,7 @@ pub(crate) fn is_complete(runner: &Runner<'_>, explored: &Explored) -> bool {
 
 /// Names the libraries that `atomfix cc` has built, but that were loaded without hooks.
 pub(crate) fn unexplored_plugins(explored: &Explored) -> Option<String> {
-    let loaded = explored
-        .found
-        .remarks
-        .iter()
-        .filter_map(|line| if let Remark::Prebuilt(path) = Remark::from_record(line)? { Some(path) } else { None });
+    let loaded = explored.found.remarks.iter().filter_map(|own| if let Message::Prebuilt(path) = own { Some(path.as_str()) } else { None });
     let plugins = Vec::from_iter(loaded.filter(|path| capture::find::is_library(path.as_ref())));
     let first = pasted(Path::new(plugins.first()?));
     Some(format!("loaded but not instrumented: {}; to explore it, run `atomfix check {first} -- COMMAND`", plugins.join(", ")))
@@ -197,10 +192,8 @@ fn name(violation: &Violation, steps: &[TakenStep], sources: &Sources<'_>) -> St
 const MANY_GIVEN_UP: u64 = 1000;
 
 fn notes(explored: &Explored, runner: &Runner<'_>, sources: &Sources<'_>) -> Vec<String> {
-    let drivers = Vec::from_iter(drivers(explored).map(|driver| driver.to_string()));
-    let remarks = sentences(&explored.found.remarks)
-        .filter(|remark| !drivers.contains(remark) && !matches!(Remark::from_record(remark), Some(Remark::Prebuilt(_))));
-    let mut notes: Vec<String> = remarks.map(|remark| sources.resolve(remark)).chain(drivers.last().cloned()).collect();
+    let remarks = explored.found.remarks.iter().filter(|remark| !matches!(remark, Message::Driver { .. })).filter_map(Message::sentence);
+    let mut notes: Vec<String> = remarks.map(|remark| sources.resolve(&remark)).chain(driver_note(explored)).collect();
     notes.extend(explored.notes().remarks().map(str::to_owned));
     notes.extend(has_unexplored_tasks(explored).then(unknown_runtime));
     notes.extend(explored.early_ends.iter().map(|end| early_end(end, runner)));

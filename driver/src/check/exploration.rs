@@ -7,7 +7,7 @@ use explorer::target::detail::Disposal;
 use explorer::target::found::{FoundFailure, TakenStep, Unable};
 use explorer::target::habits::{Feature, Habits};
 use explorer::target::machine::Pace;
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::notes::Sign;
 use explorer::target::page::Note;
 use explorer::target::setup::{Driver, Setup};
@@ -158,17 +158,22 @@ pub(crate) fn location(found: &FoundFailure, sources: &Sources<'_>) -> String {
 
 /// What ended the life of the object that a failure uses.
 pub(super) fn disposal(found: &FoundFailure) -> Option<Disposal> {
-    messages(&found.details).find_map(|message| if let Message::Disposal(disposal) = message { Some(disposal) } else { None })
+    found.details.iter().find_map(|message| if let Message::Disposal(disposal) = message { Some(*disposal) } else { None })
 }
 
-/// The messages that name a driver. The last is the one that the result comes from.
-pub(super) fn drivers(explored: &Explored) -> impl DoubleEndedIterator<Item = Message<'_>> {
-    messages(&explored.found.remarks).filter(|message| matches!(message, Message::Driver { .. }))
+/// The remark on the driver that the result comes from.
+fn last_driver(explored: &Explored) -> Option<&Message> {
+    explored.found.remarks.iter().rfind(|remark| matches!(remark, Message::Driver { .. }))
+}
+
+/// The same in words.
+pub(super) fn driver_note(explored: &Explored) -> Option<String> {
+    last_driver(explored)?.sentence()
 }
 
 /// Whether the last executions were started from a snapshot.
 pub(crate) fn is_restored(explored: &Explored) -> bool {
-    matches!(drivers(explored).next_back(), Some(Message::Driver { driver: Driver::Restore, .. }))
+    matches!(last_driver(explored), Some(Message::Driver { driver: Driver::Restore, .. }))
 }
 
 /// A step's accesses are named by their number among the accesses of their thread.

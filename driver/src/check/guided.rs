@@ -122,7 +122,7 @@ impl<'a> Passes<'a> {
                 };
                 done.found
                     .remarks
-                    .push(format!("the search of atomic blocks was not enough ({why}); the portfolio went on without --trust"));
+                    .push(format!("the search of atomic blocks was not enough ({why}); the portfolio went on without --trust").into());
             }
         }
         let Joined { explored, saved } = ordinary(&runner.within(self.remaining(runner, &done)))?;

@@ -6,7 +6,7 @@ use explorer::compare::C11_NOTE;
 use explorer::memory::{HISTORY, HORIZON, MISSES};
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::Feature;
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::report::Coverage;
@@ -29,6 +29,9 @@ pub(super) fn can_claim(explored: &Explored, coverage: Coverage) -> bool {
 
 /// Of the failure that a replay ends with: what each step has missed, by its number.
 pub(crate) fn missed_stores(found: &FoundFailure) -> BTreeMap<u64, &str> {
-    let missed = |message| if let Message::Missed { step, what } = message { Some((step, what)) } else { None };
-    messages(&found.details).filter_map(missed).collect()
+    found
+        .details
+        .iter()
+        .filter_map(|own| if let Message::Missed { step, what } = own { Some((*step, what.as_str())) } else { None })
+        .collect()
 }

@@ -8,6 +8,7 @@ use explorer::parts::file::{self, Unusable};
 use explorer::parts::task::{Division, division};
 use explorer::parts::total::total;
 use explorer::strategy::config::Name;
+use explorer::target::message::Message;
 use explorer::target::pool::{self, Workers};
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::Explored;
@@ -101,10 +102,10 @@ fn check(campaign: &Campaign, wanted: &Explores, shard: Shard) -> Result<(), Unu
 fn restarted(earlier: &[Campaign], explores: Explores, shard: Shard) -> Campaign {
     let mut found = total(earlier.iter().map(Campaign::total).collect::<Vec<_>>().iter());
     found.found.upgrade();
-    found.found.remarks.push(format!(
+    found.found.remarks.push(Message::Text(format!(
         "the unfinished search of another release of atomfix started over; its failures and {} are included, and may count twice",
         counted(found.counts.schedules, "schedule")
-    ));
+    )));
     Campaign::inheriting(explores, shard, found)
 }
 
@@ -136,7 +137,7 @@ pub(crate) fn finish(runner: &Runner<'_>, mut campaign: Campaign, parts: &Parts)
     let mut explored = pool::run(&process, &mut campaign, parts.workers, runner.limits, &mut show, &mut save);
     if let Some(explored) = explored.as_mut().ok().filter(|_| campaign.subject().build != identity(runner)) {
         explored.found.upgrade();
-        explored.found.remarks.push("another release of atomfix finished this search; remove the checkpoint to search again".to_owned());
+        explored.found.remarks.push("another release of atomfix finished this search; remove the checkpoint to search again".into());
     }
     let saved = saved.into_inner();
     match (explored, saved) {

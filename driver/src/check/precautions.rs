@@ -1,7 +1,7 @@
 //! Tells when a failure is kept out by precautions alone. They pause under load, so such a failure may come back in production.
 
 use explorer::compare::{self, Fate};
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::setup::End;
 use model::plan::Class;
 use model::report::{Build, CheckResult};
@@ -23,7 +23,7 @@ const UNEXPLORED: &str = "not explored without precautions";
 /// Whether a failure that this build lacks may come back when precautions pause.
 #[must_use]
 pub fn rests_on_precautions(build: &CheckedBuild) -> bool {
-    messages(&build.explored.found.remarks).any(|message| message == Message::RestsOnPrecautions)
+    build.explored.found.remarks.contains(&Message::RestsOnPrecautions)
 }
 
 /// If a hardened program lacks a failure of its original, explores it again with its precautions off. `effort` is the number of executions

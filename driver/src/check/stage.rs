@@ -89,7 +89,7 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
         });
         if let Some((original, effort)) = checked.builds.first().zip(effort) {
             let note = precautions::note(options, subject, [&original.result, &build.result], effort, observer);
-            build.explored.found.remarks.extend(note.is_some().then(|| Message::RestsOnPrecautions.record()));
+            build.explored.found.remarks.extend(note.is_some().then_some(Message::RestsOnPrecautions));
             // The brief form shows only the first notes, and this one qualifies the verdict.
             build.result.notes.splice(..0, note);
         }

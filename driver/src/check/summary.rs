@@ -10,7 +10,7 @@ use report::{Finding, Search, line_of};
 use serde::{Deserialize, Serialize};
 
 use super::explanation::diagnosis::{Critical, Diagnosis, Step};
-use super::exploration::drivers;
+use super::exploration::driver_note;
 use super::runner::Runner;
 use super::verdict::Verdict;
 use crate::base::error::Failure;
@@ -66,7 +66,7 @@ impl CheckedBuild {
 
     /// The notes that qualify its verdict: all but that of the driver, which changes only the speed.
     pub fn caveats(&self) -> impl Iterator<Item = &String> {
-        let driver = drivers(&self.explored).next_back().map(|driver| driver.to_string());
+        let driver = driver_note(&self.explored);
         self.result.notes.iter().filter(move |&note| Some(note) != driver.as_ref())
     }
 

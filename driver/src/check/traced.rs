@@ -3,9 +3,10 @@
 use std::cell::OnceCell;
 use std::ops::Range;
 
-use explorer::target::detail::{Disposal, Remark};
+use explorer::target::detail::Disposal;
 use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::habits::{Habits, Request};
+use explorer::target::message::Message;
 use explorer::target::setup::Setup;
 use explorer::target::watch::Explored;
 use model::event::EventKind;
@@ -68,8 +69,8 @@ impl<'t> Traced<'t> {
     }
 
     /// A replay that starts over makes them again.
-    pub(crate) fn remarks(&self) -> impl Iterator<Item = Remark<'_>> {
-        self.run().into_iter().flat_map(|(explored, _)| &explored.found.remarks).filter_map(|line| Remark::from_record(line))
+    pub(crate) fn remarks(&self) -> impl Iterator<Item = &Message> {
+        self.run().into_iter().flat_map(|(explored, _)| &explored.found.remarks)
     }
 
     fn run(&self) -> Result<&(Explored, Vec<Record>), &Failure> {

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use explorer::strategy::config::Name;
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::Feature;
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::Surroundings;
 use explorer::target::watch::{Explored, Limits};
@@ -224,7 +224,7 @@ impl Bench {
             for end in [End::FirstFailure, End::Strategy].into_iter().filter(|_| !criteria.harmful.is_empty()) {
                 let explored = runner.search(&detecting.clone().until(end))?;
                 let names = |found: &FoundFailure, sites: &BTreeSet<SiteKey>| {
-                    messages(&found.details).any(|message| matches!(message, Message::Access(access) if sites.contains(&access.site)))
+                    found.details.iter().any(|message| matches!(message, Message::Access(access) if sites.contains(&access.site)))
                 };
                 let mut races = explored.found.failures.iter().filter(|found| found.kind == FailureKind::DataRace);
                 if let Some(found) = races.find(|found| names(found, &criteria.harmful) && names(found, &criteria.writers)) {

@@ -128,7 +128,7 @@ pub(crate) fn attending(
     })?;
     let complaint = with(path, |memory| memory.complaint.take());
     if let Some(rejected) = explored.found.failures.iter_mut().find(|found| found.kind == FailureKind::Assert && found.site.is_none()) {
-        rejected.details.extend(complaint.map(|words| format!("the test says: {words}")));
+        rejected.details.extend(complaint.map(|words| format!("the test says: {words}").into()));
     }
     let failures = explored.found.failures.iter().filter(|found| !matches!(found.kind, FailureKind::DataRace | FailureKind::StepLimit));
     with(path, |memory| memory.has_failed |= failures.clone().next().is_some());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use explorer::target::habits::Feature;
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::watch::Explored;
 
 use super::aims::Aims;
@@ -59,12 +59,12 @@ impl Detection {
 
     /// Gives the notes of a result one count of the unconfirmed races.
     pub(super) fn note_unconfirmed(&self, explored: &Explored, notes: &mut Vec<String>) {
-        let note = |count| Message::Unconfirmed(count).to_string();
-        unconfirmed(explored).map(note).for_each(|earlier| notes.retain(|own| *own != earlier));
-        notes.extend(self.unconfirmed.map(note));
+        let note = |count| Message::Unconfirmed(count).sentence();
+        unconfirmed(explored).filter_map(note).for_each(|earlier| notes.retain(|own| *own != earlier));
+        notes.extend(self.unconfirmed.and_then(note));
     }
 }
 
 fn unconfirmed(explored: &Explored) -> impl Iterator<Item = u64> {
-    messages(&explored.found.remarks).filter_map(|message| if let Message::Unconfirmed(count) = message { Some(count) } else { None })
+    explored.found.remarks.iter().filter_map(|message| if let Message::Unconfirmed(count) = message { Some(*count) } else { None })
 }

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use explorer::target::detail::{Disposal, Racing};
 use explorer::target::found::{FoundFailure, TakenStep};
+use explorer::target::message::Message;
 use model::ids::{SiteKey, ThreadId};
 use model::trace::Record;
 use predictor::execution::Execution;
@@ -53,11 +55,18 @@ impl Callers {
     /// The failure with the user's calls in place of the library's sites.
     pub(crate) fn failure(&self, found: &FoundFailure) -> FoundFailure {
         let caller = |thread: Option<ThreadId>, site: Option<SiteKey>| self.of_site.get(&(thread?, site?)).copied();
-        let detail = |line: &String| {
+        let in_words = |line: &str| {
             let thread = line.split(' ').find_map(|word| word.strip_prefix('t')?.parse().ok().map(ThreadId));
             let words =
                 line.split(' ').map(|word| caller(thread, word.parse().ok()).map_or_else(|| word.to_owned(), |call| call.to_string()));
             words.collect::<Vec<_>>().join(" ")
+        };
+        let detail = |detail: &Message| match *detail {
+            Message::Text(ref line) => Message::Text(in_words(line)),
+            Message::Missed { step, ref what } => Message::Missed { step, what: in_words(what) },
+            Message::Access(own) => Message::Access(Racing { site: caller(Some(own.thread), Some(own.site)).unwrap_or(own.site), ..own }),
+            Message::Disposal(own) => Message::Disposal(Disposal { site: caller(Some(own.by), own.site).or(own.site), ..own }),
+            _ => detail.clone(),
         };
         FoundFailure {
             site: caller(found.thread, found.site).or(found.site),

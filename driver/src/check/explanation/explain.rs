@@ -127,7 +127,7 @@ fn outline(found: &FoundFailure, sources: &Sources<'_>) -> Diagnosis {
             .map(|(number, step)| (number, Step::of(step, sources)))
             .collect(),
         critical: critical(found, sources),
-        details: sentences(&found.details).map(|detail| sources.resolve(detail)).collect(),
+        details: sentences(&found.details).map(|detail| sources.resolve(&detail)).collect(),
         interleavings: None,
     }
 }

@@ -24,7 +24,7 @@ pub(in crate::check) fn drop_unrepeatable(runner: &Runner<'_>, explored: &mut Ex
         {
             let note = format!("an execution failed ({}), but its schedule does not replay{why}", found.message);
             explored.found.failures.remove(at);
-            explored.found.remarks.push(last.insert(note).clone());
+            explored.found.remarks.push(last.insert(note).clone().into());
         }
     }
     let refused = |note: String| Failure::usage(format!("{}: {}", runner.name(), runner.sources().resolve(&note)), help);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::Request;
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::notes::Sign;
 use explorer::target::page::Note;
 use explorer::target::setup::Setup;
@@ -147,7 +147,7 @@ impl Observations {
         match stage.step {
             Step::Opening => self.length = Length::Ordinary,
             Step::Measure => self.length = Length::of(&later),
-            Step::Reusing => later.found.remarks.push(TOO_MANY_THREADS.to_owned()),
+            Step::Reusing => later.found.remarks.push(TOO_MANY_THREADS.into()),
             _ => {}
         }
         self.result = Some(match (self.result.take(), stage.step) {
@@ -180,7 +180,7 @@ fn together(mut sequential: Explored, mut weak: Explored) -> Explored {
     let schedules = counted(weak.counts.schedules, "schedule");
     if fails(&weak) && !fails(&sequential) {
         let others = counted(sequential.counts.schedules, "schedule");
-        weak.found.remarks.push(format!("no failure was found in {others} with `--memory-model sc`"));
+        weak.found.remarks.push(format!("no failure was found in {others} with `--memory-model sc`").into());
         weak.timed_out &= sequential.timed_out;
         return weak;
     }
@@ -196,8 +196,8 @@ fn together(mut sequential: Explored, mut weak: Explored) -> Explored {
         0 => "no failure (incomplete search)".to_owned(),
         count => counted(count, "further failure"),
     };
-    sequential.found.remarks.push(format!("{SHARE} {schedules} with `--memory-model c11`, and found {found}"));
-    let unfollowed = messages(&weak.found.remarks).filter(|message| matches!(message, Message::Unfollowed(_)));
-    sequential.found.remarks.extend(unfollowed.flat_map(Message::lines));
+    sequential.found.remarks.push(format!("{SHARE} {schedules} with `--memory-model c11`, and found {found}").into());
+    let unfollowed = weak.found.remarks.iter().filter(|message| matches!(message, Message::Unfollowed(_)));
+    sequential.found.remarks.extend(unfollowed.cloned());
     sequential
 }

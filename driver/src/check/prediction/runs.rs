@@ -131,7 +131,7 @@ impl<'a> Runs<'a> {
     }
 
     pub(super) fn remark(&mut self, text: String) {
-        self.sum.found.remarks.push(text);
+        self.sum.found.remarks.push(text.into());
     }
 
     pub(super) fn finish(self) -> Explored {

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::detail::{Remark, Timer};
+use explorer::target::detail::Timer;
 use explorer::target::found::{FoundFailure, TakenStep};
 use explorer::target::habits::{Feature, Habits};
 use explorer::target::machine::Pace;
+use explorer::target::message::Message;
 use explorer::target::notes::Sign;
 use explorer::target::page::Note;
 use explorer::target::watch::Explored;
@@ -128,7 +129,7 @@ pub(crate) fn short_stall(traced: &Traced<'_>, explored: &Explored, found: &Foun
 }
 
 fn timers_of(traced: &Traced<'_>) -> BTreeSet<Timer> {
-    traced.remarks().filter_map(|remark| if let Remark::Timer(timer) = remark { Some(timer) } else { None }).collect()
+    traced.remarks().filter_map(|remark| if let Message::Timer(timer) = *remark { Some(timer) } else { None }).collect()
 }
 
 /// Whether the test takes another path after one of these timers of the code under test.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use explorer::expectations::{ENV_MUST_PRINT, ENV_TIME_LIMIT, PATIENCE_MS};
 use explorer::target::detail::Exited;
 use explorer::target::found::FoundFailure;
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::surroundings::Surroundings;
 
 use crate::base::error::Failure;
@@ -70,7 +70,7 @@ impl Case {
     /// Whether it says by this end that it has skipped itself.
     pub(crate) fn is_skipped_by(&self, found: &FoundFailure) -> bool {
         let skips = |Exited(status)| [self.skip_status, SKIP_STATUS].contains(&status);
-        messages(&found.details).any(|message| matches!(message, Message::Exited(exited) if skips(exited)))
+        found.details.iter().any(|message| matches!(message, Message::Exited(exited) if skips(*exited)))
     }
 
     /// How a plain run with this status has ended. A test that is judged by its output may exit with any.

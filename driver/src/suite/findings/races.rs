@@ -7,7 +7,7 @@ use explorer::target::detail::{Racing, Stack};
 use explorer::target::found::FoundFailure;
 use explorer::target::habits::{Feature, Request};
 use explorer::target::machine::Pace;
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::page::MOST_RECORDED;
 use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Requested};
@@ -87,9 +87,9 @@ pub(crate) fn of_writes(runner: &Runner<'_>, mut races: Explored, sources: &Sour
     let mut all = Vec::from_iter(races.found.failures.extract_if(.., is_users));
     all.extend(with_stacks(runner, &races, &[], sources)?.into_iter().filter(are_writes));
     let named = |found: &FoundFailure| {
-        let mut stacks = found.details.iter().filter_map(|line| Stack::read(line));
+        let mut stacks = stacks(found);
         let [one, other] = sites(found)?.map(|site| {
-            let Stack(calls) = stacks.next().unwrap_or_default();
+            let calls = stacks.next().unwrap_or_default().iter().copied();
             [site].into_iter().chain(calls).find(|&site| !sources.is_in_library(site)).map(|site| Effect::Write.of(site))
         });
         Some([one?.min(other?), one?.max(other?)])
@@ -139,7 +139,6 @@ pub(crate) fn add(
     let mut hidden = run_for_stacks(runner, setup, all, &suppressed, sources)?;
     hidden.found.failures.retain(|found| described(found, sources).is_some_and(|race| !race.is_covered_by(suppressions)));
     sift(&mut hidden, &suppressed)?;
-    hidden.found.failures.iter_mut().for_each(|found| found.details.retain(|line| Stack::read(line).is_none()));
     explored.found.failures.extend(hidden.found.failures);
     Ok(())
 }
@@ -219,21 +218,24 @@ fn is_same(one: &FoundFailure, other: &FoundFailure) -> bool {
 }
 
 /// The two accesses of a data race.
-fn parties(found: &FoundFailure) -> Option<[Racing<'_>; 2]> {
-    let mut accesses =
-        messages(&found.details).filter_map(|message| if let Message::Access(access) = message { Some(access) } else { None });
+fn parties(found: &FoundFailure) -> Option<[Racing; 2]> {
+    let mut accesses = found.details.iter().filter_map(|message| if let Message::Access(access) = message { Some(*access) } else { None });
     Some([accesses.next()?, accesses.next()?])
+}
+
+/// Their stacks, if the run was asked for those.
+fn stacks(found: &FoundFailure) -> impl Iterator<Item = &[SiteKey]> {
+    found.details.iter().filter_map(|message| if let Message::Stack(Stack(sites)) = message { Some(&sites[..]) } else { None })
 }
 
 fn described(found: &FoundFailure, sources: &Sources<'_>) -> Option<Race> {
     let parties = parties(found)?;
     let variable = parties.iter().filter(|party| !sources.is_in_library(party.site)).find_map(|party| sources.variable(party.site));
-    let variable =
-        if messages(&found.details).any(|message| message == Message::OnDescriptor) { Some("a file descriptor") } else { variable };
-    let mut stacks = found.details.iter().filter_map(|line| Stack::read(line));
+    let variable = if found.details.contains(&Message::OnDescriptor) { Some("a file descriptor") } else { variable };
+    let mut stacks = stacks(found);
     let access = |Racing { thread, operation, site }| {
-        let Stack(sites) = stacks.next().unwrap_or_default();
-        Access { thread: thread.0, operation: operation.to_owned(), stack: Frame::stack(sites.into_iter(), Some(site), sources) }
+        let sites = stacks.next().unwrap_or_default().iter().copied();
+        Access { thread: thread.0, operation: operation.to_owned(), stack: Frame::stack(sites, Some(site), sources) }
     };
     Some(Race { variable: variable.map(str::to_owned), accesses: parties.map(access) })
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use explorer::target::message::Message;
 use explorer::target::warning::{self, Kind};
 use explorer::target::watch::Explored;
 use model::ids::SiteKey;
@@ -103,12 +104,11 @@ impl Warnings {
 
 /// Whether some runs have given any.
 pub(crate) fn any(explored: &Explored) -> bool {
-    explored.found.remarks.iter().any(|remark| warning::Warning::read(remark).is_some())
+    explored.found.remarks.iter().any(|remark| matches!(remark, Message::Warning(_)))
 }
 
 /// Takes them out of the remarks.
 pub(crate) fn take(explored: &mut Explored) -> Vec<warning::Warning> {
-    let mut warnings = Vec::new();
-    explored.found.remarks.retain(|remark| warning::Warning::read(remark).map(|warning| warnings.push(warning)).is_none());
-    warnings
+    let taken = explored.found.remarks.extract_if(.., |remark| matches!(remark, Message::Warning(_)));
+    taken.filter_map(|remark| if let Message::Warning(warning) = remark { Some(warning) } else { None }).collect()
 }

@@ -45,6 +45,7 @@ use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 use model::report::{Coverage, FailureKind, Outcome};
 
+use super::message::Message;
 use crate::tree::asked::Asked;
 use crate::tree::sketch::{Class, Seen};
 use crate::tree::subtree::Subtree;
@@ -67,8 +68,8 @@ pub struct FoundFailure {
     pub location: Option<String>,
     /// In words.
     pub message: String,
-    /// More words, a line each. After them come lines that begin with U+001E: these are internal records, and not for display.
-    pub details: Vec<String>,
+    /// More about it.
+    pub details: Vec<Message>,
     /// How to get there.
     pub steps: Vec<TakenStep>,
     /// A shorter or simpler way, if one was found.
@@ -105,8 +106,8 @@ pub struct Found {
     pub outcomes: Vec<Outcome>,
     /// Pairs that were to be kept and that some execution interleaved, each once.
     pub interleaved: Vec<Interleaved>,
-    /// What the engine has to say about itself. Lines that begin with U+001E are internal records here too.
-    pub remarks: Vec<String>,
+    /// What the engine has to say about itself.
+    pub remarks: Vec<Message>,
     /// All memory that was found shared, or was known to be.
     pub shared: Vec<Range>,
     /// After how many steps executions are cut, when that was measured or told.
@@ -229,13 +230,19 @@ pub fn failure_text(index: usize, failure: &FoundFailure) -> String {
     }
     let _ = writeln!(text, "first {}", failure.first);
     let _ = writeln!(text, "message {}", escape(&failure.message));
-    for detail in &failure.details {
-        let _ = writeln!(text, "detail {}", escape(detail));
+    for line in failure.details.iter().flat_map(Message::lines) {
+        let _ = writeln!(text, "detail {}", escape(&line));
     }
     text.push_str("steps\n");
     write_steps(&mut text, &failure.steps);
     text.push_str("end\n");
     text
+}
+
+/// A remark as text.
+#[must_use]
+pub fn remark_text(remark: &Message) -> String {
+    remark.lines().fold(String::new(), |text, line| text + "remark " + &escape(&line) + "\n")
 }
 
 /// Writes a better schedule for failure `index`.
@@ -323,9 +330,7 @@ impl Found {
         for Interleaved { first, remote, second } in &self.interleaved {
             let _ = writeln!(text, "interleaved {first} {remote} {second}");
         }
-        for remark in &self.remarks {
-            let _ = writeln!(text, "remark {}", escape(remark));
-        }
+        text.extend(self.remarks.iter().map(remark_text));
         for (key, said) in [("divergence", &self.divergence), ("broken", &self.broken)] {
             if let Some(said) = said {
                 let _ = writeln!(text, "{key} {}", escape(said));
@@ -374,7 +379,7 @@ impl Found {
             "location" => self.failures.last_mut()?.location = Some(unescape(value)),
             "first" => self.failures.last_mut()?.first = value.parse().ok()?,
             "message" => self.failures.last_mut()?.message = unescape(value),
-            "detail" => self.failures.last_mut()?.details.push(unescape(value)),
+            "detail" => Message::read_detail(&mut self.failures.last_mut()?.details, unescape(value)),
             "steps" => self.failures.last_mut()?.steps = read_steps(lines)?,
             "minimized" => {
                 let index: usize = value.parse().ok()?;
@@ -405,7 +410,7 @@ impl Found {
                     second: second.parse().ok()?,
                 });
             }
-            "remark" => self.remarks.push(unescape(value)),
+            "remark" => Message::read_remark(&mut self.remarks, unescape(value)),
             "shared" => self.shared.push(read_range(value)?),
             "class" => {
                 let (key, seen) = value.split_once(' ')?;
@@ -448,7 +453,7 @@ mod tests {
             site: Some(SiteKey(3)),
             location: Some("a b.c:3".into()),
             message: "one\\two\nthree".into(),
-            details: ["x".to_string()].to_vec(),
+            details: ["x".into()].to_vec(),
             steps: [step(0, 1), step(1, 2)].to_vec(),
             minimized: None,
             critical: None,
@@ -468,7 +473,7 @@ mod tests {
         assert_eq!((found.failures[0].count, found.failures[0].critical, found.failures[0].comes_out), (5, Some(1), true));
         assert_eq!(found.failures[0].minimized.as_deref(), Some(&failure().steps[..1]));
         assert_eq!(found.coverage, Some(Coverage::Preemptions(2)));
-        assert_eq!(found.remarks, ["hm"]);
+        assert_eq!(found.remarks, ["hm".into()]);
         assert_eq!(Found::from_text(&found.to_text()), found);
         assert_eq!(found.classes, [Class { key: 255, seen: Seen::Once }]);
         assert_eq!((found.shared, found.limited), ([Range { address: 0xff, length: 2 }].to_vec(), true));

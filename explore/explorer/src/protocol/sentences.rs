@@ -1,13 +1,8 @@
 //! Parses the messages of releases up to 0.5.0, which stored only English sentences and no machine-readable records. Their checkpoints
-//! contain these texts, so they must never change. Nothing else in the workspace calls the `read` functions of the released API.
+//! contain these texts, so they must never change.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
-use model::ids::ThreadId;
-
-use super::detail::{Detail, Disposal, Exited, Racing, Remark};
-use super::found::Found;
+use super::detail::{Disposal, Exited, Racing};
+use super::found::{Found, read_thread};
 use super::message::Message;
 use super::setup::Driver;
 
@@ -22,112 +17,82 @@ const UNFOLLOWED: [&str; 2] = ["the memory model cannot follow ", " and treats w
 const EXITED: &str = "the program ended with exit status ";
 
 impl Found {
-    /// Adds the records that the result of an earlier release lacks.
+    /// Turns the sentences in the result of an earlier release into the messages that they stand for.
     pub fn upgrade(&mut self) {
-        let add = |lines: &mut Vec<String>, mut records: Vec<String>| {
-            records.retain(|record| !lines.contains(record));
-            lines.extend(records);
-        };
         for failure in &mut self.failures {
-            let exited = Exited::of(&failure.message, &failure.details).map(Message::Exited);
-            let records = failure.details.iter().filter_map(|line| detail(line)).chain(exited).map(Message::record).collect();
-            add(&mut failure.details, records);
+            // The status of a crash handler is the first detail of the crash.
+            let exited = Exited::read(&failure.message).or_else(|| Exited::read(&failure.details.first()?.sentence()?));
+            let exited = exited.map(Message::Exited).filter(|exited| !failure.details.contains(exited));
+            failure.details.extend(exited);
+            parse(&mut failure.details, detail);
         }
-        let records = self.remarks.iter().filter_map(|line| remark(line)).map(Message::record).collect();
-        add(&mut self.remarks, records);
+        parse(&mut self.remarks, remark);
     }
 }
 
-fn detail(line: &str) -> Option<Message<'_>> {
-    let is_access = |own: &Racing<'_>| matches!(own.operation.trim_start_matches("atomically "), "reads" | "writes");
-    match Detail::read(line) {
-        Some(Detail::TooWeak(what)) => Some(Message::TooWeak(what)),
-        Some(Detail::Missed { step, what }) => Some(Message::Missed { step, what }),
+fn parse(messages: &mut [Message], read: fn(&str) -> Option<Message>) {
+    for message in messages {
+        if let Message::Text(line) = message
+            && let Some(typed) = read(line)
+        {
+            *message = typed;
+        }
+    }
+}
+
+fn detail(line: &str) -> Option<Message> {
+    if let Some((step, what)) = line.strip_prefix(STEP).and_then(|rest| rest.split_once(": ")) {
+        return Some(Message::Missed { step: step.parse().ok()?, what: what.into() });
+    }
+    match line.strip_prefix(TOO_WEAK) {
+        Some(what) => Some(Message::TooWeak(what.into())),
         None if line == ON_DESCRIPTOR => Some(Message::OnDescriptor),
-        None => Disposal::read(line).map(Message::Disposal).or_else(|| Racing::read(line).filter(is_access).map(Message::Access)),
+        None => Disposal::read(line).map(Message::Disposal).or_else(|| Racing::read(line).map(Message::Access)),
     }
 }
 
-fn remark(line: &str) -> Option<Message<'_>> {
-    match Remark::read(line)? {
-        Remark::Driver(text) => {
-            let (word, why) = text.split_once(": ").map_or((text, None), |(word, why)| (word, Some(why)));
-            Some(Message::Driver { driver: Driver::from_word(word)?, why })
-        }
-        Remark::Unfollowed(what) => Some(Message::Unfollowed(what)),
-        Remark::Unconfirmed(count) => Some(Message::Unconfirmed(count)),
-        _ => None,
+fn remark(line: &str) -> Option<Message> {
+    if let Some(text) = line.strip_prefix(DRIVER) {
+        let (word, why) = text.split_once(": ").map_or((text, None), |(word, why)| (word, Some(why.into())));
+        return Some(Message::Driver { driver: Driver::from_word(word)?, why });
+    }
+    match line.strip_prefix(UNCONFIRMED) {
+        Some(count) => count.parse().ok().map(Message::Unconfirmed),
+        None => Some(Message::Unfollowed(line.strip_prefix(UNFOLLOWED[0])?.strip_suffix(UNFOLLOWED[1])?.into())),
     }
 }
 
-impl<'a> Detail<'a> {
-    /// `None` for any other line.
-    #[must_use]
-    pub fn read(line: &'a str) -> Option<Self> {
-        line.strip_prefix(TOO_WEAK).map(Self::TooWeak).or_else(|| {
-            let (step, what) = line.strip_prefix(STEP)?.split_once(": ")?;
-            Some(Self::Missed { step: step.parse().ok()?, what })
-        })
-    }
-}
-
-impl<'a> Racing<'a> {
-    /// `None` for any other line.
-    #[must_use]
-    pub fn read(line: &'a str) -> Option<Self> {
-        let (what, site) = line.strip_prefix('t')?.rsplit_once(" at ")?;
+impl Racing {
+    fn read(line: &str) -> Option<Self> {
+        let (what, site) = line.rsplit_once(" at ")?;
         let (thread, operation) = what.split_once(' ')?;
-        Some(Self { thread: ThreadId(thread.parse().ok()?), operation, site: site.parse().ok()? })
+        Some(Self { thread: read_thread(thread)?, operation: Self::operation(operation)?, site: site.parse().ok()? })
     }
 }
 
 impl Disposal {
-    /// `None` for any other line.
-    #[must_use]
-    pub fn read(line: &str) -> Option<Self> {
-        let (by, rest) = line.strip_prefix('t')?.split_once(' ')?;
+    fn read(line: &str) -> Option<Self> {
+        let (by, rest) = line.split_once(' ')?;
         let (what, site) = match rest.split_once(" at ") {
             Some((what, site)) => (what, Some(site.parse().ok()?)),
             None => (rest, None),
         };
-        [FREED, DESTROYED].contains(&what).then_some(Self { by: ThreadId(by.parse().ok()?), frees: what == FREED, site })
+        [FREED, DESTROYED].contains(&what).then_some(Self { by: read_thread(by)?, frees: what == FREED, site })
     }
 }
 
 impl Exited {
-    /// The status that a failure has ended with. That of a crash handler is the first detail of the crash.
-    #[must_use]
-    pub fn of(message: &str, details: &[String]) -> Option<Self> {
-        Self::read(message).or_else(|| Self::read(details.first()?))
-    }
-
-    /// `None` for any other message.
-    #[must_use]
-    pub fn read(message: &str) -> Option<Self> {
+    fn read(message: &str) -> Option<Self> {
         message.strip_prefix(EXITED)?.parse().ok().map(Self)
-    }
-}
-
-impl<'a> Remark<'a> {
-    /// `None` for any other line.
-    #[must_use]
-    pub fn read(line: &'a str) -> Option<Self> {
-        Self::from_record(line)
-            .or_else(|| line.strip_prefix(DRIVER).map(Self::Driver))
-            .or_else(|| line.strip_prefix(UNFOLLOWED[0])?.strip_suffix(UNFOLLOWED[1]).map(Self::Unfollowed))
-            .or_else(|| line.strip_prefix(UNCONFIRMED)?.parse().ok().map(Self::Unconfirmed))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use alloc::string::ToString;
-
-    use model::ids::SiteKey;
+    use model::ids::{SiteKey, ThreadId};
 
     use super::*;
-    use crate::protocol::detail::{Dropped, TaskAct, TaskStep, Timer};
-    use crate::protocol::message::{messages, sentences};
+    use crate::protocol::message::sentences;
 
     #[test]
     fn an_old_result_gets_its_messages_once_and_keeps_its_sentences() {
@@ -140,53 +105,34 @@ mod tests {
         new.upgrade();
         let expected = [
             Message::Access(Racing { thread: ThreadId(2), operation: "writes", site: SiteKey(7) }),
+            "t1 spins at s0000000000000007".into(),
             Message::Disposal(Disposal { by: ThreadId(2), frees: true, site: None }),
-            Message::TooWeak("the load"),
+            Message::TooWeak("the load".into()),
             Message::Exited(Exited(77)),
         ];
-        assert_eq!(Vec::from_iter(messages(&new.failures[0].details)), expected);
-        assert_eq!(Vec::from_iter(messages(&new.remarks)), [Message::Driver { driver: Driver::Fork, why: Some("asked for") }]);
-        assert!(sentences(&new.failures[0].details).eq(&old.failures[0].details));
+        assert_eq!(new.failures[0].details, expected);
+        assert_eq!(new.remarks, [Message::Driver { driver: Driver::Fork, why: Some("asked for".into()) }]);
+        assert!(sentences(&new.failures[0].details).eq(sentences(&old.failures[0].details)));
     }
 
     #[test]
     fn details_read_back_and_other_lines_are_none() {
-        for detail in [Detail::TooWeak("the load"), Detail::Missed { step: 7, what: "t1: reads 0" }] {
-            assert_eq!(Detail::read(&detail.to_string()), Some(detail));
+        let site = "t12 atomically reads at s0000000000000007";
+        for line in
+            ["step 7: t1: reads 0", site, ON_DESCRIPTOR, "t12 freed it at s00112233445566aa", "t0 destroyed it at s00112233445566aa"]
+        {
+            assert_eq!(detail(line).unwrap().sentence().unwrap(), line);
         }
-        assert_eq!(["t0 waits for the end of t1", "step limit: 3"].map(Detail::read), [None, None]);
+        assert_eq!(["t0 waits for the end of t1", "step limit: 3", "it was freed before"].map(detail), [None, None, None]);
     }
 
     #[test]
-    fn an_access_of_a_race_reads_back() {
-        let access = Racing { thread: ThreadId(12), operation: "atomically reads", site: SiteKey(7) };
-        assert_eq!([&access.to_string(), ON_DESCRIPTOR].map(Racing::read), [Some(access), None]);
-    }
-
-    #[test]
-    fn a_disposal_reads_back_and_another_line_about_a_thread_is_none() {
-        for line in ["t1 freed it", "t12 freed it at s00112233445566aa", "t0 destroyed it at s00112233445566aa"] {
-            assert_eq!(Disposal::read(line).unwrap().to_string(), line);
+    fn remarks_and_statuses_read_back_and_other_lines_are_none() {
+        for message in
+            [Message::Driver { driver: Driver::Restore, why: None }, Message::Unfollowed("a futex".into()), Message::Unconfirmed(3)]
+        {
+            assert_eq!(remark(&message.sentence().unwrap()), Some(message));
         }
-        assert_eq!(["t0 waits for the end of t1", "t1 spins at s00112233445566aa", "it was freed before"].map(Disposal::read), [None; 3]);
-    }
-
-    #[test]
-    fn remarks_and_statuses_read_back_also_as_the_releases_wrote_them() {
-        let timer = Timer { step: 9, since: 2, span: 1000, stall: 0 };
-        let dropped = Dropped { step: 9, task: 2, is_timeout: true, poll: SiteKey(7), by: None, suspended: Some(SiteKey(8)) };
-        for remark in [Remark::Dropped(dropped), Remark::Driver("restore"), Remark::Unfollowed("a futex"), Remark::Timer(timer)] {
-            assert_eq!(Remark::read(&remark.to_string()), Some(remark));
-        }
-        for act in [TaskAct::Runs { context: 64 }, TaskAct::Proceeds, TaskAct::Yields, TaskAct::Stalls, TaskAct::Selects { branch: 1 }] {
-            let remark = Remark::Task(TaskStep { step: 9, task: 2, act });
-            assert_eq!(Remark::read(&remark.to_string()), Some(remark));
-        }
-        assert_eq!(Exited::read(&Exited(3).to_string()), Some(Exited(3)));
-        assert_eq!(
-            ["driver fork: asked for", "3 executions had outputs"].map(Remark::read),
-            [Some(Remark::Driver("fork: asked for")), None]
-        );
-        assert_eq!(["the program ended with exit status 77", "signal 77"].map(Exited::read), [Some(Exited(77)), None]);
+        assert_eq!((remark("3 executions had outputs"), Exited::read("signal 77")), (None, None));
     }
 }

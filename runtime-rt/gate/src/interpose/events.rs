@@ -3,7 +3,6 @@
 //! To strategies, an event is a wait on one semaphore that all events share: they conflict with each other, and may enable each other.
 
 use alloc::format;
-use alloc::string::String;
 use core::ffi::{c_char, c_int, c_long, c_void};
 
 use explorer::target::page::BLOCK_EVENTS;
@@ -118,7 +117,7 @@ export! {
             let message = text(message);
             let mut lines = message.split("\n  ");
             let failed = Failed::new(FailureKind::Assert, Some(engine.current()), None, lines.next().unwrap_or_default());
-            Failed { location: Some(format!("{}:{line}", text(file))), details: lines.map(String::from).collect(), ..failed }
+            Failed { location: Some(format!("{}:{line}", text(file))), details: lines.map(Into::into).collect(), ..failed }
         });
     }
 }

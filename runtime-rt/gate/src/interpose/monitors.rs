@@ -73,7 +73,7 @@ export! {
             let mut lines = report.lines().map(String::from);
             let (location, message) = (lines.next(), lines.next().unwrap_or_default());
             let kind = if is_deadlock { FailureKind::DeadlockCondition } else { FailureKind::Assert };
-            Failed { location, details: lines.collect(), ..Failed::new(kind, Some(engine.current()), None, &message) }
+            Failed { location, details: lines.map(Into::into).collect(), ..Failed::new(kind, Some(engine.current()), None, &message) }
         });
     }
 }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use explorer::target::detail::{Dropped, Remark};
+use explorer::target::detail::Dropped;
+use explorer::target::message::Message;
 use model::ids::SiteKey;
 
 use crate::base::wording::rust_name;
@@ -14,7 +15,7 @@ const MOST: usize = 3;
 
 /// A line for each, the nearest to the critical step or else to the end first. A site stands for its position.
 pub(crate) fn cancellations(traced: &Traced<'_>, critical: Option<u64>, sources: &Sources<'_>) -> Vec<String> {
-    let mut all = Vec::from_iter(traced.remarks().filter_map(|remark| if let Remark::Dropped(one) = remark { Some(one) } else { None }));
+    let mut all = Vec::from_iter(traced.remarks().filter_map(|remark| if let Message::Dropped(one) = *remark { Some(one) } else { None }));
     all.sort_by_key(|one| one.step.abs_diff(critical.unwrap_or(u64::MAX)));
     let mut named = BTreeSet::new();
     all.retain(|one| named.insert((one.poll, one.by, one.suspended)));

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use explorer::target::detail::{Remark, TaskAct, TaskStep};
+use explorer::target::detail::{TaskAct, TaskStep};
 use explorer::target::found::TakenStep;
 use explorer::target::habits::Feature;
+use explorer::target::message::Message;
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::trace::Record;
@@ -38,7 +39,7 @@ impl<'t> Story<'t> {
     /// `None` if the replay has no tasks, or cannot be traced.
     pub(crate) fn of(traced: &'t Traced<'_>) -> Option<Self> {
         let steps = traced.runner.setup.replay.as_ref().filter(|_| traced.runner.setup.has(Feature::Tasks) && traced.explored().is_ok())?;
-        let act = |remark| if let Remark::Task(act) = remark { Some((act.step, act)) } else { None };
+        let act = |remark: &Message| if let Message::Task(act) = *remark { Some((act.step, act)) } else { None };
         let acts: BTreeMap<u64, TaskStep> = traced.remarks().filter_map(act).collect();
         let polls = (1..).zip(steps).filter_map(|(number, step)| Some(((step.thread, number), *acts.get(&number)?)));
         let polls = polls.filter(|(_, own)| matches!(own.act, TaskAct::Runs { .. })).collect();

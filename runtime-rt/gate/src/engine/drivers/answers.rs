@@ -32,6 +32,6 @@ pub(crate) fn judged(engine: &Engine, ended: Ended) -> Ended {
     };
     let transcript = &engine.served.player.borrow().clients.transcript;
     let window = transcript.events.iter().take(transcript.window.end).skip(transcript.window.start);
-    failed.details.splice(..0, window.take(MOST_SHOWN).map(|(_, event)| event.what.to_string()));
+    failed.details.splice(..0, window.take(MOST_SHOWN).map(|(_, event)| event.what.to_string().into()));
     Ended::Failed(failed)
 }

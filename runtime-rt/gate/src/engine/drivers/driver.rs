@@ -2,7 +2,7 @@
 
 use ::sandbox::protocol::Request;
 use explorer::strategy::Strategy;
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use explorer::target::page::{Note, SKIPS, Word};
 use explorer::target::setup::Driver;
 use explorer::threads::MAX_THREADS;
@@ -87,7 +87,7 @@ fn needs_fresh_process(engine: &Engine) -> Option<&'static str> {
 
 fn begin_exec(why: &str) -> InUse {
     control::set(Word::Driver, 3);
-    control::send(Message::Driver { driver: Driver::Exec, why: Some(why) });
+    control::remark(Message::Driver { driver: Driver::Exec, why: Some(why.into()) });
     InUse::Exec
 }
 
@@ -101,7 +101,7 @@ fn choose(engine: &Engine, wish: Driver) -> InUse {
         Driver::Auto | Driver::Restore => match begin_restore(engine) {
             Ok(()) => {
                 control::set(Word::Driver, 2);
-                control::send(Message::Driver { driver: Driver::Restore, why: (wish == Driver::Restore).then_some("asked for") });
+                control::remark(Message::Driver { driver: Driver::Restore, why: (wish == Driver::Restore).then(|| "asked for".into()) });
                 InUse::Restore
             }
             Err(why) => begin_fork(why),
@@ -111,7 +111,7 @@ fn choose(engine: &Engine, wish: Driver) -> InUse {
 
 fn begin_fork(why: &str) -> InUse {
     control::set(Word::Driver, 1);
-    control::send(Message::Driver { driver: Driver::Fork, why: Some(why) });
+    control::remark(Message::Driver { driver: Driver::Fork, why: Some(why.into()) });
     InUse::Fork
 }
 
@@ -175,7 +175,7 @@ fn judge_output(engine: &Engine, ended: Ended) -> Ended {
     }
     let is_crash = match &ended {
         Ended::Passed => false,
-        Ended::Failed(failed) if expected.ignores_status() && messages(&failed.details).any(|own| matches!(own, Message::Exited(_))) => {
+        Ended::Failed(failed) if expected.ignores_status() && failed.details.iter().any(|own| matches!(own, Message::Exited(_))) => {
             failed.kind == FailureKind::Signal
         }
         _ => return ended,

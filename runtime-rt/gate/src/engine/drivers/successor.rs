@@ -11,7 +11,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::expectations::Death;
 use explorer::target::detail::Exited;
-use explorer::target::message::{Message, messages};
+use explorer::target::message::Message;
 use model::report::FailureKind;
 
 use crate::engine::execution::run::Ended;
@@ -87,8 +87,7 @@ fn release() {
 pub(super) fn status_to_show(engine: &Engine, ended: &Ended) -> Option<i32> {
     let followed = engine.execution.followed.get().filter(|_| HAS_RUNNER.load(Relaxed))?;
     let Ended::Failed(failed) = ended else { return (*ended == Ended::Passed).then_some(0) };
-    let exited =
-        messages(&failed.details).find_map(|message| if let Message::Exited(Exited(code)) = message { Some(code << 8) } else { None });
+    let exited = failed.details.iter().find_map(|message| if let Message::Exited(Exited(code)) = message { Some(code << 8) } else { None });
     let status = exited.or(failed.signal).or((failed.kind == FailureKind::Assert).then_some(libc::SIGABRT))?;
     match followed.death {
         Death::Fails => None,

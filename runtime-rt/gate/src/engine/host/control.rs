@@ -6,7 +6,7 @@ use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicU64, AtomicUsize};
 
 use explorer::guided::Guidance;
-use explorer::target::found::{Unable, escape};
+use explorer::target::found::{Unable, escape, remark_text};
 use explorer::target::message::Message;
 use explorer::target::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, FOUND, KEEPER, Note, Phase, SETUP, Word};
 use explorer::target::setup::Setup;
@@ -182,12 +182,7 @@ pub(crate) fn missing_symbol() -> ! {
     unable("the C library lacks a function that atomfix intercepts", "a static executable cannot be explored: link it dynamically")
 }
 
-/// A remark that `atomfix` acts on.
-pub(crate) fn send(message: Message<'_>) {
-    message.lines().iter().for_each(|line| remark(line));
-}
-
-pub(crate) fn remark(text: &str) {
+pub(crate) fn remark(remark: impl Into<Message>) {
     add(Word::Remarks, 1);
-    report(&format!("remark {}\n", escape(text)));
+    report(&remark_text(&remark.into()));
 }

@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use explorer::races::Race;
 use explorer::target::detail::Exited;
 use explorer::target::found::{FoundFailure, TakenStep, failure_text, minimized_text};
-use explorer::target::message::{Message, is_record};
+use explorer::target::message::Message;
 use explorer::target::page::Word;
 use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;
@@ -27,8 +27,8 @@ pub(crate) struct Failed {
     pub(crate) location: Option<String>,
     /// In words.
     pub(crate) message: String,
-    /// More words, and the records of messages.
-    pub(crate) details: Vec<String>,
+    /// More about it.
+    pub(crate) details: Vec<Message>,
     /// The signal that ends the process.
     pub(crate) signal: Option<i32>,
 }
@@ -51,8 +51,7 @@ impl Failed {
 
     /// The program has ended with a status other than 0.
     pub(crate) fn exited(thread: Option<ThreadId>, site: Option<SiteKey>, exited: Exited) -> Self {
-        let [sentence, record] = Message::Exited(exited).lines();
-        Self { details: alloc::vec![record], ..Self::new(FailureKind::ExitStatus, thread, site, &sentence) }
+        Self { details: alloc::vec![Message::Exited(exited)], ..Self::new(FailureKind::ExitStatus, thread, site, &exited.to_string()) }
     }
 
     /// Whether both are the same failure, met in different schedules.
@@ -106,7 +105,7 @@ impl Classes {
     }
 
     /// Counts a failure, and reports it at once when it is the first of its class, or of those that know of more shared memory.
-    pub(crate) fn add(&mut self, failed: &Failed, output: impl FnOnce() -> Vec<String>, steps: impl FnOnce() -> Vec<TakenStep>) {
+    pub(crate) fn add(&mut self, failed: &Failed, output: impl FnOnce() -> Vec<Message>, steps: impl FnOnce() -> Vec<TakenStep>) {
         let known = self.list.iter_mut().enumerate().find(|(_, known)| failed.same_class(known));
         if let Some((index, known)) = known {
             if self.old.remove(&index) {
@@ -116,10 +115,8 @@ impl Classes {
             }
             known.count += 1;
         } else if self.list.len() < MOST {
-            let Failed { kind, thread, site, location, message, details, .. } = failed.clone();
-            // Records come last, so that each sentence has the index that it had in earlier releases.
-            let (records, mut details): (Vec<_>, Vec<_>) = details.into_iter().chain(output()).partition(|line| is_record(line));
-            details.extend(records);
+            let Failed { kind, thread, site, location, message, mut details, .. } = failed.clone();
+            details.extend(output());
             self.schedules += 1;
             let first = control::get(Word::Executions);
             let found = FoundFailure {

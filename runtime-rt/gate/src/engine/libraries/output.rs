@@ -10,6 +10,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::expectations::{self, Expectation};
 use explorer::target::found::FoundFailure;
+use explorer::target::message::Message;
 use explorer::target::page::SHOWS_OUTPUT;
 use model::ids::fnv1a;
 use model::report::FailureKind;
@@ -67,7 +68,7 @@ impl Endings {
         }
         control::report(&text);
         if self.more > 0 {
-            control::remark(&alloc::format!("{} executions had outputs beyond the limit on distinct outcomes", self.more));
+            control::remark(alloc::format!("{} executions had outputs beyond the limit on distinct outcomes", self.more));
         }
     }
 }
@@ -79,7 +80,7 @@ fn expectations(engine: &Engine, failed: &Failed) -> Vec<Failed> {
     }
     let failure = |Expectation { test, location, lines }: Expectation<'_>| Failed {
         location: Some(location.into()),
-        details: lines.into_iter().map(String::from).chain(engine.missed_stores()).collect(),
+        details: lines.into_iter().map(Message::from).chain(engine.missed_stores()).collect(),
         ..Failed::new(FailureKind::Assert, None, None, &alloc::format!("an expectation of test {test} failed"))
     };
     expectations::failed(&String::from_utf8_lossy(&engine.libraries.printed.end_of(SEARCHED_BYTES))).into_iter().map(failure).collect()
@@ -89,7 +90,7 @@ fn expectations(engine: &Engine, failed: &Failed) -> Vec<Failed> {
 pub(crate) fn count(engine: &Engine, classes: &mut Classes, failed: &Failed) {
     let (expectations, steps) = (expectations(engine, failed), || engine.recorder.borrow().taken());
     if expectations.is_empty() {
-        classes.add(failed, || tail(engine), steps);
+        classes.add(failed, || tail(engine).into_iter().map(Message::Text).collect(), steps);
     }
     expectations.iter().for_each(|failed| classes.add(failed, Vec::new, steps));
 }

@@ -22,7 +22,7 @@ use crate::gate::thread::Life;
 
 /// What kind of deadlock it is when these threads wait forever, with a line for each.
 pub(crate) fn of(model: &Model, waiting: &[ThreadId]) -> Failed {
-    let details = waiting.iter().map(|&thread| describe(model, thread)).collect();
+    let details = waiting.iter().map(|&thread| describe(model, thread).into()).collect();
     let in_cycle = |thread: ThreadId| leads(thread, thread, |thread| model.waits_for(thread));
     let own = waiting.iter().find(|&&thread| model.waits_for(thread).contains(&thread)).copied();
     let cycle = waiting.iter().find(|&&thread| in_cycle(thread)).copied();

@@ -95,7 +95,7 @@ pub(crate) fn livelock(recorder: &Recorder, &Round { first, took: threads, .. }:
         "threads retry forever: each runs, but none makes progress"
     };
     let failed = Failed::new(FailureKind::Livelock, threads.first(), threads.first().and_then(place), message);
-    Failed { details: threads.iter().map(|thread| alloc::format!("{thread} loops{}", at(thread))).collect(), ..failed }
+    Failed { details: threads.iter().map(|thread| alloc::format!("{thread} loops{}", at(thread)).into()).collect(), ..failed }
 }
 
 /// The place is where most steps were: the same failure, wherever the execution was cut.

@@ -20,7 +20,7 @@ pub(crate) fn with_tasks(failed: Failed, model: &Model, tasks: &mut Tasks) -> Fa
     let in_workspace: Vec<ThreadId> = threads.filter(|&thread| tasks.runner(thread).call.is_some()).collect();
     let mut waiting: Vec<(u64, &Task)> = tasks.live.iter().map(|(&at, task)| (at, task)).filter(|(at, _)| !polled.contains(at)).collect();
     waiting.sort_by_key(|(_, task)| task.id);
-    let lines = waiting.iter().map(|(_, task)| line(tasks, task));
+    let lines = waiting.iter().map(|(_, task)| line(tasks, task).into());
     let is_idle = polled.is_empty() && matches!(failed.kind, FailureKind::DeadlockCondition | FailureKind::LostWakeUp);
     let Some(&(_, root)) = waiting.iter().find(|(_, task)| is_idle && task.root_of.is_some()) else {
         return Failed { details: failed.details.iter().cloned().chain(lines).collect(), ..failed };
@@ -34,7 +34,7 @@ pub(crate) fn with_tasks(failed: Failed, model: &Model, tasks: &mut Tasks) -> Fa
         Some((_, task)) => (FailureKind::DeadlockLock, task.wait.site, "tasks wait for async locks in a cycle"),
         None => (FailureKind::DeadlockCondition, awaited_site(tasks, root), "all tasks wait, and nothing is left to wake them"),
     };
-    let details = lines.chain(in_workspace.iter().map(|&thread| describe(model, thread))).collect();
+    let details = lines.chain(in_workspace.iter().map(|&thread| describe(model, thread).into())).collect();
     Failed { details, ..Failed::new(kind, None, site.or(failed.site), message) }
 }
 

@@ -5,6 +5,7 @@ use alloc::collections::BTreeMap;
 use alloc::format;
 
 use explorer::strategy::Step;
+use explorer::target::message::Message;
 use explorer::threads::ThreadSet;
 use model::event::{EventKind, Range};
 use model::ids::ThreadId;
@@ -46,12 +47,12 @@ pub(super) fn late_wake_up(model: &Model, recorder: &Recorder, thread: ThreadId,
     let mut failed =
         Failed::new(FailureKind::LostWakeUp, Some(thread), request.site, "a signal came before the wait, which only its timeout ends");
     let at = signal.event.site.map(|site| format!(" at {site}")).unwrap_or_default();
-    failed.details.push(format!(
+    failed.details.push(Message::Text(format!(
         "{thread} waits for {} s, although {} changed its condition and signaled{at}",
         span.0.div_ceil(1_000_000_000),
         signal.thread
-    ));
-    failed.details.extend(others().map(|other| describe(model, other)));
+    )));
+    failed.details.extend(others().map(|other| describe(model, other).into()));
     Some(failed)
 }
 

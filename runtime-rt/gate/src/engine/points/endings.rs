@@ -95,7 +95,7 @@ pub(crate) fn fail(engine: &Engine, failed: impl FnOnce(Option<SiteKey>) -> Fail
 pub(crate) fn by_status(engine: &Engine, thread: ThreadId, status: i32) -> Failed {
     let exited = Exited(status & 0xff);
     if let Some(caught) = engine.traps.caught.get().filter(|caught| caught.thread == thread) {
-        return Failed { details: Message::Exited(exited).lines().into(), ..crash(caught) };
+        return Failed { details: [alloc::format!("{exited}").into(), Message::Exited(exited)].into(), ..crash(caught) };
     }
     let site = engine.execution.fibers.borrow()[thread.index()].last_site.get();
     Failed::exited(Some(thread), site, exited)

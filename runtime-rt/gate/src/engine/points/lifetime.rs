@@ -70,13 +70,13 @@ fn use_after_free(engine: &Engine, address: u64, site: Option<SiteKey>, what: &s
 }
 
 /// In a fiber: the execution fails, here.
-pub(crate) fn fail(engine: &Engine, site: Option<SiteKey>, kind: FailureKind, message: &str, detail: Option<Message<'_>>) -> ! {
+pub(crate) fn fail(engine: &Engine, site: Option<SiteKey>, kind: FailureKind, message: &str, detail: Option<Message>) -> ! {
     if site.is_some() {
         engine.with_current(|fiber| fiber.last_site.set(site));
     }
     endings::fail(engine, |site| {
         let failed = Failed::new(kind, Some(engine.current()), site, message);
-        Failed { details: detail.into_iter().flat_map(Message::lines).collect(), ..failed }
+        Failed { details: detail.into_iter().collect(), ..failed }
     })
 }
 

@@ -7,9 +7,8 @@
 //!
 //! Tracking starts only once the program is known to use tasks ([`Habit::Tasks`]).
 
-use alloc::string::ToString;
-
-use explorer::target::detail::{Dropped, Remark, TaskAct, TaskStep};
+use explorer::target::detail::{Dropped, TaskAct, TaskStep};
+use explorer::target::message::Message;
 use explorer::target::page::{LISTS_TASKS, OTHER_TASKS, SAMPLED_TASKS};
 use model::ids::SiteKey;
 use model::tasks::Notice;
@@ -122,7 +121,7 @@ fn tell(engine: &Engine, act: TaskAct) {
     if engine.search.asked.get() & LISTS_TASKS != 0
         && let Some(task) = engine.tasks.borrow_mut().polled(engine.current()).map(|task| task.id.0)
     {
-        engine.aside(|| control::remark(&Remark::Task(TaskStep { step: engine.recorder.borrow().length(), task, act }).to_string()));
+        engine.aside(|| control::remark(Message::Task(TaskStep { step: engine.recorder.borrow().length(), task, act })));
     }
 }
 
@@ -133,7 +132,7 @@ fn tell_dropped(engine: &Engine, notice: Notice, first: u64, second: u64) {
     for Branch { poll, by, suspended, .. } in branches.follow(notice, first, second) {
         let dropped =
             Dropped { step: engine.recorder.borrow().length(), task: id.0, is_timeout: notice == Notice::Elapsed, poll, by, suspended };
-        engine.aside(|| control::remark(&Remark::Dropped(dropped).to_string()));
+        engine.aside(|| control::remark(Message::Dropped(dropped)));
     }
 }
 

@@ -69,7 +69,7 @@ impl Outsiders {
     pub(crate) fn name(&self, callee: u64, does: impl FnOnce(&str) -> String) {
         if let Some(outsider) = self.by_address.borrow_mut().get_mut(&callee).filter(|outsider| !outsider.is_named) {
             outsider.is_named = true;
-            remark(&does(&outsider.name));
+            remark(does(&outsider.name));
         }
     }
 }

@@ -92,7 +92,7 @@ impl Lifetimes {
     }
 
     /// Who gave this memory back, and where. The site stands for its source position, which `atomfix` knows.
-    pub(crate) fn whose(&self, address: u64) -> Message<'static> {
+    pub(crate) fn whose(&self, address: u64) -> Message {
         let byte = Range { address, length: 1 };
         let given_back = self.given_back.borrow();
         match given_back.iter().rev().find(|one| one.block.overlaps(byte)) {
@@ -185,7 +185,7 @@ mod tests {
         for (address, length, by) in [(0, 16, 1), (0, 32, 2), (0, 16, 3)].into_iter().chain((0..4 * LONG).map(|_| (64, 16, 4))) {
             lifetimes.add(GivenBack { block: Range { address, length }, by: ThreadId(by), site: None });
         }
-        assert_eq!([0, 16, 64].map(|address| lifetimes.whose(address).to_string()), ["t3 freed it", "t2 freed it", "t4 freed it"]);
+        assert_eq!([0, 16, 64].map(|address| lifetimes.whose(address).sentence().unwrap()), ["t3 freed it", "t2 freed it", "t4 freed it"]);
         assert!(lifetimes.given_back.borrow().len() <= LONG);
     }
 

@@ -27,7 +27,7 @@ pub(crate) struct MemoryOrders {
     /// The places that were named as ones that the model cannot follow.
     named: RefCell<BTreeSet<u64>>,
     /// In a replay: the number of the execution, and a message for each store that it has missed.
-    pub(crate) missed: RefCell<Option<(u64, Vec<String>)>>,
+    pub(crate) missed: RefCell<Option<(u64, Vec<Message>)>>,
 }
 
 impl Engine {
@@ -56,7 +56,7 @@ impl Engine {
         control::note_bit(UNFOLLOWED);
         let ran = self.suspend();
         if self.memory.named.borrow_mut().insert(place) {
-            control::send(Message::Unfollowed(&what()));
+            control::remark(Message::Unfollowed(what()));
         }
         self.go_on(ran);
     }
@@ -80,18 +80,18 @@ impl Engine {
         } else {
             format!("reads {behind} and misses {next}")
         };
-        let what = &format!("{} at {} {what}", self.current(), atomic.site);
-        lines.extend(Message::Missed { step: self.recorder.borrow().steps.len() as u64, what }.lines());
+        let what = format!("{} at {} {what}", self.current(), atomic.site);
+        lines.push(Message::Missed { step: self.recorder.borrow().steps.len() as u64, what });
     }
 
     /// After a replay: a message for each store that it has missed.
-    pub(crate) fn missed_stores(&self) -> Vec<String> {
+    pub(crate) fn missed_stores(&self) -> Vec<Message> {
         let all = self.memory.missed.borrow();
         all.iter().filter(|(execution, _)| *execution == control::get(Word::Executions)).flat_map(|(_, lines)| lines.clone()).collect()
     }
 }
 
 /// A message in the report of a data race.
-pub(crate) fn too_weak_lines(TooWeak { operation, site, order, needs, .. }: TooWeak) -> [String; 2] {
-    Message::TooWeak(&format!("the {order} {operation} at {site} does not {needs}")).lines()
+pub(crate) fn too_weak_message(TooWeak { operation, site, order, needs, .. }: TooWeak) -> Message {
+    Message::TooWeak(format!("the {order} {operation} at {site} does not {needs}"))
 }

@@ -1,11 +1,11 @@
 //! Tracks threads that run prebuilt code. It has no hooks, so it may synchronize threads, or change memory that they poll, unobserved.
 
 use alloc::collections::BTreeSet;
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
-use explorer::target::detail::Remark;
+use explorer::target::message::Message;
 use model::ids::ThreadId;
 
 use super::instance::Engine;
@@ -83,7 +83,7 @@ impl Engine {
         text::each_object(&mut |object| {
             let path = text::path(object);
             if text::is_prebuilt_library(object) && self.prebuilt.reported.borrow_mut().insert(path.to_vec()) {
-                control::remark(&Remark::Prebuilt(&String::from_utf8_lossy(path)).to_string());
+                control::remark(Message::Prebuilt(String::from_utf8_lossy(path).into()));
             }
         });
     }

@@ -1,8 +1,7 @@
 //! Warns of non-fatal misuse of mutexes and threads, if `page::WARNS` is set. Each warning is given once per site and call stack.
 
-use alloc::string::ToString;
-
 use explorer::target::detail::Stack;
+use explorer::target::message::Message;
 use explorer::target::page::{LOCK_CYCLE, WARNS, Word};
 use explorer::target::warning::{Kind, Warning};
 use model::event::Range;
@@ -86,7 +85,7 @@ impl Engine {
     fn remark_once(&self, warning: &Warning) {
         let ran = self.suspend();
         if self.races.warned.borrow_mut().insert((warning.kind, warning.site, warning.stack.0.clone())) {
-            control::remark(&warning.to_string());
+            control::remark(Message::Warning(warning.clone()));
         }
         self.go_on(ran);
     }

@@ -1,6 +1,5 @@
 //! The data races of an execution. They do not end it: each is a class of failures, seen once an execution.
 
-use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use explorer::races::{Party, Race};
@@ -14,7 +13,7 @@ use crate::engine::host::control;
 use crate::engine::host::failure::{Classes, Failed};
 use crate::engine::record::race_stacks::RaceStacks;
 use crate::engine::runtime::instance::Engine;
-use crate::engine::runtime::memory::too_weak_lines;
+use crate::engine::runtime::memory::too_weak_message;
 
 /// Races that are only listed leave room for other classes, and keep so many steps of their schedules.
 const MOST_LISTED: usize = 50;
@@ -42,7 +41,7 @@ pub(super) fn report(engine: &Engine, classes: &mut Classes) {
         }
         let clocks = engine.races.clocks.borrow();
         let too_weak =
-            || clocks.iter().filter(|_| known < explained).flat_map(|races| races.too_weak(race)).flat_map(too_weak_lines).collect();
+            || clocks.iter().filter(|_| known < explained).flat_map(|races| races.too_weak(race)).map(too_weak_message).collect();
         let steps = || engine.recorder.borrow().first_taken(most_steps);
         classes.add(&failed, || [subject(engine, race), stacks(engine, race), too_weak(), engine.missed_stores()].concat(), steps);
         seen.push(failed);
@@ -53,12 +52,12 @@ pub(super) fn report(engine: &Engine, classes: &mut Classes) {
 /// At the end of a search.
 pub(super) fn report_unconfirmed(engine: &Engine) {
     if let count @ 1.. = engine.races.unconfirmed.end() {
-        control::send(Message::Unconfirmed(count));
+        control::remark(Message::Unconfirmed(count));
     }
 }
 
 /// The two accesses, and whether they are on a descriptor.
-fn subject(engine: &Engine, race: &Race) -> Vec<String> {
+fn subject(engine: &Engine, race: &Race) -> Vec<Message> {
     let access = |party: &Party| {
         let operation = match (party.atomic, party.rw) {
             (false, Rw::Read) => "reads",
@@ -69,10 +68,10 @@ fn subject(engine: &Engine, race: &Race) -> Vec<String> {
         Message::Access(Racing { thread: party.thread, operation, site: party.site })
     };
     let descriptor = engine.races.on_descriptors.borrow().contains(race).then_some(Message::OnDescriptor);
-    [access(&race.first), access(&race.second)].into_iter().chain(descriptor).flat_map(Message::lines).collect()
+    [access(&race.first), access(&race.second)].into_iter().chain(descriptor).collect()
 }
 
-/// A line for each access, if stacks were asked for.
-fn stacks(engine: &Engine, race: &Race) -> Vec<String> {
-    engine.races.stacks.borrow().iter().flat_map(|stacks| stacks.of(race)).map(|sites| Stack(sites).to_string()).collect()
+/// One for each access, if stacks were asked for.
+fn stacks(engine: &Engine, race: &Race) -> Vec<Message> {
+    engine.races.stacks.borrow().iter().flat_map(|stacks| stacks.of(race)).map(|sites| Message::Stack(Stack(sites))).collect()
 }

@@ -109,7 +109,7 @@ fn deadlocked(engine: &Engine) -> Option<Failed> {
 
 fn hung(model: &Model, client: Option<Client>) -> Failed {
     let message = if client.is_some() { "a client never gets its answer" } else { "the server does not end after the test's signal" };
-    let waiting = client.map(|Client(number)| format!("client {} waits", number + 1));
+    let waiting = client.map(|Client(number)| format!("client {} waits", number + 1).into());
     let details = waiting.into_iter().chain(deadlock::of(model, &Vec::from_iter(model.alive())).details).collect();
     Failed { details, ..Failed::of_client(FailureKind::DeadlockCondition, message) }
 }

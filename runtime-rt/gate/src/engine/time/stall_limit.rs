@@ -4,10 +4,8 @@
 //! too long a stall, the search restarts and holds such timers back: those of the initial thread, which are the test's, and the others only
 //! if necessary.
 
-use alloc::string::ToString;
-
-use explorer::target::detail::Remark;
 use explorer::target::machine::Machine;
+use explorer::target::message::Message;
 use explorer::target::page::{LIMITED_STALLS, LISTS_TIMERS, Note};
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
@@ -79,7 +77,7 @@ pub(crate) fn note_timer(engine: &Engine, model: &mut Model, thread: ThreadId, s
     if engine.search.asked.get() & LISTS_TIMERS != 0
         && let Some(timer) = model.timer_of(thread, step)
     {
-        control::remark(&Remark::Timer(timer).to_string());
+        control::remark(Message::Timer(timer));
     }
     if !model.is_timely() && at(engine, step - 1, most_steps).is_some_and(|limit| stall(model, thread) > limit) {
         model.too_early.insert(thread);

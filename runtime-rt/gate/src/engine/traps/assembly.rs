@@ -25,7 +25,7 @@ impl Engine {
                 ASSEMBLY_UNSEEN => "assembly accesses memory without a memory operand:",
                 _ => "assembly synchronizes without a memory operand:",
             };
-            control::remark(&alloc::format!("{what} {site}"));
+            control::remark(alloc::format!("{what} {site}"));
         }
         self.go_on(ran);
     }

@@ -13,6 +13,7 @@ use capture::cache::Cache;
 use inference::Optimization;
 use inference::decide::{self, Decided, MutexCalls, Proposal, Sought, Target};
 use inference::paper::Statistics;
+use inference::witness::StoredWitness;
 use model::certificate::Certificate;
 use model::constraint::Constraint;
 use model::ids::{LockId, SiteKey};
@@ -392,6 +393,15 @@ impl Inputs {
 
     pub(crate) fn infer(&self) -> Result<Decision, Failure> {
         self.infer_with(&[])
+    }
+
+    /// The plan with further witnesses.
+    pub(crate) fn infer_with_witnesses<'w>(&mut self, more: impl IntoIterator<Item = &'w StoredWitness>) -> Result<Decision, Failure> {
+        let stored = self.witnesses.len();
+        self.witnesses.extend(witnessed::located(&self.program, more));
+        let decision = self.infer();
+        self.witnesses.truncate(stored);
+        decision
     }
 
     /// The plan with further constraints.

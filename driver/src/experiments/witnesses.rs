@@ -29,8 +29,11 @@ use crate::overlap::{Contract, Witness};
 use crate::project::overlapped::OverlappedTest;
 use crate::project::{Project, environment};
 use crate::repair::parts::Part;
+use crate::repair::progress::{Judge, Repair, State};
 
 type Found = (Witness, Shown);
+/// An entry of a lock, with the number of its witness.
+type Entry = (usize, StoredWitness);
 
 /// A witness, and what became of it.
 #[derive(Clone, Debug)]
@@ -47,6 +50,64 @@ pub struct Finding {
     pub is_repaired: bool,
     /// Whether that is a precaution, since it is a guess that threads make the calls at the same time.
     pub is_precaution: bool,
+}
+
+/// Overlapped calls as the judge of the locks for some witnesses of one class.
+struct Overlaps<'a> {
+    bench: &'a Bench,
+    found: &'a [&'a Found],
+}
+
+/// A witness that its lock leaves gets the next dearer one, or is given up. Either changes the plan for the others.
+struct Locking<'a> {
+    overlaps: Overlaps<'a>,
+    parts: Vec<Part>,
+    /// For each witness, the locks that it has not had.
+    fallbacks: Vec<std::vec::IntoIter<Vec<StoredWitness>>>,
+}
+
+impl Overlaps<'_> {
+    /// The witnesses whose calls do not pass with these entries.
+    fn search(&self, parts: &mut [Part], entries: &[Entry]) -> Result<BTreeSet<usize>, Failure> {
+        let mut left = BTreeSet::from_iter(entries.iter().map(|(at, _)| *at));
+        if !left.is_empty()
+            && !self.is_stopped()
+            && let Some(repaired) = with_repairs(self.bench, parts, entries)?
+        {
+            left.retain(|&at| !matches!(repaired.search_again(&self.found[at].1), Ok(Searched::Clean)));
+            repaired.gated.remove();
+        }
+        Ok(left)
+    }
+}
+
+impl Judge for Overlaps<'_> {
+    /// The result of [`Self::search`]. The build itself is not kept.
+    type Build = BTreeSet<usize>;
+    type Class = usize;
+
+    fn left(&self, left: &BTreeSet<usize>) -> Result<Vec<usize>, Failure> {
+        Ok(left.iter().copied().collect())
+    }
+
+    fn is_stopped(&self) -> bool {
+        (self.bench.limits.stop)()
+    }
+}
+
+impl<'a> Repair for Locking<'a> {
+    type Judge = Overlaps<'a>;
+    type Candidate = Entry;
+
+    fn judge(&self) -> &Overlaps<'a> {
+        &self.overlaps
+    }
+
+    fn attempt(&mut self, state: &State<Self>, open: &[usize]) -> Result<Option<State<Self>>, Failure> {
+        let mut added = Vec::from_iter(state.added.iter().filter(|(at, _)| !open.contains(at)).cloned());
+        added.extend(open.iter().flat_map(|&at| self.fallbacks[at].next().into_iter().flatten().map(move |entry| (at, entry))));
+        Ok(Some(State { build: self.overlaps.search(&mut self.parts, &added)?, added }))
+    }
 }
 
 impl Finding {
@@ -102,7 +163,7 @@ fn search(profiled: &Project, findings: &Findings<'_>, found: &[&Found]) -> Resu
     if found.is_empty() {
         return Ok(Vec::new());
     }
-    let (bench, mut done, mut open) = (&Bench { end: None, ..findings.bench.clone() }, Vec::new(), Vec::<(usize, StoredWitness)>::new());
+    let (bench, mut done, mut open) = (&Bench { end: None, ..findings.bench.clone() }, Vec::new(), Vec::<Entry>::new());
     let (sources, mut fallbacks, mut guards) = (Sources::of(&bench.subject, &|_| ()), Vec::new(), Vec::new());
     let stored = profiled.witnesses()?;
     for own @ (witness, shown) in found.iter().copied() {
@@ -121,23 +182,16 @@ fn search(profiled: &Project, findings: &Findings<'_>, found: &[&Found]) -> Resu
         fallbacks.push(tries);
         done.push(finding);
     }
-    let mut parts = parts(profiled, &bench.subject, &open)?;
-    // A witness that its lock leaves gets the next dearer one, or is given up. Either changes the plan for the others.
-    while !open.is_empty() && !(bench.limits.stop)() {
-        let repaired = with_repairs(bench, &mut parts, &open)?;
-        let passes = |at: usize| repaired.as_ref().is_some_and(|bench| matches!(bench.search_again(&found[at].1), Ok(Searched::Clean)));
-        let mut left = BTreeSet::from_iter(open.iter().map(|(at, _)| *at));
-        left.retain(|&at| !passes(at));
-        repaired.iter().for_each(|bench| bench.gated.remove());
-        if left.is_empty() {
-            open.iter().for_each(|(at, _)| done[*at].is_repaired = true);
-            store(profiled, parts.iter().map(|part| &part.project), &Vec::from_iter(open.iter().map(|(_, entry)| entry.clone())))?;
-            let tests = Vec::from_iter(open.iter().map(|(at, entry)| to_run_again(bench, found[*at], entry)));
-            parts.iter().try_for_each(|part| part.project.add_overlapped_tests(&tests))?;
-            break;
-        }
-        open.retain(|(at, _)| !left.contains(at));
-        open.extend(left.into_iter().flat_map(|at| fallbacks[at].next().into_iter().flatten().map(move |entry| (at, entry))));
+    let (overlaps, mut parts) = (Overlaps { bench, found }, parts(profiled, &bench.subject, &open)?);
+    let mut best = State { build: overlaps.search(&mut parts, &open)?, added: open };
+    let mut locking = Locking { overlaps, parts, fallbacks };
+    locking.grow(&mut best)?;
+    let (State { added, build: left }, parts) = (best, locking.parts);
+    if left.is_empty() && !added.is_empty() {
+        added.iter().for_each(|(at, _)| done[*at].is_repaired = true);
+        store(profiled, parts.iter().map(|part| &part.project), &Vec::from_iter(added.iter().map(|(_, entry)| entry.clone())))?;
+        let tests = Vec::from_iter(added.iter().map(|(at, entry)| to_run_again(bench, found[*at], entry)));
+        parts.iter().try_for_each(|part| part.project.add_overlapped_tests(&tests))?;
     }
     // The next command searches an interrupted test again. Until then nothing is known about the locks for its other witnesses.
     if (bench.limits.stop)() {
@@ -195,7 +249,7 @@ fn described(bench: &Bench, folder: PathBuf, (witness, shown): (&Witness, &Shown
 }
 
 /// The linked files that have a party at fault.
-fn parts(profiled: &Project, subject: &Subject, open: &[(usize, StoredWitness)]) -> Result<Vec<Part>, Failure> {
+fn parts(profiled: &Project, subject: &Subject, open: &[Entry]) -> Result<Vec<Part>, Failure> {
     let mut found = Vec::new();
     for linked in &subject.linked {
         let project = Project { shared: subject.project.shared.clone(), ..Project::of(&linked.path) };
@@ -208,13 +262,10 @@ fn parts(profiled: &Project, subject: &Subject, open: &[(usize, StoredWitness)])
 }
 
 /// The test with the locks of these witnesses and of the stored ones, and with no other precaution. `None` if the checker rejects a plan.
-fn with_repairs(bench: &Bench, parts: &mut [Part], open: &[(usize, StoredWitness)]) -> Result<Option<Bench>, Failure> {
+fn with_repairs(bench: &Bench, parts: &mut [Part], open: &[Entry]) -> Result<Option<Bench>, Failure> {
     let mut plans = Vec::new();
     for Part { inputs, .. } in parts.iter_mut().rev() {
-        let stored = inputs.witnesses.len();
-        inputs.witnesses.extend(located(&inputs.program, open.iter().map(|(_, entry)| entry)));
-        let decision = inputs.infer()?;
-        inputs.witnesses.truncate(stored);
+        let decision = inputs.infer_with_witnesses(open.iter().map(|(_, entry)| entry))?;
         if !decision.inferred.certificate.checked {
             return Ok(None);
         }

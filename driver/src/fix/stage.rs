@@ -21,6 +21,7 @@ use crate::base::input;
 use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::check::CheckedBuild;
+use crate::check::causes::Classes;
 use crate::check::exploration::misses_store;
 use crate::check::runner::Runner;
 use crate::harden::{self, Hardened};
@@ -28,6 +29,7 @@ use crate::infer::Decision;
 use crate::project::Project;
 use crate::project::constraints::Justified;
 use crate::project::linked::Linked;
+use crate::repair::memory_orders::Trials;
 use crate::repair::parts::{Part, parts};
 use crate::repair::progress::State;
 use crate::repair::rounds::Rounds;
@@ -85,7 +87,7 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
     };
     let mut search = Search::new(problem);
     let has_weak_orders = |explored: &Explored| model != MemoryModel::Sequential && explored.shows(Sign::WeakOrders);
-    let weak = if has_weak_orders(&before.explored) { search.strengthen(&original)? } else { None };
+    let weak = if has_weak_orders(&before.explored) { strengthen(&mut search, &original)? } else { None };
     // No lock is the repair of a schedule that misses stores.
     let given = given.filter(|(_, replayed)| !replayed.has(Feature::C11) || weak.is_none());
     let mut best = search.start()?;
@@ -94,7 +96,10 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
     let given = given.filter(|_| !excluded.unwrap_or(false) && !best.build.explored.is_exhaustive());
     let finished = finished.and_then(|()| {
         // The failures that the locks exclude may have hidden others.
-        if has_weak_orders(&best.build.explored) && !before.result.failures.is_empty() && search.strengthen(&best.build.runner)?.is_some() {
+        if has_weak_orders(&best.build.explored)
+            && !before.result.failures.is_empty()
+            && strengthen(&mut search, &best.build.runner)?.is_some()
+        {
             search.explore(best.added.clone(), Locks::Repairs)?.into_iter().for_each(|state| best = state);
         }
         add_precautions(options, &search, &mut best, observer)?;
@@ -132,6 +137,15 @@ pub fn fix(options: &Options, observer: Observer<'_>) -> Result<Fixed, Failure> 
         // The signal that asks us to stop also ends the compiler.
         finished: if (options.stop)() { Ok(()) } else { finished },
     })
+}
+
+/// Strengthens memory orders until a build has no weak-memory failure. Returns the search that found one.
+fn strengthen(search: &mut Search<'_>, runner: &Runner<'_>) -> Result<Option<Explored>, Failure> {
+    let Problem { parts, conditions, .. } = search.problem;
+    let found =
+        Trials::new(runner, Classes::new(), conditions.rounds).strengthen(|site| parts.iter().any(|part| part.has(site.function)))?;
+    search.memory_orders.extend(found.iter().flat_map(|found| found.entries()));
+    Ok(found.map(|found| found.before))
 }
 
 /// Explores the repairs once more, together with the precautions.

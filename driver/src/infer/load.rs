@@ -12,7 +12,7 @@ use super::{Decision, Inputs, Options};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::build::names::plain_name;
-use crate::build::witnessed::{is_outdated, located};
+use crate::build::witnessed::is_outdated;
 use crate::project::Project;
 use crate::project::linked::Linked;
 use crate::project::load::as_passing;
@@ -47,15 +47,13 @@ impl Inputs {
         repairs(Subject { program: &self.program, seen: &as_passing(seen.clone()), tests, plain_name })
     }
 
-    /// The plan with further witnesses.
+    /// The plan with further witnesses, and what the load has shown of their code.
     pub(crate) fn infer_for_load(&mut self, seen: &Observations, more: &[StoredWitness]) -> Result<Decision, Failure> {
-        let (stored, profile) = (self.witnesses.len(), self.observations.clone());
-        self.witnesses.extend(located(&self.program, more));
+        let profile = self.observations.clone();
         if !more.is_empty() {
             self.observations.merge(as_passing(seen.clone()));
         }
-        let decision = self.infer();
-        self.witnesses.truncate(stored);
+        let decision = self.infer_with_witnesses(more);
         self.observations = profile;
         decision
     }

@@ -3,13 +3,17 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use inference::load::Repair;
 use inference::overlap::boundary::{Boundary, Role};
+use model::delays::Delays;
 use model::ids::FunctionKey;
 use model::plan::{Class, Key, Mechanism};
+use profiler::perturb::Seed;
 
 use super::recognized::Load;
+use super::recorder::{Recorder, Recording};
 use super::tally::Runs;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -139,5 +143,19 @@ impl Workshop {
     ) -> Result<Vec<(Project, PathBuf)>, Failure> {
         let parts = load.files.iter().zip(&candidate.decisions);
         parts.map(|(file, own)| file.instrumented(has_locks(own).then(|| (&own.plan, self.new_path(load))), observer)).collect()
+    }
+
+    /// Adds a run with a candidate's locks to what is known of the load's files.
+    pub(super) fn record(
+        &self,
+        load: &mut Load,
+        candidate: &Candidate,
+        delays: Delays,
+        limit: Duration,
+        observer: Observer<'_>,
+    ) -> Result<Recording, Failure> {
+        let builds = self.instrumented(load, candidate, observer)?;
+        let unlocked = load.files.iter().zip(&candidate.decisions).filter(|(_, own)| !has_locks(own)).map(|(file, _)| file);
+        Recorder::new(&load.runner, &builds, unlocked)?.record(&mut load.files, (delays, Seed(load.options.settings.seed)), limit, observer)
     }
 }

@@ -13,6 +13,8 @@ mod candidate;
 
 mod outcome;
 
+mod trials;
+
 mod search;
 
 mod patched;

@@ -10,7 +10,7 @@ use model::pass::Hooks;
 use profiler::perturb::Seed;
 use profiler::run::Ending;
 
-use super::candidate::{Workshop, has_locks};
+use super::candidate::Workshop;
 use super::recognized::{Load, MOST_EXPLORED, RECORDED};
 use super::recorder::{File, Recorder};
 use super::tally::Runs;
@@ -35,11 +35,8 @@ impl Load {
         let mut workshop = Workshop::open(self, observer)?;
         for proposal in workshop.proposals(self, observer).into_iter().rev() {
             let Some(widest) = workshop.plan(self, proposal, observer)? else { continue };
-            let builds = workshop.instrumented(self, &widest, observer)?;
-            let unlocked = self.files.iter().zip(&widest.decisions).filter(|(_, own)| !has_locks(own)).map(|(file, _)| file);
-            let (recorder, limit) = (Recorder::new(&self.runner, &builds, unlocked)?, RECORDED + self.original.time());
-            return Ok(recorder.record(&mut self.files, (Delays::None, Seed(self.options.settings.seed)), limit, observer)?.events
-                <= MOST_EXPLORED);
+            let limit = RECORDED + self.original.time();
+            return Ok(workshop.record(self, &widest, Delays::None, limit, observer)?.events <= MOST_EXPLORED);
         }
         Ok(true)
     }

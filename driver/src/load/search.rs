@@ -1,23 +1,20 @@
 //! Widens a repair until the load passes, takes away what it does not need, and confirms the rest.
 
-use std::cmp::Reverse;
 use std::time::{Duration, Instant};
 
-use inference::load::Repair;
+use inference::load::Cut;
 use model::delays::Delays;
-use profiler::perturb::Seed;
 use profiler::run::Ending;
 
-use super::candidate::{Candidate, Proposal, Workshop, has_locks};
-use super::outcome::{Attempt, Hotfix, Verdict};
+use super::candidate::{Proposal, Workshop};
+use super::outcome::{Hotfix, Verdict};
 use super::recognized::{Load, MOST_EXPLORED, RECORDED};
-use super::recorder::Recorder;
 use super::runner::patience;
+use super::trials::Trials;
 use crate::base::error::{Cause, Failure};
 use crate::base::event::{Event, Observer, without_warnings};
-use crate::build::witnessed::is_outdated;
 use crate::fix;
-use crate::harden::Hardened;
+use crate::repair::progress::{Judge, Prune, Repair, State};
 
 /// A candidate's first runs may take this part of a step's time. A failing one may hang, and nothing says yet how long a run should take.
 const FIRST_PATIENCE: u32 = 3;
@@ -25,76 +22,154 @@ const FIRST_PATIENCE: u32 = 3;
 const RECORDER_SLOWDOWN: u32 = 10;
 
 struct Search<'a> {
-    load: &'a mut Load,
-    workshop: Workshop,
-    /// All that were planned.
-    proposed: Vec<Proposal>,
-    /// Those that were built.
-    candidates: Vec<Candidate>,
+    trials: Trials<'a>,
+    /// What the recordings so far propose, and has not had its turn. `None` once they show nothing new.
+    queue: Option<std::vec::IntoIter<Proposal>>,
+    /// How many candidates were built before that was proposed.
+    known: usize,
     /// The longest failing run whose build was recorded.
     recorded_until: Duration,
-    observer: Observer<'a>,
+}
+
+/// What one file's repair may not need.
+struct Narrowing {
+    file: usize,
+    cut: Cut,
+    /// The time for a run without it.
+    limit: Duration,
 }
 
 /// Writes the best hardened file that the time allows, and stores its repairs unless they have failed.
 pub fn repair(load: &mut Load, observer: Observer<'_>) -> Result<Hotfix, Failure> {
     let (workshop, recorded_until) = (Workshop::open(load, observer)?, load.original.time());
-    let mut search = Search { load, workshop, proposed: Vec::new(), candidates: Vec::new(), recorded_until, observer };
-    match search.run() {
+    let trials = Trials { load, workshop, proposed: Vec::new(), candidates: Vec::new(), observer };
+    let mut search = Search { trials, queue: None, known: 0, recorded_until };
+    let (searched, trials) = (search.run(), search.trials);
+    match searched {
         Ok(()) => {}
         // The signal that asks us to stop also ends the compiler.
-        Err(_) if search.load.options.interrupt.requested() => {}
-        Err(failure) if search.best().is_some() => observer(Event::Warning(&format!("the search ended early: {}", failure.what))),
+        Err(_) if trials.is_stopped() => {}
+        Err(failure) if trials.best().is_some() => observer(Event::Warning(&format!("the search ended early: {}", failure.what))),
         Err(failure) => return Err(failure),
     }
-    let (was_stopped, best) = (search.load.runner.is_over(), search.best());
-    let mut others = Vec::from_iter((0..search.candidates.len()).map(|n| search.attempt(n)));
-    let written = best.map(|best| search.write(best).map(|hardened| (others.remove(best), hardened))).transpose()?;
+    let (was_stopped, best) = (trials.is_over(), trials.best());
+    let mut others = Vec::from_iter((0..trials.candidates.len()).map(|n| trials.attempt(n)));
+    let written = best.map(|best| trials.write(best).map(|hardened| (others.remove(best), hardened))).transpose()?;
     others.retain(|attempt| attempt.runs.count() > 0);
-    Ok(Hotfix { original: search.load.original.clone(), written, others, was_stopped })
+    Ok(Hotfix { original: trials.load.original.clone(), written, others, was_stopped })
+}
+
+impl<'a> Repair for Search<'a> {
+    type Judge = Trials<'a>;
+    /// A state has one for each file.
+    type Candidate = inference::load::Repair;
+
+    fn judge(&self) -> &Trials<'a> {
+        &self.trials
+    }
+
+    fn is_open(&self, _: &State<Self>, (): &()) -> bool {
+        self.queue.is_some()
+    }
+
+    /// A candidate that gets further than the recordings did is recorded, since another bug may lie there. So is the last one.
+    fn attempt(&mut self, _: &State<Self>, _: &[()]) -> Result<Option<State<Self>>, Failure> {
+        let Some(proposal) = self.queue.as_mut().and_then(Iterator::next) else {
+            self.queue = None;
+            if self.trials.candidates.len() > self.known {
+                self.record(self.trials.candidates.len() - 1)?;
+            }
+            return Ok(None);
+        };
+        let Some(n) = self.trials.add(proposal)? else { return Ok(None) };
+        let limit = (self.trials.load.runner.share / FIRST_PATIENCE).max(patience(self.trials.load.original.time()));
+        let settled = self.settle(n, limit)?;
+        if settled.is_none() && self.trials.candidates[n].runs.longest() > self.recorded_until * 2 {
+            self.record(n)?;
+        }
+        Ok(settled)
+    }
+}
+
+impl Prune for Search<'_> {
+    type Cut = Narrowing;
+
+    fn without(&mut self, state: &State<Self>, &Narrowing { file, cut, limit }: &Narrowing) -> Result<Option<State<Self>>, Failure> {
+        let mut proposal = state.added.clone();
+        proposal[file].cut(cut);
+        let Some(n) = self.trials.add(proposal)? else { return Ok(None) };
+        Ok(self.trials.screen(n, limit)?.then(|| self.state(n)))
+    }
 }
 
 impl Search<'_> {
     fn run(&mut self) -> Result<(), Failure> {
-        if self.widen()? || self.wait_longer()? {
+        let mut state = State { added: Vec::new(), build: None };
+        self.propose();
+        self.grow(&mut state)?;
+        if state.build.is_some() || self.wait_longer()? {
             return Ok(());
         }
-        match self.best().filter(|&best| self.verdict(best) == Verdict::Hidden) {
-            Some(best) => self.confirm(best).map(drop),
+        match self.trials.best().filter(|&best| self.trials.verdict(best) == Verdict::Hidden) {
+            Some(best) => self.trials.confirm(best).map(drop),
             None => self.explore(),
         }
     }
 
-    /// Returns whether a candidate has passed. One that gets further than the recordings did is recorded, since another bug may lie there.
-    fn widen(&mut self) -> Result<bool, Failure> {
-        'evidence: loop {
-            let known = self.candidates.len();
-            for proposal in self.workshop.proposals(self.load, self.observer) {
-                let Some(n) = self.add(proposal)? else { continue };
-                if self.screen(n, self.first_limit())? && self.settle(n)? {
-                    return Ok(true);
-                }
-                if self.candidates[n].runs.longest() > self.recorded_until * 2 && self.record(n)? {
-                    continue 'evidence;
-                }
-            }
-            if self.candidates.len() == known || !self.record(self.candidates.len() - 1)? {
-                return Ok(false);
-            }
-        }
+    fn propose(&mut self) {
+        let Trials { load, workshop, candidates, observer, .. } = &self.trials;
+        (self.queue, self.known) = (Some(workshop.proposals(load, *observer).into_iter()), candidates.len());
     }
 
-    fn first_limit(&self) -> Duration {
-        (self.load.runner.share / FIRST_PATIENCE).max(patience(self.load.original.time()))
+    fn state(&self, n: usize) -> State<Self> {
+        State { added: self.trials.candidates[n].proposal.clone(), build: Some(n) }
+    }
+
+    /// Screens a candidate within this `limit`, and narrows it. Returns the result, or else the candidate itself, if that goes on passing.
+    fn settle(&mut self, wide: usize, limit: Duration) -> Result<Option<State<Self>>, Failure> {
+        if !self.trials.screen(wide, limit)? {
+            return Ok(None);
+        }
+        let (started, share, mut narrow) = (Instant::now(), self.trials.load.runner.share, self.state(wide));
+        let limit = patience(self.trials.candidates[wide].runs.longest());
+        for file in 0..narrow.added.len() {
+            for cut in narrow.added[file].cuts() {
+                if started.elapsed() < share && self.trials.load.runner.time_left() > share * 2 {
+                    self.drop_if_needless(&mut narrow, &Narrowing { file, cut, limit })?;
+                }
+            }
+        }
+        for n in narrow.build.filter(|&n| n != wide).into_iter().chain([wide]) {
+            if self.trials.confirm(n)? {
+                return Ok(Some(self.state(n)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Records the load with a candidate's locks. If that shows anything new, the proposals start again.
+    fn record(&mut self, n: usize) -> Result<(), Failure> {
+        let Trials { load, workshop, candidates, observer, .. } = &mut self.trials;
+        if load.runner.is_over() {
+            return Ok(());
+        }
+        let longest = candidates[n].runs.longest();
+        let limit = (RECORDED + longest * RECORDER_SLOWDOWN).min(load.runner.share / 2);
+        let recording = workshop.record(load, &candidates[n], Delays::Full, limit, *observer)?;
+        (self.recorded_until, load.events) = (self.recorded_until.max(longest), load.events.max(recording.events));
+        if recording.has_news {
+            self.propose();
+        }
+        Ok(())
     }
 
     /// Gives the candidates whose first run did not end the time that is left.
     fn wait_longer(&mut self) -> Result<bool, Failure> {
-        for n in 0..self.candidates.len() {
-            let (runs, limit) = (&self.candidates[n].runs, self.load.runner.time_left() / 2);
+        for n in 0..self.trials.candidates.len() {
+            let (runs, limit) = (&mut self.trials.candidates[n].runs, self.trials.load.runner.time_left() / 2);
             if runs.count() == 1 && runs.failure() == Some(Ending::TimedOut) && limit > runs.longest() * 2 {
-                self.candidates[n].runs = Default::default();
-                if self.screen(n, limit)? && self.settle(n)? {
+                *runs = Default::default();
+                if self.settle(n, limit)?.is_some() {
                     return Ok(true);
                 }
             }
@@ -104,133 +179,25 @@ impl Search<'_> {
 
     /// No lock helps against an order violation. A search may find its constraint, which the load then judges.
     fn explore(&mut self) -> Result<(), Failure> {
-        if !self.load.is_explorable || self.load.runner.is_over() {
+        let trials = &mut self.trials;
+        if !trials.load.is_explorable || trials.load.runner.is_over() {
             return Ok(());
         }
-        let (output, timeout) = (self.workshop.new_path(self.load), self.load.runner.time_left() / 2);
-        let options = fix::Options { output, timeout, ..self.load.options.clone() };
-        match fix(&options, &without_warnings(self.observer)) {
+        let (output, timeout) = (trials.workshop.new_path(trials.load), trials.load.runner.time_left() / 2);
+        let options = fix::Options { output, timeout, ..trials.load.options.clone() };
+        match fix(&options, &without_warnings(trials.observer)) {
             Ok(fixed) if fixed.added.is_empty() => {}
             Ok(_) => {
-                (self.workshop, self.proposed) = (Workshop::open(self.load, self.observer)?, Vec::new());
-                if let Some(n) = self.add(vec![Repair::default(); self.load.files.len()])? {
-                    self.confirm(n)?;
+                (trials.workshop, trials.proposed) = (Workshop::open(trials.load, trials.observer)?, Vec::new());
+                if let Some(n) = trials.add(vec![Default::default(); trials.load.files.len()])? {
+                    trials.confirm(n)?;
                 }
             }
             // A short test that nothing lets pass is rather wrong than a load.
-            Err(failure) if failure.cause == Cause::Usage && self.load.events <= MOST_EXPLORED => return Err(failure),
+            Err(failure) if failure.cause == Cause::Usage && trials.load.events <= MOST_EXPLORED => return Err(failure),
             Err(failure) if failure.cause == Cause::Usage => {}
-            Err(failure) => (self.observer)(Event::Warning(&format!("the load could not be explored: {}", failure.what))),
+            Err(failure) => (trials.observer)(Event::Warning(&format!("the load could not be explored: {}", failure.what))),
         }
         Ok(())
-    }
-
-    /// Builds a proposal, unless an earlier one had the same locks.
-    fn add(&mut self, proposal: Proposal) -> Result<Option<usize>, Failure> {
-        if self.load.runner.is_over() || self.proposed.contains(&proposal) {
-            return Ok(None);
-        }
-        self.proposed.push(proposal.clone());
-        let planned = self.workshop.plan(self.load, proposal, self.observer)?;
-        let Some(mut new) = planned.filter(|new| !self.load.runner.is_over() && self.candidates.iter().all(|old| !old.is_like(new))) else {
-            return Ok(None);
-        };
-        (self.observer)(Event::Trying { constraint: &new.title(), failure: "the load fails" });
-        self.workshop.build(self.load, &mut new, self.observer)?;
-        self.candidates.push(new);
-        Ok(Some(self.candidates.len() - 1))
-    }
-
-    /// Whether a candidate passes a plain run, and one in which threads pause after they release its locks. A lock that is too narrow
-    /// can pass the first, since a thread usually gets it back before any other.
-    fn screen(&mut self, n: usize, limit: Duration) -> Result<bool, Failure> {
-        let (runner, candidate) = (&self.load.runner, &mut self.candidates[n]);
-        if !runner.passes(&candidate.builds, &mut candidate.runs, limit, self.observer)? {
-            return Ok(false);
-        }
-        let builds = self.workshop.instrumented(self.load, candidate, self.observer)?;
-        let locked = builds.into_iter().zip(&candidate.decisions).filter_map(|(build, own)| has_locks(own).then_some(build));
-        (self.observer)(Event::RunningLoad { build: "the repair and pauses", run: 1 });
-        let paused = runner.slowed(&Vec::from_iter(locked), &candidate.runs, self.observer)?;
-        candidate.fails_with_pauses = paused.is_some_and(|ending| ending != Ending::Passed);
-        Ok(!candidate.fails_with_pauses)
-    }
-
-    /// Narrows a candidate that has passed. Returns whether the result, or else the candidate itself, goes on passing.
-    fn settle(&mut self, wide: usize) -> Result<bool, Failure> {
-        let (started, share, mut narrow) = (Instant::now(), self.load.runner.share, wide);
-        for file in 0..self.load.files.len() {
-            for cut in self.candidates[wide].proposal[file].cuts() {
-                let mut proposal = self.candidates[narrow].proposal.clone();
-                proposal[file].cut(cut);
-                if started.elapsed() < share
-                    && self.load.runner.time_left() > share * 2
-                    && let Some(n) = self.add(proposal)?
-                    && self.screen(n, patience(self.candidates[wide].runs.longest()))?
-                {
-                    narrow = n;
-                }
-            }
-        }
-        Ok(self.confirm(narrow)? || (narrow != wide && self.confirm(wide)?))
-    }
-
-    fn confirm(&mut self, n: usize) -> Result<bool, Failure> {
-        let Candidate { builds, runs, .. } = &mut self.candidates[n];
-        self.load.runner.confirm(builds, [&mut self.load.original, runs], self.observer)?;
-        Ok(runs.failed() == 0)
-    }
-
-    /// Records the load with a candidate's locks. Returns whether that shows anything new.
-    fn record(&mut self, n: usize) -> Result<bool, Failure> {
-        if self.load.runner.is_over() {
-            return Ok(false);
-        }
-        let candidate = &self.candidates[n];
-        let builds = self.workshop.instrumented(self.load, candidate, self.observer)?;
-        let Load { files, runner, options, events, .. } = &mut *self.load;
-        let unlocked = files.iter().zip(&candidate.decisions).filter(|(_, own)| !has_locks(own)).map(|(file, _)| file);
-        self.recorded_until = self.recorded_until.max(candidate.runs.longest());
-        let limit = (RECORDED + candidate.runs.longest() * RECORDER_SLOWDOWN).min(runner.share / 2);
-        let recording =
-            Recorder::new(runner, &builds, unlocked)?.record(files, (Delays::Full, Seed(options.settings.seed)), limit, self.observer)?;
-        *events = recording.events.max(*events);
-        Ok(recording.has_news)
-    }
-
-    fn verdict(&self, n: usize) -> Verdict {
-        match &self.candidates[n] {
-            Candidate { runs, .. } if runs.failed() > 0 || runs.count() == 0 => Verdict::Left,
-            Candidate { fails_with_pauses: true, .. } => Verdict::Hidden,
-            Candidate { runs, .. } if runs.show_repair_of(&self.load.original) => Verdict::Repaired,
-            _ => Verdict::TooFewRuns,
-        }
-    }
-
-    fn attempt(&self, n: usize) -> Attempt {
-        Attempt { title: self.candidates[n].title(), runs: self.candidates[n].runs.clone(), verdict: self.verdict(n) }
-    }
-
-    /// Of those that have passed a run. One that was only screened does not beat one that has passed more often and then failed.
-    fn best(&self) -> Option<usize> {
-        let passed = |n: usize| self.candidates[n].runs.passed();
-        (0..self.candidates.len()).filter(|&n| passed(n) > 0).max_by_key(|&n| (passed(n) > 1, Reverse(self.verdict(n)), passed(n)))
-    }
-
-    fn write(&self, n: usize) -> Result<Hardened, Failure> {
-        let Candidate { proposal, decisions, .. } = &self.candidates[n];
-        let files = self.load.files.iter().map(|file| (&file.project, &file.linked));
-        let hardened = fix::write_files(&Vec::from_iter(files), decisions.clone(), &self.load.options.output, self.observer)?;
-        let failure = format!("a load fails ({})", self.load.original.failure().unwrap_or(Ending::Passed));
-        for (file, repair) in self.load.files.iter().zip(proposal).filter(|_| self.verdict(n) <= Verdict::TooFewRuns) {
-            let new =
-                repair.witnesses.iter().map(|witness| inference::witness::StoredWitness { failure: failure.clone(), ..witness.clone() });
-            file.project.add_to_load(file.seen.clone())?;
-            file.project.change_witnesses(|known| {
-                known.retain(|old| repair.witnesses.is_empty() || !is_outdated(&file.program, old));
-                known.extend(new);
-            })?;
-        }
-        Ok(hardened)
     }
 }

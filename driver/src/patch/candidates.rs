@@ -17,8 +17,8 @@ use crate::base::error::Failure;
 use crate::base::event::Event;
 use crate::check::causes::{Class, Classes};
 use crate::check::explanation::Explanation;
-use crate::repair::progress::{Failing, Repair, State};
-use crate::repair::searches::Conditions;
+use crate::repair::progress::{Prune, Repair, State};
+use crate::repair::searches::Failing;
 
 /// For one failure, so many candidates are compiled, and so many explored.
 pub(super) const MOST_COMPILED: usize = 12;
@@ -211,15 +211,11 @@ impl<'t, 'a> Patching<'t, 'a> {
 }
 
 impl<'a> Repair for Patching<'_, 'a> {
+    type Judge = Verifier<'a>;
     type Candidate = Candidate;
-    type Build = Version<'a>;
 
-    fn conditions(&self) -> Conditions<'_> {
-        self.verifier.conditions
-    }
-
-    fn failures<'b>(&self, version: &'b Version<'a>) -> Result<Vec<Failing<'b>>, Failure> {
-        self.verifier.failures(version)
+    fn judge(&self) -> &Verifier<'a> {
+        self.verifier
     }
 
     fn is_open(&self, state: &State<Self>, class: &Class) -> bool {
@@ -227,16 +223,22 @@ impl<'a> Repair for Patching<'_, 'a> {
         is_in_the_way && self.progress.is_some() && state.added.len() < MOST_JOINED
     }
 
-    fn attempt(&mut self, state: &State<Self>, failing: &Failing<'_>) -> Result<Option<State<Self>>, Failure> {
+    fn attempt(&mut self, state: &State<Self>, open: &[Class]) -> Result<Option<State<Self>>, Failure> {
         let version = &state.build;
+        let failing = &self.verifier.failures(version)?.into_iter().find(|one| one.class == open[0]).expect("the verifier has named it");
         let (_, candidates) =
             self.verifier.analyze(version, &Explanation::of(&version.runner, failing.explored, failing.found), Depth::Patches)?;
         let step = self.best(version, failing, candidates)?;
         (self.progress, self.latest) = (step.as_ref().map(|step| step.progress), self.latest.max(failing.found.first));
         Ok(step.map(|step| step.after(&state.added)))
     }
+}
 
-    fn without(&self, state: &State<Self>, dropped: &[usize]) -> Result<Option<State<Self>>, Failure> {
+impl Prune for Patching<'_, '_> {
+    /// Candidates, by their indices.
+    type Cut = [usize];
+
+    fn without(&mut self, state: &State<Self>, dropped: &[usize]) -> Result<Option<State<Self>>, Failure> {
         let Some((added, overlay)) = dropped.iter().rev().try_fold((state.added.clone(), state.build.overlay.clone()), taken_out) else {
             return Ok(None);
         };
@@ -247,7 +249,7 @@ impl<'a> Repair for Patching<'_, 'a> {
         let verifier = self.verifier;
         // So far it was explored only to its first failure.
         Ok(verifier.is_thorough(verifier.whole(smaller, verifier.conditions.outlasting(self.latest))?, self.latest)
-            && self.classes(smaller)?.is_subset(&self.classes(full)?)
+            && verifier.classes(smaller)?.is_subset(&verifier.classes(full)?)
             && verifier.objection(&self.basis, smaller, full)?.is_none())
     }
 }

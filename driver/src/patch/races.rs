@@ -13,7 +13,7 @@ use super::workspace::Overlay;
 use crate::base::error::Failure;
 use crate::check::budget::Budget;
 use crate::check::runner::Runner;
-use crate::repair::progress::EFFORT;
+use crate::repair::searches::EFFORT;
 use crate::suite::{Access, Race, SpinLocks, add_races};
 
 /// A build with its edits.

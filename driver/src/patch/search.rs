@@ -18,7 +18,8 @@ use super::wording::verification;
 use crate::base::error::Failure;
 use crate::check::causes::{Class, Classes, Identity};
 use crate::check::explanation::Explanation;
-use crate::repair::progress::{Failing, Repair, State};
+use crate::repair::progress::{Prune, State};
+use crate::repair::searches::Failing;
 
 /// A search patches at most so many failures.
 const MOST_PATCHED: usize = 8;

@@ -15,12 +15,12 @@ use super::reading::{Basis, Reader};
 use super::workspace::{Overlay, Warnings, Workspace, unlinked};
 use crate::base::error::Failure;
 use crate::check::budget::Budget;
-use crate::check::causes::Classes;
+use crate::check::causes::{Class, Classes};
 use crate::check::exploration::{is_failure, without_cuts};
 use crate::check::runner::Runner;
 use crate::check::verdict::timing;
-use crate::repair::progress::{EFFORT, Failing};
-use crate::repair::searches::{Conditions, Goal};
+use crate::repair::progress::Judge;
+use crate::repair::searches::{Conditions, EFFORT, Failing, Goal};
 
 /// What stays the same during a search.
 pub(super) struct Verifier<'a> {
@@ -173,7 +173,24 @@ impl<'a> Verifier<'a> {
     }
 
     pub(super) fn classes(&self, version: &Version<'a>) -> Result<Classes, Failure> {
+        self.left(version).map(Classes::from_iter)
+    }
+}
+
+impl<'a> Judge for Verifier<'a> {
+    type Build = Version<'a>;
+    type Class = Class;
+
+    fn left(&self, version: &Version<'a>) -> Result<Vec<Class>, Failure> {
         Ok(self.failures(version)?.into_iter().map(|failing| failing.class).collect())
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.conditions.is_stopped()
+    }
+
+    fn is_over(&self) -> bool {
+        self.conditions.is_over()
     }
 }
 

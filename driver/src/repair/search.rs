@@ -18,11 +18,10 @@ use model::report::{Build, FailureKind};
 
 use super::differences::is_difference;
 use super::forcing::Forcing;
-use super::memory_orders::Trials;
 use super::parts::Part;
-use super::progress::{EFFORT, Failing, Repair, State};
+use super::progress::{Judge, Prune, Repair, State};
 use super::proposals::{self, Passing, Remedies};
-use super::searches::Conditions;
+use super::searches::{Conditions, EFFORT, Failing};
 use super::unrepaired::Unrepaired;
 use crate::base::error::Failure;
 use crate::base::event::Event;
@@ -91,13 +90,19 @@ pub(crate) struct Problem<'a> {
     pub(crate) output: &'a Path,
 }
 
+/// The gate as the judge of a hardened program.
+pub(crate) struct Gate<'a> {
+    conditions: Conditions<'a>,
+    sources: Sources<'a>,
+}
+
 pub(crate) struct Search<'a> {
-    problem: Problem<'a>,
+    pub(crate) problem: Problem<'a>,
+    gate: Gate<'a>,
     /// For each part: its code, and passing executions once they are needed.
     code: Vec<(UserCode<'a>, Option<Vec<Execution>>)>,
     /// For each part of a server: the original's failures, once they are needed.
     of_original: BTreeMap<usize, Vec<Remedies>>,
-    sources: Sources<'a>,
     tried: BTreeMap<Proposal, Class>,
     locks_in_a_row: usize,
     /// The failures that the locks of [`Goal::Atomicity`] have left.
@@ -126,32 +131,47 @@ impl Goal {
     }
 }
 
+impl Gate<'_> {
+    fn class(&self, found: &FoundFailure) -> Class {
+        (found.kind, location(found, &self.sources))
+    }
+}
+
+impl<'a> Judge for Gate<'a> {
+    type Build = Planned<'a>;
+    type Class = Class;
+
+    fn left(&self, build: &Planned<'a>) -> Result<Vec<Class>, Failure> {
+        Ok(build.explored.found.failures.iter().map(|found| self.class(found)).collect())
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.conditions.is_stopped()
+    }
+
+    fn is_over(&self) -> bool {
+        self.conditions.is_over()
+    }
+}
+
 impl<'a> Search<'a> {
     pub(crate) fn new(problem: Problem<'a>) -> Self {
         let code = problem.parts.iter().map(|part| (UserCode::of(&part.inputs.program), None)).collect();
-        let sources = problem.original.sources();
+        let gate = Gate { conditions: problem.conditions, sources: problem.original.sources() };
         let (of_original, tried, beyond_atomicity, given_up, memory_orders, forcing) = Default::default();
-        Self { problem, code, of_original, sources, tried, locks_in_a_row: 0, beyond_atomicity, given_up, memory_orders, forcing }
+        Self { problem, gate, code, of_original, tried, locks_in_a_row: 0, beyond_atomicity, given_up, memory_orders, forcing }
     }
 
     /// Why a failure of the last state is left.
     pub(crate) fn reason(&self, found: &FoundFailure) -> Unrepaired {
-        self.given_up.get(&self.class(found)).copied().unwrap_or(Unrepaired::Stopped)
+        self.given_up.get(&self.gate.class(found)).copied().unwrap_or(Unrepaired::Stopped)
     }
 
     /// A failure in words. The diagnosis has the user's call where the failure is inside the C++ library.
     pub(crate) fn title(&self, found: &FoundFailure) -> String {
-        let (class, (before, diagnoses)) = (self.class(found), self.problem.before);
-        let known = before.found.failures.iter().zip(diagnoses).find(|(same, _)| self.class(same) == class);
+        let (class, (before, diagnoses)) = (self.gate.class(found), self.problem.before);
+        let known = before.found.failures.iter().zip(diagnoses).find(|(same, _)| self.gate.class(same) == class);
         format!("{} at {}", class.0, known.map_or(&class.1, |(_, diagnosis)| &diagnosis.location))
-    }
-
-    fn class(&self, found: &FoundFailure) -> Class {
-        (found.kind, location(found, &self.sources))
-    }
-
-    fn failing<'b>(&self, explored: &'b Explored, found: &'b FoundFailure) -> Failing<'b> {
-        Failing { class: self.class(found), found, explored }
     }
 
     /// Explores the inferred repairs alone.
@@ -186,20 +206,12 @@ impl<'a> Search<'a> {
         Ok(Some(State { added, build: Planned { decisions, runner, explored } }))
     }
 
-    /// Strengthens memory orders until a build has no weak-memory failure. Returns the search that found one.
-    pub(crate) fn strengthen(&mut self, runner: &Runner<'_>) -> Result<Option<Explored>, Failure> {
-        let parts = self.problem.parts;
-        let found = Trials::new(runner, Classes::new(), self.problem.conditions.rounds)
-            .strengthen(|site| parts.iter().any(|part| part.has(site.function)))?;
-        self.memory_orders.extend(found.iter().flat_map(|found| found.entries()));
-        Ok(found.map(|found| found.before))
-    }
-
     /// Excludes a failure that the user brought. Returns whether that worked.
     pub(crate) fn exclude(&mut self, best: &mut State<Self>, runner: &Runner<'_>, replayed: &Explored) -> Result<bool, Failure> {
-        let failing = self.failing(replayed, &replayed.found.failures[0]);
+        let found = &replayed.found.failures[0];
+        let failing = Failing { class: self.gate.class(found), found, explored: replayed };
         while best.added.is_empty()
-            && !self.conditions().is_over()
+            && !self.gate.is_over()
             && let Some(next) = self.next(runner, &failing)?
         {
             if let Some(state) = self.advanced(best, Some(Added { found_after: None, ..next }))? {
@@ -214,7 +226,7 @@ impl<'a> Search<'a> {
     fn advanced(&self, best: &State<Self>, next: Option<Added>) -> Result<Option<State<Self>>, Failure> {
         let kept = best.added.iter().filter(|added| !self.given_up.contains_key(&added.against));
         let mut added: Vec<Added> = kept.cloned().chain(next).collect();
-        while let Some(state) = self.explore(added.clone(), Locks::Repairs)?.filter(|_| !self.conditions().is_stopped()) {
+        while let Some(state) = self.explore(added.clone(), Locks::Repairs)?.filter(|_| !self.gate.is_stopped()) {
             let Some(revoked) = revoked_order(&state) else { return Ok(Some(state)) };
             added.remove(revoked);
             if added == best.added {
@@ -232,7 +244,9 @@ impl<'a> Search<'a> {
         if best.added.len() > 2 {
             self.drop_if_needless(best, &Vec::from_iter(0..best.added.len() - 1))?;
             let locks: Vec<usize> = (0..best.added.len()).filter(|&n| !best.added[n].entry.enforce.is_order()).collect();
-            self.drop_if_needless(best, &locks)?;
+            if !locks.is_empty() {
+                self.drop_if_needless(best, &locks)?;
+            }
         }
         self.prune(best, best.added.iter().take_while(|added| Some(*added) != needed.as_ref()).count())
     }
@@ -252,7 +266,7 @@ impl<'a> Search<'a> {
             }
             best.build.explored = sequence::joined(best.build.explored, whole);
         }
-        let left = self.classes(&best.build)?;
+        let left = self.gate.left(&best.build)?;
         best.added.retain(|added| !left.contains(&added.against));
         for (n, part) in self.problem.parts.iter().enumerate() {
             part.store(part.project.constraints()?, in_part(&best.added, n))?;
@@ -272,13 +286,13 @@ impl<'a> Search<'a> {
                 return self.next(runner, failing);
             }
             Err(why) => {
-                self.given_up.extend((!self.conditions().is_stopped()).then_some((against, why)));
+                self.given_up.extend((!self.gate.is_stopped()).then_some((against, why)));
                 return Ok(None);
             }
         };
         let (enforce, as_pairs) = (proposal.constraint.clone(), !proposal.pairs.is_empty());
         let (summary, failure) = (proposals::summary(&self.code[part].0, &enforce), self.title(found));
-        (self.conditions().observer)(Event::Trying { constraint: &summary, failure: &failure });
+        (self.problem.conditions.observer)(Event::Trying { constraint: &summary, failure: &failure });
         self.locks_in_a_row = if enforce.is_order() { 0 } else { self.locks_in_a_row + 1 };
         self.tried.insert(proposal, against.clone());
         let text = self.schedule(runner, failing);
@@ -297,7 +311,7 @@ impl<'a> Search<'a> {
             return Ok(Err(why));
         }
         let (explanation, [mut locks, mut orders]) = (Explanation::of(runner, explored, found), [Vec::new(), Vec::new()]);
-        let unhardened = before.found.failures.iter().position(|same| self.class(same) == *class).filter(|_| original.has_clients());
+        let unhardened = before.found.failures.iter().position(|same| self.gate.class(same) == *class).filter(|_| original.has_clients());
         for (n, (code, passing)) in self.code.iter_mut().enumerate() {
             if matches!(found.kind, FailureKind::LostWakeUp | FailureKind::DeadlockCondition) {
                 locks.push((n, remedy::wake_ups(&Execution::of(code, explanation.trace()?))));
@@ -346,40 +360,43 @@ impl<'a> Search<'a> {
     /// A schedule of a failure; if possible one of the original, because the builds in between are not kept.
     fn schedule(&self, runner: &Runner<'_>, failing: &Failing<'_>) -> String {
         let Problem { original, before: (before, _), .. } = self.problem;
-        match before.found.failures.iter().find(|same| self.class(same) == failing.class) {
-            Some(same) => conclusion::schedule(original, before, same, &self.sources),
-            None => conclusion::schedule(runner, failing.explored, failing.found, &self.sources),
+        match before.found.failures.iter().find(|same| self.gate.class(same) == failing.class) {
+            Some(same) => conclusion::schedule(original, before, same, &self.gate.sources),
+            None => conclusion::schedule(runner, failing.explored, failing.found, &self.gate.sources),
         }
         .to_string()
     }
 }
 
 impl<'a> Repair for Search<'a> {
+    type Judge = Gate<'a>;
     type Candidate = Added;
-    type Build = Planned<'a>;
 
-    fn conditions(&self) -> Conditions<'_> {
-        self.problem.conditions
-    }
-
-    fn failures<'b>(&self, build: &'b Planned<'a>) -> Result<Vec<Failing<'b>>, Failure> {
-        Ok(build.explored.found.failures.iter().map(|found| self.failing(&build.explored, found)).collect())
+    fn judge(&self) -> &Gate<'a> {
+        &self.gate
     }
 
     fn is_open(&self, _: &State<Self>, class: &Class) -> bool {
         !self.given_up.contains_key(class)
     }
 
-    fn attempt(&mut self, state: &State<Self>, failing: &Failing<'_>) -> Result<Option<State<Self>>, Failure> {
-        let next = self.next(&state.build.runner, failing)?;
+    fn attempt(&mut self, state: &State<Self>, open: &[Class]) -> Result<Option<State<Self>>, Failure> {
+        let Planned { runner, explored, .. } = &state.build;
+        let found = explored.found.failures.iter().find(|found| self.gate.class(found) == open[0]).expect("the gate has named it");
+        let next = self.next(runner, &Failing { class: open[0].clone(), found, explored })?;
         let has_useless = state.added.iter().any(|added| self.given_up.contains_key(&added.against));
         // Only the first failure to be given up cut its search short.
         if next.is_some() || has_useless || self.given_up.len() == 1 { self.advanced(state, next) } else { Ok(None) }
     }
+}
 
-    fn without(&self, state: &State<Self>, dropped: &[usize]) -> Result<Option<State<Self>>, Failure> {
+impl Prune for Search<'_> {
+    /// Candidates, by their indices.
+    type Cut = [usize];
+
+    fn without(&mut self, state: &State<Self>, dropped: &[usize]) -> Result<Option<State<Self>>, Failure> {
         let rest = (0..state.added.len()).filter(|n| !dropped.contains(n)).map(|n| state.added[n].clone());
-        if self.conditions().is_over() { Ok(None) } else { self.explore(rest.collect(), Locks::Repairs) }
+        if self.gate.is_over() { Ok(None) } else { self.explore(rest.collect(), Locks::Repairs) }
     }
 
     fn confirms(&self, smaller: &State<Self>, full: &State<Self>) -> Result<bool, Failure> {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use explorer::strategy::config::Name;
+use explorer::target::found::FoundFailure;
 use explorer::target::machine::Pace;
 use explorer::target::setup::{End, Setup};
 use explorer::target::surroundings::Surroundings;
@@ -18,10 +19,20 @@ use crate::base::error::Failure;
 use crate::base::event::Observer;
 use crate::build::gated::Subject;
 use crate::check::budget::Budget;
+use crate::check::causes::Class;
 use crate::check::runner::Runner;
 use crate::check::{CheckedBuild, conclusion, exploration, plan, search, stage};
 
 const SCOUTS: u64 = 500;
+/// A search shows that a failure is gone if it runs so many times the executions that found it.
+pub(crate) const EFFORT: u64 = 3;
+
+/// A failure, with the search that has found it.
+pub(crate) struct Failing<'b> {
+    pub(crate) class: Class,
+    pub(crate) found: &'b FoundFailure,
+    pub(crate) explored: &'b Explored,
+}
 
 /// How every build is run.
 #[derive(Clone, Copy)]
@@ -48,6 +59,20 @@ impl<'a> Conditions<'a> {
         let setup = Setup { outcomes: true, ..Setup::new(Name::Portfolio, self.rounds.seed, self.rounds.machine) };
         let built = Runner::build(subject, build, self.arguments, self.limits, self.observer)?;
         Ok(Runner { setup, surroundings: self.surroundings.clone(), end: self.rounds.end, ..built })
+    }
+
+    pub(crate) fn is_stopped(&self) -> bool {
+        (self.limits.stop)()
+    }
+
+    /// Ask only before work that is then left undone.
+    pub(crate) fn is_over(&self) -> bool {
+        self.is_stopped() || self.rounds.is_over()
+    }
+
+    /// The search that shows a failure to be gone, if it took `first` executions to find.
+    pub(crate) fn outlasting(&self, first: u64) -> Budget {
+        self.rounds.at_least(1, first.saturating_mul(EFFORT))
     }
 }
 

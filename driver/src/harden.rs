@@ -102,7 +102,7 @@ pub fn harden(options: &Options, observer: Observer<'_>) -> Result<Hardened, Fai
     let (mut built, mut output) = (build(options, observer)?, options.output.clone());
     if options.tries {
         let project = Project::open(&options.infer.program, &|_| ())?;
-        built.hardened.tried = try_out(&project, options, &built.hardened.path, observer)?;
+        built.hardened.tried = try_out(&project, options, &built.hardened, observer)?;
         if built.hardened.tried.as_ref().is_some_and(|tried| tried.ending == Ending::Failed) {
             output = project.subfolder(FAILED)?.join(project.program.file_name().unwrap_or_default());
         }
@@ -139,9 +139,8 @@ fn build(options: &Options, observer: Observer<'_>) -> Result<Built, Failure> {
     Ok(built)
 }
 
-fn try_out(project: &Project, options: &Options, file: &Path, observer: Observer<'_>) -> Result<Option<Tried>, Failure> {
-    let plan = project::plan_in(file)?;
-    let others = profiles::owners(project, &options.infer.profiles);
+fn try_out(project: &Project, options: &Options, hardened: &Hardened, observer: Observer<'_>) -> Result<Option<Tried>, Failure> {
+    let (plan, others) = (&hardened.plan, profiles::owners(project, &options.infer.profiles));
     // A command that was profiled for another program does not run this one.
     let owners = [project].into_iter().chain(others.iter().filter(|other| other.program.is_dir()));
     let has_runtime = plan.locks.iter().any(|lock| lock.enabled && lock.mechanism == Mechanism::Lock);
@@ -153,8 +152,8 @@ fn try_out(project: &Project, options: &Options, file: &Path, observer: Observer
         return Ok(None);
     }
     observer(Event::Running);
-    let trial = Trial { command: &command, original: &project.program, hardened: file };
-    trial.run(&plan).map(Some)
+    let trial = Trial { command: &command, original: &project.program, hardened: &hardened.path };
+    trial.run(plan).map(Some)
 }
 
 /// Where the repairs of a plan for `program` may not hold in production, each as words that follow the lock's name.

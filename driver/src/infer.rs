@@ -30,9 +30,10 @@ use crate::build::reliance::mutex_calls;
 use crate::build::witnessed;
 use crate::project::constraints::Stored;
 use crate::project::linked::Linked;
+pub use crate::project::plan_in;
 use crate::project::profiles::Unusable;
 use crate::project::settings::Settings;
-use crate::project::{self, Project, certificate, layout, profiles};
+use crate::project::{Project, certificate, layout, profiles};
 pub use lost::refuse_changed;
 pub(crate) use lost::{lost_protection, refuse_lost_repairs, voided};
 use sites::{callees, sites_at};
@@ -110,11 +111,6 @@ pub fn infer(options: &Options, observer: Observer<'_>) -> Result<Planned, Failu
     let plan_path = decision.store(&project, observer)?;
     let certificate_path = certificate::store(&project, &decision.plan, &decision.inferred.certificate)?;
     Ok(Planned { inferred: decision.inferred, plan_path, certificate_path })
-}
-
-/// The plan in a plan file or in a hardened program, with the class and the mechanism of each lock.
-pub fn plan_in(path: &Path) -> Result<Plan, Failure> {
-    project::plan_in(path)
 }
 
 /// The failures that the stored constraints of a program were verified against, if its inferred plan enforces all of these.
@@ -245,9 +241,9 @@ impl Inputs {
         let (mut collisions, mut constraints, mut memory_orders, mut had) = (Vec::new(), Vec::new(), Vec::new(), BTreeSet::new());
         for own in [project].into_iter().chain(&layout::exported_as(project, &options.profiles)?) {
             load::warn_of_changes(own, &program, observer)?;
-            add_new(&mut collisions, collisions::stored(own, &program, observer)?);
-            let logged = own.collisions()?.collisions.into_iter().filter(|(collision, _)| !collisions.contains(collision));
-            outdated.extend(logged.map(|(_, entry)| format!("the repair of {}", entry.lock)));
+            let (fitting, lost) = collisions::stored(own, &program, observer)?;
+            add_new(&mut collisions, fitting);
+            outdated.extend(lost.iter().map(|lock| format!("the repair of {lock}")));
             add_new(&mut constraints, own.constraints()?);
             add_new(&mut memory_orders, own.memory_orders()?);
             had.extend(own.sharing_functions()?);

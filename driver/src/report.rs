@@ -5,7 +5,6 @@ mod ledger;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use inference::Rules;
 use inference::decide::{MutexCalls, NOWHERE, Target};
 use inference::load::collided::examine;
 use model::certificate::LockTitle;
@@ -96,9 +95,8 @@ pub fn collisions(program: &Path, logs: &[PathBuf], observer: Observer<'_>) -> R
     let subject = Subject::open_any(program, &[], observer)?;
     let (program, settings) = (subject.extracted(observer)?, Settings::find(None, &subject.project.program)?);
     logged.fit(&program);
-    let rules = Rules { list: settings.rules.into_iter().map(|(_, rule)| rule).collect(), readable };
-    let (options, keys, mut target) =
-        (inference::Options { rules, ..Default::default() }, logged.keys(), Target::new(NOWHERE, MutexCalls::Seen));
+    let options = inference::Options { rules: settings.inference_rules(), ..Default::default() };
+    let (keys, mut target) = (logged.keys(), Target::new(NOWHERE, MutexCalls::Seen));
     target.collisions = &keys;
     let examined = if keys.is_empty() { Vec::new() } else { examine(&program, &Observations::default(), &options, target) };
     Ok(Collisions { repaired: 0, ..logged.told(&examined, |_| "") })
@@ -116,7 +114,7 @@ pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Fai
         return Err(Failure::usage(what, "choose another name with -o"));
     }
     let text = match options.format {
-        Format::Html => report::html_with(&subject, &diagnosed),
+        Format::Html => report::page(&subject, &diagnosed, None),
         Format::Sarif => report::sarif_with(&subject, &diagnosed),
         Format::Patch => return Ok(patch(&patch::Options::new(&options.program, &options.output), observer)?.into()),
     };

@@ -19,7 +19,7 @@ pub mod events;
 
 pub mod suite;
 
-pub use html::{html, html_with, page};
+pub use html::page;
 pub use input::{Finding, Search, Step, Subject, line_of};
 pub use junit::junit;
 pub use sarif::{sarif, sarif_with};

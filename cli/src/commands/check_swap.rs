@@ -49,7 +49,7 @@ pub(super) fn run(check: driver::check::Options, reports: &Reports, detail: Deta
         interrupt: interruption::catch()?,
         ..Options::new(check.program)
     };
-    let profiled = progress::shown(|observer| driver::profile(&options, observer)).map_err(interruption::explain)?;
+    let profiled = progress::interruptible(|observer| driver::profile(&options, observer))?;
     if profiled.tally.observations.passing().next().is_some() {
         render::fuzzed::show(&options, &profiled, detail);
     }

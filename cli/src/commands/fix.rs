@@ -9,7 +9,7 @@ use driver::check::Verdict;
 use driver::fix::Options;
 use driver::load::{Load, Start};
 use driver::report::Format;
-use driver::{Event, Failure, Observer, servers};
+use driver::{Failure, Observer, servers};
 use report::bugs::Diagnosed;
 use report::suite;
 
@@ -72,7 +72,7 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     let Arguments { program, output, patch, tried, swap, schedule, race_reports, search, arguments, reports, choices } = arguments;
     reports.refuse_unwritable()?;
-    let (settings, timeout, started) = (search.settings(), search.timeout.unwrap_or(Options::new("", "").timeout), Instant::now());
+    let (settings, timeout, started) = (search.settings(), search.timeout.unwrap_or(Options::TIMEOUT), Instant::now());
     patch.iter().try_for_each(|patch| driver::patch::refuse_output(&program, patch))?;
     let wants_program = output.is_some();
     let output = output.map_or_else(|| driver::patch::spare_output(&program), Ok)?;
@@ -89,7 +89,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if swap {
         let record =
             |observer: Observer<'_>| servers::record(&named.infer.program, &named.arguments, wishes.time_left(timeout), stop, observer);
-        named.arguments = progress::shown(|observer| servers::busiest(record(observer)?, observer)).map_err(interruption::explain)?;
+        named.arguments = progress::interruptible(|observer| servers::busiest(record(observer)?, observer))?;
     }
     let options = progress::shown(|observer| named.host(observer))?;
     let exit = driver::fix::as_its_test(&options, &progress::warn, |surroundings| {
@@ -139,16 +139,17 @@ impl Wishes {
 
 /// Repairs a stress load. `None` if the test is no such load.
 fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> anyhow::Result<Option<Exit>> {
-    let Some(mut load) = step(detail, |observer| Load::recognize(options, start, observer))? else { return Ok(None) };
+    let verbose = detail == Detail::Full;
+    let Some(mut load) = progress::repairing(verbose, |observer| Load::recognize(options, start, observer))? else { return Ok(None) };
     // A patch alone needs no passing run and no host with bitcode to be explored.
-    if !wishes.wants_program && step(detail, |observer| load.is_short(observer))? {
+    if !wishes.wants_program && progress::repairing(verbose, |observer| load.is_short(observer))? {
         return Ok(None);
     }
     if let Some(file) = &wishes.tried {
-        let judged = step(detail, |observer| driver::patch::try_under_load(&load, file, observer))?;
+        let judged = progress::repairing(verbose, |observer| driver::patch::try_under_load(&load, file, observer))?;
         return show_tried(options, file, &judged, wishes.json.as_deref()).map(Some);
     }
-    let (hotfix, patched) = step(detail, |observer| match &wishes.patch {
+    let (hotfix, patched) = progress::repairing(verbose, |observer| match &wishes.patch {
         Some(patch) => driver::patch::patch_under_load(&mut load, patch, observer).map(|(hotfix, bugs)| (hotfix, Some((patch, bugs)))),
         None => driver::load::repair(&mut load, observer).map(|hotfix| (hotfix, None)),
     })?;
@@ -172,12 +173,6 @@ fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> a
     }))
 }
 
-/// Shows the progress of one step under a load.
-fn step<T>(detail: Detail, work: impl FnOnce(Observer<'_>) -> Result<T, Failure>) -> anyhow::Result<T> {
-    let done = progress::shown(|observer| work(&|event| Some(event).filter(|event| is_shown(event, detail)).map_or((), observer)));
-    Ok(done.map_err(interruption::explain)?)
-}
-
 fn show_tried(options: &Options, file: &Path, judged: &driver::patch::Judged, json: Option<&Path>) -> anyhow::Result<Exit> {
     if interruption::requested() {
         return Ok(Exit::Interrupted);
@@ -187,20 +182,15 @@ fn show_tried(options: &Options, file: &Path, judged: &driver::patch::Judged, js
     Ok(if judged.refusals.is_empty() { Exit::Clean } else { Exit::Found })
 }
 
-fn is_shown(event: &Event<'_>, detail: Detail) -> bool {
-    detail == Detail::Full || !matches!(event, Event::Trying { .. })
-}
-
 /// `named` has the program or library that the user named, and `options` the program that runs.
 fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail) -> anyhow::Result<Exit> {
     let (Wishes { tried, patch, wants_program, json, .. }, timeout) = (wishes, named.timeout);
     if let Some(file) = tried {
-        let judged = progress::shown(|observer| driver::patch::try_patch(options, &file, observer)).map_err(interruption::explain)?;
+        let judged = progress::interruptible(|observer| driver::patch::try_patch(options, &file, observer))?;
         return show_tried(options, &file, &judged, json.as_deref());
     }
     if let Some(patch) = patch.as_ref().filter(|_| !wants_program && options.schedule.is_none()) {
-        let diagnosed = progress::shown(|observer| driver::patch::find_and_patch(options, patch, observer));
-        let diagnosed = diagnosed.map_err(interruption::explain)?;
+        let diagnosed = progress::interruptible(|observer| driver::patch::find_and_patch(options, patch, observer))?;
         write_json(json.as_deref(), || render::bugs::diagnosed(options, &diagnosed))?;
         let exit = match show_patch(patch, diagnosed, detail) {
             _ if interruption::requested() => Exit::Interrupted,
@@ -213,11 +203,8 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
     if patch.is_some() {
         named.timeout /= 2;
     }
-    let is_shown = |event: &Event<'_>| is_shown(event, detail);
-    let fixed = progress::shown(|observer| driver::fix(&named, &|event| Some(event).filter(is_shown).map_or((), observer)));
-    let fixed = fixed.map_err(interruption::explain)?;
-    let plan = driver::infer::plan_in(&options.output)?;
-    render::fix::show(options, &fixed, &plan, &driver::harden::limits(&named.infer.program, &plan, None)?, detail);
+    let fixed = progress::repairing(detail == Detail::Full, |observer| driver::fix(&named, observer))?;
+    render::fix::show(options, &fixed, &driver::harden::limits(&named.infer.program, &fixed.hardened.plan, None)?, detail);
     if interruption::requested() {
         eprintln!("atomfix: interrupted; {} has the best plan so far, and the same command goes on from it", options.output.display());
     }
@@ -241,7 +228,7 @@ fn repair(mut named: Options, options: &Options, wishes: Wishes, detail: Detail)
 
 fn write_patch(options: &Options, output: &Path, timeout: Duration, detail: Detail) -> anyhow::Result<bool> {
     let patching = driver::patch::Options::after(options, output, timeout);
-    let diagnosed = progress::shown(|observer| driver::patch(&patching, observer)).map_err(interruption::explain)?;
+    let diagnosed = progress::interruptible(|observer| driver::patch(&patching, observer))?;
     println!();
     Ok(show_patch(output, diagnosed, detail))
 }

@@ -84,13 +84,12 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if arguments.require_unchanged {
         driver::infer::refuse_changed(&options.infer)?;
     }
-    let hardened = progress::shown(|observer| driver::harden(&options, observer)).map_err(interruption::explain)?;
+    let hardened = progress::interruptible(|observer| driver::harden(&options, observer))?;
     let tried = hardened.tried.as_ref();
     let (wanted, options) = (options.output, Options { output: hardened.path.clone(), ..options });
-    let plan = driver::infer::plan_in(&options.output)?;
-    let limits = driver::harden::limits(&options.infer.program, &plan, tried)?;
-    arguments.json.write(|| render::json::hardened(&options, &hardened, &plan, &limits))?;
-    render::harden::show(&options, &hardened, &plan, &limits, detail);
+    let limits = driver::harden::limits(&options.infer.program, &hardened.plan, tried)?;
+    arguments.json.write(|| render::json::hardened(&options, &hardened, &limits))?;
+    render::harden::show(&options, &hardened, &limits, detail);
     if tried.is_some_and(|tried| tried.ending == Ending::Failed) {
         eprintln!(
             "atomfix: {} was not written, since the hardened file fails its test\n  \

@@ -42,10 +42,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     } else {
         arguments.stored.repair(&options)?;
         let planned = progress::shown(|observer| driver::infer(&options, observer))?;
-        let plan = driver::infer::plan_in(&planned.plan_path)?;
-        arguments.json.write(|| render::json::planned(&options, &planned, &plan))?;
-        let limits = driver::harden::limits(&options.program, &plan, None)?;
-        render::infer::show(&options, &planned, &plan, &limits, if arguments.stats { Detail::Full } else { detail });
+        arguments.json.write(|| render::json::planned(&options, &planned))?;
+        let limits = driver::harden::limits(&options.program, &planned.inferred.plan, None)?;
+        render::infer::show(&options, &planned, &limits, if arguments.stats { Detail::Full } else { detail });
     }
     Ok(Exit::Clean.into())
 }

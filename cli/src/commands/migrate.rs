@@ -46,7 +46,7 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCode> {
     let Arguments { program, sources, sleeps, runs, verify_runs, timeout, arguments } = arguments;
     let options = Options { program, arguments, sources, sleeps, runs, verify_runs, timeout, interrupt: interruption::catch()? };
-    let migrated = progress::shown(|observer| driver::migrate(&options, observer)).map_err(interruption::explain)?;
+    let migrated = progress::interruptible(|observer| driver::migrate(&options, observer))?;
     render::migrate::show(&options, &migrated, detail);
     Ok(Exit::Clean.into())
 }

@@ -94,12 +94,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         correlation: arguments.correlation.thresholds(),
         interrupt: interruption::catch()?,
     };
-    let is_shown = |event: &Event<'_>| detail == Detail::Full || !matches!(event, Event::Trying { .. });
-    let (profiled, done) = progress::shown(|observer| {
+    let (profiled, done) = progress::repairing(detail == Detail::Full, |observer| {
         if arguments.no_experiments {
             return driver::profile(&options, observer).map(|profiled| (profiled, Done::default()));
         }
-        let observer = &|event: Event<'_>| Some(event).filter(is_shown).map_or((), observer);
         let (mut profiled, served) = driver::fix::profile_with_clients(&options, arguments.explore, interruption::requested, observer)?;
         let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
         let begin = Instant::now();
@@ -110,8 +108,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         let (experiments, recorded) = (or_warn(experiments, observer), served.or(or_warn(recorded, observer)));
         let forced = profiled.forced.take();
         Ok((profiled, Done { overlapped, experiments, forced, recorded, skipped: options.why_no_experiments().filter(|_| !options.paper) }))
-    })
-    .map_err(interruption::explain)?;
+    })?;
     arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;
     render::profile::show(&options, &profiled, &done, detail);
     profiled.stored?;

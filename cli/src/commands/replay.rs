@@ -72,7 +72,7 @@ fn emit_test(options: &Options) -> anyhow::Result<ExitCode> {
     const WHY: &str = "a memory error may need -fsanitize=address to show, and events cannot split a macro or a library call; \
                        `atomfix replay` still reproduces the failure";
     let interrupt = interruption::catch()?;
-    let emitted = progress::shown(|observer| driver::migrate::emit_test(options, &interrupt, observer)).map_err(interruption::explain)?;
+    let emitted = progress::interruptible(|observer| driver::migrate::emit_test(options, &interrupt, observer))?;
     render::migrate::show_emitted(&emitted);
     if emitted.failed == 0 {
         return Err(Failure::usage(format!("with this diff, the test failed none of {} runs on real threads", emitted.runs), WHY).into());

@@ -3,7 +3,6 @@
 use driver::fix::{Fixed, Options};
 use driver::wording::{counted, pasted};
 use explorer::compare;
-use model::plan::Plan;
 
 use super::check::{change, say, show_alike, show_rest, show_search, verdict};
 use super::gains::Limits;
@@ -12,7 +11,7 @@ use super::{Detail, failure, infer};
 /// Lost outcomes in the brief form.
 const OUTCOMES_SHOWN: usize = 3;
 
-pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Plan, limits: &Limits, detail: Detail) {
+pub(crate) fn show(options: &Options, fixed: &Fixed, limits: &Limits, detail: Detail) {
     let (before, after) = (&fixed.before.result, &fixed.after.result);
     say(&format!("{}{}\n", verdict(&fixed.after), change(before, &fixed.after)));
     show_search(&fixed.after, &[], detail);
@@ -37,7 +36,13 @@ pub(crate) fn show(options: &Options, fixed: &Fixed, plan: &Plan, limits: &Limit
     }
     println!();
     if let Some(inferred) = &fixed.hardened.inferred {
-        say(&infer::summary(&driver::infer::repaired_failures(&options.infer.program, inferred), inferred, plan, limits, detail));
+        say(&infer::summary(
+            &driver::infer::repaired_failures(&options.infer.program, inferred),
+            inferred,
+            &fixed.hardened.plan,
+            limits,
+            detail,
+        ));
     }
     if !fixed.added.is_empty() {
         println!("`atomfix harden` keeps the {} from now on.", counted(fixed.added.len(), "added constraint"));

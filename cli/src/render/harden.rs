@@ -5,14 +5,14 @@ pub(crate) mod package;
 use driver::harden::{Hardened, Options, profiled_arguments};
 use driver::infer::repaired_failures;
 use driver::wording::{counted, pasted, readable};
-use model::plan::Plan;
 
 use super::gains::{Limits, limit_lines};
 use super::paths::relative;
 use super::{Detail, hardened_run, infer};
 
 /// Prints what was inferred and injected.
-pub(crate) fn show(options: &Options, hardened: &Hardened, plan: &Plan, limits: &Limits, detail: Detail) {
+pub(crate) fn show(options: &Options, hardened: &Hardened, limits: &Limits, detail: Detail) {
+    let plan = &hardened.plan;
     if let Some(inferred) = &hardened.inferred {
         infer::show_unrepaired(&options.infer);
         let mut failures = repaired_failures(&options.infer.program, inferred);
@@ -45,7 +45,7 @@ pub(crate) fn show(options: &Options, hardened: &Hardened, plan: &Plan, limits: 
         };
         println!("measured overhead: {:.1}% wall, {:.1}% CPU: {verdict}", overhead.wall, overhead.cpu);
     }
-    let enabled = hardened.plan.locks.iter().filter(|lock| lock.enabled).count();
+    let enabled = plan.locks.iter().filter(|lock| lock.enabled).count();
     let (locks, operations) = (counted(enabled, "lock"), counted(hardened.operations, "operation"));
     println!("{}: {locks}, {operations} injected", options.output.display());
     println!("certificate {}: {}", hardened.certificate_hash, hardened.certificate_path.display());

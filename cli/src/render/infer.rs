@@ -20,16 +20,11 @@ const MOST_LINES: usize = 15;
 const LEAST_TIMED_NS: u64 = 60_000_000;
 
 /// Prints the plan's summary.
-pub(crate) fn show(options: &Options, planned: &Planned, plan: &Plan, limits: &Limits, detail: Detail) {
+pub(crate) fn show(options: &Options, Planned { inferred, plan_path, .. }: &Planned, limits: &Limits, detail: Detail) {
     show_unrepaired(options);
-    print!("{}", summary(&repaired_failures(&options.program, &planned.inferred), &planned.inferred, plan, limits, detail));
+    print!("{}", summary(&repaired_failures(&options.program, inferred), inferred, &inferred.plan, limits, detail));
     let hardened = format!("{}.hard", options.program.display());
-    println!(
-        "The plan is in {}. Next: atomfix harden {} -o {}",
-        planned.plan_path.display(),
-        pasted(&options.program),
-        pasted(hardened.as_ref())
-    );
+    println!("The plan is in {}. Next: atomfix harden {} -o {}", plan_path.display(), pasted(&options.program), pasted(hardened.as_ref()));
 }
 
 /// Prints the failures that `profile` could not repair, those whose repair is a guess, and what it did not finish.

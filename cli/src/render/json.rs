@@ -58,14 +58,14 @@ pub(crate) fn profiled(
     })
 }
 
-pub(crate) fn planned(options: &infer::Options, planned: &Planned, stored: &Plan) -> Value {
-    let mut result = plan(options, stored, Some(&planned.inferred));
+pub(crate) fn planned(options: &infer::Options, planned: &Planned) -> Value {
+    let mut result = plan(options, &planned.inferred.plan, Some(&planned.inferred));
     result["plan"] = json!(planned.plan_path.to_string_lossy());
     result
 }
 
-pub(crate) fn hardened(options: &harden::Options, hardened: &Hardened, applied: &Plan, limits: &Limits) -> Value {
-    let mut result = plan(&options.infer, applied, hardened.inferred.as_ref());
+pub(crate) fn hardened(options: &harden::Options, hardened: &Hardened, limits: &Limits) -> Value {
+    let mut result = plan(&options.infer, &hardened.plan, hardened.inferred.as_ref());
     result["output"] = json!(options.output.to_string_lossy());
     result["certificate"] = json!(hardened.certificate_hash);
     result["measured_overhead"] = json!(hardened.measured.last().map(|overhead| json!({ "wall": overhead.wall, "cpu": overhead.cpu })));

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use driver::Failure;
 use driver::fix::{Finding, Options};
+use driver::harden::Hardened;
 use driver::load::{Attempt, Collisions, Hotfix, Reported, Runs, Verdict};
 use driver::wording::{counted, readable};
 use report::bugs::Collided;
@@ -17,8 +18,7 @@ use super::infer::{listed, lock_title};
 const SHOWN: usize = 4;
 
 pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result<(), Failure> {
-    if hotfix.written.is_some() {
-        let plan = driver::infer::plan_in(&options.output)?;
+    if let Some((_, Hardened { plan, .. })) = &hotfix.written {
         for lock in plan.locks.iter().take(detail.room(SHOWN)) {
             let starts = lock
                 .pairs
@@ -31,7 +31,7 @@ pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result
             lines.for_each(|line| say(&(readable(&line) + "\n")));
         }
         show_rest(plan.locks.len().saturating_sub(detail.room(SHOWN)), "more lock");
-        limit_lines(&plan, &driver::harden::limits(&options.infer.program, &plan, None)?)
+        limit_lines(plan, &driver::harden::limits(&options.infer.program, plan, None)?)
             .iter()
             .for_each(|line| say(&(readable(line) + "\n")));
     }

@@ -4,10 +4,12 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use driver::wording::{about, counted};
-use driver::{Event, Observer};
+use driver::{Event, Failure, Observer};
 use explorer::target::watch::Progress;
 use indicatif::ProgressBar;
 use model::report::Estimate;
+
+use super::interruption;
 
 /// The time between two lines of progress in a log.
 const INTERVAL: Duration = Duration::from_secs(15);
@@ -17,7 +19,18 @@ pub(crate) fn shown<T>(stage: impl FnOnce(Observer<'_>) -> T) -> T {
     shown_with_output(|observer, _| stage(observer))
 }
 
-/// The same, for a stage that prints lines to stdout meanwhile.
+/// The same for a stage that the user may interrupt.
+pub(crate) fn interruptible<T>(stage: impl FnOnce(Observer<'_>) -> Result<T, Failure>) -> Result<T, Failure> {
+    shown(stage).map_err(interruption::explain)
+}
+
+/// The same for a search for repairs. It shows what it tries only if it is `verbose`.
+pub(crate) fn repairing<T>(verbose: bool, stage: impl FnOnce(Observer<'_>) -> Result<T, Failure>) -> Result<T, Failure> {
+    let is_shown = |event: &Event<'_>| verbose || !matches!(event, Event::Trying { .. });
+    interruptible(|observer| stage(&|event| Some(event).filter(is_shown).map_or((), observer)))
+}
+
+/// As [`shown`], for a stage that prints lines to stdout meanwhile.
 pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str)) -> T) -> T {
     let spinner = ProgressBar::new_spinner();
     let (running, ended) = channel::<()>();

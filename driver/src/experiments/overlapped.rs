@@ -70,7 +70,7 @@ pub fn overlap_calls(
     stop: fn() -> bool,
     observer: Observer<'_>,
 ) -> Result<Option<Overlapped>, Failure> {
-    let project = if options.tree { Project::of_tree(&options.program) } else { Project::open(&options.program, &|_| ())? };
+    let project = options.project()?;
     let mut done = Overlapped::default();
     let tests = tests(options, &project, &mut done.skipped);
     if options.paper || profiled.stored.is_err() || options.why_no_experiments().is_some() {

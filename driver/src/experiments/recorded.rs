@@ -70,7 +70,7 @@ pub fn explore_recorded(
     stop: fn() -> bool,
     observer: Observer<'_>,
 ) -> Result<Option<Recorded>, Failure> {
-    let project = if options.tree { Project::of_tree(&options.program) } else { Project::open(&options.program, &|_| ())? };
+    let project = options.project()?;
     let (mut invocations, mut done) = (project.take_invocations(), Recorded::default());
     if invocations.is_empty() || profiled.stored.is_err() || options.runs.is_some_and(|runs| runs < LEAST_RUNS) || stop() {
         return Ok(None);

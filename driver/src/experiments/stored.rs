@@ -57,7 +57,7 @@ pub struct Repaired {
 /// The stored failures of one way to run the program.
 struct Test {
     surroundings: Surroundings,
-    arguments: Vec<String>,
+    arguments: Vec<OsString>,
     failures: Vec<(StoredFailure, Schedule)>,
 }
 
@@ -90,9 +90,8 @@ fn repair_each(
         let has_profile = !options.paper && (project.is_profiled() || !options.profiles.is_empty());
         let tests = if has_profile { tests(&project, observer) } else { Ok(Vec::new()) };
         for test in tests.or_else(|failure| trouble(failure).map(|()| Vec::new()))?.iter().take_while(|_| !stop()) {
-            let arguments: Vec<OsString> = test.arguments.iter().map(OsString::from).collect();
             let work = || repair(&options, test, stop, observer, &mut done);
-            let repaired = with_fixtures((&options.program, &arguments), stop, observer, work).flatten();
+            let repaired = with_fixtures((&options.program, &test.arguments), stop, observer, work).flatten();
             repaired.or_else(|failure| trouble(underived(&test.failures[0].0.path, failure)))?;
         }
     }
@@ -135,9 +134,9 @@ fn tests(project: &Project, observer: Observer<'_>) -> Result<Vec<Test>, Failure
             )));
             continue;
         };
-        match tests.iter_mut().find(|test| test.surroundings == surroundings && test.arguments == schedule.arguments) {
+        match tests.iter_mut().find(|test| test.surroundings == surroundings && test.arguments == arguments) {
             Some(test) => test.failures.push((stored, schedule)),
-            None => tests.push(Test { surroundings, arguments: schedule.arguments.clone(), failures: vec![(stored, schedule)] }),
+            None => tests.push(Test { surroundings, arguments, failures: vec![(stored, schedule)] }),
         }
     }
     Ok(tests)
@@ -148,17 +147,16 @@ fn repair(options: &infer::Options, test: &Test, stop: fn() -> bool, observer: O
     let quiet = &without_warnings(observer);
     let absolute = test.surroundings.folder.as_ref().and_then(|_| std::path::absolute(&options.program).ok());
     let program = absolute.as_ref().unwrap_or(&options.program);
-    let arguments: Vec<OsString> = test.arguments.iter().map(OsString::from).collect();
-    let subject = Subject::open(program, &arguments, quiet)?;
+    let subject = Subject::open(program, &test.arguments, quiet)?;
     let parts = parts_without_statistics(&subject, options, quiet)?;
     if parts.iter().any(|part| part.inputs.paper) {
         return Ok(());
     }
     subject.gated(Build::Original, quiet)?;
     // A search of a server first tries all requests that have failed, which its round does not count.
-    let work = if crate::base::starts::recording(&arguments).is_some() { Duration::ZERO } else { WORK };
+    let work = if crate::base::starts::recording(&test.arguments).is_some() { Duration::ZERO } else { WORK };
     let rounds = &Rounds::of(work, SHARE, Instant::now() + TIME, quiet);
-    let conditions = rounds.conditions(&arguments, &test.surroundings, SHARE, stop);
+    let conditions = rounds.conditions(&test.arguments, &test.surroundings, SHARE, stop);
     let (original, mut seen, mut replayed) = (conditions.runner(subject, Build::Original)?, Vec::new(), Vec::new());
     for (stored, schedule) in &test.failures {
         match reproduce(&original, schedule, &stored.path)? {

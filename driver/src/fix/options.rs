@@ -34,6 +34,9 @@ pub struct Options {
 }
 
 impl Options {
+    /// The default of [`Self::timeout`].
+    pub const TIMEOUT: Duration = Duration::from_secs(120);
+
     /// The defaults of `atomfix fix PROGRAM -o OUTPUT`.
     pub fn new(program: impl Into<PathBuf>, output: impl Into<PathBuf>) -> Self {
         Self {
@@ -41,7 +44,7 @@ impl Options {
             output: output.into(),
             arguments: Vec::new(),
             schedule: None,
-            timeout: Duration::from_secs(120),
+            timeout: Self::TIMEOUT,
             settings: SearchSettings::default(),
             surroundings: Surroundings::default(),
             interrupt: Interrupt::default(),

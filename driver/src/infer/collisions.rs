@@ -26,14 +26,15 @@ pub(crate) fn fits(program: &Program, Collision { region, function, node, .. }: 
         && program.functions.iter().any(|own| own.key == function && node.index() < own.nodes.len())
 }
 
-/// The stored ones that still fit.
-pub(super) fn stored(project: &Project, program: &Program, observer: Observer<'_>) -> Result<Vec<Collision>, Failure> {
+/// The stored ones that still fit, and the lock of each other one.
+pub(super) fn stored(project: &Project, program: &Program, observer: Observer<'_>) -> Result<(Vec<Collision>, Vec<String>), Failure> {
     let (kept, lost): (Vec<_>, Vec<_>) = project.collisions()?.collisions.into_iter().partition(|(collision, _)| fits(program, *collision));
-    for lock in BTreeSet::from_iter(lost.into_iter().map(|(_, entry)| entry.lock)) {
+    let lost = Vec::from_iter(lost.into_iter().map(|(_, entry)| entry.lock));
+    for lock in BTreeSet::from_iter(&lost) {
         let next = format!("give a log of this build, or delete {}", project.folder.join("collisions").display());
         observer(Event::Warning(&format!("code that collided on {lock} has changed and lost its repair; {next}")));
     }
-    Ok(kept.into_iter().map(|(collision, _)| collision).collect())
+    Ok((kept.into_iter().map(|(collision, _)| collision).collect(), lost))
 }
 
 impl Inputs {

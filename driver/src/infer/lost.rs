@@ -37,6 +37,7 @@ pub(crate) fn lost_protection(file: &Path, lost: &[String]) -> Failure {
 /// Fails if an edit has voided a repair that is stored for the program, or if repairs are `lost` already.
 ///
 /// A repair that a search has found counts until the new code is profiled, which searches again. No profile makes up for the others.
+/// It reads the project's files itself: for an installed file, the `inputs` are of copies, and the user is told of the originals.
 pub(crate) fn refuse_lost_repairs(project: &Project, named: &[PathBuf], inputs: &Inputs, mut lost: Vec<String>) -> Result<(), Failure> {
     if inputs.paper {
         return Ok(());

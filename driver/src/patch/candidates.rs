@@ -120,9 +120,11 @@ impl<'t, 'a> Patching<'t, 'a> {
                 overlay.extend(candidate.changes.iter().map(|change| (change.path.clone(), change.new.clone())));
                 let (built, number) = (verifier.searched(&self.basis, overlay, self.first)?, self.bug.candidates.len());
                 (compiled, explored) = (compiled + 1, explored + usize::from(built.is_ok()));
-                let mut verdict = Verdict::default();
-                (verdict.title, verdict.changes) = (candidate.title.clone(), candidate.changes.clone());
-                self.bug.candidates.push(verdict);
+                self.bug.candidates.push(Verdict {
+                    title: candidate.title.clone(),
+                    refusals: Vec::new(),
+                    changes: candidate.changes.clone(),
+                });
                 let version = match built {
                     Ok(version) => version,
                     Err(refusals) => {

@@ -100,7 +100,6 @@ pub(super) fn patch<'a>(verifier: &Verifier<'a>, runner: &Runner<'a>) -> Result<
 }
 
 fn verified(bug: &mut Bug, patch: Verified) {
-    let mut verdict = Verdict::default();
-    (verdict.title, verdict.changes) = (patch.title.clone(), patch.changes.clone());
+    let verdict = Verdict { title: patch.title.clone(), refusals: Vec::new(), changes: patch.changes.clone() };
     (bug.candidates, bug.patch) = (vec![verdict], Some(patch));
 }

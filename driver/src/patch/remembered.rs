@@ -30,7 +30,7 @@ pub fn patch(options: &Options, observer: Observer<'_>) -> Result<Diagnosed, Fai
             format!("run `atomfix fix {} --patch FILE -- ARGS`", pasted(&options.program)),
         ));
     }
-    let profiled = || Stored::new(named.project.profiled_arguments().unwrap_or_default(), fix::Options::new("", "").timeout);
+    let profiled = || Stored::new(named.project.profiled_arguments().unwrap_or_default(), fix::Options::TIMEOUT);
     let mut stored = Stored::read(&named).unwrap_or_else(profiled);
     if stored.bugs.is_empty() {
         stored.arguments = failing_arguments(&named).unwrap_or(stored.arguments);

@@ -197,9 +197,7 @@ fn withhold_partial(patched: &mut Vec<Bug>, open: &[Bug]) -> Vec<Bug> {
 
 /// Stands for whatever a search had no time to find or to explain.
 pub(super) fn unexplained() -> Bug {
-    let mut bug = Bug::default();
-    (bug.kind, bug.location) = ("unknown".to_owned(), "?".to_owned());
-    bug
+    Bug { kind: "unknown".to_owned(), location: "?".to_owned(), ..Bug::default() }
 }
 
 pub(super) fn have_one_cause(one: &Bug, other: &Bug) -> bool {

@@ -153,8 +153,7 @@ pub(super) fn write_bugs(options: &Options, bugs: Vec<Bug>, observer: Observer<'
     for file in files.iter().filter(|file| fs::metadata(file).is_ok_and(|file| file.permissions().readonly())) {
         observer(Event::Warning(&format!("{}: read-only; make it writable before you apply the patch", file.display())));
     }
-    let mut diagnosed = Diagnosed::default();
-    (diagnosed.root, diagnosed.bugs) = (root(&files), bugs);
+    let diagnosed = Diagnosed { root: root(&files), bugs, ..Diagnosed::default() };
     let patch = diagnosed.patch_file();
     // The file may be an earlier patch that the user has edited.
     if !patch.is_empty() || !options.output.exists() {
@@ -171,10 +170,8 @@ fn edited_files(bugs: &[Bug]) -> Vec<&Path> {
 /// The bugs of a program that the last `fix` explained or patched. It has none if they cannot be read.
 #[must_use]
 pub fn diagnosed(program: &Path) -> Diagnosed {
-    let mut diagnosed = Diagnosed::default();
-    diagnosed.bugs = Subject::open_any(program, &[], &|_| ()).map(|subject| known(&subject)).unwrap_or_default();
-    diagnosed.root = root(&edited_files(&diagnosed.bugs));
-    diagnosed
+    let bugs = Subject::open_any(program, &[], &|_| ()).map(|subject| known(&subject)).unwrap_or_default();
+    Diagnosed { root: root(&edited_files(&bugs)), bugs, ..Diagnosed::default() }
 }
 
 /// Stores the arguments of a `fix` and the causes of its failures, for [`patch()`](super::patch()) and for reports. An error is only a warning.
@@ -292,10 +289,8 @@ fn search_within(
         None => first_failure(&mut verifier, runner, failures, otherwise)?,
     };
     if let Some(known) = known.filter(|_| original.explored.found.failures.is_empty()) {
-        let mut bug = Bug::default();
         let why = "this search did not reproduce the failure, so no patch can be verified; run `atomfix fix` with a higher --max-schedules";
-        (bug.kind, bug.location, bug.reasons) = (known.kind.to_string(), known.location, vec![why.to_owned()]);
-        return Ok(vec![bug]);
+        return Ok(vec![Bug { kind: known.kind.to_string(), location: known.location, reasons: vec![why.to_owned()], ..Bug::default() }]);
     }
     if original.goal == Goal::DataRacesToo {
         verifier.goal = Goal::DataRacesToo;

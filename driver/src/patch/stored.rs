@@ -20,7 +20,7 @@ use crate::replay;
 const OF_ANOTHER_BUILD: &str =
     "Another build of atomfix wrote this patch, and this one may refuse it. Run `atomfix fix --patch` again before you merge it.";
 
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Stored {
     pub(super) arguments: Vec<OsString>,
     pub(super) timeout: Duration,
@@ -62,19 +62,7 @@ pub(crate) fn known(subject: &Subject) -> Vec<Bug> {
 impl Stored {
     /// A search that has found nothing yet.
     pub(super) fn new(arguments: Vec<OsString>, timeout: Duration) -> Self {
-        Self {
-            arguments,
-            timeout,
-            seed: 0,
-            max_schedules: None,
-            machine: 0,
-            races: false,
-            step_timeout: None,
-            jobs: None,
-            bugs: Vec::new(),
-            judged_by: own_version(),
-            is_of_load: false,
-        }
+        Self { arguments, timeout, judged_by: own_version(), ..Self::default() }
     }
 
     /// Forgets the bugs if they are of a search with other settings.

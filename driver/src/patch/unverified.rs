@@ -19,7 +19,7 @@ use crate::repair::searches::Goal;
 
 /// The edit that a search would try first. `None` if the program does not fail, or no mechanism fits.
 pub fn first_candidate(program: &Path, arguments: &[OsString], observer: Observer<'_>) -> Result<Option<Candidate>, Failure> {
-    let stored = Stored::new(arguments.to_vec(), fix::Options::new("", "").timeout);
+    let stored = Stored::new(arguments.to_vec(), fix::Options::TIMEOUT);
     let (opened, rounds) = (Opened::new(program, &stored, observer)?, &Rounds::new(stored.settings(), stored.timeout, observer));
     let surroundings = Surroundings::default();
     let conditions = rounds.conditions(arguments, &surroundings, stored.timeout, || false);

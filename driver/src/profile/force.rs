@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use inference::Rules;
 use inference::pauses::{Place, places};
 use model::ids::SiteKey;
 use model::observation::{Observations, Outcome};
@@ -78,8 +77,8 @@ pub(super) fn force(task: &Task<'_>, tally: &Tally, time: Duration) -> Result<Op
         return Ok(Some(Forced::default()));
     }
     (task.observer)(Event::Inferring);
-    let list = Settings::find(None, &options.program)?.rules.into_iter().map(|(_, rule)| rule).collect();
-    let known = inference::Options { rules: Rules { list, readable }, implicated: task.target.implicated(), ..Default::default() };
+    let rules = Settings::find(None, &options.program)?.inference_rules();
+    let known = inference::Options { rules, implicated: task.target.implicated(), ..Default::default() };
     let places: BTreeMap<SiteKey, Place> =
         places(task.known.0, &tally.observations, &known).into_iter().map(|own| (own.site, own)).collect();
     if places.is_empty() {

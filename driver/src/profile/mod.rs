@@ -25,7 +25,7 @@ pub use fuzz::Fuzzed;
 pub use options::{Fuzzing, Options};
 pub(crate) use options::{LEAST_RUNS, LONGEST_ROUND, ROUNDS};
 pub use positions::Positions;
-pub use results::{pause, summary, write_results};
+pub use results::{summary, write_results};
 pub(crate) use runs::{frees, run_plain, statuses};
 pub use stage::{Profiled, profile};
 pub(crate) use stage::{profile_for_repair, profile_forcing_if};

@@ -7,6 +7,9 @@ use std::time::Duration;
 use inference::Thresholds;
 use profiler::signals::Interrupt;
 
+use crate::base::error::Failure;
+use crate::project::Project;
+
 /// Where fewer runs are asked for, no experiments follow.
 pub(crate) const LEAST_RUNS: u32 = 3;
 /// The most time for experiments while none fails.
@@ -68,6 +71,11 @@ impl Options {
             return Some("with --duration; also profile a test that ends by itself".to_owned());
         }
         self.runs.filter(|runs| *runs < LEAST_RUNS).map(|runs| format!("with --runs {runs}; leave that out, or give at least {LEAST_RUNS}"))
+    }
+
+    /// The project that has their profile.
+    pub(crate) fn project(&self) -> Result<Project, Failure> {
+        if self.tree { Ok(Project::of_tree(&self.program)) } else { Project::open(&self.program, &|_| ()) }
     }
 
     /// The defaults of `atomfix profile PROGRAM --no-experiments`.

@@ -4,7 +4,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use model::prediction::trap::Trap;
-use model::program::Program;
 use model::report::{Build, CheckResult, Coverage, Failure as Reported, FailureKind, Report};
 use profiler::run::Ending;
 use report::{Finding, Search};
@@ -17,12 +16,6 @@ use crate::base::input;
 use crate::json_report;
 
 const NOTE: &str = "real threads leave no schedule to replay";
-
-/// Where a directed run paused a thread, in words.
-#[must_use]
-pub fn pause(program: &Program, trap: &Trap) -> String {
-    Positions::new(program).pause(trap)
-}
 
 /// Writes the result of a profile with directed runs, which took `time`, to the files that are named. A run counts as a schedule.
 pub fn write_results(

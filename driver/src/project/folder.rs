@@ -166,7 +166,7 @@ pub(crate) fn plan_text(plan: &Plan) -> String {
 }
 
 /// The plan in a plan file or in a hardened program, for whichever build.
-pub(crate) fn plan_in(path: &Path) -> Result<Plan, Failure> {
+pub fn plan_in(path: &Path) -> Result<Plan, Failure> {
     let text = match capture::find::record_of(path).and_then(|record| record.hardened) {
         Some(hardened) => hardened.plan,
         None => plan_file(path)?,

@@ -13,6 +13,7 @@ pub(crate) mod implicated;
 pub(crate) mod invocations;
 pub(crate) mod linked;
 mod memory_orders;
+pub(crate) mod mutexes;
 pub(crate) mod overlapped;
 pub(crate) mod private;
 pub(crate) mod profiles;
@@ -23,7 +24,7 @@ pub(crate) mod swapped;
 pub(crate) mod unrepaired;
 pub(crate) mod witnesses;
 
-pub(crate) use folder::{Project, cannot_write, parse_plan, plan_in, plan_text, read_plan};
+pub use folder::plan_in;
+pub(crate) use folder::{Project, cannot_write, parse_plan, plan_text, read_plan};
 pub(crate) use private::environment;
 pub(crate) use profiles::{layout, load};
-pub(crate) mod mutexes;

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use crate::base::error::Failure;
+use crate::base::wording::readable;
 use crate::base::{input, tables};
 
 const NAME: &str = "atomfix.toml";
@@ -65,6 +66,11 @@ impl Settings {
         let Some(path) = named.map(Path::to_owned).or_else(|| nearest(program)) else { return Ok(Self::default()) };
         let text = input::read_text(&path, MOST_MEBIBYTES).map_err(|error| Failure::usage(format!("{}: {error}", path.display()), HELP))?;
         Self::parse(&text, &path)
+    }
+
+    /// The rules for inference.
+    pub(crate) fn inference_rules(&self) -> inference::Rules {
+        inference::Rules { list: self.rules.iter().map(|(_, rule)| rule.clone()).collect(), readable }
     }
 
     /// The table `[api]`.

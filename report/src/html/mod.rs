@@ -20,19 +20,7 @@ const MOST_PAIRS: usize = 1000;
 /// Below this run time, costs are given as times and not as shares.
 const TIMED_NS: u64 = 60_000_000;
 
-/// The page.
-#[must_use]
-pub fn html(subject: &Subject) -> String {
-    html_with(subject, &Diagnosed::default())
-}
-
-/// The page, led by the cause and the patch of each bug.
-#[must_use]
-pub fn html_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
-    page(subject, diagnosed, None)
-}
-
-/// The page with all its optional parts. The `coverage` of a suite takes the place of the sections on hardening.
+/// The page, led by the cause and the patch of each bug. The `coverage` of a suite takes the place of the sections on hardening.
 #[must_use]
 pub fn page(subject: &Subject, diagnosed: &Diagnosed, coverage: Option<&Coverage>) -> String {
     let plan = &subject.plan;

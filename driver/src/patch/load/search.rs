@@ -19,7 +19,7 @@ use crate::load::{self, Hotfix, Load};
 use crate::patch::candidates::MOST_COMPILED;
 use crate::patch::diff;
 use crate::patch::reading::Reader;
-use crate::patch::search::{OUT_OF_TIME, with_lines_to_look_at};
+use crate::patch::search::{OUT_OF_TIME, unexplained, with_lines_to_look_at};
 use crate::patch::stage::{Options, write_bugs};
 use crate::patch::stored::Stored;
 use crate::patch::tried::Judged;
@@ -76,9 +76,7 @@ fn new_bug(load: &Load) -> Bug {
         Some(Ending::TimedOut) => FailureKind::Livelock,
         _ => FailureKind::ExitStatus,
     };
-    let mut bug = Bug::default();
-    (bug.kind, bug.location) = (kind.to_string(), "?".to_owned());
-    bug
+    Bug { kind: kind.to_string(), ..unexplained() }
 }
 
 /// The bugs with a patch in the order in which they apply, and then the others.
@@ -121,14 +119,18 @@ fn patch(trials: &Trials<'_>, patched: &mut Patched, cause: &Cause, edits: Edits
     let conflicts = [&patched.conflicts[..], &cause.conflicts].concat();
     for candidate in candidates.into_iter().take(MOST_COMPILED).take_while(|_| !trials.load.runner.is_over()) {
         (trials.observer)(Event::Patching(&candidate.title));
-        let (mut overlay, mut verdict) = (patched.overlay.clone(), Verdict::default());
+        let mut overlay = patched.overlay.clone();
         overlay.extend(candidate.changes.iter().map(|change| (change.path.clone(), change.new.clone())));
-        (verdict.title, verdict.changes) = (candidate.title.clone(), candidate.changes.clone());
+        let mut verdict = Verdict { title: candidate.title.clone(), refusals: Vec::new(), changes: candidate.changes.clone() };
         let accepted = trials.judge(&overlay, &conflicts, edits)?.map_err(|refusals| verdict.refusals = refusals).ok();
         bug.candidates.push(verdict);
         if accepted.is_some() {
-            let mut patch = Verified::default();
-            (patch.title, patch.paragraphs, patch.changes) = (candidate.title, vec![candidate.explanation], candidate.changes);
+            let patch = Verified {
+                title: candidate.title,
+                paragraphs: vec![candidate.explanation],
+                changes: candidate.changes,
+                ..Verified::default()
+            };
             (bug.patch, bug.reasons, *patched) = (Some(patch), Vec::new(), Patched { overlay, conflicts, accepted });
             break;
         }

@@ -76,7 +76,7 @@ pub(super) fn search(options: &Options, library: &Subject, observer: Observer<'_
             format!("run `atomfix profile` on its tests again, or `atomfix fix {name} --patch FILE -- TEST ARGS`"),
         ));
     }
-    let (timeout, started) = (options.timeout.unwrap_or(fix::Options::new("", "").timeout), Instant::now());
+    let (timeout, started) = (options.timeout.unwrap_or(fix::Options::TIMEOUT), Instant::now());
     let (mut patched, mut open, mut overlay) = (Vec::new(), Vec::<Bug>::new(), Overlay::new());
     for test in &tests {
         let left = timeout.saturating_sub(started.elapsed());
@@ -135,7 +135,5 @@ fn search_under(
 }
 
 fn unpatched(test: &Test, failure: &Failure) -> Bug {
-    let mut bug = Bug::default();
-    (bug.kind, bug.location, bug.reasons) = (test.kind.clone(), test.location.clone(), vec![failure.to_string()]);
-    bug
+    Bug { kind: test.kind.clone(), location: test.location.clone(), reasons: vec![failure.to_string()], ..Bug::default() }
 }

@@ -25,6 +25,8 @@ mod proxy;
 
 mod json_report;
 
+mod workload;
+
 pub mod profile;
 
 pub mod infer;

@@ -8,15 +8,15 @@ use std::time::Duration;
 use explorer::target::surroundings::Surroundings;
 use model::observation::Baseline;
 use model::program::Program;
-use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute};
 use profiler::signals::Interrupt;
 use sandbox::Network;
 
 use crate::base::error::Failure;
 use crate::base::stdin;
-use crate::profile::statuses;
 use crate::project::Project;
 use crate::project::swapped::swapped;
+use crate::workload::statuses;
 
 /// Runs of each build.
 const ROUNDS: usize = 5;
@@ -116,6 +116,6 @@ fn run(project: &Project, workload: &Workload, statuses: Statuses, hardened: Opt
     // To copy a build into its place takes time, so the original is copied too.
     let build = hardened.or(sandbox::is_on().then_some(&original)).filter(|_| workload.swap);
     let places = Vec::from_iter(build.map(|build| (project.clone(), build.to_owned())));
-    let run = |surroundings: &Surroundings| execute_prepared(&execution, input, Stop::Kill, |command| surroundings.prepare(command));
+    let run = |surroundings: &Surroundings| execute(&execution, input, Stop::Kill, None, |command| surroundings.prepare(command));
     Ok(swapped(&places, (surroundings, OsStr::new("")), &|_| (), run)??)
 }

@@ -142,17 +142,8 @@ pub struct Timed {
 /// Runs it with this standard input. `Err` when it does not even start.
 ///
 /// `prepare` gets the command right before its start. What it returns is kept until the run has ended.
-pub fn execute_prepared<T>(
-    execution: &Execution<'_>,
-    input: Stdio,
-    stop: Stop,
-    prepare: impl FnOnce(&mut Command) -> io::Result<T>,
-) -> Result<Timed, ProfileError> {
-    execute_until_silent(execution, input, stop, None, prepare)
-}
-
-/// The same, where the run also times out once none of its processes has written, started or ended for the time of `silence`.
-pub fn execute_until_silent<T>(
+/// The run also times out once none of its processes has written, started or ended for the time of `silence`.
+pub fn execute<T>(
     execution: &Execution<'_>,
     input: Stdio,
     stop: Stop,
@@ -268,7 +259,7 @@ mod tests {
         let (program, limit, statuses) = (Path::new("/bin/bash"), Some(LONG), Statuses::Judged);
         let mut execution = Execution { program, arguments, environment: &[], limit, statuses, output, interrupt };
         change(&mut execution);
-        execute_until_silent(&execution, Stdio::null(), Stop::Kill, silence, |_| Ok(()))
+        execute(&execution, Stdio::null(), Stop::Kill, silence, |_| Ok(()))
     }
 
     fn shell(script: &str, change: impl FnOnce(&mut Execution<'_>)) -> Finished {

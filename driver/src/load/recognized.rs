@@ -21,7 +21,7 @@ use crate::project::Project;
 use crate::project::linked::{self, Linked};
 use crate::project::load::{has_conflicts, has_races};
 use crate::project::profiles::about;
-use crate::{harden, profile};
+use crate::{harden, workload};
 
 /// One step may take this part of the command's time.
 const SHARES: u32 = 8;
@@ -115,7 +115,7 @@ impl Load {
             }
         }
         let (scratch, interrupt) = (recordings(&project)?, options.interrupt.clone());
-        let Some(statuses) = files.last().map(|file| profile::statuses(&file.program, !is_direct)) else { return Ok(None) };
+        let Some(statuses) = files.last().map(|file| workload::statuses(&file.program, !is_direct)) else { return Ok(None) };
         let runner = Runner {
             command,
             surroundings: options.surroundings.clone(),

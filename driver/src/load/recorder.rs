@@ -21,11 +21,11 @@ use crate::base::event::{Event, Observer};
 use crate::base::input;
 use crate::build::variant::Instrumented;
 use crate::build::{recorded, support};
-use crate::profile::frees;
 use crate::project::Project;
 use crate::project::linked::Linked;
 use crate::project::load::add_new;
 use crate::project::profiles::about;
+use crate::workload::frees;
 
 /// A program or library that may get locks.
 pub(crate) struct File {

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use explorer::target::surroundings::Surroundings;
 use model::abi::{ENV_OPTIONS, ENV_RECORD};
-use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute};
 use profiler::signals::Interrupt;
 
 use super::tally::Runs;
@@ -16,6 +16,7 @@ use crate::base::event::{Event, Observer};
 use crate::base::stdin;
 use crate::project::Project;
 use crate::project::swapped::swapped;
+use crate::workload::preloading;
 
 /// A repair gets so many runs, unless they take longer than a share of the time, and the most while its success may be chance.
 const USUAL_RUNS: usize = 20;
@@ -73,9 +74,7 @@ impl Runner {
         // Only what is always on may count, and that as it ships.
         let mut environment = vec![(ENV_OPTIONS, OsString::from("max_overhead=0"))];
         environment.extend(recorded.as_ref().map(|recorded| (ENV_RECORD, recorded.setting.to_owned())));
-        if let Some(recorder) = recorded.as_ref().and_then(|recorded| recorded.preload) {
-            environment.push(("LD_PRELOAD", [recorder.into(), std::env::var_os("LD_PRELOAD").unwrap_or_default()].join(" ".as_ref())));
-        }
+        environment.extend(recorded.as_ref().and_then(|recorded| recorded.preload).map(preloading));
         let execution = Execution {
             program: self.command[0].as_ref(),
             arguments: &self.command[1..],
@@ -87,7 +86,7 @@ impl Runner {
         };
         let (input, surroundings) = (stdin::for_run(&self.surroundings)?, self.surroundings.clone().keeping(self.scratch.path()));
         let setting = recorded.map(|recorded| recorded.setting).unwrap_or_default();
-        let run = |surroundings: &Surroundings| execute_prepared(&execution, input, Stop::Kill, |command| surroundings.prepare(command));
+        let run = |surroundings: &Surroundings| execute(&execution, input, Stop::Kill, None, |command| surroundings.prepare(command));
         let run = swapped(replaced, (surroundings, setting), observer, run)??;
         // The watchdog takes any wait beyond the limit for a deadlock.
         let was_cut = run.finished.ending == Ending::TimedOut && execution.limit < Some(limit);

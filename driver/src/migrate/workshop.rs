@@ -10,7 +10,7 @@ use std::time::Duration;
 use capture::Relink;
 use explorer::target::surroundings::Surroundings;
 use model::program::Module;
-use profiler::run::{Ending, Execution, Finished, Output, Statuses, Stop, execute_prepared};
+use profiler::run::{Ending, Execution, Finished, Output, Statuses, Stop, execute};
 use profiler::signals::Interrupt;
 use report::events::{Rewrite, Source};
 use tempfile::TempDir;
@@ -147,7 +147,7 @@ impl<'a> Workshop<'a> {
             interrupt: self.runs.interrupt,
         };
         let surroundings = Surroundings::default().keeping(self.scratch.path());
-        let finished = execute_prepared(&execution, Stdio::null(), Stop::Kill, |command| surroundings.prepare(command))?.finished;
+        let finished = execute(&execution, Stdio::null(), Stop::Kill, None, |command| surroundings.prepare(command))?.finished;
         let is_interrupted = finished.ending == Ending::Interrupted || self.runs.interrupt.requested();
         if is_interrupted { Err(Failure::usage("interrupted", "")) } else { Ok(finished) }
     }

@@ -26,7 +26,7 @@ pub use options::{Fuzzing, Options};
 pub(crate) use options::{LEAST_RUNS, LONGEST_ROUND, ROUNDS};
 pub use positions::Positions;
 pub use results::{summary, write_results};
-pub(crate) use runs::{frees, run_plain, statuses};
+pub(crate) use runs::run_plain;
 pub use stage::{Profiled, profile};
 pub(crate) use stage::{profile_for_repair, profile_forcing_if};
 pub use tally::Tally;

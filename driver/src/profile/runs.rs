@@ -11,14 +11,13 @@ use model::abi::ENV_RECORD;
 use model::delays::Delays;
 use model::ids::SiteKey;
 use model::observation::{Baseline, Observations, Outcome};
-use model::operation::Effect;
 use model::profile::Evidence;
-use model::program::{NodeKind, Program};
+use model::program::Program;
 use profiler::adapt::Adaptation;
 use profiler::collect;
 use profiler::observe::observe;
 use profiler::perturb::{Seed, Watching, record_setting};
-use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute_prepared, execute_until_silent};
+use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute};
 use profiler::symbols::Symbols;
 use profiler::wanted::{Search, unseen};
 use sandbox::{Findings, Network};
@@ -35,6 +34,7 @@ use crate::base::plain_run::PlainRun;
 use crate::base::stdin;
 use crate::project::load::add_new;
 use crate::project::swapped::swapped;
+use crate::workload::{preloading, statuses};
 
 /// A command that has failed so often is given up.
 const MOST_FAILING: u32 = 10;
@@ -57,7 +57,7 @@ pub(super) struct Task<'a> {
     pub(super) observer: Observer<'a>,
     /// What is known before the first run.
     pub(super) known: (&'a Program, &'a Observations),
-    /// The program's [`frees`].
+    /// The program's [`frees`](crate::workload::frees).
     pub(super) frees: &'a BTreeSet<SiteKey>,
     /// Whether a command's output is dropped, as a program's is.
     pub(super) is_quiet: bool,
@@ -154,12 +154,6 @@ impl Task<'_> {
     }
 }
 
-/// Whether the exit status of a program, or of a command that runs it, means anything.
-pub(crate) fn statuses(program: &Program, by_command: bool) -> Statuses {
-    let mut mains = program.functions.iter().filter(|function| function.name == "main" && !function.local);
-    if !by_command && mains.any(|main| main.signature.starts_with("void")) { Statuses::Undefined } else { Statuses::Judged }
-}
-
 /// Also returns what the failing runs have recorded, as far as none had passed by then.
 pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<(Tally, Observations), Failure> {
     let runs = steps.counting + steps.watching;
@@ -245,13 +239,6 @@ fn hangs(tally: &Tally) -> bool {
     tally.failed.get(&Ending::TimedOut).is_some_and(|runs| *runs > tally.deadlocked) && (tally.passed > 0 || tally.runs() >= LEAST_RUNS)
 }
 
-/// The sites at which the program's own code deallocates.
-pub(crate) fn frees(program: &Program) -> BTreeSet<SiteKey> {
-    let nodes = program.functions.iter().flat_map(|function| &function.nodes);
-    let frees = nodes.filter(|node| matches!(&node.kind, NodeKind::Call(call) if call.gives_back()));
-    frees.filter_map(|node| Some(Effect::Free.of(node.site?))).collect()
-}
-
 /// Times one uninstrumented run, unless that would add much to a few runs, or a command's time would count for the program's.
 fn baseline(task: &Task<'_>, runs: u32, patience: Patience) -> Result<Option<Baseline>, Failure> {
     if task.options.paper || task.target.shape != Shape::Direct || runs < 3 {
@@ -274,7 +261,7 @@ fn run_plain_within(
 ) -> Result<Timed, Failure> {
     let program = Path::new(".").join(&options.program);
     let execution = execution(options, (Shape::Direct, patience), statuses, scratch, &program);
-    Ok(execute_prepared(&execution, stdin::for_run(surroundings)?, Stop::Kill, |command| surroundings.prepare(command))?)
+    Ok(execute(&execution, stdin::for_run(surroundings)?, Stop::Kill, None, |command| surroundings.prepare(command))?)
 }
 
 fn execution<'a>(
@@ -308,10 +295,7 @@ pub(super) fn run_steered(task: &Task<'_>, seed: Seed, steering: &str) -> Result
 
 fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Timed, Failure> {
     let mut environment = vec![(ENV_RECORD, setting.clone())];
-    if let Some(recorder) = task.preload {
-        let libraries = [recorder.into(), std::env::var_os("LD_PRELOAD").unwrap_or_default()];
-        environment.push(("LD_PRELOAD", libraries.join(" ".as_ref())));
-    }
+    environment.extend(task.preload.map(preloading));
     let (input, stop) = (stdin::for_run(task.given)?, Stop::ShutDown(task.options.duration));
     let program = task.builds.last().expect("a target has a file");
     let mut execution = Execution {
@@ -323,7 +307,7 @@ fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Ti
     }
     let silence = (execution.limit.is_none() && task.options.duration.is_none()).then_some(SILENCE);
     let run = |execution: &Execution<'_>, surroundings: &Surroundings| {
-        let timed = execute_until_silent(execution, input, stop, silence, |command| surroundings.prepare(command))?;
+        let timed = execute(execution, input, stop, silence, |command| surroundings.prepare(command))?;
         if silence.is_some() && timed.finished.ending == Ending::TimedOut && !timed.deadlocked {
             let minutes = SILENCE.as_secs() / 60;
             (task.observer)(Event::Warning(&format!(

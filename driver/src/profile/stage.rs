@@ -28,6 +28,7 @@ use crate::build::extracted::extracted;
 use crate::build::{recorded, support};
 use crate::project::linked::{self, Linked};
 use crate::project::{Project, profiles};
+use crate::workload::frees;
 
 /// The result of [`profile`].
 #[derive(Debug)]
@@ -112,7 +113,7 @@ fn profile_for(
         scratch: &scratch,
         observer,
         known: (&program, &profile),
-        frees: &super::runs::frees(&program),
+        frees: &frees(&program),
         is_quiet: false,
         purpose,
     };

@@ -27,8 +27,6 @@ mod json_report;
 
 mod workload;
 
-pub mod profile;
-
 pub mod infer;
 
 pub mod measure;
@@ -53,15 +51,11 @@ pub mod cargo;
 
 pub mod api;
 
-mod repair;
+pub mod repair;
 
-mod experiments;
+pub mod profile;
 
 pub mod fix;
-
-pub mod load;
-
-pub mod patch;
 
 pub mod report;
 
@@ -82,12 +76,11 @@ pub use build::units::{PASSES, passes};
 pub use check::check;
 pub use enforce::enforce;
 pub use explorer::target::machine::MaxStall;
-pub use fix::{experiment, fix};
+pub use fix::{fix, patch};
 pub use harden::harden;
 pub use infer::infer;
 pub use migrate::migrate;
-pub use patch::patch;
-pub use profile::profile;
+pub use profile::{experiment, profile};
 pub use project::captured::refuse_unwritable;
 pub use replay::replay;
 pub use report::report;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use driver::check::Verdict;
 use driver::fix::Options;
-use driver::load::{Load, Start};
+use driver::fix::load::{Load, Start};
 use driver::report::Format;
 use driver::{Failure, Observer, servers};
 use report::bugs::Diagnosed;
@@ -151,7 +151,7 @@ fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> a
     }
     let (hotfix, patched) = progress::repairing(verbose, |observer| match &wishes.patch {
         Some(patch) => driver::patch::patch_under_load(&mut load, patch, observer).map(|(hotfix, bugs)| (hotfix, Some((patch, bugs)))),
-        None => driver::load::repair(&mut load, observer).map(|hotfix| (hotfix, None)),
+        None => driver::fix::load::repair(&mut load, observer).map(|hotfix| (hotfix, None)),
     })?;
     if wishes.wants_program {
         render::load::show(options, &hotfix, detail)?;
@@ -167,8 +167,8 @@ fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> a
         _ if interruption::requested() => Exit::Interrupted,
         _ if is_patched == Some(false) => Exit::Found,
         _ if !wishes.wants_program => Exit::Clean,
-        driver::load::Verdict::Repaired => Exit::Clean,
-        driver::load::Verdict::Left => Exit::Found,
+        driver::fix::load::Verdict::Repaired => Exit::Clean,
+        driver::fix::load::Verdict::Left => Exit::Found,
         _ => Exit::Incomplete,
     }))
 }

@@ -98,13 +98,13 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         if arguments.no_experiments {
             return driver::profile(&options, observer).map(|profiled| (profiled, Done::default()));
         }
-        let (mut profiled, served) = driver::fix::profile_with_clients(&options, arguments.explore, interruption::requested, observer)?;
+        let (mut profiled, served) = driver::profile::profile_with_clients(&options, arguments.explore, interruption::requested, observer)?;
         let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
         let begin = Instant::now();
-        let recorded = driver::fix::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
+        let recorded = driver::profile::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
         // Tests with one thread leave all that time.
         let time = arguments.explore.saturating_add(arguments.explore.saturating_sub(begin.elapsed()));
-        let overlapped = or_warn(driver::fix::overlap_calls(&options, &profiled, time, interruption::requested, observer), observer);
+        let overlapped = or_warn(driver::profile::overlap_calls(&options, &profiled, time, interruption::requested, observer), observer);
         let (experiments, recorded) = (or_warn(experiments, observer), served.or(or_warn(recorded, observer)));
         let forced = profiled.forced.take();
         Ok((profiled, Done { overlapped, experiments, forced, recorded, skipped: options.why_no_experiments().filter(|_| !options.paper) }))
@@ -113,10 +113,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     render::profile::show(&options, &profiled, &done, detail);
     profiled.stored?;
     if let Some(left) = done.unrepaired() {
-        driver::fix::store_unrepaired(&options.program, options.tree, &left)?;
+        driver::profile::store_unrepaired(&options.program, options.tree, &left)?;
     }
     if !arguments.no_experiments {
-        driver::fix::store_cut_short(&options.program, options.tree, &done.cut_short())?;
+        driver::profile::store_cut_short(&options.program, options.tree, &done.cut_short())?;
     }
     Ok(Exit::Clean.unless(done.recorded.as_ref().and_then(|recorded| recorded.doubt.as_deref())).into())
 }

@@ -21,7 +21,7 @@ impl RaceReports {
     /// Stores the repairs, and says which races got none. With a `time`, the tests also overlap the reported calls.
     pub(super) fn repair(&self, options: &driver::infer::Options, time: Option<Duration>, detail: Detail) -> anyhow::Result<()> {
         if !self.race_report.is_empty() {
-            let reported = progress::shown(|observer| driver::load::read_race_reports(options, &self.race_report, observer))?;
+            let reported = progress::shown(|observer| driver::fix::load::read_race_reports(options, &self.race_report, observer))?;
             let overlap = |time| progress::shown(|observer| reported.overlap(options, time, interruption::requested, observer));
             render::load::show_reported(&reported, &time.map(overlap).transpose()?.unwrap_or_default(), detail);
         }

@@ -15,7 +15,7 @@ impl Stored {
     /// Stores the repairs, and prints them.
     pub(super) fn repair(&self, options: &driver::infer::Options) -> anyhow::Result<()> {
         if !self.no_experiments {
-            render::infer::show_repaired(options, &progress::shown(|observer| driver::fix::repair_stored(options, || false, observer))?);
+            render::infer::show_repaired(options, &progress::shown(|observer| driver::repair::repair_stored(options, || false, observer))?);
         }
         Ok(())
     }

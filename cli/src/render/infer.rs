@@ -3,8 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use driver::fix::{Justified, Repaired, cut_short, unrepaired_failures};
 use driver::infer::{Inferred, Options, Planned, repaired_failures, unverified_failures};
+use driver::profile::{cut_short, unrepaired_failures};
+use driver::repair::{Justified, Repaired};
 use driver::wording::{counted, data_name, means, not_covered, pasted, readable, span};
 use inference::DEFAULT_OVERHEAD;
 use model::plan::{Class, Lock, PLAN_SCHEMA, Pair, Plan, Refused, Share, Tier, confidence};

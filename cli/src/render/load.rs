@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use driver::Failure;
-use driver::fix::{Finding, Options};
+use driver::fix::Options;
+use driver::fix::load::{Attempt, Collisions, Hotfix, Reported, Runs, Verdict};
 use driver::harden::Hardened;
-use driver::load::{Attempt, Collisions, Hotfix, Reported, Runs, Verdict};
+use driver::profile::Finding;
 use driver::wording::{counted, readable};
 use report::bugs::Collided;
 use serde_json::{Value, json};

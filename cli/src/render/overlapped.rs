@@ -1,7 +1,7 @@
 //! What `profile` says of overlapped calls.
 
-use driver::fix::{Finding, Overlapped};
 use driver::overlap::Contract;
+use driver::profile::{Finding, Overlapped};
 use driver::wording::counted;
 use serde_json::{Value, json};
 

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
 
-use driver::fix::{Experiments, Overlapped, Recorded};
-use driver::profile::{Forced, Options, Positions, Profiled, Steps, Tally, concerned};
+use driver::profile::{Experiments, Forced, Options, Overlapped, Positions, Profiled, Recorded, Steps, Tally, concerned};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::paper::correlate::Candidates;
 use model::ids::SiteKey;

@@ -1,6 +1,7 @@
 //! The output of `atomfix profile` for the processes that it explored individually.
 
-use driver::fix::{Recorded, Repaired};
+use driver::profile::Recorded;
+use driver::repair::Repaired;
 use driver::wording::counted;
 
 use super::Detail;

@@ -1,23 +1,23 @@
-//! Explores a test at length, and adds a constraint for each failing schedule until none is found.
+//! Repairs the failures of a test or a load. [`fix()`] explores a test at length, and adds a constraint for each failing schedule until none
+//! is found. [`load`] repairs what is too long to explore, and [`mod@patch`] writes either repair as source.
 
 mod options;
 
 mod host;
 
-pub(crate) mod session;
+mod session;
+
+mod weaken;
+
+mod memory_orders;
 
 mod stage;
 
-pub use crate::experiments::forced::{Experiments, experiment};
-pub use crate::experiments::overlapped::{Overlapped, overlap_calls};
-pub use crate::experiments::recorded::{Recorded, explore_recorded};
-pub use crate::experiments::served::profile_with_clients;
-pub use crate::experiments::stored::{Repaired, repair_stored};
-pub use crate::experiments::witnesses::Finding;
-pub use crate::project::constraints::Justified;
-pub use crate::project::unrepaired::{cut_short, store_cut_short, store_unrepaired, unrepaired_failures};
-pub use crate::repair::unrepaired::Unrepaired;
+pub mod load;
+
+pub mod patch;
+
 pub use options::Options;
+pub use patch::patch;
 pub use session::as_its_test;
-pub(crate) use stage::write_files;
 pub use stage::{Fixed, fix};

@@ -13,6 +13,7 @@ use model::plan::Class;
 use model::report::Build;
 use model::schedule::Schedule;
 
+use super::memory_orders::Trials;
 use super::options::Options;
 use super::session::hardened_already;
 use crate::base::error::Failure;
@@ -29,7 +30,6 @@ use crate::infer::Decision;
 use crate::project::Project;
 use crate::project::constraints::Justified;
 use crate::project::linked::Linked;
-use crate::repair::memory_orders::Trials;
 use crate::repair::parts::{Part, parts};
 use crate::repair::progress::State;
 use crate::repair::rounds::Rounds;

@@ -84,7 +84,7 @@ pub(super) fn tree(build: &Path, except: Option<&Path>) -> Result<(PathBuf, Vec<
 pub(super) fn repair_stored(files: &[PathBuf], observer: Observer<'_>) -> Result<(), Failure> {
     let mut failed = files.iter().filter(|file| !Project::of(file).new_failures().is_empty());
     failed.try_for_each(|file| {
-        let left = crate::fix::repair_stored(&infer::Options::new(file), || false, observer)?.left;
+        let left = crate::repair::repair_stored(&infer::Options::new(file), || false, observer)?.left;
         left.iter().for_each(|failure| observer(Event::Warning(&format!("{}: not repaired: {failure}", file.display()))));
         Ok(())
     })

@@ -1,12 +1,9 @@
-//! The repair loop, which `profile`, `fix` and patches share: it explores, and adds a candidate for each failing schedule until none is found.
+//! The repair loop, which `profile` and `fix` share, and its use for constraints: the gate explores, and each failing schedule gets a
+//! constraint until none is found.
 
 pub(crate) mod unrepaired;
 
 pub(crate) mod rounds;
-
-mod weaken;
-
-pub(crate) mod memory_orders;
 
 pub(crate) mod searches;
 
@@ -21,3 +18,11 @@ pub(crate) mod parts;
 pub(crate) mod forcing;
 
 pub(crate) mod search;
+
+mod blame;
+
+pub(crate) mod stored;
+
+pub use crate::project::constraints::Justified;
+pub use stored::{Repaired, repair_stored};
+pub use unrepaired::Unrepaired;

@@ -14,7 +14,7 @@ use crate::check::causes::Classes;
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
 use crate::check::runner::Runner;
-use crate::repair::memory_orders::{Trials, summary};
+use crate::fix::memory_orders::{Trials, summary};
 use crate::repair::searches::Goal;
 
 /// The weak-memory bug of an unedited program, if it has one, and the program with its patch, if that verifies.

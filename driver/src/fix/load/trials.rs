@@ -11,7 +11,7 @@ use super::recognized::Load;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::build::witnessed::is_outdated;
-use crate::fix;
+use crate::fix::stage::write_files;
 use crate::harden::Hardened;
 use crate::repair::progress::Judge;
 
@@ -109,7 +109,7 @@ impl Trials<'_> {
     pub(super) fn write(&self, n: usize) -> Result<Hardened, Failure> {
         let Candidate { proposal, decisions, .. } = &self.candidates[n];
         let files = self.load.files.iter().map(|file| (&file.project, &file.linked));
-        let hardened = fix::write_files(&Vec::from_iter(files), decisions.clone(), &self.load.options.output, self.observer)?;
+        let hardened = write_files(&Vec::from_iter(files), decisions.clone(), &self.load.options.output, self.observer)?;
         let failure = format!("a load fails ({})", self.load.original.failure().unwrap_or(Ending::Passed));
         for (file, repair) in self.load.files.iter().zip(proposal).filter(|_| self.passes(n)) {
             let new =

@@ -19,15 +19,16 @@ use model::report::{Build, CheckResult};
 use traffic::dialog::ENV_SAME_ANSWERS;
 
 use super::recorded::Recorded;
-use super::stored::repair_stored_or_warn;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
 use crate::build::gated::Subject;
 use crate::check::runner::Runner;
 use crate::check::{STEP_TIMEOUT, conclusion};
-use crate::profile::{LEAST_RUNS, Options, Profiled, profile_forcing_if};
+use crate::profile::options::{LEAST_RUNS, Options};
+use crate::profile::stage::{Profiled, profile_forcing_if};
 use crate::project::Project;
 use crate::proxy::desk;
+use crate::repair::stored::repair_stored_or_warn;
 use crate::suite::races;
 use crate::{infer, servers};
 

@@ -12,10 +12,10 @@ use crate::base::error::Failure;
 use crate::base::input;
 
 /// The text of each edited or new file, by its absolute path. A deleted file has the text [`DELETED`].
-pub(in crate::patch) type Overlay = BTreeMap<String, String>;
+pub(in crate::fix::patch) type Overlay = BTreeMap<String, String>;
 
 /// Whoever compares texts sees all code go. The compiler finds no such file.
-pub(in crate::patch) const DELETED: &str = "/* atomfix: the patch deletes this file. */\n";
+pub(in crate::fix::patch) const DELETED: &str = "/* atomfix: the patch deletes this file. */\n";
 
 /// Copies of an overlay's files, and the arguments that make clang read them. `links` are the symbolic links on its way to the sources.
 pub(super) fn remapped(overlay: &Overlay, links: &BTreeSet<PathBuf>) -> Result<(TempDir, Vec<OsString>), Failure> {
@@ -43,7 +43,7 @@ pub(super) fn remapped(overlay: &Overlay, links: &BTreeSet<PathBuf>) -> Result<(
 }
 
 /// An absolute path without symbolic links and `..`. It need not exist.
-pub(in crate::patch) fn real_path(path: &Path) -> PathBuf {
+pub(in crate::fix::patch) fn real_path(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| {
         let mut real = path.parent().map(real_path).unwrap_or_default();
         match path.file_name() {

@@ -16,7 +16,6 @@ use explorer::target::watch::Limits;
 use model::ids::SiteKey;
 use model::report::{Build, FailureKind};
 
-use super::stored::{Repaired, repair_stored_or_warn};
 use crate::base::error::Failure;
 use crate::base::event::{Observer, without_warnings};
 use crate::base::parallel::processors;
@@ -26,9 +25,11 @@ use crate::check::exploration::has_ended;
 use crate::check::isolation::sampling;
 use crate::check::runner::Runner;
 use crate::infer;
-use crate::profile::{LEAST_RUNS, Options, Profiled};
+use crate::profile::options::{LEAST_RUNS, Options};
+use crate::profile::stage::Profiled;
 use crate::project::Project;
 use crate::project::invocations::{Invocation, Start};
+use crate::repair::stored::{Repaired, repair_stored_or_warn};
 use crate::suite::{self, Case, Outcome, Status};
 
 /// Each of the runs that show an invocation's result may take this part of the time.

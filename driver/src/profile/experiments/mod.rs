@@ -4,10 +4,6 @@ mod coincidences;
 
 pub(crate) mod forced;
 
-mod blame;
-
-pub(crate) mod stored;
-
 pub(crate) mod witnesses;
 
 pub(crate) mod overlapped;

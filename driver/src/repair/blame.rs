@@ -7,15 +7,15 @@ use explorer::target::watch::Explored;
 use inference::decide::Proposal;
 use inference::remedy::UserCode;
 
+use super::differences::is_difference;
+use super::parts::Part;
+use super::proposals;
+use super::search::{Goal, schedule_name};
 use crate::base::error::Failure;
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
 use crate::check::runner::Runner;
 use crate::project::constraints::Stored;
-use crate::repair::differences::is_difference;
-use crate::repair::parts::Part;
-use crate::repair::proposals;
-use crate::repair::search::{Goal, schedule_name};
 
 /// What became of a failure.
 pub(super) enum Blame {

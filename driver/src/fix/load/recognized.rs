@@ -16,7 +16,7 @@ use crate::base::event::{Event, Observer, without_warnings};
 use crate::base::wording::counted;
 use crate::build::extracted::extracted;
 use crate::build::recorded::recordings;
-use crate::fix::Options;
+use crate::fix::options::Options;
 use crate::project::Project;
 use crate::project::linked::{self, Linked};
 use crate::project::load::{has_conflicts, has_races};

@@ -14,10 +14,10 @@ use model::external;
 use super::conditionals::{Branch, Choice, Source, directive, extent};
 use crate::base::error::Failure;
 use crate::build::gated::Subject;
-use crate::patch::branches::words;
-use crate::patch::reading::{Basis, Reader};
-use crate::patch::verify::{Author, too_brief};
-use crate::patch::workspace::{Overlay, Workspace};
+use crate::fix::patch::branches::words;
+use crate::fix::patch::reading::{Basis, Reader};
+use crate::fix::patch::verify::{Author, too_brief};
+use crate::fix::patch::workspace::{Overlay, Workspace};
 
 const JUMPS: [&str; 5] = ["return", "goto", "break", "continue", "throw"];
 
@@ -33,7 +33,7 @@ struct Other<'s> {
 /// By the compiler's names.
 type Sources<'t> = BTreeMap<&'t str, Source<'t>>;
 
-pub(in crate::patch) fn check(
+pub(in crate::fix::patch) fn check(
     (reader, workspace): (&Reader<'_>, &Workspace),
     judge: &Judge<'_>,
     basis: &Basis,

@@ -11,8 +11,8 @@ use proposer::load::{Hold, Repair, Side};
 
 use crate::base::error::Failure;
 use crate::base::wording::readable;
-use crate::load::Load;
-use crate::patch::reading::is_project;
+use crate::fix::load::Load;
+use crate::fix::patch::reading::is_project;
 use crate::project::load::as_passing;
 use crate::project::read_plan;
 

@@ -29,7 +29,7 @@ use crate::check::conclusion;
 use crate::check::explanation::Explanation;
 use crate::check::exploration::is_failure;
 use crate::fix;
-use crate::repair::memory_orders::Trials;
+use crate::fix::memory_orders::Trials;
 use crate::repair::rounds::Rounds;
 use crate::repair::searches::Goal;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::parts::{Action, Part};
-use crate::patch::workspace::real_path;
+use crate::fix::patch::workspace::real_path;
 
 /// One way to read all names of a diff.
 pub(super) struct Reading<'p> {

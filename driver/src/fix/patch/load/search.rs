@@ -15,16 +15,16 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::gated::Subject;
-use crate::load::{self, Hotfix, Load};
-use crate::patch::candidates::MOST_COMPILED;
-use crate::patch::diff;
-use crate::patch::reading::Reader;
-use crate::patch::search::{OUT_OF_TIME, unexplained, with_lines_to_look_at};
-use crate::patch::stage::{Options, write_bugs};
-use crate::patch::stored::Stored;
-use crate::patch::tried::Judged;
-use crate::patch::verify::Author;
-use crate::patch::workspace::Overlay;
+use crate::fix::load::{self, Hotfix, Load};
+use crate::fix::patch::candidates::MOST_COMPILED;
+use crate::fix::patch::diff;
+use crate::fix::patch::reading::Reader;
+use crate::fix::patch::search::{OUT_OF_TIME, unexplained, with_lines_to_look_at};
+use crate::fix::patch::stage::{Options, write_bugs};
+use crate::fix::patch::stored::Stored;
+use crate::fix::patch::tried::Judged;
+use crate::fix::patch::verify::Author;
+use crate::fix::patch::workspace::Overlay;
 
 /// The patches so far, and the conflicts of their bugs.
 #[derive(Default)]

@@ -17,6 +17,12 @@ use model::report::{Build, FailureKind};
 use model::schedule::Schedule;
 
 use super::blame::{Blame, blame, is_excluded};
+use super::differences::{is_difference, without_comparison};
+use super::parts::{Part, parts_without_statistics};
+use super::progress::State;
+use super::rounds::Rounds;
+use super::search::{Goal, Problem, Search};
+use super::searches::Conditions;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
 use crate::base::wording::pasted;
@@ -26,12 +32,6 @@ use crate::check::runner::Runner;
 use crate::project::constraints::Justified;
 use crate::project::failures::StoredFailure;
 use crate::project::{Project, profiles};
-use crate::repair::differences::{is_difference, without_comparison};
-use crate::repair::parts::{Part, parts_without_statistics};
-use crate::repair::progress::State;
-use crate::repair::rounds::Rounds;
-use crate::repair::search::{Goal, Problem, Search};
-use crate::repair::searches::Conditions;
 use crate::suite::with_fixtures;
 use crate::{infer, replay};
 
@@ -70,7 +70,7 @@ pub fn repair_stored(options: &infer::Options, stop: fn() -> bool, observer: Obs
 }
 
 /// The same for a command that writes no plan. Trouble with one test is a warning, and the others go on.
-pub(super) fn repair_stored_or_warn(options: &infer::Options, stop: fn() -> bool, observer: Observer<'_>) -> Result<Repaired, Failure> {
+pub(crate) fn repair_stored_or_warn(options: &infer::Options, stop: fn() -> bool, observer: Observer<'_>) -> Result<Repaired, Failure> {
     repair_each(options, stop, observer, &|failure| {
         observer(Event::Warning(&failure.what));
         Ok(())

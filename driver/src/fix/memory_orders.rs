@@ -10,7 +10,6 @@ use explorer::target::setup::{End, Setup};
 use explorer::target::watch::{Explored, Requested};
 use model::memory::{MemoryModel, Operation, OrderSite, Orders, Overrides, Strengthened};
 
-use super::rounds::Rounds;
 use super::weaken::{strongest, weakest};
 use crate::base::error::Failure;
 use crate::build::sources::Sources;
@@ -19,6 +18,7 @@ use crate::check::budget::Budget;
 use crate::check::causes::{Class, Classes};
 use crate::check::exploration::{self, is_failure, location, misses_store};
 use crate::check::runner::Runner;
+use crate::repair::rounds::Rounds;
 
 /// A trial gets so many times the executions that found a failure, and at least so many.
 const EFFORT: u64 = 10;

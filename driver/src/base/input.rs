@@ -49,12 +49,13 @@ pub(crate) fn read_unmarked(path: &Path, mebibytes: u64) -> io::Result<Vec<u8>> 
     Ok(bytes)
 }
 
-/// The same as UTF-8 text.
+/// The same as UTF-8 text, with `\n` for CRLF: builds and schedules are named by some of these texts.
 pub(crate) fn read_text(path: &Path, mebibytes: u64) -> io::Result<String> {
-    String::from_utf8(read_unmarked(path, mebibytes)?).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))
+    let text = String::from_utf8(read_unmarked(path, mebibytes)?);
+    Ok(text.map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))?.replace("\r\n", "\n"))
 }
 
-/// The same for a log or a source file, in which bytes that are not UTF-8 are replaced.
+/// A log or a source file, without a byte order mark, in which bytes that are not UTF-8 are replaced.
 pub(crate) fn read_lossy(path: &Path, mebibytes: u64) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&read_unmarked(path, mebibytes)?).into_owned())
 }

@@ -57,7 +57,7 @@ impl Child {
 
     /// Adds an argument.
     #[must_use]
-    pub fn arg(mut self, argument: impl AsRef<OsStr>) -> Self {
+    pub(crate) fn arg(mut self, argument: impl AsRef<OsStr>) -> Self {
         self.shown.push(' ');
         self.shown.push_str(&argument.as_ref().to_string_lossy());
         self.command.arg(argument);
@@ -72,33 +72,33 @@ impl Child {
 
     /// Runs it in this folder.
     #[must_use]
-    pub fn within(mut self, folder: &Path) -> Self {
+    pub(crate) fn within(mut self, folder: &Path) -> Self {
         self.command.current_dir(folder);
         self
     }
 
     /// Sets an environment variable.
     #[must_use]
-    pub fn env(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
+    pub(crate) fn env(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
         self.command.env(name, value);
         self
     }
 
     /// Writes its output to a file that stays; `Finished::stdout` is then empty.
     #[must_use]
-    pub fn stdout(mut self, path: &Path) -> Self {
+    pub(crate) fn stdout(mut self, path: &Path) -> Self {
         self.stdout = Some(path.to_owned());
         self
     }
 
     /// Runs an `atomfix check` command on a program with these arguments, and reads the report that it writes to `json`.
-    pub fn explore(self, json: &Path, arguments: &[String]) -> Result<Report> {
+    pub(crate) fn explore(self, json: &Path, arguments: &[String]) -> Result<Report> {
         remove(json)?;
         self.arg("--json").arg(json).arg("--").args(arguments).run()?.report(json)
     }
 
     /// The same for a program that is not hardened, when the report need not stay: its one result, and how the command ended.
-    pub fn search(self, arguments: &[String]) -> Result<(CheckResult, Finished)> {
+    pub(crate) fn search(self, arguments: &[String]) -> Result<(CheckResult, Finished)> {
         let folder = tempfile::tempdir()?;
         let json = folder.path().join("report.json");
         let end = self.arg("--json").arg(&json).arg("--").args(arguments).run()?;
@@ -106,12 +106,12 @@ impl Child {
     }
 
     /// Runs a command that must succeed.
-    pub fn succeed(self) -> Result<Finished> {
+    pub(crate) fn succeed(self) -> Result<Finished> {
         self.run()?.succeeded()
     }
 
     /// The same, and says what it cost.
-    pub fn cost(self) -> Result<Cost> {
+    pub(crate) fn cost(self) -> Result<Cost> {
         self.succeed().map(Cost::from)
     }
 
@@ -148,12 +148,12 @@ const TIMED_OUT: [i32; 2] = [124, 137];
 impl Finished {
     /// Whether it ran into its time limit.
     #[must_use]
-    pub fn timed_out(&self) -> bool {
+    pub(crate) fn timed_out(&self) -> bool {
         self.status.code().is_some_and(|code| TIMED_OUT.contains(&code))
     }
 
     /// Itself, if it succeeded; otherwise an error with the end of what it said.
-    pub fn succeeded(self) -> Result<Self> {
+    pub(crate) fn succeeded(self) -> Result<Self> {
         if self.status.success() { Ok(self) } else { bail!("`{}` failed: {}", self.shown, self.why()) }
     }
 
@@ -163,7 +163,7 @@ impl Finished {
     }
 
     /// The same for the report of any command.
-    pub fn json<T: DeserializeOwned>(&self, file: &Path) -> Result<T> {
+    pub(crate) fn json<T: DeserializeOwned>(&self, file: &Path) -> Result<T> {
         let text = fs::read_to_string(file).with_context(|| format!("`{}` wrote no report: {}", self.shown, self.why()))?;
         serde_json::from_str(&text).with_context(|| format!("`{}` wrote a report that cannot be read", self.shown))
     }

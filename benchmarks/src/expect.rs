@@ -145,7 +145,7 @@ fn all_in(folder: &Path) -> Result<Vec<Kernel>> {
 }
 
 /// The kernel in a folder.
-pub fn kernel(folder: &Path) -> Result<Kernel> {
+pub(crate) fn kernel(folder: &Path) -> Result<Kernel> {
     let name = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let path = folder.join("expect.toml");
     let text = fs::read_to_string(&path).with_context(|| path.display().to_string())?;

@@ -23,7 +23,6 @@ pub mod enforcement;
 pub mod expect;
 pub mod gate;
 mod journal;
-pub mod kernel;
 pub mod libraries;
 pub mod locks;
 pub mod machine;

@@ -60,7 +60,7 @@ pub(crate) fn mebibytes(bytes: u64) -> f64 {
 
 /// How many times the base.
 #[must_use]
-pub fn ratio(value: Duration, base: Duration) -> f64 {
+pub(crate) fn ratio(value: Duration, base: Duration) -> f64 {
     value.as_secs_f64() / base.as_secs_f64()
 }
 

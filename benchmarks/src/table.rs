@@ -11,19 +11,19 @@ pub struct Table {
 impl Table {
     /// A table with these column heads.
     #[must_use]
-    pub fn new(head: impl IntoIterator<Item = impl fmt::Display>) -> Self {
+    pub(crate) fn new(head: impl IntoIterator<Item = impl fmt::Display>) -> Self {
         let mut table = Self { rows: Vec::new() };
         table.row(head);
         table
     }
 
     /// Adds a row.
-    pub fn row(&mut self, cells: impl IntoIterator<Item = impl fmt::Display>) {
+    pub(crate) fn row(&mut self, cells: impl IntoIterator<Item = impl fmt::Display>) {
         self.rows.push(cells.into_iter().map(|cell| cell.to_string()).collect());
     }
 
     /// Adds a row of values of several types.
-    pub fn cells(&mut self, cells: &[&dyn fmt::Display]) {
+    pub(crate) fn cells(&mut self, cells: &[&dyn fmt::Display]) {
         self.row(cells);
     }
 }

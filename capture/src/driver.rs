@@ -33,7 +33,7 @@ use super::toolchain::{self, Tool};
 use super::{CaptureError, Language, files, own_header, response};
 
 /// The variable in which the driver tells the linker about the call.
-pub const CALL_VARIABLE: &str = "ATOMFIX_CALL";
+pub(crate) const CALL_VARIABLE: &str = "ATOMFIX_CALL";
 
 /// Where clang looks for programs first.
 pub(super) const SEARCH_VARIABLE: &str = "COMPILER_PATH";

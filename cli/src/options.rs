@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use driver::check::Method;
 use explorer::parts::campaign::Shard;
-use explorer::strategy::config::Name;
-use explorer::strategy::iterative::Preemptions;
-use explorer::target::setup::Driver;
+use explorer::protocol::setup::Driver;
+use explorer::select::config::Name;
+use explorer::systematic::iterative::Preemptions;
 use inference::{Budget, Config, Optimization, Optimizations, Thresholds};
 use model::memory::MemoryModel;
 

@@ -69,11 +69,11 @@ kernels! {
 
 #[test]
 fn a_single_seed_is_scored_with_the_size_of_its_plan() {
-    use benchmarks::kernel;
-    let program = expect::named(&["log_rotation".to_owned()]).expect("a well-formed kernel").remove(0);
-    let folder = crate::fixture::folder();
-    let settings = kernel::Settings { plain_runs: 0, limit: Settings::default().limit, ..kernel::Settings::default() };
-    let examined = kernel::examine(Path::new(env!("CARGO_BIN_EXE_atomfix")), &program, folder.path(), &settings).expect("a result");
-    assert_eq!((examined.locks, examined.sets), (2, 0), "a repair and a precaution");
-    assert_eq!(kernel::problems(&program, &examined, &settings), [""; 0]);
+    let kernel = expect::named(&["log_rotation".to_owned()]).expect("a well-formed kernel").remove(0);
+    let (folder, settings) = (crate::fixture::folder(), Settings { plain_runs: 0, seeds: 1, ..Settings::default() });
+    let scored = score(Path::new(env!("CARGO_BIN_EXE_atomfix")), &kernel, folder.path(), &settings).expect("a result");
+    assert_eq!(scored.problems(&kernel), [""; 0]);
+    let locks = driver::infer::plan_in(&folder.path().join("app.atomfix/plan.toml")).expect("a plan").locks;
+    let sets = locks.iter().filter(|lock| lock.variable.contains(", ")).count();
+    assert_eq!((locks.len(), sets), (2, 0), "a repair and a precaution");
 }

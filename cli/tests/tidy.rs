@@ -10,6 +10,38 @@ use std::path::{Path, PathBuf};
 const MOST_LINES: usize = 500;
 /// Most Rust files in one folder below `src`.
 const MOST_FILES: usize = 25;
+/// Most lines of Rust that each crate has outside its test files. These only go down: new code pays by removing other code.
+const SIZES: &[(&str, usize)] = &[
+    ("benchmarks", 12_200),
+    ("capture", 6_000),
+    ("cli", 5_500),
+    ("driver", 41_300),
+    ("enforce/monitors", 800),
+    ("enforce/properties", 1_550),
+    ("explore/explorer", 17_850),
+    ("explore/predictor", 2_500),
+    ("explore/sandbox", 3_350),
+    ("explore/scenarios", 5_350),
+    ("explore/traffic", 1_550),
+    ("inference", 27_250),
+    ("model", 10_600),
+    ("passes", 13_600),
+    ("passes/clang", 1_300),
+    ("passes/plugin", 50),
+    ("patch/judge", 6_400),
+    ("patch/judge/outline", 350),
+    ("patch/proposer", 9_200),
+    ("profiler", 2_000),
+    ("report", 2_000),
+    ("runtime-rt/archives", 300),
+    ("runtime-rt/gate", 30_800),
+    ("runtime-rt/lock", 14_650),
+    ("runtime-rt/monitor", 1_250),
+    ("runtime-rt/record", 9_350),
+    ("runtime-rt/rust", 250),
+];
+/// A size is lowered once its crate is so far below it.
+const SLACK: usize = 300;
 
 fn workspace() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -71,6 +103,20 @@ fn no_file_is_long_without_a_reason() {
 }
 
 #[test]
+fn no_crate_grows() {
+    let mut sizes: BTreeMap<String, usize> = members().into_iter().map(|member| (member, 0)).collect();
+    for (name, text) in sources().iter().filter(|(name, _)| !name.contains("/tests/") && !name.ends_with("tests.rs")) {
+        // Folders sort before those within them, so this is the innermost crate.
+        let (_, size) = sizes.iter_mut().rfind(|(member, _)| name.starts_with(&format!("{member}/"))).expect("a crate");
+        *size += text.lines().count();
+    }
+    let most = |member: &str| SIZES.iter().find(|(name, _)| *name == member).map_or(0, |(_, most)| *most);
+    sizes.retain(|member, size| !(*size..*size + SLACK).contains(&most(member)));
+    let broken = sizes.iter().map(|(member, size)| format!("{member} has {size} lines, and a size of {}", most(member)));
+    check("remove code from a crate that is over its size, and lower the size of one that has shrunk", &broken.collect::<Vec<_>>());
+}
+
+#[test]
 fn no_source_folder_is_crowded() {
     let mut files = BTreeMap::new();
     for name in sources().into_keys().filter(|name| name.contains("/src/")) {
@@ -111,11 +157,11 @@ fn only_one_folder_names_llvm() {
 
 #[test]
 fn only_the_reader_of_old_results_parses_the_gates_sentences() {
-    let readers = ["Detail::read", "Disposal::read", "Exited::of", "Exited::read", "Racing::read", "Remark::read"];
+    let readers = ["Disposal::read", "Exited::read", "Racing::read"];
     let mut broken = sources();
     broken.retain(|name, text| name.contains("/src/") && readers.iter().any(|reader| text.contains(reader)));
     broken.remove("explore/explorer/src/protocol/sentences.rs").expect("the reader of old results");
-    check("read a result with `explorer::target::message::messages`", &Vec::from_iter(broken.into_keys()));
+    check("match on `explorer::protocol::message::Message`", &Vec::from_iter(broken.into_keys()));
 }
 
 #[test]

@@ -138,7 +138,7 @@ pub fn explain(options: &Options, place: &str, observer: Observer<'_>) -> Result
     let Inputs { program, observations, .. } = &inputs;
     if !inputs.paper {
         let sites = sites_at(program, place, |_| true)?;
-        return inputs.locating(&[], |target| readable(&decide::explain_for(program, observations, &inputs.options(&[]), target, &sites)));
+        return inputs.locating(&[], |target| readable(&decide::explain(program, observations, &inputs.options(&[]), target, &sites)));
     }
     let inferred = inputs.by_paper();
     Ok(sites_at(program, place, |node| !node.accesses().is_empty())?
@@ -409,8 +409,8 @@ impl Inputs {
                 has_more.then(|| "the paper's algorithm uses neither the rules of atomfix.toml nor the constraints of `fix`".to_owned());
             (inferred.plan, inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
-            let decision = self
-                .locating(more, |target| decide::infer_for(&self.program, &self.observations, &self.build, &self.options(more), target))?;
+            let decision =
+                self.locating(more, |target| decide::infer(&self.program, &self.observations, &self.build, &self.options(more), target))?;
             let (findings, unused) = ([&decision.findings[..], &decision.certificate.limits].concat(), self.unused(&decision));
             let statistics = Statistics::of_plan(&self.program, &decision.plan);
             (decision.plan, decision.certificate, findings, statistics, unused)

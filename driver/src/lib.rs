@@ -75,7 +75,7 @@ pub use build::source_files::SourceFiles;
 pub use build::units::{PASSES, passes};
 pub use check::check;
 pub use enforce::enforce;
-pub use explorer::target::machine::MaxStall;
+pub use explorer::protocol::machine::MaxStall;
 pub use fix::{fix, patch};
 pub use harden::harden;
 pub use infer::infer;

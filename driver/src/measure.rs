@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use model::observation::Baseline;
 use model::program::Program;
 use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute};

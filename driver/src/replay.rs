@@ -4,13 +4,13 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::habits::{Feature, Habits, Request};
-use explorer::target::message::sentences;
-use explorer::target::process::Program as Process;
-use explorer::target::setup::{Debug, Setup};
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::{Explored, Limits};
+use explorer::protocol::found::{FoundFailure, TakenStep};
+use explorer::protocol::habits::{Feature, Habits, Request};
+use explorer::protocol::message::sentences;
+use explorer::protocol::setup::{Debug, Setup};
+use explorer::runner::process::Program as Process;
+use explorer::runner::surroundings::Surroundings;
+use explorer::runner::watch::{Explored, Limits};
 use explorer::timeline::annotated;
 use model::memory::MemoryModel;
 use model::report::FailureKind;
@@ -81,7 +81,7 @@ pub struct Replayed {
     pub files: SourceFiles,
     /// The instrumented program that ran.
     pub process: Process,
-    /// The setup that repeats the execution under a debugger (`explorer::target::process::debug`) and stops at the critical step.
+    /// The setup that repeats the execution under a debugger (`explorer::runner::process::debug`) and stops at the critical step.
     pub debug: Setup,
 }
 

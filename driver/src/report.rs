@@ -115,17 +115,11 @@ pub fn report(options: &Options, observer: Observer<'_>) -> Result<Reported, Fai
     }
     let text = match options.format {
         Format::Html => report::page(&subject, &diagnosed, None),
-        Format::Sarif => report::sarif_with(&subject, &diagnosed),
+        Format::Sarif => report::sarif(&subject, &diagnosed),
         Format::Patch => return Ok(patch(&patch::Options::new(&options.program, &options.output), observer)?.into()),
     };
     input::write(&options.output, text.as_bytes())?;
     Ok(Reported { root, patch: None })
-}
-
-/// Whether [`report()`] knows what to run to verify a patch of this program or library. Otherwise it writes none.
-#[must_use]
-pub fn verifies_patches(program: &Path) -> bool {
-    Subject::open_any(program, &[], &|_| ()).is_ok_and(|subject| patch::can_verify(&subject))
 }
 
 impl From<Diagnosed> for Reported {
@@ -164,18 +158,21 @@ fn gather(
     let _ = program.mark_blocking(&plan.blocking);
     let named = |name: &str| LockTitle::Program(readable(&sources.resolve(&name.replace(" *", " at "))));
     let title = |lock| if let LockTitle::Program(name) = &lock { named(name) } else { lock };
-    let mut diagnosed = Diagnosed::default();
-    diagnosed.precautions = plan.of_class(Class::Precaution).map(|lock| lock.id).collect();
-    (diagnosed.bugs, diagnosed.root) = (patch::known(&subject), root.to_owned());
-    diagnosed.collisions = collisions.map(|all| all.found.clone()).unwrap_or_default();
     let after = subject.plan.as_ref().and_then(|_| summary::last(&subject, Build::Hardened));
-    diagnosed.ledger = ledger::entries(&original, (&program, &plan), &tested, [before.as_ref(), after.as_ref()])?;
-    (diagnosed.tested, diagnosed.cut_short) = (tested, cut_short(&original.program, &[]));
-    let described = |lock: &model::plan::Lock| {
-        (lock.id, [means(lock).to_owned(), lock.evidence.first().copied().map(|strongest| strongest.to_string()).unwrap_or_default()])
+    let described =
+        |lock: &model::plan::Lock| (lock.id, [means(lock).to_owned(), lock.evidence.first().map(ToString::to_string).unwrap_or_default()]);
+    let diagnosed = Diagnosed {
+        precautions: plan.of_class(Class::Precaution).map(|lock| lock.id).collect(),
+        bugs: patch::known(&subject),
+        root: root.to_owned(),
+        collisions: collisions.map(|all| all.found.clone()).unwrap_or_default(),
+        ledger: ledger::entries(&original, (&program, &plan), &tested, [before.as_ref(), after.as_ref()])?,
+        tested,
+        cut_short: cut_short(&original.program, &[]),
+        described: plan.locks.iter().map(described).collect(),
+        repairs_ns: Some(plan.repairs().predicted_ns()),
+        ..Diagnosed::default()
     };
-    diagnosed.described = plan.locks.iter().map(described).collect();
-    diagnosed.repairs_ns = Some(plan.repairs().predicted_ns());
     let mut gathered = report::Subject {
         name: options.program.display().to_string(),
         lock_order: inference::decide::lock_order(&program, &plan).into_iter().map(|edge| edge.map(title)).collect(),

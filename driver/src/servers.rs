@@ -10,9 +10,9 @@ use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use explorer::target::message::sentences;
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::Limits;
+use explorer::protocol::message::sentences;
+use explorer::runner::surroundings::Surroundings;
+use explorer::runner::watch::Limits;
 use traffic::dialog::{Transcript, Verdict};
 use traffic::recording::{ARGUMENT, Client, Doubt, MOST_BYTES, MOST_EVENTS, Recording, Runs, Start, What};
 

@@ -25,7 +25,7 @@ pub use crate::sources::discipline::suspects::Suspect;
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::{self, constrained, ruled, tentative};
 
-/// The result of [`infer_for`].
+/// The result of [`infer`].
 #[derive(Clone, Debug)]
 pub struct Decided {
     /// The repairs and precautions to inject.
@@ -52,7 +52,7 @@ pub struct Proposal {
 
 /// Infers a plan for `build` of `program`, and has the checker certify what it can.
 #[must_use]
-pub fn infer_for(program: &Program, observations: &Observations, build: &str, options: &Options, target: Target<'_>) -> Decided {
+pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options, target: Target<'_>) -> Decided {
     with_locks(program, observations, (options, target), |analyzed, context, selection, candidates| {
         let mut plan = emit::plan(context, &selection.locks, candidates, build);
         let certificate = certify(analyzed, &mut plan);
@@ -125,9 +125,9 @@ fn can_enforce(context: &Context<'_>, constraint: &Constraint) -> bool {
     orders::order(&context.code, constraint).is_some() || constrained::regions(context, constraint).is_some()
 }
 
-/// Says for each site why the plan of [`infer_for`] has a lock there or none.
+/// Says for each site why the plan of [`infer`] has a lock there or none.
 #[must_use]
-pub fn explain_for(program: &Program, observations: &Observations, options: &Options, target: Target<'_>, sites: &[SiteKey]) -> String {
+pub fn explain(program: &Program, observations: &Observations, options: &Options, target: Target<'_>, sites: &[SiteKey]) -> String {
     with_locks(program, observations, (options, target), |_, context, selection, candidates| {
         sites.iter().map(|&site| crate::plan::explain::explain(context, &selection.locks, candidates, site)).collect()
     })

@@ -28,14 +28,15 @@ impl Interrupt {
     }
 
     /// As if one had come.
-    pub fn request(&self) {
+    #[cfg(test)]
+    pub(crate) fn request(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 }
 
 /// The name of a signal, where it has one that people know.
 #[must_use]
-pub fn name(signal: i32) -> String {
+pub(crate) fn name(signal: i32) -> String {
     match signal_hook::low_level::signal_name(signal) {
         Some(name) => format!("signal {signal} ({name})"),
         None => format!("signal {signal}"),

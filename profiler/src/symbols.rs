@@ -33,7 +33,7 @@ impl Symbols {
 
     /// The symbol that contains an address, and the offset in it. Of several the first by name.
     #[must_use]
-    pub fn at(&self, address: u64) -> Option<(&str, u64)> {
+    pub(crate) fn at(&self, address: u64) -> Option<(&str, u64)> {
         let start = self.0.get(self.0.partition_point(|symbol| symbol.address <= address).checked_sub(1)?)?.address;
         let first = self.0.partition_point(|symbol| symbol.address < start);
         let candidates = self.0[first..].iter().take_while(|symbol| symbol.address == start);

@@ -22,4 +22,4 @@ pub mod suite;
 pub use html::page;
 pub use input::{Finding, Search, Step, Subject, line_of};
 pub use junit::junit;
-pub use sarif::{sarif, sarif_with};
+pub use sarif::sarif;

@@ -24,14 +24,9 @@ struct Log {
 }
 
 /// The log. A failure that the plan leaves is an error, one that it suppresses a warning.
+/// Each bug has its accesses as related locations, and its patch as a fix.
 #[must_use]
-pub fn sarif(subject: &Subject) -> String {
-    sarif_with(subject, &Diagnosed::default())
-}
-
-/// The same, with each bug's accesses as related locations and its patch as a fix.
-#[must_use]
-pub fn sarif_with(subject: &Subject, diagnosed: &Diagnosed) -> String {
+pub fn sarif(subject: &Subject, diagnosed: &Diagnosed) -> String {
     let mut bugs: Vec<usize> = (0..diagnosed.bugs.len()).collect();
     let (mut log, mut seen) = (Log::default(), BTreeSet::new());
     let searches =

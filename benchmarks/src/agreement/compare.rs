@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use explorer::strategy::depth_first::Extent;
-use explorer::strategy::part::Work;
+use explorer::select::part::Work;
+use explorer::systematic::depth_first::Extent;
 use model::report::Report;
 use simulator::generate::{Flavor, program};
 use simulator::oracle::{self, Within};

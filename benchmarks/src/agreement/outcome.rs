@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use explorer::target::found::Found;
+use explorer::protocol::found::Found;
 use model::report::{CheckResult, FailureKind};
 use simulator::machine::Outcome;
 
@@ -15,7 +15,7 @@ pub type Words = BTreeSet<String>;
 
 /// As brute force says it.
 #[must_use]
-pub fn of_data(outcome: &Outcome) -> String {
+pub(crate) fn of_data(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Ended(variables, registers, _) => {
             let mut text = variables.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
@@ -38,7 +38,7 @@ pub fn of_data(outcome: &Outcome) -> String {
 
 /// As the engine says it.
 #[must_use]
-pub fn of_run(found: &Found) -> Words {
+pub(crate) fn of_run(found: &Found) -> Words {
     let failures = found.failures.iter().map(|failure| of_failure(failure.kind, &failure.message));
     failures.chain(found.outcomes.iter().map(|outcome| outcome.text.trim_end().to_owned())).collect()
 }
@@ -65,7 +65,7 @@ fn of_failure(kind: FailureKind, message: &str) -> String {
 
 /// Where two sets differ, in words; empty if nowhere.
 #[must_use]
-pub fn difference(expected: &Words, found: &Words) -> String {
+pub(crate) fn difference(expected: &Words, found: &Words) -> String {
     let missing: Vec<&String> = expected.difference(found).collect();
     let extra: Vec<&String> = found.difference(expected).collect();
     if missing.is_empty() && extra.is_empty() { String::new() } else { format!("missing {missing:?}, extra {extra:?}") }

@@ -5,15 +5,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::depth_first::Extent;
-use explorer::strategy::iterative::Preemptions;
-use explorer::strategy::part::{Part, Work};
-use explorer::strategy::subtree::Subtree;
-use explorer::target::process::Program;
-use explorer::target::setup::{MostSteps, Sequel, Setup};
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::{self, Ending, Limits};
+use explorer::protocol::setup::{MostSteps, Sequel, Setup};
+use explorer::runner::process::Program;
+use explorer::runner::surroundings::Surroundings;
+use explorer::runner::watch::{self, Ending, Limits};
+use explorer::select::config::{Config, Name};
+use explorer::select::part::{Part, Work};
+use explorer::systematic::depth_first::Extent;
+use explorer::systematic::iterative::Preemptions;
+use explorer::tree::subtree::Subtree;
 
 use super::outcome::{self, Words};
 
@@ -29,11 +29,11 @@ pub struct Search {
 }
 
 /// The most preemptions of bounded searches; each program has one of the bounds.
-pub const MOST_PREEMPTIONS: u32 = 2;
+pub(crate) const MOST_PREEMPTIONS: u32 = 2;
 
 /// The searches without a bound, and those within one.
 #[must_use]
-pub fn searches(bound: u32) -> [Search; 5] {
+pub(crate) fn searches(bound: u32) -> [Search; 5] {
     [
         Search { work: Work::Search(Extent::Unpruned), bound: None, name: "depth first" },
         Search { work: Work::Search(Extent::SleepSets), bound: None, name: "sleep sets" },
@@ -63,7 +63,7 @@ const LIMIT: Duration = Duration::from_secs(180);
 ///
 /// # Errors
 /// When it does not start, or was not explored to its end, or does not repeat itself.
-pub fn explore(gated: &Path, argument: &str, spurious: bool, search: Search) -> Result<Explored> {
+pub(crate) fn explore(gated: &Path, argument: &str, spurious: bool, search: Search) -> Result<Explored> {
     let program = Program {
         path: gated.to_owned(),
         name: OsString::from("app"),

@@ -88,7 +88,7 @@ fn code(op: Op, restart: bool) -> Option<Code> {
 
 /// The program as an argument for the interpreter; `None` when it does what is not here.
 #[must_use]
-pub fn data(program: &Program) -> Option<String> {
+pub(crate) fn data(program: &Program) -> Option<String> {
     let mut text = String::new();
     for body in &program.bodies {
         // Writing to a string cannot fail.
@@ -104,7 +104,7 @@ pub fn data(program: &Program) -> Option<String> {
 
 /// The program as C, to be linked with `state.c`; `None` when it does what is not here.
 #[must_use]
-pub fn c(program: &Program) -> Option<String> {
+pub(crate) fn c(program: &Program) -> Option<String> {
     let mut text = String::from(
         "#include \"operations.h\"\npthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;\npthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;\n\
          pthread_cond_t condition = PTHREAD_COND_INITIALIZER;\nsem_t semaphore;\npthread_barrier_t barrier;\nHANDLER\n",

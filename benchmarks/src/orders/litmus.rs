@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use explorer::memory::Choices;
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
+use explorer::select::config::{Config, Name};
+use explorer::systematic::iterative::Preemptions;
 use simulator::litmus::{Litmus, allowed, explore, random, source};
 
 use crate::child::Child;

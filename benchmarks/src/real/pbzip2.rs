@@ -19,7 +19,9 @@ pub(super) fn run(environment: &Environment, options: &Options) -> Result<Proble
     fs::copy(corpus::file(&environment.work, 2)?, &small)?;
     Child::new(&original, LIMIT).args(["-p2", "-b2", "-k", "-c"]).arg(&small).stdout(&small_packed).succeed()?;
     for [flag, file] in [["-b2", "small.txt"], ["-d", "small.bz2"]] {
-        environment.profile(&original, 1, &["--runs", "5", "--", "-p2", "-k", "-f", flag, file])?;
+        // The short form tests that the chain works, for which one round of experiments suffices.
+        let quick = (options.short && flag == "-d").then_some("--no-experiments");
+        environment.profile(&original, 1, &[quick.as_slice(), &["--runs", "5", "--", "-p2", "-k", "-f", flag, file]].concat())?;
     }
     let data = corpus::file(&environment.work, if options.short { 8 } else { 200 })?;
     let compress = |program: &Path| Child::new(program, LIMIT).args(["-p2", "-k", "-c"]).arg(&data).stdout(&packed).cost();

@@ -45,6 +45,6 @@ fn declarations(arguments: &[String]) -> Result<Vec<u8>, passes_clang::ClangErro
 
 fn api(file: &str) -> Result<Vec<u8>, String> {
     let question = std::fs::read(file).map_err(|error| error.to_string())?;
-    let answer = passes_clang::answer_in_detail(&postcard::from_bytes(&question).map_err(|error| error.to_string())?);
+    let answer = passes_clang::answer(&postcard::from_bytes(&question).map_err(|error| error.to_string())?);
     Ok(postcard::to_stdvec(&answer.map_err(|error| error.to_string())?).expect("an answer has a binary form"))
 }

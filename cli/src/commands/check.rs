@@ -6,8 +6,8 @@ use std::process::ExitCode;
 
 use driver::check::{CheckedBuild, Cluster, Guide, Heuristic, Job, Options, Verdict};
 use explorer::parts::campaign::Shard;
-use explorer::strategy::iterative::Preemptions;
-use explorer::target::setup::Driver;
+use explorer::protocol::setup::Driver;
+use explorer::systematic::iterative::Preemptions;
 
 use super::shared::{Reports, Search};
 use super::{check_prediction, check_swap};

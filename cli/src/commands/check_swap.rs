@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use driver::check::Method;
 use driver::profile::{Fuzzing, Options};
 use driver::{Event, Failure, servers};
-use explorer::strategy::config::Name;
+use explorer::select::config::Name;
 
 use super::shared::Reports;
 use crate::render::{self, Detail};

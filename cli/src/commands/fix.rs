@@ -13,7 +13,7 @@ use driver::{Failure, Observer, servers};
 use report::bugs::Diagnosed;
 use report::suite;
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 
 use super::race_reports::RaceReports;
 use super::shared::{Reports, Search};

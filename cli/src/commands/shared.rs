@@ -96,7 +96,7 @@ impl Reports {
 
     /// Writes the SARIF log and the HTML page of a search. If one fails, the other is still written.
     pub(super) fn write_bugs(&self, subject: impl Fn() -> report::Subject) -> Result<(), Failure> {
-        let sarif = self.sarif.iter().try_for_each(|path| driver::write(path, report::sarif(&subject()).as_bytes()));
+        let sarif = self.sarif.iter().try_for_each(|path| driver::write(path, report::sarif(&subject(), &Default::default()).as_bytes()));
         sarif.and(self.html.iter().try_for_each(|path| driver::write(path, report::page(&subject(), &Default::default(), None).as_bytes())))
     }
 }

@@ -25,7 +25,7 @@ pub(crate) fn show(options: &Options, checked: &Checked, detail: Detail) {
         say(&format!("\ncompared with {}\n", verdict(before)));
         show_build(options, before, detail.room(0), &named.result.notes, detail);
         let gone = absence(&before.result, named);
-        print!("\n{}", compare::table_with(&with_known_places(before, named), &with_known_places(named, before), gone));
+        print!("\n{}", compare::table(&with_known_places(before, named), &with_known_places(named, before), gone));
     }
 }
 

@@ -12,7 +12,7 @@ use driver::wording::readable;
 pub(super) fn excerpt(files: &SourceFiles, labels: &[(&str, String)]) -> String {
     let mut by_file: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     for (index, (position, label)) in labels.iter().enumerate() {
-        let Some((file, line, column)) = split(position).filter(|(file, ..)| !proposer::is_system_header(&readable(file))) else {
+        let Some((file, line, column)) = split(position).filter(|(file, ..)| !model::site::is_system_header(&readable(file))) else {
             continue;
         };
         let kind = if index == 0 { AnnotationKind::Primary } else { AnnotationKind::Context };

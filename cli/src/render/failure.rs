@@ -2,9 +2,9 @@
 
 use driver::check::{CheckedBuild, Critical, Interleaving, Step, Unprotected};
 use driver::wording::pasted;
-use explorer::target::found::ENDS;
-use explorer::target::habits::Feature;
-use explorer::target::watch::Ending;
+use explorer::protocol::found::ENDS;
+use explorer::protocol::habits::Feature;
+use explorer::runner::watch::Ending;
 use model::report::{Build, Failure, FailureKind};
 
 use super::Detail;

@@ -7,7 +7,7 @@ use std::process::Command;
 
 use driver::Failure;
 use driver::replay::Replayed;
-use explorer::target::process::debug;
+use explorer::runner::process::debug;
 
 /// Goes up from our own function to the frame of the program, if that still runs.
 const SELECT: &str = "python exec(\"f = gdb.selected_inferior().pid and gdb.selected_frame()\\nwhile f and f.older() and (not f.find_sal().symtab or any(part in f.find_sal().symtab.fullname() for part in ('runtime-rt/', '/rustc/', '/library/'))): f = f.older()\\nf.select() if f else print('atomfix: the program left the schedule under gdb; replay it without --gdb')\")";

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use driver::wording::{about, counted};
 use driver::{Event, Failure, Observer};
-use explorer::target::watch::Progress;
+use explorer::runner::watch::Progress;
 use indicatif::ProgressBar;
 use model::report::Estimate;
 

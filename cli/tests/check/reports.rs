@@ -72,13 +72,13 @@ pub(crate) fn sarif(text: &str) -> Value {
 }
 
 #[test]
-fn sarif_without_a_line_or_steps_fits_the_schema() {
+fn sarifout_a_line_or_steps_fits_the_schema() {
     let (kind, location) = (model::report::FailureKind::Signal, "?".to_owned());
     let (message, replay, details, timeline) = Default::default();
     let failures = vec![report::Finding { kind, location, count: 1, message, replay, details, timeline }];
     let (program, coverage, notes, outcomes) = Default::default();
     let before = Some(report::Search { program, coverage, notes, outcomes, failures, schedules: 1, complete: false, seconds: 0.0 });
-    let log = sarif(&report::sarif(&report::Subject { name: "app".to_owned(), before, ..report::Subject::default() }));
+    let log = sarif(&report::sarif(&report::Subject { name: "app".to_owned(), before, ..report::Subject::default() }, &Default::default()));
     assert_eq!(log["runs"][0]["results"][0]["locations"][0]["physicalLocation"]["artifactLocation"]["uri"], "app");
 }
 

@@ -145,7 +145,7 @@ fn rare_options_are_in_the_long_help_and_the_manual_knows_this_release() {
     sandbox.shell("atomfix check --help-all && atomfix fix --help-all").has(0, &["--strategy", "--slurm", "--max-overhead"]);
     let version = env!("CARGO_PKG_VERSION");
     assert!(include_str!("../../../docs/compatibility.md").contains(&format!("| {version} |")));
-    assert!(report::sarif(&report::Subject::default()).contains(&format!("\"{version}\"")));
+    assert!(report::sarif(&report::Subject::default(), &Default::default()).contains(&format!("\"{version}\"")));
 }
 
 #[test]

@@ -19,7 +19,7 @@ fn a_failure_is_stored_with_the_scheduling_points_of_its_search() {
     sandbox.shell(script).has(1, &["reproduced: the same failure"]);
     // With a habit that only a later run has shown, its accesses would have other numbers.
     assert!(
-        sandbox.read(&sandbox.schedules()[0]).contains(&format!("\nhabits {}\n", explorer::target::machine::Machine::default().habits()))
+        sandbox.read(&sandbox.schedules()[0]).contains(&format!("\nhabits {}\n", explorer::protocol::machine::Machine::default().habits()))
     );
 }
 

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::LazyLock;
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use scenarios::calls::Api;
 use scenarios::code::protocol::{CONFINE_VARIABLE, CONFINEMENT};
 use scenarios::rules::Mark;

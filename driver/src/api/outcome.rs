@@ -105,12 +105,6 @@ impl Bug {
         format!("atomfix replay {schedule}")
     }
 
-    /// Whether that command changes its folder. It never does, since the test enters its own.
-    #[must_use]
-    pub fn replays_elsewhere(&self) -> bool {
-        false
-    }
-
     /// The command of this atomfix that looks for a patch, and the file that it writes.
     #[must_use]
     pub fn fix(&self, atomfix: &Path) -> (Command, PathBuf) {

@@ -53,7 +53,7 @@ pub(super) fn test<'s, 'u>(
         let registers = program.constructors.iter().filter_map(|name| by_name.get(name)).any(|function| is_own(&function.module));
         let own = program.functions.iter().filter(|function| (has_main || registers) && is_written_here(function));
         let entry = |name: &str| {
-            let function = by_name.get(name).filter(|called| !is_written_here(called) && !proposer::is_system_header(file(called)))?;
+            let function = by_name.get(name).filter(|called| !is_written_here(called) && !model::site::is_system_header(file(called)))?;
             Some(Entry {
                 name: source_name(&function.name),
                 is_patched: patched.contains_key(name),

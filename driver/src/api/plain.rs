@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use explorer::target::watch::Limits;
+use explorer::runner::watch::Limits;
 use model::report::{Build, FailureKind};
 use scenarios::calls::Api;
 use scenarios::code::table::table;

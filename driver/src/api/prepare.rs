@@ -8,7 +8,7 @@ use capture::cache::Cache;
 use model::ids::fnv1a;
 use model::program::Program;
 use model::report::Build;
-use scenarios::calls::{Api, Callee, Candidates, Examples, LeftOut, Operation, OperationId, Purpose, Role, candidates_for};
+use scenarios::calls::{Api, Callee, Candidates, Examples, LeftOut, Operation, OperationId, Purpose, Role, candidates};
 use scenarios::code::compiled::{add_endless_timeouts, add_reach, set_life_cycle_apart, started_makers, why_unfit};
 use scenarios::code::interpreter::{PREFIX, RUNTIME, Source, function_name, interpreter, probe};
 use scenarios::declarations::{Answer, Language, MODULE, Shape, Topic};
@@ -93,7 +93,7 @@ fn build(
     stop: fn() -> bool,
 ) -> Result<Prepared, Failure> {
     let (dialect, name) = (&target.dialect, &target.name);
-    let mut all = candidates_for(purpose, name, (declared, details), dialect.language, rules, set_ups);
+    let mut all = candidates(purpose, name, (declared, details), dialect.language, rules, set_ups);
     let (spelling, mut headers) = (declared.spelling.clone(), target.headers.clone());
     for header in set_ups.iter().flat_map(|set_up| &set_up.headers) {
         headers.extend((!headers.contains(header)).then(|| header.clone()));

@@ -79,5 +79,5 @@ fn writes(prepared: &Prepared, operation: &Operation) -> bool {
 /// The functions that an operation calls at any depth, without generated ones.
 fn code<'p>(prepared: &'p Prepared, operation: &Operation) -> impl Iterator<Item = &'p Function> {
     let called = prepared.program.functions.iter().filter(|function| operation.reach.callees.contains(&function.name));
-    called.filter(|function| is_of_project(function) || proposer::is_system_header(file(function)))
+    called.filter(|function| is_of_project(function) || model::site::is_system_header(file(function)))
 }

@@ -4,12 +4,12 @@ use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::time::{Duration, Instant};
 
-use explorer::strategy::config::Name;
-use explorer::target::machine::{self, Machine};
-use explorer::target::page::Note;
-use explorer::target::process::{Orders, Program};
-use explorer::target::setup::{Driver, End, Setup};
-use explorer::target::watch::{self, Ending, Explored, Limits, Pause, Watched};
+use explorer::protocol::machine::{self, Machine};
+use explorer::protocol::page::Note;
+use explorer::protocol::setup::{Driver, End, Setup};
+use explorer::runner::process::{Orders, Program};
+use explorer::runner::watch::{self, Ending, Explored, Limits, Pause, Watched};
+use explorer::select::config::Name;
 use model::event::Range;
 use model::report::FailureKind;
 use model::trace::Record;

@@ -35,7 +35,7 @@ impl Failure {
     }
 
     /// A bug in atomfix.
-    pub fn internal(what: impl Into<String>) -> Self {
+    pub(crate) fn internal(what: impl Into<String>) -> Self {
         Self { cause: Cause::Internal, what: what.into(), next: String::new() }
     }
 

@@ -1,6 +1,6 @@
 //! What a stage tells its caller while it runs.
 
-use explorer::target::watch::Progress;
+use explorer::runner::watch::Progress;
 
 /// Receives the events of a stage, on the calling thread. `&|_| ()` ignores them.
 pub type Observer<'a> = &'a dyn Fn(Event<'_>);

@@ -2,12 +2,12 @@
 
 use std::fmt;
 
-use explorer::strategy::config::{Config, Name};
-use explorer::target::found::FoundFailure;
-use explorer::target::habits::{Habits, Request};
-use explorer::target::message::Message;
-use explorer::target::setup::{End, MostSteps, Setup};
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::habits::{Habits, Request};
+use explorer::protocol::message::Message;
+use explorer::protocol::setup::{End, MostSteps, Setup};
+use explorer::runner::watch::Explored;
+use explorer::select::config::{Config, Name};
 use model::report::FailureKind;
 
 /// A longer schedule may not fit a file that `replay` reads.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use explorer::target::machine::MaxStall;
+use explorer::protocol::machine::MaxStall;
 use model::memory::MemoryModel;
 
 /// A part of the options of `fix` and `patch`. The default is that of the commands.

@@ -5,7 +5,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
 use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SKIPS_BY, ENV_TAP};
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 
 /// The variables that preload a library, each with the entry that it needs. The loader would split a path that has a space.
 pub(crate) fn preload_entries(library: &Path) -> impl Iterator<Item = (&'static str, &OsStr)> {

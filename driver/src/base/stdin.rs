@@ -5,7 +5,7 @@
 use std::os::unix::fs::FileTypeExt;
 use std::process::Stdio;
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 
 use super::error::Failure;
 

@@ -12,8 +12,8 @@ use std::sync::atomic::AtomicU64;
 
 use capture::CaptureError;
 use capture::find::record_of;
-use explorer::target::process::Program as Process;
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::process::Program as Process;
+use explorer::runner::surroundings::Surroundings;
 use model::ids::{LockId, fnv1a, fnv1a_from};
 use model::pass::Hooks;
 use model::plan::{LISTING_SCHEMA, Lock, Plan};

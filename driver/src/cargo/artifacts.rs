@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use cargo_metadata::{Artifact, Package};
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 
 /// A program or a test binary that cargo has built.
 #[derive(Clone, Debug)]

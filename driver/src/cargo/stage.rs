@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 
 use super::artifacts::{self, Binary, Role};
 use super::lockfile::Lockfile;

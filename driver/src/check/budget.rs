@@ -9,7 +9,7 @@
 
 use std::time::Duration;
 
-use explorer::target::watch::Explored;
+use explorer::runner::watch::Explored;
 
 /// The limits of a search, or of one of its stages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

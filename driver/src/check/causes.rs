@@ -11,7 +11,7 @@
 
 use std::collections::BTreeSet;
 
-use explorer::target::found::TakenStep;
+use explorer::protocol::found::TakenStep;
 use model::report::FailureKind;
 use report::bugs::Bug;
 

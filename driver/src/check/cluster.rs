@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use explorer::parts::campaign::{Campaign, Shard, WHOLE};
+use explorer::parts::pool::Workers;
 use explorer::parts::total::{class, total};
-use explorer::target::pool::Workers;
-use explorer::target::setup::End;
-use explorer::target::watch::{Explored, Progress};
+use explorer::protocol::setup::End;
+use explorer::runner::watch::{Explored, Progress};
 use model::report::Coverage;
 
 use super::array::{Array, unwritable};

@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use explorer::strategy::config::Name;
-use explorer::target::found::{FoundFailure, TakenStep, Unable};
-use explorer::target::message::Message;
-use explorer::target::notes::Sign;
-use explorer::target::page::EarlyEnd;
-use explorer::target::watch::{Ending, Explored};
+use explorer::protocol::found::{FoundFailure, TakenStep, Unable};
+use explorer::protocol::message::Message;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::page::EarlyEnd;
+use explorer::runner::watch::{Ending, Explored};
+use explorer::select::config::Name;
 use explorer::violation::{Pairs, Violation, violations};
 use model::plan::{Action, Operation};
 use model::report::{Build, CheckResult, Coverage, Failure as Reported, FailureKind};

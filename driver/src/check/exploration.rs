@@ -2,16 +2,16 @@
 
 use std::os::unix::process::ExitStatusExt;
 
-use explorer::strategy::config::Name;
-use explorer::target::detail::Disposal;
-use explorer::target::found::{FoundFailure, TakenStep, Unable};
-use explorer::target::habits::{Feature, Habits};
-use explorer::target::machine::Pace;
-use explorer::target::message::Message;
-use explorer::target::notes::Sign;
-use explorer::target::page::Note;
-use explorer::target::setup::{Driver, Setup};
-use explorer::target::watch::{Ending, Explored};
+use explorer::protocol::detail::Disposal;
+use explorer::protocol::found::{FoundFailure, TakenStep, Unable};
+use explorer::protocol::habits::{Feature, Habits};
+use explorer::protocol::machine::Pace;
+use explorer::protocol::message::Message;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::page::Note;
+use explorer::protocol::setup::{Driver, Setup};
+use explorer::runner::watch::{Ending, Explored};
+use explorer::select::config::Name;
 use model::event::EventKind;
 use model::report::FailureKind;
 use model::schedule::ScheduleStep;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use explorer::guided::{Guidance, Keep, MOST_SITES, Order, Priority, Reach, Site};
 use explorer::parts::total::nothing;
-use explorer::strategy::config::Name;
-use explorer::target::setup::End;
-use explorer::target::watch::{Ending, Explored};
+use explorer::protocol::setup::End;
+use explorer::runner::watch::{Ending, Explored};
+use explorer::select::config::Name;
 use model::ids::SiteKey;
 use model::report::{CheckResult, Coverage};
 

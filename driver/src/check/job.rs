@@ -4,11 +4,11 @@
 
 use std::path::{Path, PathBuf};
 
+use explorer::interface::strategy::Counts;
 use explorer::parts::campaign::Shard;
 use explorer::parts::total::nothing;
-use explorer::strategy::Counts;
-use explorer::target::found::Found;
-use explorer::target::watch::{Ending, Explored};
+use explorer::protocol::found::Found;
+use explorer::runner::watch::{Ending, Explored};
 use model::report::Build;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

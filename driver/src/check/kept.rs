@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::found::Interleaved;
+use explorer::protocol::found::Interleaved;
 use explorer::violation::Pairs;
 use model::ids::{FunctionKey, NodeId, SiteKey};
 use model::pair::Atomicity;

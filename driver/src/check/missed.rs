@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use explorer::compare::C11_NOTE;
 use explorer::memory::{HISTORY, HORIZON, MISSES};
-use explorer::target::found::FoundFailure;
-use explorer::target::habits::Feature;
-use explorer::target::message::Message;
-use explorer::target::setup::Setup;
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::habits::Feature;
+use explorer::protocol::message::Message;
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::Explored;
 use model::report::Coverage;
 
 /// The note that states the model and its bounds, if a search was in it.

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use explorer::parts::campaign::Shard;
-use explorer::strategy::config::Name;
-use explorer::strategy::iterative::Preemptions;
-use explorer::target::machine::{Machine, MaxStall};
-use explorer::target::setup::{Driver, MostSteps, Setup};
-use explorer::target::watch::Limits;
+use explorer::protocol::machine::{Machine, MaxStall};
+use explorer::protocol::setup::{Driver, MostSteps, Setup};
+use explorer::runner::watch::Limits;
+use explorer::select::config::Name;
+use explorer::systematic::iterative::Preemptions;
 use model::memory::MemoryModel;
 use model::report::Build;
 

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 
 use explorer::parts::campaign::{Campaign, Shard, Subject as Explores, WHOLE};
 use explorer::parts::file::{self, Unusable};
+use explorer::parts::pool::{self, Workers};
 use explorer::parts::task::{Division, division};
 use explorer::parts::total::total;
-use explorer::strategy::config::Name;
-use explorer::target::message::Message;
-use explorer::target::pool::{self, Workers};
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::Explored;
+use explorer::protocol::message::Message;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::Explored;
+use explorer::select::config::Name;
 
 use crate::base::error::Failure;
 use crate::base::event::Event;

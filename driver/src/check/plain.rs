@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use explorer::expectations::{ENV_MUST_NOT_PRINT, ENV_MUST_PRINT, ENV_SAME_FILES, ENV_SAME_OUTPUT, ENV_TAP};
-use explorer::target::found::FoundFailure;
-use explorer::target::habits::{Feature, Habits, Request};
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::habits::{Feature, Habits, Request};
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::Explored;
 use model::report::FailureKind::{BadFree, DataRace, DoubleFree, Misuse, StepLimit, UseAfterFree};
 
 use super::exploration::{endless_after, has_ended, without_preemption};

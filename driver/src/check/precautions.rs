@@ -1,8 +1,8 @@
 //! Tells when a failure is kept out by precautions alone. They pause under load, so such a failure may come back in production.
 
 use explorer::compare::{self, Fate};
-use explorer::target::message::Message;
-use explorer::target::setup::End;
+use explorer::protocol::message::Message;
+use explorer::protocol::setup::End;
 use model::plan::Class;
 use model::report::{Build, CheckResult};
 

@@ -2,8 +2,8 @@
 
 use std::time::Instant;
 
-use explorer::target::habits::Feature;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::Feature;
+use explorer::runner::watch::Explored;
 use model::memory::MemoryModel;
 
 use super::budget::{Budget, Part};

@@ -1,8 +1,8 @@
 //! Several searches, one after the other, that have one result.
 
 use explorer::parts::total::total;
-use explorer::target::habits::Habits;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::Habits;
+use explorer::runner::watch::Explored;
 use model::report::Coverage;
 
 /// Two searches as one. The later says what is covered.

@@ -1,9 +1,9 @@
 //! The last exploration of each build, kept for `report` beside the builds themselves.
 
 use explorer::compare;
-use explorer::target::habits::Feature;
-use explorer::target::machine::MaxStall;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::Feature;
+use explorer::protocol::machine::MaxStall;
+use explorer::runner::watch::Explored;
 use model::report::{Build, CheckResult, Failure as Reported, FailureKind};
 use proposer::SourceFile;
 use report::{Finding, Search, line_of};

@@ -3,12 +3,12 @@
 use std::cell::OnceCell;
 use std::ops::Range;
 
-use explorer::target::detail::Disposal;
-use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::habits::{Habits, Request};
-use explorer::target::message::Message;
-use explorer::target::setup::Setup;
-use explorer::target::watch::Explored;
+use explorer::protocol::detail::Disposal;
+use explorer::protocol::found::{FoundFailure, TakenStep};
+use explorer::protocol::habits::{Habits, Request};
+use explorer::protocol::message::Message;
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::Explored;
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::locking::Locking;

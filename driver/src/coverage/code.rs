@@ -106,5 +106,5 @@ pub(super) fn paths(unit: &Unit) -> impl FnMut(&str) -> Option<String> + use<> {
 /// What atomfix generates or supplies is not.
 pub(crate) fn is_project(file: &str) -> bool {
     let is_ours = file.contains(".atomfix/") || file.ends_with("atomfix/test.h");
-    !(file.is_empty() || is_ours || proposer::is_system_header(file) || rust::is_library_file(file) || rust::is_in_dependency(file))
+    !(file.is_empty() || is_ours || model::site::is_system_header(file) || rust::is_library_file(file) || rust::is_in_dependency(file))
 }

@@ -8,7 +8,7 @@ use std::time::SystemTime;
 
 use capture::Unit;
 use capture::cache::Cache;
-use explorer::target::Sites;
+use explorer::runner::watched_sites::Sites;
 use judge::survey::State;
 use model::ids::SiteKey;
 use model::program::Module;

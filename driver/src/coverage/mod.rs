@@ -10,7 +10,7 @@ mod unlinked;
 mod meter;
 
 pub(crate) use code::{is_project, suspects};
-pub(crate) use explorer::target::Sites;
+pub(crate) use explorer::runner::watched_sites::Sites;
 pub use judge::survey::{Place, Point, PointKind, State, Suspect, SuspectKind};
 pub(crate) use meter::Meter;
 pub use report::coverage::{Counts, Coverage, CoveredFile};

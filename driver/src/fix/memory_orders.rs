@@ -4,10 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use explorer::target::found::FoundFailure;
-use explorer::target::message::{Message, messages};
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::{Explored, Requested};
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::message::Message;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::{Explored, Requested};
 use model::memory::{MemoryModel, Operation, OrderSite, Orders, Overrides, Strengthened};
 
 use super::weaken::{strongest, weakest};
@@ -38,7 +38,7 @@ pub(crate) struct Strengthening {
 
 /// Whether a failure misses a store, or is a data race that stronger orders would exclude.
 fn is_weak(found: &FoundFailure) -> bool {
-    misses_store(found) || messages(&found.details).any(|message| matches!(message, Message::TooWeak(_)))
+    misses_store(found) || found.details.iter().any(|message| matches!(message, Message::TooWeak(_)))
 }
 
 /// A build under trial.

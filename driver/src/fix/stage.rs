@@ -4,10 +4,10 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::Instant;
 
-use explorer::target::habits::Feature;
-use explorer::target::notes::Sign;
-use explorer::target::setup::End;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::Feature;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::setup::End;
+use explorer::runner::watch::Explored;
 use model::memory::MemoryModel;
 use model::plan::Class;
 use model::report::Build;

@@ -53,8 +53,8 @@ mod tests {
 
     #[test]
     fn a_repair_is_idle_only_if_no_process_engaged_it_and_only_waits_are_stalls() {
-        let mut plan = Plan::default();
-        plan.locks = (0..3).map(|n| Lock { variable: format!("a::v{n}"), ..Lock::empty(LockId::new(n), Key::Mutex) }).collect();
+        let locks = (0..3).map(|n| Lock { variable: format!("a::v{n}"), ..Lock::empty(LockId::new(n), Key::Mutex) }).collect();
+        let plan = Plan { locks, ..Plan::default() };
         let log = "atomfix: 7: 3 locks, 6 events\n\
                    atomfix: 7: lock0 a::v0: blocked 2\n\
                    atomfix: 7: lock0 a::v0: condition 4\n\

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::sync::Arc;
 
-use explorer::strategy::config::Name;
-use explorer::target::machine::Machine;
-use explorer::target::setup::Setup;
-use explorer::target::watch::Explored;
+use explorer::protocol::machine::Machine;
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::Explored;
+use explorer::select::config::Name;
 use inference::schedules::log::PointId;
 use inference::schedules::{Moment, Ordering, Site, schedules};
 use model::ids::{SiteKey, ThreadId};

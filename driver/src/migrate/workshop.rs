@@ -8,7 +8,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use capture::Relink;
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use model::program::Module;
 use profiler::run::{Ending, Execution, Finished, Output, Statuses, Stop, execute};
 use profiler::signals::Interrupt;
@@ -84,7 +84,7 @@ impl<'a> Workshop<'a> {
         (runs.observer)(Event::Reading);
         let modules = units::extract(&subject.own().capture.units.iter().collect::<Vec<_>>(), &subject.project.cache())?;
         let files = SourceFiles::of(&subject.project.program, &subject.linked);
-        let is_users = |path: &PathBuf| !proposer::is_system_header(&path.to_string_lossy());
+        let is_users = |path: &PathBuf| !model::site::is_system_header(&path.to_string_lossy());
         let names: BTreeSet<&str> = modules.iter().flat_map(file_names).collect();
         let paths = names.into_iter().filter_map(|name| Some((name.to_owned(), files.find(name).filter(is_users)?))).collect();
         let scratch = input::scratch()?;

@@ -270,7 +270,7 @@ impl Witness {
 
     /// The two calls with their lines in the test.
     #[must_use]
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         let [one, other] = self.calls.each_ref().map(|call| format!("{} ({})", call.function, call.line));
         if self.is_of_own_thread { format!("{other} beside the library's thread {one}") } else { format!("{one} beside {other}") }
     }
@@ -284,7 +284,7 @@ impl Witness {
 
     /// The line for `[api]` in `atomfix.toml` that says the opposite of its contract.
     #[must_use]
-    pub fn rule(&self) -> String {
+    pub(crate) fn rule(&self) -> String {
         let [one, other] = self.calls.each_ref().map(|call| &call.function);
         let key = toml::Value::from(if one == other { one.clone() } else { format!("{one}|{other}") });
         match self.contract {

@@ -6,11 +6,11 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use explorer::strategy::config::Name;
-use explorer::target::machine::{Machine, Pace};
-use explorer::target::setup::Setup;
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::Limits;
+use explorer::protocol::machine::{Machine, Pace};
+use explorer::protocol::setup::Setup;
+use explorer::runner::surroundings::Surroundings;
+use explorer::runner::watch::Limits;
+use explorer::select::config::Name;
 use inference::overlap::candidates::{Candidate, candidates};
 use inference::overlap::code::{Callers, Code};
 use inference::overlap::survey::Survey;

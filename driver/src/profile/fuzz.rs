@@ -37,7 +37,7 @@ pub(super) fn run_all(task: &Task<'_>, limits: Fuzzing, started: Instant, tally:
     let mut candidates = traps::candidates(&tally.observations);
     let mut fuzzed = Fuzzed { candidates: candidates.len(), ..Fuzzed::default() };
     let options = Options { timeout: Some(PATIENCE + 20 * started.elapsed()), ..task.options.clone() };
-    let task = Task { options: &options, preload: task.preload.clone(), purpose: Purpose::Experiment, ..*task };
+    let task = Task { options: &options, preload: task.preload, purpose: Purpose::Experiment, ..*task };
     for _ in 0..limits.runs.unwrap_or(u64::MAX) {
         let is_late = limits.time.is_some_and(|time| started.elapsed() >= time) || options.interrupt.requested();
         if is_late || candidates.is_empty() || (limits.until_failure && !tally.failed.is_empty()) {

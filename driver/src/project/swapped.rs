@@ -6,7 +6,7 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use model::abi::RECORD_BESIDE;
 use profiler::guardian::Guardian;
 use profiler::swap::{self, Recovery};

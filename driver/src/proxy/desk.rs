@@ -13,8 +13,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use explorer::target::process::Program as Process;
-use explorer::target::watch::Explored;
+use explorer::runner::process::Program as Process;
+use explorer::runner::watch::Explored;
 use model::ids::fnv1a_from;
 use model::report::FailureKind;
 use rustix::net::{Shutdown, SocketType};

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use traffic::address::Transport;
 use traffic::recording::{Client, Event, Exchange, Judge, MOST_BYTES, MOST_EVENTS, Recording, Start, What};
 

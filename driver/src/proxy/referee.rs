@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use sandbox::Network;
 use traffic::dialog::{Transcript, Verdict};
 use traffic::recording::{Client, Event, Recording, What};

@@ -3,7 +3,7 @@
 //! Only the best proposed lock is considered, and only if it protects an atomic pair known to the profile. The pair must span the critical
 //! step and lie on a cycle of conflicting accesses.
 
-use explorer::target::watch::Explored;
+use explorer::runner::watch::Explored;
 use inference::decide::Proposal;
 use inference::remedy::UserCode;
 

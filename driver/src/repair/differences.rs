@@ -2,7 +2,7 @@
 //! runs, or a server's responses differ from those to requests sent one at a time.
 
 use explorer::expectations::{ENV_SAME_FILES, ENV_SAME_OUTPUT};
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use model::report::FailureKind;
 use traffic::dialog::ENV_SAME_ANSWERS;
 

@@ -6,8 +6,8 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::Explored;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::Explored;
 use model::ids::SiteKey;
 
 use super::rounds::Rounds;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use explorer::target::watch::Explored;
+use explorer::runner::watch::Explored;
 use inference::remedy::{self, Execution, UserCode};
 use model::constraint::{Constraint, Region};
 use model::event::EventKind;
@@ -86,7 +86,7 @@ impl Remedies {
 
     /// Whether [`Self::locks`] depends on passing executions.
     pub(crate) fn may_start_early(&self) -> bool {
-        !remedy::early_starts(&self.continued).is_empty()
+        !remedy::early_starts(&self.continued, &[]).is_empty()
     }
 
     /// The locks that would exclude it, the best first.
@@ -105,7 +105,7 @@ impl Remedies {
     }
 
     fn early_starts(&self, passing: Passing<'_>) -> Vec<Constraint> {
-        self.leaving_work(remedy::early_starts_unlike(&self.continued, passing.samples), passing)
+        self.leaving_work(remedy::early_starts(&self.continued, passing.samples), passing)
     }
 
     /// Of constraints that hold a thread back, those after which it still does its work.

@@ -6,8 +6,8 @@
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-use explorer::target::machine::Machine;
-use explorer::target::watch::Limits;
+use explorer::protocol::machine::Machine;
+use explorer::runner::watch::Limits;
 use model::trace::Record;
 
 use crate::base::event::{Event, Observer};

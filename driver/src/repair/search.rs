@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::path::Path;
 
-use explorer::target::found::FoundFailure;
-use explorer::target::setup::End;
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::setup::End;
+use explorer::runner::watch::Explored;
 use inference::decide::Proposal;
 use inference::remedy::{self, Execution, UserCode};
 use model::ids::fnv1a;

@@ -4,12 +4,12 @@ use std::ffi::OsString;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use explorer::strategy::config::Name;
-use explorer::target::found::FoundFailure;
-use explorer::target::machine::Pace;
-use explorer::target::setup::{End, Setup};
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::{Explored, Limits};
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::machine::Pace;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::surroundings::Surroundings;
+use explorer::runner::watch::{Explored, Limits};
+use explorer::select::config::Name;
 use model::memory::MemoryModel;
 use model::report::Build;
 use model::trace::Record;

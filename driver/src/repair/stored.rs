@@ -9,10 +9,10 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use explorer::target::habits::{Feature, Habits};
-use explorer::target::setup::End;
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::{Feature, Habits};
+use explorer::protocol::setup::End;
+use explorer::runner::surroundings::Surroundings;
+use explorer::runner::watch::Explored;
 use model::report::{Build, FailureKind};
 use model::schedule::Schedule;
 

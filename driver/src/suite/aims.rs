@@ -3,10 +3,10 @@
 use std::time::{Duration, Instant};
 
 use explorer::guided::Guidance;
-use explorer::strategy::config::Name;
-use explorer::target::habits::Request;
-use explorer::target::machine::Pace;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::Request;
+use explorer::protocol::machine::Pace;
+use explorer::runner::watch::Explored;
+use explorer::select::config::Name;
 use model::ids::SiteKey;
 
 use super::findings::races;

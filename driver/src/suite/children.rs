@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use explorer::expectations::{Death, ENV_CHILD, Followed};
-use explorer::strategy::config::Name;
-use explorer::target::machine::Machine;
-use explorer::target::notes::Sign;
-use explorer::target::setup::Setup;
-use explorer::target::watch::{Explored, Limits};
+use explorer::protocol::machine::Machine;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::{Explored, Limits};
+use explorer::select::config::Name;
 
 use super::discovery::Case;
 use super::known::Known;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use explorer::target::habits::Feature;
-use explorer::target::message::Message;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::Feature;
+use explorer::protocol::message::Message;
+use explorer::runner::watch::Explored;
 
 use super::aims::Aims;
 use super::findings::inversions::Inversion;

@@ -3,11 +3,11 @@
 //! It may not be: without a sandbox all executions share the machine's files, and the gate's model of the system may be wrong. The reruns
 //! show whether the schedule fails again in a fresh process, whether another schedule passes there, and how plain runs end.
 
-use explorer::strategy::config::Name;
-use explorer::target::found::FoundFailure;
-use explorer::target::habits::{Habits, Request};
-use explorer::target::setup::{End, Sequel, Setup};
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::habits::{Habits, Request};
+use explorer::protocol::setup::{End, Sequel, Setup};
+use explorer::runner::watch::Explored;
+use explorer::select::config::Name;
 use model::report::FailureKind;
 
 use crate::base::error::Failure;

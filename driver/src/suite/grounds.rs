@@ -2,10 +2,10 @@
 //!
 //! `docs/internals/suites.md` has the table. These functions are pure.
 
-use explorer::target::habits::Feature;
-use explorer::target::notes::Sign;
-use explorer::target::page::Note;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::Feature;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::page::Note;
+use explorer::runner::watch::Explored;
 use model::report::FailureKind;
 
 use super::discovery::{Case, Ran};

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use explorer::target::machine::MaxStall;
+use explorer::protocol::machine::MaxStall;
 use model::memory::MemoryModel;
 
 use crate::check::{Cluster, Job, STEP_TIMEOUT};

@@ -122,7 +122,7 @@ impl Outcome {
     /// The shell words that give a command the test's folder and variables, with a space at the end; empty if it has none of its own, or no
     /// failure. The variables are read from a private file.
     #[must_use]
-    pub fn prefix(&self) -> String {
+    pub(crate) fn prefix(&self) -> String {
         let failure = self.checked.as_ref().and_then(|checked| checked.result.failures.first());
         failure.map(|failure| environment::prefix(failure.schedule.as_ref(), &self.case.surroundings)).unwrap_or_default()
     }

@@ -4,9 +4,9 @@
 //! takes a million steps during a sleep of 100 ms. Where timers end at any step it takes a few, so most schedules should be run there.
 //! This only divides the time: no step is left out, and no search is called complete for it.
 
-use explorer::strategy::config::Name;
-use explorer::target::machine::Pace;
-use explorer::target::watch::Explored;
+use explorer::protocol::machine::Pace;
+use explorer::runner::watch::Explored;
+use explorer::select::config::Name;
 use model::pair::Rw;
 
 use crate::base::error::Failure;

@@ -57,12 +57,12 @@ pub(crate) fn write(options: &Options, results: &impl Results) -> Result<(), Fai
         results.coverage().into_iter().for_each(|coverage| all["coverage"] = json!(coverage));
         all
     };
-    let mut diagnosed = Diagnosed::default();
-    diagnosed.listed = Vec::from_iter(BTreeSet::from_iter(results.cases().into_iter().flat_map(|case| case.listed)));
+    let listed = Vec::from_iter(BTreeSet::from_iter(results.cases().into_iter().flat_map(|case| case.listed)));
+    let diagnosed = Diagnosed { listed, ..Diagnosed::default() };
     let formats: [(_, &dyn Fn() -> String); 5] = [
         (&options.json, &|| format!("{:#}\n", json())),
         (&options.junit, &|| report::suite::junit(&name, &results.cases())),
-        (&options.sarif, &|| report::sarif_with(&subject(&name, results), &diagnosed)),
+        (&options.sarif, &|| report::sarif(&subject(&name, results), &diagnosed)),
         (&options.html, &|| report::page(&subject(&name, results), &diagnosed, results.coverage())),
         (&options.lcov.clone().filter(|_| results.coverage().is_some()), &|| results.coverage().map(Coverage::lcov).unwrap_or_default()),
     ];

@@ -3,11 +3,11 @@
 //! The first search stalls threads anywhere, so it may stop at a failure that only breaks a timing assumption of the test. This search
 //! keeps the timers of the test's main thread on time, and continues after a failure.
 
-use explorer::strategy::config::Name;
-use explorer::target::habits::Request;
-use explorer::target::machine::Pace;
-use explorer::target::setup::End;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::Request;
+use explorer::protocol::machine::Pace;
+use explorer::protocol::setup::End;
+use explorer::runner::watch::Explored;
+use explorer::select::config::Name;
 
 use super::doubts::{self, First, Origin};
 use crate::base::error::Failure;

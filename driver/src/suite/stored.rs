@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use explorer::strategy::config::Name;
-use explorer::target::habits::{Feature, Learned, Request};
-use explorer::target::machine::MaxStall;
-use explorer::target::setup::Setup;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::{Feature, Learned, Request};
+use explorer::protocol::machine::MaxStall;
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::Explored;
+use explorer::select::config::Name;
 use model::ids::fnv1a;
 use model::memory::MemoryModel;
 use model::report::FailureKind;

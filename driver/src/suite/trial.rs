@@ -12,14 +12,14 @@ mod report;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use explorer::strategy::config::Name;
-use explorer::target::found::FoundFailure;
-use explorer::target::habits::{Feature, Habits, Request};
-use explorer::target::machine::{Machine, Pace};
-use explorer::target::page::Note;
-use explorer::target::setup::{End, Setup};
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::habits::{Feature, Habits, Request};
+use explorer::protocol::machine::{Machine, Pace};
+use explorer::protocol::page::Note;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::surroundings::Surroundings;
+use explorer::runner::watch::Explored;
+use explorer::select::config::Name;
 use model::report::{Estimate, FailureKind};
 
 use super::detection::Detection;

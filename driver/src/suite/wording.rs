@@ -1,7 +1,7 @@
 //! Turns the judge's rulings into a test's status and its one-line summary.
 
-use explorer::target::found::FoundFailure;
-use explorer::target::message::sentences;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::message::sentences;
 use model::report::FailureKind;
 
 use super::outcome::Status;

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use explorer::strategy::Strategy;
-use explorer::strategy::depth_first::{DepthFirst, Extent};
-use explorer::strategy::dpor::{Bounded, Dpor};
+use explorer::interface::strategy::Strategy;
+use explorer::systematic::depth_first::{DepthFirst, Extent};
+use explorer::systematic::dpor::{Bounded, Dpor};
 use simulator::explore::explore;
 use simulator::generate::{FLAVORS, Flavor, program};
 use simulator::machine::Outcome;

@@ -5,7 +5,7 @@
 
 use std::time::Instant;
 
-use explorer::strategy::exit_block::{ExitBlock, Variant};
+use explorer::systematic::exit_block::{ExitBlock, Variant};
 use simulator::explore::explore;
 use simulator::program::parse;
 

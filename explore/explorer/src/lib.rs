@@ -1,7 +1,7 @@
 //! Schedule exploration: the strategies that choose schedules, which do no I/O, and the code that runs them and analyzes their results.
 //!
-//! The modules are declared from the bottom layer up, and each imports only those before it. `strategy` and `target` gather the
-//! public paths. The crate in `tests/simulator` has simulated programs that test them all.
+//! The modules are declared from the bottom layer up, and each imports only those before it.
+//! The crate in `tests/simulator` has simulated programs that test them all.
 //!
 //! Without the `host` feature the crate is `no_std` + `alloc`: so it is linked into the program under test.
 #![cfg_attr(not(feature = "host"), no_std)]
@@ -12,36 +12,32 @@ mod base;
 
 pub mod memory;
 
-mod tree;
+pub mod tree;
 
-mod interface;
+pub mod interface;
 
-mod sampling;
+pub mod sampling;
 
-mod systematic;
+pub mod systematic;
 
-mod directed;
+pub mod directed;
 
-mod select;
+pub mod select;
 
 pub mod guided;
 
 mod analysis;
 
-mod protocol;
+pub mod protocol;
 
 #[cfg(feature = "host")]
-mod runner;
+pub mod runner;
 
 #[cfg(feature = "host")]
 pub mod parts;
 
 #[cfg(feature = "host")]
 mod report;
-
-pub mod strategy;
-
-pub mod target;
 
 pub use analysis::{expectations, minimize, races, tap, violation};
 pub use base::{dependence, random, threads};

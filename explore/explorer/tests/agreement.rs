@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use explorer::strategy::Strategy;
-use explorer::strategy::depth_first::{DepthFirst, Extent};
-use explorer::strategy::dpor::{Bounded, Dpor};
-use explorer::strategy::iterative::{Iterative, Preemptions};
+use explorer::interface::strategy::Strategy;
+use explorer::systematic::depth_first::{DepthFirst, Extent};
+use explorer::systematic::dpor::{Bounded, Dpor};
+use explorer::systematic::iterative::{Iterative, Preemptions};
 use model::report::Coverage;
 use simulator::explore::explore;
 use simulator::generate::{Flavor, program};

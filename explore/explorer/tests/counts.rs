@@ -1,7 +1,7 @@
 //! Exact counts: an optimal explorer runs one execution for each class of equivalent schedules, and abandons none.
 
-use explorer::strategy::Strategy;
-use explorer::strategy::dpor::Dpor;
+use explorer::interface::strategy::Strategy;
+use explorer::systematic::dpor::Dpor;
 use model::report::Coverage;
 use simulator::explore::explore;
 use simulator::oracle::{self, Within, traces};

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use explorer::guided::{Guidance, Keep, Locate, Marks, Order, Ordered, Priority, Reach};
+use explorer::interface::strategy::Strategy;
 use explorer::random::Random;
-use explorer::strategy::Strategy;
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::depth_first::{DepthFirst, Extent};
-use explorer::strategy::iterative::Preemptions;
+use explorer::select::config::{Config, Name};
+use explorer::systematic::depth_first::{DepthFirst, Extent};
+use explorer::systematic::iterative::Preemptions;
 use model::event::Event;
 use model::ids::ThreadId;
 use model::report::Coverage;

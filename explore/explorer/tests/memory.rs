@@ -1,8 +1,8 @@
 //! The memory model and the race detector against the axioms of RC11, under each complete search.
 
 use explorer::memory::Choices;
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
+use explorer::select::config::{Config, Name};
+use explorer::systematic::iterative::Preemptions;
 use model::report::Coverage;
 use simulator::litmus::{Allowed, Litmus, allowed, catalog, explore, random};
 

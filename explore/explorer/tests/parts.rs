@@ -3,17 +3,17 @@
 
 use std::collections::BTreeMap;
 
+use explorer::interface::budget::Budget;
+use explorer::interface::strategy::Strategy;
 use explorer::parts::campaign::{Campaign, Shard, Subject, WHOLE};
 use explorer::parts::file::{self, Unusable};
 use explorer::parts::id::PartId;
 use explorer::parts::total::nothing;
+use explorer::protocol::setup::Setup;
 use explorer::random::Random;
-use explorer::strategy::Strategy;
-use explorer::strategy::budget::Budget;
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
-use explorer::target::setup::Setup;
-use explorer::target::watch::Explored;
+use explorer::runner::watch::Explored;
+use explorer::select::config::{Config, Name};
+use explorer::systematic::iterative::Preemptions;
 use model::event::Range;
 use model::report::{Coverage, Estimate, Outcome};
 use simulator::explore::explore;

@@ -1,7 +1,7 @@
 //! Samplers: the same seed gives the same executions, every outcome is found sooner or later, none that cannot be.
 
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
+use explorer::select::config::{Config, Name};
+use explorer::systematic::iterative::Preemptions;
 use model::report::Coverage;
 use simulator::explore::explore;
 use simulator::generate::{Flavor, program};

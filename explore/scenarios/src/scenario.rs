@@ -5,13 +5,13 @@ use serde::{Deserialize, Serialize};
 use crate::calls::{Api, Domain, OperationId};
 
 /// The most calls of one scenario.
-pub const MOST_CALLS: usize = 40;
+pub(crate) const MOST_CALLS: usize = 40;
 /// The constant strings, and the contents of items.
 pub const NAMES: [&str; 3] = ["a", "b", "c"];
 /// The value of a callback that makes the scenario's nested call.
-pub const REENTERS: i64 = 2;
+pub(crate) const REENTERS: i64 = 2;
 /// The value of a handle that is the latest result of the same thread. Other values count the results before the threads.
-pub const OWN_HANDLE: i64 = -1;
+pub(crate) const OWN_HANDLE: i64 = -1;
 
 /// One call.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -162,7 +162,7 @@ impl Plan {
 
     /// Whether a later step takes the result of the step at this position.
     #[must_use]
-    pub fn is_handle(&self, api: &Api, at: usize) -> bool {
+    pub(crate) fn is_handle(&self, api: &Api, at: usize) -> bool {
         let mut arguments = self.steps.iter().flat_map(|step| api[step.call.operation].arguments.iter().zip(&step.call.values));
         arguments.any(|(argument, value)| matches!(argument.domain, Domain::Handle(_)) && usize::try_from(*value) == Ok(at))
     }

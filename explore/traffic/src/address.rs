@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-pub const UNIX: u16 = 1;
+pub(crate) const UNIX: u16 = 1;
 pub const IPV4: u16 = 2;
 pub const IPV6: u16 = 10;
 

@@ -5,7 +5,7 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
-use explorer::strategy::Step;
+use explorer::interface::strategy::Step;
 use model::event::{Event, EventKind};
 use model::ids::{SiteKey, ThreadId};
 use model::locking::{LockKind, Locking, Waits};

@@ -7,9 +7,9 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec;
 use alloc::vec::Vec;
 
+use explorer::interface::strategy::{Choice, Pick, Point, Step, Strategy};
 use explorer::random::Random;
-use explorer::strategy::pos::Pos;
-use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
+use explorer::sampling::pos::Pos;
 use model::trace::mix;
 
 use crate::locksets::Writes;

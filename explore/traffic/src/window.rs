@@ -4,8 +4,8 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
 use explorer::dependence::dependent;
+use explorer::interface::strategy::{Point, Step};
 use explorer::random::Random;
-use explorer::strategy::{Point, Step};
 use explorer::threads::ThreadSet;
 use model::event::Event;
 use model::ids::ThreadId;

@@ -32,15 +32,11 @@ pub fn wake_ups(failing: &Execution) -> Vec<Constraint> {
 /// For threads that start too early: one used something that its creator wrote only later. The use must keep out of the code from the creation to
 /// that write. This orders the two for each thread by itself, where an injected order has one counter for all. The longest comes first, so
 /// that one lock covers a whole initialization.
-#[must_use]
-pub fn early_starts(failing: &Execution) -> Vec<Constraint> {
-    early_starts_unlike(failing, &[])
-}
-
-/// The same without the uses that come before their write in a passing execution too. Such a write initializes nothing: it may be the one
+///
+/// A use that comes before its write in a `passing` execution too is left out. Such a write initializes nothing: it may be the one
 /// that stops the thread, and then the lock would keep the thread from all its work.
 #[must_use]
-pub fn early_starts_unlike(failing: &Execution, passing: &[Execution]) -> Vec<Constraint> {
+pub fn early_starts(failing: &Execution, passing: &[Execution]) -> Vec<Constraint> {
     let sites = |run: &Execution, (used, _, write): &(Event, Position, Event)| (run.site(used.at), run.site(write.at));
     let harmless: BTreeSet<_> = passing.iter().flat_map(|run| early_uses(run).map(move |gap| sites(run, &gap))).gather();
     let gaps: Vec<(Event, Position, Event)> = early_uses(failing).filter(|gap| !harmless.contains(&sites(failing, gap))).collect();

@@ -12,6 +12,6 @@ mod work;
 
 pub use exclusion::{encloses, exclusions, gates};
 pub use execution::{Execution, UserCode};
-pub use gap::{early_starts, early_starts_unlike, wake_ups};
+pub use gap::{early_starts, wake_ups};
 pub use order::orders;
 pub use work::skips_work;

@@ -15,7 +15,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 /// The version of this form.
-pub const REPORT_SCHEMA: u32 = 1;
+pub(crate) const REPORT_SCHEMA: u32 = 1;
 
 /// What `check --json` writes.
 #[derive(Clone, Debug, PartialEq)]
@@ -197,7 +197,7 @@ pub enum FailureKind {
 }
 
 /// All kinds, with the word that each has in the text and JSON forms.
-pub const FAILURE_WORDS: &[(FailureKind, &str)] = &[
+pub(crate) const FAILURE_WORDS: &[(FailureKind, &str)] = &[
     (FailureKind::Assert, "assert"),
     (FailureKind::Signal, "signal"),
     (FailureKind::ExitStatus, "exit-status"),

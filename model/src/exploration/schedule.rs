@@ -30,7 +30,7 @@
 //! points. `failure`, `location` and `message` appear together or not at all. The checksum is FNV-1a over all bytes before its line. Each
 //! step of that hash is invertible, so it detects any single flipped bit.
 //!
-//! Not here: following a schedule (`explorer::strategy::replay`), and whether it fits a build.
+//! Not here: following a schedule (`explorer::interface::replay`), and whether it fits a build.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -41,7 +41,7 @@ use crate::exploration::event::KindCode;
 use crate::exploration::report::{Build, FailureKind};
 
 /// The version of the form that is read and written.
-pub const SCHEDULE_VERSION: u32 = 1;
+pub(crate) const SCHEDULE_VERSION: u32 = 1;
 
 /// A schedule of one execution of one program.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -73,7 +73,7 @@ pub const RECORD_RANGE: Hook = hook("__atomfix_record_range", Void, &[Pointer, U
 /// `access(address, size, kind, site)`: a scheduling point before an access.
 pub const GATE_ACCESS: Hook = hook("__atomfix_gate_access", Void, &[Pointer, U32, U32, U64], &[Archive::Gate]);
 /// `compare(address, size, expected, site)`: as `access`, before a compare-and-swap of at most 8 bytes that writes if it finds this value.
-pub const GATE_COMPARE: Hook = hook("__atomfix_gate_compare", Void, &[Pointer, U32, U64, U64], &[Archive::Gate]);
+pub(crate) const GATE_COMPARE: Hook = hook("__atomfix_gate_compare", Void, &[Pointer, U32, U64, U64], &[Archive::Gate]);
 /// `atomic(address, kind, expected, site) -> address`: as `access` or `compare`, before an atomic instruction of at most 8 bytes whose `kind` is a
 /// `memory::Kind`. The instruction works on the address that is returned, which is a copy if it misses a store.
 pub const GATE_ATOMIC: Hook = hook("__atomfix_gate_atomic", Pointer, &[Pointer, U32, U64, U64], &[Archive::Gate]);

@@ -110,13 +110,6 @@ pub enum Part {
     Pair(FunctionKey, NodeId, NodeId),
 }
 
-impl Certificate {
-    /// What is wrong, then what is left open, for people.
-    pub fn findings(&self) -> impl Iterator<Item = &str> {
-        self.wrong.iter().map(|finding| finding.text.as_str()).chain(self.limits.iter().map(String::as_str))
-    }
-}
-
 impl fmt::Display for LockTitle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -50,7 +50,7 @@ pub struct Joint {
 
 impl Joint {
     /// Adds what another run saw of the same two sites.
-    pub fn absorb(&mut self, other: &Self) {
+    pub(crate) fn absorb(&mut self, other: &Self) {
         self.seen += other.seen;
         if self.apart == other.apart {
             self.aligned += other.aligned;
@@ -99,9 +99,9 @@ pub enum Kinds {
 /// Sets that one profile can watch at once.
 pub const MOST_SETS: usize = 512;
 /// Bytes before the first entry of a watch list.
-pub const WATCH_HEADER: usize = 24;
+pub(crate) const WATCH_HEADER: usize = 24;
 /// Bytes of one entry.
-pub const WATCH_ENTRY: usize = 16;
+pub(crate) const WATCH_ENTRY: usize = 16;
 const ONLY: u32 = u32::MAX;
 const DEPENDS: u8 = u8::MAX;
 /// Variables that one set may have.

@@ -5,8 +5,8 @@ use std::collections::HashMap;
 
 use clang::source::{File, SourceLocation};
 use clang::{Entity, EntityKind, TypeKind};
+use model::site::is_system_header;
 use proposer::facts::{Function, Location, MUTEXES, Shape, Type};
-use proposer::is_system_header;
 
 /// A class is searched for a mutex through so many levels of fields and bases.
 const DEEPEST: u32 = 2;

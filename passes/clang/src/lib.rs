@@ -9,5 +9,5 @@ mod unit;
 
 mod api;
 
-pub use api::{answer, answer_in_detail};
+pub use api::answer;
 pub use unit::{ClangError, facts, version};

@@ -39,7 +39,7 @@ pub use evidence::observed::Observed;
 pub use involved::{Frame, Involved};
 pub use mechanisms::memory_orders::reworded;
 pub use syntax::file::Sources;
-pub use syntax::preprocessed::{Preprocessed, is_system_header};
+pub use syntax::preprocessed::Preprocessed;
 
 #[cfg(test)]
 mod tests;

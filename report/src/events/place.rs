@@ -86,7 +86,7 @@ impl Place {
 
     /// The text that it is at.
     #[must_use]
-    pub fn bytes(&self) -> Range<usize> {
+    pub(crate) fn bytes(&self) -> Range<usize> {
         self.start..self.end
     }
 }

@@ -52,7 +52,7 @@ impl<'s> Rewrite<'s> {
     }
 
     /// Deletes a statement, in favor of what is added there.
-    pub fn remove(&mut self, statement: &Place) {
+    pub(crate) fn remove(&mut self, statement: &Place) {
         self.removed.insert(statement.clone());
     }
 

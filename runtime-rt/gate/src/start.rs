@@ -3,7 +3,7 @@
 use core::cell::Cell;
 use core::ffi::c_void;
 
-use explorer::target::page::{Note, Phase, Word};
+use explorer::protocol::page::{Note, Phase, Word};
 
 use crate::engine::drivers::exec;
 use crate::engine::execution::fibers::unwound;

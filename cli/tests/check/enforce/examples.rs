@@ -15,7 +15,7 @@ fn repairs(name: &str) -> Sandbox {
 fn no_list_changes_during_iteration_under_any_strategy() {
     let sandbox = repairs("iteration");
     let more = driver::check::Method::ALL.map(driver::check::Method::name);
-    for strategy in explorer::strategy::config::NAMES.iter().chain(&more).chain(&["bfs"]).map(|name| name.replace(":D", ":3")) {
+    for strategy in explorer::select::config::NAMES.iter().chain(&more).chain(&["bfs"]).map(|name| name.replace(":D", ":3")) {
         sandbox.atomfix(&["check", "./safe", "--max-schedules", "100", "--strategy", &strategy]).has(0, &["safe: no failure found"]);
     }
 }

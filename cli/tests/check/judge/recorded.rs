@@ -91,5 +91,5 @@ fn witness(sandbox: &Sandbox, units: &[Unit]) -> Witness {
 }
 
 fn is_project(file: &str) -> bool {
-    !file.is_empty() && !proposer::is_system_header(file)
+    !file.is_empty() && !model::site::is_system_header(file)
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::found::FoundFailure;
+use explorer::protocol::found::FoundFailure;
 use model::event::EventKind;
 use model::ids::SiteKey;
 use model::report::FailureKind;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use explorer::target::detail::{Disposal, Racing};
-use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::message::Message;
+use explorer::protocol::detail::{Disposal, Racing};
+use explorer::protocol::found::{FoundFailure, TakenStep};
+use explorer::protocol::message::Message;
 use model::ids::{SiteKey, ThreadId};
 use model::trace::Record;
 use predictor::execution::Execution;

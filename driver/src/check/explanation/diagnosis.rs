@@ -1,6 +1,6 @@
 //! What a failing schedule shows, in terms of the source.
 
-use explorer::target::found::TakenStep;
+use explorer::protocol::found::TakenStep;
 use model::ids::ThreadId;
 
 use super::tasks;

@@ -2,10 +2,10 @@
 
 use std::time::Instant;
 
-use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::habits::Feature;
-use explorer::target::message::sentences;
-use explorer::target::watch::Explored;
+use explorer::protocol::found::{FoundFailure, TakenStep};
+use explorer::protocol::habits::Feature;
+use explorer::protocol::message::sentences;
+use explorer::runner::watch::Explored;
 use explorer::violation::Violation;
 use model::event::EventKind;
 use model::prediction::direction::LONG_STEPS;

@@ -3,8 +3,8 @@
 
 use std::cell::OnceCell;
 
-use explorer::target::found::FoundFailure;
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::runner::watch::Explored;
 use model::trace::Record;
 
 use super::callers::Callers;

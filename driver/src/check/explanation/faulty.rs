@@ -1,6 +1,6 @@
 //! Suggests the line to edit for an atomicity violation, from the mutexes held at the pair's two accesses and at the one between them.
 
-use explorer::target::found::TakenStep;
+use explorer::protocol::found::TakenStep;
 use explorer::violation::Violation;
 use model::pair::Rw;
 use predictor::execution::{Execution, Section};

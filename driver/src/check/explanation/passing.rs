@@ -3,9 +3,9 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::strategy::config::Name;
-use explorer::target::setup::Setup;
-use explorer::target::watch::{Ending, Explored};
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::{Ending, Explored};
+use explorer::select::config::Name;
 use model::ids::{SiteKey, ThreadId};
 use model::trace::Operation;
 use predictor::execution::Execution;

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::page::EarlyEnd;
+use explorer::protocol::page::EarlyEnd;
 use model::cause::Cause;
 use model::ids::{FunctionId, LockId, NodeId, SiteKey};
 use model::pair::Atomicity;

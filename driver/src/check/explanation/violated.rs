@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use explorer::target::found::TakenStep;
+use explorer::protocol::found::TakenStep;
 use explorer::violation::{Pairs, Violation, violations};
 use model::event::EventKind;
 use model::ids::{SiteKey, ThreadId};

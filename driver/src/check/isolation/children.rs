@@ -1,8 +1,8 @@
 //! Turns failures that do not replay into notes, for programs that fork and for servers. A schedule controls neither child processes nor a
 //! server's start-up.
 
-use explorer::target::page::Note;
-use explorer::target::watch::Explored;
+use explorer::protocol::page::Note;
+use explorer::runner::watch::Explored;
 
 use crate::base::error::Failure;
 use crate::check::exploration::{fails, is_failure};

@@ -1,9 +1,9 @@
 //! The executions that show what a test does before it is searched.
 
-use explorer::strategy::config::Name;
-use explorer::target::habits::Request;
-use explorer::target::machine::Pace;
-use explorer::target::setup::Setup;
+use explorer::protocol::habits::Request;
+use explorer::protocol::machine::Pace;
+use explorer::protocol::setup::Setup;
+use explorer::select::config::Name;
 use model::prediction::direction::LONG_STEPS;
 
 /// The setup of a test's first run, from that of its searches: the beginning of the default schedule, on an idle machine.

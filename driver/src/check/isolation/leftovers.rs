@@ -1,9 +1,9 @@
 //! Detects failures that are caused by the files of an earlier execution. Without a sandbox, an aborted execution leaves its files behind,
 //! as a killed process does.
 
-use explorer::target::found::FoundFailure;
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::Explored;
 
 use crate::base::error::Failure;
 use crate::check::exploration::is_failure;

@@ -1,6 +1,6 @@
 //! Which network the processes of a search get, and what becomes of a search whose program needs more than it gets.
 
-use explorer::target::watch::Explored;
+use explorer::runner::watch::Explored;
 use sandbox::{Findings, Network, Withheld};
 
 use super::first_run::first_run;

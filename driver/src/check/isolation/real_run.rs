@@ -1,6 +1,6 @@
 //! The one run of `check` that changes the user's files.
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use explorer::target::habits::{Feature, Habits};
-use explorer::target::notes::Sign;
+use explorer::protocol::habits::{Feature, Habits};
+use explorer::protocol::notes::Sign;
 use model::memory::MemoryModel;
 
 use super::observations::Goal;

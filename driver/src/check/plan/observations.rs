@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use explorer::target::found::FoundFailure;
-use explorer::target::habits::Request;
-use explorer::target::message::Message;
-use explorer::target::notes::Sign;
-use explorer::target::page::Note;
-use explorer::target::setup::Setup;
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::habits::Request;
+use explorer::protocol::message::Message;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::page::Note;
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::Explored;
 use model::memory::MemoryModel;
 
 use crate::base::wording::counted;

@@ -1,13 +1,13 @@
 //! Which stage comes next, for each goal.
 
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
-use explorer::target::habits::{Feature, Habits, Request};
-use explorer::target::machine::Pace;
-use explorer::target::notes::Sign;
-use explorer::target::page::Note;
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::{Feature, Habits, Request};
+use explorer::protocol::machine::Pace;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::page::Note;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::Explored;
+use explorer::select::config::{Config, Name};
+use explorer::systematic::iterative::Preemptions;
 use model::memory::MemoryModel;
 use model::prediction::direction::LONG_STEPS;
 

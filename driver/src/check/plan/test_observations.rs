@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use explorer::target::habits::{Feature, Habits, Learned};
-use explorer::target::notes::{Notes, Sign};
-use explorer::target::page::Note;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::{Feature, Habits, Learned};
+use explorer::protocol::notes::{Notes, Sign};
+use explorer::protocol::page::Note;
+use explorer::runner::watch::Explored;
 use model::memory::MemoryModel;
 
 use super::observations::{Goal, Length};

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use explorer::parts::total::nothing;
-use explorer::strategy::config::Name;
-use explorer::target::habits::{Feature, Request};
-use explorer::target::machine::Machine;
-use explorer::target::notes::Sign;
-use explorer::target::page::Note;
-use explorer::target::setup::Setup;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::{Feature, Request};
+use explorer::protocol::machine::Machine;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::page::Note;
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::Explored;
+use explorer::select::config::Name;
 use model::memory::MemoryModel;
 use model::report::Coverage;
 

@@ -1,6 +1,6 @@
 //! `--strategy mcr`: runs the schedules that maximal causality reduction generates, until there are no more.
 
-use explorer::target::setup::End;
+use explorer::protocol::setup::End;
 use model::prediction::direction::Direction;
 use model::report::Coverage;
 use predictor::candidates::Code;

@@ -3,9 +3,9 @@
 use std::fs::File;
 use std::time::Instant;
 
-use explorer::target::process::Program as Process;
-use explorer::target::setup::{Sequel, Setup};
-use explorer::target::watch::{Explored, Limits, Requested};
+use explorer::protocol::setup::{Sequel, Setup};
+use explorer::runner::process::Program as Process;
+use explorer::runner::watch::{Explored, Limits, Requested};
 use model::ids::{FunctionId, SiteKey, fnv1a, fnv1a_from};
 use model::operation::is_standard_library;
 use model::prediction::direction::{Adherence, Direction, Request};

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::setup::Sequel;
-use explorer::target::watch::Explored;
+use explorer::protocol::setup::Sequel;
+use explorer::runner::watch::Explored;
 use model::ids::SiteKey;
 use model::prediction::direction::Adherence;
 use predictor::candidates::{Candidate, Code, Pattern, Scope, Units, analyze};

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use explorer::parts::total::{class, nothing, total};
-use explorer::target::found::FoundFailure;
-use explorer::target::setup::{End, MostSteps, Sequel};
-use explorer::target::watch::{Explored, Progress};
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::setup::{End, MostSteps, Sequel};
+use explorer::runner::watch::{Explored, Progress};
 use model::event::Range;
 use model::prediction::direction::{Adherence, Direction};
 use model::program::Program;

@@ -2,11 +2,11 @@
 
 use explorer::parts::campaign::WHOLE;
 use explorer::parts::total::total;
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
-use explorer::target::notes::Sign;
-use explorer::target::setup::{End, MostSteps};
-use explorer::target::watch::{Explored, Requested};
+use explorer::protocol::notes::Sign;
+use explorer::protocol::setup::{End, MostSteps};
+use explorer::runner::watch::{Explored, Requested};
+use explorer::select::config::{Config, Name};
+use explorer::systematic::iterative::Preemptions;
 use model::pair::Atomicity;
 use model::prediction::direction::{Direction, LONG_STEPS, Request};
 use model::report::FailureKind;

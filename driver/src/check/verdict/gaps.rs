@@ -1,10 +1,10 @@
 //! Checks whether a failure may be a false positive, caused by operating system behavior that the gate does not model.
 
-use explorer::target::found::FoundFailure;
-use explorer::target::habits::Feature;
-use explorer::target::notes::Sign;
-use explorer::target::page::Note;
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::habits::Feature;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::page::Note;
+use explorer::runner::watch::Explored;
 use model::report::FailureKind;
 
 use super::judge::{Evidence, Replay, is_deadlock, is_fatal};

@@ -1,6 +1,6 @@
 //! Finds the thread of a library that has missed a signal in a hang. The proof is a replay: with one spurious wake-up of it, the test passes.
 
-use explorer::target::habits::Habits;
+use explorer::protocol::habits::Habits;
 use model::event::EventKind;
 use model::ids::{SiteKey, ThreadId};
 use model::trace::{Operation, Record};

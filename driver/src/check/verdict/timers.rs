@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use explorer::target::detail::Timer;
+use explorer::protocol::detail::Timer;
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::trace::Record;

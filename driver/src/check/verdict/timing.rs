@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::detail::Timer;
-use explorer::target::found::{FoundFailure, TakenStep};
-use explorer::target::habits::{Feature, Habits};
-use explorer::target::machine::Pace;
-use explorer::target::message::Message;
-use explorer::target::notes::Sign;
-use explorer::target::page::Note;
-use explorer::target::watch::Explored;
+use explorer::protocol::detail::Timer;
+use explorer::protocol::found::{FoundFailure, TakenStep};
+use explorer::protocol::habits::{Feature, Habits};
+use explorer::protocol::machine::Pace;
+use explorer::protocol::message::Message;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::page::Note;
+use explorer::runner::watch::Explored;
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::report::FailureKind;

@@ -163,7 +163,7 @@ fn read(log: &Path, logged: &mut Logged) -> Result<Vec<Race>, Failure> {
 }
 
 fn first_line(race: &Race) -> Option<&Frame> {
-    race.iter().flat_map(|access| &access.stack).find(|frame| frame.line > 0 && !proposer::is_system_header(&frame.file))
+    race.iter().flat_map(|access| &access.stack).find(|frame| frame.line > 0 && !model::site::is_system_header(&frame.file))
 }
 
 fn place(race: &Race) -> String {

@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use model::abi::{ENV_OPTIONS, ENV_RECORD};
 use profiler::run::{Ending, Execution, Output, Statuses, Stop, Timed, execute};
 use profiler::signals::Interrupt;

@@ -1,6 +1,6 @@
 //! Compares how often a program fails with and without a patch.
 
-use explorer::strategy::Counts;
+use explorer::interface::strategy::Counts;
 
 /// Two shares of failing schedules differ if they are so many standard errors apart.
 const STANDARD_ERRORS: f64 = 3.0;

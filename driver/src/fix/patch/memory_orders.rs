@@ -1,6 +1,6 @@
 //! The patch for memory orders that are too weak. The search for them needs no builds, so only its result is compiled and explored.
 
-use explorer::target::setup::End;
+use explorer::protocol::setup::End;
 use model::report::Build;
 use report::bugs::{Bug, Verdict, Verified};
 

@@ -49,7 +49,6 @@ mod load;
 mod unverified;
 
 pub use load::{patch_under_load, try_under_load};
-pub(crate) use remembered::can_verify;
 pub use remembered::patch;
 pub use stage::{Options, diagnosed, find_and_patch, refuse_output, remember, spare_output};
 pub(crate) use stored::known;

@@ -4,8 +4,8 @@ mod conditionals;
 
 pub(super) mod other_builds;
 
-use explorer::target::setup::End;
-use explorer::target::watch::Explored;
+use explorer::protocol::setup::End;
+use explorer::runner::watch::Explored;
 use judge::{Judge, Refusal, Rule};
 use model::report::FailureKind;
 use proposer::{Code, Observed};

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
-use explorer::strategy::config::Name;
-use explorer::target::machine::{Machine, Pace};
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::{Explored, Limits};
+use explorer::protocol::machine::{Machine, Pace};
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::{Explored, Limits};
+use explorer::select::config::Name;
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
 use model::prediction::direction::LONG_STEPS;

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::time::Duration;
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use judge::{Concerned, Refusal, Rule};
 use report::bugs::{Client, ClientKind, Shown};
 

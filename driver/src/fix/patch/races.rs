@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use explorer::target::watch::Explored;
+use explorer::runner::watch::Explored;
 use judge::{Line, Refusal, Rule};
 use model::report::FailureKind;
 

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use capture::Unit;
-use explorer::target::watch::Explored;
+use explorer::runner::watch::Explored;
 use judge::{Edit, Findings, Judge, Line, Linked, Outcome, Refusal, Rule, Witness};
 use model::report::FailureKind;
 use model::trace::Record;
@@ -86,7 +86,7 @@ pub(super) fn passing(rounds: &Rounds<'_>, runner: &Runner<'_>, mut add: impl Fn
 }
 
 pub(super) fn is_project(file: &str) -> bool {
-    !file.is_empty() && !proposer::is_system_header(file)
+    !file.is_empty() && !model::site::is_system_header(file)
 }
 
 impl<'w> Reader<'w> {

@@ -38,11 +38,6 @@ pub fn patch(options: &Options, observer: Observer<'_>) -> Result<Diagnosed, Fai
     write(options, &named, options.settings.into_iter().fold(stored, Stored::searching), Failures::NotFound, observer)
 }
 
-/// Whether [`patch()`] knows what to run.
-pub(crate) fn can_verify(subject: &Subject) -> bool {
-    if is_without_host(subject) { library::tests(subject).is_ok_and(|tests| !tests.is_empty()) } else { knows_arguments(subject) }
-}
-
 /// Whether it is a library that no `fix` has run in a prebuilt host.
 fn is_without_host(subject: &Subject) -> bool {
     subject.own().is_library() && Stored::read(subject).is_none_or(|stored| stored.arguments.is_empty())

@@ -5,9 +5,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use explorer::target::habits::Feature;
-use explorer::target::setup::End;
-use explorer::target::surroundings::Surroundings;
+use explorer::protocol::habits::Feature;
+use explorer::protocol::setup::End;
+use explorer::runner::surroundings::Surroundings;
 use model::evidence::Evidence;
 use model::memory::MemoryModel;
 use model::plan::{Class, Lock, Plan, Risk};

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::time::Duration;
 
-use explorer::target::machine::Machine;
+use explorer::protocol::machine::Machine;
 use model::report::Build;
 use report::bugs::Bug;
 use serde::{Deserialize, Serialize};

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use explorer::target::found::FoundFailure;
-use explorer::target::habits::Feature;
-use explorer::target::message::{Message, messages};
-use explorer::target::setup::End;
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::habits::Feature;
+use explorer::protocol::message::Message;
+use explorer::protocol::setup::End;
+use explorer::runner::watch::Explored;
 use judge::{Refusal, Rule};
 use model::memory::MemoryModel;
 use model::report::{Build, FailureKind};
@@ -108,7 +108,7 @@ fn excuse_older_races(rounds: &Rounds<'_>, original: &Version<'_>, version: &mut
 
 /// The operations whose orders allow a data race. Each is named by its site, which is the same in both builds unless its function is edited.
 fn too_weak(found: &FoundFailure) -> impl Iterator<Item = &str> {
-    messages(&found.details).filter_map(|message| if let Message::TooWeak(what) = message { Some(what) } else { None })
+    found.details.iter().filter_map(|message| if let Message::TooWeak(what) = message { Some(what.as_str()) } else { None })
 }
 
 fn judge<'a>(verifier: &Verifier<'a>, original: &Version<'a>, overlay: Overlay, settings: SearchSettings) -> Result<Judged, Failure> {

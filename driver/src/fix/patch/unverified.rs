@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use model::report::Build;
 use proposer::Candidate;
 

@@ -2,9 +2,9 @@
 
 use std::cell::{OnceCell, RefCell};
 
-use explorer::target::found::FoundFailure;
-use explorer::target::setup::End;
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::setup::End;
+use explorer::runner::watch::Explored;
 use judge::{Findings, Refusal, Rule};
 use model::ids::ThreadId;
 use model::plan::Lock;

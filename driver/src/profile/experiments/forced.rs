@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use explorer::target::setup::End;
-use explorer::target::surroundings::Surroundings;
+use explorer::protocol::setup::End;
+use explorer::runner::surroundings::Surroundings;
 use model::observation::Observations;
 use model::report::Build;
 use profiler::run::Statuses;

@@ -6,8 +6,8 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::Limits;
+use explorer::runner::surroundings::Surroundings;
+use explorer::runner::watch::Limits;
 use inference::overlap::boundary::{Role, is_installed};
 use inference::overlap::code::{Callers, Code};
 use inference::overlap::trace::Run;

@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use explorer::expectations::{ENV_SAME_FILES, ENV_SAME_OUTPUT};
-use explorer::strategy::config::Name;
-use explorer::target::habits::Habits;
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::Limits;
+use explorer::protocol::habits::Habits;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::Limits;
+use explorer::select::config::Name;
 use model::ids::SiteKey;
 use model::report::{Build, FailureKind};
 

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
-use explorer::target::surroundings::Surroundings;
-use explorer::target::watch::Limits;
+use explorer::runner::surroundings::Surroundings;
+use explorer::runner::watch::Limits;
 use model::ids::SiteKey;
 use model::observation::Observations;
 use model::operation::Effect;

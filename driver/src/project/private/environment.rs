@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 
 use crate::base::error::Failure;
 use crate::base::input;

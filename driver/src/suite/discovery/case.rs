@@ -6,10 +6,10 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
 use explorer::expectations::{ENV_MUST_PRINT, ENV_TIME_LIMIT, PATIENCE_MS};
-use explorer::target::detail::Exited;
-use explorer::target::found::FoundFailure;
-use explorer::target::message::Message;
-use explorer::target::surroundings::Surroundings;
+use explorer::protocol::detail::Exited;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::message::Message;
+use explorer::runner::surroundings::Surroundings;
 
 use crate::base::error::Failure;
 use crate::base::plain_run::PlainRun;

@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::strategy::config::Name;
-use explorer::target::detail::{Racing, Stack};
-use explorer::target::found::FoundFailure;
-use explorer::target::habits::{Feature, Request};
-use explorer::target::machine::Pace;
-use explorer::target::message::Message;
-use explorer::target::page::MOST_RECORDED;
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::{Explored, Requested};
+use explorer::protocol::detail::{Racing, Stack};
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::habits::{Feature, Request};
+use explorer::protocol::machine::Pace;
+use explorer::protocol::message::Message;
+use explorer::protocol::page::MOST_RECORDED;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::{Explored, Requested};
+use explorer::select::config::Name;
 use model::ids::{FunctionId, SiteKey};
 use model::operation::Effect;
 use model::program::Program;

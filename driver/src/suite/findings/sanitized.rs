@@ -45,7 +45,7 @@ fn access(lines: &[Vec<&str>], instrumented: &[PathBuf]) -> Option<(Access, bool
     for line in &lines[1..] {
         let [_, function, location, module] = line[..] else { continue };
         let is_prebuilt = instrumented.iter().all(|file| file.file_name() != Path::new(module).file_name());
-        let is_header = proposer::is_system_header(location) || model::rust::is_library_file(location);
+        let is_header = model::site::is_system_header(location) || model::rust::is_library_file(location);
         is_of_system |= stack.is_empty() && (is_prebuilt || (is_header && atomic == "1"));
         // The runtime's own functions have no lines.
         if !is_prebuilt && !is_header && !location.ends_with(":0:0") {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use explorer::target::warning::Kind;
+use explorer::protocol::warning::Kind;
 
 use crate::base::error::Failure;
 use crate::base::input;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use explorer::target::message::Message;
-use explorer::target::warning::{self, Kind};
-use explorer::target::watch::Explored;
+use explorer::protocol::message::Message;
+use explorer::protocol::warning::{self, Kind};
+use explorer::runner::watch::Explored;
 use model::ids::SiteKey;
 use serde::{Deserialize, Serialize};
 

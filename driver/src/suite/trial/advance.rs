@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use explorer::target::setup::Setup;
-use explorer::target::watch::Limits;
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::Limits;
 use sandbox::{Network, Withheld};
 
 use super::{Judged, LEAST_RUN, Trial};

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use explorer::target::habits::{Feature, Request};
-use explorer::target::machine::Pace;
-use explorer::target::notes::Sign;
-use explorer::target::setup::Setup;
-use explorer::target::watch::Explored;
+use explorer::protocol::habits::{Feature, Request};
+use explorer::protocol::machine::Pace;
+use explorer::protocol::notes::Sign;
+use explorer::protocol::setup::Setup;
+use explorer::runner::watch::Explored;
 use model::report::FailureKind;
 
 use super::{Judged, LEAST_RUN, Trial};

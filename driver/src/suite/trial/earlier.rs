@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use explorer::target::notes::Sign;
+use explorer::protocol::notes::Sign;
 
 use super::{Judged, Trial};
 use crate::base::wording::counted;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use explorer::target::found::FoundFailure;
-use explorer::target::setup::{End, Setup};
-use explorer::target::watch::Explored;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::setup::{End, Setup};
+use explorer::runner::watch::Explored;
 
 use super::{Judged, Trial};
 use crate::build::source_files::SourceFiles;

@@ -1,8 +1,8 @@
 //! Builds a test's result from its verdict: stores the failing schedules, and adds call stacks and the summary line.
 
-use explorer::strategy::config::Name;
-use explorer::target::machine::Pace;
-use explorer::target::watch::{Ending, Explored};
+use explorer::protocol::machine::Pace;
+use explorer::runner::watch::{Ending, Explored};
+use explorer::select::config::Name;
 
 use super::Trial;
 use crate::base::error::Failure;

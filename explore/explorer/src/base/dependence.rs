@@ -33,7 +33,7 @@ pub fn wakes(event: &Event) -> bool {
 
 /// Whether a thread may be about to do this because that step has woken it: before, it was about to do something else, such as to time out.
 #[must_use]
-pub fn may_be_woken_by(event: &Event, step: &Event) -> bool {
+pub(crate) fn may_be_woken_by(event: &Event, step: &Event) -> bool {
     wakes(step) && matches!(event.kind, EventKind::WaitReacquire | EventKind::BarrierLeave | EventKind::FutexReturn)
 }
 

@@ -48,7 +48,7 @@ pub fn range_text(range: Range) -> String {
 
 /// Reads a range of memory.
 #[must_use]
-pub fn read_range(text: &str) -> Option<Range> {
+pub(crate) fn read_range(text: &str) -> Option<Range> {
     let (address, length) = text.split_once('+')?;
     Some(Range { address: u64::from_str_radix(address, 16).ok()?, length: length.parse().ok()? })
 }

@@ -61,7 +61,7 @@ impl Guidance {
 
     /// The text form.
     #[must_use]
-    pub fn to_text(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         let priority = self.priority.map(|Priority { keep, order, reach }| format!(" {} {} {}", keep as u8, order as u8, reach as u8));
         let line = |(key, site): (&SiteKey, &Site)| {
             format!("{:x} {:x} {} {} {}\n", key.0, site.function.0, site.calls as u8, site.impact as u8, u8::from(site.trusted))

@@ -6,4 +6,4 @@ pub(crate) mod divergence;
 pub mod prefix;
 pub mod reads_from;
 pub mod replay;
-pub(crate) mod strategy;
+pub mod strategy;

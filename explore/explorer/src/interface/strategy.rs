@@ -1,6 +1,31 @@
 //! The seam between the engine that runs a program and whoever chooses its schedule.
 //!
-//! The order of calls and the definition of a preemption are in the public module, [`crate::strategy`].
+//! # The protocol
+//!
+//! ```text
+//! while strategy.begin() {
+//!     at will: the first repeats() steps as in the execution before, then repeated(how many)
+//!     loop {
+//!         while an enabled thread exists: choose(point) -> Run(thread), Abandon or Diverged
+//!             the engine performs the thread's pending event, asking pick(..) where the event itself has a choice
+//!             executed(step), then overwrote(..) if it writes, supplied(..) if it is a system call, and released(..) for each injected lock that the step gave up on its way
+//!     }
+//!     end(ending)
+//! }
+//! ```
+//!
+//! One call of `choose` is one scheduling point: the thread it names performs its pending event and runs on to its next
+//! one. `end` may come at any time after `begin` (the program died in the middle of a step, the engine's step limit was
+//! reached), also without `executed` for the last choice. Strategies are deterministic: the same program and the same
+//! construction give the same schedules.
+//!
+//! # What a preemption is
+//!
+//! One definition for all strategies ([`Point::preempts`]): a step is a preemption when the thread of the previous step
+//! is still enabled, its pending event is neither a yield nor a time-out nor the end of the process, and another thread is chosen. The passing of a
+//! time-out (or a spurious wake-up) counts as a preemption when an event of another kind was enabled: otherwise loops of
+//! timed waits would be unbounded within a bound. Choices within a step (`pick`) never count as preemptions.
+//! So there is always a step that is not a preemption.
 
 use alloc::vec::Vec;
 
@@ -277,7 +302,7 @@ impl Point<'_> {
     /// take turns, and those about to time out last. `None` only when none is enabled. Never a preemption.
     #[must_use]
     #[inline]
-    pub fn default_thread(&self) -> Option<ThreadId> {
+    pub(crate) fn default_thread(&self) -> Option<ThreadId> {
         if let Some(current) = self.preemptible() {
             return Some(current);
         }

@@ -7,7 +7,7 @@
 //! - a part that failed ends the exploration, if it is to stop at the first failure;
 //! - a part that exceeds the budget of executions is rerun with the remaining budget, and ends the exploration.
 //!
-//! Backtracking requests between parts (`strategy::dpor::Trunk`) are handled in the same order, so they do not depend on timing either.
+//! Backtracking requests between parts (`systematic::dpor::Trunk`) are handled in the same order, so they do not depend on timing either.
 //!
 //! With shards, every shard runs the first generations, and the parts of a later, larger one are distributed. Requests to backtrack above
 //! those parts are handled when the shards are merged.
@@ -208,7 +208,7 @@ impl Campaign {
 
     /// Whether there may be many parts as soon as the one that is being done is done.
     #[must_use]
-    pub fn is_about_to_divide(&self) -> bool {
+    pub(crate) fn is_about_to_divide(&self) -> bool {
         self.is_at_first() && division(self.config().name) != Division::None
     }
 
@@ -472,7 +472,7 @@ impl Campaign {
 
     /// What is asked for to make a failing schedule simple.
     #[must_use]
-    pub fn setup_to_simplify(&self, schedule: &[TakenStep]) -> Setup {
+    pub(crate) fn setup_to_simplify(&self, schedule: &[TakenStep]) -> Setup {
         let replay = Some(schedule.to_vec());
         let steps = self.steps();
         Setup { shared: self.shared.clone(), sequel: Sequel::Simplify, replay, steps, ..self.subject.setup.clone() }

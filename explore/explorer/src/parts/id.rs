@@ -36,7 +36,7 @@ impl PartId {
 
     /// A number that deals parts of one generation out evenly, and is the same for all that descend from one of them.
     #[must_use]
-    pub fn lot(&self, generation: usize) -> u32 {
+    pub(crate) fn lot(&self, generation: usize) -> u32 {
         self.0.iter().take(generation).fold(0, |sum, &number| sum.wrapping_add(number))
     }
 }

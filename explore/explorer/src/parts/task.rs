@@ -117,7 +117,7 @@ const SUBTREES: usize = 8;
 
 /// The parts of a portfolio that follow from one: its subtrees, with blocks of samples among them.
 #[must_use]
-pub fn with_samples(subtrees: Vec<Task>) -> Vec<Task> {
+pub(crate) fn with_samples(subtrees: Vec<Task>) -> Vec<Task> {
     let mut tasks = Vec::new();
     for (turn, some) in (1..).zip(subtrees.chunks(SUBTREES)) {
         tasks.extend_from_slice(some);
@@ -170,7 +170,7 @@ impl Task {
 
     /// Whether what it has done does not count when it leaves something: partial order reduction within a bound begins anew.
     #[must_use]
-    pub fn is_void(&self, left: &[Subtree]) -> bool {
+    pub(crate) fn is_void(&self, left: &[Subtree]) -> bool {
         matches!(self, Self::Search(Part { work: Work::Reduce(Some(_)), .. }, _)) && !left.is_empty()
     }
 }

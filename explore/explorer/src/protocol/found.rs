@@ -50,7 +50,8 @@ use crate::tree::asked::Asked;
 use crate::tree::sketch::{Class, Seen};
 use crate::tree::subtree::Subtree;
 
-pub use crate::base::step::{TakenStep, range_text, read_range};
+use crate::base::step::read_range;
+pub use crate::base::step::{TakenStep, range_text};
 
 /// How many random ends of a beginning all fail when its failure counts as certain.
 pub const ENDS: u32 = 30;
@@ -154,7 +155,7 @@ impl Unable {
 }
 
 /// Writes steps, a line each.
-pub fn write_steps(text: &mut String, steps: &[TakenStep]) {
+pub(crate) fn write_steps(text: &mut String, steps: &[TakenStep]) {
     for step in steps {
         // Writing to a string cannot fail.
         let _ = write!(text, "{} {} ", step.thread, step.kind);
@@ -177,7 +178,7 @@ pub fn write_steps(text: &mut String, steps: &[TakenStep]) {
 }
 
 /// Reads steps up to `end` or the end of the text; `None` when a line is not one.
-pub fn read_steps<'a>(lines: &mut impl Iterator<Item = &'a str>) -> Option<Vec<TakenStep>> {
+pub(crate) fn read_steps<'a>(lines: &mut impl Iterator<Item = &'a str>) -> Option<Vec<TakenStep>> {
     let mut steps: Vec<TakenStep> = Vec::new();
     for line in lines {
         let words: Vec<&str> = line.split(' ').collect();
@@ -263,7 +264,7 @@ pub fn escape(text: &str) -> String {
 
 /// Undoes `escape`.
 #[must_use]
-pub fn unescape(text: &str) -> String {
+pub(crate) fn unescape(text: &str) -> String {
     let mut plain = String::new();
     let mut characters = text.chars();
     while let Some(character) = characters.next() {

@@ -47,7 +47,7 @@ impl Pace {
 
     /// The habits with this pace in the place of theirs.
     #[must_use]
-    pub fn applied_to(self, habits: u64) -> u64 {
+    pub(crate) fn applied_to(self, habits: u64) -> u64 {
         habits & !BUSY | self.bits()
     }
 

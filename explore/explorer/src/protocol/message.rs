@@ -223,11 +223,6 @@ fn each_after(prefix: &str, items: impl IntoIterator<Item: ToString>) -> String 
     items.into_iter().fold(String::new(), |text, item| text + prefix + &item.to_string())
 }
 
-/// Those that are more than words.
-pub fn messages(all: &[Message]) -> impl Iterator<Item = &Message> {
-    all.iter().filter(|message| !matches!(message, Message::Text(_)))
-}
-
 /// What some messages say to people.
 pub fn sentences(all: &[Message]) -> impl DoubleEndedIterator<Item = String> {
     all.iter().filter_map(Message::sentence)

@@ -52,7 +52,7 @@ impl EarlyEnd {
 
     /// What an entry says. `None`: it is free, or of another version.
     #[must_use]
-    pub fn from_entry(key: u64, count: u64) -> Option<Self> {
+    pub(crate) fn from_entry(key: u64, count: u64) -> Option<Self> {
         let why = Cause::from_number(key & 0xff)?;
         let lock = u32::try_from(key >> 40 & 0x7f_ffff).ok()?;
         let label = u32::try_from(key >> 8 & 0xffff_ffff).ok()?;
@@ -299,7 +299,7 @@ pub const NOTES: &[(Note, &str)] = &[
 
 /// Notes of what is out of sight, what threads do there, within a step, or when time, luck and the world outside suit them; and of what is not as
 /// the program asks for: with any of them, what is covered is not all that may happen.
-pub const OUT_OF_SIGHT: &[Note] = &[
+pub(crate) const OUT_OF_SIGHT: &[Note] = &[
     Note::EarlyThread,
     Note::RawThreads,
     Note::UnseenAtomics,
@@ -359,7 +359,7 @@ pub const RANDOM_NUMBERS: u64 = 1 << 57;
 pub const LIMITED_STALLS: u64 = 1 << 39;
 
 /// The further bits that always leave a search incomplete, with what they say to people.
-pub const HIDDEN: &[(u64, &str)] = &[
+pub(crate) const HIDDEN: &[(u64, &str)] = &[
     (
         RANDOM_NUMBERS,
         "random numbers: the program gets some from the kernel, as for the keys of a hash table; only a few seeds are explored",
@@ -381,14 +381,14 @@ pub const HIDDEN: &[(u64, &str)] = &[
 ];
 
 /// A bit of `Setup::habits`: a sleep or a timeout ends only when its time has come, and each step takes a microsecond.
-pub const TIMELY: u64 = 1 << 5;
+pub(crate) const TIMELY: u64 = 1 << 5;
 /// The habits of an idle machine: [`TIMELY`], where a step takes 100 ns and time passes gradually for a thread that polls a clock.
 pub const IDLE: u64 = TIMELY | 1 << 6;
 /// The habits of a busy machine: [`IDLE`], but threads may be stalled, for less than 10 ms in all.
 pub const BUSY: u64 = IDLE | 1 << 15;
 /// The habits of a machine that is [`IDLE`] while the initial thread has a timer, and otherwise stalls threads for any time. They are a
 /// part of the bits of [`BUSY`].
-pub const STALLING: u64 = TIMELY | 1 << 15;
+pub(crate) const STALLING: u64 = TIMELY | 1 << 15;
 /// A bit of `Setup::habits`: a long timed wait that has missed its signal, and keeps all other threads blocked, is a lost wake-up.
 pub const LATE_WAKE_UPS: u64 = 1 << 11;
 /// A bit of `Setup::habits`: a new thread takes the number of one that was joined, or was detached and has ended. Only for samplers.
@@ -462,8 +462,7 @@ pub const ENDED_AT_LONG: u64 = 1 << 44;
 pub const TIMERS: u64 = 1 << 45;
 /// A further bit: the program read one instant twice, on the machine whose steps take no time.
 pub const STILL_CLOCK: u64 = 1 << 46;
-/// A further bit that only older results have: the program has asked for the ID of its process or of a thread.
-pub const READS_PROCESS_ID: u64 = 1 << 47;
+// Bit 47 stays unused: in older results it says that the program has asked for the ID of its process or of a thread.
 /// Among the notes: a sleep or a timeout has ended while a signal may have been due that is never delivered.
 pub const LACKS_SIGNAL: u64 = 1 << 51;
 /// Among the notes, under [`WARNS`]: before it started another, the initial thread has nested locks in a cycle, going by their addresses.

@@ -62,7 +62,7 @@ pub struct Debug {
 }
 
 /// All drivers, with their words.
-pub const DRIVERS: &[(Driver, &str)] =
+pub(crate) const DRIVERS: &[(Driver, &str)] =
     &[(Driver::Auto, "auto"), (Driver::Fork, "fork"), (Driver::Restore, "restore"), (Driver::Exec, "exec")];
 
 impl Driver {
@@ -202,7 +202,7 @@ impl Setup {
 
     /// The text form.
     #[must_use]
-    pub fn to_text(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         let mut text = String::new();
         let Config { name, preemptions, executions, seed } = self.strategy;
         // Writing to a string cannot fail.

@@ -128,7 +128,7 @@ fn covered(result: &CheckResult, all: &str) -> String {
 
 /// The comparison as a table. What was not found in a part of a build's schedules is not said to be `gone`.
 #[must_use]
-pub fn table_with(before: &CheckResult, after: &CheckResult, gone: &str) -> String {
+pub fn table(before: &CheckResult, after: &CheckResult, gone: &str) -> String {
     let mut rows: Vec<[String; 4]> = Vec::new();
     let mut both = |name: &str, of: &dyn Fn(&CheckResult) -> String| rows.push([name.into(), of(before), of(after), String::new()]);
     both("", &|result| result.build.to_string());
@@ -224,15 +224,14 @@ failures                 2                    2
   deadlock-lock at app.c:3  none              in 1 schedule          NEW
 ";
         let normalize = |text: &str| text.lines().map(|line| line.split_whitespace().map(String::from).collect()).collect::<Vec<Vec<_>>>();
-        assert_eq!(normalize(&table_with(&before, &after, "gone")), normalize(expected));
+        assert_eq!(normalize(&table(&before, &after, "gone")), normalize(expected));
     }
 
     #[test]
     fn nothing_is_said_to_be_gone_or_new_of_which_only_a_part_was_explored() {
         let failing = [(FailureKind::Assert, "app.c:31", 7)];
         let part = |failures: &[_]| CheckResult { complete: false, ..result(Build::Hardened, failures) };
-        let fate =
-            |before: &CheckResult, after: &CheckResult| table_with(before, after, "gone").lines().last().expect("a failure").to_string();
+        let fate = |before: &CheckResult, after: &CheckResult| table(before, after, "gone").lines().last().expect("a failure").to_string();
         assert!(fate(&result(Build::Original, &failing), &part(&[])).ends_with("  not found"));
         assert!(fate(&part(&[]), &result(Build::Hardened, &failing)).ends_with("  NEW, or not found before"));
         assert!(fate(&part(&failing), &result(Build::Hardened, &[])).ends_with("  gone"));
@@ -247,7 +246,7 @@ failures                 2                    2
         };
         let before = with((0..900).map(|n| (n, "begun".into())).chain([(900, "x".into())]).collect());
         let after = with((1000..1020).map(|n| (n, format!("{n}"))).collect());
-        let table = table_with(&before, &after, "gone");
+        let table = table(&before, &after, "gone");
         let of = |fate: &str| table.lines().filter(|line| line.ends_with(fate)).map(|line| line.trim().to_string()).collect::<Vec<_>>();
         let columns = |line: &str| line.split("  ").map(str::trim).filter(|word| !word.is_empty()).map(String::from).collect::<Vec<_>>();
         let lost: Vec<_> = of("lost").iter().map(|line| columns(line)).collect();
@@ -260,7 +259,7 @@ failures                 2                    2
     #[test]
     fn columns_stand_below_each_other() {
         let before = result(Build::Original, &[(FailureKind::DeadlockCondition, "some/long/path.c:1234", 7)]);
-        let table = table_with(&before, &result(Build::Hardened, &[]), "gone");
+        let table = table(&before, &result(Build::Hardened, &[]), "gone");
         let column = |line: &str, word: &str| line.find(word).map(|at| line[..at].chars().count());
         let mut lines = table.lines();
         let heading = lines.next().expect("a heading");

@@ -4,4 +4,4 @@ mod explored;
 pub mod process;
 pub mod surroundings;
 pub mod watch;
-pub(crate) mod watched_sites;
+pub mod watched_sites;

@@ -63,18 +63,8 @@ pub enum Orders<'a> {
     Wait,
 }
 
-/// Starts the program.
-pub fn start(program: &Program, orders: Orders<'_>) -> io::Result<Target> {
-    start_tracing(program, orders, None, None)
-}
-
-/// The same; the trace of its last execution is written to `trace`.
-pub(super) fn start_tracing(
-    program: &Program,
-    orders: Orders<'_>,
-    trace: Option<&File>,
-    guidance: Option<&Guidance>,
-) -> io::Result<Target> {
+/// Starts the program; the trace of its last execution is written to `trace`.
+pub(super) fn start(program: &Program, orders: Orders<'_>, trace: Option<&File>, guidance: Option<&Guidance>) -> io::Result<Target> {
     let (setup, waits) = match orders {
         Orders::Only(setup) => (Some(setup), false),
         Orders::First(setup) => (Some(setup), true),
@@ -204,7 +194,7 @@ fn end_of(process: u32) -> Option<OwnedFd> {
 }
 
 /// Rests for so long, or until one of the targets ends or is done with a part.
-pub fn rest_beside<'a>(targets: impl Iterator<Item = &'a Target>, longest: Duration) {
+pub(crate) fn rest_beside<'a>(targets: impl Iterator<Item = &'a Target>, longest: Duration) {
     let tells = |target: &'a Target| {
         let (end, line) = (target.end.as_ref().map(AsRawFd::as_raw_fd), target.line.as_ref().map(AsRawFd::as_raw_fd));
         [end, line].into_iter().flatten()
@@ -286,7 +276,7 @@ impl Target {
 
     /// Holds of injected locks that ended early, by lock and place.
     #[must_use]
-    pub fn early_ends(&self) -> Vec<EarlyEnd> {
+    pub(crate) fn early_ends(&self) -> Vec<EarlyEnd> {
         let mut bytes = [0; EARLY_ENTRIES * EARLY_BYTES];
         if self.page.read_exact_at(&mut bytes, EARLY as u64).is_err() {
             return Vec::new();
@@ -299,7 +289,7 @@ impl Target {
     }
 
     /// Writes a word of the page.
-    pub fn set_word(&self, word: Word, value: u64) -> io::Result<()> {
+    pub(crate) fn set_word(&self, word: Word, value: u64) -> io::Result<()> {
         self.page.write_all_at(&value.to_ne_bytes(), word.offset() as u64)
     }
 

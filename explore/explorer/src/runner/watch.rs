@@ -12,7 +12,7 @@ use model::report::Estimate;
 use model::trace::{BLOCK, Record};
 
 pub use super::explored::{Ending, Explored};
-use super::process::{Orders, Program, Target, interrupt, kill, kill_all, memory_file, output_file, rest_beside, start_tracing};
+use super::process::{Orders, Program, Target, interrupt, kill, kill_all, memory_file, output_file, rest_beside, start};
 use crate::guided::Guidance;
 use crate::interface::strategy::Counts;
 use crate::protocol::found::{Found, Unable};
@@ -192,7 +192,7 @@ impl Watched {
         trace: Option<&File>,
         guidance: Option<&Guidance>,
     ) -> io::Result<Self> {
-        let (target, begin) = (start_tracing(program, orders, trace, guidance)?, Instant::now());
+        let (target, begin) = (start(program, orders, trace, guidance)?, Instant::now());
         let knows = match orders {
             Orders::Only(setup) | Orders::First(setup) => Some(Knowledge::of(setup)),
             Orders::Wait => None,

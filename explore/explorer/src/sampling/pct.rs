@@ -12,7 +12,7 @@ use crate::base::threads::{ByThread, MAX_THREADS};
 use crate::interface::strategy::{Choice, Point};
 
 /// The greatest depth.
-pub const DEEPEST: u32 = 16;
+pub(crate) const DEEPEST: u32 = 16;
 
 /// Priorities drawn for threads lie above all that drops give.
 const DRAWN: u64 = 1 << 63;

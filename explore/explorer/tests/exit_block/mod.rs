@@ -4,9 +4,9 @@ mod rows;
 
 use std::collections::BTreeSet;
 
+use explorer::interface::strategy::Strategy;
 use explorer::random::Random;
-use explorer::strategy::Strategy;
-use explorer::strategy::exit_block::{ExitBlock, Variant};
+use explorer::systematic::exit_block::{ExitBlock, Variant};
 use model::report::Coverage;
 use simulator::explore::explore;
 use simulator::machine::Outcome;

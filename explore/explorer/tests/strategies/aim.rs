@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use explorer::guided::{Guidance, Stacks};
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::iterative::Preemptions;
+use explorer::select::config::{Config, Name};
+use explorer::systematic::iterative::Preemptions;
 use model::ids::SiteKey;
 use simulator::explore::explore;
 use simulator::machine::Outcome;

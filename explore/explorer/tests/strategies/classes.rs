@@ -1,9 +1,9 @@
 //! The classes of schedules that a sampler counts, and its estimate of the rest.
 
-use explorer::strategy::Strategy;
-use explorer::strategy::budget::Budget;
-use explorer::strategy::dpor::Dpor;
-use explorer::strategy::random::RandomWalk;
+use explorer::interface::budget::Budget;
+use explorer::interface::strategy::Strategy;
+use explorer::sampling::random::RandomWalk;
+use explorer::systematic::dpor::Dpor;
 use model::report::Estimate;
 use simulator::explore::explore;
 use simulator::program::parse;

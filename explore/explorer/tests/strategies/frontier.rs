@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use explorer::strategy::Strategy;
-use explorer::strategy::depth_first::Extent;
-use explorer::strategy::dpor::Bounded;
-use explorer::strategy::frontier::Frontier;
-use explorer::strategy::subtree::Subtree;
+use explorer::interface::strategy::Strategy;
+use explorer::systematic::depth_first::Extent;
+use explorer::systematic::dpor::Bounded;
+use explorer::systematic::frontier::Frontier;
+use explorer::tree::subtree::Subtree;
 use simulator::explore::explore;
 use simulator::generate::{Flavor, program};
 use simulator::oracle::{self, Within};

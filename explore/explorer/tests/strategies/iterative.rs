@@ -1,7 +1,7 @@
 //! The passes of the search by rising bound.
 
-use explorer::strategy::Strategy;
-use explorer::strategy::iterative::{Iterative, Preemptions};
+use explorer::interface::strategy::Strategy;
+use explorer::systematic::iterative::{Iterative, Preemptions};
 use model::report::Coverage;
 use simulator::explore::explore;
 use simulator::program::parse;

@@ -1,9 +1,9 @@
 //! A minimized schedule fails in the same way, with the fewest preemptions.
 
+use explorer::interface::replay::Expected;
+use explorer::interface::replay::{Discipline, Replay};
 use explorer::minimize::{Traced, minimize};
-use explorer::strategy::random::RandomWalk;
-use explorer::strategy::replay::Expected;
-use explorer::strategy::replay::{Discipline, Replay};
+use explorer::sampling::random::RandomWalk;
 use simulator::explore::trace;
 use simulator::machine::Outcome;
 use simulator::program::{Program, parse};

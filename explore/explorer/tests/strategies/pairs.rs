@@ -1,7 +1,7 @@
 //! The search by pairs finds failures of one preemption in few schedules.
 
-use explorer::strategy::Strategy;
-use explorer::strategy::pairs::Pairs;
+use explorer::interface::strategy::Strategy;
+use explorer::systematic::pairs::Pairs;
 use simulator::explore::explore;
 use simulator::machine::Outcome;
 use simulator::program::parse;

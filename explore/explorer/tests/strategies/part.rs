@@ -1,7 +1,7 @@
 //! The strategy of one part of a search.
 
-use explorer::strategy::part::{Part, Work};
-use explorer::strategy::subtree::Subtree;
+use explorer::select::part::{Part, Work};
+use explorer::tree::subtree::Subtree;
 use simulator::explore::explore;
 use simulator::program::parse;
 

@@ -1,8 +1,8 @@
 //! A sampler with pauses.
 
-use explorer::strategy::budget::Budget;
-use explorer::strategy::pauses::pausing;
-use explorer::strategy::random::RandomWalk;
+use explorer::interface::budget::Budget;
+use explorer::sampling::pauses::pausing;
+use explorer::sampling::random::RandomWalk;
 use simulator::explore::explore;
 use simulator::machine::Outcome;
 use simulator::program::parse;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use explorer::strategy::Strategy;
-use explorer::strategy::budget::Budget;
-use explorer::strategy::iterative::Preemptions;
-use explorer::strategy::portfolio::Portfolio;
+use explorer::interface::budget::Budget;
+use explorer::interface::strategy::Strategy;
+use explorer::select::portfolio::Portfolio;
+use explorer::systematic::iterative::Preemptions;
 use model::report::Coverage;
 use simulator::explore::explore;
 use simulator::generate::{Flavor, program};

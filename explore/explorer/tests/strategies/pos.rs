@@ -1,7 +1,7 @@
 //! Partial order sampling.
 
-use explorer::strategy::budget::Budget;
-use explorer::strategy::pos::Pos;
+use explorer::interface::budget::Budget;
+use explorer::sampling::pos::Pos;
 use simulator::explore::explore;
 use simulator::machine::Outcome;
 use simulator::program::parse;

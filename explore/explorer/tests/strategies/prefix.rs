@@ -1,8 +1,8 @@
 //! Random ends after a prefix find the critical step.
 
-use explorer::strategy::prefix::{Prefix, critical};
-use explorer::strategy::random::RandomWalk;
-use explorer::strategy::replay::Expected;
+use explorer::interface::prefix::{Prefix, critical};
+use explorer::interface::replay::Expected;
+use explorer::sampling::random::RandomWalk;
 use simulator::explore::{explore, trace};
 use simulator::machine::Outcome;
 use simulator::program::parse;

@@ -1,9 +1,9 @@
 //! The numbers of reads-from classes.
 
-use explorer::strategy::Strategy;
-use explorer::strategy::depth_first::{DepthFirst, Extent};
-use explorer::strategy::dpor::Dpor;
-use explorer::strategy::reads_from::ReadsFrom;
+use explorer::interface::reads_from::ReadsFrom;
+use explorer::interface::strategy::Strategy;
+use explorer::systematic::depth_first::{DepthFirst, Extent};
+use explorer::systematic::dpor::Dpor;
 use simulator::explore::explore;
 use simulator::program::parse;
 

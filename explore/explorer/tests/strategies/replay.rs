@@ -1,7 +1,7 @@
 //! A strict replay says where it diverges.
 
-use explorer::strategy::Strategy;
-use explorer::strategy::replay::{Discipline, Expected, Replay, What};
+use explorer::interface::replay::{Discipline, Expected, Replay, What};
+use explorer::interface::strategy::Strategy;
 use model::event::KindCode;
 use model::ids::ThreadId;
 use simulator::explore::explore;

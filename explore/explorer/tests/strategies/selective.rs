@@ -1,9 +1,9 @@
 //! The selectively uniform random walk.
 
-use explorer::strategy::Strategy;
-use explorer::strategy::budget::Budget;
-use explorer::strategy::random::RandomWalk;
-use explorer::strategy::selective::Selective;
+use explorer::interface::budget::Budget;
+use explorer::interface::strategy::Strategy;
+use explorer::sampling::random::RandomWalk;
+use explorer::sampling::selective::Selective;
 use simulator::explore::explore;
 use simulator::machine::Outcome;
 use simulator::program::parse;

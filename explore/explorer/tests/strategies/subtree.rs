@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use explorer::strategy::Strategy;
-use explorer::strategy::budget::Budget;
-use explorer::strategy::depth_first::{DepthFirst, Extent};
-use explorer::strategy::subtree::Subtree;
+use explorer::interface::budget::Budget;
+use explorer::interface::strategy::Strategy;
+use explorer::systematic::depth_first::{DepthFirst, Extent};
+use explorer::tree::subtree::Subtree;
 use simulator::explore::explore;
 use simulator::generate::{Flavor, program};
 

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use explorer::strategy::Strategy;
-use explorer::strategy::budget::Budget;
-use explorer::strategy::dpor::Dpor;
-use explorer::strategy::dpor::{Asked, Trunk};
-use explorer::strategy::subtree::Subtree;
+use explorer::interface::budget::Budget;
+use explorer::interface::strategy::Strategy;
+use explorer::systematic::dpor::Dpor;
+use explorer::systematic::dpor::{Asked, Trunk};
+use explorer::tree::subtree::Subtree;
 use model::report::Coverage;
 use simulator::explore::explore;
 use simulator::generate::{FLAVORS, Flavor, program};

@@ -1,6 +1,5 @@
 //! The questions that the analyses ask of a trace.
 
-use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 use rustc_hash::FxHashMap;
 
@@ -40,11 +39,6 @@ impl Execution {
     #[must_use]
     pub fn length(&self) -> usize {
         self.performed
-    }
-
-    /// The memory that it accesses.
-    pub fn accessed(&self) -> impl Iterator<Item = Range> {
-        self.events.iter().filter(|event| event.is_access()).filter_map(|event| event.operation.range)
     }
 
     /// Those that were performed, and then those that were pending at the end.

@@ -77,35 +77,29 @@ impl Api {
 
     /// Why an operation must never run, if so.
     #[must_use]
-    pub fn hazard(&self, id: OperationId) -> Option<String> {
+    pub(crate) fn hazard(&self, id: OperationId) -> Option<String> {
         let (what, by) = self[id].reach.hazard.as_ref().filter(|_| !self.is(id, Mark::Allow))?;
         Some(format!("it may reach {what} ({by})"))
     }
 
     /// The name of the one thread that a rule binds an operation to.
     #[must_use]
-    pub fn thread(&self, id: OperationId) -> Option<&str> {
+    pub(crate) fn thread(&self, id: OperationId) -> Option<&str> {
         let name = &self[id].name;
         self.rules.of(name).find_map(|rule| rule.thread.as_deref()).or(self.is(id, Mark::OneThread).then_some(name))
     }
 
     /// Whether an operation is the function of another, or calls it.
     #[must_use]
-    pub fn involves(&self, id: OperationId, other: OperationId) -> bool {
+    pub(crate) fn involves(&self, id: OperationId, other: OperationId) -> bool {
         let symbol = self[other].resolved.as_ref().and_then(|resolved| resolved.symbol.as_ref());
         self[id].name == self[other].name || symbol.is_some_and(|symbol| self[id].reach.callees.contains(symbol))
     }
 
     /// Whether some operation takes this one's result.
     #[must_use]
-    pub fn is_kept(&self, operation: &Operation) -> bool {
+    pub(crate) fn is_kept(&self, operation: &Operation) -> bool {
         operation.gives().is_some_and(|of| self.operations.iter().any(|other| other.needs().any(|needed| needed == of)))
-    }
-
-    /// Whether an execution may leave files.
-    #[must_use]
-    pub fn opens_files(&self) -> bool {
-        self.numbered().any(|(id, operation)| operation.reach.opens_files && self.hazard(id).is_none())
     }
 
     /// Whether any of its calls uses a lock, a thread or an atomic.

@@ -27,7 +27,7 @@ pub struct Candidates {
 
 /// The candidates for each function of the type with this name.
 #[must_use]
-pub fn candidates_for(
+pub fn candidates(
     purpose: Purpose,
     name: &str,
     (declared, details): (&Declared, &Details),

@@ -12,6 +12,6 @@ mod strings;
 
 pub use api::{Api, LeftOut};
 pub use argument::{Argument, Domain, HOLE, Purpose};
-pub use candidates::{Candidates, candidates_for, keep_without_object};
+pub use candidates::{Candidates, candidates, keep_without_object};
 pub use operation::{Callee, Operation, OperationId, Role};
 pub use strings::Examples;

@@ -81,13 +81,13 @@ impl Operation {
 
     /// The statements of a test that it consists of, if so.
     #[must_use]
-    pub fn set_up(&self) -> Option<&SetUp> {
+    pub(crate) fn set_up(&self) -> Option<&SetUp> {
         if let Callee::Copied(set_up) = &self.callee { Some(set_up) } else { None }
     }
 
     /// Whether it has an argument of this domain.
     #[must_use]
-    pub fn takes(&self, domain: &Domain) -> bool {
+    pub(crate) fn takes(&self, domain: &Domain) -> bool {
         self.arguments.iter().any(|argument| argument.domain == *domain)
     }
 
@@ -134,13 +134,13 @@ impl Operation {
     }
 
     /// The types of the handles that it needs.
-    pub fn needs(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn needs(&self) -> impl Iterator<Item = &str> {
         self.arguments.iter().filter_map(|argument| if let Domain::Handle(of) = &argument.domain { Some(of.as_str()) } else { None })
     }
 
     /// The type of its result or output, if that can serve as a handle.
     #[must_use]
-    pub fn gives(&self) -> Option<&str> {
+    pub(crate) fn gives(&self) -> Option<&str> {
         let resolved = self.resolved.as_ref().filter(|resolved| !resolved.is_reference && self.role == Role::Call)?;
         let record = resolved.result.target().unwrap_or(&resolved.result);
         let is_handle = matches!(record.shape, Shape::Record { .. })

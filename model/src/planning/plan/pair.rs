@@ -129,9 +129,6 @@ pub fn confidence(near: u64) -> u64 {
 }
 
 impl Risk {
-    /// All, strongest first.
-    pub const ALL: [Self; 5] = [Self::Required, Self::Implicated, Self::Race, Self::Opportunity, Self::UnrunWrite];
-
     /// Whether its pairs are enforced at any cost.
     #[must_use]
     pub fn ignores_budget(self) -> bool {

@@ -12,12 +12,7 @@ use super::{bodies, client, members, outline};
 use crate::unit::ClangError;
 
 /// Paths are relative to the current folder.
-pub fn answer(question: &Question) -> Result<Answer, ClangError> {
-    answer_in_detail(question).map(|(answer, _)| answer)
-}
-
-/// The same with what only atomfix itself reads.
-pub fn answer_in_detail(question: &Question) -> Result<(Answer, Details), ClangError> {
+pub fn answer(question: &Question) -> Result<(Answer, Details), ClangError> {
     let clang = Clang::new().map_err(ClangError::Load)?;
     let index = Index::new(&clang, false, false);
     if let Topic::Api(spellings) = &question.topic {

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use clang::source::File;
 use clang::{Entity, EntityKind, EntityVisitResult, TranslationUnit};
-use proposer::is_system_header;
+use model::site::is_system_header;
 use scenarios::declarations::{Client, Effect, Statement};
 
 use super::library::{file, file_of, is_class, parameters, path, place, qualified};

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use clang::diagnostic::Severity;
 use clang::source::{File, SourceLocation};
 use clang::{Entity, EntityKind, Index, TranslationUnit, Unsaved};
-use proposer::is_system_header;
+use model::site::is_system_header;
 use scenarios::declarations::{CompileError, Language, Question, Topic};
 
 use crate::unit::ClangError;

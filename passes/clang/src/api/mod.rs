@@ -16,4 +16,4 @@ mod client;
 
 mod answer;
 
-pub use answer::{answer, answer_in_detail};
+pub use answer::answer;

@@ -50,7 +50,7 @@ impl<'a> Code<'a> {
         for &point in stack.iter().filter(is_indirect) {
             let mut traced = self.traced.borrow_mut();
             let known = traced.entry(point).or_default();
-            *known = *known | effects;
+            *known |= effects;
         }
     }
 
@@ -93,7 +93,7 @@ impl<'a> Code<'a> {
                     let Some(Callee::Direct(name)) = self.call(point).map(|call| &call.callee) else { continue };
                     match Effects::of_external(name) {
                         Effects::NONE => callees.extend(self.callee(point)),
-                        known => own = own | known,
+                        known => own |= known,
                     }
                 }
                 (own, callees.into_iter().collect())

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// Whether a path is that of a header of the system or of the compiler.
-pub use model::site::is_system_header;
+use model::site::is_system_header;
 
 /// A macro that begins with one of these decorates a declaration.
 const DECORATIONS: [&str; 11] =

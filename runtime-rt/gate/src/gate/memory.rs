@@ -6,8 +6,8 @@
 use alloc::vec::Vec;
 use core::cell::Cell;
 
+use explorer::interface::strategy::Pick;
 use explorer::memory::{Atomic, Choices, Link, Memory, Missed};
-use explorer::strategy::Pick;
 use model::event::{Event, EventKind};
 use model::ids::{SiteKey, ThreadId};
 use model::memory::Author;

@@ -1,7 +1,7 @@
 //! Applies an enabled thread's pending event to the model.
 
+use explorer::interface::strategy::Pick;
 use explorer::memory::Link;
-use explorer::strategy::Pick;
 use model::event::{Comparison, Event, EventKind};
 use model::ids::{ObjectId, ThreadId};
 use model::pair::Rw;

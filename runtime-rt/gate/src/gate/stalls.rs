@@ -3,7 +3,7 @@
 //!
 //! Both the stall limit and the reports of stalls use this clock.
 
-use explorer::target::detail::Timer;
+use explorer::protocol::detail::Timer;
 use model::ids::ThreadId;
 
 use super::ask::Nanoseconds;

@@ -3,7 +3,7 @@
 //! By default they may end at any step, as on a machine that stalls a thread for any length of time. A test that fails only then relies
 //! on timing. On a *busy* machine a timer may still end before another thread's step, as long as these stalls add up to little.
 
-use explorer::target::machine;
+use explorer::protocol::machine;
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
 

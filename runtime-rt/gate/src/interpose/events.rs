@@ -5,7 +5,7 @@
 use alloc::format;
 use core::ffi::{c_char, c_int, c_long, c_void};
 
-use explorer::target::page::BLOCK_EVENTS;
+use explorer::protocol::page::BLOCK_EVENTS;
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;

@@ -5,7 +5,7 @@
 
 use core::ffi::{c_char, c_int, c_void};
 
-use explorer::target::page::FLUSHES_ALL;
+use explorer::protocol::page::FLUSHES_ALL;
 
 use super::{export, fail, interpose};
 use crate::engine::host::control;

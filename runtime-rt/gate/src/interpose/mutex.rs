@@ -2,8 +2,8 @@
 
 use core::ffi::c_int;
 
-use explorer::target::page::Note;
-use explorer::target::warning;
+use explorer::protocol::page::Note;
+use explorer::protocol::warning;
 
 use super::{deadline, initialize, interpose, peek, storage};
 use crate::engine::host::control;

@@ -6,7 +6,7 @@
 use core::ffi::{c_char, c_int, c_uint};
 use core::ptr::null_mut;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::cause::Cause;
 
 use super::semaphore::Semaphore;

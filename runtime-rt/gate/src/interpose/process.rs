@@ -5,7 +5,7 @@ mod random;
 use alloc::string::String;
 use core::ffi::{c_char, c_int, c_uint, c_void};
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::report::FailureKind;
 
 use super::{export, interpose};

@@ -2,7 +2,7 @@
 
 use core::ffi::{c_int, c_uint};
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 
 use super::{deadline, fail, initialize, interpose, look, peek, storage, store};
 use crate::engine::host::control;

@@ -4,8 +4,8 @@
 
 use core::ffi::{CStr, c_char, c_int, c_void};
 
+use explorer::protocol::page::Note;
 use explorer::races::Party;
-use explorer::target::page::Note;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;

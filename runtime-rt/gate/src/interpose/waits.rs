@@ -3,7 +3,7 @@
 
 use core::ffi::c_int;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 
 use super::{fail, interpose};
 use crate::engine::host::control;

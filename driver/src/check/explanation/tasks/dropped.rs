@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use explorer::target::detail::Dropped;
-use explorer::target::message::Message;
+use explorer::protocol::detail::Dropped;
+use explorer::protocol::message::Message;
 use model::ids::SiteKey;
 
 use crate::base::wording::rust_name;

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use explorer::target::found::TakenStep;
+use explorer::protocol::found::TakenStep;
 use model::event::Range;
 use model::ids::ThreadId;
 use model::pair::Rw;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use explorer::target::detail::{TaskAct, TaskStep};
-use explorer::target::found::TakenStep;
-use explorer::target::habits::Feature;
-use explorer::target::message::Message;
+use explorer::protocol::detail::{TaskAct, TaskStep};
+use explorer::protocol::found::TakenStep;
+use explorer::protocol::habits::Feature;
+use explorer::protocol::message::Message;
 use model::event::EventKind;
 use model::ids::ThreadId;
 use model::trace::Record;

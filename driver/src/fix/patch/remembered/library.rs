@@ -7,7 +7,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use explorer::target::surroundings::Surroundings;
+use explorer::runner::surroundings::Surroundings;
 use inference::overlap::Rules;
 use model::report::{Build, FailureKind};
 use report::bugs::Bug;

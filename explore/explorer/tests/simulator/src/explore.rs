@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use explorer::interface::replay::Expected;
+use explorer::interface::replay::What;
+use explorer::interface::strategy::{Choice, Ending, Outcome as Verdict, Pick, Point, Step, Strategy, Supply};
 use explorer::minimize::Traced;
-use explorer::strategy::replay::Expected;
-use explorer::strategy::replay::What;
-use explorer::strategy::{Choice, Ending, Outcome as Verdict, Pick, Point, Step, Strategy, Supply};
 use model::ids::{ObjectId, ThreadId};
 
 use super::machine::{Machine, Outcome};

@@ -1,10 +1,10 @@
 //! Which driver starts executions: chosen by what the machine can do and the program does.
 
 use ::sandbox::protocol::Request;
-use explorer::strategy::Strategy;
-use explorer::target::message::Message;
-use explorer::target::page::{Note, SKIPS, Word};
-use explorer::target::setup::Driver;
+use explorer::interface::strategy::Strategy;
+use explorer::protocol::message::Message;
+use explorer::protocol::page::{Note, SKIPS, Word};
+use explorer::protocol::setup::Driver;
 use explorer::threads::MAX_THREADS;
 use model::report::FailureKind;
 

@@ -9,8 +9,8 @@ use alloc::vec::Vec;
 use core::cell::RefCell;
 use core::ffi::c_char;
 
-use explorer::strategy::Strategy;
-use explorer::target::page::Word;
+use explorer::interface::strategy::Strategy;
+use explorer::protocol::page::Word;
 
 use super::fork;
 use crate::engine::execution::lenders;

@@ -4,9 +4,9 @@
 use alloc::boxed::Box;
 use core::cell::RefCell;
 
-use explorer::strategy::Strategy;
-use explorer::target::detail::Exited;
-use explorer::target::page::{Phase, Word};
+use explorer::interface::strategy::Strategy;
+use explorer::protocol::detail::Exited;
+use explorer::protocol::page::{Phase, Word};
 
 use super::{sandbox, successor};
 use crate::engine::execution::run::{self, Ended};

@@ -9,9 +9,9 @@ use alloc::ffi::CString;
 use alloc::vec::Vec;
 use core::sync::atomic::Ordering::Relaxed;
 
-use explorer::strategy::Strategy;
-use explorer::strategy::random::RandomWalk;
-use explorer::target::page::Word;
+use explorer::interface::strategy::Strategy;
+use explorer::protocol::page::Word;
+use explorer::sampling::random::RandomWalk;
 
 use crate::engine::execution::run;
 use crate::engine::host::control;

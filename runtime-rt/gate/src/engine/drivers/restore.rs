@@ -8,7 +8,7 @@
 //!
 //! Not restored: the engine's own stack and its shared mappings.
 
-use explorer::strategy::Strategy;
+use explorer::interface::strategy::Strategy;
 
 use crate::engine::execution::run::{self, Ended};
 use crate::engine::runtime::instance::Engine;

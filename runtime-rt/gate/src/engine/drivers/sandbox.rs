@@ -6,7 +6,7 @@
 use alloc::ffi::CString;
 use alloc::format;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::report::FailureKind;
 use sandbox::protocol::{ENV_SIZE, Request};
 

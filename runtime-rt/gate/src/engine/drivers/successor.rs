@@ -10,8 +10,8 @@ use core::sync::atomic::AtomicBool;
 use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::expectations::Death;
-use explorer::target::detail::Exited;
-use explorer::target::message::Message;
+use explorer::protocol::detail::Exited;
+use explorer::protocol::message::Message;
 use model::report::FailureKind;
 
 use crate::engine::execution::run::Ended;

@@ -3,7 +3,7 @@
 use alloc::boxed::Box;
 use core::ffi::c_void;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use explorer::threads::MAX_THREADS;
 use model::ids::ThreadId;
 use model::report::FailureKind;

@@ -8,7 +8,7 @@ use core::ffi::c_void;
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicU32, AtomicUsize};
 
-use explorer::target::setup::parked;
+use explorer::protocol::setup::parked;
 
 use super::fibers::unwound;
 use crate::engine::host::real::real;

@@ -9,7 +9,7 @@
 
 use alloc::boxed::Box;
 
-use explorer::strategy::{Step, Strategy};
+use explorer::interface::strategy::{Step, Strategy};
 use model::ids::ThreadId;
 
 use super::run::{Ended, Taking, go_on};

@@ -1,7 +1,7 @@
 //! Gives the engine the state in which an execution begins.
 
-use explorer::target::habits::Habits;
-use explorer::target::page::{IDLE, Word, woken};
+use explorer::protocol::habits::Habits;
+use explorer::protocol::page::{IDLE, Word, woken};
 use model::ids::ThreadId;
 
 use super::fibers::add_fiber;

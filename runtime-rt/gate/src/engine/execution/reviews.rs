@@ -2,7 +2,7 @@
 
 use alloc::boxed::Box;
 
-use explorer::target::page::{AWAITS_TIMER, LACKS_SIGNAL, Note, STOPS_AT_ONCE, TIMERS, Word};
+use explorer::protocol::page::{AWAITS_TIMER, LACKS_SIGNAL, Note, STOPS_AT_ONCE, TIMERS, Word};
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 

@@ -4,8 +4,8 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::hash::Hash;
 
-use explorer::strategy::{Choice, Pick, Point, Step, Strategy};
-use explorer::target::page::{Note, Word};
+use explorer::interface::strategy::{Choice, Pick, Point, Step, Strategy};
+use explorer::protocol::page::{Note, Word};
 use model::event::{Event, EventKind};
 use model::ids::ThreadId;
 use model::report::FailureKind;

@@ -9,7 +9,7 @@ use core::ptr::{null_mut, with_exposed_provenance_mut};
 use core::sync::atomic::AtomicUsize;
 use core::sync::atomic::Ordering::Relaxed;
 
-use explorer::target::page::Word;
+use explorer::protocol::page::Word;
 
 use super::control;
 use crate::sys::memory::{Sharing, map, map_file_at};

@@ -6,11 +6,11 @@ use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicU64, AtomicUsize};
 
 use explorer::guided::Guidance;
-use explorer::target::found::{Unable, escape, remark_text};
-use explorer::target::message::Message;
-use explorer::target::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, FOUND, KEEPER, Note, Phase, SETUP, Word};
-use explorer::target::setup::Setup;
-use explorer::target::sites::{MOST_SLOTS, SLOTS, TABLE};
+use explorer::protocol::found::{Unable, escape, remark_text};
+use explorer::protocol::message::Message;
+use explorer::protocol::page::{BYTES, EARLY, EARLY_BYTES, EARLY_ENTRIES, FOUND, KEEPER, Note, Phase, SETUP, Word};
+use explorer::protocol::setup::Setup;
+use explorer::protocol::sites::{MOST_SLOTS, SLOTS, TABLE};
 
 use crate::sys::call;
 use crate::sys::memory::map_file;

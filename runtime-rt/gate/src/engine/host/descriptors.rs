@@ -1,6 +1,6 @@
 //! The descriptors that the engine inherits from `atomfix`.
 
-use explorer::target::page::Word;
+use explorer::protocol::page::Word;
 
 use super::control;
 use crate::sys::call::OWN_DESCRIPTORS;

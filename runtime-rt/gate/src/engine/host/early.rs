@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use explorer::target::page::EarlyEnd;
+use explorer::protocol::page::EarlyEnd;
 use model::abi::LOCK_BYTES;
 use model::ids::LockId;
 

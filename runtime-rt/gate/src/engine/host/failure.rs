@@ -4,11 +4,11 @@ use alloc::collections::BTreeSet;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
+use explorer::protocol::detail::Exited;
+use explorer::protocol::found::{FoundFailure, TakenStep, failure_text, minimized_text};
+use explorer::protocol::message::Message;
+use explorer::protocol::page::Word;
 use explorer::races::Race;
-use explorer::target::detail::Exited;
-use explorer::target::found::{FoundFailure, TakenStep, failure_text, minimized_text};
-use explorer::target::message::Message;
-use explorer::target::page::Word;
 use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;
 

@@ -7,7 +7,7 @@ use core::ffi::c_int;
 use core::sync::atomic::AtomicUsize;
 use core::sync::atomic::Ordering::Relaxed;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 
 use crate::engine::host::control;
 use crate::sys::call::word;

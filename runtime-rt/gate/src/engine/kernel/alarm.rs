@@ -4,7 +4,7 @@
 
 use alloc::vec::Vec;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
 

@@ -1,6 +1,6 @@
 //! The columns of the table of system calls. A bare `usize` in a column is the index of an argument.
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::cause::Cause;
 
 use super::call::Call;

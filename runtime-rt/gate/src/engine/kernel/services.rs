@@ -5,7 +5,7 @@
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
-use explorer::target::page::REAL_PEER;
+use explorer::protocol::page::REAL_PEER;
 
 use super::call::{Call, Outcome};
 use super::row::Effect;

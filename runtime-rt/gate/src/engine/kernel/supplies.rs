@@ -10,7 +10,7 @@
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
-use explorer::strategy::Supply;
+use explorer::interface::strategy::Supply;
 
 use crate::gate::model::Model;
 use crate::gate::readiness::{Fed, Readiness};

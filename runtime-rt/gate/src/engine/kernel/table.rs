@@ -3,7 +3,7 @@
 //! A call without a row is a step that never waits and cannot be undone. Not here: how the engine answers a call itself (`syscalls::answers`,
 //! `syscalls::calls`), and calls that do not simply return (`traps::dispatch`).
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use libc::*;
 
 use super::call::Call;

@@ -1,6 +1,6 @@
 //! The memory behind `environ`, which the C library reads without a step. Where a thread of the program writes it, the result says so.
 
-use explorer::target::page::EDITED_ENVIRONMENT;
+use explorer::protocol::page::EDITED_ENVIRONMENT;
 use model::event::Range;
 use model::external::kept::Kept;
 use model::pair::Rw;

@@ -9,7 +9,7 @@
 use alloc::format;
 use alloc::vec::Vec;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::event::Range;
 use model::external::handed::{Callee, ENTRY_OF_LIST, Handed, Handing, Object};
 use model::external::kept::Kept;

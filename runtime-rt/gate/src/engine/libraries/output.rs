@@ -9,9 +9,9 @@ use alloc::vec::Vec;
 use core::sync::atomic::Ordering::Relaxed;
 
 use explorer::expectations::{self, Expectation};
-use explorer::target::found::FoundFailure;
-use explorer::target::message::Message;
-use explorer::target::page::SHOWS_OUTPUT;
+use explorer::protocol::found::FoundFailure;
+use explorer::protocol::message::Message;
+use explorer::protocol::page::SHOWS_OUTPUT;
 use model::ids::fnv1a;
 use model::report::FailureKind;
 
@@ -64,7 +64,7 @@ impl Endings {
     pub(crate) fn report(&self) {
         let mut text = String::new();
         for (identity, (count, shown)) in &self.seen {
-            text.push_str(&alloc::format!("outcome {identity:x} {count} {}\n", explorer::target::found::escape(shown)));
+            text.push_str(&alloc::format!("outcome {identity:x} {count} {}\n", explorer::protocol::found::escape(shown)));
         }
         control::report(&text);
         if self.more > 0 {

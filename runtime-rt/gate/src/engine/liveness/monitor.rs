@@ -4,7 +4,7 @@ use alloc::collections::BTreeMap;
 use alloc::string::String;
 use core::cell::{Cell, RefCell};
 
-use explorer::strategy::Step;
+use explorer::interface::strategy::Step;
 use model::event::{Event, EventKind};
 use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;

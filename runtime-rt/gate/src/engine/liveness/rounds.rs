@@ -19,7 +19,7 @@ use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 use core::hash::{Hash, Hasher};
 
-use explorer::strategy::Step;
+use explorer::interface::strategy::Step;
 use explorer::threads::{MAX_THREADS, ThreadSet};
 use model::event::{Comparison, EventKind, Range};
 use model::ids::ThreadId;

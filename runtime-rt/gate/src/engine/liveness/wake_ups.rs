@@ -4,8 +4,8 @@
 use alloc::collections::BTreeMap;
 use alloc::format;
 
-use explorer::strategy::Step;
-use explorer::target::message::Message;
+use explorer::interface::strategy::Step;
+use explorer::protocol::message::Message;
 use explorer::threads::ThreadSet;
 use model::event::{EventKind, Range};
 use model::ids::ThreadId;

@@ -4,7 +4,7 @@ use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicBool, AtomicU32};
 
 use explorer::expectations::{ENV_CHILD, Followed};
-use explorer::target::page::SKIPS;
+use explorer::protocol::page::SKIPS;
 use model::overlap::{self, Mark, Request};
 
 use crate::engine::host::control;

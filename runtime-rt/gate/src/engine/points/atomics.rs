@@ -3,7 +3,7 @@
 use alloc::format;
 
 use explorer::memory::{Action, Atomic};
-use explorer::target::page::WEAK_ORDERS;
+use explorer::protocol::page::WEAK_ORDERS;
 use model::event::Range;
 use model::external::handed::{Callee, Handed, Handing, Object};
 use model::ids::SiteKey;

@@ -4,8 +4,8 @@
 //! second access of a race is always a step. In periodic windows (the spells of `quick`, except the first) every shared access is a step,
 //! so that a loop which waits for a plain variable lets its writer run.
 
+use explorer::protocol::page::Word;
 use explorer::races::Party;
-use explorer::target::page::Word;
 use model::event::Range;
 
 use super::quick;

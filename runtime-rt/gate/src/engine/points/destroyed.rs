@@ -10,8 +10,8 @@
 //! Not handled: objects destroyed before `main`, and those in a dead frame that is overwritten with only zeros and small numbers.
 //! Destroying a held mutex leaves it intact and returns an error.
 
-use explorer::target::detail::Disposal;
-use explorer::target::message::Message;
+use explorer::protocol::detail::Disposal;
+use explorer::protocol::message::Message;
 use model::event::{Event, EventKind, Range};
 use model::ids::SiteKey;
 use model::pair::Rw;

@@ -2,9 +2,9 @@
 
 use core::ffi::c_void;
 
-use explorer::target::detail::Exited;
-use explorer::target::message::Message;
-use explorer::target::page::{LEAVES_THREADS, LINGERS, Note};
+use explorer::protocol::detail::Exited;
+use explorer::protocol::message::Message;
+use explorer::protocol::page::{LEAVES_THREADS, LINGERS, Note};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;
 

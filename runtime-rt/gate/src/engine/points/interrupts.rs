@@ -8,7 +8,7 @@
 
 use core::ffi::{c_int, c_void};
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::ids::ThreadId;
 use model::pair::Rw;
 

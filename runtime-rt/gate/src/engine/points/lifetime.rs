@@ -7,9 +7,9 @@
 
 use alloc::format;
 
+use explorer::protocol::message::Message;
+use explorer::protocol::page::Note;
 use explorer::races::Party;
-use explorer::target::message::Message;
-use explorer::target::page::Note;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 use model::overlap::Mark;

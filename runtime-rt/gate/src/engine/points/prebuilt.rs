@@ -2,7 +2,7 @@
 //!
 //! When such code spins, yields or polls a clock, its thread is blocked until another thread changes something, or until all threads wait.
 
-use explorer::target::page::{Note, Word};
+use explorer::protocol::page::{Note, Word};
 
 use crate::engine::host::control;
 use crate::engine::runtime::fiber::Fiber;

@@ -2,8 +2,8 @@
 //!
 //! All but the last stage is inlined into callers, so that a request is written directly into the model and never copied.
 
+use explorer::protocol::page::{Note, TIMEOUT_BESIDE_CHILD};
 use explorer::races::Party;
-use explorer::target::page::{Note, TIMEOUT_BESIDE_CHILD};
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 

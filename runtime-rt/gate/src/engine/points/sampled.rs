@@ -1,6 +1,6 @@
 //! What a fiber does in an execution with sampled steps (`runtime::sampling`).
 
-use explorer::target::page::Word;
+use explorer::protocol::page::Word;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;

@@ -7,9 +7,9 @@
 //!
 //! Tracking starts only once the program is known to use tasks ([`Habit::Tasks`]).
 
-use explorer::target::detail::{Dropped, TaskAct, TaskStep};
-use explorer::target::message::Message;
-use explorer::target::page::{LISTS_TASKS, OTHER_TASKS, SAMPLED_TASKS};
+use explorer::protocol::detail::{Dropped, TaskAct, TaskStep};
+use explorer::protocol::message::Message;
+use explorer::protocol::page::{LISTS_TASKS, OTHER_TASKS, SAMPLED_TASKS};
 use model::ids::SiteKey;
 use model::tasks::Notice;
 

@@ -1,4 +1,4 @@
-//! Records coverage in the control page (`explorer::target::sites`): which sites ran, and which conflicted with another thread.
+//! Records coverage in the control page (`explorer::protocol::sites`): which sites ran, and which conflicted with another thread.
 //!
 //! Two uses of a byte or a lock conflict if one writes, and each thread was created and not yet joined at the other's use. A conflict marks
 //! every site on both call stacks, so wrappers and library code need not be recognized. The stacks are inferred from the function that each
@@ -9,7 +9,7 @@ use core::cell::{Cell, RefCell};
 use core::sync::atomic::AtomicU64;
 use core::sync::atomic::Ordering::Relaxed;
 
-use explorer::target::sites::{FUNCTION, MET, RAN, find};
+use explorer::protocol::sites::{FUNCTION, MET, RAN, find};
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;

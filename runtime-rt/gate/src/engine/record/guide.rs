@@ -5,8 +5,8 @@ use alloc::rc::Rc;
 use core::cell::OnceCell;
 
 use explorer::guided::{Guidance, Stacks};
-use explorer::strategy::Strategy;
-use explorer::strategy::config::Config;
+use explorer::interface::strategy::Strategy;
+use explorer::select::config::Config;
 use model::ids::{SiteKey, ThreadId};
 
 /// Empty unless the search is guided.

@@ -9,7 +9,7 @@
 
 use core::cell::Cell;
 
-use explorer::target::page::{Note, UNSPLIT_UPDATES};
+use explorer::protocol::page::{Note, UNSPLIT_UPDATES};
 use model::event::{Event, EventKind, Range};
 use model::ids::ThreadId;
 use model::pair::Rw;

@@ -7,11 +7,11 @@
 use alloc::vec::Vec;
 use core::ops::RangeInclusive;
 
+use explorer::interface::replay::{Expected, What};
+use explorer::interface::strategy::Step;
 use explorer::minimize::Traced;
-use explorer::strategy::Step;
-use explorer::strategy::replay::{Expected, What};
-use explorer::target::found::TakenStep;
-use explorer::target::page::MOST_RECORDED;
+use explorer::protocol::found::TakenStep;
+use explorer::protocol::page::MOST_RECORDED;
 use model::event::{EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use explorer::strategy::Step;
+use explorer::interface::strategy::Step;
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};
 use model::pair::Rw;

@@ -3,8 +3,8 @@
 
 use alloc::boxed::Box;
 
-use explorer::strategy::Strategy;
-use explorer::strategy::directed::{Directed, Tracker};
+use explorer::directed::{Directed, Tracker};
+use explorer::interface::strategy::Strategy;
 use model::event::Event;
 use model::ids::ThreadId;
 use model::memory::Overrides;

@@ -6,8 +6,8 @@ use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
 use explorer::expectations::Followed;
+use explorer::protocol::warning::{Kind, Warning};
 use explorer::races::{Race, Races};
-use explorer::target::warning::{Kind, Warning};
 use model::ids::{SiteKey, ThreadId};
 
 use super::fault::{Caught, Fault, Refuges};

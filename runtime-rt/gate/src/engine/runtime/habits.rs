@@ -5,8 +5,8 @@
 
 use core::cell::Cell;
 
-use explorer::target::machine::{CURRENT, STALL_BITS};
-use explorer::target::page::{
+use explorer::protocol::machine::{CURRENT, STALL_BITS};
+use explorer::protocol::page::{
     COARSE, FIXED_PROCESS_ID, LATE_WAKE_UPS, LEARNED, LINUX_SIGNALS, REUSES_THREADS, TASKS, UNTIL_WEAK, VIRTUAL_FILE_TIMES, Word,
 };
 use model::event::Range;

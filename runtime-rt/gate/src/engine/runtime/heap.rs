@@ -20,7 +20,7 @@ use core::ptr::{null_mut, with_exposed_provenance_mut};
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicBool, AtomicUsize};
 
-use explorer::target::page::{ADDRESS_REUSE, Note};
+use explorer::protocol::page::{ADDRESS_REUSE, Note};
 use model::event::Range;
 
 use super::habits::Habit;

@@ -4,8 +4,8 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
-use explorer::target::detail::Disposal;
-use explorer::target::message::Message;
+use explorer::protocol::detail::Disposal;
+use explorer::protocol::message::Message;
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 

@@ -7,10 +7,10 @@ use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
 use explorer::memory::{Action, Atomic, Choices, Missed};
+use explorer::protocol::message::Message;
+use explorer::protocol::page::{C11, EVERY_STORE, UNFOLLOWED, Word};
+use explorer::protocol::setup::{Sequel, Setup};
 use explorer::races::TooWeak;
-use explorer::target::message::Message;
-use explorer::target::page::{C11, EVERY_STORE, UNFOLLOWED, Word};
-use explorer::target::setup::{Sequel, Setup};
 use model::ids::{SiteKey, ThreadId};
 use model::memory::Overrides;
 

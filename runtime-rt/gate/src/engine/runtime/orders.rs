@@ -4,8 +4,8 @@
 //! earlier threads did happens before them, and they happen before all that later threads do.
 
 use explorer::memory::Link;
+use explorer::protocol::page::{LISTS_RACES, WARNS};
 use explorer::races::{Party, Race, Races};
-use explorer::target::page::{LISTS_RACES, WARNS};
 use model::abi::{KIND_BENIGN, KIND_HEED, KIND_IGNORE, KIND_VTABLE};
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};

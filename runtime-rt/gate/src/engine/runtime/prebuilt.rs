@@ -5,7 +5,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
-use explorer::target::message::Message;
+use explorer::protocol::message::Message;
 use model::ids::ThreadId;
 
 use super::instance::Engine;

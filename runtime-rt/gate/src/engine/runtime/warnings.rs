@@ -1,9 +1,9 @@
 //! Warns of non-fatal misuse of mutexes and threads, if `page::WARNS` is set. Each warning is given once per site and call stack.
 
-use explorer::target::detail::Stack;
-use explorer::target::message::Message;
-use explorer::target::page::{LOCK_CYCLE, WARNS, Word};
-use explorer::target::warning::{Kind, Warning};
+use explorer::protocol::detail::Stack;
+use explorer::protocol::message::Message;
+use explorer::protocol::page::{LOCK_CYCLE, WARNS, Word};
+use explorer::protocol::warning::{Kind, Warning};
 use model::event::Range;
 use model::ids::{SiteKey, ThreadId};
 

@@ -7,7 +7,7 @@
 //!
 //! Not handled: programs whose random executions exceed 400,000 steps. The user must set their limit.
 
-use explorer::target::setup::MostSteps;
+use explorer::protocol::setup::MostSteps;
 
 /// It is measured when one of so many first executions is cut: what comes later is rare, and all of it would be done again.
 pub(crate) const SOON: u64 = 100;

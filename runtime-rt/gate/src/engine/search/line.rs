@@ -6,8 +6,8 @@
 //!
 //! Not here: the page's counters, which `atomfix` resets (`page::OF_A_PART`).
 
-use explorer::target::page::{Phase, Word};
-use explorer::target::setup::Setup;
+use explorer::protocol::page::{Phase, Word};
+use explorer::protocol::setup::Setup;
 
 use crate::engine::host::control;
 use crate::engine::runtime::instance::Engine;

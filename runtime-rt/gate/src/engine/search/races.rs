@@ -2,10 +2,10 @@
 
 use alloc::vec::Vec;
 
+use explorer::protocol::detail::{Racing, Stack};
+use explorer::protocol::message::Message;
+use explorer::protocol::page::{LISTS_RACES, ONLY_NAMES_RACES};
 use explorer::races::{Party, Race};
-use explorer::target::detail::{Racing, Stack};
-use explorer::target::message::Message;
-use explorer::target::page::{LISTS_RACES, ONLY_NAMES_RACES};
 use model::pair::Rw;
 use model::report::FailureKind;
 

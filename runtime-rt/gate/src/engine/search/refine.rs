@@ -8,9 +8,9 @@ use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
-use explorer::strategy::replay::{Discipline, Replay};
-use explorer::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
-use explorer::target::found::{TakenStep, minimized_text};
+use explorer::interface::replay::{Discipline, Replay};
+use explorer::interface::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
+use explorer::protocol::found::{TakenStep, minimized_text};
 use model::ids::ThreadId;
 use model::report::Coverage;
 
@@ -69,7 +69,9 @@ fn again(engine: &Engine, driver: InUse) -> Option<(Failed, Vec<TakenStep>)> {
         return None;
     }
     engine.libraries.printed.clear();
-    let Ended::Failed(failed) = driver::execute(engine, driver, &mut *strategy, explorer::target::page::MOST_RECORDED) else { return None };
+    let Ended::Failed(failed) = driver::execute(engine, driver, &mut *strategy, explorer::protocol::page::MOST_RECORDED) else {
+        return None;
+    };
     Some((failed, engine.recorder.borrow().taken()))
 }
 

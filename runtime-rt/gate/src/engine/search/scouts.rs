@@ -10,14 +10,14 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
-use explorer::strategy::Strategy;
-use explorer::strategy::config::{Config, Name};
-use explorer::strategy::coverage::Coverage;
-use explorer::strategy::iterative::Preemptions;
-use explorer::strategy::pairs::Pairs;
-use explorer::strategy::pct::Pct;
-use explorer::strategy::pos::Pos;
-use explorer::target::setup::{End, Setup};
+use explorer::interface::strategy::Strategy;
+use explorer::protocol::setup::{End, Setup};
+use explorer::sampling::coverage::Coverage;
+use explorer::sampling::pct::Pct;
+use explorer::sampling::pos::Pos;
+use explorer::select::config::{Config, Name};
+use explorer::systematic::iterative::Preemptions;
+use explorer::systematic::pairs::Pairs;
 
 /// After how many executions the first are sent.
 const FIRST: u64 = 256;

@@ -3,12 +3,12 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
+use explorer::interface::prefix::{Prefix, critical};
+use explorer::interface::replay::{Discipline, Expected, Replay};
+use explorer::interface::strategy::Strategy;
 use explorer::minimize::{fewest_choices, minimize};
-use explorer::strategy::Strategy;
-use explorer::strategy::prefix::{Prefix, critical};
-use explorer::strategy::replay::{Discipline, Expected, Replay};
-use explorer::target::found::{ENDS, FoundFailure, minimized_text};
-use explorer::target::page::Word;
+use explorer::protocol::found::{ENDS, FoundFailure, minimized_text};
+use explorer::protocol::page::Word;
 use model::report::FailureKind;
 
 use super::refine::with_last_accesses;

@@ -3,16 +3,16 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
-use explorer::strategy::Strategy;
-use explorer::strategy::budget::Budget;
-use explorer::strategy::config::Name;
-use explorer::strategy::nearby::Nearby;
-use explorer::strategy::pauses::pausing;
-use explorer::strategy::reads_from::ReadsFrom;
-use explorer::strategy::replay::{Discipline, Replay};
-use explorer::target::found::TakenStep;
-use explorer::target::page::NEARBY;
-use explorer::target::setup::{Sequel, Setup};
+use explorer::interface::budget::Budget;
+use explorer::interface::reads_from::ReadsFrom;
+use explorer::interface::replay::{Discipline, Replay};
+use explorer::interface::strategy::Strategy;
+use explorer::protocol::found::TakenStep;
+use explorer::protocol::page::NEARBY;
+use explorer::protocol::setup::{Sequel, Setup};
+use explorer::sampling::nearby::Nearby;
+use explorer::sampling::pauses::pausing;
+use explorer::select::config::Name;
 use model::event::EventKind;
 use model::pair::Mode;
 

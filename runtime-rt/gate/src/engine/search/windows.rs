@@ -8,9 +8,9 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use explorer::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
-use explorer::target::page::Word;
-use explorer::target::setup::Setup;
+use explorer::interface::strategy::{Choice, Counts, Ending, Pick, Point, Step, Strategy};
+use explorer::protocol::page::Word;
+use explorer::protocol::setup::Setup;
 use model::report::Coverage;
 use traffic::dialog::{ENV_FOLDER, ENV_SAME_ANSWERS, Purpose, SOCKET, Verdict};
 use traffic::plan::{Plan, Window};

@@ -7,7 +7,7 @@ use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
 use model::report::FailureKind;

@@ -3,7 +3,7 @@
 //!
 //! Not handled here: instructions that read the time-stamp counter or draw random numbers.
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 
 use super::{entropy, fault_actions, process_id, thread_names};
 use crate::engine::host::control;

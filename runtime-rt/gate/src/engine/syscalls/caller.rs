@@ -1,6 +1,6 @@
 //! Helpers for a fiber that makes a system call: waiting at the call's scheduling points, and passing the call to the kernel.
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::cause::Cause;
 use model::ids::SiteKey;
 

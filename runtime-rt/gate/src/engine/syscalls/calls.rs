@@ -3,7 +3,7 @@
 //! Each is a scheduling point. A call that would block is disabled until it can proceed, and is then made in a non-blocking way. All these
 //! calls are assumed to conflict with each other, since the kernel does not reveal which of them commute.
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::event::Range;
 use model::ids::ThreadId;
 

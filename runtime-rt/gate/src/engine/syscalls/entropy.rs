@@ -3,9 +3,9 @@
 //! Once the program is known to use random numbers ([`Habit::Random`]), the strategy chooses the seed in each execution's first step. So
 //! the schedule still determines the whole execution. Schedules without that choice use seed 0.
 
+use explorer::interface::strategy::{Pick, Strategy};
+use explorer::protocol::page::RANDOM_NUMBERS;
 use explorer::random::split_mix;
-use explorer::strategy::{Pick, Strategy};
-use explorer::target::page::RANDOM_NUMBERS;
 
 use crate::engine::host::control;
 use crate::engine::runtime::habits::{self, Habit};

@@ -4,7 +4,7 @@
 
 use core::mem::offset_of;
 
-use explorer::target::page::READS_FILE_TIMES;
+use explorer::protocol::page::READS_FILE_TIMES;
 
 use crate::engine::host::control;
 use crate::engine::kernel::call::Call;

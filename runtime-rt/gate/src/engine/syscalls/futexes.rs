@@ -2,7 +2,7 @@
 
 use core::ffi::c_int;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::event::Range;
 use model::pair::Rw;
 

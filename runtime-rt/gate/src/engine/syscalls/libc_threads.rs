@@ -8,7 +8,7 @@ use core::mem::offset_of;
 use core::sync::atomic::AtomicBool;
 use core::sync::atomic::Ordering::Relaxed;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::ids::{SiteKey, ThreadId};
 
 use crate::engine::host::control;

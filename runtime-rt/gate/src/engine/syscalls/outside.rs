@@ -6,7 +6,7 @@
 
 use alloc::vec::Vec;
 
-use explorer::target::page::{Note, Word};
+use explorer::protocol::page::{Note, Word};
 
 use crate::engine::host::control;
 use crate::engine::kernel::supplies::members;

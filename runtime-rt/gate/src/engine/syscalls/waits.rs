@@ -3,7 +3,7 @@
 //! Not handled: a System V semaphore call that mixes blocking and non-blocking operations (all block, and the result notes it); the release
 //! of a file lock by a process that is not a child.
 
-use explorer::target::page::{MIXED_SEMAPHORES, Note};
+use explorer::protocol::page::{MIXED_SEMAPHORES, Note};
 
 use super::caller::Caller;
 use super::outside::has_children;

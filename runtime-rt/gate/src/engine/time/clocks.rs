@@ -4,7 +4,7 @@
 //! on a clock, or reads the time-stamp counter. Computation itself takes no time.
 //! Not handled: the CPU clocks of other processes, which show this one's; and sleeping on a CPU clock, which uses wall time.
 
-use explorer::target::page::{CLOCK_READS, Note, STILL_CLOCK};
+use explorer::protocol::page::{CLOCK_READS, Note, STILL_CLOCK};
 use model::ids::ThreadId;
 
 use crate::engine::host::control;

@@ -4,9 +4,9 @@
 //! too long a stall, the search restarts and holds such timers back: those of the initial thread, which are the test's, and the others only
 //! if necessary.
 
-use explorer::target::machine::Machine;
-use explorer::target::message::Message;
-use explorer::target::page::{LIMITED_STALLS, LISTS_TIMERS, Note};
+use explorer::protocol::machine::Machine;
+use explorer::protocol::message::Message;
+use explorer::protocol::page::{LIMITED_STALLS, LISTS_TIMERS, Note};
 use explorer::threads::ThreadSet;
 use model::ids::ThreadId;
 use model::report::FailureKind;

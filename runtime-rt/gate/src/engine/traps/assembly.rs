@@ -1,6 +1,6 @@
 //! Assembly that cannot be controlled: it is named in the result.
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::abi::{ASSEMBLY_NUMBERS, ASSEMBLY_UNSEEN};
 use model::ids::SiteKey;
 

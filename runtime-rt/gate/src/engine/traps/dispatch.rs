@@ -6,7 +6,7 @@
 
 use core::cell::Cell;
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 
 use super::child;
 use crate::engine::host::control;

@@ -7,7 +7,7 @@ use core::ffi::c_void;
 use core::sync::atomic::AtomicUsize;
 use core::sync::atomic::Ordering::Relaxed;
 
-use explorer::target::page::{self, Note, Word};
+use explorer::protocol::page::{self, Note, Word};
 use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;
 

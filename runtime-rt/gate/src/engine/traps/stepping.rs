@@ -2,7 +2,7 @@
 
 use core::ffi::c_void;
 
-use explorer::target::page::{Note, Word};
+use explorer::protocol::page::{Note, Word};
 
 use super::landing;
 use crate::engine::host::control;

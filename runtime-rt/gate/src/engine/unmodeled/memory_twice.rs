@@ -10,7 +10,7 @@
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 
 use crate::engine::host::control;
 use crate::engine::kernel::call::{Call, Outcome};

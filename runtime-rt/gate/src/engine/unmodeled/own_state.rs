@@ -6,7 +6,7 @@
 
 use core::cell::{Cell, RefCell};
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::ids::ThreadId;
 
 use crate::engine::host::control;

@@ -4,7 +4,7 @@
 //! searches and reports see a mutex. When a thread waits for anything else, it releases these modeled locks, since the library may have
 //! unlocked the real ones.
 
-use explorer::target::page::Note;
+use explorer::protocol::page::Note;
 use model::event::Range;
 use model::ids::SiteKey;
 use model::notice::{BEHIND, Notice};

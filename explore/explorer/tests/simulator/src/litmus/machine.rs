@@ -1,8 +1,8 @@
 //! Runs a litmus test on the operational model and the race detector, under a strategy, as the engine would.
 
+use explorer::interface::strategy::{Choice, Ending, Outcome, Pick, Point, Step, Strategy};
 use explorer::memory::{Action, Atomic, Choices, Memory};
 use explorer::races::{Party, Races};
-use explorer::strategy::{Choice, Ending, Outcome, Pick, Point, Step, Strategy};
 use explorer::threads::ThreadSet;
 use model::event::{Event, EventKind, Range};
 use model::ids::{SiteKey, ThreadId};

@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::Command;
 
 use super::toolchain::{self, Tool};
-use super::{CaptureError, command, files, version_script};
+use super::{CaptureError, command, files, members};
 
 /// Ends the name of a local symbol that the parts of a Rust program share (`passes/src/llvm/linking.cpp`).
 const PROMOTED: &str = ".llvm.0";
@@ -28,7 +28,7 @@ pub(super) fn gap(
     if bitcodes.len() <= 1 && is_written_by_clang(object) {
         return Ok(None);
     }
-    let mut in_object = BTreeSet::from_iter(version_script::defined(object));
+    let mut in_object = BTreeSet::from_iter(members::defined(object));
     in_object.retain(|name| !name.ends_with(PROMOTED) && !name.starts_with(PERSONALITY));
     let folder = files::temporary()?;
     let mut in_bitcode = Symbols::default();

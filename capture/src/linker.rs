@@ -17,7 +17,7 @@ use super::link_arguments::{self, Link, Named, scripts};
 use super::record::{Giver, Input, InputKind, Kept, LINK_SECTION, LinkRecord, OBJECTS_SECTION, OutputKind, RECORD_VERSION};
 use super::relink::edits;
 use super::section::{self, aside};
-use super::{CaptureError, bitcode, command, files, members, response, version_script};
+use super::{CaptureError, bitcode, command, files, members, response};
 
 /// Whether this process was called in the place of a linker, by a clang that `driver` runs.
 #[must_use]
@@ -154,7 +154,7 @@ fn inputs(link: &Link, given: &Given, folder: &Path) -> (Vec<Input>, Vec<u8>) {
 fn defines_python_module(path: &Path) -> bool {
     let content = path.extension().filter(|extension| *extension == "o").and_then(|_| fs::read(path).ok()).unwrap_or_default();
     let is_entry = |name: String| ["PyInit_", "PyModExport_"].iter().any(|start| name.starts_with(start));
-    object::File::parse(&*content).is_ok_and(|file| version_script::defined(&file).into_iter().any(is_entry))
+    object::File::parse(&*content).is_ok_and(|file| members::defined(&file).into_iter().any(is_entry))
 }
 
 /// Whether a file is an object that carries bitcode: one that `-save-temps` left, if the user did not name it.

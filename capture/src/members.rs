@@ -1,4 +1,4 @@
-//! The members of static archives, thin ones too.
+//! The members of static archives, thin ones too, and the symbols of an object.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -6,6 +6,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
 use object::read::archive::ArchiveFile;
+use object::{Object, ObjectSymbol};
 
 /// One member.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,4 +46,10 @@ pub(super) fn hash(path: &Path, content: &[u8]) -> String {
         }
     }
     hasher.finalize().to_hex().to_string()
+}
+
+/// The symbols that an object defines for others.
+pub(super) fn defined(object: &object::File<'_>) -> Vec<String> {
+    let defined = object.symbols().filter(|symbol| symbol.is_global() && !symbol.is_undefined());
+    defined.filter_map(|symbol| symbol.name().ok().map(str::to_owned)).collect()
 }

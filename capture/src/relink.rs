@@ -34,7 +34,7 @@ use super::record::{
 };
 use super::section::aside;
 use super::toolchain::{self, Tool};
-use super::{Bypass, CaptureError, bitcode, calls, command, link_arguments, version_script};
+use super::{Bypass, CaptureError, bitcode, calls, command, link_arguments, members, version_script};
 
 /// What to link anew.
 #[derive(Clone, Debug)]
@@ -266,7 +266,7 @@ impl Runtime {
             let content = read(path)?;
             let object = object::File::parse(&*content)
                 .map_err(|error| CaptureError::DamagedInput { origin: path.display().to_string(), why: error.to_string() })?;
-            doors.extend(version_script::defined(&object));
+            doors.extend(members::defined(&object));
         }
         Ok(Self { objects, doors })
     }

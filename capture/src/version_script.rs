@@ -11,8 +11,8 @@ use std::path::Path;
 
 use object::{Object, ObjectSection, ObjectSymbol};
 
-use super::CaptureError;
 use super::open::Capture;
+use super::{CaptureError, members};
 
 const OPTIONS: [&str; 2] = ["--version-script", "-version-script"];
 
@@ -81,13 +81,7 @@ fn versions(content: &[u8], symbols: &BTreeSet<String>) -> Vec<u64> {
 /// What the user's own objects define for each other.
 pub(super) fn own_symbols(capture: &Capture) -> BTreeSet<String> {
     // Members of archives may be anything; what is no object defines nothing.
-    capture.pieces().filter_map(|piece| object::File::parse(&*piece.content).ok()).flat_map(|object| defined(&object)).collect()
-}
-
-/// The symbols that an object defines for others.
-pub(super) fn defined(object: &object::File<'_>) -> Vec<String> {
-    let defined = object.symbols().filter(|symbol| symbol.is_global() && !symbol.is_undefined());
-    defined.filter_map(|symbol| symbol.name().ok().map(str::to_owned)).collect()
+    capture.pieces().filter_map(|piece| object::File::parse(&*piece.content).ok()).flat_map(|object| members::defined(&object)).collect()
 }
 
 /// Whether a script names versions.

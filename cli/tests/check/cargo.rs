@@ -28,7 +28,7 @@ pub(crate) fn unpacked(files: &str) -> Sandbox {
 /// Runs a script without the settings of the cargo that runs this test. Cargo looks in its own folder first, unless that is on `PATH`.
 pub(crate) fn shell(sandbox: &Sandbox, script: &str) -> Said {
     let path = format!("'{}':$PATH:${{CARGO_HOME:-$HOME/.cargo}}/bin", sandbox.path("bin").display());
-    sandbox.shell(&format!("unset CARGO CARGO_TARGET_DIR CARGO_BUILD_TARGET RUSTC RUSTFLAGS\nPATH={path}\n{script}"))
+    sandbox.shell(&format!("unset CARGO CARGO_INCREMENTAL CARGO_TARGET_DIR CARGO_BUILD_TARGET RUSTC RUSTFLAGS\nPATH={path}\n{script}"))
 }
 
 #[test]

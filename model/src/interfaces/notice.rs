@@ -44,6 +44,8 @@ pub enum Notice {
     Unmutes = 12,
     /// The thread has found no work, and waits for others.
     Polls = 13,
+    /// After `CallsPrebuilt`: the first argument of that function is this address.
+    Passes = 14,
 }
 
 impl Notice {
@@ -51,6 +53,6 @@ impl Notice {
     pub fn from_abi(what: u32) -> Option<Self> {
         use Notice::{Acquires, CallsPrebuilt, Locked, LockedShared, Locks, LocksShared, Releases, SharesWork, Unlocks, Waited, Waits};
         let all = [Releases, Acquires, SharesWork, Locks, LocksShared, Locked, LockedShared, Unlocks, Waits, Waited, CallsPrebuilt];
-        all.into_iter().chain([Self::Mutes, Self::Unmutes, Self::Polls]).nth((what & !BEHIND) as usize)
+        all.into_iter().chain([Self::Mutes, Self::Unmutes, Self::Polls, Self::Passes]).nth((what & !BEHIND) as usize)
     }
 }

@@ -63,7 +63,8 @@ pub(super) fn notices<'m>(call: &CallPoint<'m>, hooks: Hooks, own: &BTreeSet<Str
         Hooks::Record => false,
         Hooks::RecordInline => handed(&name, called.as_function().is_some_and(|function| function.is_of_c())) == Handed::Anything,
     };
-    is_told.then(|| told(Notice::CallsPrebuilt, called)).into_iter().collect()
+    let object = pointer(0).filter(|_| hooks == Hooks::RecordInline).map(|object| told(Notice::Passes, object));
+    [told(Notice::CallsPrebuilt, called)].into_iter().chain(object).filter(|_| is_told).collect()
 }
 
 impl<'m> Told<'m> {
@@ -73,7 +74,7 @@ impl<'m> Told<'m> {
 
     /// Whether it comes after the hooks for what the call reads.
     pub(super) fn follows_operands(&self) -> bool {
-        self.what == Notice::CallsPrebuilt
+        matches!(self.what, Notice::CallsPrebuilt | Notice::Passes)
     }
 
     /// Adds it where the builder stands.

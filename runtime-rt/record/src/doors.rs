@@ -19,7 +19,7 @@ use crate::control::pace::{Clock, Pace};
 use crate::control::pauses::First;
 use crate::events::recorder::Recorder;
 use crate::events::thread::Thread;
-use crate::interpose::{block_size, give_all_back, may_have_handed_over, note_access, note_return};
+use crate::interpose::{IS_SERVER, block_size, give_all_back, may_have_handed_over, note_access, note_return};
 use crate::memory::change::{self, Before, LONGEST};
 use crate::memory::frame::StackAddress;
 use crate::memory::shadow::Address;
@@ -386,13 +386,13 @@ fn string_length(address: *const u8) -> u64 {
 #[unsafe(link_section = ".init_array")]
 static AT_START: extern "C" fn() = watch_exit_status;
 
-/// A test suite may fail as a whole, so each process says whether it passed.
+/// A test suite may fail as a whole, so each process says whether it passed. A server cannot: its clients judge its answers.
 extern "C" fn watch_exit_status() {
     unsafe extern "C" {
         safe fn on_exit(handler: extern "C" fn(i32, usize), argument: usize) -> i32;
     }
     extern "C" fn exits(status: i32, _: usize) {
-        if status == 0 {
+        if status == 0 && !IS_SERVER.load(Ordering::Relaxed) {
             with(|recorder, thread, _| recorder.note(thread, Event::Succeeded, []));
         }
     }

@@ -30,6 +30,7 @@ enum Naming {
 impl Recorder {
     /// A lock is being made.
     pub(crate) fn make_lock(&self, thread: &mut Thread, lock: Address) {
+        self.order.make_anew(lock);
         let calling = thread.frames.calling().map(|(call, activation)| Making { lock, call, activation });
         let earlier = core::mem::replace(&mut thread.making, calling);
         let class = match (earlier, calling) {
@@ -45,14 +46,14 @@ impl Recorder {
     /// A lock was taken.
     pub(crate) fn acquire(&self, thread: &mut Thread, lock: Address, holding: Holding, block_size: impl Fn(Address) -> usize) {
         let now = thread.frames.tick();
-        let Some(name) = self.lock(self.naming(lock, block_size)) else {
-            return self.drop_count(thread, Drop::TableFull);
-        };
-        self.order.acquire(lock, &mut thread.clock, self.thread_count());
+        let instance = self.order.acquire(lock, &mut thread.clock, self.thread_count());
         if holding == Holding::Exclusive {
             self.order.acquire(readers_of(lock), &mut thread.clock, self.thread_count());
         }
-        if !thread.holds.acquire(lock, holding, name, now) {
+        let Some(name) = self.lock(self.naming(lock, block_size)) else {
+            return self.drop_count(thread, Drop::TableFull);
+        };
+        if !thread.holds.acquire((lock, instance), holding, name, now) {
             self.drop_count(thread, Drop::TooManyHolds);
         }
         thread.holds_changed = true;
@@ -68,6 +69,7 @@ impl Recorder {
     /// What the thread did so far happens before what others do after they have acquired the object.
     pub(crate) fn release(&self, thread: &mut Thread, object: Address) {
         self.settle_wait(thread);
+        thread.passed.release();
         let now = thread.frames.tick();
         thread.clock.tick(thread.number, now);
         self.order.release(object, &thread.clock, self.thread_count());
@@ -107,6 +109,7 @@ impl Recorder {
     pub(crate) fn order_unrecorded(&self, thread: &mut Thread, address: Address, rw: Rw) {
         self.settle_wait(thread);
         if rw.writes() {
+            thread.passed.release();
             // A clock that stands still through a pause is published once, so threads do not contend for it.
             if self.pace.window().is_open() || thread.leave_window() {
                 let now = thread.frames.tick();

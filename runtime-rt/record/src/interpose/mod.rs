@@ -4,6 +4,7 @@
 //!
 //! Not handled: calls inside the C library that do not go through the symbol.
 
+mod atomic;
 mod channels;
 mod condition;
 mod heap;
@@ -35,7 +36,7 @@ macro_rules! before {
     ($([$($symbol:ident $(in $version:ident)?),*] $arguments:tt $block:block)*) => {$($(
         extern "C" fn $symbol $arguments -> *mut core::ffi::c_void {
             $block
-            super::next!($symbol $(in $version)?).address()
+            crate::interpose::next!($symbol $(in $version)?).address()
         }
 
         core::arch::global_asm!(
@@ -54,7 +55,7 @@ macro_rules! before {
 /// The [`Next`] of a symbol; `in` names its version, for functions of which the C library has several.
 macro_rules! next {
     ($symbol:ident $(in $version:ident)?) => {{
-        static NEXT: super::Next = super::Next::named(concat!(stringify!($symbol), "\0"))$(.version($version))?;
+        static NEXT: crate::interpose::Next = crate::interpose::Next::named(concat!(stringify!($symbol), "\0"))$(.version($version))?;
         &NEXT
     }};
 }
@@ -62,7 +63,7 @@ macro_rules! next {
 /// The C library's function with this name and these parameters, which returns an `int`.
 macro_rules! original {
     ($symbol:ident($($argument:ident: $type:ty),*)) => {{
-        let address = super::next!($symbol).address();
+        let address = crate::interpose::next!($symbol).address();
         // SAFETY: this is its type.
         unsafe { core::mem::transmute::<*mut core::ffi::c_void, unsafe extern "C" fn($($argument: $type),*) -> core::ffi::c_int>(address) }
     }};
@@ -70,6 +71,7 @@ macro_rules! original {
 
 pub(crate) use heap::{block_size, give_all_back};
 pub(crate) use notices::{may_have_handed_over, note_access, note_return};
+pub(crate) use poll::IS_SERVER;
 use {before, next, original, weak};
 
 /// The C library's own function behind a wrapper.

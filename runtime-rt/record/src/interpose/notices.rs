@@ -2,7 +2,7 @@
 //!
 //! The recorder cannot see how a library hands work to its own threads. So once a library starts one, each call of or return to
 //! uninstrumented code counts as an atomic update of one global word. Accesses ordered by these updates still conflict, but race only if
-//! they overlap in time.
+//! they overlap in time. A prebuilt function that wraps an atomic instruction orders threads as that instruction would.
 
 use core::ffi::c_void;
 use core::ptr::null_mut;
@@ -103,6 +103,11 @@ extern "C" fn notice(address: *mut c_void, what: u32, site: u64) {
         Notice::Acquires => tell(|recorder, thread, object| {
             recorder.wait(thread, object);
             recorder.settle_wait(thread);
+        }),
+        Notice::Passes => tell(|recorder, thread, object| {
+            if thread.prebuilt.is_some_and(super::atomic::is_wrapper) {
+                recorder.order_unrecorded(thread, object, Rw::Update);
+            }
         }),
         Notice::CallsPrebuilt => {
             if !is_prebuilt_call(site).load(Relaxed) {

@@ -2,6 +2,7 @@
 //! a library.
 
 use core::ffi::c_int;
+use core::sync::atomic::{AtomicBool, Ordering};
 
 use super::before;
 use crate::process::with;
@@ -10,7 +11,14 @@ fn waits() {
     with(|recorder, thread, _| recorder.waits_unseen(thread));
 }
 
+/// Whether the process has listened on a socket.
+pub(crate) static IS_SERVER: AtomicBool = AtomicBool::new(false);
+
 before! {
+    [listen]() {
+        IS_SERVER.store(true, Ordering::Relaxed);
+    }
+
     [poll, __poll_chk](_list: usize, _count: usize, timeout: c_int) {
         if timeout != 0 {
             waits();

@@ -4,7 +4,7 @@
 //! access's serial, by which the thread's `History` finds its lockset.
 //!
 //! A lockset that is not known exactly (too many locks, a full table, a serial older than the history) is `ANY`, which intersects every
-//! nonempty one. A new lock at the address of a destroyed one counts as the same.
+//! nonempty one. A new lock at the address of a destroyed one is another, if a call has initialized it.
 
 use core::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
@@ -40,6 +40,11 @@ const READERS: usize = 1 << (usize::BITS - 1);
 /// What stands for a lock that is held for reading. Readers neither exclude nor order each other.
 pub(crate) const fn readers_of(lock: Address) -> Address {
     Address(lock.0 | READERS)
+}
+
+/// What stands for one of the locks that were made at an address. Its number goes into the bits that no address has.
+pub(crate) fn instance_of(lock: Address, number: u16) -> Address {
+    Address(lock.0 | (usize::from(number) << 48 & !READERS))
 }
 
 /// Instances in one set.

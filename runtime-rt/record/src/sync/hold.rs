@@ -6,9 +6,10 @@
 use model::recording::SET_LOCKS;
 
 use crate::memory::frame::Serial;
-use crate::memory::held::readers_of;
+use crate::memory::held::{instance_of, readers_of};
 use crate::memory::shadow::Address;
 use crate::output::table::LockIndex;
+use crate::sync::order::Instance;
 
 /// How a lock is held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +30,7 @@ pub(crate) enum Protects {
 #[derive(Clone, Copy, Debug)]
 struct Hold {
     lock: Address,
+    instance: Instance,
     name: LockIndex,
     since: Serial,
     holding: Holding,
@@ -90,9 +92,9 @@ impl Holds {
         self.count
     }
 
-    /// Every lock; for one that is held for reading, the side of its readers.
+    /// Every lock, with its instance; for one that is held for reading, the side of its readers.
     pub(crate) fn locks(&self) -> impl Iterator<Item = Address> + Clone {
-        self.holds[..self.count].iter().map(Hold::side)
+        self.holds[..self.count].iter().map(|hold| instance_of(hold.side(), hold.instance.0))
     }
 
     /// The side on which a lock is held: the lock itself, unless it is held for reading.
@@ -101,13 +103,13 @@ impl Holds {
     }
 
     /// Takes a lock (once more). `false` when there is no room to remember it.
-    pub(crate) fn acquire(&mut self, lock: Address, holding: Holding, name: LockIndex, now: Serial) -> bool {
+    pub(crate) fn acquire(&mut self, (lock, instance): (Address, Instance), holding: Holding, name: LockIndex, now: Serial) -> bool {
         if let Some(hold) = self.holds[..self.count].iter_mut().find(|hold| hold.lock == lock) {
             hold.depth += 1;
             return true;
         }
         let Some(place) = self.holds.get_mut(self.count) else { return false };
-        *place = Hold { lock, name, since: now, holding, depth: 1 };
+        *place = Hold { lock, instance, name, since: now, holding, depth: 1 };
         self.count += 1;
         true
     }

@@ -4,11 +4,11 @@
 //! Edges come from create, join, unlock to lock (unless both are a reader's), and from signals, semaphores and barriers to the end of the
 //! wait. The caller still treats accesses under a lock as concurrent, since locks order them only by chance.
 //!
-//! Synchronization objects that do not fit in the table add no edges, so accesses count as concurrent. Without `Recorder::by_operation`,
-//! the same goes for atomics and for threads beyond the first `THREADS`. With it, an earlier access of such a thread conflicts but is not a
-//! race. A new object at the address of a destroyed one inherits its clock.
+//! Synchronization objects that do not fit in the table share a clock with another, which can only add order. Without
+//! `Recorder::by_operation`, atomics and threads beyond the first `THREADS` add no edges, so accesses count as concurrent. With it, an earlier
+//! access of such a thread conflicts but is not a race. A new object at the address of a destroyed one inherits its clock.
 
-use core::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use core::sync::atomic::{AtomicU16, AtomicU64, AtomicUsize, Ordering};
 
 use model::pair::Rw;
 
@@ -65,11 +65,16 @@ impl Clock {
 struct Object {
     address: AtomicUsize,
     lock: Spin,
+    instance: AtomicU16,
     clock: [AtomicU64; THREADS],
 }
 
 // SAFETY: atomic integers and a free lock.
 unsafe impl Zeroed for Object {}
+
+/// Tells apart the locks that were made at one address, one after the other.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Instance(pub(crate) u16);
 
 /// All objects.
 #[derive(Debug)]
@@ -84,7 +89,7 @@ impl Order {
 
     /// One of so many threads publishes what it did. Its own entry of `clock` is up to date.
     pub(crate) fn release(&self, object: Address, clock: &Clock, threads: usize) {
-        let Some(object) = self.object(object) else { return };
+        let object = self.object(object);
         let _taken = object.lock.take();
         for (known, &own) in object.clock.iter().zip(&clock.0).take(threads) {
             if known.load(Ordering::Relaxed) < own {
@@ -94,39 +99,37 @@ impl Order {
     }
 
     /// The thread learns what was published, if anything was.
-    pub(crate) fn acquire(&self, object: Address, clock: &mut Clock, threads: usize) {
-        let Some(object) = self.known(object) else { return };
+    pub(crate) fn acquire(&self, address: Address, clock: &mut Clock, threads: usize) -> Instance {
+        let Some(object) = self.known(address) else { return Instance(0) };
         let _taken = object.lock.take();
         for (own, known) in clock.0.iter_mut().zip(&object.clock).take(threads) {
             *own = known.load(Ordering::Relaxed).max(*own);
         }
+        Instance(if object.address.load(Ordering::Relaxed) == address.0 { object.instance.load(Ordering::Relaxed) } else { 0 })
     }
 
-    fn probe(&self, address: Address) -> impl Iterator<Item = &'static Object> {
+    /// A lock is initialized at this address.
+    pub(crate) fn make_anew(&self, lock: Address) {
+        if let Some(object) = self.known(lock).filter(|object| object.address.load(Ordering::Relaxed) == lock.0) {
+            object.instance.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// The entry of an object, or else the first free one that it may have. If there is none, it shares the first.
+    fn probe(&self, address: Address, claims: impl Fn(&Object) -> bool) -> &'static Object {
         let first = (address.0 >> 3).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (usize::BITS - OBJECTS.ilog2());
-        let objects = self.objects;
-        (0..PROBES).map(move |n| &objects[(first + n) % OBJECTS])
+        let is_own = |object: &&Object| object.address.load(Ordering::Relaxed) == address.0;
+        let mut all = (0..PROBES).map(|n| &self.objects[(first + n) % OBJECTS]);
+        all.find(|object| (object.address.load(Ordering::Relaxed) == 0 && claims(object)) || is_own(object)).unwrap_or(&self.objects[first])
     }
 
     fn known(&self, address: Address) -> Option<&'static Object> {
-        let mut taken = self.probe(address).take_while(|object| object.address.load(Ordering::Relaxed) != 0);
-        taken.find(|object| object.address.load(Ordering::Relaxed) == address.0)
+        Some(self.probe(address, |_| true)).filter(|object| object.address.load(Ordering::Relaxed) != 0)
     }
 
     /// The same, made if it is new.
-    fn object(&self, address: Address) -> Option<&'static Object> {
-        for object in self.probe(address) {
-            let known = object.address.load(Ordering::Relaxed);
-            let found = if known == 0 {
-                object.address.compare_exchange(0, address.0, Ordering::Relaxed, Ordering::Relaxed).unwrap_or_else(|other| other)
-            } else {
-                known
-            };
-            if found == address.0 || found == 0 {
-                return Some(object);
-            }
-        }
-        None
+    fn object(&self, address: Address) -> &'static Object {
+        self.probe(address, |free| free.address.compare_exchange(0, address.0, Ordering::Relaxed, Ordering::Relaxed).is_ok())
     }
 
     /// In a forked child: nobody holds an object.

@@ -73,6 +73,24 @@ fn a_server_may_drop_its_rights_call_a_prebuilt_library_and_name_its_temporary_f
     finds(&sandbox, "lost", "installed", &[REJECTED, "the test says: AssertionError"]);
 }
 
+fn forking_server() -> Sandbox {
+    let sandbox = server();
+    sandbox.shell("atomfix cc -g -pthread -DFORKS app.c -o app").has(0, &[]);
+    sandbox
+}
+
+#[test]
+fn a_server_is_followed_into_the_worker_that_it_forks() {
+    finds(&forking_server(), "lost", "together tcp", &[REJECTED]);
+}
+
+#[test]
+fn a_server_that_exits_well_under_a_script_that_fails_has_not_passed() {
+    let script =
+        "atomfix profile --project . --no-experiments --runs 1 -- sh -c 'BUG=none /usr/bin/python3 clients.py together tcp; exit 1'";
+    forking_server().shell(script).has(2, &["no run passed"]);
+}
+
 #[test]
 fn test_quotes_the_script_that_rejects_the_answers() {
     under(&server(), "test ./app --seed 1", "lost", "together tcp").has(1, &[REJECTED, "the test says: AssertionError"]);

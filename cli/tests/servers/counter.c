@@ -2,6 +2,7 @@
 // BUG names a fault: `lost` updates, a `stale` word after SIGHUP, a `stuck` waiter, or `expired` entries in use.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -10,6 +11,7 @@
 #include <sys/epoll.h>
 #include <sys/random.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -99,6 +101,18 @@ static void *tend(void *unused) {
 
 static void watch(int worker, int socket) { epoll_ctl(sets[worker], EPOLL_CTL_ADD, socket, &(struct epoll_event){EPOLLIN, {.fd = socket}}); }
 
+#ifdef FORKS
+// The parent forks a helper first. It then passes the test's signal on, and a worker ends if its pipe from the parent does.
+static void become_worker(void) {
+  int life[2], number;
+  if (!fork()) _exit(0);
+  if (wait(NULL) < 0 || pipe2(life, O_NONBLOCK)) _exit(2);
+  pid_t worker = fork();
+  if (worker) sigwait(&signals, &number), kill(worker, number), wait(NULL), exit(0);
+  if (close(life[1]) || !read(life[0], &number, 1)) _exit(2);
+}
+#endif
+
 int main(int words, char **arguments) {
   if (words != 2 || (getenv("OWNER") && setuid(atoi(getenv("OWNER"))))) return 2;
   path = arguments[1], load();
@@ -110,6 +124,9 @@ int main(int words, char **arguments) {
   if (is_unix ? bind(door, (void *)&file, sizeof file) : bind(door, (void *)&port, sizeof port)) return 2;
   listen(door, 8), getsockname(door, (void *)&port, &(socklen_t){sizeof port});
   sigaddset(&signals, SIGHUP), sigaddset(&signals, SIGTERM), sigprocmask(SIG_BLOCK, &signals, NULL);
+#ifdef FORKS
+  become_worker();
+#endif
   pthread_t thread;
   for (int n = 0; n < 2; n++) sets[n] = epoll_create1(0), pthread_create(&thread, NULL, work, &sets[n]);
   pthread_create(&thread, NULL, tend, NULL);

@@ -142,7 +142,8 @@ impl Recorder<'_> {
         let (at, bytes) = match &news {
             &News::Signal { server, number } => {
                 let server = &mut self.servers[server];
-                return if server.recording.events.is_empty() {
+                // A signal is for the process that was started, and a replay has only its worker.
+                return if server.recording.events.is_empty() || !server.recording.worker.is_empty() {
                     Some(())
                 } else {
                     server.add_files().and_then(|()| server.add(What::Signal(number)))
@@ -151,6 +152,13 @@ impl Recorder<'_> {
             &News::Bound { server, port } => {
                 let ports = &mut self.servers[server].recording.ports;
                 ports.extend((ports.len() < MOST_EVENTS).then_some(port));
+                return Some(());
+            }
+            News::Forked { server, worker } => {
+                let recording = &mut self.servers[*server].recording;
+                if recording.clients.is_empty() {
+                    recording.worker.clone_from(worker);
+                }
                 return Some(());
             }
             &(News::Opened(at) | News::Reset(at)) => (at, 0),

@@ -184,6 +184,7 @@ impl Relay for Referee<'_> {
         self.sides.resize(links.len(), Side::default());
         match news {
             News::Signal { .. } => self.signals += 1,
+            News::Forked { .. } => {}
             News::Bound { port, .. } => {
                 self.ports.extend(self.recording.ports.get(self.bound).map(|&old| (old, port)));
                 self.bound += 1;

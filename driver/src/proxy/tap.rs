@@ -75,6 +75,11 @@ pub(super) enum News {
         server: usize,
         port: u16,
     },
+    /// A forked process of the server accepts a client. `worker` is as in a recording.
+    Forked {
+        server: usize,
+        worker: Vec<u8>,
+    },
 }
 
 /// Who stands between the servers and the world.
@@ -232,6 +237,9 @@ impl<R: Relay> Run<'_, R> {
             }
             (b'H', _) => self.sinks.extend(sockets.flatten()),
             (b'B', server) => self.relay.hears(&mut self.links, News::Bound { server: server?, port: address(1)?.port()? }),
+            (b'W', server) => {
+                self.relay.hears(&mut self.links, News::Forked { server: server?, worker: message.get(1 + 2 * ADDRESS..)?.to_vec() })
+            }
             (b'K', _) => {
                 let server = self.servers.iter().rposition(|(ids, _)| word(4).is_some_and(|id| ids.contains(&id)))?;
                 self.relay.hears(&mut self.links, News::Signal { server, number: word(8).filter(|number| (1..=64).contains(number))? });

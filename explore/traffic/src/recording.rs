@@ -35,6 +35,9 @@ pub struct Recording {
     pub keeps_time: bool,
     /// The ports that the kernel chose for the server, in the order of its calls of `bind`.
     pub ports: Vec<u16>,
+    /// The way from the started process to the *worker* that has accepted the first client: at each step, how many children the parent had
+    /// forked before. It is empty if that process served by itself.
+    pub worker: Vec<u8>,
     pub clients: Vec<Endpoint>,
     pub events: Vec<Event>,
     /// What the server asked of other servers.

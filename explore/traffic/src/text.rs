@@ -8,6 +8,7 @@
 //! doubt failed the%20command%20fails             `passed`, `failed` or `unfinished` for its runs, and a sentence
 //! made /tmp/a.conf 33188 7 7 0 port%2080         path, mode, user, group, hash of the replaced content, content
 //! port 40213                                     one that the kernel chose for the server
+//! fork 0                                         a step to the worker: the children that its parent had forked before
 //! client stream %02%00%00P%7F%00%00%01           the server's `sockaddr`
 //! connects 1200 0                                nanoseconds since the last event, client; also `closes` and `closed`
 //! sends 800 0 PING%0A                            also `receives`
@@ -52,6 +53,7 @@ impl Display for Recording {
         }
         self.files.iter().try_for_each(|file| writeln!(f, "made {file}"))?;
         self.ports.iter().try_for_each(|port| writeln!(f, "port {port}"))?;
+        self.worker.iter().try_for_each(|earlier| writeln!(f, "fork {earlier}"))?;
         self.clients.iter().try_for_each(|endpoint| writeln!(f, "client {endpoint}"))?;
         self.events.iter().try_for_each(|event| writeln!(f, "{event}"))?;
         for Exchange { peer, request, answer, closes } in &self.exchanges {
@@ -183,6 +185,7 @@ impl Recording {
             }
             "made" => self.files.push(fields.file()?),
             "port" => self.ports.push(fields.value()?),
+            "fork" => self.worker.push(fields.value()?),
             "client" => self.clients.push(fields.endpoint()?),
             "exchange" => self.exchanges.push(Exchange {
                 peer: fields.endpoint()?,

@@ -16,6 +16,7 @@ use crate::engine::overlap::forks::{self, Child};
 use crate::engine::points::endings::{end_process, end_process_at_once, fail};
 use crate::engine::points::{exit_handlers, interrupts};
 use crate::engine::runtime::instance::running;
+use crate::engine::serving::worker;
 use crate::engine::time::clock;
 use crate::engine::traps::child;
 use crate::sys::given;
@@ -68,6 +69,9 @@ interpose! {
     }
 
     fn fork() -> libc::pid_t = wrapped(real) {
+        if running().is_some_and(worker::becomes_child) {
+            return 0;
+        }
         let fate = forks::next(running());
         if let Some(engine) = running().filter(|_| fate == Child::IsFollowed) {
             return successor::follow(engine);

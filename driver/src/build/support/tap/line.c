@@ -11,6 +11,7 @@
 #include <linux/seccomp.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <pthread.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdarg.h>
@@ -44,6 +45,8 @@ enum { LINE = 700, MOST_PIECES = 1020 };
 
 // What atomfix has said of this process.
 static struct { enum : int { OFF, RECORDING, JUDGING } mode; int number; } server;
+// The way from the started process to this one: at each step, how many children the parent had forked before.
+static struct { uint8_t steps[8], length, children; } lineage;
 static _Atomic int line = -1;
 static _Atomic uint64_t line_cookie;
 

@@ -2,11 +2,19 @@
 //
 // The driver puts `lists` in front: the name of a variable, the entry that it needs for that, and so on up to a null.
 
+static void after_fork_in_parent(void) { lineage.children++; }
+
+static void after_fork_in_child(void) {
+  if (lineage.length < sizeof lineage.steps) lineage.steps[lineage.length++] = lineage.children;
+  lineage.children = 0;
+}
+
 __attribute__((constructor)) static void start(void) {
 #define FIND(name) (void)NEXT(name)
   WRAPPED(FIND);
   int own = ask('S', getpid(), getpgrp(), &server, sizeof server);
   server.mode ? keep(own) : close(own);
+  if (server.mode == RECORDING) pthread_atfork(NULL, after_fork_in_parent, after_fork_in_child);
   if (server.mode == JUDGING) confine();
   errno = 0;
 }

@@ -40,6 +40,7 @@ int accept4(int listener, __SOCKADDR_ARG from, socklen_t *length, int flags) {
   else ends[0] = socket(local.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | flags, 0), ends[1] = far_end(ends[0], local);
   int near = ends[0], far = ends[1];
   if (far >= 0) inherit(near, real), stand_in(near, real, peer);
+  if (lineage.length) tell('W', local, peer, &(struct msghdr){.msg_iov = &(struct iovec){lineage.steps, lineage.length}, .msg_iovlen = 1}, lineage.length, -1, -1);
   if (far >= 0 && tell('A', local, peer, NULL, 0, far, real)) dup3(near, real, flags & O_CLOEXEC);
   return close(near), close(far), errno = error, real;
 }

@@ -14,7 +14,7 @@ use crate::sys::file::File;
 use crate::sys::{poll, socket};
 
 /// Far ends have this number or a higher one.
-pub(super) const FAR: i32 = 512;
+pub(crate) const FAR: i32 = 512;
 
 /// The ports that are handed out begin here.
 const FIRST_PORT: u16 = 50_000;

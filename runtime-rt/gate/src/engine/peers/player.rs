@@ -52,6 +52,8 @@ pub(crate) enum Progress {
 pub(crate) struct Player {
     pub(crate) network: Network,
     pub(crate) clients: Clients,
+    /// How many steps to the worker the server has taken, and how many children it has forked since.
+    pub(crate) forks: (usize, u8),
     backends: Backends,
     plan: Plan,
     /// Backwards.

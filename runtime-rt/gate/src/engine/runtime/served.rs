@@ -27,6 +27,8 @@ pub(crate) struct Served {
     /// The steps of the schedule that is replayed.
     pub(crate) replayed: Cell<u64>,
     pub(crate) player: RefCell<Player>,
+    /// The inodes of the pipes and sockets that the process had before `main`.
+    pub(crate) inherited: RefCell<Vec<u64>>,
     /// Those of the last execution.
     pub(crate) answers: Cell<Option<Answers>>,
     pub(crate) snapshot: OnceCell<Snapshot>,

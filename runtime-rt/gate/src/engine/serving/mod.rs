@@ -3,3 +3,4 @@
 pub(crate) mod snapshot;
 pub(crate) mod start;
 pub(crate) mod turns;
+pub(crate) mod worker;

@@ -22,6 +22,9 @@ pub(crate) fn prepare(engine: &Engine) {
         engine.served.recording.set(Some(Box::leak(recording.into())));
     }
     let Some(recording) = engine.served.recording.get() else { return };
+    if !recording.worker.is_empty() {
+        super::worker::prepare(engine);
+    }
     recording.files.iter().for_each(|made| files::restore(made, |_| true));
     CString::new(&recording.server.folder[..]).iter().for_each(|folder| _ = file::enter(folder));
     for variable in &recording.server.variables {

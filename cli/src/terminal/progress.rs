@@ -1,6 +1,6 @@
 //! A stage's events on stderr: warnings, and progress as a spinner or, in a log, as a line now and then.
 
-use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 use driver::wording::{about, counted};
@@ -8,11 +8,16 @@ use driver::{Event, Failure, Observer};
 use explorer::runner::watch::Progress;
 use indicatif::ProgressBar;
 use model::report::Estimate;
+use sysinfo::System;
 
-use super::interruption;
+use super::exit::Exit;
+use super::{interruption, memory};
 
 /// The time between two lines of progress in a log.
 const INTERVAL: Duration = Duration::from_secs(15);
+
+/// The time between two checks of the memory.
+const TICK: Duration = Duration::from_millis(250);
 
 /// Runs a stage under a spinner, which is gone when this returns.
 pub(crate) fn shown<T>(stage: impl FnOnce(Observer<'_>) -> T) -> T {
@@ -34,15 +39,10 @@ pub(crate) fn repairing<T>(verbose: bool, stage: impl FnOnce(Observer<'_>) -> Re
 pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str)) -> T) -> T {
     let spinner = ProgressBar::new_spinner();
     let (running, ended) = channel::<()>();
-    if spinner.is_hidden() {
-        let spinner = spinner.clone();
-        // Without the thread there is merely no progress.
-        let _ = std::thread::Builder::new().spawn(move || {
-            while ended.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                eprintln!("[{} s] {}", spinner.elapsed().as_secs(), spinner.message());
-            }
-        });
-    } else {
+    let watched = spinner.clone();
+    // Without the thread the stage merely runs unwatched.
+    let _ = std::thread::Builder::new().spawn(move || watch(&watched, &ended));
+    if !spinner.is_hidden() {
         spinner.enable_steady_tick(Duration::from_millis(100));
     }
     let observer = |event: Event<'_>| match event {
@@ -73,6 +73,22 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
     drop(running);
     spinner.finish_and_clear();
     result
+}
+
+/// Logs the progress of a stage, and ends the process if that takes too much memory.
+fn watch(spinner: &ProgressBar, ended: &Receiver<()>) {
+    let (mut system, mut next_line) = (System::new(), INTERVAL);
+    while ended.recv_timeout(TICK) == Err(RecvTimeoutError::Timeout) {
+        if let Some(why) = memory::excess(&mut system) {
+            spinner.finish_and_clear();
+            eprintln!("atomfix: stopped at `{}`: {why}", spinner.message());
+            std::process::exit(Exit::Usage as i32);
+        }
+        if spinner.is_hidden() && spinner.elapsed() >= next_line {
+            next_line = spinner.elapsed() + INTERVAL;
+            eprintln!("[{} s] {}", spinner.elapsed().as_secs(), spinner.message());
+        }
+    }
 }
 
 /// The observer of a stage that shows no progress.

@@ -7,7 +7,7 @@ use model::ids::{FunctionId, NodeId};
 use model::program::{Call, Callee, NodeKind, Program};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
-use predictor::ordered::Gather;
+use predictor::ordered::{Gather, set_of};
 
 use crate::base::by_node::ByNode;
 use crate::base::sets::Set;
@@ -21,27 +21,9 @@ pub(crate) struct Calls {
     /// Components of functions that call each other, callees before callers.
     components: Vec<Vec<FunctionId>>,
     /// By `FunctionId`.
-    component_of: Vec<ComponentId>,
-    /// The other components that each component calls, sorted, one component's after the other's.
-    component_callees: Vec<ComponentId>,
-    /// By `ComponentId`: where its part of `component_callees` ends.
-    callees_end: Vec<usize>,
-}
-
-/// Functions that call each other, by their place in `Calls::components`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct ComponentId(u32);
-
-impl ComponentId {
-    fn new(index: usize) -> Self {
-        Self(u32::try_from(index).expect("fewer than 2^32 functions"))
-    }
-
-    /// The index into `Calls::components`.
-    #[must_use]
-    pub(crate) fn index(self) -> usize {
-        self.0 as usize
-    }
+    component_of: Vec<usize>,
+    /// By component: the others that it calls, sorted.
+    component_callees: Vec<Vec<usize>>,
 }
 
 impl Calls {
@@ -89,27 +71,16 @@ impl Calls {
 
     fn between(defined: BTreeSet<String>, callees: ByNode<FunctionId>) -> Self {
         let components = components(&callees);
-        let mut component_of = vec![ComponentId(0); callees.len()];
+        let mut component_of = vec![0; callees.len()];
         for (c, component) in components.iter().enumerate() {
-            for function in component {
-                component_of[function.index()] = ComponentId::new(c);
-            }
+            component.iter().for_each(|function| component_of[function.index()] = c);
         }
         let outside = |(c, component): (usize, &Vec<FunctionId>)| {
             let called = component.iter().flat_map(|&function| callees.items_of(function));
-            let mut outside: Vec<ComponentId> = called.map(|callee| component_of[callee.index()]).collect();
-            outside.sort_unstable();
-            outside.dedup();
-            outside.retain(|callee| callee.index() != c);
-            outside
+            Vec::from_iter(set_of(called.map(|callee| component_of[callee.index()]).filter(|&callee| callee != c)))
         };
-        // One row for all, since passes over the call graph are many.
-        let (mut component_callees, mut callees_end) = (Vec::new(), Vec::new());
-        for called in components.iter().enumerate().map(outside) {
-            component_callees.extend(called);
-            callees_end.push(component_callees.len());
-        }
-        Self { defined, callees, components, component_of, component_callees, callees_end }
+        let component_callees = components.iter().enumerate().map(outside).collect();
+        Self { defined, callees, components, component_of, component_callees }
     }
 
     /// Whether a direct call of this name calls a function of the program.
@@ -140,22 +111,15 @@ impl Calls {
         &self.components
     }
 
-    /// The ids of the components, callees before callers.
-    pub(crate) fn component_ids(&self) -> impl Iterator<Item = ComponentId> + use<> {
-        (0..self.components.len()).map(ComponentId::new)
-    }
-
-    /// The component of a function.
+    /// The index of a function's component.
     #[must_use]
-    pub(crate) fn component_of(&self, function: FunctionId) -> ComponentId {
+    pub(crate) fn component_of(&self, function: FunctionId) -> usize {
         self.component_of[function.index()]
     }
 
-    /// The other components that a component calls, sorted.
-    #[must_use]
-    pub(crate) fn component_callees(&self, component: ComponentId) -> &[ComponentId] {
-        let start = component.index().checked_sub(1).map_or(0, |before| self.callees_end[before]);
-        &self.component_callees[start..self.callees_end[component.index()]]
+    /// Each component's index with those of the others that it calls, callees before callers.
+    pub(crate) fn component_callees(&self) -> impl Iterator<Item = (usize, &[usize])> {
+        self.component_callees.iter().map(Vec::as_slice).enumerate()
     }
 
     /// The functions of which something holds, and those that may call one of them, directly or not.
@@ -163,9 +127,8 @@ impl Calls {
     pub(crate) fn reaching(&self, own: impl Fn(FunctionId) -> bool) -> Set<FunctionId> {
         let mut found = Set::default();
         // Callees come before callers.
-        for component in self.component_ids() {
-            let members = &self.components[component.index()];
-            let mut called = self.component_callees(component).iter().map(|callee| self.components[callee.index()][0]);
+        for (members, callees) in self.components.iter().zip(&self.component_callees) {
+            let mut called = callees.iter().map(|&callee| self.components[callee][0]);
             if members.iter().any(|&member| own(member)) || called.any(|callee| found.contains(callee)) {
                 found.extend(members.iter().copied());
             }
@@ -184,22 +147,13 @@ fn components(callees: &ByNode<FunctionId>) -> Vec<Vec<FunctionId>> {
     let mut graph: DiGraph<(), ()> = DiGraph::with_capacity(callees.len(), 0);
     let indices: Vec<NodeIndex> = (0..callees.len()).map(|_| graph.add_node(())).collect();
     for caller in 0..callees.len() {
-        let mut reached = callees.items_of(FunctionId::new(caller)).to_vec();
-        reached.sort_unstable();
-        reached.dedup();
-        for callee in reached {
+        for callee in set_of(callees.items_of(FunctionId::new(caller))) {
             graph.add_edge(indices[caller], indices[callee.index()], ());
         }
     }
+    let members = |component: Vec<NodeIndex>| Vec::from_iter(set_of(component.into_iter().map(|index| FunctionId::new(index.index()))));
     // Kosaraju's algorithm, since it does not recurse; it lists callees before callers.
-    kosaraju_scc(&graph)
-        .into_iter()
-        .map(|component| {
-            let mut functions: Vec<FunctionId> = component.into_iter().map(|index| FunctionId::new(index.index())).collect();
-            functions.sort_unstable();
-            functions
-        })
-        .collect()
+    kosaraju_scc(&graph).into_iter().map(members).collect()
 }
 
 /// What a call itself waits for, if it waits for another thread or a peer.

@@ -122,18 +122,11 @@ impl FromStr for Optimization {
     }
 }
 
-/// Which are on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Which are on: by default, all.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Optimizations {
     /// By place in `Optimization::ALL`.
     off: [bool; 4],
-}
-
-impl Default for Optimizations {
-    /// All.
-    fn default() -> Self {
-        Self { off: [false; 4] }
-    }
 }
 
 impl Optimizations {
@@ -158,18 +151,4 @@ impl Optimizations {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn names_read_back_and_loops_need_acquisitions() {
-        for one in Optimization::ALL {
-            assert_eq!(one.to_string().parse(), Ok(one));
-            assert!(Optimizations::default().has(one));
-            assert!(!Optimizations::default().without([one]).has(one));
-        }
-        assert!("unroll".parse::<Optimization>().is_err());
-        assert!(!Optimizations::default().without([Optimization::Acquisitions]).has(Optimization::Loops));
-        assert!(Optimizations::default().without([Optimization::Loops]).has(Optimization::Acquisitions));
-    }
-}
+mod tests;

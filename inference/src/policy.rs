@@ -3,11 +3,14 @@
 /// The default time budget, in percent.
 pub const DEFAULT_OVERHEAD: f64 = 5.0;
 
-/// Nanoseconds of a run that nobody notices. A precaution that costs less is not left out, since a short test cannot show it to be hot.
+/// Nanoseconds of a run that nobody notices. A precaution with a known fault may always cost so much for its merges and hoists, since a
+/// short test cannot show it to be hot.
 pub(crate) const UNNOTICED_NS: f64 = 3_000_000.0;
 
-/// No precaution of pairs grows beyond so many places that take it. Each such function gets further bodies, and one lock for that much of a
-/// program pauses under any load.
+/// The share of that which is always allowed to all guesses together. A light workload of a server takes only a few milliseconds.
+pub(crate) const SHARE_OF_GUESSES: f64 = 0.1;
+
+/// The guesses of a plan are taken in at most so many places. Each such function gets further bodies.
 pub(crate) const MOST_PLACES: usize = 512;
 
 /// A site that runs less often than this in a run may have missed its conflicts by chance.

@@ -194,7 +194,7 @@ proptest! {
         }
         let found = PointsTo::of(&program);
         for (site, name) in machine.called {
-            prop_assert!(found.callees(site).is_some_and(|names| names.contains(name)), "{site} reaches {name}");
+            prop_assert!(found.callees(site).is_some_and(|targets| found.has(targets, name)), "{site} reaches {name}");
         }
     }
 }
@@ -274,5 +274,6 @@ fn a_call_through_a_table_reaches_what_is_in_it_and_nothing_else() {
     let data = vec![Pointers { count: 2, parameters: 0, flows: vec![symbol(0, "table"), symbol(1, "method"), store], behind: Vec::new() }];
     let functions = vec![f, function("method", Vec::new(), Vec::new()), function("other", Vec::new(), Vec::new())];
     let found = PointsTo::of(&Program { functions, data, ..Program::default() });
-    assert_eq!(found.callees(SiteKey(7)), Some(&BTreeSet::from(["method".to_owned()])));
+    let targets = found.callees(SiteKey(7)).expect("the pointer is known");
+    assert_eq!(["method", "other", "f"].map(|name| found.has(targets, name)), [true, false, false]);
 }

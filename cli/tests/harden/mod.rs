@@ -40,3 +40,4 @@ mod sandbox;
 mod short_ways;
 mod split;
 mod tried;
+mod whole;

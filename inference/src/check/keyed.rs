@@ -29,55 +29,60 @@ pub(super) fn entangled(program: &Program, plan: &Plan, all: &AllOperations) -> 
     }
     let effects = Effects::of(program, all, &[]);
     let functions: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
-    let nested = nested(program, &by_function(all), &effects);
-    let is_scope =
-        |lock: &AnyLock| matches!(lock, AnyLock::Injected(id) if keyed.iter().any(|lock| lock.id == *id && lock.by == Key::Mutex));
+    let scopes: BTreeMap<AnyLock, &Lock> =
+        keyed.iter().filter(|lock| lock.by == Key::Mutex).map(|&lock| (AnyLock::Injected(lock.id), lock)).gather();
+    let is_scope = |lock: &AnyLock| scopes.contains_key(lock);
     // Each edge with the keyed lock that is the reason for it, if there is one.
-    let mut edges: Vec<(Edge, Option<LockId>)> =
-        nested.iter().filter(|(held, taken)| !is_scope(held) && !is_scope(taken)).map(|&edge| (edge, None)).collect();
+    let mut edges = Vec::<(Edge, Option<LockId>)>::new();
+    let (mut within, mut around) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+    for (held, taken) in nested(program, &by_function(all), &effects) {
+        edges.extend((!is_scope(&held) && !is_scope(&taken)).then_some(((held, taken), None)));
+        within.entry(held).or_default().push(taken);
+        around.entry(taken).or_default().push(held);
+    }
+    let mut program_holds = BTreeMap::new();
     for lock in &keyed {
         let own = AnyLock::Injected(lock.id);
-        let within = || nested.iter().filter(|(held, _)| *held == own).map(|&(_, taken)| taken);
-        let mut inner: Vec<AnyLock> = within().filter(|taken| !is_scope(taken)).collect();
+        let [within, around] = [&within, &around].map(|all| all.get(&own).map_or(&[][..], Vec::as_slice));
+        let mut inner: BTreeSet<AnyLock> = within.iter().copied().filter(|taken| !is_scope(taken)).gather();
         // A scope within this lock stands for the mutex that it takes.
-        let scopes = keyed.iter().filter(|other| other.by == Key::Mutex && within().any(|taken| taken == AnyLock::Injected(other.id)));
-        let taken = scopes.filter_map(|other| other.address.clone()).filter(|taken| Some(taken) != lock.address.as_ref());
-        inner.extend(taken.flat_map(|taken| effects.names_at(&taken)).map(AnyLock::Program));
-        let (mutexes, mut more) = (lock.address.as_ref().map(|address| effects.names_at(address)).unwrap_or_default(), Vec::<Edge>::new());
+        let taken: BTreeSet<_> = within.iter().filter_map(|taken| scopes.get(taken)?.address.as_ref()).gather();
+        let taken = taken.into_iter().filter(|&taken| Some(taken) != lock.address.as_ref());
+        inner.extend(taken.flat_map(|taken| effects.names_at(taken)).map(AnyLock::Program));
+        let mutexes = lock.address.iter().flat_map(|address| effects.names_at(address)).map(AnyLock::Program);
+        let mutexes = Vec::from_iter(mutexes.filter(|_| lock.by == Key::Mutex));
+        // What is held at any of its accesses, and whether one of them has no lock of the program.
+        let (mut held, mut is_bare) = (BTreeSet::new(), false);
         for (f, at) in lock.accesses.iter().filter_map(|access| Some((*functions.get(&access.function)?, access.node))) {
             let function = &program.functions[f];
-            let holds = effects.program_holds(f, function).remove(&at).unwrap_or_default();
-            let mut held: Vec<AnyLock> = holds.into_iter().map(|(name, _)| AnyLock::Program(name)).collect();
-            if lock.by == Key::Object {
-                let is_held = |other: &&AnyLock| {
-                    let AnyLock::Injected(id) = **other else { return false };
-                    let Some(operations) = all.get(&(id, function.key)) else { return false };
-                    arriving(function, operations)
-                        .get(&at)
-                        .into_iter()
-                        .flatten()
-                        .any(|&hold| operations.after(At::Before(at), hold).is_some())
-                };
-                held.extend(inner.iter().filter(is_held));
-                more.extend(held.iter().map(|&held| (held, own)).chain(inner.iter().map(|&taken| (own, taken))));
-                continue;
-            }
-            let outer = nested.iter().filter(|(outer, taken)| *taken == own && !is_scope(outer)).map(|&(outer, _)| outer);
-            for mutex in mutexes.iter().map(|&name| AnyLock::Program(name)) {
-                more.extend(held.iter().copied().chain(outer.clone()).map(|held| (held, mutex)));
-                more.extend(inner.iter().map(|&taken| (mutex, taken)));
-            }
-            if held.is_empty() && !mutexes.is_empty() {
-                continue;
-            }
-            if held.is_empty() {
-                // A caller holds the mutex, and took it before the scope or within it.
-                let outer = nested.iter().filter(|(_, taken)| *taken == own).map(|(held, _)| held);
-                held.extend(outer.chain(&inner).filter(|lock| matches!(lock, AnyLock::Program(_))));
-            }
-            more.extend(held.iter().flat_map(|&held| inner.iter().map(move |&taken| (held, taken))));
+            let holds: Option<&BTreeSet<_>> = program_holds.entry(f).or_insert_with(|| effects.program_holds(f, function)).get(&at);
+            is_bare |= holds.is_none_or(BTreeSet::is_empty);
+            held.extend(holds.into_iter().flatten().map(|&(name, _)| AnyLock::Program(name)));
+            let is_held = |other: &&AnyLock| {
+                let AnyLock::Injected(id) = **other else { return false };
+                let Some(operations) = all.get(&(id, function.key)) else { return false };
+                arriving(function, operations).get(&at).into_iter().flatten().any(|&hold| operations.after(At::Before(at), hold).is_some())
+            };
+            held.extend(inner.iter().filter(|_| lock.by == Key::Object).filter(is_held));
         }
-        edges.extend(more.into_iter().map(|edge| (edge, Some(lock.id))));
+        let mut add = |outer: Vec<AnyLock>, taken: &[AnyLock]| {
+            edges.extend(outer.into_iter().flat_map(|held| taken.iter().map(move |&taken| ((held, taken), Some(lock.id)))));
+        };
+        let inner = Vec::from_iter(inner);
+        if lock.accesses.is_empty() {
+            continue;
+        } else if lock.by == Key::Object {
+            add(held.iter().copied().collect(), &[own]);
+            add(vec![own], &inner);
+            continue;
+        }
+        add(held.iter().chain(around.iter().filter(|outer| !is_scope(outer))).copied().collect(), &mutexes);
+        add(mutexes.clone(), &inner);
+        if is_bare && mutexes.is_empty() {
+            // A caller holds the mutex, and took it before the scope or within it.
+            held.extend(around.iter().chain(&inner).filter(|lock| matches!(lock, AnyLock::Program(_))));
+        }
+        add(held.iter().copied().collect(), &inner);
     }
     let has_several_classes = |lock: &&&Lock| {
         let nodes = lock.accesses.iter().filter_map(|access| Some(program.functions[*functions.get(&access.function)?].node(access.node)));

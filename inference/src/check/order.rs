@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::certificate::Unordered;
 use model::pair::Mode;
 use model::program::Program;
-use predictor::ordered::{Gather, set_of};
+use predictor::ordered::Gather;
 
 use super::calls::{AnyLock, Effects, Kind};
 use super::components::components;
@@ -58,11 +58,13 @@ struct Rough {
 /// Each lock with each other one that may be taken while it is held.
 pub(super) fn nested(program: &Program, operations: &ByFunction<'_>, effects: &Effects) -> Vec<(AnyLock, AnyLock)> {
     let (Rough { edges, .. }, locks) = (Rough::of(program, operations, effects), effects.locks().collect::<Vec<_>>());
-    let (functions, mut found) = (edges.len() - locks.len(), Vec::new());
+    // By vertex: the start of the last search that came there.
+    let (functions, mut seen, mut found) = (edges.len() - locks.len(), vec![usize::MAX; edges.len()], Vec::new());
     for (start, &held) in (functions..).zip(&locks) {
-        let (mut seen, mut work) = (set_of([start]), edges[start].clone());
+        let mut work = edges[start].clone();
+        seen[start] = start;
         while let Some(vertex) = work.pop() {
-            match (seen.insert(vertex), vertex.checked_sub(functions)) {
+            match (core::mem::replace(&mut seen[vertex], start) != start, vertex.checked_sub(functions)) {
                 (false, _) => {}
                 (true, Some(lock)) => found.push((held, locks[lock])),
                 (true, None) => work.extend(&edges[vertex]),

@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
 
 use model::address::Address;
 use model::ids::FunctionId;
@@ -23,6 +24,8 @@ pub(crate) struct Held<'a> {
     under: Set<FunctionId>,
     /// By function, for `set_up`: whether it builds an object that has this guard.
     pub(super) builds: RefCell<BTreeMap<FunctionId, bool>>,
+    /// The contexts that were asked for. Each suspect asks for those of the same data.
+    known: RefCell<BTreeMap<Vec<Point>, Rc<Contexts>>>,
 }
 
 /// The outermost nodes that lead to some accesses without passing a critical section's border.
@@ -46,7 +49,7 @@ impl<'a> Held<'a> {
         };
         let passes = |call, callee| execution.may_have_rivals(call) && !is_own_matter(call, callee);
         let under = holds.called_under(held_at.iter().copied(), passes);
-        Self { holds, id, guard, under, builds: RefCell::default() }
+        Self { holds, id, guard, under, builds: RefCell::default(), known: RefCell::default() }
     }
 
     /// Whether a node's own function holds it there.
@@ -106,22 +109,27 @@ impl<'a> Held<'a> {
     }
 
     /// Those of some accesses. What runs before the first thread is left out.
-    pub(crate) fn contexts(&self, accesses: impl Iterator<Item = Point>) -> Contexts {
-        let (mut work, mut entered, mut found) = (VecDeque::from_iter(accesses), Set::<FunctionId>::default(), Contexts::default());
+    pub(crate) fn contexts(&self, accesses: impl Iterator<Item = Point>) -> Rc<Contexts> {
+        Rc::clone(self.known.borrow_mut().entry(accesses.collect()).or_insert_with_key(|accesses| Rc::new(self.climb(accesses))))
+    }
+
+    fn climb(&self, accesses: &[Point]) -> Contexts {
+        let (mut work, mut entered) = (VecDeque::from(accesses.to_vec()), Set::<FunctionId>::default());
+        let [mut holding, mut bare, mut exposed] = [const { Vec::new() }; 3];
         let execution = &self.holds.context.execution;
         while let Some(point @ (function, _)) = work.pop_front() {
             match () {
                 () if !self.holds.has_rivals(point) => {}
-                () if self.has(point) => _ = found.holding.insert(point),
-                () if self.is_bare(point) || self.holds.is_locked(point) || self.is_built_by(function) => _ = found.bare.insert(point),
+                () if self.has(point) => holding.push(point),
+                () if self.is_bare(point) || self.holds.is_locked(point) || self.is_built_by(function) => bare.push(point),
                 () => {
-                    found.exposed.extend(execution.is_called_from_outside(function).then_some(point));
+                    exposed.extend(execution.is_called_from_outside(function).then_some(point));
                     if entered.insert(function) {
                         work.extend(self.holds.context.known_callers(function));
                     }
                 }
             }
         }
-        found
+        Contexts { holding: holding.into_iter().collect(), bare: bare.into_iter().collect(), exposed }
     }
 }

@@ -23,6 +23,7 @@ use crate::context::Context;
 use crate::observed::code::Point;
 use crate::observed::once::initializers;
 use crate::observed::spans::{Does, locking};
+use crate::observed::start_up::start_up;
 
 /// By the node at which a critical section begins: the nodes in it.
 type Sections = BTreeMap<NodeId, Set<NodeId>>;
@@ -41,12 +42,14 @@ pub(crate) struct Holds<'a> {
     records: BTreeSet<(&'a str, &'a str)>,
     /// What these do to an object needs no lock, so what their callers hold says nothing.
     pub(crate) builders: Builders<'a>,
-    /// The nodes that run only while the file is loaded, or in a one-time initializer.
-    once: BTreeSet<Point>,
+    /// By function: the nodes that run only while the file is loaded or the program starts up, or in a one-time initializer.
+    once: Vec<Set<NodeId>>,
     stripes: Stripes,
     sections: Vec<OnceCell<Sections>>,
     /// For `callbacks`.
     pub(crate) open_calls: OnceCell<BTreeSet<Point>>,
+    /// For `unshared`.
+    pub(super) unshared: OnceCell<BTreeSet<MutexId>>,
 }
 
 impl<'a> Holds<'a> {
@@ -69,13 +72,17 @@ impl<'a> Holds<'a> {
                 |callee: &FunctionId| all[callee.index()].local && context.known_callers(*callee).all(|call| once.contains(&call));
             early.extend(called.into_iter().filter(is_early));
         }
+        let (early, mut once) =
+            (once.into_iter().chain(start_up(code, &context.execution, &context.spans)), vec![Set::default(); all.len()]);
+        early.for_each(|(function, node)| _ = once[function.index()].insert(node));
         let mut calls = vec![Vec::new(); all.len()];
         code.functions().for_each(|callee| context.known_callers(callee).for_each(|call| calls[call.0.index()].push((call, callee))));
         calls.iter_mut().for_each(|own| own.sort_unstable());
         let (builders, stripes, open_calls) = (builders(context, &paths), Stripes::of(code), OnceCell::new());
         let sections = vec![OnceCell::new(); all.len()];
-        let (classes, routes) = Default::default();
-        let mut holds = Self { context, classes, routes, calls, paths, sections, functions, records, builders, once, stripes, open_calls };
+        let (classes, routes, unshared) = Default::default();
+        let mut holds =
+            Self { context, classes, routes, unshared, calls, paths, sections, functions, records, builders, once, stripes, open_calls };
         for function in order {
             holds.functions[function.index()] = holds.locking(function);
         }
@@ -254,7 +261,7 @@ impl<'a> Holds<'a> {
 
     /// Whether a node can run beside another thread's use of the same data.
     pub(crate) fn has_rivals(&self, point: Point) -> bool {
-        self.context.execution.may_have_rivals(point) && !self.once.contains(&point)
+        self.context.execution.may_have_rivals(point) && !self.once[point.0.index()].contains(point.1)
     }
 
     /// Whether a node that locks or unlocks does so on a mutex of libc, in this file. The runtime can reserve no other lock.
@@ -300,13 +307,26 @@ impl<'a> Holds<'a> {
     }
 
     /// The functions that are called from some nodes, directly or not, by calls that pass a hold on.
-    pub(super) fn called_under(&self, held: impl Iterator<Item = Point>, passes: impl Fn(Point, FunctionId) -> bool) -> Set<FunctionId> {
+    pub(crate) fn called_under(&self, held: impl Iterator<Item = Point>, passes: impl Fn(Point, FunctionId) -> bool) -> Set<FunctionId> {
         let entered = |&(call, callee): &(Point, FunctionId)| passes(call, callee).then_some(callee);
         let first = held.flat_map(|point| {
             let own = &self.calls[point.0.index()];
             own[own.partition_point(|(call, _)| *call < point)..].iter().take_while(move |(call, _)| *call == point)
         });
         Set::closure(first.filter_map(entered), |function| self.calls[function.index()].iter().filter_map(entered))
+    }
+
+    /// A function, and those that all known calls reach through it.
+    pub(crate) fn only_below(&self, function: FunctionId) -> Set<FunctionId> {
+        let callees = |caller: FunctionId| self.calls[caller.index()].iter().map(|call| call.1);
+        let mut below = Set::closure([function], callees);
+        let mut work = Vec::from_iter(below.iter().filter(|&own| self.context.known_callers(own).any(|call| !below.contains(call.0))));
+        while let Some(other) = work.pop() {
+            if other != function && below.remove(other) {
+                work.extend(callees(other));
+            }
+        }
+        below
     }
 
     /// The mutexes that are held at some nodes, each with the functions that hold it there.

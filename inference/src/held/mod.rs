@@ -15,3 +15,5 @@ pub(crate) mod inversions;
 pub(crate) mod set_up;
 
 pub(crate) mod callbacks;
+
+mod unshared;

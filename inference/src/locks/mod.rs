@@ -9,6 +9,8 @@ pub(crate) mod place;
 mod coarsen;
 mod repairs;
 
+mod budget;
+
 mod precautions;
 
 mod ignored;

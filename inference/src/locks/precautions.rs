@@ -9,13 +9,14 @@ use model::evidence::Evidence;
 use model::plan::{Key, Risk};
 use predictor::ordered::Gather;
 
+use super::budget::allowance;
 use super::grow::Locks;
 use super::nesting::Nesting;
 use super::order::resolve;
 use super::repairs::Repairs;
-use crate::mechanism::group::{Allowance, Group};
-use crate::mechanism::injected::crosses_mutex;
-use crate::policy::{DEFAULT_OVERHEAD, UNNOTICED_NS};
+use crate::mechanism::choose::keyed;
+use crate::mechanism::group::Group;
+use crate::mechanism::injected::{crosses_mutex, in_way_of_key};
 use crate::regions::refusal::Refusal;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::Candidate;
@@ -67,9 +68,7 @@ fn locks_of(
     inner: &[Group],
 ) -> Vec<Group> {
     let (context, execution) = (nesting.context, &nesting.context.execution);
-    // The processes of one run share its minimum, or a suite of many short tests would have no budget to keep.
-    let least = UNNOTICED_NS / DEFAULT_OVERHEAD / execution.processes;
-    let allowance = Allowance(context.options.max_overhead * (execution.cpu_ns / 100.0).max(least));
+    let allowance = allowance(context, evidence);
     loop {
         let (mut locks, mut hot) = (Locks::new(context, candidates, keys, evidence), Vec::new());
         // Evidence of harm gets a lock however hot the code is.
@@ -78,7 +77,15 @@ fn locks_of(
         } else {
             hot = locks.add_within(&(wanted & left), allowance);
         }
-        let groups = resolve(nesting, locks.into_groups(), inner, allowance);
+        let groups = locks.into_groups();
+        let (mut groups, typed) = if evidence <= Evidence::HarmfulRace { (groups, Vec::new()) } else { keyed(context, candidates, groups) };
+        let unkeyed = Vec::from_iter(typed.iter().flat_map(|group| in_way_of_key(context, candidates, keys, group)));
+        if evidence == Evidence::Pair && !unkeyed.is_empty() {
+            refuse(candidates, left, unkeyed, &Refusal::NoObject);
+            continue;
+        }
+        groups.extend(typed);
+        let groups = resolve(nesting, groups, inner, allowance);
         // Any contention would leave these unprotected, because their lock could not be hoisted above their own mutex.
         let lacking = groups.iter().filter(|group| group.lacks_hoists).flat_map(|group| &group.candidates);
         let unhoisted: Vec<usize> = lacking.copied().filter(|&n| crosses_mutex(context, &candidates[n])).collect();
@@ -92,10 +99,14 @@ fn locks_of(
             remove_enforced(left, &groups);
             return groups;
         }
-        for n in unhoisted {
-            candidates[n].region = Err(Refusal::HoistOverBudget);
-            left.remove(&n);
-        }
+        refuse(candidates, left, unhoisted, &Refusal::HoistOverBudget);
+    }
+}
+
+fn refuse(candidates: &mut [Candidate], left: &mut BTreeSet<usize>, refused: Vec<usize>, why: &Refusal) {
+    for n in refused {
+        candidates[n].region = Err(why.clone());
+        left.remove(&n);
     }
 }
 

@@ -8,6 +8,7 @@ use model::evidence::Evidence;
 use model::ids::FunctionId;
 use model::plan::{Class, Key, Mechanism, Risk};
 
+use super::budget::fit;
 use super::ignored::Ignored;
 use super::nesting::{Nesting, Paths};
 use super::order::resolve;
@@ -79,6 +80,7 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> 
         let unpaid = precautions.drain(..).chain(suspects.drain(..)).flat_map(|group| group.candidates);
         unpaid.for_each(|n| candidates[n].region = Err(Refusal::NoBudget));
     }
+    fit(context, &mut [&mut suspects, &mut precautions], candidates);
 
     for sequence in repairs.locks.iter().filter_map(|group| sequences(context, group)).flatten() {
         precautions.iter_mut().for_each(|precaution| cover(context, precaution, &sequence));

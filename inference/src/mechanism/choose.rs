@@ -17,6 +17,7 @@ use crate::context::Context;
 use crate::evidence;
 use crate::held::holds::Holds;
 use crate::locate::{MutexCalls, Question, Sought};
+use crate::observed::spans::Does;
 use crate::regions::refusal::Refusal;
 use crate::sources::pairs::candidate::{Candidate, Unit};
 use crate::sources::pairs::ruled;
@@ -41,15 +42,39 @@ pub(crate) fn addressed(holds: &Holds<'_>, candidates: &[Candidate], groups: Vec
     let mut wanted = BTreeSet::new();
     for (group, (mutexes, object)) in groups.iter().zip(&ways) {
         wanted.extend(mutexes.iter().flat_map(|way| way.places().into_iter().map(|point| (Key::Mutex, &way.address, point))));
-        wanted.extend(object.iter().flat_map(|address| group.accesses().map(move |point| (Key::Object, address, point))));
+        wanted.extend(at_accesses(group, object.as_ref()));
     }
     let found = locate(context, wanted);
     let best = |(group, (mutexes, object)): (&Group, &(Vec<Forgotten<'_>>, Option<Address>))| {
         let by_mutex = mutexes.iter().find_map(|way| way.lock(&|point| found.contains(&(Key::Mutex, &way.address, point))));
-        let object = object.clone().filter(|address| group.accesses().all(|point| found.contains(&(Key::Object, address, point))));
+        let object = object.clone().filter(|address| at_accesses(group, Some(address)).all(|own| found.contains(&own)));
         by_mutex.unwrap_or_else(|| Group { key: if object.is_some() { Key::Object } else { group.key }, address: object, ..group.clone() })
     };
     groups.iter().zip(&ways).map(best).collect()
+}
+
+/// Keys the locks by type whose data lie only in objects, of which production may have any number. Also returns those that cannot be keyed.
+pub(crate) fn keyed(context: &Context<'_>, candidates: &[Candidate], groups: Vec<Group>) -> (Vec<Group>, Vec<Group>) {
+    let is_typed =
+        |group: &Group| group.key == Key::Type && !group.accesses().any(|point| context.operands.names_global(&context.code, point));
+    let (typed, mut found): (Vec<Group>, Vec<Group>) = groups.into_iter().partition(is_typed);
+    // A lock by object cannot be hoisted above a mutex.
+    let has_order = |group: &Group| group.candidates.iter().all(|&n| !candidates[n].spans(context, Does::SECTION));
+    let objects = Vec::from_iter(typed.iter().map(|group| one_object(context, candidates, group).filter(|_| has_order(group))));
+    let wanted = typed.iter().zip(&objects).flat_map(|(group, object)| at_accesses(group, object.as_ref()));
+    let (located, mut left) = (locate(context, wanted.gather()), Vec::new());
+    for (group, object) in typed.into_iter().zip(&objects) {
+        match object.as_ref().filter(|&at| at_accesses(&group, Some(at)).all(|own| located.contains(&own))) {
+            Some(address) => found.push(Group { key: Key::Object, address: Some(address.clone()), ..group }),
+            None => left.push(group),
+        }
+    }
+    (found, left)
+}
+
+/// What a lock by this object must know.
+fn at_accesses<'a>(group: &Group, object: Option<&'a Address>) -> impl Iterator<Item = Question<'a>> {
+    object.into_iter().flat_map(|address| group.accesses().map(move |point| (Key::Object, address, point)))
 }
 
 /// The locks of claims that are no pairs of the profile, each with its claim. The regions that they list are added to the candidates.

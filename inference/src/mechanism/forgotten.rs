@@ -63,6 +63,7 @@ impl<'a> Forgotten<'a> {
     /// Whether it is the mutex of the data, and no access would take it under another. That would order two that the program keeps apart.
     fn fits(&self) -> bool {
         self.group.accesses().all(|point| !self.holds.is_locked(point) || self.is_guarded(point))
+            && !self.holds.is_unshared(self.guard)
             && !self.has_racing_holders()
             && !self.was_missing()
     }

@@ -53,19 +53,34 @@ fn sites<'c>(context: &'c Context<'_>, candidate: &'c Candidate) -> impl Iterato
 
 /// The start of the record, if a lock by type has only fields of one, and each of its pairs stays within one object.
 pub(super) fn one_object(context: &Context<'_>, candidates: &[Candidate], group: &Group) -> Option<Address> {
+    let record = only_record(context, group)?;
+    let is_fit = group.key == Key::Type && group.candidates.iter().all(|&n| stays_within(context, &candidates[n], record));
+    is_fit.then(|| Address::Field { record: record.to_owned(), offset: 0 })
+}
+
+/// The pairs without which a lock by type may have a key: those that leave their object or take a mutex, or else all that have no key by themselves.
+pub(crate) fn in_way_of_key(context: &Context<'_>, candidates: &[Candidate], keys: &[Key], group: &Group) -> Vec<usize> {
+    let (record, own) = (only_record(context, group), group.candidates.iter().copied());
+    let leaves = |pair: &Candidate| record.is_some_and(|record| !stays_within(context, pair, record) || pair.spans(context, Does::SECTION));
+    let leaving = Vec::from_iter(own.clone().filter(|&n| leaves(&candidates[n])));
+    if leaving.is_empty() { own.filter(|&n| keys[n] == Key::Type).collect() } else { leaving }
+}
+
+fn only_record<'c>(context: &'c Context<'_>, group: &Group) -> Option<&'c str> {
     let record = |point: Point| match &context.code.node(point).kind {
         NodeKind::Access(access) => record_of(&access.place),
         _ => record_of(context.operands.receiver(point)?),
     };
-    let [Some(record)] = Vec::from_iter(group.accesses().map(record).gather::<BTreeSet<_>>())[..] else { return None };
-    let fits = |candidate: &Candidate| match candidate.unit {
+    if let [record] = Vec::from_iter(group.accesses().map(record).gather::<BTreeSet<_>>())[..] { record } else { None }
+}
+
+fn stays_within(context: &Context<'_>, candidate: &Candidate, record: &str) -> bool {
+    match candidate.unit {
         Unit::Walk | Unit::Constraint | Unit::Discipline => false,
         _ if crosses_mutex(context, candidate) => false,
         Unit::Link => has_one_object(context, candidate, record),
         Unit::Address | Unit::Call => true,
-    };
-    let is_fit = group.key == Key::Type && group.candidates.iter().all(|&n| fits(&candidates[n]));
-    is_fit.then(|| Address::Field { record: record.to_owned(), offset: 0 })
+    }
 }
 
 /// Whether a pair lies in a function that reaches the fields of this record through one pointer only.

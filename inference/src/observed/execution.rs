@@ -63,6 +63,8 @@ pub(crate) struct Execution {
     callers: Vec<Vec<Point>>,
     /// The exported functions that were mostly entered by other calls than this program's. Sampling alone leaves a few unexplained.
     from_outside: Set<FunctionId>,
+    /// The functions that ran after the first thread was created.
+    among_threads: Set<FunctionId>,
     /// Whether it is a library, or a program whose `main` was not profiled.
     is_open: bool,
     /// Whether a witness has run code concurrently that the profiled runs did not. Then any code may run so.
@@ -90,9 +92,9 @@ impl Execution {
         observations.runs.values().filter(|run| run.outcome == Outcome::Failed).for_each(|run| execution.add_calls(code, &entries, run));
         totals.sites.keys().for_each(|site| execution.at_mut(site.point).ran = true);
         execution.spread_over_blocks(code);
+        execution.mark_threaded(code);
         execution.time_nodes(code, &passing, &work);
         execution.time_calls(code);
-        execution.mark_threaded(code);
         execution
     }
 
@@ -132,6 +134,11 @@ impl Execution {
     /// Whether code of another linked file has called a function.
     pub(crate) fn is_called_from_outside(&self, function: FunctionId) -> bool {
         self.from_outside.contains(function)
+    }
+
+    /// Whether it can run after the first thread was created, and its function did.
+    pub(crate) fn ran_threaded(&self, point: Point) -> bool {
+        self.at(point).threaded && self.among_threads.contains(point.0)
     }
 
     /// Whether code of another linked file may call the functions that are not local.
@@ -224,15 +231,16 @@ impl Execution {
             let may_block = code.call(*point).is_some_and(|call| matches!(call.blocking, Some(Blocking::Peer | Blocking::Descriptor)));
             self.at(*point).count * if may_block { self.at(*point).time.min(SYSTEM_CALL_NS) } else { self.at(*point).time }
         };
-        let measured: f64 = points.iter().map(busy).sum();
-        self.events = points.iter().map(|point| self.at(*point).count * weight(point)).sum();
         if let Some(baselines) = passing.iter().map(|run| run.baseline).collect::<Option<Vec<_>>>().filter(|all| !all.is_empty()) {
             self.cpu_ns = baselines.iter().map(|baseline| baseline.cpu_ns as f64).sum::<f64>() / baselines.len() as f64;
             self.wall_ns = baselines.iter().map(|baseline| baseline.wall_ns as f64).sum::<f64>() / baselines.len() as f64;
         } else {
-            self.cpu_ns = measured + self.events * NODE_NS;
+            // Under a heavier load, the time before the first thread does not count.
+            let working = points.iter().filter(|&&point| self.among_threads.is_empty() || self.ran_threaded(point));
+            self.cpu_ns = working.map(|point| busy(point) + self.at(*point).count * weight(point) * NODE_NS).sum();
             self.wall_ns = self.cpu_ns / 2.0;
         }
+        self.events = points.iter().map(|point| self.at(*point).count * weight(point)).sum();
         for point in points {
             self.at_mut(point).time += NODE_NS * weight(&point);
             let locks =
@@ -285,7 +293,10 @@ impl Execution {
             code.calls.functions().filter(|&f| is_exported(f) || code.program.taken.contains(&code.program.function(f).call_name()));
         let mut work: Vec<Point> = taken.filter_map(entry).filter(|&point| !self.at(point).ran).collect();
         for point in code.all_points() {
-            work.extend(std::mem::take(&mut self.at_mut(point).threaded).then_some(point));
+            if std::mem::take(&mut self.at_mut(point).threaded) {
+                self.among_threads.insert(point.0);
+                work.push(point);
+            }
         }
         while let Some(point @ (function, node)) = work.pop() {
             if !std::mem::replace(&mut self.at_mut(point).threaded, true) {

@@ -12,11 +12,15 @@ pub(super) mod operands;
 
 pub(super) mod once;
 
+mod threads;
+
 pub(super) mod shared;
 
 mod foreign;
 
 pub(crate) mod spans;
+
+pub(crate) mod start_up;
 
 pub(crate) mod loops;
 

@@ -74,6 +74,13 @@ impl<'a> Operands<'a> {
         meant.map(|(memory, _)| memory).collect()
     }
 
+    /// Whether a node accesses a global, or gives one to a library.
+    pub(crate) fn names_global(&self, code: &Code<'a>, point: Point) -> bool {
+        let objects = self.objects.get(&point).into_iter().flatten().map(|own| own.1);
+        let mut places = code.node(point).accesses().iter().map(|access| &access.place).chain(objects);
+        places.any(|place| matches!(place, Place::Global { .. } | Place::GlobalElement { .. }))
+    }
+
     /// The library object whose member a node calls, if the call is given no other shared object.
     pub(crate) fn receiver(&self, point: Point) -> Option<&'a Place> {
         if let [(0, place, _)] = self.objects.get(&point)?[..] { Some(place) } else { None }

@@ -16,6 +16,7 @@ use super::code::{Code, Point, Site};
 use super::execution::Execution;
 use super::once::initializers;
 use super::operands::{Memory, Operands};
+use super::threads::Roots;
 use super::totals::Totals;
 use crate::base::sets::Set;
 use crate::policy::{ENOUGH_EXECUTIONS, MOST_JOINED};
@@ -191,13 +192,21 @@ impl Shared {
                 .into_iter()
                 .for_each(|(memory, effect)| unrun.entry(memory).or_default().push(Site { point, effect }));
         }
+        // The callers of a library are not known. In a program, some other thread must lead to the write, and start-up code is safe from it.
+        let roots = (!execution.is_open() && !execution.is_overlapped).then(|| Roots::of(code, execution));
+        let endangers = |write: &Site, site: &Site| {
+            let (writer, user) = (write.point.0, site.point.0);
+            roots.as_ref().is_none_or(|roots| roots.is_reached(writer) && (totals.sites[site].concurrent || !roots.have_one(writer, user)))
+        };
         for (memory, unrun) in unrun {
             let Some(ran) = ran.get(&memory) else { continue };
             let mut ids: BTreeSet<VariableId> =
                 ran.iter().flat_map(|&site| self.of_site(site)).copied().filter(|&id| self.get(id).conflicted).gather();
-            let exposed: Vec<Site> =
-                ran.iter().copied().filter(|site| totals.sites[site].shared > 0 || is_global(operands, memory)).collect();
-            if ids.is_empty() && !exposed.is_empty() && unrun.iter().any(|site| site.effect.writes() && site.effect != Effect::Free) {
+            let is_shared = |site: &Site| totals.sites[site].shared > 0 || is_global(operands, memory);
+            let is_late = |site: &Site| roots.is_none() || execution.ran_threaded(site.point);
+            let exposed: Vec<Site> = ran.iter().copied().filter(is_shared).filter(is_late).collect();
+            let mut writes = unrun.iter().filter(|site| site.effect.writes() && site.effect != Effect::Free);
+            if ids.is_empty() && writes.any(|write| exposed.iter().any(|site| endangers(write, site))) {
                 let id = self.push(Variable::default());
                 exposed.into_iter().for_each(|site| self.join(site, id));
                 ids.insert(id);

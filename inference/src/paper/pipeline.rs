@@ -69,7 +69,7 @@ impl Inferred {
 /// Infers a plan for `build` of `program` from `evidence`.
 #[must_use]
 pub fn infer(program: &Program, evidence: &Evidence, build: &str, config: &Config) -> Inferred {
-    let Analyzed { ref program, points_to } = Analyzed::of(program);
+    let Analyzed { ref program, points_to } = Analyzed::for_paper(program);
     let mut variables = Variables::of(program, evidence, &points_to);
     let correlated = correlate::join(program, &mut variables, evidence, &config.correlation);
     let accesses = Accesses::of(program, &variables);
@@ -91,7 +91,6 @@ pub fn infer(program: &Program, evidence: &Evidence, build: &str, config: &Confi
         exposure: &Exposure::of(program, evidence, &accesses, &variables, &early),
         early: &early,
         flows: &flows,
-
         joint: &observed::observed(evidence, &variables, &correlated.sets),
     };
     let mut admission = admit(&facts, config);
@@ -141,7 +140,7 @@ fn certify(program: &Program, plan: &mut Plan, protects: &[BTreeSet<Place>]) -> 
 /// Checks a plan that people have edited. A lock is known by the name of its variable.
 #[must_use]
 pub fn check_plan(program: &Program, evidence: &Evidence, plan: &Plan) -> Certificate {
-    let Analyzed { ref program, points_to } = Analyzed::of(program);
+    let Analyzed { ref program, points_to } = Analyzed::for_paper(program);
     let mut variables = Variables::of(program, evidence, &points_to);
     correlate::unite_all(&mut variables, evidence);
     let mut by_name: BTreeMap<String, &BTreeSet<Place>> = BTreeMap::new();

@@ -39,7 +39,6 @@ pub(crate) struct Resolution {
     pub placements: Placements,
     /// Injected locks in lock order.
     pub order: Vec<VariableId>,
-
     /// Pairs given up, with why.
     pub refused: Vec<(AdmittedPair, String)>,
     /// How many constraints were added.
@@ -75,7 +74,6 @@ struct State<'a> {
     demands: BTreeMap<Spot, BTreeMap<NodeId, Mode>>,
     /// How many acquisitions were added for each variable.
     added: BTreeMap<VariableId, usize>,
-
     refused: Vec<(AdmittedPair, String)>,
 }
 
@@ -96,7 +94,6 @@ pub(crate) fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[
         placements,
         demands: BTreeMap::new(),
         added: BTreeMap::new(),
-
         refused: Vec::new(),
     };
     state.place(state.pairs.keys().copied().gather());
@@ -110,10 +107,8 @@ pub(crate) fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[
                 let program_cycles = state.program_cycles(&rank);
                 return Resolution {
                     order,
-
                     refused: state.refused,
                     hoists: state.added.values().sum(),
-
                     degrades_before,
                     program_cycles,
                     tangled,

@@ -361,18 +361,14 @@ fn hold_running(placement: &Placement, node: NodeId, arriving: &Holds) -> Holds 
 fn over_edge(holds: &Holds, actions: Option<&BTreeMap<NodeId, EdgeAction>>) -> Holds {
     let mut left = Holds { none: holds.none, labels: BTreeMap::new() };
     for (&label, &strength) in &holds.labels {
-        match actions.and_then(|actions| actions.get(&label)) {
-            Some(EdgeAction::Release) => left.none = true,
-            Some(EdgeAction::Degrade) => {
-                left.labels.insert(label, Strength { least: Mode::R, most: Mode::R });
-            }
-            Some(EdgeAction::DegradeToUpdate) => {
-                left.labels.insert(label, Strength { least: strength.least.min(Mode::U), most: strength.most.min(Mode::U) });
-            }
-            None => {
-                left.labels.insert(label, strength);
-            }
-        }
+        let most = match actions.and_then(|actions| actions.get(&label)) {
+            Some(EdgeAction::Release) => None,
+            Some(EdgeAction::Degrade) => Some(Mode::R),
+            Some(EdgeAction::DegradeToUpdate) => Some(Mode::U),
+            None => Some(Mode::X),
+        };
+        left.none |= most.is_none();
+        left.labels.extend(most.map(|most| (label, Strength { least: strength.least.min(most), most: strength.most.min(most) })));
     }
     left
 }
@@ -382,13 +378,8 @@ fn merge(into: &mut Holds, from: &Holds) -> bool {
     let before = into.clone();
     into.none |= from.none;
     for (&label, &strength) in &from.labels {
-        into.labels
-            .entry(label)
-            .and_modify(|known| {
-                known.least = known.least.min(strength.least);
-                known.most = known.most.max(strength.most);
-            })
-            .or_insert(strength);
+        let known = into.labels.entry(label).or_insert(strength);
+        *known = Strength { least: known.least.min(strength.least), most: known.most.max(strength.most) };
     }
     *into != before
 }

@@ -9,37 +9,53 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::SyncOp;
-use model::program::{Call, Callee, NodeKind, Place, Program};
+use model::ids::{FunctionKey, NodeId, fnv1a};
+use model::pointer::Pointers;
+use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
+use model::site::Source;
 
 use super::points_to::PointsTo;
 
+/// Many calls with the same targets go through one *dispatcher*, if there are more targets than this. The call graph then has an edge for
+/// each call and each target, and not for each call of each target. A dispatcher has no sites, so no lock can be placed in it.
+pub(super) const MOST_TARGETS: usize = 64;
+
 /// The program with calls and locks resolved.
 #[must_use]
-pub(crate) fn resolved(program: &Program, points_to: &PointsTo) -> Program {
-    let mut program = program.clone();
-    let signatures: BTreeMap<String, BTreeSet<String>> =
-        program.functions.iter().fold(BTreeMap::new(), |mut known: BTreeMap<String, BTreeSet<String>>, function| {
-            known.entry(function.call_name()).or_default().insert(function.signature.clone());
-            known
-        });
-    let locks = locks(&program, points_to);
+pub(crate) fn resolved(mut program: Program, points_to: &PointsTo, most_targets: usize) -> Program {
+    let mut taken = BTreeMap::<String, BTreeSet<String>>::new();
+    for function in program.functions.iter().filter(|function| program.taken.contains(&function.call_name())) {
+        taken.entry(function.signature.clone()).or_default().insert(function.call_name());
+    }
+    let (locks, mut dispatchers) = (locks(&program, points_to), Vec::new());
+    let mut shared = |callee: Callee, count: usize| {
+        if count <= most_targets {
+            return callee;
+        }
+        let function = dispatcher(dispatchers.len(), callee);
+        let callee = Callee::OneOf(vec![function.call_name()]);
+        dispatchers.push(function);
+        callee
+    };
+    let (mut callees, mut called_back) = (BTreeMap::new(), BTreeMap::new());
     for node in program.functions.iter_mut().flat_map(|function| &mut function.nodes) {
         let NodeKind::Call(call) = &mut node.kind else { continue };
         if let Callee::Indirect(signature) = &call.callee {
-            // A call through a pointer without a prototype has a variadic type, and its target has not.
-            let fixed = signature.replace(", ...)", ")").replace("(...)", "()");
-            let has_type = |known: &BTreeSet<String>| known.contains(signature) || known.contains(&fixed);
-            let fits = |name: &&String| program.taken.contains(*name) && signatures.get(*name).is_some_and(has_type);
-            let mut names: Vec<String> =
-                node.site.and_then(|site| points_to.callees(site)).into_iter().flatten().filter(fits).cloned().collect();
-            if names.is_empty() && fixed != *signature {
-                names.extend(program.taken.iter().filter(fits).cloned());
-            }
-            if !names.is_empty() {
-                call.callee = Callee::OneOf(names);
-            }
+            let targets = node.site.and_then(|site| points_to.callees(site));
+            let resolve = || match reached(&taken, signature, |name| targets.is_some_and(|targets| points_to.has(targets, name))) {
+                names if names.is_empty() => shared(call.callee.clone(), taken.get(signature).map_or(0, BTreeSet::len)),
+                names => shared(Callee::OneOf(names.clone()), names.len()),
+            };
+            call.callee = callees.entry((targets, signature.clone())).or_insert_with(resolve).clone();
         }
-        call.calls_back = node.site.into_iter().flat_map(|site| points_to.called_back(site)).cloned().collect();
+        if let Some(all) = node.site.map(|site| points_to.called_back(site)).filter(|all| !all.is_empty()) {
+            let resolve = || {
+                let names = Vec::from_iter(program.taken.iter().filter(|name| all.iter().any(|&own| points_to.has(own, name))).cloned());
+                let count = names.len();
+                if let Callee::OneOf(names) = shared(Callee::OneOf(names), count) { names } else { Vec::new() }
+            };
+            call.calls_back.clone_from(called_back.entry(all).or_insert_with(resolve));
+        }
         if !locks_of(call).is_empty()
             && let Some((_, places)) = &mut call.sync
         {
@@ -50,7 +66,35 @@ pub(crate) fn resolved(program: &Program, points_to: &PointsTo) -> Program {
             }
         }
     }
+    program.functions.extend(dispatchers);
     program
+}
+
+/// Of the functions whose address is `taken`, by signature, those that a call with this one may reach.
+fn reached(taken: &BTreeMap<String, BTreeSet<String>>, signature: &str, is_pointed_to: impl Fn(&str) -> bool) -> Vec<String> {
+    // A call through a pointer without a prototype has a variadic type, and its target has not.
+    let fixed = signature.replace(", ...)", ")").replace("(...)", "()");
+    let fitting: BTreeSet<&String> = [signature, &fixed].into_iter().filter_map(|own| taken.get(own)).flatten().collect();
+    let found = Vec::from_iter(fitting.iter().copied().filter(|name| is_pointed_to(name)).cloned());
+    if found.is_empty() && fixed != signature { fitting.into_iter().cloned().collect() } else { found }
+}
+
+fn dispatcher(number: usize, callee: Callee) -> Function {
+    let call = NodeKind::Call(Call { callee, accesses: Vec::new(), sync: None, blocking: None, calls_back: Vec::new() });
+    let node =
+        |kind, next: Option<u32>| Node { kind, site: None, source: Source::default(), successors: next.map(NodeId).into_iter().collect() };
+    let name = format!("<call through a pointer {number}>");
+    Function {
+        key: FunctionKey(fnv1a(name.as_bytes())),
+        name,
+        local: false,
+        module: String::new(),
+        signature: String::new(),
+        nodes: vec![node(NodeKind::Block, Some(1)), node(call, Some(2)), node(NodeKind::Return, None)],
+        pointers: Pointers::default(),
+        counted: Vec::new(),
+        refused: Some("it stands for a call through a pointer".to_owned()),
+    }
 }
 
 fn locks_of(call: &Call) -> &[Place] {
@@ -69,11 +113,16 @@ fn locks(program: &Program, points_to: &PointsTo) -> BTreeMap<Place, Place> {
     let used: BTreeSet<&Place> = calls.collect();
     let mut leaders: BTreeMap<Place, Place> = BTreeMap::new();
     let pointers = || used.iter().copied().filter(|place| matches!(place, Place::Pointer { .. }));
-    let unknown: Vec<&Place> = pointers().filter(|&place| points_to.of_place(place).next().is_none()).collect();
+    let unknown = pointers().find(|&place| points_to.of_place(place).next().is_none());
+    // By class of memory, which may have any number of other places.
+    let mut in_class = BTreeMap::new();
     for pointer in pointers() {
-        let same = points_to.of_place(pointer).flat_map(|class| &class.places).filter(|place| used.contains(place));
-        let same = same.chain(unknown.iter().copied().filter(|_| unknown.contains(&pointer)));
-        let all: BTreeSet<Place> = same.chain([pointer]).map(|place| leader(&leaders, place).clone()).collect();
+        let mut same = Vec::from_iter(unknown.filter(|_| points_to.of_place(pointer).next().is_none()));
+        for class in points_to.of_place(pointer) {
+            let all = || Vec::from_iter(class.places.iter().filter(|place| used.contains(place)));
+            same.extend(&*in_class.entry((class.object, class.offset)).or_insert_with(all));
+        }
+        let all: BTreeSet<Place> = same.into_iter().chain([pointer]).map(|place| leader(&leaders, place).clone()).collect();
         let is_named = |place: &&Place| !matches!(place, Place::Pointer { .. });
         let several = all.iter().filter(is_named).count() > 1;
         let all: BTreeSet<Place> = all.into_iter().filter(|place| !several || !is_named(&place)).collect();

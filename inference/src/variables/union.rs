@@ -1,73 +1,26 @@
 //! Union-find that groups places (memory locations such as globals and fields) into variables.
 //!
-//! Places are slow to compare and numerous, so they are interned in a hash table, which is never iterated.
+//! Places are slow to compare and numerous, so they are interned.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
+use indexmap::IndexSet;
 use model::ids::SiteKey;
 use model::program::{Node, Place, Program};
 use petgraph::unionfind::UnionFind;
 use predictor::ordered::{Gather, set_of};
 
-/// The number of a place: an index into `Places`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct PlaceId(u32);
+/// The index of a place in `Places`.
+pub(crate) type PlaceId = usize;
 
-impl PlaceId {
-    fn new(index: usize) -> Self {
-        Self(u32::try_from(index).expect("fewer than 2^32 places"))
-    }
-
-    pub(crate) fn index(self) -> usize {
-        self.0 as usize
-    }
-}
-
-/// Places, numbered in the order in which they came.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Places {
-    numbers: HashMap<Place, PlaceId>,
-    places: Vec<Place>,
-}
-
-impl Places {
-    /// The number of a place, a new one if it has none.
-    pub(crate) fn number(&mut self, place: &Place) -> PlaceId {
-        if let Some(&id) = self.numbers.get(place) {
-            return id;
-        }
-        let id = PlaceId::new(self.places.len());
-        self.places.push(place.clone());
-        self.numbers.insert(place.clone(), id);
-        id
-    }
-
-    /// The number of a place, if it has one.
-    pub(crate) fn known(&self, place: &Place) -> Option<PlaceId> {
-        self.numbers.get(place).copied()
-    }
-
-    /// The place with this number.
-    pub(crate) fn get(&self, id: PlaceId) -> &Place {
-        &self.places[id.index()]
-    }
-
-    /// How many there are.
-    pub(crate) fn len(&self) -> usize {
-        self.places.len()
-    }
-
-    /// All, in order of their numbers.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (PlaceId, &Place)> {
-        self.places.iter().enumerate().map(|(index, place)| (PlaceId::new(index), place))
-    }
-}
+/// Places, in the order in which they came.
+pub(crate) type Places = IndexSet<Place>;
 
 /// Union-find over places.
 #[derive(Default)]
 pub(crate) struct Union {
     pub(crate) places: Places,
-    classes: UnionFind<u32>,
+    classes: UnionFind<PlaceId>,
 }
 
 impl Union {
@@ -80,24 +33,23 @@ impl Union {
     }
 
     fn index(&mut self, place: &Place) -> PlaceId {
-        let id = self.places.number(place);
-        if id.index() == self.classes.len() {
-            self.classes.new_set();
-        }
-        id
+        self.places.get_index_of(place).unwrap_or_else(|| {
+            self.places.insert(place.clone());
+            self.classes.new_set()
+        })
     }
 
     pub(crate) fn root(&self, id: PlaceId) -> PlaceId {
-        PlaceId(self.classes.find(id.0))
+        self.classes.find(id)
     }
 
     /// The root of a place's class; `None` for a place that the program does not access.
     pub(crate) fn root_of(&self, place: &Place) -> Option<PlaceId> {
-        self.places.known(place).map(|id| self.root(id))
+        self.places.get_index_of(place).map(|id| self.root(id))
     }
 
     pub(crate) fn join(&mut self, x: &Place, y: &Place) {
         let (x, y) = (self.index(x), self.index(y));
-        self.classes.union(x.0, y.0);
+        self.classes.union(x, y);
     }
 }

@@ -101,7 +101,7 @@ impl Variables {
         let mut runs = Runs(vec![None; grouping.union.places.len()]);
         for (site, seen) in &evidence.sites {
             let ran = if seen.shared > 0 { Ran::OnSharedMemory } else { Ran::Privately };
-            places(site).iter().for_each(|place| runs.0[place.index()] = runs.0[place.index()].max(Some(ran)));
+            places(site).iter().for_each(|&place| runs.0[place] = runs.0[place].max(Some(ran)));
         }
         grouping.connect_statically(points_to, &runs, &bytes_behind_pointers(program));
         grouping.connect_blocks(points_to, &runs);
@@ -119,7 +119,7 @@ impl Variables {
     /// Whether a place is a block that is given back, all of it.
     #[must_use]
     pub fn is_block(&self, place: &Place) -> bool {
-        self.places.known(place).is_some_and(|place| self.blocks.contains(&place))
+        self.places.get_index_of(place).is_some_and(|place| self.blocks.contains(&place))
     }
 
     /// Whether a site gives a block back.
@@ -135,7 +135,7 @@ impl Variables {
 
     /// The variables of a place; none for one that the program does not access.
     pub fn of_place(&self, place: &Place) -> impl Iterator<Item = VariableId> + '_ {
-        self.places.known(place).into_iter().flat_map(|place| &self.of_place[place.index()]).copied()
+        self.places.get_index_of(place).into_iter().flat_map(|place| &self.of_place[place]).copied()
     }
 
     /// The variables that a site accesses, sorted, each once: two for a copy, none for a call into the program.
@@ -143,13 +143,8 @@ impl Variables {
     pub fn of_site(&self, site: SiteKey) -> Cow<'_, [VariableId]> {
         match self.sites.get(&site).map(Vec::as_slice) {
             None | Some([]) => Cow::Borrowed(&[]),
-            Some([place]) => Cow::Borrowed(&self.of_place[place.index()]),
-            Some(places) => {
-                let mut found: Vec<VariableId> = places.iter().flat_map(|place| &self.of_place[place.index()]).copied().collect();
-                found.sort_unstable();
-                found.dedup();
-                Cow::Owned(found)
-            }
+            Some(&[place]) => Cow::Borrowed(&self.of_place[place]),
+            Some(places) => set_of(places.iter().flat_map(|&place| &self.of_place[place]).copied()).into_iter().collect(),
         }
     }
 
@@ -192,7 +187,7 @@ impl Variables {
         let places: BTreeSet<Place> = members.iter().flat_map(|&v| self.get(v).places.clone()).gather();
         for place in &places {
             // The latest variable has the largest id.
-            self.places.known(place).into_iter().for_each(|place| self.of_place[place.index()].push(id));
+            self.places.get_index_of(place).into_iter().for_each(|place| self.of_place[place].push(id));
         }
         let members: Vec<String> = members.iter().map(|&v| self.get(v).to_string()).collect();
         let name = format!("{{{}}}", members.join(", "));
@@ -219,7 +214,7 @@ impl Variables {
     /// The places that a site accesses; `None` for one that accesses nothing.
     #[must_use]
     pub fn places_of(&self, site: SiteKey) -> Option<Vec<&Place>> {
-        self.sites.get(&site).map(|places| places.iter().map(|&place| self.places.get(place)).collect())
+        self.sites.get(&site).map(|places| places.iter().map(|&place| &self.places[place]).collect())
     }
 }
 
@@ -258,7 +253,7 @@ struct Runs(Vec<Option<Ran>>);
 
 impl Runs {
     fn of(&self, places: &Places, place: &Place) -> Option<Ran> {
-        places.known(place).and_then(|id| self.0.get(id.index()).copied().flatten())
+        places.get_index_of(place).and_then(|id| self.0.get(id).copied().flatten())
     }
 }
 
@@ -295,7 +290,7 @@ impl Grouping {
             return;
         }
         for (x, y) in combinations() {
-            let (x, y) = (&self.union.places.get(x).clone(), &self.union.places.get(y).clone());
+            let (x, y) = (&self.union.places[x].clone(), &self.union.places[y].clone());
             if self.blocks.note(x, y) {
                 continue;
             }
@@ -303,15 +298,9 @@ impl Grouping {
                 (false, false) if self.ranges.contains(&a) || self.ranges.contains(&b) => continue,
                 (false, false) if may_unite(x, y, seen) => self.union.join(x, y),
                 (false, false) => continue,
-                (true, false) => {
-                    self.joins.entry(x.clone()).or_default().insert(y.clone());
-                }
-                (false, true) => {
-                    self.joins.entry(y.clone()).or_default().insert(x.clone());
-                }
-                (true, true) => {
-                    self.pointers.insert((x.clone(), y.clone()));
-                }
+                (true, false) => _ = self.joins.entry(x.clone()).or_default().insert(y.clone()),
+                (false, true) => _ = self.joins.entry(y.clone()).or_default().insert(x.clone()),
+                (true, true) => _ = self.pointers.insert((x.clone(), y.clone())),
             }
             self.reasons.push((if is_pointer(x) { y.clone() } else { x.clone() }, (a, b)));
         }
@@ -320,7 +309,7 @@ impl Grouping {
     fn are_together(&self, x: PlaceId, y: PlaceId) -> bool {
         let joined = |pointer: PlaceId, named: PlaceId| {
             let root = Some(self.union.root(named));
-            let places = self.joins.get(self.union.places.get(pointer));
+            let places = self.joins.get(&self.union.places[pointer]);
             places.is_some_and(|places| places.iter().any(|place| self.union.root_of(place) == root))
         };
         x == y || self.union.root(x) == self.union.root(y) || joined(x, y) || joined(y, x)
@@ -342,7 +331,7 @@ impl Grouping {
     fn connect_statically(&mut self, points_to: &PointsTo, runs: &Runs, bytes: &BTreeMap<&Place, i64>) {
         let mut joins: BTreeMap<&Place, BTreeSet<Place>> = BTreeMap::new();
         for class in points_to.classes() {
-            let known = class.places.iter().filter(|place| self.union.places.known(place).is_some());
+            let known = class.places.iter().filter(|place| self.union.places.contains(*place));
             let places: Vec<&Place> = known.filter(|place| !self.blocks.has(place)).collect();
             // Where fields cannot be told apart, elements and fields cannot either.
             for (element, other) in elements(&places).into_iter().filter(|_| !class.whole) {
@@ -386,7 +375,7 @@ impl Grouping {
 
     /// The variables of a class that ran on shared memory, each by one of its places.
     fn ran_in(&self, class: &Class, runs: &Runs) -> BTreeMap<Option<PlaceId>, Place> {
-        let known = class.places.iter().filter(|place| self.union.places.known(place).is_some() && !self.blocks.has(place));
+        let known = class.places.iter().filter(|place| self.union.places.contains(*place) && !self.blocks.has(place));
         let seen = known.filter(|place| runs.of(&self.union.places, place) == Some(Ran::OnSharedMemory));
         // A pointer that was seen with named places stands for those.
         let meant =
@@ -417,7 +406,7 @@ impl Grouping {
 
     fn finish(self, sites: BTreeMap<SiteKey, Vec<PlaceId>>) -> Variables {
         let mut members: BTreeMap<PlaceId, BTreeSet<Place>> = BTreeMap::new();
-        for (id, place) in self.union.places.iter() {
+        for (id, place) in self.union.places.iter().enumerate() {
             members.entry(self.union.root(id)).or_default().insert(place.clone());
         }
         // A pointer that has joined named variables needs none of its own, and a block is nothing but what lies in it.
@@ -437,7 +426,7 @@ impl Grouping {
         for (v, (members, root)) in classes.iter().enumerate() {
             of_root.insert(*root, v);
             for place in members {
-                self.union.places.known(place).into_iter().for_each(|place| of_place[place.index()].push(VariableId::new(v)));
+                self.union.places.get_index_of(place).into_iter().for_each(|place| of_place[place].push(VariableId::new(v)));
             }
         }
         let mut classes: Vec<Variable> = classes
@@ -449,7 +438,7 @@ impl Grouping {
                 classes[v].united_by.push(*sites);
             }
         }
-        let blocks = self.union.places.iter().filter(|(_, place)| self.blocks.has(place)).map(|(id, _)| id).gather();
+        let blocks = self.union.places.iter().enumerate().filter(|(_, place)| self.blocks.has(place)).map(|(id, _)| id).gather();
         Variables { classes, places: self.union.places, of_place, sites, ambiguous: self.ambiguous, blocks }
     }
 }

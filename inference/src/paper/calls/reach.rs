@@ -9,20 +9,8 @@ use model::ids::FunctionId;
 
 use crate::calls::Calls;
 
-/// One of the 512 things that a `Reach` is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Slot(u16);
-
-impl Slot {
-    /// How many there are.
-    pub(crate) const COUNT: usize = 64 * WORDS;
-
-    /// The slot of the thing at `index` of a table that is cut into pieces of `COUNT`.
-    #[must_use]
-    pub(crate) fn of(index: usize) -> Self {
-        Self(u16::try_from(index % Self::COUNT).unwrap_or_default())
-    }
-}
+/// The facts in one pass. The *slot* of a fact is its index modulo this.
+pub(crate) const SLOTS: usize = 64 * WORDS;
 
 /// Words of a block.
 const WORDS: usize = 8;
@@ -37,8 +25,8 @@ impl Block {
         self.0.iter_mut().zip(&other.0).for_each(|(word, more)| *word |= more);
     }
 
-    fn bit(slot: Slot) -> (usize, u64) {
-        (usize::from(slot.0) / 64, 1 << (slot.0 % 64))
+    fn bit(fact: usize) -> (usize, u64) {
+        (fact % SLOTS / 64, 1 << (fact % 64))
     }
 
     /// Keeps only slots in a range.
@@ -56,7 +44,7 @@ impl Block {
 
 /// The indices of a table of `len` things, cut into pieces of which a `Reach` each can be made.
 pub(crate) fn pieces(len: usize) -> impl Iterator<Item = Range<usize>> {
-    (0..len).step_by(Slot::COUNT).map(move |start| start..len.min(start + Slot::COUNT))
+    (0..len).step_by(SLOTS).map(move |start| start..len.min(start + SLOTS))
 }
 
 /// What functions do themselves, and after `close` also what they may do through those that they call.
@@ -75,36 +63,34 @@ impl<'a> Reach<'a> {
     }
 
     /// `function` does it.
-    pub(crate) fn add(&mut self, function: FunctionId, slot: Slot) {
-        let (word, bit) = Block::bit(slot);
+    pub(crate) fn add(&mut self, function: FunctionId, fact: usize) {
+        let (word, bit) = Block::bit(fact);
         self.blocks.resize(self.calls.components().len(), Block::default());
-        self.blocks[self.calls.component_of(function).index()].0[word] |= bit;
+        self.blocks[self.calls.component_of(function)].0[word] |= bit;
     }
 
     /// Passes on to callers what callees do.
     pub(crate) fn close(&mut self) {
         // Components are listed with callees before callers.
-        for component in self.calls.component_ids().take(self.blocks.len()) {
-            let mut block = self.blocks[component.index()];
-            for callee in self.calls.component_callees(component) {
-                block.unite(&self.blocks[callee.index()]);
-            }
-            self.blocks[component.index()] = block;
+        for (component, callees) in self.calls.component_callees().take(self.blocks.len()) {
+            let mut block = self.blocks[component];
+            callees.iter().for_each(|&callee| block.unite(&self.blocks[callee]));
+            self.blocks[component] = block;
         }
     }
 
     /// Whether a call of `function` may do it.
     #[must_use]
-    pub(crate) fn has(&self, function: FunctionId, slot: Slot) -> bool {
-        let (word, bit) = Block::bit(slot);
-        self.blocks.get(self.calls.component_of(function).index()).is_some_and(|block| block.0[word] & bit != 0)
+    pub(crate) fn has(&self, function: FunctionId, fact: usize) -> bool {
+        let (word, bit) = Block::bit(fact);
+        self.blocks.get(self.calls.component_of(function)).is_some_and(|block| block.0[word] & bit != 0)
     }
 
     /// What any of `functions` may do among `slots`, by place in the piece.
     fn block(&self, functions: &[FunctionId], slots: &Range<usize>) -> Block {
         let mut block = Block::default();
         for &function in functions {
-            self.blocks.get(self.calls.component_of(function).index()).into_iter().for_each(|more| block.unite(more));
+            self.blocks.get(self.calls.component_of(function)).into_iter().for_each(|more| block.unite(more));
         }
         block.within(slots)
     }
@@ -116,36 +102,13 @@ impl<'a> Reach<'a> {
     }
 
     /// All of `slots` that calls of any of `functions` may do, in order.
-    pub(crate) fn of_any(&self, functions: &[FunctionId], slots: Range<usize>) -> impl Iterator<Item = Slot> + use<> {
+    pub(crate) fn of_any(&self, functions: &[FunctionId], slots: Range<usize>) -> impl Iterator<Item = usize> + use<> {
         self.block(functions, &slots).0.into_iter().enumerate().flat_map(|(w, word)| {
-            let mut rest = word;
-            core::iter::from_fn(move || {
-                let bit = rest.trailing_zeros() as usize;
-                (rest != 0).then(|| {
-                    rest &= rest - 1;
-                    Slot::of(w * 64 + bit)
-                })
-            })
+            let rests = core::iter::successors(Some(word), |rest| Some(rest & rest.wrapping_sub(1)));
+            rests.take_while(|&rest| rest != 0).map(move |rest| w * 64 + rest.trailing_zeros() as usize)
         })
-    }
-
-    /// The place of a slot in its piece.
-    #[must_use]
-    pub(crate) fn position(slot: Slot) -> usize {
-        usize::from(slot.0)
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_block_keeps_what_lies_in_a_range() {
-        let mut block = Block::default();
-        let slots = [0, 63, 64, 200, 511].map(Slot);
-        slots.map(Block::bit).iter().for_each(|&(word, bit)| block.0[word] |= bit);
-        let count = |range: Range<usize>| block.within(&range).0.iter().map(|word| word.count_ones()).sum::<u32>();
-        assert_eq!([count(0..512), count(0..64), count(63..65), count(64..64), count(65..511), count(201..600)], [5, 2, 2, 0, 1, 1]);
-    }
-}
+mod tests;

@@ -9,7 +9,7 @@ use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Rw;
 use model::program::{NodeKind, Program};
 
-use super::reach::{Reach, Slot};
+use super::reach::{Reach, SLOTS};
 use crate::base::sets::Set;
 use crate::calls::{Calls, waits};
 use crate::paper::calls::access::{Accesses, NodeAccess};
@@ -44,7 +44,7 @@ pub(crate) fn blocking(program: &Program, calls: &Calls, returning: &[Set<NodeId
 }
 
 /// How memory is touched.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Touch {
     /// It is read, updates included.
     Reads,
@@ -56,11 +56,11 @@ impl Touch {
     /// Whether an access is such. To give an object back is neither: nobody finds another value in it.
     #[must_use]
     pub(crate) fn is(self, access: &NodeAccess) -> bool {
-        let kind = match self {
-            Self::Reads => access.rw != Rw::Write,
-            Self::Writes => access.rw.writes(),
-        };
-        kind && !access.ends
+        self.includes(access.rw) && !access.ends
+    }
+
+    pub(crate) fn includes(self, rw: Rw) -> bool {
+        if self == Self::Reads { rw != Rw::Write } else { rw.writes() }
     }
 }
 
@@ -107,12 +107,12 @@ impl<'a> Touching<'a> {
             debug_assert!(false, "{variable} was not asked about");
             return true;
         };
-        let piece = index / Slot::COUNT;
+        let piece = index / SLOTS;
         let reach = match self.piece.take() {
             Some((known, reach)) if known == piece => reach,
             _ => self.reach(piece),
         };
-        let may = callees.iter().any(|&callee| reach.has(callee, Slot::of(index)));
+        let may = callees.iter().any(|&callee| reach.has(callee, index));
         self.piece = Some((piece, reach));
         may
     }
@@ -120,8 +120,8 @@ impl<'a> Touching<'a> {
     fn reach(&self, piece: usize) -> Reach<'a> {
         let mut reach = Reach::new(self.calls);
         let before = |end: usize| self.direct.partition_point(|&(index, _)| index < end);
-        for &(index, function) in &self.direct[before(piece * Slot::COUNT)..before((piece + 1) * Slot::COUNT)] {
-            reach.add(function, Slot::of(index));
+        for &(index, function) in &self.direct[before(piece * SLOTS)..before((piece + 1) * SLOTS)] {
+            reach.add(function, index);
         }
         reach.close();
         reach

@@ -22,6 +22,7 @@ use super::exposure::Exposure;
 use crate::config::Thresholds;
 use crate::paper::calls::access::Accesses;
 use crate::paper::calls::early::Early;
+use crate::paper::calls::summary::Touch;
 use crate::variables::variable::Variables;
 
 pub use crate::pointers::analyzed::Analyzed as Subject;
@@ -118,27 +119,16 @@ fn is_clique(group: &BTreeSet<VariableId>, mined: &Mined, thresholds: &Threshold
     group.iter().all(|&x| group.iter().all(|&y| x == y || correlated(x, y)))
 }
 
-/// Reads or writes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Kind {
-    Reads,
-    Writes,
-}
-
-fn kinds(rw: Rw) -> impl Iterator<Item = Kind> {
-    [Kind::Reads, Kind::Writes].into_iter().filter(move |kind| match rw {
-        Rw::Read => *kind == Kind::Reads,
-        Rw::Write => *kind == Kind::Writes,
-        Rw::Update => true,
-    })
+fn kinds(rw: Rw) -> impl Iterator<Item = Touch> {
+    [Touch::Reads, Touch::Writes].into_iter().filter(move |kind| kind.includes(rw))
 }
 
 /// Counts by variable, from those by site.
 struct Mined {
     /// How often each variable was accessed.
-    accesses: BTreeMap<(VariableId, Kind), u64>,
+    accesses: BTreeMap<(VariableId, Touch), u64>,
     /// Of the accesses to the first, those near one to the second.
-    together: BTreeMap<(VariableId, VariableId, Kind), Near>,
+    together: BTreeMap<(VariableId, VariableId, Touch), Near>,
 }
 
 /// A count, and on how much it rests.
@@ -162,8 +152,8 @@ impl Mined {
     fn of(evidence: &Evidence, variables: &Variables) -> Self {
         // A site that may mean several variables says nothing about any of them.
         let variable = |site: SiteKey| variables.only_of_site(site);
-        let mut near: BTreeMap<(SiteKey, VariableId, Kind), Near> = BTreeMap::new();
-        let mut accesses: BTreeMap<(VariableId, Kind), u64> = BTreeMap::new();
+        let mut near: BTreeMap<(SiteKey, VariableId, Touch), Near> = BTreeMap::new();
+        let mut accesses: BTreeMap<(VariableId, Touch), u64> = BTreeMap::new();
         for (&site, seen) in &evidence.sites {
             for kind in kinds(seen.rw) {
                 if let Some(v) = variable(site) {
@@ -188,7 +178,7 @@ impl Mined {
                 near.entry((second, x, kind)).or_default().add(count, of_y.seen);
             }
         }
-        let mut together: BTreeMap<(VariableId, VariableId, Kind), Near> = BTreeMap::new();
+        let mut together: BTreeMap<(VariableId, VariableId, Touch), Near> = BTreeMap::new();
         for ((site, other, kind), count) in near {
             if let Some(v) = variable(site) {
                 together.entry((v, other, kind)).or_default().add(count, u64::MAX);
@@ -205,7 +195,7 @@ impl Mined {
             Some(Strength { support: near.looked, confidence: near.all.saturating_mul(100).checked_div(all)?.min(100) })
         };
         let of_kind = |kind| Some(one_way(x, y, kind)?.weaker(one_way(y, x, kind)?));
-        let kinds = [Kind::Reads, Kind::Writes].into_iter().filter_map(of_kind);
+        let kinds = [Touch::Reads, Touch::Writes].into_iter().filter_map(of_kind);
         let (sure, unsure): (Vec<Strength>, Vec<Strength>) = kinds.partition(|strength| strength.confidence >= thresholds.confidence);
         let both = sure.into_iter().reduce(|a, b| Strength { support: a.support + b.support, confidence: a.confidence.min(b.confidence) });
         both.or_else(|| unsure.into_iter().max_by_key(|strength| (strength.confidence, strength.support)))

@@ -14,7 +14,7 @@ use super::graph::{Edge, LockKey, OrderFacts, OrderGraph, Origin, Rank, Witness}
 use super::local::{Known, Local, Moment};
 use super::state::Order;
 use crate::calls::Calls;
-use crate::paper::calls::reach::{Reach, Slot, pieces};
+use crate::paper::calls::reach::{Reach, SLOTS, pieces};
 use crate::paper::placement::{Placements, Spot};
 
 /// Edges that are made at most; beyond, pairs are given up until there are fewer.
@@ -87,12 +87,12 @@ impl<'a> Row<'a> {
         let mut modes = Modes { start: piece.start, at_all: new(), above_read: new(), exclusive: new() };
         for index in piece {
             let mut add = |function: FunctionId, mode: Mode| {
-                modes.at_all.add(function, Slot::of(index));
+                modes.at_all.add(function, index);
                 if mode > Mode::R {
-                    modes.above_read.add(function, Slot::of(index));
+                    modes.above_read.add(function, index);
                 }
                 if mode == Mode::X {
-                    modes.exclusive.add(function, Slot::of(index));
+                    modes.exclusive.add(function, index);
                 }
             };
             match self.locks[index].1 {
@@ -123,19 +123,19 @@ impl<'a> Taking<'a> {
 impl Modes<'_> {
     /// The part of the piece that lies in a range of the row.
     fn slots(&self, range: &Range<usize>) -> Range<usize> {
-        range.start.saturating_sub(self.start)..range.end.saturating_sub(self.start).min(Slot::COUNT)
+        range.start.saturating_sub(self.start)..range.end.saturating_sub(self.start).min(SLOTS)
     }
 
     /// What calls of `callees` may take of a range of the row, at most how strongly.
     fn taken(&self, callees: &[FunctionId], range: &Range<usize>) -> impl Iterator<Item = (usize, Mode)> {
-        let any = |reach: &Reach<'_>, slot: Slot| callees.iter().any(|&callee| reach.has(callee, slot));
+        let any = |reach: &Reach<'_>, slot: usize| callees.iter().any(|&callee| reach.has(callee, slot));
         self.at_all.of_any(callees, self.slots(range)).map(move |slot| {
             let mode = match (any(&self.exclusive, slot), any(&self.above_read, slot)) {
                 (true, _) => Mode::X,
                 (false, true) => Mode::U,
                 (false, false) => Mode::R,
             };
-            (self.start + Reach::position(slot), mode)
+            (self.start + slot, mode)
         })
     }
 }

@@ -91,13 +91,13 @@ impl Order<'_> {
         }
         let hub = |under: Under, function: FunctionId| {
             let component = if under == Under::Injected { going_on } else { calls }.component_of(function);
-            NodeIndex::new(vertices.first_hub(under) + component.index())
+            NodeIndex::new(vertices.first_hub(under) + component)
         };
         for (under, calls) in [(Under::Program, calls), (Under::Injected, going_on)].into_iter().skip(usize::from(same)) {
             let of_component = |index: usize| NodeIndex::new(vertices.first_hub(under) + index);
-            for component in calls.component_ids() {
-                for callee in calls.component_callees(component) {
-                    graph.add_edge(of_component(component.index()), of_component(callee.index()), ());
+            for (component, callees) in calls.component_callees() {
+                for &callee in callees {
+                    graph.add_edge(of_component(component), of_component(callee), ());
                 }
             }
             for (&(variable, function), placement) in &placements.spots {

@@ -14,7 +14,7 @@ use crate::base::flow::Flow;
 use crate::calls::Calls;
 use crate::config::Optimizations;
 use crate::paper::admission::pair::AdmittedPair;
-use crate::paper::calls::reach::{Reach, Slot};
+use crate::paper::calls::reach::{Reach, SLOTS};
 use crate::place::constraint::{Constraint, Constraints, Origin};
 use crate::place::operation::{BetweenWrites, Demand, Placement, place};
 
@@ -82,7 +82,7 @@ pub(crate) fn place_all(
     // Variables have nothing to do with each other here.
     let mut all: Vec<VariableId> = changed.iter().map(|spot| spot.0).collect();
     all.dedup();
-    for variables in all.chunks(Slot::COUNT) {
+    for variables in all.chunks(SLOTS) {
         let (first, last) = (variables[0], variables[variables.len() - 1]);
         let mut again: Vec<Spot> = changed.range((first, FunctionId(0))..=(last, FunctionId(u32::MAX))).copied().collect();
         let mut strong = Strong::of(calls, placements, variables);
@@ -143,7 +143,7 @@ impl<'a> Strong<'a> {
         for (index, &variable) in variables.iter().enumerate() {
             for (function, placement) in placements.of_variable(variable) {
                 if placement.acquires.values().any(|&mode| mode > Mode::R) {
-                    reach.add(function, Slot::of(index));
+                    reach.add(function, index);
                 }
             }
         }
@@ -152,8 +152,7 @@ impl<'a> Strong<'a> {
     }
 
     fn any(&self, callees: &[FunctionId], variable: VariableId) -> bool {
-        let slot = self.variables.binary_search(&variable).ok().map(Slot::of);
-        slot.is_some_and(|slot| callees.iter().any(|&callee| self.reach.has(callee, slot)))
+        self.variables.binary_search(&variable).is_ok_and(|slot| callees.iter().any(|&callee| self.reach.has(callee, slot)))
     }
 
     /// The calls during which a lock is held and may be acquired more strongly than R.

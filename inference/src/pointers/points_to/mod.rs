@@ -12,13 +12,14 @@ mod classes;
 mod solve;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use model::ids::{FunctionId, PointerId, SiteKey};
 use model::program::{Place, Program};
 use predictor::ordered::{Arrange, Gather};
 
 use classes::{Cell, ObjectId};
-use solve::solve;
+use solve::{Kind, solve};
 
 /// The result of the analysis.
 #[derive(Clone, Debug, Default)]
@@ -26,9 +27,17 @@ pub struct PointsTo {
     /// Classes of places that may be the same memory, at one offset of one class of objects; in order of their least place.
     classes: Vec<Class>,
     of_place: BTreeMap<Place, BTreeSet<usize>>,
-    callees: BTreeMap<SiteKey, BTreeSet<String>>,
-    called_back: BTreeMap<SiteKey, BTreeSet<String>>,
+    /// The functions in each class of memory that is called. Many calls share one.
+    targets: BTreeMap<Targets, BTreeSet<String>>,
+    /// Those that unknown code was handed, and may have put into any of these classes.
+    leaked: BTreeSet<String>,
+    callees: BTreeMap<SiteKey, Targets>,
+    called_back: BTreeMap<SiteKey, Vec<Targets>>,
 }
+
+/// The functions that some calls through a pointer may reach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Targets(u32);
 
 /// Places that may be the same memory.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,7 +47,7 @@ pub struct Class {
     /// Whether the analysis had to take all fields of the memory as one.
     pub whole: bool,
     /// Globals that the memory may be part of.
-    pub globals: BTreeSet<String>,
+    pub globals: Rc<BTreeSet<String>>,
     /// Which class of objects it is in, by a number that means nothing else.
     pub object: u32,
     /// Where in these objects it lies, in bytes from a point that they have in common.
@@ -62,14 +71,11 @@ impl PointsTo {
                 found.entry((object, offset)).or_default().insert(place);
             }
         }
-        let mut classes: Vec<Class> = Vec::new();
+        let (mut classes, mut globals) = (Vec::<Class>::new(), BTreeMap::new());
         for ((object, offset), places) in found {
             let cell = Cell { object, offset };
+            let globals = Rc::clone(globals.entry(object).or_insert_with(|| Rc::new(solver.names_in(cell, Kind::Global))));
             let whole = solver.classes.is_whole(cell);
-            let symbols = solver.classes.symbols(cell).to_vec();
-            let functions = solver.functions(cell);
-            let globals = symbols.iter().filter(|number| !functions.contains(number));
-            let globals = globals.map(|&number| solver.names[number as usize].to_owned()).gather();
             classes.push(Class { places: places.into_iter().cloned().gather(), whole, globals, object: object.0, offset });
         }
         classes.arrange_by(Ord::cmp);
@@ -79,21 +85,15 @@ impl PointsTo {
                 of_place.entry(place.clone()).or_default().insert(index);
             }
         }
-        let leaked = solver.leaked();
+        let (leaked, mut targets) = (solver.leaked(), BTreeMap::<_, BTreeSet<_>>::new());
         let (through, back) = (core::mem::take(&mut solver.through), core::mem::take(&mut solver.back));
-        let mut named = |cells: Vec<(SiteKey, Cell)>| -> BTreeMap<SiteKey, BTreeSet<String>> {
-            let mut named: BTreeMap<SiteKey, BTreeSet<String>> = BTreeMap::new();
-            for (site, cell) in cells {
-                let mut numbers = solver.functions(cell);
-                if !numbers.is_empty() {
-                    numbers.extend(&leaked);
-                    named.entry(site).or_default().extend(numbers.into_iter().map(|number| solver.names[number as usize].to_owned()));
-                }
-            }
-            named
+        let mut named = |(site, cell): (SiteKey, Cell)| {
+            let id = Targets(solver.classes.find(cell).object.0);
+            (!targets.entry(id).or_insert_with(|| solver.names_in(cell, Kind::Function)).is_empty()).then_some((site, id))
         };
-        let (callees, called_back) = (named(through.into_iter().collect()), named(back));
-        Self { classes, of_place, callees, called_back }
+        let (callees, mut called_back) = (through.into_iter().filter_map(&mut named).gather(), BTreeMap::<_, Vec<_>>::new());
+        back.into_iter().filter_map(named).for_each(|(site, id)| called_back.entry(site).or_default().push(id));
+        Self { classes, of_place, targets, leaked, callees, called_back }
     }
 
     /// All classes that some access reaches through a pointer, in order.
@@ -107,16 +107,21 @@ impl PointsTo {
         self.of_place.get(place).into_iter().flatten().map(|&index| &self.classes[index])
     }
 
-    /// Functions of the program, by the names that calls use, that a call through a pointer may reach; `None` if the analysis does not know
-    /// where the pointer comes from.
+    /// What a call through a pointer may reach; `None` if the analysis does not know where the pointer comes from.
     #[must_use]
-    pub fn callees(&self, site: SiteKey) -> Option<&BTreeSet<String>> {
-        self.callees.get(&site)
+    pub fn callees(&self, site: SiteKey) -> Option<Targets> {
+        self.callees.get(&site).copied()
     }
 
-    /// Functions of the program that the library function called here may call before it returns.
-    pub fn called_back(&self, site: SiteKey) -> impl Iterator<Item = &String> {
-        self.called_back.get(&site).into_iter().flatten()
+    /// Whether a function of the program is among them, by the name that calls use.
+    #[must_use]
+    pub fn has(&self, targets: Targets, function: &str) -> bool {
+        self.targets[&targets].contains(function) || self.leaked.contains(function)
+    }
+
+    /// What the library function called here may call before it returns.
+    pub(crate) fn called_back(&self, site: SiteKey) -> &[Targets] {
+        self.called_back.get(&site).map_or(&[], Vec::as_slice)
     }
 }
 
@@ -125,11 +130,5 @@ impl PointsTo {
 pub fn addresses(program: &Program, values: &[(FunctionId, PointerId)]) -> Vec<Address> {
     let mut solver = solve(program);
     let cells: Vec<Cell> = values.iter().map(|&(function, pointer)| solver.value(function.index(), pointer)).collect();
-    cells
-        .into_iter()
-        .map(|cell| {
-            let Cell { object, offset } = solver.classes.find(cell);
-            Address(object.0, offset)
-        })
-        .collect()
+    cells.into_iter().map(|cell| solver.classes.find(cell)).map(|cell| Address(cell.object.0, cell.offset)).collect()
 }

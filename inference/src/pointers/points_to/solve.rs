@@ -19,7 +19,7 @@ pub(super) struct Solver<'a> {
     /// Functions and globals by name, with their numbers.
     symbols: BTreeMap<&'a str, (Cell, u32)>,
     /// Their names, by number.
-    pub(super) names: Vec<&'a str>,
+    names: Vec<(&'a str, Kind)>,
     /// Bodies by the name that calls use.
     bodies: BTreeMap<String, Vec<usize>>,
     /// By function: what it returns.
@@ -32,6 +32,14 @@ pub(super) struct Solver<'a> {
     handed: Vec<(Cell, Vec<Cell>)>,
     /// What `pthread_setspecific` keeps, whatever the key.
     kept: Option<Cell>,
+}
+
+/// What a symbol names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// One with a body in the program.
+    Function,
+    Global,
 }
 
 /// Runs the analysis.
@@ -69,7 +77,7 @@ impl<'a> Solver<'a> {
         }
         let cell = self.classes.fresh();
         let number = u32::try_from(self.names.len()).expect("fewer than 2^32 symbols");
-        self.names.push(name);
+        self.names.push((name, if self.bodies.contains_key(name) { Kind::Function } else { Kind::Global }));
         self.symbols.insert(name, (cell, number));
         self.classes.mark(cell, number);
         for body in self.bodies.get(name).cloned().unwrap_or_default() {
@@ -232,16 +240,20 @@ impl<'a> Solver<'a> {
         *self.kept.get_or_insert_with(|| self.classes.fresh())
     }
 
-    /// Whether functions of the program lie in a cell, by their numbers.
-    pub(super) fn functions(&mut self, cell: Cell) -> BTreeSet<u32> {
-        let all = self.classes.symbols(cell).to_vec();
-        all.into_iter().filter(|&number| self.bodies.contains_key(self.names[number as usize])).collect()
+    /// The symbols of one kind in a cell's object.
+    fn symbols_in(&mut self, cell: Cell, kind: Kind) -> impl Iterator<Item = &'a str> {
+        let all = self.classes.symbols(cell).iter().map(|&number| self.names[number as usize]);
+        all.filter(move |own| own.1 == kind).map(|own| own.0)
+    }
+
+    pub(super) fn names_in(&mut self, cell: Cell, kind: Kind) -> BTreeSet<String> {
+        self.symbols_in(cell, kind).map(str::to_owned).gather()
     }
 
     /// Functions that were handed to code of which nothing is known, which may give them to anybody.
-    pub(super) fn leaked(&mut self) -> BTreeSet<u32> {
-        let handed: Vec<Cell> = self.handed.iter().map(|(cell, _)| *cell).collect();
-        handed.into_iter().flat_map(|cell| self.functions(cell)).gather()
+    pub(super) fn leaked(&mut self) -> BTreeSet<String> {
+        let objects: BTreeSet<Cell> = self.handed.iter().map(|&(cell, _)| Cell { offset: 0, ..self.classes.find(cell) }).gather();
+        objects.into_iter().flat_map(|cell| self.names_in(cell, Kind::Function)).gather()
     }
 
     /// Unknown functions call those that they are given with what they are given behind them.
@@ -249,9 +261,11 @@ impl<'a> Solver<'a> {
         let handed = core::mem::take(&mut self.handed);
         let mut done = vec![0_usize; handed.len()];
         loop {
-            let mut changed = false;
+            // A count that a later union makes stale is made again in the next round.
+            let (mut changed, mut counts) = (false, BTreeMap::new());
             for (index, (cell, data)) in handed.iter().enumerate() {
-                let known = self.functions(*cell).len();
+                let known =
+                    *counts.entry(self.classes.find(*cell).object).or_insert_with(|| self.symbols_in(*cell, Kind::Function).count());
                 if known == 0 || data.is_empty() || done[index] == known {
                     continue;
                 }

@@ -149,14 +149,17 @@ fn spanning(holds: &Holds<'_>, points: &BTreeSet<Point>, is_alike: &dyn Fn(Point
     points.arrange_by_key(|&(function, node)| (function, context.code.flow(function).rank(node)));
     let mut regions: Vec<Region> = points.iter().map(|&point| single(context, point)).collect();
     for own in points.chunk_by(|a, b| a.0 == b.0) {
+        let (function, flow) = (own[0].0, context.code.flow(own[0].0));
         let between = |head: NodeId, tail: NodeId| {
-            let region = Region::of(context, Frontier { function: own[0].0, head, tail }, Span::OverLoops).ok()?;
+            let region = Region::of(context, Frontier { function, head, tail }, Span::OverLoops).ok()?;
             without_open_calls(holds, region).filter(|region| region.points().all(is_alike))
         };
         for (n, &(_, tail)) in own.iter().enumerate() {
             // A region contains those from the nodes within it.
             let mut covered = Set::<NodeId>::default();
-            for &(_, head) in &own[..n] {
+            let earlier = |node| flow.predecessors(node).iter().copied().filter(|&from| is_alike((function, from)));
+            let near = Set::closure([tail], earlier);
+            for &(_, head) in own[..n].iter().filter(|point| near.contains(point.1)) {
                 if let Some(region) = (!covered.contains(head)).then(|| between(head, tail)).flatten() {
                     covered.unite(&region.interior);
                     regions.push(region);

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::FunctionId;
+use model::ids::{FunctionId, NodeId};
 use predictor::ordered::Gather;
 
 use super::guard::{Guarded, Tie, functions};
@@ -84,7 +84,7 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
         let is_likely = doubts.clone().count() <= 1 + usize::from(is_untried) && lacking <= holders;
         let is_clear = is_likely && doubts.clone().count() == 0;
         let score = doubts.fold(holders as f64 / (holders + lacking) as f64, |score, _| score * DOUBTED);
-        let (all, own) = (functions(points), |function| points.iter().copied().filter(|point| point.0 == function).gather());
+        let (all, own) = (functions(points), |function| in_function(points, function).gather());
         let is_sole = all.len() == 1;
         Vec::from_iter(all.iter().map(|&function| Lack { fault, function, points: own(function), is_sole, score, is_likely, is_clear }))
     };
@@ -107,6 +107,11 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
             .extend(rated(Fault::Updates, &helpers, functions(&helpers).len(), &all).into_iter().map(|one| Lack { is_sole: false, ..one }));
     }
     found
+}
+
+/// Those of some nodes that lie in a function.
+pub(super) fn in_function(points: &BTreeSet<Point>, function: FunctionId) -> impl Iterator<Item = Point> {
+    points.range((function, NodeId(0))..=(function, NodeId(u32::MAX))).copied()
 }
 
 /// The nodes that no lock excludes from the holders of the guard. A mutex without a name may be the guard.

@@ -80,10 +80,10 @@ impl<'a> Guards<'a> {
         let most = written.values().map(BTreeSet::len).max();
         let usual = written.iter().filter(|(_, functions)| Some(functions.len()) == most).map(|(&guard, _)| guard);
         let names: BTreeSet<MutexId> = usual.chain(holds.closest(uses.points()).into_keys().filter(|&guard| is_own(guard))).gather();
-        let rated = names.into_iter().filter_map(|guard| {
+        let rated = names.into_iter().filter(|&guard| !holds.is_unshared(guard)).filter_map(|guard| {
             let held = self.held.get(&guard)?.get_or_init(|| Held::of(holds, guard));
             uses.writes().find(|&write| !is_set_up(held, write))?;
-            let (writers, lacking) = (held.contexts(uses.writes()).holding, lacking(held, uses.writes()).len());
+            let (writers, lacking) = (&held.contexts(uses.writes()).holding, lacking(held, uses.writes()).len());
             let tie = match uses.record() {
                 record if is_own(guard) && (record.is_some() || !writers.is_empty()) => Tie::Own,
                 Some(_) if uses.is_generic => return None,
@@ -105,7 +105,7 @@ fn is_behind(held: &Held<'_>, record: &str) -> bool {
 
 /// The functions that lead to some accesses without a guard.
 fn lacking(held: &Held<'_>, accesses: impl Iterator<Item = Point>) -> BTreeSet<FunctionId> {
-    held.contexts(accesses).bare.into_iter().filter(|&point| !is_set_up(held, point)).map(|point| point.0).gather()
+    held.contexts(accesses).bare.iter().copied().filter(|&point| !is_set_up(held, point)).map(|point| point.0).gather()
 }
 
 pub(super) fn functions(points: &BTreeSet<Point>) -> BTreeSet<FunctionId> {

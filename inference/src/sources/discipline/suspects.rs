@@ -53,8 +53,8 @@ pub(crate) fn suspects(context: &Context<'_>) -> (Vec<Suspect>, BTreeSet<SiteKey
         if lacks.is_empty() {
             continue;
         }
-        let (writers, all) = (held.contexts(uses.writes()).holding, held.contexts(uses.points()));
-        let (rivals, locks) = (Vec::from_iter(all.holding.difference(&writers).chain(&writers).copied().filter_map(site)), locks(held.id));
+        let (writers, all) = (&held.contexts(uses.writes()).holding, held.contexts(uses.points()));
+        let (rivals, locks) = (Vec::from_iter(all.holding.difference(writers).chain(writers).copied().filter_map(site)), locks(held.id));
         found.extend(lacks.into_iter().map(|lack| Suspect {
             data: Some((uses.place.clone(), source_name(code, uses.place))),
             score: lack.score,

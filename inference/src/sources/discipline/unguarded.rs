@@ -10,15 +10,15 @@ use model::plan::Class;
 use predictor::ordered::Gather;
 
 use super::extent::{extent, search, sections_around, shared_by, up_to_locks};
-use super::fault::{Fault, Lack, calls_in, lacks};
+use super::fault::{Fault, Lack, calls_in, in_function, lacks};
 use super::guard::{Guarded, Guards};
 use super::recheck::relying_locks;
 use super::seen::Seen;
+use crate::base::sets::Set;
 use crate::claim::{Claim, Data, Entry, Guard, Part, Rivals, Taking};
 use crate::context::Context;
 use crate::evidence;
 use crate::held::guard::{Contexts, Held};
-use crate::held::holds::Holds;
 use crate::observed::code::Point;
 use crate::observed::operands::source_name;
 use crate::regions::region::Region;
@@ -31,6 +31,8 @@ use crate::uses::table::Table;
 struct Deviation<'a, 'h> {
     held: &'a Held<'h>,
     function: FunctionId,
+    /// It, and the functions that only it leads to.
+    below: Set<FunctionId>,
     fault: Fault,
     is_sole: bool,
     evidence: Option<Evidence>,
@@ -97,9 +99,10 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
     let all = guarded.iter().flat_map(|&data| lacks(data).into_iter().filter(|lack| lack.is_likely).map(move |lack| (data, lack)));
     for (Guarded { uses, held, .. }, lack) in all {
         let (evidence, Lack { fault, function, points, is_sole, .. }) = (seen.evidence(held, uses, &lack), lack);
-        let [faulty, bare, aliased] = Default::default();
-        let new = Deviation { held, function, fault, is_sole, evidence, uses, faulty, checks: Vec::new(), bare, aliased };
-        let deviation = found.entry((held.id, function)).or_insert(new);
+        let deviation = found.entry((held.id, function)).or_insert_with(|| {
+            let ([faulty, bare, aliased], below) = (Default::default(), held.holds.only_below(function));
+            Deviation { held, function, below, fault, is_sole, evidence, uses, faulty, checks: Vec::new(), bare, aliased }
+        });
         if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
             (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
         }
@@ -109,8 +112,9 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
     }
     for Guarded { uses, held, .. } in guarded {
         let (holds, contexts) = (held.holds, LazyCell::new(|| held.contexts(uses.points())));
+        let locked = LazyCell::new(|| Vec::from_iter(contexts.bare.iter().copied().filter(|&other| holds.is_locked(other))));
         for (&(_, function), deviation) in found.range_mut((held.id, FunctionId(0))..=(held.id, FunctionId(u32::MAX))) {
-            let mut own = nodes_of(holds, function, &contexts);
+            let mut own = nodes_of(deviation, &contexts);
             if deviation.faulty.iter().any(|&point| !held.is_bare(point)) {
                 own.extend(uses.points().filter(|&point| point.0 == function && !holds.is_locked(point)));
             }
@@ -119,7 +123,7 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
             }
             if !own.is_empty() {
                 deviation.bare.extend(own);
-                deviation.aliased.extend(contexts.bare.iter().filter(|&&other| holds.is_locked(other)));
+                deviation.aliased.extend(locked.iter());
             }
         }
     }
@@ -133,9 +137,10 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
     found.into_values().collect()
 }
 
-/// The nodes of a function that lead to some accesses with no lock.
-fn nodes_of(holds: &Holds<'_>, function: FunctionId, contexts: &Contexts) -> Vec<Point> {
-    let bare = contexts.bare.iter().filter_map(|&point| calls_in(holds.context, function, point, &mut BTreeSet::new())).flatten();
+/// The nodes of its function that lead to some accesses with no lock.
+fn nodes_of(&Deviation { held: &Held { holds, .. }, function, ref below, .. }: &Deviation<'_, '_>, contexts: &Contexts) -> Vec<Point> {
+    let bare = below.iter().flat_map(|own| in_function(&contexts.bare, own));
+    let bare = bare.filter_map(|point| calls_in(holds.context, function, point, &mut BTreeSet::new())).flatten();
     bare.chain(contexts.exposed.iter().copied().filter(|point| point.0 == function)).filter(|&point| !holds.is_locked(point)).collect()
 }
 
@@ -199,13 +204,15 @@ fn claim<'a>(one: Deviation<'a, '_>, table: &'a Table<'a>) -> Option<Claim<'a>> 
 /// The lock of a function which they call would make them exclusive too.
 fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, table: &Table<'_>, covered: &BTreeSet<Point>) -> Option<Part> {
     let mut rivals = &one.aliased | &held.virtual_calls();
-    for uses in &table.rows {
+    let code = &held.holds.context.code;
+    let reached = held.holds.called_under(covered.iter().copied(), |_, _| true);
+    for uses in table.at(covered.iter().copied().chain(reached.iter().flat_map(|function| code.points(function)))) {
         let (contexts, under_another) = (held.contexts(uses.points()), uses.points().filter(|_| one.fault == Fault::HoldsAnother));
-        if nodes_of(held.holds, one.function, &contexts).into_iter().chain(under_another).any(|point| covered.contains(&point)) {
-            rivals.extend(contexts.holding);
+        if nodes_of(one, &contexts).into_iter().chain(under_another).any(|point| covered.contains(&point)) {
+            rivals.extend(&contexts.holding);
         }
     }
-    rivals.retain(|point| held.holds.context.code.is_open(point.0));
+    rivals.retain(|point| code.is_open(point.0));
     // In place of a global mutex, the lock keeps no thread waiting that the mutex would not.
     (!rivals.is_empty()).then(|| Part {
         hoists: sections_around(held.holds, &rivals, &|id| held.holds.is_global(&held.holds.classes.get(id).name)),

@@ -222,7 +222,7 @@ impl<'a> Cluster<'a> {
         let records: BTreeSet<Option<&str>> = used.iter().map(|uses| uses.record()).chain([None]).gather();
         let routes = Vec::from_iter(set_of(guards.iter().flat_map(|held| records.iter().flat_map(|&record| held.routes(record)))));
         let sections = Box::new(move || {
-            let named = guards.iter().flat_map(|held| held.contexts(self.data.iter().copied()).holding);
+            let named = guards.iter().flat_map(|held| held.contexts(self.data.iter().copied()).holding.clone());
             let inner = holds.context.with_known_callers(self.data.clone(), |point| !holds.is_locked(point));
             let all = named.chain(inner.into_iter().filter(|&point| has_unnamed && holds.is_locked(point)));
             Some(shared_by(holds, &all.filter(|point| context.code.is_open(point.0)).gather()))

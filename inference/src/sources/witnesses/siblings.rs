@@ -108,7 +108,7 @@ fn unlocked(held: &Held<'_>, uses: &Uses<'_>, accesses: Vec<Point>) -> Vec<Point
     let context = held.holds.context;
     let is_own = uses.record().is_none_or(|record| owner(held.guard) == Some(record)) || uses.attached.contains(&held.id);
     let is_shared = |point: &Point| is_own && (uses.record().is_none() || context.code.call(*point).is_some() || !may_be_new(held, *point));
-    let (mut pending, mut found) = (Vec::from_iter(held.contexts(accesses.into_iter().filter(is_shared)).bare), Vec::new());
+    let (mut pending, mut found) = (Vec::from_iter(held.contexts(accesses.into_iter().filter(is_shared)).bare.iter().copied()), Vec::new());
     let mut left = Set::<FunctionId>::default();
     while let Some(point) = pending.pop() {
         if is_builder(held, point.0) || held.has(point) {

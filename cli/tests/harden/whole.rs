@@ -1,0 +1,89 @@
+//! What whole programs do, in small: they recycle requests, read their settings, and call through large tables. The programs are in `whole/`.
+
+use model::evidence::Evidence;
+use model::plan::{Key, Plan};
+
+use crate::check::sandbox::Sandbox;
+
+fn sources() -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.shell(concat!("cp '", env!("CARGO_MANIFEST_DIR"), "'/tests/harden/whole/* .")).has(0, &[]);
+    sandbox
+}
+
+/// Of `app`, from the runs alone.
+fn plan(sandbox: &Sandbox, arguments: &str) -> Plan {
+    sandbox.shell(&format!("atomfix profile ./app --seed 1 --no-experiments -- {arguments} && atomfix infer ./app")).has(0, &[]);
+    driver::infer::plan_in(&sandbox.path("app.atomfix/plan.toml")).expect("a plan")
+}
+
+fn variables(plan: &Plan) -> Vec<&str> {
+    plan.locks.iter().map(|lock| lock.variable.as_str()).collect()
+}
+
+#[test]
+fn a_request_that_a_prebuilt_library_recycles_gets_no_lock() {
+    let sandbox = sources();
+    sandbox.shell("cc -O2 -fPIC -shared pool.c -o libpool.so && atomfix cc -g -O2 -pthread recycled.c $PWD/libpool.so -o app").has(0, &[]);
+    for way in ["mutex", "atomic"] {
+        let plan = plan(&sandbox, way);
+        assert!(plan.locks.is_empty() && plan.refused.is_empty(), "{way}: {:?} {:?}", variables(&plan), plan.refused);
+    }
+}
+
+#[test]
+fn data_that_only_start_up_writes_gets_no_lock() {
+    let sandbox = sources();
+    sandbox.shell("atomfix cc -g -O2 -pthread settings.c -o app").has(0, &[]);
+    let plan = plan(&sandbox, "");
+    assert!(variables(&plan).contains(&"level") && !variables(&plan).contains(&"limit"), "{:?}", variables(&plan));
+    assert!(plan.locks.iter().all(|lock| !lock.evidence.contains(&Evidence::Break)), "`fill` needs no mutex: {:?}", plan.locks);
+}
+
+#[test]
+fn the_mutex_of_a_request_guards_no_global() {
+    let sandbox = sources();
+    sandbox.shell("atomfix cc -g -O2 -pthread sequence.c -o app").has(0, &[]);
+    let plan = plan(&sandbox, "");
+    assert!(variables(&plan).contains(&"sequence") && plan.locks.iter().all(|lock| lock.by == Key::Type), "{:?}", plan.locks);
+}
+
+/// Only the last of a hundred targets takes the mutex that the repair's other region is called under.
+#[test]
+fn a_call_through_a_large_table_counts_for_the_lock_order() {
+    let functions = String::from_iter((0..99).map(|n| format!("static void step{n}(void) {{}}\n")));
+    let table = String::from_iter((0..99).map(|n| format!("step{n}, ")));
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "app.c",
+        format!(
+            "#include <pthread.h>
+            pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER, other = PTHREAD_MUTEX_INITIALIZER;
+            int count, chosen;
+            {functions}static void last(void) {{ pthread_mutex_lock(&mutex); pthread_mutex_unlock(&mutex); }}
+            void (*steps[])(void) = {{{table}last}};
+            __attribute__((noinline)) void add(void) {{ int old = count; steps[chosen](); count = old + 1; }}
+            static void *locked(void *unused) {{ pthread_mutex_lock(&mutex); count = 0; pthread_mutex_unlock(&mutex); return unused; }}
+            static void *work(void *unused) {{ add(); pthread_mutex_lock(&other); count = 1; pthread_mutex_unlock(&other); return unused; }}
+            int main(void) {{
+              pthread_t threads[3];
+              for (int i = 0; i < 3; i++) pthread_create(&threads[i], 0, i ? work : locked, 0);
+              for (int i = 0; i < 3; i++) pthread_join(threads[i], 0);
+            }}"
+        ),
+    );
+    sandbox.write("atomfix.toml", "[[require]]\nfunction = \"add\"\n");
+    sandbox.shell("atomfix cc -g -O2 -pthread app.c -o app").has(0, &[]);
+    let plan = plan(&sandbox, "");
+    assert!(plan.locks.iter().any(|lock| lock.variable == "count" && lock.resumes), "it is hoisted above the mutex: {:?}", plan.locks);
+}
+
+#[test]
+fn a_stage_that_takes_too_much_memory_ends_with_a_message() {
+    let sandbox = Sandbox::new();
+    sandbox.write("app.c", "#include <unistd.h>\nint ticks;\nint main(void) { ticks++, sleep(1), ticks++; }");
+    sandbox.shell("atomfix cc -g app.c -o app").has(0, &[]);
+    let stopped = sandbox.shell("ulimit -m 1024 && atomfix profile ./app");
+    stopped.has(2, &["atomfix: stopped at `", "may take 1.00 MiB", "raise `ulimit -m`"]);
+    sandbox.shell("atomfix profile ./app --runs 1").has(0, &["1 run passed"]);
+}

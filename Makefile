@@ -9,7 +9,7 @@ NEXTEST = cargo nextest run --cargo-profile verify --workspace --test-threads $$
 LOOM = cargo test --profile verify -p atomfix-rt-lock --features loom --test protocol --
 LONG_LOOM = a_parked_waiter_is_always_woken
 
-.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-stress bench-shipped bench-shipped-real bench-packages bench-servers bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
+.PHONY: all setup build demo test test-quick test-long test-dist test-lock-memory bench bench-real bench-repair bench-search bench-soak bench-suites bench-planted bench-stress bench-shipped bench-shipped-real bench-packages bench-servers bench-whole bench-judge bench-libraries bench-api bench-rust bench-sct products install dist deb fuzz
 all: build
 
 setup:
@@ -54,7 +54,6 @@ test-lock-memory:
 
 bench: build test-long
 	"$(RELEASE)/atomfix-bench" check-speed
-	"$(RELEASE)/atomfix-bench" scale
 	"$(RELEASE)/atomfix-bench" migration
 	"$(RELEASE)/atomfix-bench" properties
 	"$(RELEASE)/atomfix-bench" kernels
@@ -62,7 +61,6 @@ bench: build test-long
 
 # What hardening costs. PROGRAMS="leveldb zstd" selects among the real programs.
 bench-real: build
-	"$(RELEASE)/atomfix-bench" load
 	"$(RELEASE)/atomfix-bench" cost $(PROGRAMS)
 
 # Published and injected bugs in real programs.
@@ -78,11 +76,10 @@ bench-search: build
 	"$(RELEASE)/atomfix-bench" changes
 	"$(RELEASE)/atomfix-bench" mutants --long
 
-# Hardened programs under their own test suites and long loads, and inference on SQLite.
+# Hardened programs under their own test suites and long loads.
 bench-soak: build
 	"$(RELEASE)/atomfix-bench" real
 	"$(RELEASE)/atomfix-bench" test-suites
-	"$(RELEASE)/atomfix-bench" sqlite
 
 # `atomfix test` on the suites of Debian's source packages. PROGRAMS="nng libuv" selects among them.
 bench-suites: build
@@ -111,6 +108,10 @@ bench-packages: build
 # Three servers under their real clients, with planted bugs. PROGRAMS="unbound" selects among them.
 bench-servers: build
 	"$(RELEASE)/atomfix-bench" servers $(PROGRAMS)
+
+# Whole programs with every lock on, and planted bugs. PROGRAMS="httpd redis" selects among them.
+bench-whole: build
+	"$(RELEASE)/atomfix-bench" whole $(PROGRAMS)
 
 # Bugs in programs on prebuilt libraries. Without PYTHON, a free-threaded one with pytest, it needs micromamba to install one.
 PYTHON ?= target/tmp/python/bin/python

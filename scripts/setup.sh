@@ -12,8 +12,8 @@ packages="$packages dpkg-dev libevent-dev libbz2-dev libmemcached-tools perl"
 packages="$packages zlib1g-dev bzip2 libgmock-dev tcl nasm pkg-config redis-tools time"
 # The codecs that Debian takes out of htslib, OpenMP for libb2, and what GLib needs.
 packages="$packages libhtscodecs-dev libomp-22-dev libpcre2-dev libffi-dev"
-# What apr-util and wayland need.
-packages="$packages libapr1-dev libexpat1-dev"
+# What apr-util, wayland and Apache httpd need.
+packages="$packages libapr1-dev libexpat1-dev libaprutil1-dev"
 # ag needs PCRE 1, which Debian 13 lacks. There, name the other programs to `atomfix-bench cost`.
 if grep -qs '^12' /etc/debian_version; then packages="$packages libpcre3-dev"; fi
 # The test suites of whole projects.

@@ -1,8 +1,7 @@
 //! The harness behind every published number: kernels of real bugs through the whole chain, and real programs.
 //!
 //! It drives the `atomfix` command as a user would, and knows nothing of its insides but reports and plan files. The exceptions are
-//! `door`, which injects plans that no user could, `scale`, which infers for programs that nobody could compile, and `agreement`, which
-//! starts the engine's own searches.
+//! `door`, which injects plans that no user could, and `agreement`, which starts the engine's own searches.
 //!
 //! A benchmark is a function that takes the [`session::Environment`] and its options, prints its table, and returns its
 //! [`session::Problems`]. All share `child` to run commands, `session` to run atomfix, `source` to fetch and build Debian's packages,
@@ -36,7 +35,6 @@ pub mod reload;
 pub mod robust;
 pub mod rust;
 pub mod sandbox;
-pub mod scale;
 pub mod score;
 pub mod sct;
 pub mod session;

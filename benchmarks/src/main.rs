@@ -9,7 +9,7 @@ use benchmarks::session::{Environment, Problems};
 use benchmarks::{
     agreement, campaign, changes, check_speed, cost, counts, damaged, enforcement, gate, libraries, locks, machine, migration,
 };
-use benchmarks::{mutation, orders, prediction, real, reload, robust, rust, sandbox, scale, score, sct, shipped};
+use benchmarks::{mutation, orders, prediction, real, reload, robust, rust, sandbox, score, sct, shipped};
 use clap::{Parser, Subcommand};
 
 #[derive(Parser)]
@@ -44,12 +44,6 @@ enum Command {
     Changes,
     /// Measure what hardening and profiling cost on real programs
     Cost(cost::report::Options),
-    /// Measure small programs under load that were profiled with a test-sized input
-    Load {
-        /// Take the median of this many alternating runs
-        #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u16).range(1..))]
-        rounds: u16,
-    },
     /// Migrate sleep-based tests, and compare their speed and flakiness
     Migration(migration::Options),
     /// Run `atomfix test` on the test suites of Debian's source packages
@@ -90,6 +84,8 @@ enum Command {
     },
     /// Explore three servers under their real clients, and repair bugs that are planted in them
     Servers(shipped::servers::Options),
+    /// Harden whole programs, and report what every lock costs beside the planted bugs that are gone
+    Whole(shipped::whole::Options),
     /// Damage right patches, and count the wrong ones that `fix --try` refuses
     DamagedPatches(damaged::Options),
     /// Find bugs in programs on prebuilt libraries, beside ThreadSanitizer
@@ -107,10 +103,6 @@ enum Command {
     },
     /// Run the programs for every wait and every way out of a region, and judge results and counters; goes on where it was interrupted
     Robust,
-    /// Measure how inference grows with the program
-    Scale,
-    /// Infer for SQLite's amalgamation with a multithreaded client
-    Sqlite,
     /// Find published bugs in unmodified sources of Debian 12, and harden the programs that show them
     DebianBugs {
         /// Bugs to take: memcached-dropped, memcached-authfile, xz-damaged; all if none is named
@@ -200,7 +192,6 @@ fn measure(command: &Command, environment: &Environment) -> Result<Problems> {
         Command::Real(options) => real::chain::run(environment, options),
         Command::Changes => changes::run(environment),
         Command::Cost(options) => cost::report::run(environment, options),
-        Command::Load { rounds } => cost::load::run(environment, (*rounds).into()),
         Command::Migration(options) => migration::run(environment, options),
         Command::ExploreSuites(options) => real::explored_suites::run(environment, options),
         Command::Api(options) => real::generated::run(environment, options),
@@ -214,14 +205,13 @@ fn measure(command: &Command, environment: &Environment) -> Result<Problems> {
         Command::ShippedReal { names } => shipped::real_bugs(environment, names),
         Command::Packages { names } => real::packages::run(environment, names),
         Command::Servers(options) => shipped::servers::run(environment, options),
+        Command::Whole(options) => shipped::whole::run(environment, options),
         Command::DamagedPatches(options) => damaged::run(environment, options),
         Command::Libraries(options) => libraries::run(environment, options),
         Command::PreparePbzip2 => real::pbzip2::prepare(environment),
         Command::Locks => locks::run(environment),
         Command::Campaign { short } => campaign::whole::run(environment, *short),
         Command::Robust => robust::run(environment),
-        Command::Scale => scale::run(),
-        Command::Sqlite => real::sqlite::run(environment),
         Command::DebianBugs { names } => real::bugs::run(environment, names),
         Command::RealSchedules => real::schedules::run(environment),
         Command::RandomPrograms { count, compiled } => {

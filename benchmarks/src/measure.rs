@@ -4,11 +4,12 @@ use std::cmp::Ordering;
 use std::time::Duration;
 
 use anyhow::Result;
+use serde::{Deserialize, Serialize};
 
 use crate::child::Finished;
 
 /// What one run cost.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Cost {
     /// Wall time.
     pub wall: Duration,

@@ -27,7 +27,7 @@ static void *count(void *unused) {
 int main(int count_of_words, char **words) {
   char port[8];
   sprintf(port, "%d", choose_port());
-  start((char *[]){words[1], port, "4", NULL});
+  start((char *[]){words[1], port, "4", NULL}, SIGKILL);
   pthread_barrier_init(&together, NULL, THREADS);
   in_threads(count);
 }

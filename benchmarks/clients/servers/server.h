@@ -1,6 +1,5 @@
 /* What the loads of servers share. */
 #include <arpa/inet.h>
-#include <signal.h>
 #include <sys/prctl.h>
 #include <sys/un.h>
 
@@ -16,15 +15,19 @@ static int choose_port(void) {
   return close(probe), ntohs(server.sin_port);
 }
 
-/* The server ends with the load. */
-static void start(char **words) {
-  if (!fork()) prctl(PR_SET_PDEATHSIG, SIGKILL), execv(words[0], words), _exit(1);
+/* The server gets this signal if the load ends first. */
+static pid_t start(char **words, int signal) {
+  pid_t started = fork();
+  if (!started) prctl(PR_SET_PDEATHSIG, signal), execv(words[0], words), _exit(1);
+  return started;
 }
+
+static inline void stop(pid_t started) { kill(started, SIGTERM), await_end(started); }
 
 static int dial(int type, const void *address, socklen_t length) {
   for (int tries = 0;; tries++, usleep(5000)) {
     int own = socket(*(const sa_family_t *)address, type, 0);
     if (!connect(own, address, length)) return own;
-    CHECK(!close(own) && tries < 400);
+    CHECK(!close(own) && tries < 4000);
   }
 }

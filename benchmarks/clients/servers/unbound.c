@@ -38,7 +38,7 @@ int main(int count, char **words) {
   fprintf(file, "do-not-query-address: 0.0.0.0/0\noutgoing-interface: 127.0.0.1\n");
   fprintf(file, "remote-control:\ncontrol-enable: yes\ncontrol-interface: \"%s/control\"\n", here);
   fclose(file);
-  start((char *[]){words[1], "-d", "-c", "conf", NULL});
+  start((char *[]){words[1], "-d", "-c", "conf", NULL}, SIGKILL);
   control("local_data a.fix.test. A 10.0.0.1");
   in_threads(work);
 }

@@ -10,7 +10,8 @@
 
 using namespace leveldb;
 
-enum { STEPS = 4000, KEYS = 200 };
+enum { KEYS = 200 };
+static const int STEPS = SIZE(KEYS + 12, 4000);
 static DB *db;
 
 static std::string key(long client, int number, char half) { return std::to_string(1000 + number) + char('a' + client) + half; }

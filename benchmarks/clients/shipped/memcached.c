@@ -1,14 +1,16 @@
 /* Starts the server on a Unix socket. Clients then count, append, store, delete and reconnect on shared keys, and check every answer.
    At the end the counters and the server's statistics must agree with what the clients did. */
-#include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 
 #include "load.h"
 
-enum { CONNECTIONS = 20, BATCHES = 10, BATCH = 40, KEYS = 8, OWN_KEYS = 64, STEPS = THREADS * CONNECTIONS * BATCHES * BATCH };
+#define CONNECTIONS SIZE(2, 20)
+#define BATCHES SIZE(2, 10)
+#define BATCH SIZE(3, 40)
+#define STEPS (THREADS * CONNECTIONS * BATCHES * BATCH)
+enum { KEYS = 8, OWN_KEYS = 64 };
 
 struct connection {
   FILE *in, *out;
@@ -16,6 +18,7 @@ struct connection {
 };
 
 static _Atomic long added, deleted;
+static char is_stored[THREADS * OWN_KEYS], is_shared[KEYS];
 
 static int open_connection(struct connection *c) {
   struct sockaddr_un address = {AF_UNIX, "socket"};
@@ -49,6 +52,7 @@ static void expect_value(struct connection *c) {
 static void batch(struct connection *c, int client, unsigned *seed) {
   for (int i = 0; i < BATCH; i++) {
     int key = rand_r(seed) % KEYS, own = client * OWN_KEYS + rand_r(seed) % OWN_KEYS, letter = 'a' + rand_r(seed) % 26;
+    is_stored[own] = 1, __atomic_store_n(&is_shared[key], 1, __ATOMIC_RELAXED);
     fputs("incr count 1\r\n", c->out);
     store(c, "set", "shared", key, letter);
     fprintf(c->out, "get shared%d\r\ntouch shared%d 0\r\n", key, key);
@@ -107,12 +111,12 @@ int main(int count, char **arguments) {
   fputs("incr count 0\r\nmg log s\r\n", c.out), fflush(c.out);
   CHECK(answer_is(&c, "") && atol(c.line) == STEPS);
   CHECK(answer_is(&c, "HD s") && atol(c.line + 4) == STEPS / BATCH);
-  long items = 2 + KEYS + THREADS * OWN_KEYS + added - deleted;
+  long items = 2 + added - deleted;
+  for (int i = 0; i < sizeof is_stored; i++) items += is_stored[i] + (i < KEYS && is_shared[i]);
   CHECK(statistic(&c, " curr_items ") == items);
   CHECK(statistic(&c, " delete_hits ") == deleted);
   CHECK(statistic(&c, " cmd_set ") == 2 + 3 * STEPS + STEPS / BATCH);
 
-  int status;
-  kill(server, SIGKILL);
-  CHECK(waitpid(server, &status, 0) == server && WTERMSIG(status) == SIGKILL);
+  /* It looks for a signal only after an event. */
+  kill(server, SIGTERM), open_connection(&c), await_end(server);
 }

@@ -21,22 +21,30 @@ tests() {
     bash -e ../tests.sh
 }
 
+# profile_into FOLDER
+profile_into() {
+    rm -rf "${here:?}/$1"
+    mkdir "$here/$1"
+    # With WARM=1 the build cache of earlier variants stays, as it does for a developer after an edit.
+    find . -path '*.atomfix/*' -prune ${WARM:+! -name build} -exec rm -r {} +
+    "$ATOMFIX" profile $recorded -- bash -e ../tests.sh >"$here/$1/profile.log" 2>&1
+}
+
 # harden_into FOLDER HARDEN_FLAG...
 harden_into() {
     local out=$here/$1
     shift
-    rm -rf "$out"
-    mkdir "$out"
-    # With WARM=1 the build cache of earlier variants stays, as it does for a developer after an edit.
-    find . -path '*.atomfix/*' -prune ${WARM:+! -name build} -exec rm -r {} +
-    "$ATOMFIX" profile $recorded -- bash -e ../tests.sh >"$out/profile.log" 2>&1
+    mkdir -p "$out"
     "$ATOMFIX" harden "$shipped" "$@" -o "$out/$name" >"$out/harden.log" 2>&1
     find "$(realpath "$shipped").atomfix" -maxdepth 1 -name plan.toml -exec cp {} "$out" \;
 }
-hardened() { harden_into hardened; }
+profile() { profile_into hardened; }
+harden() { harden_into hardened; }
+hardened() { profile; harden; }
 paper() {
     # `profile --paper` refuses libraries, so they get the paper's rules on an ordinary profile.
     local recorded=${recorded/--swap/--swap --paper}
+    profile_into paper
     harden_into paper --paper
 }
 

@@ -2,9 +2,7 @@
 //!
 //! `programs` says how each is built, tested and loaded, and `workload` runs one build once. `prepare` profiles and hardens, `profiling`
 //! compares a profiled run with ThreadSanitizer, `revocations` reads the runtime's counters, and `report` measures and prints.
-//! `load` does the same for three small programs with very short tests.
 
-pub mod load;
 mod prepare;
 mod profiling;
 pub(crate) mod programs;

@@ -15,7 +15,6 @@ pub(crate) mod memcached;
 pub mod packages;
 pub mod pbzip2;
 pub mod schedules;
-pub mod sqlite;
 pub mod stress;
 mod suite_catalog;
 pub mod test_suites;

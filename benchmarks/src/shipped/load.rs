@@ -1,4 +1,4 @@
-//! Gives a build of the shipped file its load, natively and without `ATOMFIX_OPTIONS`.
+//! Gives a build of the shipped file its load, natively and without the user's `ATOMFIX_OPTIONS`.
 //!
 //! A load is a program of `clients/shipped/` that checks every result. It finds a library by `LD_LIBRARY_PATH`, and starts a
 //! server from its argument. A run is wrong if it fails or exceeds its time limit.
@@ -23,9 +23,9 @@ pub(super) const FEWEST_RUNS: u32 = 20;
 pub(super) struct Load {
     program: PathBuf,
     /// The shipped file.
-    file: PathBuf,
+    pub(super) file: PathBuf,
     limit: Duration,
-    /// The variable that selects a mutant of a screening build, or the serial form of the load.
+    /// The variable that selects a mutant of a screening build, the serial form of the load, or options of the locks.
     selection: Option<String>,
 }
 
@@ -52,6 +52,10 @@ impl Load {
         Self { selection: Some("SERIAL=1".to_owned()), ..self }
     }
 
+    pub(super) fn with_options(self, options: &str) -> Self {
+        Self { selection: Some(format!("{ENV_OPTIONS}={options}")), ..self }
+    }
+
     pub(super) fn has_file(&self) -> bool {
         self.file.exists()
     }
@@ -66,9 +70,10 @@ impl Load {
         Ok(rate)
     }
 
-    /// Of a run that must be right.
+    /// Of a run that must be right. A load that starts a server prints that one's processor time, which counts instead of its own.
     pub(super) fn cost(&self) -> Result<Cost> {
-        Ok(self.run()?.succeeded()?.into())
+        let end = self.run()?.succeeded()?;
+        Ok(Cost { cpu: end.stdout.trim().parse().map_or(end.cpu, Duration::from_micros), ..end.into() })
     }
 
     pub(super) fn run(&self) -> Result<Finished> {

@@ -23,7 +23,7 @@ pub(super) struct Tree<'a> {
     pub(super) folder: PathBuf,
     /// A hash of the build of atomfix. What that has made or measured is kept for it alone.
     pub(super) atomfix: String,
-    environment: &'a Environment,
+    pub(super) environment: &'a Environment,
     source: PathBuf,
     /// Keeps other runs out of the tree.
     _turn: File,

@@ -1,0 +1,114 @@
+//! The programs, and the bugs that are planted by hand.
+
+use anyhow::{Result, ensure};
+
+use crate::shipped::catalog::{Package, VISIBLE};
+use crate::shipped::tree::{Tree, Variant};
+use crate::source::debian;
+
+pub(super) struct Program {
+    /// Its tests are its load, with few operations.
+    pub(super) package: Package,
+    /// A change of one line that has nothing to do with threads.
+    pub(super) edit: Edit,
+    /// Published bugs that the mutation of critical sections does not give.
+    pub(super) bugs: &'static [Edit],
+}
+
+/// Replacements in one of the package's mutated files.
+pub(super) struct Edit {
+    pub(super) name: &'static str,
+    file: &'static str,
+    texts: &'static [[&'static str; 2]],
+}
+
+impl Edit {
+    pub(super) fn variant(&self, tree: &Tree<'_>, folder: &str) -> Result<Variant> {
+        let mut text = tree.read(self.file)?;
+        for [old, new] in self.texts {
+            ensure!(text.contains(old), "{}: Debian's source no longer has `{old}`", self.file);
+            text = text.replacen(old, new, 1);
+        }
+        tree.variant(&format!("{folder}/{}", self.name), &[(self.file, text)])
+    }
+}
+
+/// Bug 25520 of Apache: the buffer of the access log has no lock.
+const UNLOCKED_LOG: Edit = Edit {
+    name: "25520",
+    file: "modules/loggers/mod_log_config.c",
+    texts: &[["APR_ANYLOCK_LOCK(&buf->mutex)", "APR_SUCCESS"], ["APR_ANYLOCK_UNLOCK(&buf->mutex);", ""]],
+};
+
+/// Bug 44402: a thread reads the link of a pool again after it has published the pool. It took 500 threads ten minutes to hit that window.
+/// So the heavy load keeps a thread there for 2 ms now and then, as preemption would. Under the light load, the window is as narrow as it was.
+const RECYCLED_POOL: Edit = Edit {
+    name: "44402",
+    file: "server/mpm_fdqueue.c",
+    texts: &[
+        ["new_recycle, next) == next)", "new_recycle, next) == (be_preempted(), new_recycle->next))"],
+        [
+            "void ap_queue_info_push_pool(",
+            r#"static void be_preempted(void) { if (!getenv("LIGHT") && apr_time_now() % 64 == 0)
+                for (apr_time_t end = apr_time_now() + 2000; apr_time_now() < end;); } void ap_queue_info_push_pool("#,
+        ],
+    ],
+};
+
+pub(super) const PROGRAMS: [Program; 4] = [
+    Program {
+        package: Package {
+            name: "whole-httpd",
+            source: debian("apache2", "2.4"),
+            mutated: "server/mpm/event/event.c server/mpm_fdqueue.c modules/loggers/mod_log_config.c",
+            // APR's libtool names gcc. The load runs the server as its own user, who may be root.
+            configure: r#"sed "s|^CC=.*|CC='$CC'|" "$(apr-1-config --apr-libtool)" >own-libtool; chmod +x own-libtool
+                ./configure --with-mpm=event --enable-modules=none --with-{apr,apr-util}=/usr CFLAGS='-O2 -g -w -DBIG_SECURITY_HOLE -DBUILD_DATETIME=__DATE__' \
+                    --enable-{unixd,authz-core,authz-host,log-config,mime,dir,alias,headers,rewrite,setenvif,status}=static
+                sed -i "s|^LIBTOOL = .*|LIBTOOL = $PWD/own-libtool --silent|" build/config_vars.mk"#,
+            build: "make -j$CMAKE_BUILD_PARALLEL_LEVEL",
+            shipped: "httpd",
+            tests: r#"cd "$(mktemp -d -p "$TEST_TMPDIR")"; LIGHT=1 "$OLDPWD/../load" "$OLDPWD/httpd""#,
+            recorded: "./httpd --swap",
+            load: "clang-22 $LOADS/../servers/httpd.c",
+        },
+        edit: Edit { name: "edit", file: "modules/loggers/mod_log_config.c", texts: &[["return \"-\";", "return NULL;"]] },
+        bugs: &[UNLOCKED_LOG, RECYCLED_POOL],
+    },
+    Program {
+        package: Package {
+            name: "whole-redis",
+            source: debian("redis", "7.0.15"),
+            mutated: "src/bio.c src/networking.c",
+            configure: ":",
+            build: r#"make -j$CMAKE_BUILD_PARALLEL_LEVEL -C src redis-server CC="$CC" CFLAGS=-w USE_SYSTEMD=no USE_{SYSTEM_,}JEMALLOC=yes"#,
+            shipped: "src/redis-server",
+            tests: r#"cd "$(mktemp -d -p "$TEST_TMPDIR")"; LIGHT=1 "$OLDPWD/../load" "$OLDPWD/src/redis-server""#,
+            recorded: "src/redis-server --swap",
+            load: "clang-22 $LOADS/../servers/redis.c",
+        },
+        edit: Edit { name: "edit", file: "src/networking.c", texts: &[["MAX_ACCEPTS_PER_CALL 1000", "MAX_ACCEPTS_PER_CALL 900"]] },
+        bugs: &[],
+    },
+    Program {
+        package: Package {
+            name: "whole-memcached",
+            tests: r#"cd "$(mktemp -d -p "$TEST_TMPDIR")"; LIGHT=1 "$OLDPWD/../load" "$OLDPWD/memcached""#,
+            ..VISIBLE[1]
+        },
+        edit: Edit { name: "edit", file: "memcached.c", texts: &[["settings.backlog = 1024;", "settings.backlog = 1000;"]] },
+        bugs: &[],
+    },
+    Program {
+        package: Package {
+            name: "whole-leveldb",
+            configure: "configure -DBUILD_SHARED_LIBS=ON -DLEVELDB_BUILD_{BENCHMARKS,TESTS}=OFF",
+            build: "build leveldb",
+            tests: r#"cd "$(mktemp -d -p "$TEST_TMPDIR")"; LIGHT=1 LD_LIBRARY_PATH=$OLDPWD/out exec "$OLDPWD/../load""#,
+            recorded: "out/libleveldb.so.1d",
+            ..VISIBLE[2]
+        },
+        edit: Edit { name: "edit", file: "db/db_impl.cc", texts: &[["kNumNonTableCacheFiles = 10;", "kNumNonTableCacheFiles = 12;"]] },
+        bugs: &[],
+    },
+];

@@ -11,7 +11,7 @@ ln -sf atomfix "$prefix/bin/atomfix-c++"
 ln -sf atomfix "$prefix/bin/cargo-atomfix"
 
 data() { install -D -m 644 "$@"; }
-data -t "$prefix/lib/atomfix" "$built/deps/libatomfix_passes.so"
+data -t "$prefix/lib/atomfix" "$built/libatomfix_passes.so"
 data -t "$prefix/include/atomfix" "$top/include/atomfix/test.h" "$top/include/atomfix/metadata.ignorelist"
 data -t "$prefix/include/atomfix/test" "$top"/include/atomfix/test/*.h
 data -t "$prefix/share/pkgconfig" "$top/packaging/atomfix-test.pc"

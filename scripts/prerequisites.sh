@@ -17,7 +17,7 @@ look() {
 }
 
 if ! has cargo; then
-    echo "cargo is not installed; install Rust 1.95 or newer with rustup (https://rustup.rs)" >&2
+    echo "cargo is not installed; install Rust 1.100 or newer with rustup (https://rustup.rs)" >&2
     exit 3
 fi
 look

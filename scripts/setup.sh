@@ -59,7 +59,7 @@ if [ -n "$missing" ]; then
 fi
 
 if ! command -v cargo >/dev/null; then
-    echo "cargo is not installed; install Rust 1.95 or newer with rustup (https://rustup.rs), components rustfmt and clippy included" >&2
+    echo "cargo is not installed; install Rust 1.100 or newer with rustup (https://rustup.rs), components rustfmt and clippy included" >&2
     exit 3
 fi
 
@@ -70,5 +70,5 @@ fi
 # The accessibility checker for the HTML report.
 tools=${CARGO_TARGET_DIR:-target}/tmp
 if [ "${1:-}" = --tests ] && [ ! -e "$tools/node_modules/axe-core/axe.min.js" ]; then
-    npm install --silent --no-save --no-audit --ignore-scripts --prefix "$tools" axe-core@4.10.3
+    npm install --silent --no-save --no-audit --ignore-scripts --prefix "$tools" axe-core@4.14.2
 fi

@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The tests create namespaces and mounts, for the sandbox and for Slurm. --init reaps orphaned processes.
       options: --privileged --init
     steps:

@@ -51,7 +51,7 @@ fn mutex() {
 #[test]
 fn atomic() {
     explore(|| {
-        let add = |count: &AtomicU32| assert!(count.fetch_update(SeqCst, SeqCst, |seen| Some(seen + 1)).is_ok());
+        let add = |count: &AtomicU32| assert!(count.try_update(SeqCst, SeqCst, |seen| Some(seen + 1)).is_ok());
         assert_eq!(together(AtomicU32::new(0), &[add, add, add]).load(SeqCst), 3);
     });
 }

@@ -44,7 +44,7 @@ pub(super) fn gap(
 fn is_written_by_clang(object: &object::File<'_>) -> bool {
     match object {
         object::File::Elf64(elf) => {
-            let names = usize::from(elf.elf_header().e_shstrndx.get(elf.endian()));
+            let names = usize::from(elf.elf_header().e_shstrndx.get(elf.endian()).0);
             elf.elf_symbol_table().string_section().0 == names
         }
         _ => false,

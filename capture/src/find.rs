@@ -96,7 +96,7 @@ pub struct Image {
 pub fn image(path: &Path) -> Option<Image> {
     let content = ReadCache::new(regular(path)?);
     let file = ElfFile64::<object::Endianness, _>::parse(&content).ok().filter(|file| file.kind() != ObjectKind::Relocatable)?;
-    let is_loaded = |flags| matches!(flags, SectionFlags::Elf { sh_flags } if sh_flags & u64::from(elf::SHF_ALLOC) != 0);
+    let is_loaded = |flags| matches!(flags, SectionFlags::Elf { sh_flags, .. } if sh_flags.contains(elf::SHF_ALLOC));
     let mut sections = Vec::from_iter(file.sections().filter(|section| is_loaded(section.flags())));
     // patchelf moves sections.
     sections.sort_by_cached_key(|section| section.name_bytes().ok());
@@ -152,12 +152,12 @@ pub fn run_path(path: &Path) -> Vec<PathBuf> {
 }
 
 /// The values of the entries of the dynamic section that have one of these tags.
-pub(super) fn dynamic_strings(path: &Path, tags: &[u32]) -> Option<Vec<String>> {
+pub(super) fn dynamic_strings(path: &Path, tags: &[elf::DynamicTag]) -> Option<Vec<String>> {
     let cache = ReadCache::new(File::open(path).ok()?);
     let file = ElfFile64::<object::Endianness, _>::parse(&cache).ok()?;
     let (sections, endian) = (file.elf_section_table(), file.endian());
     let (entries, strings) = sections.dynamic(endian, &cache).ok()??;
     let strings = sections.strings(endian, &cache, strings).ok()?;
-    let tagged = entries.iter().filter(|entry| entry.tag32(endian).is_some_and(|tag| tags.contains(&tag)));
+    let tagged = entries.iter().filter(|entry| tags.contains(&entry.d_tag(endian)));
     tagged.map(|entry| Some(str::from_utf8(strings.get(entry.val32(endian)?).ok()?).ok()?.to_owned())).collect()
 }

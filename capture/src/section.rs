@@ -19,7 +19,10 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use object::elf::{ELFCLASS64, ELFDATA2LSB, ELFMAG, FileHeader64, SHN_LORESERVE, SHT_NULL, SHT_PROGBITS, SHT_STRTAB, SectionHeader64};
+use object::elf::{
+    ELFCLASS64, ELFDATA2LSB, ELFMAG, FileHeader64, SHN_LORESERVE, SHT_NULL, SHT_PROGBITS, SHT_STRTAB, SectionHeader64, SectionType,
+    SymbolSection,
+};
 use object::read::elf::{FileHeader, SectionHeader};
 use object::{LittleEndian as LE, Object, ObjectSection, U32, U64, pod};
 
@@ -122,7 +125,7 @@ fn appended(content: &[u8], sections: &[(&str, &[u8])]) -> Option<(Vec<u8>, Head
     header.e_shoff.set(LE, at as u64);
     header.e_shentsize.set(LE, u16::try_from(size_of::<Entry>()).ok()?);
     header.e_shnum.set(LE, count);
-    header.e_shstrndx.set(LE, small(names_index).unwrap_or(header.e_shstrndx(LE)));
+    header.e_shstrndx.set(LE, small(names_index).map_or(header.e_shstrndx(LE), SymbolSection));
     Some((tail, header))
 }
 
@@ -153,7 +156,7 @@ fn place(end: usize, tail: &mut Vec<u8>, bytes: &[u8]) -> usize {
     at
 }
 
-fn entry(name: u32, kind: u32, at: usize, length: usize) -> Entry {
+fn entry(name: u32, kind: SectionType, at: usize, length: usize) -> Entry {
     Entry {
         sh_name: U32::new(LE, name),
         sh_type: U32::new(LE, kind),

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use model::external::mutexes::added;
 use model::memory::ORDER_SITES;
-use model::pass::{Answer, FINISHED, HARDENED, MECHANISMS, Order, PARTS, RUST, SANITIZED, SYMBOLS, Work};
+use model::pass::{Answer, FINISHED, HARDENED, MECHANISMS, NEWER, Order, PARTS, RUST, SANITIZED, SYMBOLS, Work};
 use model::plan::Plan;
 use model::weave;
 use rayon::prelude::*;
@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::{ByteBuf, Bytes};
 
 use crate::instrument::{Cancellation, for_thread_sanitizer};
-use crate::llvm::symbols;
+use crate::llvm::{NewerLlvm, symbols};
 use crate::transform::{Extras, finish_hardened, finish_part, gate_for_overlap, gate_in_parts, harden_unit, rewrite_unit};
 use crate::weave::{Survey, Weaver};
 use crate::{Hooks, PassError, Transform, extract, inject, rust, transform};
@@ -45,6 +45,11 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
         _ if let Some(units) = order.strip_prefix(outline::ORDER) => each(read(units)?, crate::outline::outline),
         _ if let Some(units) = order.strip_prefix(SYMBOLS) => each(read(units)?, symbols),
         _ if let Some(parts) = order.strip_prefix(FINISHED) => each(read(parts)?, finish_part),
+        _ if let Some(order) = order.strip_prefix(NEWER) => {
+            let (library, modules) = read(order)?;
+            let newer = NewerLlvm::load(library)?;
+            each(modules, |module| rust::convert(&newer, module))
+        }
         _ if let Some(crates) = order.strip_prefix(RUST) => {
             let (crates, indexes) = postcard::take_from_bytes(crates).map_err(unreadable)?;
             write(&rust::link(&crates, read(indexes).unwrap_or_default()))
@@ -116,7 +121,7 @@ fn parsed(plan: Option<String>) -> Result<Option<Plan>, PassError> {
     plan.map(|text| toml::from_str(&text)).transpose().map_err(|error| PassError::Internal { what: format!("no plan: {error}") })
 }
 
-fn unreadable(error: postcard::Error) -> PassError {
+fn unreadable(error: impl std::fmt::Display) -> PassError {
     PassError::Internal { what: format!("an order that cannot be read: {error}") }
 }
 
@@ -125,7 +130,7 @@ fn read<'a, T: Deserialize<'a>>(order: &'a [u8]) -> Result<T, PassError> {
 }
 
 fn write(answer: &impl Serialize) -> Result<Vec<u8>, PassError> {
-    postcard::to_stdvec(answer).map_err(|error| PassError::Internal { what: format!("an answer that cannot be written: {error}") })
+    postcard::to_vec(answer).map_err(|error| PassError::Internal { what: format!("an answer that cannot be written: {error}") })
 }
 
 /// The answer that has a result for each unit.

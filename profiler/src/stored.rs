@@ -11,7 +11,7 @@ pub enum Unreadable {
     Frame(#[from] Damage),
     /// The body is.
     #[error("its body does not decode: {0}")]
-    Body(#[from] postcard::Error),
+    Body(#[from] postcard::DeserializerError<postcard::UnexpectedEnd, std::convert::Infallible>),
 }
 
 /// Reads a profile.
@@ -26,6 +26,6 @@ pub fn decode(bytes: &[u8]) -> Result<Observations, Unreadable> {
 #[must_use]
 pub fn encode(profile: &Observations) -> Vec<u8> {
     let (kind, body) =
-        if profile.runs.is_empty() { (PROFILE, postcard::to_stdvec(&profile.paper)) } else { (OBSERVATIONS, postcard::to_stdvec(profile)) };
+        if profile.runs.is_empty() { (PROFILE, postcard::to_vec(&profile.paper)) } else { (OBSERVATIONS, postcard::to_vec(profile)) };
     wire::frame(kind, &body.expect("a profile encodes"))
 }

@@ -152,10 +152,15 @@ fn reduce(from: &Path, doors: &BTreeSet<String>, object: &Path, package: &str) {
 
 /// Writes the short ways of the `whole` runtime beside its `object`, in which the symbols that they name become hidden globals.
 fn share_short_ways(whole: &Path, object: &Path) {
+    // LLVM 23 has new spellings for what the ways do not need: the module's assembly, and effects on memory that x86 lacks.
+    let (readable, text) = (whole.with_extension("22.ll"), fs::read_to_string(whole).expect("rustc wrote it"));
+    let lines = text.split_inclusive('\n').filter(|line| !line.starts_with("module asm") && !line.starts_with("    \""));
+    let without = |text: String, access: &str| text.replace(&format!(", target_mem: {access})"), ")");
+    fs::write(&readable, ["none", "read", "write", "readwrite"].into_iter().fold(lines.collect(), without)).expect("it can be written");
     let extracted =
-        tool("llvm-extract").args(["-S", "--rfunc=^__atomfix_(short|again)_"]).arg(whole).output().expect("it is part of llvm-22");
+        tool("llvm-extract").args(["-S", "--rfunc=^__atomfix_(short|again)_"]).arg(readable).output().expect("it is part of llvm-22");
     if !extracted.status.success() {
-        println!("cargo::warning=LLVM 22 cannot read this rustc's IR, so hardened code will call every hook; Rust 1.95 avoids that");
+        println!("cargo::warning=LLVM 22 cannot read this rustc's IR, so hardened code will call every hook; Rust 1.100 avoids that");
     }
     // The program would inherit the module's flags, and its functions the personality and some attributes of the ways.
     let is_needed =

@@ -64,7 +64,7 @@ impl Object {
 
     /// The section that defines a symbol, if it is one of the first 65,280.
     pub(super) fn section_of(&self, symbol: usize) -> Option<usize> {
-        Some(self.symbols.get(symbol)?.st_shndx.get(LE)).filter(|index| (1..elf::SHN_LORESERVE).contains(index)).map(usize::from)
+        self.symbols.get(symbol)?.st_shndx.get(LE).index().map(usize::from)
     }
 
     /// The symbols that are not local.
@@ -87,8 +87,8 @@ impl Object {
     }
 
     /// Whether a section has all of these flags.
-    pub(super) fn has(&self, section: usize, flags: u32) -> bool {
-        self.sections.get(section).is_some_and(|section| section.sh_flags.get(LE) & u64::from(flags) == u64::from(flags))
+    pub(super) fn has(&self, section: usize, flags: elf::SectionFlags) -> bool {
+        self.sections.get(section).is_some_and(|section| section.sh_flags.get(LE).contains(flags))
     }
 
     /// Whether a section is `.eh_frame`, which not every assembler gives a type of its own.
@@ -121,8 +121,8 @@ impl Object {
     }
 
     /// An undefined symbol that only this link can define. It is not yet in the table.
-    pub(super) fn hidden_import(&mut self, name: &str, binding: u8) -> Sym64<LE> {
-        let mut symbol = Sym64::<LE> { st_info: binding << 4, st_other: elf::STV_HIDDEN, ..Sym64::default() };
+    pub(super) fn hidden_import(&mut self, name: &str, binding: elf::SymbolBind) -> Sym64<LE> {
+        let mut symbol = Sym64::<LE> { st_info: binding | elf::STT_NOTYPE, st_other: elf::STV_HIDDEN.into(), ..Sym64::default() };
         symbol.st_name.set(LE, u32::try_from(self.names.len()).expect("names of less than 4 GiB"));
         self.names.extend(name.bytes().chain([0]));
         symbol
@@ -149,7 +149,7 @@ impl Object {
     /// Hides the symbols whose names have a prefix.
     pub(super) fn hide(&mut self, prefix: &str) {
         for symbol in self.globals().filter(|&symbol| self.name(symbol).starts_with(prefix)).collect::<Vec<_>>() {
-            self.symbols[symbol].st_other = elf::STV_HIDDEN;
+            self.symbols[symbol].st_other = elf::STV_HIDDEN.into();
         }
     }
 

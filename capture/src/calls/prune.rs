@@ -39,7 +39,7 @@ pub(super) fn prune(runtime: &mut Object, wanted: &BTreeSet<String>) {
     }
     for (index, section) in runtime.sections.iter_mut().enumerate() {
         if dead.contains(&index) {
-            section.sh_flags.set(LE, section.sh_flags.get(LE) | u64::from(elf::SHF_EXCLUDE));
+            section.sh_flags.set(LE, section.sh_flags.get(LE) | elf::SHF_EXCLUDE);
         } else if section.sh_type.get(LE) == elf::SHT_RELA && dead.contains(&(section.sh_info.get(LE) as usize)) {
             section.sh_type.set(LE, elf::SHT_NULL);
             section.sh_size.set(LE, 0);

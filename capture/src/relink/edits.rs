@@ -71,7 +71,7 @@ fn parts(path: &Path) -> Option<Parts> {
     };
     for section in file.sections().filter(|section| section.size() > 0) {
         let (name, header) = (section.name().ok()?, section.elf_section_header());
-        match (header.sh_flags(LE) & u64::from(elf::SHF_ALLOC) != 0, header.sh_type(LE)) {
+        match (header.sh_flags(LE).contains(elf::SHF_ALLOC), header.sh_type(LE)) {
             _ if REWRITTEN.contains(&name) || section::is_private(name) => {}
             (true, _) => add(&mut parts.lasting, name, section.data().ok()?),
             (false, elf::SHT_PROGBITS) => add(&mut parts.strippable, name, section.data().ok()?),
@@ -87,8 +87,8 @@ fn parts(path: &Path) -> Option<Parts> {
         names.sort_unstable();
         add(&mut parts.strippable, "symbol table", &names.join(&0));
     }
-    let strings = |tags: &[u32]| dynamic_strings(path, tags).unwrap_or_default().join("\0").into_bytes();
-    let exports = file.dynamic_symbols().map(|symbol| [symbol.name_bytes().unwrap_or_default(), &[symbol.elf_symbol().st_info]].concat());
+    let strings = |tags: &[elf::DynamicTag]| dynamic_strings(path, tags).unwrap_or_default().join("\0").into_bytes();
+    let exports = file.dynamic_symbols().map(|symbol| [symbol.name_bytes().unwrap_or_default(), &[symbol.elf_symbol().st_info.0]].concat());
     for (name, bytes) in [
         ("soname", strings(&[elf::DT_SONAME])),
         ("needed libraries", strings(&[elf::DT_NEEDED, elf::DT_AUXILIARY, elf::DT_FILTER])),
@@ -107,7 +107,7 @@ fn flags(file: &ElfFile64<'_, LE>) -> Vec<u64> {
     let header: &FileHeader64<LE> = file.elf_header();
     let stack = file.elf_program_headers().iter().filter(|segment| segment.p_type(LE) == elf::PT_GNU_STACK);
     let dynamic = file.elf_section_table().dynamic(LE, file.data()).ok().flatten().map_or(&[][..], |(entries, _)| entries);
-    let dynamic = dynamic.iter().filter(|entry| matches!(entry.tag32(LE), Some(elf::DT_FLAGS | elf::DT_FLAGS_1)));
-    let stack = stack.flat_map(|segment| [segment.p_flags(LE).into(), segment.p_memsz(LE)]);
-    stack.chain(dynamic.map(|entry| entry.d_val(LE))).chain([header.e_ident.os_abi.into()]).collect()
+    let dynamic = dynamic.iter().filter(|entry| matches!(entry.d_tag(LE), elf::DT_FLAGS | elf::DT_FLAGS_1));
+    let stack = stack.flat_map(|segment| [segment.p_flags(LE).0.into(), segment.p_memsz(LE)]);
+    stack.chain(dynamic.map(|entry| entry.d_val(LE))).chain([header.e_ident.os_abi.0.into()]).collect()
 }

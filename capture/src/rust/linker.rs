@@ -37,8 +37,14 @@ pub fn shared_cache() -> Option<Cache> {
     env::var_os(SUPPORT_VARIABLE).map(|support| Cache::open(Path::new(&support).join("indexes")))
 }
 
+/// The library of rustc's LLVM, if only that reads the crates.
+#[must_use]
+pub fn newer_llvm() -> Option<PathBuf> {
+    Some(Path::new(&env::var_os(SUPPORT_VARIABLE)?).join(support::NEWER_LLVM)).filter(|link| link.is_symlink())
+}
+
 /// Links. `merge` makes one module of the crates, which its parts may follow (`model::pass::RUST`).
-pub fn run<E: From<CaptureError>>(arguments: &[OsString], merge: impl FnOnce(&Crates) -> Result<Vec<u8>, E>) -> Result<ExitStatus, E> {
+pub fn run<E: From<CaptureError>>(arguments: &[OsString], merge: impl FnOnce(Crates) -> Result<Vec<u8>, E>) -> Result<ExitStatus, E> {
     let arguments = response::expand(arguments);
     let misused = || CaptureError::DamagedInput { origin: support::LINKER.to_owned(), why: "only atomfix-rustc calls it".to_owned() };
     let output = arguments.windows(2).find(|pair| pair[0] == "-o").map(|pair| PathBuf::from(&pair[1])).ok_or_else(misused)?;
@@ -62,7 +68,7 @@ pub fn run<E: From<CaptureError>>(arguments: &[OsString], merge: impl FnOnce(&Cr
     let level = env::var(LEVEL_VARIABLE).unwrap_or_default();
     crates.is_optimized = level != "0";
     let program = env::current_exe().map_err(|source| CaptureError::Read { path: "/proc/self/exe".into(), source })?;
-    let (merged, level, lld) = (merge(&crates)?, format!("-O{level}"), toolchain::find(Tool::Lld).ok());
+    let (merged, level, lld) = (merge(crates)?, format!("-O{level}"), toolchain::find(Tool::Lld).ok());
     match bitcode::units(&merged).unwrap_or_default().as_slice() {
         [] | [_] => compile(&program, &merged, &level, &output, &object)?,
         [whole, parts @ ..] => {

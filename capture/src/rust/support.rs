@@ -7,6 +7,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use crate::files::store;
+use crate::toolchain::VERSION;
 use crate::{CaptureError, cache, command};
 
 const HARNESS_SOURCE: &str = include_str!("../../../runtime-rt/rust/src/harness.rs");
@@ -17,6 +18,8 @@ const PRIMITIVES_SOURCE: &str = include_str!("../../../runtime-rt/rust/src/primi
 pub(super) const HARNESS: &str = "libtest.rlib";
 /// The modules that every program gets.
 pub(super) const MODULES: [&str; 2] = ["start.bc", "primitives.bc"];
+/// A link to the LLVM of the compiler, if that is newer than ours.
+pub(super) const NEWER_LLVM: &str = "libLLVM.so";
 /// A link to this program.
 pub(super) const LINKER: &str = "atomfix-rust-ld";
 
@@ -27,12 +30,15 @@ pub(super) fn folder(rustc: &OsStr, flags: &[&str]) -> Result<PathBuf, CaptureEr
     let texts = [HARNESS_SOURCE, START_SOURCE, PRIMITIVES_SOURCE, &flags.concat(), &program.to_string_lossy()].concat();
     let name = format!("rust-{}", &blake3::hash(&[&version, texts.as_bytes()].concat()).to_hex()[..16]);
     let is_writable = |cache: &PathBuf| fs::create_dir_all(cache).and_then(|()| tempfile::tempfile_in(cache)).is_ok();
-    // rustc runs in the workspace, and cargo names the target folder's `deps`.
+    // rustc runs in the workspace, and cargo names a folder in the target folder.
     let parent = cache::users_folder().filter(is_writable).or_else(|| super::wrapper::output_folder(env::args_os())).unwrap_or_default();
     let folder = std::path::absolute(parent.join(name)).map_err(|source| CaptureError::Read { path: parent.clone(), source })?;
     if !folder.is_dir() {
         let part = tempfile::tempdir_in(&parent).map_err(|source| CaptureError::Write { path: parent.clone(), source })?;
         fill(part.path(), rustc, flags, &program)?;
+        if super::llvm_version(&String::from_utf8_lossy(&version)) > Some(VERSION) {
+            link_to_llvm(rustc, part.path().join(NEWER_LLVM))?;
+        }
         // Another call of rustc may have been faster.
         if let Err(source) = fs::rename(part.path(), &folder)
             && !folder.is_dir()
@@ -41,6 +47,17 @@ pub(super) fn folder(rustc: &OsStr, flags: &[&str]) -> Result<PathBuf, CaptureEr
         }
     }
     Ok(folder)
+}
+
+/// The loader knows which library it is: rustup's lies in the sysroot, and a distribution's among the system's.
+fn link_to_llvm(rustc: &OsStr, link: PathBuf) -> Result<(), CaptureError> {
+    let printed = |call: &mut Command, tool| Ok(String::from_utf8_lossy(&command::output(call, tool, "rustc's LLVM")?.stdout).into_owned());
+    let real = Path::new(printed(Command::new(rustc).arg("--print=sysroot"), "rustc")?.trim_end()).join("bin/rustc");
+    let loaded = printed(Command::new("ldd").arg(&real), "ldd")?;
+    let found = loaded.lines().find_map(|line| line.trim_start().strip_prefix("libLLVM")?.split_once(" => ")?.1.rsplit_once(" ("));
+    let why = format!("its LLVM is newer than {VERSION} and is no shared library; use a toolchain of rustup");
+    let (library, _) = found.ok_or(CaptureError::DamagedInput { origin: real.display().to_string(), why })?;
+    symlink(library, &link).map_err(|source| CaptureError::Write { path: link, source })
 }
 
 fn fill(folder: &Path, rustc: &OsStr, flags: &[&str], program: &Path) -> Result<(), CaptureError> {

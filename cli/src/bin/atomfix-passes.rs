@@ -40,11 +40,11 @@ fn serve() -> Result<Vec<u8>, String> {
 
 fn declarations(arguments: &[String]) -> Result<Vec<u8>, passes_clang::ClangError> {
     let Some((source, arguments)) = arguments.split_first() else { return passes_clang::version().map(String::into_bytes) };
-    Ok(postcard::to_stdvec(&passes_clang::facts(source, arguments)?).expect("facts have a binary form"))
+    Ok(postcard::to_vec(&passes_clang::facts(source, arguments)?).expect("facts have a binary form"))
 }
 
 fn api(file: &str) -> Result<Vec<u8>, String> {
     let question = std::fs::read(file).map_err(|error| error.to_string())?;
     let answer = passes_clang::answer(&postcard::from_bytes(&question).map_err(|error| error.to_string())?);
-    Ok(postcard::to_stdvec(&answer.map_err(|error| error.to_string())?).expect("an answer has a binary form"))
+    Ok(postcard::to_vec(&answer.map_err(|error| error.to_string())?).expect("an answer has a binary form"))
 }

@@ -223,7 +223,7 @@ fn fsgsbase() -> Finding {
         return Finding::Note(format!("/proc/self/auxv cannot be read; {slower}"));
     };
     let word = |bytes: &[u8]| bytes.try_into().map(u64::from_ne_bytes).unwrap_or_default();
-    let found = auxiliary.chunks_exact(16).any(|entry| word(&entry[..8]) == HWCAP2 && word(&entry[8..]) & FSGSBASE != 0);
+    let found = auxiliary.as_chunks::<16>().0.iter().any(|entry| word(&entry[..8]) == HWCAP2 && word(&entry[8..]) & FSGSBASE != 0);
     if found {
         Finding::Good("programs may use it".to_owned())
     } else {

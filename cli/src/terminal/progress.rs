@@ -79,7 +79,7 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
 fn watch(spinner: &ProgressBar, ended: &Receiver<()>) {
     let (mut system, mut next_line) = (System::new(), INTERVAL);
     while ended.recv_timeout(TICK) == Err(RecvTimeoutError::Timeout) {
-        if let Some(why) = memory::excess(&mut system) {
+        if let Some(why) = system.as_mut().ok().and_then(memory::excess) {
             spinner.finish_and_clear();
             eprintln!("atomfix: stopped at `{}`: {why}", spinner.message());
             std::process::exit(Exit::Usage as i32);

@@ -57,7 +57,7 @@ fn a_workspace_is_explored_and_a_bug_replayed_until_it_is_fixed() {
 fn an_edit_compiles_only_its_crate_again() {
     let sandbox = unpacked(include_str!("cargo/parts.txt"));
     let run = "program=$(cargo atomfix build -p app); $program; atomfix check $program -v >&2
-        ls target/atomfix/*/debug/deps/*.parts | wc -l; ls $program.atomfix/build/units | wc -l";
+        ls target/atomfix/*/debug/build/app/*/out/*.parts | wc -l; ls $program.atomfix/build/units | wc -l";
     let numbers = |said: Said| {
         assert!(!said.err.contains("crates.o"), "{said:?}");
         said.out.lines().map(|line| line.parse().expect("a number")).collect::<Vec<u32>>()
@@ -91,8 +91,26 @@ fn a_dependency_is_read_whole_only_once_and_the_merged_module_is_the_same() {
     assert_eq!(crates.own.len() + crates.precompiled.len() - cached, 2);
 
     let merged = |answer: &[u8]| blake3::hash(postcard::from_bytes::<Result<_, PassError>>(answer).expect("an answer").expect("a module"));
-    let whole = passes::serve(&postcard::to_extend(&crates, RUST.to_vec()).expect("an order")).expect("an answer");
+    let whole = passes::serve(&[RUST, &postcard::to_vec(&crates).expect("an order")].concat()).expect("an answer");
     assert_eq!(merged(&fs::read(sandbox.path("passes.answer")).expect("an answer")), merged(&whole));
+}
+
+/// rustc's LLVM is newer than ours, and spells these constants differently.
+#[test]
+fn floating_point_constants_are_those_of_a_plain_build() {
+    let main = r#"--- src/main.rs
+use std::hint::black_box;
+fn main() {
+    let singles = [0.1, -0.0, 1e-45, f32::MAX, f32::NAN, f32::from_bits(0xff80_0123), f32::NEG_INFINITY];
+    println!("{:x?}", [black_box(1.0) * 0.1f32, black_box(0.0) + 1e-45, black_box(f32::from_bits(0xff80_0123))].map(f32::to_bits));
+    println!("{singles:?} {} {:?} a float 1.0e+00 is text", black_box(2.0) * std::f64::consts::PI + 0.1, "1e-7".parse::<f32>());
+}
+"#;
+    let sandbox = unpacked(&[EMPTY, main].concat());
+    let plain = shell(&sandbox, "cargo run").has(0, &["[3dcccccd, 1, ff800123]"]).out;
+    let ours = shell(&sandbox, "$(cargo atomfix build)").has(0, &[]);
+    assert!(!ours.err.contains("using the toolchain"), "{ours:?}");
+    assert_eq!(ours.out, plain);
 }
 
 #[test]
@@ -142,7 +160,7 @@ fn what_cannot_be_built_or_has_no_tests_gets_one_message() {
 fn a_newer_llvm_gives_way_to_an_installed_toolchain_or_to_the_command_that_installs_one() {
     let mocks = r#"--- bin/rustc
 #!/bin/sh
-printf 'host: x86_64-unknown-linux-gnu\nrelease: 1.99.0\nLLVM version: 23.1.0\n'
+printf 'host: x86_64-unknown-linux-gnu\nrelease: 1.105.0\nLLVM version: 24.1.0\n'
 --- old/rustc
 #!/bin/sh
 printf 'host: x86_64-unknown-linux-gnu\nrelease: 1.96.0\nLLVM version: 22.1.0\n'
@@ -154,9 +172,9 @@ echo "the cargo of $RUSTUP_TOOLCHAIN with $RUSTC" >&2; exit 1
 if [ "$1" = toolchain ]; then echo 'bin (active, default)'; echo "$MORE"; else echo "./$3/$4"; fi
 "#;
     let sandbox = unpacked(&format!("{EMPTY}{mocks}"));
-    let newer = "rustc 1.99.0 uses LLVM 23";
-    shell(&sandbox, "atomfix cargo test").has(3, &[newer, "rustup toolchain install 1.95.0"]);
-    shell(&sandbox, "atomfix doctor").has(0, &["note     Rust: rustc 1.99.0 uses LLVM 23"]);
+    let newer = "rustc 1.105.0 uses LLVM 24";
+    shell(&sandbox, "atomfix cargo test").has(3, &[newer, "rustup toolchain install 1.100.1"]);
+    shell(&sandbox, "atomfix doctor").has(0, &["note     Rust: rustc 1.105.0 uses LLVM 24"]);
     shell(&sandbox, "MORE=old atomfix cargo test").has(2, &[newer, "using the toolchain old", "the cargo of old with ./old/rustc"]);
     let said = shell(&sandbox, "RUSTC=old/rustc CARGO=old/cargo atomfix cargo test").has(2, &["with old/rustc"]);
     assert!(!said.err.contains(newer), "{}", said.err);

@@ -124,18 +124,14 @@ fn a_schedule_that_test_stored_fails_the_next_run_without_a_search() {
     assert_eq!(schedules_until_failure(&sandbox), 1);
 }
 
-/// The schedule counts the accesses of the standard library, which copies the program's path. So it belongs to Rust 1.95.0, and to a target
-/// folder whose name is as long as the one that it was made in.
+/// The schedule counts the accesses of the standard library of Rust 1.95.0. With another library, it leads to the schedule that replaces it.
 #[test]
-fn a_schedule_that_cargo_atomfix_stored_fails_the_next_run_without_a_search() {
+fn a_schedule_that_cargo_atomfix_stored_leads_to_its_failure_under_a_newer_rust() {
     let sandbox = cargo::unpacked(include_str!("golden/counter.txt"));
-    let target = tempfile::Builder::new().prefix("").rand_bytes("golden/target".len()).tempdir_in("/tmp").expect("a folder");
-    let script = format!(
-        "export CARGO_TARGET_DIR='{}'; mkdir $CARGO_TARGET_DIR/atomfix
-         cp -r '{GOLDEN}/6b490c0e/cargo-tests' $CARGO_TARGET_DIR/atomfix/tests; cargo atomfix test --json out.json",
-        target.path().display()
-    );
-    cargo::shell(&sandbox, &script).has(1, &["an update is lost"]);
+    let test = "CARGO_TARGET_DIR=$PWD/out cargo atomfix test --json out.json";
+    cargo::shell(&sandbox, &format!("mkdir -p out/atomfix; cp -r '{GOLDEN}/6b490c0e/cargo-tests' out/atomfix/tests; {test}"))
+        .has(1, &["an update is lost", "no longer replays, but a similar schedule fails"]);
+    cargo::shell(&sandbox, test).has(1, &["an update is lost"]);
     assert_eq!(schedules_until_failure(&sandbox), 1);
 }
 

@@ -200,7 +200,7 @@ fn an_installed_header_orders_events_in_a_shared_library() {
          target_link_libraries(part Atomfix::Test)\n",
     );
     let script = format!(
-        "mkdir -p built/deps; touch built/atomfix-passes built/deps/libatomfix_passes.so; ln -s \"$(command -v atomfix)\" built
+        "mkdir -p built; touch built/atomfix-passes built/libatomfix_passes.so; ln -s \"$(command -v atomfix)\" built
          '{TOP}/packaging/install.sh' built prefix
          head -n 2 prefix/share/atomfix/skills/atomfix/SKILL.md | grep -x 'name: atomfix'
          cmake -B out -DCMAKE_PREFIX_PATH=\"$PWD/prefix\"; cmake --build out

@@ -20,9 +20,9 @@ struct Facts {
     exports: BTreeSet<String>,
     imports: BTreeSet<String>,
     /// The type and protection of each program header, but for that of thread-local data.
-    headers: Vec<(u32, u32)>,
+    headers: Vec<(elf::ProgramType, elf::ProgramFlags)>,
     /// Dynamic entries that hold flags or ask for something.
-    flags: Vec<(u64, u64)>,
+    flags: Vec<(elf::DynamicTag, u64)>,
     properties: Vec<u8>,
 }
 
@@ -41,9 +41,9 @@ fn facts(path: &Path) -> Facts {
     for header in file.elf_program_headers().iter().filter(|header| header.p_type(endian) != elf::PT_TLS) {
         facts.headers.push((header.p_type(endian), header.p_flags(endian)));
         for entry in header.dynamic(endian, &*content).expect("a valid header").unwrap_or_default() {
-            match entry.tag32(endian) {
-                Some(elf::DT_FLAGS | elf::DT_FLAGS_1) => facts.flags.push((entry.d_tag(endian), entry.d_val(endian))),
-                Some(elf::DT_NEEDED | elf::DT_TEXTREL | elf::DT_BIND_NOW) => facts.flags.push((entry.d_tag(endian), 0)),
+            match entry.d_tag(endian) {
+                elf::DT_FLAGS | elf::DT_FLAGS_1 => facts.flags.push((entry.d_tag(endian), entry.d_val(endian))),
+                elf::DT_NEEDED | elf::DT_TEXTREL | elf::DT_BIND_NOW => facts.flags.push((entry.d_tag(endian), 0)),
                 _ => {}
             }
         }

@@ -47,7 +47,7 @@ fn an_old_profile_gives_the_same_plan_and_is_kept_whole_when_extended() {
     let bytes = fs::read(folder.join("app.atomfix/profile")).expect("a profile");
     let extended: Observations = postcard::from_bytes(unframe(OBSERVATIONS, &bytes).expect("framed")).expect("a profile");
     assert_eq!(extended.runs.len(), 6);
-    assert_eq!(postcard::to_stdvec(&extended.paper).expect("it encodes"), unframe(PROFILE, OLD_PROFILE).expect("framed"));
+    assert_eq!(postcard::to_vec(&extended.paper).expect("it encodes"), unframe(PROFILE, OLD_PROFILE).expect("framed"));
     succeed(folder, "harden ./app -o hard");
     assert_repaired(folder);
 }

@@ -32,7 +32,7 @@ pub(crate) fn facts(unit: &Unit, source: &str, more: &[OsString]) -> Result<Unit
 pub(crate) fn ask(question: &Question) -> Result<(Answer, Details), Failure> {
     let folder = input::scratch()?;
     let file = folder.path().join("question");
-    input::write(&file, &postcard::to_stdvec(question).expect("a question has a binary form"))?;
+    input::write(&file, &postcard::to_vec(question).expect("a question has a binary form"))?;
     postcard::from_bytes(&answer(command("--api")?.arg(file))?).map_err(|_| of_another_build())
 }
 

@@ -54,7 +54,7 @@ fn kept(path: &Path, observer: Observer<'_>) -> Option<Program> {
 
 fn keep(path: &Path, program: &Program) {
     // Without it the next command takes longer; a folder that cannot be written is reported where something has to be.
-    let Ok(body) = postcard::to_stdvec(program) else { return };
+    let Ok(body) = postcard::to_vec(program) else { return };
     if path.parent().is_some_and(|folder| fs::create_dir_all(folder).is_ok()) {
         let _ = input::replace(path, &wire::frame(PROGRAM, &body), 0o666);
     }

@@ -87,7 +87,7 @@ impl Monitors {
 
     /// What [`Self::of`] reads.
     pub(crate) fn to_bytes(&self) -> Vec<u8> {
-        wire::frame(KIND, &postcard::to_stdvec(&self.stored).expect("properties have a binary form"))
+        wire::frame(KIND, &postcard::to_vec(&self.stored).expect("properties have a binary form"))
     }
 
     /// Puts events into the units of a program, together with a plan's locks and the hooks that `neighbors` get as well.
@@ -126,7 +126,7 @@ impl Woven<'_> {
         link.archives.push(Runtime::Monitor.unpack(scratch)?);
         let specification = &self.monitors.compiled.specification;
         let is_parametric = specification.properties.iter().any(|property| !property.parameters.is_empty());
-        let bytes = postcard::to_stdvec(specification).expect("properties have a binary form");
+        let bytes = postcard::to_vec(specification).expect("properties have a binary form");
         let bytes: String = bytes.iter().map(|byte| format!("\\{byte:03o}")).collect();
         let mut text = format!("static const char specification[] = \"{bytes}\";\n{}", include_str!("support/monitors.c"));
         for (function, bytes) in deallocators(&self.found.imports).filter(|_| is_parametric) {

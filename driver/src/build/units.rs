@@ -91,7 +91,7 @@ pub(super) fn cached_in<I: Copy, T: Serialize + DeserializeOwned>(
     let missing: Vec<usize> = (0..items.len()).filter(|&n| results[n].is_none()).collect();
     if !missing.is_empty() {
         for (&n, result) in missing.iter().zip(make(&missing.iter().map(|&n| items[n]).collect::<Vec<_>>())?) {
-            entries[n].write(&postcard::to_stdvec(results[n].insert(result)).expect("an answer has a binary form"));
+            entries[n].write(&postcard::to_vec(results[n].insert(result)).expect("an answer has a binary form"));
         }
     }
     results.into_iter().collect::<Option<_>>().ok_or_else(of_another_build)
@@ -137,7 +137,7 @@ pub(super) fn harden<'u>(
     let mut seen = BTreeSet::new();
     let units: Vec<&Unit> = planned.iter().chain(announcing).copied().filter(|unit| seen.insert(&unit.bitcode)).collect();
     let order = (!announcing.is_empty(), plan_text(plan), bitcode_of(&units), short_ways);
-    transformed(&units, Some(plan), exchange(postcard::to_extend(&order, HARDENED.to_vec()).expect("an order has a binary form"))?)
+    transformed(&units, Some(plan), exchange(self::order(HARDENED, &order))?)
 }
 
 fn transformed<'u>(units: &[&'u Unit], plan: Option<&Plan>, answer: Answer) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
@@ -188,12 +188,14 @@ pub(super) fn bitcode_of<'u>(units: &[&'u Unit]) -> Vec<&'u Bytes> {
 }
 
 pub(super) fn order(tag: &[u8], content: &impl Serialize) -> Vec<u8> {
-    postcard::to_extend(content, tag.to_vec()).expect("an order has a binary form")
+    let mut order = tag.to_vec();
+    postcard::to_extend(content, &mut order).expect("an order has a binary form");
+    order
 }
 
 /// Units with the events of properties in them.
 pub(super) fn weave(order: &weave::Order) -> Result<weave::Answer, Failure> {
-    exchange(postcard::to_extend(order, weave::TAG.to_vec()).expect("an order has a binary form"))
+    exchange(self::order(weave::TAG, order))
 }
 
 pub(super) fn exchange<A: DeserializeOwned>(order: Vec<u8>) -> Result<A, Failure> {

@@ -1,6 +1,7 @@
 //! Keeps cargo from writing the user's lock file.
 //!
 //! One that is up to date is used with `--locked`. If it is missing or outdated, cargo works on a copy in our target folder.
+//! An old cargo would ignore the copy, so it always gets `--locked`.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -11,8 +12,6 @@ use super::workspace::{self, Workspace};
 use crate::base::error::Failure;
 
 const NAME: &str = "Cargo.lock";
-/// Lets a stable cargo take unstable options, and a stable rustc unstable code.
-pub(super) const BOOTSTRAP: &str = "RUSTC_BOOTSTRAP";
 
 pub(super) enum Lockfile {
     Users,
@@ -21,21 +20,20 @@ pub(super) enum Lockfile {
 
 impl Lockfile {
     pub(super) fn choose(workspace: &Workspace<'_>) -> Result<Self, Failure> {
-        if workspace.options.locked || workspace.root.join(NAME).is_file() && !is_outdated(workspace)? {
+        if workspace.options.locked
+            || workspace.toolchain.compiler.is_old()
+            || workspace.root.join(NAME).is_file() && !is_outdated(workspace)?
+        {
             return Ok(Self::Users);
         }
         copy(workspace).map(Self::Ours).map_err(|error| workspace.unwritable(&error))
     }
 
-    pub(super) fn apply(&self, workspace: &Workspace<'_>, cargo: &mut Command) {
-        let Self::Ours(path) = self else {
-            cargo.arg("--locked");
-            return;
+    pub(super) fn apply(&self, cargo: &mut Command) {
+        match self {
+            Self::Users => cargo.arg("--locked"),
+            Self::Ours(path) => cargo.env("CARGO_RESOLVER_LOCKFILE_PATH", path),
         };
-        // The setting is unstable in cargo 1.95. Only cargo is told to take it: rustc and build scripts get the user's value.
-        let users = toml::Value::from(workspace.options.variable(BOOTSTRAP).unwrap_or_default());
-        cargo.env(BOOTSTRAP, "1").env("CARGO_RESOLVER_LOCKFILE_PATH", path).arg("-Zlockfile-path");
-        cargo.args(["--config", &format!("env.{BOOTSTRAP}.value={users}"), "--config", &format!("env.{BOOTSTRAP}.force=true")]);
     }
 }
 

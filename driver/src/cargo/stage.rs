@@ -37,7 +37,7 @@ pub fn build(options: &Options, atomfix: &Path, observer: Observer<'_>) -> Resul
         cargo.args(["--target", TARGET]).args(&options.packages).args(&options.targets);
         // These are the default targets without the doctests.
         cargo.args((is_test && options.targets.is_empty()).then_some("--tests"));
-        lockfile.apply(&workspace, &mut cargo);
+        lockfile.apply(&mut cargo);
         cargo
     };
     let mut building = cargo();

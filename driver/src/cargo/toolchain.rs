@@ -1,17 +1,17 @@
-//! Chooses a Rust toolchain whose bitcode we can read: LLVM reads that of older versions, and not that of newer ones.
+//! Chooses a Rust toolchain whose bitcode we can read or convert.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use capture::toolchain::VERSION;
+use capture::rust::{NEWEST_LLVM, llvm_version};
 
 use super::config;
 use super::options::{Goal, Options, TARGET};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 
-/// The release that the tests use. Its LLVM is ours.
-const TESTED: &str = "1.95.0";
+/// The release that the tests use.
+const TESTED: &str = "1.100.1";
 /// By which rustup tells its proxies the toolchain, after `+toolchain` and `rust-toolchain.toml`.
 pub(super) const CHOICE: &str = "RUSTUP_TOOLCHAIN";
 pub(super) const INSTALL_RUST: &str = "install Rust with rustup, and put its `cargo` and `rustc` on PATH";
@@ -35,8 +35,12 @@ pub(super) struct Compiler {
 impl Compiler {
     fn parse(text: &str) -> Option<Self> {
         let field = |name: &str| text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "));
-        let llvm = field("LLVM version")?.split('.').next()?.parse().ok()?;
-        Some(Self { release: field("release")?.to_owned(), host: field("host")?.to_owned(), llvm })
+        Some(Self { release: field("release")?.to_owned(), host: field("host")?.to_owned(), llvm: llvm_version(text)? })
+    }
+
+    /// Whether it is from before Rust 1.100.
+    pub(super) fn is_old(&self) -> bool {
+        self.rank().2[..] < [1, 100][..]
     }
 
     /// Greater is better: the newest stable release.
@@ -57,13 +61,13 @@ pub(super) fn choose(options: &Options, observer: Observer<'_>) -> Result<Toolch
     let unusable = |why: &str| Failure::toolchain(format!("{}: {why}", rustc.display()), INSTALL_RUST);
     let version = ask(options, &rustc, &["-vV"]).map_err(|why| unusable(&why))?;
     let compiler = Compiler::parse(&version).ok_or_else(|| unusable("`-vV` does not tell its version of LLVM"))?;
-    if compiler.llvm <= VERSION {
+    if compiler.llvm <= NEWEST_LLVM {
         // The cargo that started us belongs to the toolchain of our own environment.
         let is_ours = options.variable(CHOICE) == std::env::var(CHOICE).ok();
         let cargo = options.variable("CARGO").filter(|_| is_ours).unwrap_or_else(|| "cargo".to_owned());
         return Ok(Toolchain { cargo: cargo.into(), variables: Vec::new(), compiler });
     }
-    let what = format!("rustc {} uses LLVM {}, and atomfix reads bitcode up to LLVM {VERSION}", compiler.release, compiler.llvm);
+    let what = format!("rustc {} uses LLVM {}, and atomfix reads bitcode up to LLVM {NEWEST_LLVM}", compiler.release, compiler.llvm);
     let listed = ask(options, "rustup".as_ref(), &["toolchain", "list"]).unwrap_or_default();
     let names = listed.lines().filter_map(|line| line.split_whitespace().next());
     let Some((name, other)) = names.filter_map(|name| Some((name, installed(options, name)?))).max_by_key(|(_, one)| one.compiler.rank())
@@ -80,7 +84,7 @@ fn installed(options: &Options, name: &str) -> Option<Toolchain> {
     let which = |tool| Some(ask(options, "rustup".as_ref(), &["which", "--toolchain", name, tool]).ok()?.trim_end().to_owned());
     let rustc = which("rustc")?;
     let compiler =
-        Compiler::parse(&ask(options, rustc.as_ref(), &["-vV"]).ok()?).filter(|one| one.llvm <= VERSION && one.host == TARGET)?;
+        Compiler::parse(&ask(options, rustc.as_ref(), &["-vV"]).ok()?).filter(|one| one.llvm <= NEWEST_LLVM && one.host == TARGET)?;
     Some(Toolchain { cargo: which("cargo")?.into(), variables: vec![(CHOICE, name.to_owned()), ("RUSTC", rustc)], compiler })
 }
 

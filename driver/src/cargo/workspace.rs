@@ -16,7 +16,7 @@ const CACHE_TAG: (&str, &str) = ("CACHEDIR.TAG", "Signature: 8a477f597d28d172789
 
 pub(super) struct Workspace<'a> {
     pub(super) options: &'a Options,
-    toolchain: Toolchain,
+    pub(super) toolchain: Toolchain,
     pub(super) root: PathBuf,
     /// Our target folder.
     pub(super) own: PathBuf,

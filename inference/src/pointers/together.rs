@@ -93,7 +93,7 @@ pub(crate) fn parts(program: &Program) -> BTreeSet<String> {
     };
     let prefixes = ["_ZSt4lockI", "_ZNSt8__detail11__lock_implI", "_ZNSt8__detail15__try_lock_implI"];
     // A guard of a guard.
-    let more = Some("_ZNSt11unique_lockIS_I").filter(|_| program.functions.iter().all(is_own));
+    let more = program.functions.iter().all(is_own).then_some("_ZNSt11unique_lockIS_I");
     let names = program.functions.iter().map(Function::call_name);
     names.filter(|name| prefixes.iter().chain(&more).any(|prefix| name.starts_with(prefix))).gather()
 }

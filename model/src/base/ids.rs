@@ -95,45 +95,55 @@ macro_rules! stable_key {
 
 stable_key!(
     /// One instruction that matters. Hash of its function's key and its ordinal among the function's sites.
-    SiteKey, "s"
+    SiteKey,
+    "s"
 );
 stable_key!(
     /// One function body. Hash of the module's path (for local symbols), the linkage name and the body without its debug
     /// locations: a changed function gets a new key and so loses only its own profile.
-    FunctionKey, "f"
+    FunctionKey,
+    "f"
 );
 
 dense_id!(
     /// A node of one function's control-flow graph.
-    NodeId, "n"
+    NodeId,
+    "n"
 );
 dense_id!(
     /// A value of one function that may hold a pointer.
-    PointerId, "p"
+    PointerId,
+    "p"
 );
 dense_id!(
     /// A function of one `Program`.
-    FunctionId, "fn"
+    FunctionId,
+    "fn"
 );
 dense_id!(
     /// An abstract variable: what one injected lock protects.
-    VariableId, "v"
+    VariableId,
+    "v"
 );
 dense_id!(
     /// An injected lock of one plan; also its index in the runtime's table of locks.
-    LockId, "lock"
+    LockId,
+    "lock"
 );
 dense_id!(
     /// A label of one plan: the place of an acquisition, which is what `?release` and `?degrade` test (Weeratunge et al., section 7).
-    Label, "l"
+    Label,
+    "l"
 );
 dense_id!(
     /// A thread of one explored execution, in order of creation; 0 is the initial thread.
-    ThreadId, "t"
+    ThreadId,
+    "t"
 );
 dense_id!(
     /// A synchronization object or shared location of one explored execution, in order of first use.
-    ObjectId, "o"
+    ObjectId,
+    "o"
 );
 
 /// The identity of one process's recording: 128 random bits.

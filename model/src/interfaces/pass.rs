@@ -30,6 +30,8 @@ pub const PARTS: &[u8] = b"parts";
 /// Before a list of [`Divided::parts`], asks for them ready to be compiled. The answer is a `Vec<Result<ByteBuf, PassError>>`.
 pub const FINISHED: &[u8] = b"finished";
 
+/// Before the path of a newer libLLVM and a list of its modules, asks for them as our bitcode. The answer is a `Vec<Result<ByteBuf, PassError>>`.
+pub const NEWER: &[u8] = b"newer";
 /// Before [`Crates`], asks for them as one module. The answer is a `Result<ByteBuf, PassError>`. Behind the module of a program that is
 /// not optimized follow its parts, which are compiled in its place.
 pub const RUST: &[u8] = b"rust";

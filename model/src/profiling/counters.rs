@@ -104,5 +104,5 @@ pub fn decode(bytes: &(impl Bytes + ?Sized), sites: usize) -> Result<Vec<Counter
         (0..5).all(|n| arguments[n] < bound(n)).then(|| Counter { event, arguments, count: number(&entry[24..]) as u64 })
     };
     let bad = |n: usize| BadRecording { offset: OFFSET + n * ENTRY, why: "it holds a counter that does not exist" };
-    table.chunks_exact(ENTRY).enumerate().map(|(n, entry)| counter(entry).ok_or(bad(n))).collect()
+    table.as_chunks::<ENTRY>().0.iter().enumerate().map(|(n, entry)| counter(entry).ok_or(bad(n))).collect()
 }

@@ -8,11 +8,12 @@ use std::process::{Command, Output};
 mod directives;
 use directives::{directives, plan};
 
-/// The plugin, which cargo builds before these tests, beside or above the folder that they are in.
+/// The plugin, which cargo builds before these tests. Each build of the package has a folder `HASH/out`, and the newest is ours.
 fn plugin() -> PathBuf {
     let me = std::env::current_exe().expect("a path");
-    let found = me.ancestors().skip(1).take(2).map(|folder| folder.join("libatomfix_passes.so")).find(|path| path.is_file());
-    found.expect("libatomfix_passes.so beside the tests")
+    let builds = fs::read_dir(me.ancestors().nth(3).expect("the package's folder")).expect("its builds");
+    let plugins = builds.map(|build| build.expect("an entry").path().join("out/libatomfix_passes.so"));
+    plugins.filter_map(|path| Some((path.metadata().ok()?.modified().ok()?, path))).max().expect("libatomfix_passes.so").1
 }
 
 fn tool(name: &str, folder: &Path, arguments: &[&str], environment: &[(&str, &str)]) -> Output {

@@ -129,13 +129,13 @@ pub(crate) fn demangle(mangled: &str) -> Option<String> {
 /// A copy of a text that the shim allocated with `malloc`, which is freed; `None` when there is none.
 pub(super) fn owned(text: *mut c_char) -> Option<String> {
     unsafe extern "C" {
-        fn free(memory: *mut c_char);
+        fn free(memory: *mut std::ffi::c_void);
     }
     if text.is_null() {
         return None;
     }
     let copy = c_text(text);
     // SAFETY: the shim allocated it with `malloc`; used no more.
-    unsafe { free(text) };
+    unsafe { free(text.cast()) };
     Some(copy)
 }

@@ -23,7 +23,7 @@ pub(crate) struct Module<'m> {
 }
 
 /// A copy of some bytes, which the caller owns.
-fn buffer(bytes: &[u8], name: &CStr) -> LLVMMemoryBufferRef {
+pub(super) fn buffer(bytes: &[u8], name: &CStr) -> LLVMMemoryBufferRef {
     // SAFETY: the range is readable, and LLVM copies it.
     unsafe { core::LLVMCreateMemoryBufferWithMemoryRangeCopy(bytes.as_ptr().cast(), bytes.len(), name.as_ptr()) }
 }
@@ -71,7 +71,7 @@ pub(crate) fn with_new_module<R>(name: &str, work: impl for<'m> FnOnce(Module<'m
 }
 
 impl<'m> Module<'m> {
-    fn of(owned: &'m Owned<'_>, context: &'m Context) -> Self {
+    pub(super) fn of(owned: &'m Owned<'_>, context: &'m Context) -> Self {
         Self { raw: owned.as_mut_ptr(), context: context.raw(), owner: PhantomData }
     }
 

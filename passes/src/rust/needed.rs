@@ -44,7 +44,7 @@ impl Index {
             let is_symbolizer = symbol.as_function().is_some_and(is_symbolizer);
             symbols.push(Symbol { name: name(symbol), is_root, is_symbolizer, uses: uses.to_vec() });
         })?;
-        Ok(postcard::to_stdvec(&Self(symbols)).expect("an index has a binary form").into())
+        Ok(postcard::to_vec(&Self(symbols)).expect("an index has a binary form").into())
     }
 
     pub(super) fn read(stored: &[u8]) -> Result<Self, PassError> {

@@ -76,7 +76,7 @@ fn check(folder: &Path, file: &str, text: &str, bitcode: &[u8], what: &str, pref
 
 fn gated_unit(bitcode: &[u8]) -> Vec<u8> {
     let order = Order { work: Work::Transform { plan: None, hooks: Some(Hooks::Gate) }, units: vec![serde_bytes::Bytes::new(bitcode)] };
-    let answer = passes::serve(&postcard::to_stdvec(&(order, None::<()>)).expect("an order")).expect("an answer");
+    let answer = passes::serve(&postcard::to_vec(&(order, None::<()>)).expect("an order")).expect("an answer");
     let Ok(Answer::Transformed(mut units, _)) = postcard::from_bytes(&answer) else { panic!("no transformed units") };
     units.remove(0).expect("the unit").bitcode
 }

@@ -31,7 +31,7 @@ pub(crate) fn after_fork() {
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_order(order: &'static Lock, role: u32) {
     let Some(role) = Role::from_abi(role) else { return };
-    match order.stamp.fetch_update(AcqRel, Acquire, |counter| Some(role.next(counter)).filter(|&next| next != counter)) {
+    match order.stamp.try_update(AcqRel, Acquire, |counter| Some(role.next(counter)).filter(|&next| next != counter)) {
         _ if tls::is_barred() || role == Role::AwaitFirst && ORPHANED.load(Relaxed) => {}
         Ok(before) if role.wakes(before) => sys::futex::wake_all(&order.stamp),
         Err(counter) if role.blocks(counter) && !order.word().has(OFF) && !sys::thread::is_alone() => wait(order, role),

@@ -9,10 +9,11 @@ use std::cell::Cell;
 use std::ffi::{CString, c_char, c_int};
 use std::io::Write;
 use std::panic::{self, AssertUnwindSafe};
-use std::process::{ExitCode, Termination};
+use std::process::Termination;
 use std::thread::{self, Thread, ThreadId};
 
 pub use std::hint::black_box;
+pub use std::process::ExitCode;
 
 pub use TestFn::{StaticBenchFn, StaticTestFn};
 pub use TestName::StaticTestName;
@@ -132,7 +133,10 @@ pub fn atomfix_rust_thread_name(thread: &Thread) -> Option<&str> {
     }
 }
 
-pub fn test_main_static(tests: &[&TestDescAndFn]) {
+/// What the `main` of an older rustc calls. A crate's `rust-toolchain.toml` may name one.
+pub use test_main_env_args as test_main_static;
+
+pub fn test_main_env_args(tests: &[&TestDescAndFn]) -> ! {
     let selection = Selection::of(std::env::args().skip(1));
     // A run of one test is what exploration repeats, so only its exit status has the verdict.
     let is_quiet = selection.is_exact && selection.filters.len() == 1;
@@ -151,9 +155,7 @@ pub fn test_main_static(tests: &[&TestDescAndFn]) {
             }
         }
     }
-    if has_failed {
-        std::process::exit(FAILED);
-    }
+    std::process::exit(if has_failed { FAILED } else { 0 })
 }
 
 fn say(line: std::fmt::Arguments<'_>) {

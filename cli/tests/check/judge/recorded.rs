@@ -66,7 +66,7 @@ fn outlines(units: &[Unit], edits: &[Edit<'_>]) -> Vec<outline::Unit> {
     let scratch = tempfile::tempdir().expect("a folder");
     let bitcode: Vec<_> =
         units.iter().map(|unit| capture::recompile(unit, &unit.module, &more, scratch.path()).expect("it compiles")).collect();
-    let answer = passes::serve(&postcard::to_extend(&bitcode, outline::ORDER.to_vec()).expect("an order")).expect("an answer");
+    let answer = passes::serve(&[outline::ORDER, &postcard::to_vec(&bitcode).expect("an order")].concat()).expect("an answer");
     postcard::from_bytes::<Vec<Result<_, PassError>>>(&answer)
         .expect("outlines")
         .into_iter()

@@ -282,8 +282,9 @@ impl Target {
             return Vec::new();
         }
         let word = |bytes: &[u8]| bytes.try_into().map_or(0, u64::from_ne_bytes);
-        let entry = |bytes: &[u8]| bytes.split_at_checked(8).and_then(|(key, count)| EarlyEnd::from_entry(word(key), word(count)));
-        let mut ends: Vec<EarlyEnd> = bytes.chunks_exact(EARLY_BYTES).filter_map(entry).collect();
+        let entry =
+            |bytes: &[u8; EARLY_BYTES]| bytes.split_at_checked(8).and_then(|(key, count)| EarlyEnd::from_entry(word(key), word(count)));
+        let mut ends: Vec<EarlyEnd> = bytes.as_chunks::<EARLY_BYTES>().0.iter().filter_map(entry).collect();
         ends.sort();
         ends
     }

@@ -250,7 +250,7 @@ fn watch_list(groups: &[BTreeSet<VariableId>], variables: &Variables, program: &
                 };
                 let number = (u16::try_from(number), u8::try_from(member));
                 if let (Some(instance), (Ok(set), Ok(member))) = (instance, number) {
-                    let member = Some(member).filter(|_| members_at(place, group, variables) == 1);
+                    let member = (members_at(place, group, variables) == 1).then_some(member);
                     watched.push(Watched { site, kinds, set, member, instance });
                 }
             }

@@ -45,6 +45,7 @@ macro_rules! export {
     ($($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),* $(,)?) $(-> $result:ty)? $body:block)*) => {$(
         $(#[$doc])*
         #[cfg_attr(not(test), unsafe(no_mangle))]
+        #[allow(suspicious_runtime_symbol_definitions, reason = "only C calls them, to which `unsafe` makes no difference")]
         extern "C" fn $name($($argument: $type),*) $(-> $result)? $body
     )*};
 }

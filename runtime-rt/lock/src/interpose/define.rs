@@ -6,6 +6,11 @@
 /// The function of this name and type that the program's calls would reach.
 macro_rules! original {
     ($name:ident($($type:ty),*) -> $result:ty) => {{
+        #[allow(
+            invalid_runtime_symbol_definitions,
+            suspicious_runtime_symbol_definitions,
+            reason = "on x86-64 the arguments are in the same registers, and libc's `open` takes its mode from there"
+        )]
         unsafe extern "C" {
             fn $name($(_: $type),*) -> $result;
         }

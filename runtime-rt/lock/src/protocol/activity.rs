@@ -79,7 +79,7 @@ impl Activity {
     }
 
     fn update(&self, change: impl Fn(u32) -> Option<u32>) -> bool {
-        self.word.fetch_update(Ordering::SeqCst, Ordering::SeqCst, change).is_ok()
+        self.word.try_update(Ordering::SeqCst, Ordering::SeqCst, change).is_ok()
     }
 }
 

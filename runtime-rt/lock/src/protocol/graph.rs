@@ -179,7 +179,7 @@ pub fn edges(domain: &'static Domain, slot: Slot, go: &mut dyn FnMut(Edge)) -> F
     };
     thread.stall.inspectors.fetch_add(1, Ordering::SeqCst);
     let needed = Blocked::unpack(thread.blocked.load(Ordering::SeqCst)).map(|blocked| (domain.needed)(domain, blocked, &mut to_others));
-    let _ = thread.stall.inspectors.fetch_update(Ordering::Release, Ordering::Relaxed, |count| count.checked_sub(1));
+    let _ = thread.stall.inspectors.try_update(Ordering::Release, Ordering::Relaxed, |count| count.checked_sub(1));
     match needed {
         None => Fate::Runs,
         Some(Needed::Threads) => Fate::Waits,

@@ -157,7 +157,7 @@ impl Lock {
     /// Counts an event.
     pub fn count(&self, cause: Cause) {
         let count = &self.counts[cause as usize];
-        let _ = count.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |count| count.checked_add(1));
+        let _ = count.try_update(Ordering::Relaxed, Ordering::Relaxed, |count| count.checked_add(1));
     }
 
     /// How often each cause was counted.

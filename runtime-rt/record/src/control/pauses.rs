@@ -125,7 +125,7 @@ impl Pauses {
         let arrived = arrivals.load(Relaxed);
         due.store(arrived + arrived / GROWTH[usize::from(!is_interleaved)], Relaxed);
         let charged = |old: u64| Some(old.max(start.saturating_sub(2 * BURST)) + 2 * (sys::monotonic_time() - start));
-        let _ = self.not_before.fetch_update(Relaxed, Relaxed, charged);
+        let _ = self.not_before.try_update(Relaxed, Relaxed, charged);
         self.end(pace);
     }
 

@@ -312,7 +312,7 @@ impl Recorder {
 
     /// Keeps only those locks of a site that are in this set too.
     fn meet_site_locks(&self, site: &Site, locks: SetIndex) {
-        let _ = site.locks.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |old| {
+        let _ = site.locks.try_update(Ordering::Relaxed, Ordering::Relaxed, |old| {
             let common = old.checked_sub(1).map_or(locks, |known| self.intersection(SetIndex(known), locks));
             Some(common.0 + 1)
         });
@@ -321,7 +321,7 @@ impl Recorder {
     /// The same for a pair, where what is held on shared memory replaces what was held before there was any: a program need not
     /// lock what it has not shared yet.
     fn meet_pair_locks(&self, pair: &Pair, locks: SetIndex, shared: bool) {
-        let _ = pair.locks.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |old| {
+        let _ = pair.locks.try_update(Ordering::Relaxed, Ordering::Relaxed, |old| {
             let known = SetIndex(old & !PAIR_LOCKS_SHARED);
             match (old & PAIR_LOCKS_SHARED != 0, shared) {
                 (true, true) => Some(self.intersection(known, locks).0 | PAIR_LOCKS_SHARED),

@@ -346,7 +346,7 @@ impl Recorder {
             let new = rw as u32 + 1;
             let known = site.kind.load(Ordering::Relaxed);
             if known & !SITE_CONCURRENT != new {
-                let _ = site.kind.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |old| {
+                let _ = site.kind.try_update(Ordering::Relaxed, Ordering::Relaxed, |old| {
                     let kind = match old & !SITE_CONCURRENT {
                         0 => new,
                         same if same == new => same,

@@ -21,7 +21,9 @@ impl Holds<'_> {
 
     fn all_unshared(&self) -> BTreeSet<MutexId> {
         let (code, totals) = (&self.context.code, &self.context.totals);
-        let parallel = totals.pairs.iter().filter(|(_, counts)| counts.threads > 1).map(|(pair, _)| pair.first.point);
+        // Threads that ran one after another show nothing, and neither does a helper that only one of them ran under the mutex.
+        let parallel = totals.pairs.iter().filter(|(_, counts)| counts.threads > 1 && !totals.conflicts.is_empty());
+        let parallel = parallel.map(|(pair, _)| pair.first.point).filter(|&point| self.context.is_within(point, |own| self.is_locked(own)));
         let mut found: BTreeSet<MutexId> = self.holders(self.context.execution.with_callers(parallel)).into_keys().gather();
         found.retain(|&id| !self.is_global(&self.classes.get(id).name));
         // A race of one holder hides that others conflicted under the mutex. On a global, it shows that they held different ones.

@@ -102,10 +102,10 @@ static void *tend(void *unused) {
 static void watch(int worker, int socket) { epoll_ctl(sets[worker], EPOLL_CTL_ADD, socket, &(struct epoll_event){EPOLLIN, {.fd = socket}}); }
 
 #ifdef FORKS
-// The parent forks a helper first. It then passes the test's signal on, and a worker ends if its pipe from the parent does.
+// The parent waits for a slow helper first. It then passes the test's signal on, and a worker ends if its pipe from the parent does.
 static void become_worker(void) {
   int life[2], number;
-  if (!fork()) _exit(0);
+  if (!fork()) usleep(50000), _exit(0);
   if (wait(NULL) < 0 || pipe2(life, O_NONBLOCK)) _exit(2);
   pid_t worker = fork();
   if (worker) sigwait(&signals, &number), kill(worker, number), wait(NULL), exit(0);

@@ -24,10 +24,13 @@ use crate::engine::runtime::instance::{Engine, Stop};
 use crate::engine::syscalls::outside;
 use crate::gate::ask::Nanoseconds;
 use crate::gate::model::Model;
+use crate::gate::readiness::{Fed, Readiness};
 use crate::gate::timely::SLACK;
 
 /// A timer ends so much after its time, as by default on Linux.
 const LATENESS: u64 = 50_000;
+/// A child that runs longer in real time is no part of the server's start.
+const LONGEST_HELPER: Nanoseconds = Nanoseconds(10_000_000_000);
 
 /// Whether the strategy chooses now.
 pub(crate) fn is_overlapped(engine: &Engine) -> bool {
@@ -38,7 +41,7 @@ pub(crate) fn is_overlapped(engine: &Engine) -> bool {
 pub(crate) fn allowed(engine: &Engine, recording: &'static Recording, current: Option<ThreadId>) -> Result<ThreadSet, Box<Stop>> {
     loop {
         let ready = ready(engine);
-        if ready.is_empty() && engine.recheck_spinning() {
+        if ready.is_empty() && (engine.recheck_spinning() || has_awaited_helper(engine)) {
             continue;
         }
         let (server, step) = (if ready.is_empty() { Server::Idle } else { Server::Busy }, engine.recorder.borrow().length());
@@ -65,6 +68,14 @@ pub(crate) fn allowed(engine: &Engine, recording: &'static Recording, current: O
         }
         engine.liveness.rounds.disturb();
     }
+}
+
+/// A server that starts, and waits for a child with its only thread, is not ready even if it listens. A snapshot would lack that child.
+fn has_awaited_helper(engine: &Engine) -> bool {
+    let mut model = engine.model.borrow_mut();
+    let waits = model.is_alone() && model.awaited().any(|ready| matches!(ready, Readiness::Outside(Fed::Child { .. })));
+    let has_ended = engine.prebuilt.is_starting.get() && waits && outside::comes_within(&model, LONGEST_HELPER) == Some(true);
+    has_ended.then(|| model.open_to_outside()).is_some()
 }
 
 /// The enabled threads whose timers are due. One that was set within the window may end early, as on a busy machine;

@@ -121,6 +121,9 @@ impl<'d, 'm> Body<'d, 'm> {
             | Opcode::LLVMPtrToInt
             | Opcode::LLVMIntToPtr
             | Opcode::LLVMFreeze => Operation::Copy(to, first),
+            // An aggregate stands for its first member, as a guard that is returned in registers does for its mutex.
+            Opcode::LLVMInsertValue => Operation::Copy(to, if instruction.aggregate_indices() == [0] { second } else { first }),
+            Opcode::LLVMExtractValue if instruction.aggregate_indices() == [0] => Operation::Copy(to, first),
             Opcode::LLVMSelect => Operation::Select(to, first, [second, third]),
             Opcode::LLVMXor if value.ty().integer_bits() == Some(1) => Operation::Differ(to, [first, second]),
             Opcode::LLVMAnd => Operation::And(to, [first, second]),

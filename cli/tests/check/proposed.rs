@@ -26,7 +26,7 @@ pub(super) use cases;
 /// The patch that a whole run writes if it verifies its first candidate, without the words on that verification.
 pub(super) fn first_candidate(sandbox: &Sandbox, compile: &str, arguments: &str) -> String {
     // The driver looks for the passes beside this executable. Another test may have made the link.
-    let _ = symlink("../atomfix-passes", std::env::current_exe().expect("a path").with_file_name("atomfix-passes"));
+    let _ = symlink(env!("CARGO_BIN_EXE_atomfix-passes"), std::env::current_exe().expect("a path").with_file_name("atomfix-passes"));
     sandbox.shell(&format!("atomfix {compile} -g -O1 -pthread -o app")).has(0, &[]);
     let arguments: Vec<OsString> = arguments.split_whitespace().map(OsString::from).collect();
     let candidate = driver::patch::first_candidate(&sandbox.path("app"), &arguments, &|_| ()).expect("a search").expect("a candidate");

@@ -13,6 +13,7 @@ void unknown(char *);
 // CHECK:       call void @__atomfix_inline_range(ptr @buffer, i64 -4, i32 0, i64 [[SITE:-?[0-9]+]],
 // CHECK-NEXT:  call void @__atomfix_inline_call(ptr {{.*}}, i64 [[SITE]],
 // CHECK-NEXT:  call void @__atomfix_notice(ptr @unknown, i32 10,
+// CHECK-NEXT:  call void @__atomfix_notice(ptr @buffer, i32 14,
 // CHECK-NEXT:  call void @unknown(
 // CHECK-NEXT:  call void @__atomfix_inline_range(ptr @buffer, i64 -4, i32 1, i64 [[SITE]],
 // PAPER-LABEL: define {{.*}} @passed(

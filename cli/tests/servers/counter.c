@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -105,6 +106,9 @@ static void watch(int worker, int socket) { epoll_ctl(sets[worker], EPOLL_CTL_AD
 // The parent waits for a slow helper first. It then passes the test's signal on, and a worker ends if its pipe from the parent does.
 static void become_worker(void) {
   int life[2], number;
+  // To sort the addresses of both families, glibc connects one socket to each.
+  struct addrinfo *any;
+  if (getaddrinfo(NULL, "80", &(struct addrinfo){AI_PASSIVE, AF_UNSPEC, SOCK_STREAM}, &any)) _exit(2);
   if (!fork()) usleep(50000), _exit(0);
   if (wait(NULL) < 0 || pipe2(life, O_NONBLOCK)) _exit(2);
   pid_t worker = fork();

@@ -49,6 +49,15 @@ impl Address {
         Self::new(&[&family.to_ne_bytes()[..], &rest.concat()].concat())
     }
 
+    /// That of a socket after it has connected. Towards IPv4, one of IPv6 has `::ffff:127.0.0.1`, on which `getaddrinfo` relies.
+    #[must_use]
+    pub fn towards(&self, peer: &Self) -> Self {
+        match (self.family(), peer.family()) {
+            (IPV6, IPV4) => Self::new(&[&self.0[..4], &[0; 14], &[0xff, 0xff, 127, 0, 0, 1]].concat()),
+            _ => self.clone(),
+        }
+    }
+
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.0

@@ -124,7 +124,7 @@ fn connect(engine: &Engine, network: &mut Network, at: usize, address: Address) 
         }
         network.sockets[at].far = None;
     }
-    network.sockets[at].peer = Some(to.address);
+    (network.sockets[at].local.address, network.sockets[at].peer) = (local.address.towards(&to.address), Some(to.address));
     Ok(0)
 }
 

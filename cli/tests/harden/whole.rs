@@ -32,6 +32,22 @@ fn a_request_that_a_prebuilt_library_recycles_gets_no_lock() {
 }
 
 #[test]
+fn a_race_on_a_recycled_block_does_not_spread_to_what_the_block_was_before() {
+    let sandbox = sources();
+    sandbox.shell("atomfix cc -g -O2 -pthread reused.c -o app").has(0, &[]);
+    let plan = plan(&sandbox, "");
+    assert_eq!(variables(&plan), ["spare.uses"]);
+}
+
+#[test]
+fn prebuilt_calls_around_a_critical_section_are_no_lock() {
+    let sandbox = sources();
+    sandbox.shell("cc -O2 -fPIC -shared pool.c -o libpool.so && atomfix cc -g -O2 -pthread polling.c $PWD/libpool.so -o app").has(0, &[]);
+    let plan = plan(&sandbox, "");
+    assert_eq!(variables(&plan), ["total, which is locked elsewhere"]);
+}
+
+#[test]
 fn data_that_only_start_up_writes_gets_no_lock() {
     let sandbox = sources();
     sandbox.shell("atomfix cc -g -O2 -pthread settings.c -o app").has(0, &[]);

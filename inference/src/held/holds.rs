@@ -30,7 +30,6 @@ type Sections = BTreeMap<NodeId, Set<NodeId>>;
 
 pub(crate) struct Holds<'a> {
     pub(crate) context: &'a Context<'a>,
-
     /// The known calls in each function, in order, with their callees.
     calls: Vec<Vec<(Point, FunctionId)>>,
     pub(crate) paths: Vec<Paths<'a>>,

@@ -11,14 +11,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId, PointerId, SiteKey};
+use model::operation::Effect;
 use model::pointer::{Called, Flow};
 use model::program::{Callee, NodeKind, Place, Program};
 use predictor::ordered::{Arrange, Gather};
 
-use super::code::{Code, Point};
+use super::code::{Code, Point, Site};
 use super::execution::Execution;
 use super::foreign::is_foreign;
-use super::totals::{Frontier, Totals};
+use super::totals::{Frontier, Pair, Totals};
 use crate::base::sets::Set;
 use crate::pointers::origin::Origins;
 
@@ -111,22 +112,27 @@ fn callbacks<'a>(code: &Code<'a>, function: FunctionId) -> Vec<Callback<'a>> {
     found
 }
 
-/// Whether some pair between two calls always lay in a critical section, and none that begins before the first did.
+/// Whether half of the pairs between two calls always lay in a critical section, and none that begins before the first did.
 fn is_section(code: &Code<'_>, totals: &Totals, (function, lock): Point, unlock: NodeId) -> bool {
     let flow = code.flow(function);
     let Some(inside) = flow.between(lock, unlock, &Set::default()) else { return false };
-    let pairs = totals.pairs.iter().chain(totals.links.iter().map(|(pair, (counts, _))| (pair, counts)));
+    let least = Site { point: (FunctionId(0), NodeId(0)), effect: Effect::ALL[0] };
+    let start = Pair { frontier: Frontier { function, head: NodeId(0), tail: NodeId(0) }, first: least, second: least };
+    let is_own = |(pair, _): &(&Pair, _)| pair.frontier.function == function;
+    let links = totals.links.range(start..).map(|(pair, (counts, _))| (pair, counts));
     let (mut within, mut entering) = (Vec::new(), Vec::new());
-    for (pair, counts) in pairs.filter(|(pair, _)| pair.frontier.function == function) {
+    for (pair, counts) in totals.pairs.range(start..).take_while(is_own).chain(links.take_while(is_own)) {
         let Frontier { head, tail, .. } = pair.frontier;
         // The recorder has a call read its object before it begins, and write it when it has returned.
         let spans_lock = (head, tail) == (lock, lock) && !pair.first.effect.writes() && pair.second.effect.writes();
         if inside.contains(head) && inside.contains(tail) {
-            within.push(counts.is_locked());
+            // A pair may also lead from one pass of the section to the next.
+            within.extend((counts.is_locked() || flow.rank(head) < flow.rank(tail)).then(|| counts.is_locked()));
         } else if spans_lock || (flow.rank(head) < flow.rank(lock) && inside.contains(tail)) {
             entering.push(counts.is_locked());
         }
     }
     let locks_itself = code.points(function).any(|point| code.call(point).is_some_and(|call| call.sync.is_some()));
-    !locks_itself && within.contains(&true) && entering.contains(&false) && !entering.contains(&true)
+    let locked = within.iter().filter(|&&is_locked| is_locked).count();
+    !locks_itself && 2 * locked >= within.len().max(1) && entering.contains(&false) && !entering.contains(&true)
 }

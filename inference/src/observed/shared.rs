@@ -14,6 +14,7 @@ use predictor::ordered::Gather;
 
 use super::code::{Code, Point, Site};
 use super::execution::Execution;
+use super::foreign::is_foreign;
 use super::once::initializers;
 use super::operands::{Memory, Operands};
 use super::threads::Roots;
@@ -73,6 +74,8 @@ impl Shared {
         let once = initializers(code, execution);
         let matters = |&(a, b): &(Site, Site)| match (code.is_use_count(a), code.is_use_count(b)) {
             _ if [a, b].iter().any(|site| is_first(site) && once.contains(&site.point)) => false,
+            // A library's lock function seems to update the mutex that it is given.
+            _ if [a, b].iter().all(|site| code.sync(site.point).is_some() && is_foreign(code, site.point)) => false,
             (true, true) => counts_matter,
             (one, other) => !one && !other,
         };
@@ -99,7 +102,8 @@ impl Shared {
             }
         }
         let initializes = |site: &Site| (site.effect.writes() || code.call(site.point).is_some()) && is_first(site) && !is_global(site);
-        shared.add_hidden(totals, |site| is_cold(site) && !initializes(site) && execution.at(site.point).threaded);
+        let names = |site| BTreeSet::from_iter(operands.of_site(code, site).into_iter().filter_map(|memory| operands.place(memory)));
+        shared.add_hidden(totals, names, |site| is_cold(site) && !initializes(site) && execution.at(site.point).threaded);
         shared.partition(totals);
         shared.add_unrun(code, totals, execution, operands);
         for variable in &mut shared.variables {
@@ -143,7 +147,8 @@ impl Shared {
     }
 
     /// A thread that comes late sees only the other thread's last accesses. Those before them would have conflicted too.
-    fn add_hidden(&mut self, totals: &Totals, may_be_hidden: impl Fn(&Site) -> bool) {
+    /// Memory that was known by another global or field was another object then, as in a pool.
+    fn add_hidden<'p>(&mut self, totals: &Totals, names: impl Fn(Site) -> BTreeSet<&'p Place>, may_be_hidden: impl Fn(&Site) -> bool) {
         let mut before: BTreeMap<Site, Vec<Site>> = BTreeMap::new();
         for pair in totals.pairs.keys().filter(|pair| may_be_hidden(&pair.first)) {
             before.entry(pair.second).or_default().push(pair.first);
@@ -151,9 +156,11 @@ impl Shared {
         let mut work: Vec<Site> = self.conflicts.keys().copied().collect();
         while let Some(second) = work.pop() {
             for &first in before.get(&second).into_iter().flatten() {
-                if !self.conflicts.contains_key(&first) {
+                let (earlier, later) = (names(first), names(second));
+                let is_alike = earlier == later || !earlier.is_disjoint(&later);
+                if !self.conflicts.contains_key(&first) && (is_alike || earlier.is_empty() || later.is_empty()) {
                     self.conflicts.insert(first, self.conflicts(second).clone());
-                    work.push(first);
+                    work.extend(is_alike.then_some(first));
                 }
             }
         }

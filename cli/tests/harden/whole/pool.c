@@ -20,3 +20,8 @@ void give(void **block) {
 }
 
 void *exchange(void **place, void *block) { return __atomic_exchange_n(place, block, __ATOMIC_SEQ_CST); }
+
+void enter(pthread_mutex_t *own) { pthread_mutex_lock(own); }
+void leave(pthread_mutex_t *own) { pthread_mutex_unlock(own); }
+int poll_set(void *set) { return !set; }
+int clear_set(void *set) { return !set; }

@@ -75,7 +75,6 @@ impl<'a> Guards<'a> {
             let guard = &holds.classes.get(id).name;
             uses.record().map_or_else(|| holds.is_global(guard), |record| owner(guard) == Some(record)) || uses.attached.contains(&id)
         };
-
         let written = holds.closest(uses.writes());
         let most = written.values().map(BTreeSet::len).max();
         let usual = written.iter().filter(|(_, functions)| Some(functions.len()) == most).map(|(&guard, _)| guard);

@@ -130,10 +130,9 @@ fn after_waits(context: &Context<'_>) -> BTreeSet<Point> {
 
 /// These nodes, and those of the functions that they were seen to lead to.
 fn with_callees(context: &Context<'_>, points: impl Iterator<Item = Point>) -> BTreeSet<Point> {
-    let mut points: BTreeSet<Point> = points.gather();
+    let points = Vec::from_iter(points);
     let callees = called_from(context, points.iter().flat_map(|&point| context.execution.at(point).callees.keys().copied()).collect());
-    points.extend(callees.iter().flat_map(|function| context.code.points(function)));
-    points
+    points.into_iter().chain(callees.iter().flat_map(|function| context.code.points(function))).gather()
 }
 
 /// These functions, and those that they were seen to lead to.

@@ -10,6 +10,12 @@ pub(crate) const UNNOTICED_NS: f64 = 3_000_000.0;
 /// The share of that which is always allowed to all guesses together. A light workload of a server takes only a few milliseconds.
 pub(crate) const SHARE_OF_GUESSES: f64 = 0.1;
 
+/// The share of the budget for guesses that never raced. The runtime pauses them beyond it.
+pub(crate) const SHARE_OF_PAIRS: f64 = 0.2;
+
+/// A run of at most so many nodes says nothing about how hot its code is, so those guesses may have the whole budget.
+pub(crate) const SHORT_RUN: f64 = 100_000.0;
+
 /// The guesses of a plan are taken in at most so many places. Each such function gets further bodies.
 pub(crate) const MOST_PLACES: usize = 512;
 

@@ -57,6 +57,13 @@ fn data_that_only_start_up_writes_gets_no_lock() {
 }
 
 #[test]
+fn the_error_path_of_a_constructor_endangers_nothing() {
+    let sandbox = sources();
+    sandbox.shell("atomfix cc -g -O2 -pthread blocks.c -o app").has(0, &[]);
+    assert_eq!(variables(&plan(&sandbox, "")), ["block.start"]);
+}
+
+#[test]
 fn the_mutex_of_a_request_guards_no_global() {
     let sandbox = sources();
     sandbox.shell("atomfix cc -g -O2 -pthread sequence.c -o app").has(0, &[]);

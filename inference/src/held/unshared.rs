@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use model::operation::Effect;
 use model::pair::Meeting;
-use predictor::ordered::Gather;
+use predictor::ordered::{Gather, set_of};
 
 use super::classes::MutexId;
 use super::holds::Holds;
@@ -30,9 +30,7 @@ impl Holds<'_> {
         let is_global = |point: Point| self.context.operands.names_global(code, point);
         let conflicts = totals.conflicts.iter().filter(|((a, b), _)| a.effect != Effect::Free && b.effect != Effect::Free);
         let sites = conflicts.flat_map(|((a, b), &meeting)| [a.point, b.point].map(|point| (point, meeting)));
-        let shared: BTreeSet<Point> =
-            sites.filter(|&(point, meeting)| meeting != Meeting::Unordered || !is_global(point)).map(|own| own.0).gather();
-        for point in shared {
+        for point in set_of(sites.filter(|&(point, meeting)| meeting != Meeting::Unordered || !is_global(point)).map(|own| own.0)) {
             if !found.is_empty() {
                 self.closest([point].into_iter()).keys().for_each(|id| _ = found.remove(id));
             }

@@ -3,10 +3,12 @@
 //! The strongest evidence comes first, and then the cheapest lock. The pairs of a guess that does not fit are refused, and so named.
 
 use model::evidence::Evidence;
+use model::plan::Key;
 use predictor::ordered::Arrange;
 
 use crate::context::Context;
 use crate::mechanism::group::{Allowance, Group};
+use crate::observed::code::Site;
 use crate::policy::{DEFAULT_OVERHEAD, MOST_PLACES, SHARE_OF_GUESSES, SHARE_OF_PAIRS, SHORT_RUN, UNNOTICED_NS};
 use crate::regions::refusal::Refusal;
 use crate::sources::pairs::candidate::Candidate;
@@ -39,14 +41,12 @@ pub(super) fn fit(context: &Context<'_>, lists: &mut [&mut Vec<Group>], candidat
     lists.iter_mut().for_each(|list| list.retain(|group| !group.candidates.is_empty()));
 }
 
-/// A break of the discipline is a guess if threads have run code under its lock side by side, and the code at fault did not race.
-fn is_guess(context: &Context<'_>, group: &Group) -> bool {
-    let is_tested = || {
-        let sites = || group.usage.iter().flat_map(|(&point, usage)| context.totals.recorded(point).map(|site| (site, usage.exclusive)));
-        sites().any(|(site, _)| context.totals.sites[&site].concurrent)
-            && !sites().any(|(site, is_at_fault)| is_at_fault && context.shared.conflicts(site).races)
-    };
-    let is_weak =
-        |evidence: &Evidence| matches!(evidence, Evidence::Race | Evidence::Pair) || (*evidence == Evidence::Break && is_tested());
-    group.evidence.iter().all(is_weak)
+/// A break is a guess if threads ran its code side by side without a race. One by type taxes a whole program, so any threads will do.
+fn is_guess(Context { totals, shared, execution, .. }: &Context<'_>, group @ Group { data, .. }: &Group) -> bool {
+    let (sites, is_wide) = (|| group.usage.keys().flat_map(|&point| totals.recorded(point)), group.key == Key::Type);
+    let is_own = |site| !is_wide || shared.of_site(site).iter().any(|id| data.variables.contains_key(id));
+    let races = |site: Site| group.usage[&site.point].exclusive && shared.conflicts(site).races && is_own(site);
+    let overlapped = || (is_wide && !execution.is_open() && !totals.conflicts.is_empty()) || sites().any(|at| totals.sites[&at].concurrent);
+    let is_tested = |own| own == Evidence::Break && overlapped() && !sites().any(races);
+    group.evidence.iter().all(|&own| matches!(own, Evidence::Race | Evidence::Pair) || is_tested(own))
 }

@@ -212,7 +212,10 @@ impl Shared {
             let is_shared = |site: &Site| totals.sites[site].shared > 0 || is_global(operands, memory);
             let is_late = |site: &Site| roots.is_none() || execution.ran_threaded(site.point);
             let exposed: Vec<Site> = ran.iter().copied().filter(is_shared).filter(is_late).collect();
-            let mut writes = unrun.iter().filter(|site| site.effect.writes() && site.effect != Effect::Free);
+            // A function that has only initialized this memory does so on its other paths too.
+            let stores = |to: &Site| Vec::from_iter(ran.iter().filter(|site| site.effect.writes() && site.point.0 == to.point.0));
+            let initializes = |write: &Site| stores(write).iter().map(|site| totals.sites[site].shared).max() == Some(0);
+            let mut writes = unrun.iter().filter(|site| site.effect.writes() && site.effect != Effect::Free && !initializes(site));
             if ids.is_empty() && writes.any(|write| exposed.iter().any(|site| endangers(write, site))) {
                 let id = self.push(Variable::default());
                 exposed.into_iter().for_each(|site| self.join(site, id));

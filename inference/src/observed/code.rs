@@ -194,3 +194,9 @@ pub(crate) fn climb<C: Iterator<Item = Point>>(
 fn origin(function: &Function) -> Option<&Position> {
     function.nodes.iter().filter_map(|node| node.source.0.last()).find(|position| position.line != 0)
 }
+
+/// Whether a node calls a function of which nothing is known.
+pub(super) fn is_foreign(code: &Code<'_>, point: Point) -> bool {
+    let is_unknown = |name: &str| !code.calls.is_defined(name) && !external::is_of_libraries(name) && !is_standard_library(name);
+    code.call(point).is_some_and(|call| call.calls_back.is_empty()) && code.callee(point).is_some_and(is_unknown)
+}

@@ -6,17 +6,10 @@
 
 use model::external::is_of_libraries;
 use model::ids::FunctionId;
-use model::operation::is_standard_library;
 
-use super::code::{Code, Point};
+use super::code::{Code, Point, is_foreign};
 use super::execution::Execution;
 use super::shared::Shared;
-
-/// Whether a node calls a function of which nothing is known.
-pub(super) fn is_foreign(code: &Code<'_>, point: Point) -> bool {
-    let is_unknown = |name: &str| !code.calls.is_defined(name) && !is_of_libraries(name) && !is_standard_library(name);
-    code.call(point).is_some_and(|call| call.calls_back.is_empty()) && code.callee(point).is_some_and(is_unknown)
-}
 
 /// Whether a node is such a call.
 pub(super) fn waits_in_library(code: &Code<'_>, execution: &Execution, shared: &Shared, point: Point) -> bool {

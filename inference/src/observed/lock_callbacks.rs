@@ -16,9 +16,8 @@ use model::pointer::{Called, Flow};
 use model::program::{Callee, NodeKind, Place, Program};
 use predictor::ordered::{Arrange, Gather};
 
-use super::code::{Code, Point, Site};
+use super::code::{Code, Point, Site, is_foreign};
 use super::execution::Execution;
-use super::foreign::is_foreign;
 use super::totals::{Frontier, Pair, Totals};
 use crate::base::sets::Set;
 use crate::pointers::origin::Origins;

@@ -12,9 +12,8 @@ use model::program::Place;
 use petgraph::unionfind::UnionFind;
 use predictor::ordered::Gather;
 
-use super::code::{Code, Point, Site};
+use super::code::{Code, Point, Site, is_foreign};
 use super::execution::Execution;
-use super::foreign::is_foreign;
 use super::once::initializers;
 use super::operands::{Memory, Operands};
 use super::threads::Roots;

@@ -11,14 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId, PointerId, SiteKey};
-use model::operation::Effect;
 use model::pointer::{Called, Flow};
 use model::program::{Callee, NodeKind, Place, Program};
 use predictor::ordered::{Arrange, Gather};
 
-use super::code::{Code, Point, Site, is_foreign};
+use super::code::{Code, Point, is_foreign};
 use super::execution::Execution;
-use super::totals::{Frontier, Pair, Totals};
+use super::totals::{Frontier, Totals, pairs_in};
 use crate::base::sets::Set;
 use crate::pointers::origin::Origins;
 
@@ -115,12 +114,9 @@ fn callbacks<'a>(code: &Code<'a>, function: FunctionId) -> Vec<Callback<'a>> {
 fn is_section(code: &Code<'_>, totals: &Totals, (function, lock): Point, unlock: NodeId) -> bool {
     let flow = code.flow(function);
     let Some(inside) = flow.between(lock, unlock, &Set::default()) else { return false };
-    let least = Site { point: (FunctionId(0), NodeId(0)), effect: Effect::ALL[0] };
-    let start = Pair { frontier: Frontier { function, head: NodeId(0), tail: NodeId(0) }, first: least, second: least };
-    let is_own = |(pair, _): &(&Pair, _)| pair.frontier.function == function;
-    let links = totals.links.range(start..).map(|(pair, (counts, _))| (pair, counts));
+    let links = pairs_in(&totals.links, function).map(|(pair, (counts, _))| (pair, counts));
     let (mut within, mut entering) = (Vec::new(), Vec::new());
-    for (pair, counts) in totals.pairs.range(start..).take_while(is_own).chain(links.take_while(is_own)) {
+    for (pair, counts) in pairs_in(&totals.pairs, function).chain(links) {
         let Frontier { head, tail, .. } = pair.frontier;
         // The recorder has a call read its object before it begins, and write it when it has returned.
         let spans_lock = (head, tail) == (lock, lock) && !pair.first.effect.writes() && pair.second.effect.writes();

@@ -28,6 +28,13 @@ pub(crate) struct Pair {
     pub(crate) second: Site,
 }
 
+/// The entries whose frontier lies in a function.
+pub(crate) fn pairs_in<T>(pairs: &BTreeMap<Pair, T>, function: FunctionId) -> impl Iterator<Item = (&Pair, &T)> {
+    let least = Site { point: (FunctionId(0), NodeId(0)), effect: Effect::ALL[0] };
+    let start = Pair { frontier: Frontier { function, head: NodeId(0), tail: NodeId(0) }, first: least, second: least };
+    pairs.range(start..).take_while(move |(pair, _)| pair.frontier.function == function)
+}
+
 /// How often a pair was observed, and how.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Counts {

@@ -19,7 +19,7 @@ use crate::held::holds::{Holds, straight};
 use crate::held::locking::Operation;
 use crate::held::paths::{Path, lock_pointer};
 use crate::observed::code::Point;
-use crate::observed::totals::Frontier;
+use crate::observed::totals::{Frontier, pairs_in};
 use crate::regions::refusal::Refusal;
 use crate::regions::region::{Region, bounded, single};
 use crate::sources::pairs::candidate::Candidate;
@@ -101,7 +101,7 @@ fn after(holds: &Holds<'_>, mutex: &Path, unlock @ (function, head): Point) -> V
         let is_in = |since: Option<NodeId>, node| {
             holds.at((function, node)).any(|hold| hold.1.is(mutex) && since.is_none_or(|since| hold.0 == since))
         };
-        let mut pairs = context.totals.pairs.keys().filter(|pair| pair.frontier.function == function && pair.second.effect.writes());
+        let mut pairs = pairs_in(&context.totals.pairs, function).map(|(pair, _)| pair).filter(|pair| pair.second.effect.writes());
         pairs.any(|pair| {
             is_in(Some(tail), pair.frontier.tail) && is_in(None, pair.frontier.head) && flow.rank(pair.frontier.head) < flow.rank(head)
         })

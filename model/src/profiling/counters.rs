@@ -18,7 +18,7 @@ pub const OFFSET: usize = recording::SIZE.next_multiple_of(4096);
 /// Bytes of one entry.
 pub const ENTRY: usize = 32;
 /// How many entries there is room for.
-pub const CAPACITY: usize = 1 << 20;
+pub const CAPACITY: usize = 1 << 23;
 /// Bytes of a recording with this table.
 pub const SIZE: usize = OFFSET + ENTRY * CAPACITY;
 

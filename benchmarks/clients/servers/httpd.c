@@ -30,23 +30,28 @@ static void configure(void) {
   write_file("types", "text/plain txt\n"), write_file("pages/page.txt", "a page\n"), write_file("pages/index.html", "an index\n");
 }
 
-static void fetch(FILE *connection, int page, int is_last) {
+/* Returns 0 if the server has closed the connection without an answer. */
+static int fetch(FILE *connection, int page, int is_last) {
   char line[256];
   int status, length = -1, is_near = 0;
   dprintf(fileno(connection), "GET %s HTTP/1.1\r\nHost: localhost\r\n%s\r\n", pages[page].path, is_last ? "Connection: close\r\n" : "");
-  CHECK(fgets(line, sizeof line, connection) && sscanf(line, "HTTP/1.1 %d", &status) == 1 && status == pages[page].status);
+  if (!fgets(line, sizeof line, connection)) return 0;
+  CHECK(sscanf(line, "HTTP/1.1 %d", &status) == 1 && status == pages[page].status);
   while (CHECK(fgets(line, sizeof line, connection)), strcmp(line, "\r\n"))
     sscanf(line, "Content-Length: %d", &length), is_near |= !strcmp(line, "X-Near: yes\r\n");
   CHECK(length == strlen(pages[page].body) && fread(line, 1, length, connection) == length && !memcmp(line, pages[page].body, length));
   CHECK(is_near || status == 404);
-  requests++;
+  return requests++, 1;
 }
 
 static void *client(void *number) {
   unsigned seed = (long)number;
   for (int i = 0; i < CONNECTIONS; i++) {
     FILE *connection = fdopen(dial(SOCK_STREAM, &server, sizeof server), "r");
-    for (int left = 1 + rand_r(&seed) % 8; left > 0; left--) fetch(connection, rand_r(&seed) % 4, left == 1);
+    /* While all its workers are busy, httpd closes connections that are idle after an answer. */
+    int count = 1 + rand_r(&seed) % 8, answered = 0;
+    while (answered < count && fetch(connection, rand_r(&seed) % 4, answered == count - 1)) answered++;
+    CHECK(answered > 0);
     CHECK(getc(connection) == EOF && !fclose(connection));
   }
   return NULL;
@@ -56,7 +61,7 @@ int main(int count, char **words) {
   configure();
   /* Only SIGTERM makes it end its worker. */
   pid_t httpd = start((char *[]){words[1], "-d", ".", "-f", "conf", "-DNO_DETACH", NULL}, SIGTERM);
-  in_threads(client);
+  signal(SIGPIPE, SIG_IGN), in_threads(client);
   stop(httpd);
   char line[256], path[256];
   FILE *log = fopen("log", "r");

@@ -55,7 +55,8 @@ const RECYCLED_POOL: Edit = Edit {
     ],
 };
 
-pub(super) const PROGRAMS: [Program; 4] = [
+/// The last one takes an hour, so it runs only on request.
+pub(super) const PROGRAMS: [Program; 5] = [
     Program {
         package: Package {
             name: "whole-httpd",
@@ -109,6 +110,22 @@ pub(super) const PROGRAMS: [Program; 4] = [
             ..VISIBLE[2]
         },
         edit: Edit { name: "edit", file: "db/db_impl.cc", texts: &[["kNumNonTableCacheFiles = 10;", "kNumNonTableCacheFiles = 12;"]] },
+        bugs: &[],
+    },
+    Program {
+        package: Package {
+            name: "whole-mariadb",
+            source: debian("mariadb", "10.11"),
+            mutated: "sql/sql_connect.cc",
+            configure: r#"configure -DWITH_{WSREP,UNIT_TESTS,MARIABACKUP}=OFF -DWITHOUT_DYNAMIC_PLUGINS=ON -DWITH_{SSL,PCRE,LIBFMT,ZLIB}=system -DWITH_SYSTEMD=no \
+                -DPLUGIN_{ARCHIVE,AUTH_GSSAPI,BLACKHOLE,COLUMNSTORE,CONNECT,FEDERATED{,X},MROONGA,OQGRAPH,ROCKSDB,S3,SPHINX,SPIDER,PERFSCHEMA,PARTITION}=NO"#,
+            build: "build mariadbd",
+            shipped: "out/sql/mariadbd",
+            tests: r#"cd "$(mktemp -d -p "$TEST_TMPDIR")"; LIGHT=1 "$OLDPWD/../load" "$OLDPWD/out/sql/mariadbd""#,
+            recorded: "out/sql/mariadbd --swap",
+            load: "clang-22 $LOADS/../servers/mariadb.c",
+        },
+        edit: Edit { name: "edit", file: "sql/sql_connect.cc", texts: &[["max_connections,", "max_connections + 1,"]] },
         bugs: &[],
     },
 ];

@@ -21,7 +21,7 @@ pub struct Options {
     /// Time each file in this many rounds
     #[arg(long, default_value_t = 11)]
     rounds: usize,
-    /// Programs to take: httpd, redis, memcached, leveldb; all if none is named
+    /// Programs to take: httpd, redis, memcached, leveldb, mariadb; the first four if none is named
     names: Vec<String>,
 }
 
@@ -39,7 +39,8 @@ pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
         Table::new(["program", "every lock on", "predicted", "default", "code", "locks", "paused", "bugs", "gone", "dearest of those"]);
     let mut times = Table::new(["program", "stage", "processor s", "wall s", "MiB", "plain builds"]);
     let mut problems = Vec::new();
-    for program in chosen(&PROGRAMS, &options.names, |program| name(program))? {
+    let offered = if options.names.is_empty() { &PROGRAMS[..4] } else { &PROGRAMS };
+    for program in chosen(offered, &options.names, |program| name(program))? {
         let Some(Row { stages, overhead, bugs, gone }) = noted(&mut problems, name(program), row(environment, program, options)) else {
             continue;
         };

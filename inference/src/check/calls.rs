@@ -3,6 +3,7 @@
 //!
 //! The functions that may take a given lock are found on demand, by walking from those that take it directly to their callers.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
@@ -70,10 +71,8 @@ pub(super) struct Effects {
     callers: Vec<Vec<usize>>,
     /// Those whose calls go on with what is held of injected locks.
     callers_going_on: Vec<Vec<usize>>,
-    /// The group of each function: functions that call each other, numbered with callees before callers.
-    group_of: Vec<usize>,
-    /// By group: the others that it calls with injected locks still held.
-    groups_going_on: Vec<Vec<usize>>,
+    /// What [`Self::strongest`] has found for the last lock.
+    last: RefCell<Option<(LockId, Vec<Option<Mode>>)>>,
     names: Vec<Place>,
     /// The functions that take a lock themselves, at most how strongly.
     takers: BTreeMap<AnyLock, BTreeMap<usize, Mode>>,
@@ -81,19 +80,6 @@ pub(super) struct Effects {
     /// Calls before which the thread gives up its injected locks, since they do not come back; by function.
     ending: Vec<BTreeSet<NodeId>>,
 }
-
-/// What `Effects::strongest` found last: for one batch of injected locks, by group, which of them a call may take in each mode.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Asked {
-    batch: Option<usize>,
-    masks: Vec<Masks>,
-}
-
-/// As many locks are looked at in one pass over the calls.
-const BATCH: usize = 512;
-
-/// Some locks of a batch, for each mode.
-type Masks = [[u64; BATCH / 64]; 3];
 
 /// The program's locks that may be held when control arrives at a node.
 pub(super) type ProgramHolds = BTreeMap<NodeId, BTreeSet<(Name, Mode)>>;
@@ -117,22 +103,10 @@ impl Effects {
         let component = components(&called);
         let mut order: Vec<usize> = (0..called.len()).collect();
         order.arrange_by_key(|&f| component[f]);
-        let groups: Vec<Vec<usize>> = order.chunk_by(|&a, &b| component[a] == component[b]).map(<[usize]>::to_vec).collect();
-        let ways_out = WaysOut::new(program);
-        let mut effects = Self {
-            of,
-            targets,
-            callers,
-            callers_going_on,
-            group_of: Vec::new(),
-            groups_going_on: Vec::new(),
-            names: names(program),
-            takers: BTreeMap::new(),
-            ways_out,
-            ending,
-        };
+        let (ways_out, names, (takers, last)) = (WaysOut::new(program), names(program), Default::default());
+        let mut effects = Self { of, targets, callers, callers_going_on, last, names, takers, ways_out, ending };
         effects.takers = effects.own_takers(program, operations);
-        for group in &groups {
+        for group in order.chunk_by(|&a, &b| component[a] == component[b]) {
             let alone = group.len() == 1 && !called[group[0]].contains(&group[0]);
             loop {
                 let mut stable = true;
@@ -147,15 +121,6 @@ impl Effects {
                 }
             }
         }
-        effects.group_of = vec![0; called.len()];
-        for (g, group) in groups.iter().enumerate() {
-            group.iter().for_each(|&f| effects.group_of[f] = g);
-        }
-        let going_on = groups.iter().enumerate().map(|(g, group)| {
-            let callees = group.iter().flat_map(|&f| effects.goes_on_to_from(f)).map(|callee| effects.group_of[callee]);
-            distinct(callees.filter(|&callee| callee != g))
-        });
-        effects.groups_going_on = going_on.collect();
         effects
     }
 
@@ -220,17 +185,11 @@ impl Effects {
     /// Whether calls of some functions may come to one of `wanted`.
     #[must_use]
     pub(super) fn may_come_to(&self, functions: &[usize], wanted: &BTreeSet<usize>) -> bool {
-        let mut seen: BTreeSet<usize> = BTreeSet::new();
-        let mut work: Vec<usize> = if wanted.is_empty() { Vec::new() } else { functions.to_vec() };
-        while let Some(function) = work.pop() {
-            if wanted.contains(&function) {
-                return true;
-            }
-            if seen.insert(function) {
-                work.extend(self.called_by(function));
-            }
+        let (mut seen, mut work) = (BTreeSet::new(), if wanted.is_empty() { Vec::new() } else { functions.to_vec() });
+        while let Some(function) = work.pop_if(|function| !wanted.contains(function)) {
+            work.extend(seen.insert(function).then(|| self.called_by(function)).into_iter().flatten());
         }
-        false
+        !work.is_empty()
     }
 
     /// For each function: how strongly, at most, a call of it may take a lock, if at all, with what is held of the one kind still held.
@@ -252,37 +211,12 @@ impl Effects {
         found
     }
 
-    /// How strongly, at most, calls of any of `functions` may take an injected lock, if at all. Answers are found for a batch of locks at a time
-    /// and kept in `asked`, so it is best asked in the order of locks.
-    pub(super) fn strongest(&self, asked: &mut Asked, lock: LockId, functions: &[usize]) -> Option<Mode> {
-        let (batch, bit) = (lock.index() / BATCH, lock.index() % BATCH);
-        if asked.batch != Some(batch) {
-            self.ask(asked, batch);
-        }
-        let of = |function: usize| &asked.masks[self.group_of[function]];
-        let takes = |mode: Mode| functions.iter().any(|&function| of(function)[level(mode)][bit / 64] >> (bit % 64) & 1 != 0);
-        [Mode::X, Mode::U, Mode::R].into_iter().find(|&mode| takes(mode))
-    }
-
-    fn ask(&self, asked: &mut Asked, batch: usize) {
-        asked.batch = Some(batch);
-        asked.masks.clear();
-        asked.masks.resize(self.groups_going_on.len(), Masks::default());
-        for bit in 0..BATCH {
-            let takers = self.takers.get(&AnyLock::Injected(LockId::new(batch * BATCH + bit)));
-            for (&function, &mode) in takers.into_iter().flatten() {
-                asked.masks[self.group_of[function]][level(mode)][bit / 64] |= 1 << (bit % 64);
-            }
-        }
-        // Callees come before callers.
-        for (g, callees) in self.groups_going_on.iter().enumerate() {
-            let mut all = asked.masks[g];
-            for &callee in callees {
-                let more = asked.masks[callee].iter().flatten();
-                all.iter_mut().flatten().zip(more).for_each(|(word, more)| *word |= more);
-            }
-            asked.masks[g] = all;
-        }
+    /// How strongly, at most, calls of any of `functions` may take an injected lock, if at all. It is best asked in the order of locks.
+    pub(super) fn strongest(&self, lock: LockId, functions: &[usize]) -> Option<Mode> {
+        let mut last = self.last.borrow_mut();
+        last.take_if(|known| known.0 != lock);
+        let (_, modes) = last.get_or_insert_with(|| (lock, self.may_take(AnyLock::Injected(lock), Kind::Injected)));
+        functions.iter().filter_map(|&function| modes[function]).max()
     }
 
     /// The functions of the program that a node may call.
@@ -316,28 +250,23 @@ impl Effects {
     }
 
     fn program_holds_into(&self, f: usize, function: &Function, effect: &mut Effect) -> ProgramHolds {
-        // Sets of all locks held on one path are followed, not their union, so that a release finds what its own path took.
-        let mut states: BTreeMap<NodeId, BTreeSet<BTreeSet<(Name, Mode)>>> = BTreeMap::new();
-        let mut work = if function.nodes.is_empty() { Vec::new() } else { vec![(NodeId(0), BTreeSet::new())] };
-        while let Some((at, mut held)) = work.pop() {
-            let seen = states.entry(at).or_default();
-            if seen.len() > 64 && !seen.iter().any(|known| held.is_subset(known)) {
-                // Too many combinations: one that holds all of them stands for the rest.
-                held.extend(seen.iter().flatten().cloned());
+        // What is held on some path, and on all. A release of anything else is one of the caller's lock.
+        let (mut some, mut all) = (ProgramHolds::new(), ProgramHolds::new());
+        let mut work = BTreeSet::from_iter((!function.nodes.is_empty()).then_some(NodeId(0)));
+        while let Some(at) = work.pop_first() {
+            let (node, [mut may, mut must]) = (function.node(at), [&mut some, &mut all].map(|held| held.entry(at).or_default().clone()));
+            self.step(f, at, node, &mut may, &mut Effect::default());
+            self.step(f, at, node, &mut must, effect);
+            may.iter().filter(|_| node.kind == NodeKind::Return).for_each(|&(name, mode)| raise(&mut effect.leaves, name, mode));
+            for &to in &node.successors {
+                let before = some.get(&to).map(|known| (known.len(), all[&to].len()));
+                let (some, all) = (some.entry(to).or_default(), all.entry(to).or_insert_with(|| must.clone()));
+                some.extend(&may);
+                all.retain(|&(name, _)| [Mode::R, Mode::X].iter().any(|&mode| must.contains(&(name, mode))));
+                work.extend((before != Some((some.len(), all.len()))).then_some(to));
             }
-            if !seen.insert(held.clone()) {
-                continue;
-            }
-            let node = function.node(at);
-            self.step(f, at, node, &mut held, effect);
-            if node.kind == NodeKind::Return {
-                for &(name, mode) in &held {
-                    raise(&mut effect.leaves, name, mode);
-                }
-            }
-            work.extend(node.successors.iter().map(|&to| (to, held.clone())));
         }
-        states.into_iter().map(|(at, sets)| (at, sets.into_iter().flatten().collect())).collect()
+        some
     }
 
     /// The locks of the program that a node takes, how, and whether it waits for them: for none with another one of these held.
@@ -410,14 +339,6 @@ fn release(name: Name, held: &mut BTreeSet<(Name, Mode)>, effect: &mut Effect) {
     held.retain(|(of, _)| *of != name);
     if held.len() == before {
         effect.releases.insert(name);
-    }
-}
-
-fn level(mode: Mode) -> usize {
-    match mode {
-        Mode::R => 0,
-        Mode::U => 1,
-        Mode::X => 2,
     }
 }
 

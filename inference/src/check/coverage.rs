@@ -11,7 +11,7 @@ use model::plan::{Action, At, Lock, Pair};
 use model::program::{Function, NodeKind, Place};
 use predictor::ordered::Arrange;
 
-use super::calls::{Asked, Effects};
+use super::calls::Effects;
 use super::early::Early;
 use super::machine::{Hold, Operations, arriving};
 use super::spin::{Touchers, held_around_a_wait};
@@ -37,7 +37,7 @@ pub(super) struct Frame<'a> {
 
 /// Everything that is wrong, one sentence each. `touchers` are those of the lock's places.
 #[must_use]
-pub(super) fn violations<'t>(frame: &Frame<'_>, asked: &mut Asked, touchers: impl FnOnce() -> &'t Touchers) -> Vec<Finding> {
+pub(super) fn violations<'t>(frame: &Frame<'_>, touchers: impl FnOnce() -> &'t Touchers) -> Vec<Finding> {
     let mut found = Vec::new();
     let arriving = arriving(frame.function, frame.operations);
     for (at, actions) in frame.operations.iter() {
@@ -47,7 +47,7 @@ pub(super) fn violations<'t>(frame: &Frame<'_>, asked: &mut Asked, touchers: imp
     }
     for (&at, holds) in &arriving {
         for &hold in holds {
-            at_node(frame, at, hold, asked, &mut found);
+            at_node(frame, at, hold, &mut found);
         }
     }
     if let Some(at) = held_around_a_wait(frame, &arriving, touchers) {
@@ -107,7 +107,7 @@ pub(super) fn misplaced(frame: &Frame<'_>, at: At, actions: &[Action]) -> Option
 }
 
 /// What a hold may not meet at a node.
-fn at_node(frame: &Frame<'_>, at: NodeId, arriving: Hold, asked: &mut Asked, found: &mut Vec<Finding>) {
+fn at_node(frame: &Frame<'_>, at: NodeId, arriving: Hold, found: &mut Vec<Finding>) {
     let node = frame.function.node(at);
     let mut hold = arriving;
     for &action in frame.operations.at(At::Before(at)) {
@@ -134,7 +134,7 @@ fn at_node(frame: &Frame<'_>, at: NodeId, arriving: Hold, asked: &mut Asked, fou
     if mode > Mode::R || targets.is_empty() {
         return;
     }
-    if let Some(more) = frame.effects.strongest(asked, frame.lock.id, targets).filter(|more| *more > Mode::R) {
+    if let Some(more) = frame.effects.strongest(frame.lock.id, targets).filter(|more| *more > Mode::R) {
         found.push(frame.says(&format!("{more} is acquired in a call at {at} while only R is held"), frame.at(at)));
     }
 }

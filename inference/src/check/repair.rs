@@ -13,7 +13,7 @@ use model::plan::{Action, At, Class, Key, Lock, Plan, Tier};
 use model::program::Program;
 use predictor::ordered::{Gather, set_of};
 
-use super::calls::{AnyLock, Asked, Effects};
+use super::calls::{AnyLock, Effects};
 use super::coverage::{Frame, misplaced, pair_is_covered};
 use super::early::Early;
 use super::keyed::entangled;
@@ -62,7 +62,7 @@ fn judge(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
     let order = order(program, &by_function(&typed), &effects);
     let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
     let entangled = entangled(program, plan, &all);
-    let (nothing, places, mut asked) = (Operations::default(), BTreeSet::new(), Asked::default());
+    let (nothing, places) = (Operations::default(), BTreeSet::new());
     let (mut wrong, mut tiers) = (Vec::new(), Vec::new());
     for lock in &plan.locks {
         let mut hazards = Hazards::default();
@@ -80,7 +80,7 @@ fn judge(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
             let (function, operations) = (&program.functions[index], all.get(&(lock.id, key)).unwrap_or(&nothing));
             let frame = Frame { index, function, lock, places: &places, operations, effects: &effects, early: &early };
             wrong.extend(violations(&frame, &mut hazards));
-            find_hazards(&frame, &mut asked, &mut hazards);
+            find_hazards(&frame, &mut hazards);
         }
         // An injected order's wait ends holds like any other.
         let mut awaits = plan.locks.iter().flat_map(|order| &order.order).filter(|point| point.role.is_wait());
@@ -167,15 +167,14 @@ fn violations(frame @ Frame { lock, .. }: &Frame<'_>, hazards: &mut Hazards) -> 
     found.into_iter().gather()
 }
 
-fn find_hazards(frame: &Frame<'_>, asked: &mut Asked, hazards: &mut Hazards) {
+fn find_hazards(frame: &Frame<'_>, hazards: &mut Hazards) {
     for (at, holds) in arriving(frame.function, frame.operations) {
         let targets = frame.effects.targets(frame.index, at);
         let strengthens = frame.operations.at(At::Before(at)).iter().any(|action| matches!(action, Action::Acquire(Mode::U | Mode::X, _)));
         for hold in holds {
             let Some((_, mode)) = frame.operations.after(At::Before(at), hold) else { continue };
             hazards.upgrades |= strengthens && matches!(hold, Some((_, Mode::R)));
-            hazards.upgrades |=
-                mode == Mode::R && !targets.is_empty() && frame.effects.strongest(asked, frame.lock.id, targets) > Some(Mode::R);
+            hazards.upgrades |= mode == Mode::R && !targets.is_empty() && frame.effects.strongest(frame.lock.id, targets) > Some(Mode::R);
             let takes_mutex = frame.effects.takes(frame.function.node(at)).next().is_some();
             hazards.nests |= takes_mutex || !targets.is_empty();
         }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::{LockId, NodeId};
+use model::ids::{Label, LockId, NodeId};
 use model::pair::Mode;
 use model::plan::At;
 use model::program::{Function, Program};
@@ -182,8 +182,8 @@ impl<'a> Scene<'a> {
         let ((held, held_mode), (wanted, wanted_mode)) = wait;
         let AnyLock::Injected(wanted) = wanted else { return true };
         let Some((wanted_operations, _)) = self.injected.get(wanted) else { return true };
-        let mut seen: BTreeSet<(NodeId, Side, Hold)> = BTreeSet::new();
-        let mut work = vec![(NodeId(0), Side::Absent, None)];
+        let mut seen: BTreeSet<(NodeId, Hold, Hold)> = BTreeSet::new();
+        let mut work = vec![(NodeId(0), None, None)];
         while let Some((at, side, hold)) = work.pop() {
             if !seen.insert((at, side, hold)) {
                 continue;
@@ -191,7 +191,7 @@ impl<'a> Scene<'a> {
             for taken in self.taken_at(at, in_calls).iter().filter(|taken| taken.lock == wait.1.0 && taken.mode == *wanted_mode) {
                 let before = if taken.in_call { wanted_operations.after(At::Before(at), hold) } else { hold };
                 let bare = taken.alone || before.is_none_or(|(_, mode)| mode < taken.mode);
-                if bare && self.side_mode(held, at, side, taken).contains(held_mode) {
+                if bare && self.side_mode(held, at, side, taken) == Some(*held_mode) {
                     return true;
                 }
             }
@@ -204,66 +204,22 @@ impl<'a> Scene<'a> {
         false
     }
 
-    /// The modes in which the other lock is held when something is taken.
-    fn side_mode(&self, held: &AnyLock, at: NodeId, side: Side, taken: &Taken) -> Vec<Mode> {
-        match (held, side) {
-            (AnyLock::Injected(_), _) if taken.alone => Vec::new(),
-            (AnyLock::Injected(lock), side) => self.hold_when(*lock, at, side.hold(), taken).map(|(_, mode)| mode).into_iter().collect(),
-            (AnyLock::Program(_), Side::Program(mode)) => vec![mode],
-            (AnyLock::Program(_), _) => Vec::new(),
-        }
+    /// The mode in which the other lock is held when something is taken.
+    fn side_mode(&self, held: &AnyLock, at: NodeId, side: Hold, taken: &Taken) -> Option<Mode> {
+        let hold = if let AnyLock::Injected(lock) = held { self.hold_when(*lock, at, side, taken).filter(|_| !taken.alone) } else { side };
+        hold.map(|(_, mode)| mode)
     }
 
-    /// The other lock's states after an edge.
-    fn side_after(&self, held: &AnyLock, at: NodeId, to: NodeId, side: Side) -> Vec<Side> {
+    /// The other lock's states after an edge. Those of the program have one label.
+    fn side_after(&self, held: &AnyLock, at: NodeId, to: NodeId, side: Hold) -> Vec<Hold> {
         match held {
             AnyLock::Injected(lock) => {
-                let Some((operations, _)) = self.injected.get(lock) else { return vec![Side::Absent] };
-                let running = operations.after(At::Before(at), side.hold());
-                vec![Side::of(operations.after(At::Edge(at, to), running))]
+                vec![self.injected.get(lock).and_then(|(own, _)| own.after(At::Edge(at, to), own.after(At::Before(at), side)))]
             }
             AnyLock::Program(name) => {
-                // Before and after one node: what may be held at the next, given whether it is held here.
-                self.effects
-                    .program_step(self.index, at, self.function.node(at), *name, side.program())
-                    .into_iter()
-                    .map(Side::from)
-                    .collect()
+                let modes = self.effects.program_step(self.index, at, self.function.node(at), *name, side.map(|(_, mode)| mode));
+                modes.into_iter().map(|mode| Some((Label(0), mode?))).collect()
             }
         }
-    }
-}
-
-/// The other lock of a wait, while both are followed.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Side {
-    Absent,
-    Injected(model::ids::Label, Mode),
-    Program(Mode),
-}
-
-impl Side {
-    fn of(hold: Hold) -> Self {
-        hold.map_or(Self::Absent, |(label, mode)| Self::Injected(label, mode))
-    }
-
-    fn hold(self) -> Hold {
-        match self {
-            Self::Injected(label, mode) => Some((label, mode)),
-            Self::Absent | Self::Program(_) => None,
-        }
-    }
-
-    fn program(self) -> Option<Mode> {
-        match self {
-            Self::Program(mode) => Some(mode),
-            Self::Absent | Self::Injected(..) => None,
-        }
-    }
-}
-
-impl From<Option<Mode>> for Side {
-    fn from(mode: Option<Mode>) -> Self {
-        mode.map_or(Self::Absent, Self::Program)
     }
 }

@@ -9,7 +9,7 @@ use model::plan::{Lock, Plan};
 use model::program::{Place, Program};
 use predictor::ordered::Gather;
 
-use super::calls::{AnyLock, Asked, Effects};
+use super::calls::{AnyLock, Effects};
 use super::coverage::{Frame, violations};
 use super::early::Early;
 use super::machine::{Operations, by_function, operations};
@@ -42,7 +42,6 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
     let mut wrong = Vec::new();
     let mut limits = Vec::new();
     let nothing = Operations::default();
-    let mut asked = Asked::default();
     for (l, lock) in plan.locks.iter().enumerate() {
         let Some(places) = protects.get(l).filter(|_| lock.id.index() == l) else {
             let text = format!("{} is not at the position that its id names, or its variables are unknown", lock.id);
@@ -60,7 +59,7 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
             match &function.refused {
                 None => {
                     let touchers = || known.get_or_init(|| Touchers::of(program, &users, places));
-                    wrong.extend(violations(&frame, &mut asked, touchers));
+                    wrong.extend(violations(&frame, touchers));
                 }
                 Some(why) if own.is_some() => {
                     let text = format!("{} has operations in {}, which cannot be instrumented: {why}", lock.id, function.name);

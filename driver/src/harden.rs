@@ -127,12 +127,12 @@ fn build(options: &Options, observer: Observer<'_>) -> Result<Built, Failure> {
             stdin::unread().into_iter().for_each(|warning| observer(Event::Warning(warning)));
             // A library has no arguments of its own.
             let workload = Workload { swap: workload.swap || linked.is_library(), ..workload.clone() };
-            within_budget(inputs.infer()?, |plan| {
+            within_budget(inputs.infer_shown(&[], observer)?, |plan| {
                 observer(Event::Measuring);
                 timed(&project, &linked, &inputs, plan, &workload).inspect(|overhead| measured.push(*overhead))
             })?
         }
-        None => inputs.infer()?,
+        None => inputs.infer_shown(&[], observer)?,
     };
     let mut built = store_and_inject(&project, &linked, decision, observer)?;
     built.hardened.measured = measured;

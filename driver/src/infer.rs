@@ -107,7 +107,7 @@ pub struct Planned {
 /// Infers a plan from the program's profile, and stores it with its certificate.
 pub fn infer(options: &Options, observer: Observer<'_>) -> Result<Planned, Failure> {
     let project = Project::open(&options.program, observer)?;
-    let decision = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?.infer()?;
+    let decision = Inputs::read(&project, &Linked::open(&project.program)?, options, observer)?.infer_shown(&[], observer)?;
     let plan_path = decision.store(&project, observer)?;
     let certificate_path = certificate::store(&project, &decision.plan, &decision.inferred.certificate)?;
     Ok(Planned { inferred: decision.inferred, plan_path, certificate_path })
@@ -402,6 +402,12 @@ impl Inputs {
 
     /// The plan with further constraints.
     pub(crate) fn infer_with(&self, more: &[&Stored]) -> Result<Decision, Failure> {
+        self.infer_shown(more, &|_| ())
+    }
+
+    /// The same, with its progress.
+    pub(crate) fn infer_shown(&self, more: &[&Stored], observer: Observer<'_>) -> Result<Decision, Failure> {
+        let (options, begins) = (self.options(more), &|step| observer(Event::Deciding { step, steps: decide::STEPS }));
         let (mut plan, mut certificate, mut findings, statistics, unused): (Plan, _, _, _, _) = if self.paper {
             let inferred = self.by_paper();
             let has_more = !self.settings.rules.is_empty() || !self.constraints.is_empty();
@@ -409,8 +415,9 @@ impl Inputs {
                 has_more.then(|| "the paper's algorithm uses neither the rules of atomfix.toml nor the constraints of `fix`".to_owned());
             (inferred.plan, inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
-            let decision =
-                self.locating(more, |target| decide::infer(&self.program, &self.observations, &self.build, &self.options(more), target))?;
+            let decision = self.locating(more, |target| {
+                decide::infer(&self.program, &self.observations, &self.build, &options, Target { begins, ..target })
+            })?;
             let (findings, unused) = ([&decision.findings[..], &decision.certificate.limits].concat(), self.unused(&decision));
             let statistics = Statistics::of_plan(&self.program, &decision.plan);
             (decision.plan, decision.certificate, findings, statistics, unused)

@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use model::constraint::Constraint;
-use model::ids::{FunctionId, VariableId};
+use model::ids::{FunctionId, NodeId, VariableId};
 use model::observation::{Observations, Outcome};
 use model::program::Program;
 use predictor::ordered::{Gather, set_of};
@@ -102,9 +102,12 @@ impl<'a> Context<'a> {
         climb(points, |function| self.known_callers(function), passes)
     }
 
-    /// These nodes and all calls that may lead to them.
-    pub(crate) fn with_possible_callers(&self, points: impl IntoIterator<Item = Point>) -> BTreeSet<Point> {
-        climb(points, |function| self.execution.callers(function).iter().chain(self.code.callers(function)).copied(), |_| true)
+    /// The nodes of one function that are among some, or may lead to them.
+    pub(crate) fn leading_to(&self, function: FunctionId, points: &BTreeSet<Point>) -> Set<NodeId> {
+        let (calls, own) = (&self.code.calls, Set::from_iter(points.iter().map(|point| point.0)));
+        let above = calls.reaching(|one| own.contains(one));
+        let leads = |at: Point| self.execution.at(at).callees.keys().chain(calls.callees_at(at.0, at.1)).any(|&one| above.contains(one));
+        self.code.points(function).filter(|&at| points.contains(&at) || leads(at)).map(|at| at.1).collect()
     }
 
     /// Whether a node is covered, or else a call on each chain of known calls that leads to it.

@@ -14,7 +14,7 @@ use predictor::ordered::{Gather, set_of};
 use crate::check::judge_plan;
 use crate::context::Context;
 use crate::evidence;
-pub use crate::locate::{Locator, MutexCalls, NOWHERE, Sought, Target};
+pub use crate::locate::{Locator, MutexCalls, NOWHERE, STEPS, Sought, Target};
 use crate::locks::select::{Selection, select};
 use crate::observed::lock_callbacks::with_lock_callbacks;
 use crate::options::Options;
@@ -55,6 +55,7 @@ pub struct Proposal {
 pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options, target: Target<'_>) -> Decided {
     with_locks(program, observations, (options, target), |analyzed, context, selection, candidates| {
         let mut plan = emit::plan(context, &selection.locks, candidates, build);
+        (target.begins)(STEPS);
         let certificate = certify(analyzed, &mut plan);
         let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, &options.constraints[n])).collect();
         let (findings, mut unused_rules) = (emit::findings(context, selection), ruled::unused(context, candidates));
@@ -200,7 +201,9 @@ pub(crate) fn with_locks<T>(
     (options, target): (&Options, Target<'_>),
     report: impl FnOnce(&Program, &Context<'_>, &Selection, &[Candidate]) -> T,
 ) -> T {
+    (target.begins)(1);
     let analyzed = Analyzed::of(program);
+    (target.begins)(2);
     let plain = Context::for_plan((&analyzed.program, &analyzed.points_to), observations, options, target);
     let marked = with_lock_callbacks(&plain.code, &plain.totals, &plain.execution);
     let context = marked.as_ref().map_or(plain, |marked| {
@@ -209,6 +212,7 @@ pub(crate) fn with_locks<T>(
         let mutex_calls = if is_hidden { MutexCalls::OwnSeen } else { target.mutex_calls };
         Context::for_plan((&marked.program, &analyzed.points_to), observations, options, Target { mutex_calls, ..target })
     });
+    (target.begins)(3);
     let mut candidates = pairs::candidates(&context);
     let locks = select(&context, &mut candidates);
     report(&analyzed.program, &context, &locks, &candidates)

@@ -6,12 +6,12 @@ use model::plan::{Class, Risk};
 /// The strongest evidence decides. A lock with none is never made permanent.
 pub(crate) fn class(evidence: impl IntoIterator<Item = Evidence>) -> Class {
     use Evidence::{
-        Break, CheapRace, Collision, ConfirmedBreak, Failure, FirstUse, HarmfulRace, OtherResult, Overlap, Pair, PartOfRepair, Race, Rule,
-        StaticState, Witness,
+        Break, CheapRace, Collision, ConfirmedBreak, Failure, FirstUse, HarmfulRace, OtherResult, Overlap, Pair, PartOfRepair, Publication,
+        Race, Rule, StaticState, Witness,
     };
     match evidence.into_iter().min() {
         Some(Rule | Failure | Collision | Witness | ConfirmedBreak | CheapRace | PartOfRepair) => Class::Repair,
-        Some(Overlap | FirstUse | Break | OtherResult | HarmfulRace | Race | StaticState | Pair) | None => Class::Precaution,
+        Some(Overlap | FirstUse | Break | OtherResult | HarmfulRace | Publication | Race | StaticState | Pair) | None => Class::Precaution,
     }
 }
 

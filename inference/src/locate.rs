@@ -44,6 +44,9 @@ pub enum MutexCalls {
     OwnSeen,
 }
 
+/// The steps of inference: pointers, profile, pairs, mutexes, repairs, discipline, precautions and the check.
+pub const STEPS: usize = 8;
+
 /// What the passes and the link can do for a plan.
 #[derive(Clone, Copy)]
 pub struct Target<'a> {
@@ -57,12 +60,14 @@ pub struct Target<'a> {
     pub tentative: &'a [Constraint],
     /// What production has logged. The precautions there become repairs.
     pub collisions: &'a [Collision],
+    /// Is told when each of the [`STEPS`] begins, counted from 1.
+    pub begins: &'a dyn Fn(usize),
 }
 
 impl<'a> Target<'a> {
     /// A target with these two.
     #[must_use]
     pub fn new(locator: Locator<'a>, mutex_calls: MutexCalls) -> Self {
-        Self { locator, mutex_calls, witnesses: &[], tentative: &[], collisions: &[] }
+        Self { locator, mutex_calls, witnesses: &[], tentative: &[], collisions: &[], begins: &|_| () }
     }
 }

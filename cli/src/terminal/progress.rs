@@ -53,6 +53,7 @@ pub(crate) fn shown_with_output<T>(stage: impl FnOnce(Observer<'_>, &dyn Fn(&str
         Event::Judging => spinner.set_message("checking the patch against other callers"),
         Event::Reading => spinner.set_message("reading bitcode and profiles"),
         Event::Inferring => spinner.set_message("inferring locks"),
+        Event::Deciding { step, steps } => spinner.set_message(format!("inferring locks: step {step} of {steps}")),
         Event::Measuring => spinner.set_message("timing both builds"),
         Event::Running => spinner.set_message("trying the hardened file"),
         Event::RecordingLoad => spinner.set_message("recording the load"),

@@ -11,6 +11,21 @@ fn sources() -> Sandbox {
     sandbox
 }
 
+fn built(source: &str) -> Sandbox {
+    let sandbox = sources();
+    sandbox.shell(&format!("atomfix cc -g -O2 -pthread {source} -o app")).has(0, &[]);
+    sandbox
+}
+
+/// With `pool.c` as a prebuilt library.
+fn built_on_pool(source: &str) -> Sandbox {
+    let sandbox = sources();
+    sandbox
+        .shell(&format!("cc -O2 -fPIC -shared pool.c -o libpool.so && atomfix cc -g -O2 -pthread {source} $PWD/libpool.so -o app"))
+        .has(0, &[]);
+    sandbox
+}
+
 /// Of `app`, from the runs alone.
 fn plan(sandbox: &Sandbox, arguments: &str) -> Plan {
     sandbox.shell(&format!("atomfix profile ./app --seed 1 --no-experiments -- {arguments} && atomfix infer ./app")).has(0, &[]);
@@ -23,8 +38,7 @@ fn variables(plan: &Plan) -> Vec<&str> {
 
 #[test]
 fn a_request_that_a_prebuilt_library_recycles_gets_no_lock() {
-    let sandbox = sources();
-    sandbox.shell("cc -O2 -fPIC -shared pool.c -o libpool.so && atomfix cc -g -O2 -pthread recycled.c $PWD/libpool.so -o app").has(0, &[]);
+    let sandbox = built_on_pool("recycled.c");
     for way in ["mutex", "atomic"] {
         let plan = plan(&sandbox, way);
         assert!(plan.locks.is_empty() && plan.refused.is_empty(), "{way}: {:?} {:?}", variables(&plan), plan.refused);
@@ -33,24 +47,22 @@ fn a_request_that_a_prebuilt_library_recycles_gets_no_lock() {
 
 #[test]
 fn a_race_on_a_recycled_block_does_not_spread_to_what_the_block_was_before() {
-    let sandbox = sources();
-    sandbox.shell("atomfix cc -g -O2 -pthread reused.c -o app").has(0, &[]);
+    let sandbox = built("reused.c");
     let plan = plan(&sandbox, "");
     assert_eq!(variables(&plan), ["spare.uses"]);
 }
 
 #[test]
 fn prebuilt_calls_around_a_critical_section_are_no_lock() {
-    let sandbox = sources();
-    sandbox.shell("cc -O2 -fPIC -shared pool.c -o libpool.so && atomfix cc -g -O2 -pthread polling.c $PWD/libpool.so -o app").has(0, &[]);
+    let sandbox = built_on_pool("polling.c");
     let plan = plan(&sandbox, "");
     assert_eq!(variables(&plan), ["total, which is locked elsewhere"]);
+    assert_eq!(plan.fixed_ns, 400, "40 critical sections at 10 ns each; with `poll_set` as a lock there would be 80");
 }
 
 #[test]
 fn data_that_only_start_up_writes_gets_no_lock() {
-    let sandbox = sources();
-    sandbox.shell("atomfix cc -g -O2 -pthread settings.c -o app").has(0, &[]);
+    let sandbox = built("settings.c");
     let plan = plan(&sandbox, "");
     assert!(variables(&plan).contains(&"level") && !variables(&plan).contains(&"limit"), "{:?}", variables(&plan));
     assert!(plan.locks.iter().all(|lock| !lock.evidence.contains(&Evidence::Break)), "`fill` needs no mutex: {:?}", plan.locks);
@@ -58,15 +70,13 @@ fn data_that_only_start_up_writes_gets_no_lock() {
 
 #[test]
 fn the_error_path_of_a_constructor_endangers_nothing() {
-    let sandbox = sources();
-    sandbox.shell("atomfix cc -g -O2 -pthread blocks.c -o app").has(0, &[]);
+    let sandbox = built("blocks.c");
     assert_eq!(variables(&plan(&sandbox, "")), ["block.start"]);
 }
 
 #[test]
 fn the_mutex_of_a_request_guards_no_global() {
-    let sandbox = sources();
-    sandbox.shell("atomfix cc -g -O2 -pthread sequence.c -o app").has(0, &[]);
+    let sandbox = built("sequence.c");
     let plan = plan(&sandbox, "");
     assert!(variables(&plan).contains(&"sequence") && plan.locks.iter().all(|lock| lock.by == Key::Type), "{:?}", plan.locks);
 }
@@ -109,4 +119,20 @@ fn a_stage_that_takes_too_much_memory_ends_with_a_message() {
     let stopped = sandbox.shell("ulimit -m 1024 && atomfix profile ./app");
     stopped.has(2, &["atomfix: stopped at `", "may take 1.00 MiB", "raise `ulimit -m`"]);
     sandbox.shell("atomfix profile ./app --runs 1").has(0, &["1 run passed"]);
+}
+
+#[test]
+fn a_use_after_publication_gets_a_lock_and_one_before_it_does_not() {
+    for way in ["", "-DPREBUILT"] {
+        let late = plan(&built_on_pool(&format!("{way} -DLATE published.c")), "");
+        let lock = late.locks.iter().find(|lock| lock.evidence.contains(&Evidence::Publication));
+        assert_eq!(lock.map(|lock| (&*lock.variable, lock.by)), Some(("node.value", Key::Object)), "{way}: {:?}", late.locks);
+        assert_eq!(variables(&plan(&built_on_pool(&format!("{way} published.c")), "")), [""; 0], "{way}");
+    }
+}
+
+#[test]
+fn a_race_confirms_a_missing_lock_only_if_that_would_remove_it() {
+    let is_confirmed = |source| plan(&built(source), "").locks.iter().any(|lock| lock.evidence.contains(&Evidence::ConfirmedBreak));
+    assert_eq!(["-DLOCKED bystander.c", "bystander.c"].map(is_confirmed), [true, false]);
 }

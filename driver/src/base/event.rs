@@ -14,6 +14,13 @@ pub enum Event<'a> {
     Reading,
     /// A plan is being inferred.
     Inferring,
+    /// Inference begins one of its steps.
+    Deciding {
+        /// Counted from 1.
+        step: usize,
+        /// All of them.
+        steps: usize,
+    },
     /// Two builds are being timed.
     Measuring,
     /// An instrumented or hardened program is being built.

@@ -124,5 +124,5 @@ fn unlowered(linked: &Linked, plan: &Plan, cache: &Cache) -> Result<Unlowered, F
     if plan.locks.is_empty() {
         return Ok(Unlowered::new());
     }
-    units::unlowered(&variant::planned_units(&linked.capture, plan, cache)?, plan)
+    units::unlowered(&variant::planned_units(&linked.capture, plan, cache)?, plan, cache)
 }

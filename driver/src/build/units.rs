@@ -151,9 +151,10 @@ fn transformed<'u>(units: &[&'u Unit], plan: Option<&Plan>, answer: Answer) -> R
 }
 
 /// The plan's locks that one of these units cannot give their mechanism.
-pub(super) fn unlowered(units: &[&Unit], plan: &Plan) -> Result<Unlowered, Failure> {
-    let work = Work::Transform { plan: Some(plan_text(plan)), hooks: None };
-    let each: Vec<Unlowered> = in_units(units, exchange(order(MECHANISMS, &Order { work, units: bitcode_of(units) }))?)?;
+pub(super) fn unlowered(units: &[&Unit], plan: &Plan, cache: &Cache) -> Result<Unlowered, Failure> {
+    let (text, work) = (plan_text(plan), || Work::Transform { plan: Some(plan_text(plan)), hooks: None });
+    let ask = |units: &[&Unit]| exchange(order(MECHANISMS, &Order { work: work(), units: bitcode_of(units) }));
+    let each: Vec<Unlowered> = cached(units, cache, blake3::hash(text.as_bytes()).as_bytes(), ask)?;
     Ok(each.into_iter().flatten().collect())
 }
 

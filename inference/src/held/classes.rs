@@ -47,7 +47,7 @@ impl Classes {
         let mut all = Self { classes: names.into_iter().map(class).collect(), held: ByNode::default() };
         for own in functions {
             let ids = Vec::from_iter(own.holds.iter().map(|(_, mutex)| all.of_path(mutex)));
-            all.held.push(own.arriving.iter().map(|(&node, held)| (node, held.iter().filter_map(|&n| ids[n]).gather::<BTreeSet<_>>())));
+            all.held.push(own.arriving.iter().map(|(&node, held)| (node, held.ones().filter_map(|n| ids[n]).gather::<BTreeSet<_>>())));
         }
         for function in code.functions() {
             all.index(function, &functions[function.index()]);

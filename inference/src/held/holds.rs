@@ -45,6 +45,8 @@ pub(crate) struct Holds<'a> {
     once: Vec<Set<NodeId>>,
     stripes: Stripes,
     sections: Vec<OnceCell<Sections>>,
+    /// The functions that lead to a call on a mutex of libc, and to one on any other lock.
+    lockers: OnceCell<[Set<FunctionId>; 2]>,
     /// For `callbacks`.
     pub(crate) open_calls: OnceCell<BTreeSet<Point>>,
     /// For `unshared`.
@@ -79,9 +81,23 @@ impl<'a> Holds<'a> {
         calls.iter_mut().for_each(|own| own.sort_unstable());
         let (builders, stripes, open_calls) = (builders(context, &paths), Stripes::of(code), OnceCell::new());
         let sections = vec![OnceCell::new(); all.len()];
-        let (classes, routes, unshared) = Default::default();
-        let mut holds =
-            Self { context, classes, routes, unshared, calls, paths, sections, functions, records, builders, once, stripes, open_calls };
+        let (classes, routes, unshared, lockers) = Default::default();
+        let mut holds = Self {
+            context,
+            classes,
+            routes,
+            unshared,
+            lockers,
+            calls,
+            paths,
+            sections,
+            functions,
+            records,
+            builders,
+            once,
+            stripes,
+            open_calls,
+        };
         for function in order {
             holds.functions[function.index()] = holds.locking(function);
         }
@@ -107,7 +123,7 @@ impl<'a> Holds<'a> {
             locking.follow(self.context, function, inherited.clone());
         }
         let returns = code.points(function).filter(|&point| code.node(point).kind == NodeKind::Return);
-        let left: BTreeSet<usize> = returns.filter_map(|point| locking.arriving.get(&point.1)).flatten().copied().gather();
+        let left: BTreeSet<usize> = returns.filter_map(|point| locking.arriving.get(&point.1)).flat_map(|held| held.ones()).gather();
         let left = || left.iter().map(|&n| &locking.holds[n]);
         let is_first = |node: NodeId| straight(self, (function, ENTRY)).1.contains(node);
         let mut summary = Steps::new();
@@ -195,7 +211,7 @@ impl<'a> Holds<'a> {
     /// The holds of a node's own function on arrival there, each with the node that took it.
     pub(crate) fn at(&self, (function, node): Point) -> impl Iterator<Item = &(NodeId, Path)> {
         let own = &self.functions[function.index()];
-        own.arriving.get(&node).into_iter().flatten().map(|&n| &own.holds[n])
+        own.arriving.get(&node).into_iter().flat_map(|held| held.ones()).map(|n| &own.holds[n])
     }
 
     /// The addresses by which the runtime can take a mutex: its name, and the pointers that its holders follow.
@@ -217,7 +233,7 @@ impl<'a> Holds<'a> {
         self.sections[function.index()].get_or_init(|| {
             let (own, mut all) = (&self.functions[function.index()], Sections::new());
             for (&node, held) in &own.arriving {
-                let heads = held.iter().map(|&n| own.holds[n].0).filter(|&head| head != ENTRY && head != node);
+                let heads = held.ones().map(|n| own.holds[n].0).filter(|&head| head != ENTRY && head != node);
                 heads.for_each(|head| _ = all.entry(head).or_default().insert(node));
             }
             for (&head, within) in &mut all {
@@ -265,19 +281,19 @@ impl<'a> Holds<'a> {
 
     /// Whether a node that locks or unlocks does so on a mutex of libc, in this file. The runtime can reserve no other lock.
     pub(crate) fn is_reservable(&self, point: Point) -> bool {
-        let (context, mut work, mut seen, mut found) = (self.context, vec![point], Set::<FunctionId>::default(), false);
-        while let Some(point) = work.pop() {
-            let known = context.code.callee(point).and_then(external::lookup).and_then(|known| known.sync);
-            match (known, context.code.call(point)) {
-                (Some((SyncOp::Lock | SyncOp::TryLock | SyncOp::Unlock, _)), Some(call)) if !locking(call).contains(Does::OTHER_LOCK) => {
-                    found = true
-                }
-                (_, Some(call)) if locking(call).contains(Does::OTHER_LOCK) => return false,
-                _ => work
-                    .extend(callees(context, point).into_iter().filter(|&one| seen.insert(one)).flat_map(|one| context.code.points(one))),
-            }
-        }
-        found
+        let (code, callees) = (&self.context.code, |point| callees(self.context, point));
+        let is_other = |point| code.call(point).is_some_and(|call| locking(call).contains(Does::OTHER_LOCK));
+        let known = |point| Some(code.callee(point).and_then(external::lookup)?.sync?.0);
+        let is_libc = |point| matches!(known(point), Some(SyncOp::Lock | SyncOp::TryLock | SyncOp::Unlock));
+        let [libc, other] = self.lockers.get_or_init(|| {
+            let (points, mut callers) = (|| code.calls.functions().flat_map(|own| code.points(own)), vec![Vec::new(); self.paths.len()]);
+            points().filter(|&call| !is_libc(call)).for_each(|call| callees(call).iter().for_each(|own| callers[own.index()].push(call.0)));
+            let above =
+                |is: &dyn Fn(Point) -> bool| Set::closure(points().filter(|&at| is(at)).map(|at| at.0), |own| callers[own.index()].clone());
+            [above(&is_libc), above(&is_other)]
+        });
+        let leads_to = |lockers: &Set<FunctionId>| callees(point).into_iter().any(|callee| lockers.contains(callee));
+        !is_other(point) && (is_libc(point) || (leads_to(libc) && !leads_to(other)))
     }
 
     /// Whether a function does anything to a mutex.
@@ -297,7 +313,7 @@ impl<'a> Holds<'a> {
     }
 
     pub(crate) fn has(&self, guard: MutexId, point: Point) -> bool {
-        self.classes.at(point).contains(&guard)
+        self.classes.at(point).binary_search(&guard).is_ok()
     }
 
     /// Whether a node's function holds any lock there.

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fixedbitset::FixedBitSet;
 use model::ids::{FunctionId, NodeId};
 use predictor::ordered::{Gather, map_of, set_of};
 
@@ -46,7 +47,7 @@ pub(super) struct Locking {
     /// Each acquisition with its node.
     pub(super) holds: Vec<(NodeId, Path)>,
     /// Those on arrival at a node, by number.
-    pub(super) arriving: BTreeMap<NodeId, BTreeSet<usize>>,
+    pub(super) arriving: BTreeMap<NodeId, FixedBitSet>,
     /// What a call of it does.
     pub(super) summary: Steps,
 }
@@ -64,26 +65,27 @@ impl Locking {
             .filter_map(|(node, _, mutex)| Some((flow.after_optional(node, |other| steps.contains_key(&other))?, mutex)))
             .collect();
         // The holds that an unlock ends: of the same path, or else the same name, or else of a mutex that only a guard knows.
-        let ended = |held: &BTreeSet<usize>, mutex: &Path| {
+        let ended = |held: &FixedBitSet, mutex: &Path| {
             let tests: [&dyn Fn(&Path) -> bool; 3] =
                 [&|own| own.is(mutex), &|own| is_alike(own, mutex), &|own| is_vague(own) || is_vague(mutex)];
-            let mut found = tests.iter().map(|test| set_of(held.iter().copied().filter(|&n| test(&holds[n].1))));
+            let mut found = tests.iter().map(|test| Vec::from_iter(held.ones().filter(|&n| test(&holds[n].1))));
             found.find(|found| !found.is_empty()).unwrap_or_default()
         };
-        let mut arriving = map_of([(ENTRY, BTreeSet::new())]);
+        let mut arriving = map_of([(ENTRY, FixedBitSet::with_capacity(holds.len()))]);
         let mut work = set_of([flow.rank(ENTRY)]);
         while let Some((_, node)) = work.pop_first() {
             let mut held = arriving[&node].clone();
             for (_, mutex) in steps.get(&node).into_iter().flatten().filter(|step| step.0 == Operation::Unlock) {
-                held = &held - &ended(&held, mutex);
+                ended(&held, mutex).into_iter().for_each(|n| held.remove(n));
             }
             held.extend((0..holds.len()).filter(|&n| holds[n].0 == node));
             for &next in flow.successors(node) {
-                let is_ended = |n: &usize| joins.iter().any(|&(join, mutex)| join == next && holds[*n].1.is(mutex));
-                let before = arriving.get(&next).map(BTreeSet::len);
-                let into = arriving.entry(next).or_default();
-                into.extend(held.iter().filter(|n| !is_ended(n)));
-                work.extend((before != Some(into.len())).then(|| flow.rank(next)));
+                let mut kept = held.clone();
+                for (_, mutex) in joins.iter().filter(|join| join.0 == next) {
+                    held.ones().filter(|&n| holds[n].1.is(mutex)).for_each(|n| kept.remove(n));
+                }
+                work.extend(arriving.get(&next).is_none_or(|known| !kept.is_subset(known)).then(|| flow.rank(next)));
+                arriving.entry(next).or_default().union_with(&kept);
             }
         }
         let unmatched = unlocks().filter(|&(node, _, mutex)| arriving.get(&node).is_some_and(|held| ended(held, mutex).is_empty()));
@@ -94,7 +96,7 @@ impl Locking {
         let unmatched: BTreeSet<&Path> =
             unmatched.filter(|step| !is_locked_before(step.0, step.2)).map(|step| step.2).filter(is_the_callers).gather();
         let unmatched = unmatched.into_iter().cloned().collect();
-        arriving.retain(|_, held| !held.is_empty());
+        arriving.retain(|_, held| !held.is_clear());
         (self.holds, self.arriving) = (holds, arriving);
         unmatched
     }

@@ -1,6 +1,7 @@
 //! Identifies a mutex by its access path, such as `pool->queue.lock`, and translates a callee's paths into its caller's (Blackshear,
 //! Gorogiannis, O'Hearn and Sergey, "RacerD"). Points-to analysis would merge all mutexes that are locked through `void *` or one wrapper.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
@@ -9,6 +10,7 @@ use model::operation::is_standard_library;
 use model::pointer::{Called, Flow};
 use model::program::{Function, Node, Place};
 use predictor::ordered::Gather;
+use rayon::prelude::*;
 
 use crate::base::sets::{Set, closure};
 use crate::context::Context;
@@ -113,13 +115,15 @@ pub(crate) fn owner(mutex: &Address) -> Option<&str> {
 /// The pointers of one function.
 pub(crate) struct Paths<'a> {
     function: &'a Function,
-    origins: Origins<'a>,
+    pub(crate) origins: Origins<'a>,
     named: BTreeMap<PointerId, &'a Place>,
     arguments: BTreeMap<SiteKey, &'a [Option<PointerId>]>,
     /// Those of `named` whose record has no other field. It is a kind of mutex, and so names none.
     wrapped: BTreeSet<PointerId>,
     /// The results of its calls of accessors.
     accessed: BTreeMap<PointerId, Accessor<'a>>,
+    /// Each use of a field asks for the paths of all its uses.
+    known: RefCell<BTreeMap<PointerId, Path>>,
 }
 
 /// What a function returns that only finds a global, or a part of its argument: a singleton, a getter, or `operator->`.
@@ -140,7 +144,7 @@ impl<'a> Paths<'a> {
             }
         }
         let is_alone = |place: &Place| matches!(place, Place::Field { record, offset: 0 } if fields[record.as_str()].len() == 1);
-        let mut all: Vec<Self> = functions.iter().map(|function| Self::of(function, &is_alone)).collect();
+        let mut all: Vec<Self> = functions.par_iter().map(|function| Self::of(function, &is_alone)).collect();
         let mut accessors = BTreeMap::<String, Accessor<'a>>::new();
         for function in order {
             let own = &mut all[function.index()];
@@ -155,14 +159,9 @@ impl<'a> Paths<'a> {
         let named = function.pointers.behind.iter().filter(|(place, _)| !matches!(place, Place::Pointer { .. }));
         let given = |flow: &'a Flow| if let Flow::Call { site, arguments, .. } = flow { Some(((*site)?, &arguments[..])) } else { None };
         let arguments = function.pointers.flows.iter().filter_map(given).gather();
-        Self {
-            function,
-            origins: Origins::of(function),
-            named: named.map(|(place, pointer)| (*pointer, place)).gather(),
-            arguments,
-            wrapped,
-            accessed: BTreeMap::new(),
-        }
+        let named = named.map(|(place, pointer)| (*pointer, place)).gather();
+        let (accessed, known) = Default::default();
+        Self { function, origins: Origins::of(function), named, arguments, wrapped, accessed, known }
     }
 
     /// The results of its direct calls, with their callees.
@@ -228,7 +227,7 @@ impl<'a> Paths<'a> {
 
     /// The nodes that use the objects of some pointers, or what is [`Self::derived`] from those.
     pub(crate) fn users(&self, pointers: impl Iterator<Item = PointerId>, leads_in: &dyn Fn(&Called, usize) -> bool) -> Set<NodeId> {
-        let derived = self.derived(pointers.flat_map(|pointer| [pointer, self.object(pointer)]).gather(), leads_in);
+        let derived = self.derived(pointers.flat_map(|pointer| [pointer, self.origins.object(pointer)]).gather(), leads_in);
         (0..self.function.nodes.len()).map(NodeId::new).filter(|&node| self.uses_any(node, &derived)).collect()
     }
 
@@ -246,15 +245,6 @@ impl<'a> Paths<'a> {
         }
     }
 
-    /// The pointer to the object that has what this one points to.
-    pub(crate) fn object(&self, pointer: PointerId) -> PointerId {
-        let back = |&pointer: &PointerId| match self.origins.source(pointer)? {
-            Flow::Step { from, .. } | Flow::Copy { from, .. } => Some(*from),
-            _ => None,
-        };
-        std::iter::successors(Some(pointer), back).take(LONGEST).last().unwrap_or(pointer)
-    }
-
     /// These pointers, and those that the function derives or loads from them. `leads_in` says whether a call returns one, given
     /// its callee and the position of such an argument.
     pub(crate) fn derived(&self, from: BTreeSet<PointerId>, leads_in: &dyn Fn(&Called, usize) -> bool) -> BTreeSet<PointerId> {
@@ -262,7 +252,9 @@ impl<'a> Paths<'a> {
             self.function.pointers.flows.iter().filter_map(move |flow| match *flow {
                 Flow::Copy { to, from } | Flow::Step { to, from, .. } | Flow::Load { to, from } if from == pointer => Some(to),
                 // An iterator keeps its pointer in a local variable.
-                Flow::Store { at, value } if value == pointer && matches!(self.path(at).root, Root::Local(_)) => Some(self.object(at)),
+                Flow::Store { at, value } if value == pointer && matches!(self.path(at).root, Root::Local(_)) => {
+                    Some(self.origins.object(at))
+                }
                 Flow::Call { ref callee, ref arguments, result, .. } => {
                     result.filter(|_| (0..arguments.len()).any(|n| arguments[n] == Some(pointer) && leads_in(callee, n)))
                 }
@@ -277,7 +269,7 @@ impl<'a> Paths<'a> {
     }
 
     pub(crate) fn path(&self, pointer: PointerId) -> Path {
-        self.follow(pointer, LONGEST)
+        self.known.borrow_mut().entry(pointer).or_insert_with(|| self.follow(pointer, LONGEST)).clone()
     }
 
     /// The parameter that a function has stored where it loads this pointer from, as the constructor of a guard does.

@@ -66,7 +66,7 @@ pub(super) fn data(context: &Context<'_>, table: &Table<'_>) -> Vec<Datum> {
     let datum = |sites: Vec<Site>| {
         let used = || sites.iter().filter(|site| site.effect != Effect::Free);
         let sharing = match () {
-            () if !used().any(|&site| shared.conflicts(site).races) => Sharing::Synchronized,
+            () if !used().any(|&site| shared.conflicts(site).races()) => Sharing::Synchronized,
             () if used().filter(|site| site.effect.writes()).all(&initializes) => Sharing::Published,
             () => Sharing::Racing,
         };

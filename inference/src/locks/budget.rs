@@ -44,9 +44,11 @@ pub(super) fn fit(context: &Context<'_>, lists: &mut [&mut Vec<Group>], candidat
 /// A break is a guess if threads ran its code side by side without a race. One by type taxes a whole program, so any threads will do.
 fn is_guess(Context { totals, shared, execution, .. }: &Context<'_>, group @ Group { data, .. }: &Group) -> bool {
     let (sites, is_wide) = (|| group.usage.keys().flat_map(|&point| totals.recorded(point)), group.key == Key::Type);
-    let is_own = |site| !is_wide || shared.of_site(site).iter().any(|id| data.variables.contains_key(id));
-    let races = |site: Site| group.usage[&site.point].exclusive && shared.conflicts(site).races && is_own(site);
+    let is_own = |site| shared.of_site(site).iter().any(|id| data.variables.contains_key(id));
+    let is_removed = |site, rival: &Site| !is_wide || (is_own(site) && (rival.effect.writes() || group.usage.contains_key(&rival.point)));
+    let races =
+        |site: Site| group.usage[&site.point].exclusive && shared.conflicts(site).racing.iter().any(|rival| is_removed(site, rival));
     let overlapped = || (is_wide && !execution.is_open() && !totals.conflicts.is_empty()) || sites().any(|at| totals.sites[&at].concurrent);
     let is_tested = |own| own == Evidence::Break && overlapped() && !sites().any(races);
-    group.evidence.iter().all(|&own| matches!(own, Evidence::Race | Evidence::Pair) || is_tested(own))
+    group.evidence.iter().all(|&own| matches!(own, Evidence::Publication | Evidence::Race | Evidence::Pair) || is_tested(own))
 }

@@ -40,12 +40,14 @@ pub(super) fn precautions(
         }
     }
     let (mut ordered, mut keys) = (repairs.locks.clone(), keys.to_vec());
-    let races = left.iter().copied().filter(|&n| candidates[n].risk == Risk::Race).gather();
-    let tentative = left.iter().copied().filter(|&n| candidates[n].is_tentative).gather();
-    let weak = left.clone();
-    for (evidence, wanted) in
-        [(Evidence::OtherResult, tentative), (Evidence::HarmfulRace, harmful), (Evidence::Race, races), (Evidence::Pair, weak)]
-    {
+    let those = |is: &dyn Fn(&Candidate) -> bool| left.iter().copied().filter(|&n| is(&candidates[n])).gather();
+    for (evidence, wanted) in [
+        (Evidence::OtherResult, those(&|pair| pair.is_tentative)),
+        (Evidence::HarmfulRace, harmful),
+        (Evidence::Publication, those(&|pair| pair.sites().all(|site| nesting.context.shared.conflicts(site).is_published))),
+        (Evidence::Race, those(&|pair| pair.risk == Risk::Race)),
+        (Evidence::Pair, left.clone()),
+    ] {
         // A keyed lock cannot be hoisted above a lock by type that is taken within it.
         let typed = nesting.with_callers(ordered.iter().filter(|group| group.key == Key::Type).flat_map(Group::acquirers));
         for &n in left.iter().filter(|&&n| candidates[n].region.iter().flat_map(Region::points).any(|point| typed.contains(&point))) {
@@ -80,7 +82,7 @@ fn locks_of(
         let groups = locks.into_groups();
         let (mut groups, typed) = if evidence <= Evidence::HarmfulRace { (groups, Vec::new()) } else { keyed(context, candidates, groups) };
         let unkeyed = Vec::from_iter(typed.iter().flat_map(|group| in_way_of_key(context, candidates, keys, group)));
-        if evidence == Evidence::Pair && !unkeyed.is_empty() {
+        if evidence != Evidence::Race && !unkeyed.is_empty() {
             refuse(candidates, left, unkeyed, &Refusal::NoObject);
             continue;
         }

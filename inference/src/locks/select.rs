@@ -55,6 +55,7 @@ pub(crate) struct Selection {
 
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
 pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> Selection {
+    (context.target.begins)(4);
     let holds = Holds::of(context);
     let [possible, executed, named] = [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(&holds, paths));
     witnesses::leave_to_loads(context, candidates);
@@ -62,10 +63,12 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> 
     let mut ignored = Ignored::of(&holds, &uses);
     let mut collisions = promote::locate(&mut ignored);
     promote::pairs(&mut ignored, &collisions, candidates);
+    (context.target.begins)(5);
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let mut repairs = repairs(&possible, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
 
+    (context.target.begins)(6);
     let (mut claimed, mut unlocked) = beyond_pairs(&holds, &uses, &repairs, candidates);
     ignored.leave(&mut claimed, candidates);
     promote::locks(&holds, &collisions, &mut claimed);
@@ -74,6 +77,7 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> 
     let always_on = [&witnessed[..], &repairs.locks].concat();
     let mut suspects = resolve(&named, suspects, &always_on, Allowance::UNLIMITED);
     let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&suspects[..], &always_on].concat() };
+    (context.target.begins)(7);
     let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);
     ignored.leave(&mut precautions, candidates);
     if context.options.max_overhead <= 0.0 {

@@ -10,6 +10,7 @@ use model::operation::{Effect, is_standard_library};
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 use model::rust;
 use model::site::Position;
+use rayon::prelude::*;
 
 use crate::base::flow::Flow;
 use crate::base::sets::{Set, closure};
@@ -46,7 +47,7 @@ impl<'a> Code<'a> {
         let library: Set<FunctionId> = calls.functions().filter(|&f| is_standard_library(&program.function(f).name)).collect();
         let mut points = program.sites();
         points.retain(|_, (function, _)| !library.contains(*function));
-        let flows = program.functions.iter().map(Flow::of).collect();
+        let flows = program.functions.par_iter().map(Flow::of).collect();
         let is_async = program.functions.iter().filter_map(origin).any(|position| rust::is_async_body(&position.function));
         let mut callers = vec![Vec::new(); program.functions.len()];
         for function in calls.functions() {

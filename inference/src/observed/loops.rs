@@ -53,7 +53,7 @@ pub(crate) fn classify(seen: &Seen<'_>, spans: &mut Spans) -> Walks {
         let retries = pair.second.effect.is_atomic() && is_bare(seen, function, (header, body));
         if writes
             && !retries
-            && !conflicts.races
+            && !conflicts.races()
             && !counts.is_locked()
             && seen.execution.iterations(seen.code, function, header) >= ITERATES
         {
@@ -74,7 +74,7 @@ fn walks(seen: &Seen<'_>, spans: &Spans, revisits: &Revisits) -> Walks {
         for &point @ (function, node) in [&site.point].into_iter().chain(&*calls) {
             let Some((header, body)) = seen.code.loop_around(function, node, node) else { continue };
             let is_exposed = conflicts.unlocked_writer || body.iter().any(|node| spans.has((function, node), Does::LOCK));
-            let is_one_access = (conflicts.races && point == site.point) || (is_exposed && seen.shared.only_reads(function, body));
+            let is_one_access = (conflicts.races() && point == site.point) || (is_exposed && seen.shared.only_reads(function, body));
             let moves =
                 !comes_back(seen, revisits, (function, header), site) && seen.execution.iterations(seen.code, function, header) >= ITERATES;
             if is_one_access && moves && !spans.has((function, header), Does::WORK_LOOP) {

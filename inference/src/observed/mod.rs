@@ -12,6 +12,8 @@ pub(super) mod operands;
 
 pub(super) mod once;
 
+mod published;
+
 mod threads;
 
 pub(super) mod shared;

@@ -38,7 +38,9 @@ impl<'a> Operands<'a> {
         for (key, seen) in totals.sites.iter().filter_map(|(site, seen)| Some((key(site)?, seen))) {
             evidence.sites.entry(key).and_modify(|known| known.absorb(seen)).or_insert_with(|| seen.clone());
         }
-        evidence.together = totals.together.iter().filter_map(|(a, b)| key(a).zip(key(b))).gather();
+        // A copy has one key for two places, so whatever its target was before would be united with its source.
+        let single = |site: &Site| key(site).filter(|_| code.node(site.point).accesses().len() < 2);
+        evidence.together = totals.together.iter().filter_map(|(a, b)| single(a).zip(single(b))).gather();
         let (mut objects, mut mutation) = (BTreeMap::new(), Mutation::of(code.program));
         for pointers in code.functions().map(|f| &code.program.function(f).pointers) {
             let named = pointers.behind.iter().filter(|(place, _)| !matches!(place, Place::Pointer { .. }));

@@ -16,6 +16,7 @@ use super::code::{Code, Point, Site, is_foreign};
 use super::execution::Execution;
 use super::once::initializers;
 use super::operands::{Memory, Operands};
+use super::published::published;
 use super::threads::Roots;
 use super::totals::Totals;
 use crate::base::sets::Set;
@@ -39,8 +40,16 @@ pub(crate) struct Conflicts {
     /// Whether a rival read, or a rival write, held no lock in common with it.
     pub(crate) unlocked_reader: bool,
     pub(crate) unlocked_writer: bool,
-    /// Whether it is in a data race.
-    pub(crate) races: bool,
+    /// The rivals with which it is in a data race.
+    pub(crate) racing: BTreeSet<Site>,
+    /// Whether it is an end of a pair that publishes its object.
+    pub(crate) is_published: bool,
+}
+
+impl Conflicts {
+    pub(crate) fn races(&self) -> bool {
+        !self.racing.is_empty()
+    }
 }
 
 /// What to make of two accesses that a mutex or an atomic ordered in every run. That is how data is published, but it may be chance.
@@ -85,20 +94,26 @@ impl Shared {
                 continue;
             }
             let races = meeting == Meeting::Unordered && !(a.effect.is_atomic() && b.effect.is_atomic());
-            shared.conflict(a, b, meeting).into_iter().for_each(|site| shared.conflicts.entry(site).or_default().races |= races);
+            for (site, rival) in shared.conflict(a, b, meeting).into_iter().filter(|_| races) {
+                shared.conflicts.entry(site).or_default().racing.insert(rival);
+            }
         }
         // An order that is made by chance hides a race. But it also passes objects through queues, so it must look like a missing lock.
         let is_locked = |site: &Site| totals.is_locked(site);
         let neighbors =
             totals.together.iter().chain(totals.conflicts.keys()).filter(|(a, b)| a.effect != Effect::Free && b.effect != Effect::Free);
         let racy: BTreeSet<Site> =
-            neighbors.flat_map(|&(a, b)| [(a, b), (b, a)]).filter(|&(a, _)| shared.conflicts(a).races).map(|(_, b)| b).gather();
+            neighbors.flat_map(|&(a, b)| [(a, b), (b, a)]).filter(|&(a, _)| shared.conflicts(a).races()).map(|(_, b)| b).gather();
         for (a, b) in totals.weakly_ordered.iter().filter(|sites @ (a, b)| is_cold(a) && is_cold(b) && matters(sites)) {
             let lacks_lock = is_locked(a) != is_locked(b) && [a, b].into_iter().all(|site| !is_first(site) && site.effect != Effect::Free);
             let is_doubted = order == WeakOrder::Doubted || racy.contains(a) || racy.contains(b);
             if is_doubted && (is_global(a) || is_global(b) || lacks_lock) {
                 shared.conflict(*a, *b, Meeting::Unordered);
             }
+        }
+        for (own, remote) in published(code, totals) {
+            shared.conflict(own, remote, Meeting::Unordered);
+            shared.conflicts.entry(own).or_default().is_published = true;
         }
         let initializes = |site: &Site| (site.effect.writes() || code.call(site.point).is_some()) && is_first(site) && !is_global(site);
         let names = |site| BTreeSet::from_iter(operands.of_site(code, site).into_iter().filter_map(|memory| operands.place(memory)));
@@ -136,13 +151,13 @@ impl Shared {
         self.conflicts.iter().map(|(site, conflicts)| (*site, conflicts))
     }
 
-    fn conflict(&mut self, a: Site, b: Site, meeting: Meeting) -> [Site; 2] {
-        [(a, b), (b, a)].map(|(site, rival)| {
+    fn conflict(&mut self, a: Site, b: Site, meeting: Meeting) -> [(Site, Site); 2] {
+        for (site, rival) in [(a, b), (b, a)] {
             let known = self.conflicts.entry(site).or_default();
             known.rivals.insert(rival);
             *(if rival.effect.writes() { &mut known.unlocked_writer } else { &mut known.unlocked_reader }) |= meeting == Meeting::Unordered;
-            site
-        })
+        }
+        [(a, b), (b, a)]
     }
 
     /// A thread that comes late sees only the other thread's last accesses. Those before them would have conflicted too.

@@ -2,6 +2,7 @@
 //! it reach most of a large program.
 
 use model::ids::{FunctionId, NodeId};
+use predictor::ordered::set_of;
 
 use super::code::{Code, Point};
 use super::execution::Execution;
@@ -19,9 +20,11 @@ impl Roots {
             entry if entry.ran => execution.callers(function).is_empty(),
             entry => entry.threaded && !is_called(function),
         };
+        let threaded = |function| code.points(function).filter(|&point| execution.at(point).threaded);
+        let called =
+            Vec::from_iter(code.calls.functions().map(|own| set_of(threaded(own).flat_map(|call| callees(code, execution, call)))));
         for (number, root) in code.functions().filter(is_root).enumerate() {
-            let threaded = |function| code.points(function).filter(|&point| execution.at(point).threaded);
-            let reached = Set::closure([root], |function| threaded(function).flat_map(|call| callees(code, execution, call)));
+            let reached = Set::closure([root], |function| called[function.index()].iter().copied());
             // Roots are numbered among themselves, so that the sets stay short.
             reached.iter().for_each(|function| _ = roots[function.index()].insert(FunctionId::new(number)));
         }

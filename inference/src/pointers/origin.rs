@@ -8,12 +8,15 @@
 //! Not handled: objects that are copied bytewise or swapped; objects whose address escapes, since guards are not used that way; control
 //! flow within a function.
 
-use std::collections::BTreeMap;
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{PointerId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Function, Program};
-use predictor::ordered::set_of;
+use predictor::ordered::Arrange;
+
+use crate::base::sets::closure;
 
 /// Calls of functions that fill objects are followed so deep.
 const LEVELS: usize = 4;
@@ -33,6 +36,17 @@ pub(crate) enum Root<'a> {
     Local(PointerId),
     /// It was read through a pointer.
     Loaded(PointerId),
+}
+
+impl Root<'_> {
+    /// The same for all symbols.
+    fn unnamed(self) -> Root<'static> {
+        match self {
+            Self::Parameter(index) => Root::Parameter(index),
+            Self::Symbol(_) => Root::Symbol(""),
+            Self::Local(pointer) | Self::Loaded(pointer) => Root::Local(pointer),
+        }
+    }
 }
 
 /// A pointer as its root and how far behind that it is.
@@ -83,8 +97,10 @@ enum Content<'f> {
 #[derive(Debug)]
 pub(crate) struct Origins<'a> {
     function: &'a Function,
-    /// The only flow that makes a value; `None` where there are several.
-    sources: BTreeMap<PointerId, Option<&'a Flow>>,
+    /// The flows that make a value, sorted by that.
+    sources: Vec<(PointerId, &'a Flow)>,
+    /// By object: the numbers of the flows that may write it.
+    writers: OnceCell<BTreeMap<Root<'static>, BTreeSet<usize>>>,
 }
 
 /// The value that a flow makes.
@@ -99,34 +115,27 @@ fn target(flow: &Flow) -> Option<PointerId> {
 impl<'a> Origins<'a> {
     /// Sorts the flows of a function.
     pub(crate) fn of(function: &'a Function) -> Self {
-        let mut sources: BTreeMap<PointerId, Option<&Flow>> = BTreeMap::new();
-        for flow in &function.pointers.flows {
-            if let Some(to) = target(flow) {
-                sources.entry(to).and_modify(|known| *known = None).or_insert(Some(flow));
-            }
-        }
-        Self { function, sources }
+        let mut sources = Vec::from_iter(function.pointers.flows.iter().filter_map(|flow| Some((target(flow)?, flow))));
+        sources.arrange_by_key(|own| own.0);
+        Self { function, sources, writers: OnceCell::new() }
+    }
+
+    fn sources(&self, pointer: PointerId) -> &[(PointerId, &'a Flow)] {
+        &self.sources[self.sources.partition_point(|own| own.0 < pointer)..self.sources.partition_point(|own| own.0 <= pointer)]
     }
 
     /// The flow that makes a value, if there is just one.
     pub(crate) fn source(&self, pointer: PointerId) -> Option<&'a Flow> {
-        self.sources.get(&pointer).copied().flatten()
+        if let [(_, only)] = self.sources(pointer) { Some(only) } else { None }
     }
 
     /// The values that a pointer may be a copy of, if it has several flows. None of them has several itself.
     pub(crate) fn choices(&self, pointer: PointerId) -> Vec<PointerId> {
-        let (mut work, mut seen, mut found) = (vec![pointer], set_of([pointer]), Vec::new());
-        while let Some(one) = work.pop() {
-            if self.sources.get(&one) != Some(&None) {
-                found.extend((one != pointer).then_some(one));
-                continue;
-            }
-            for flow in self.function.pointers.flows.iter().filter(|flow| target(flow) == Some(one)) {
-                let Flow::Copy { from, .. } = *flow else { return Vec::new() };
-                work.extend(seen.insert(from).then_some(from));
-            }
-        }
-        found
+        let several = |one: PointerId| Some(self.sources(one)).filter(|all| all.len() > 1).unwrap_or_default();
+        let copied = |own: &(PointerId, &Flow)| if let Flow::Copy { from, .. } = own.1 { Some(*from) } else { None };
+        let all = closure([pointer], |one| several(one).iter().filter_map(copied));
+        let are_copies = all.iter().flat_map(|&one| several(one)).all(|own| copied(own).is_some());
+        all.into_iter().filter(|&one| are_copies && one != pointer && several(one).is_empty()).collect()
     }
 
     /// Whether a pointer lies at a computed distance from its object, as an element of an array does.
@@ -140,6 +149,13 @@ impl<'a> Origins<'a> {
         std::iter::successors(self.source(pointer), back)
             .take(STEPS)
             .find_map(|flow| if let Flow::Copy { from, .. } = flow { Some(*from) } else { None })
+    }
+
+    /// The pointer to the object that has what this one points to.
+    pub(crate) fn object(&self, pointer: PointerId) -> PointerId {
+        let back =
+            |&own: &PointerId| if let Flow::Step { from, .. } | Flow::Copy { from, .. } = self.source(own)? { Some(*from) } else { None };
+        std::iter::successors(Some(pointer), back).take(STEPS).last().unwrap_or(pointer)
     }
 
     /// The one root of a pointer, where it is nothing but a step or several from there.
@@ -228,8 +244,8 @@ impl<'a> Origins<'a> {
                 _ => Content::Several,
             };
         };
-        for flow in &self.function.pointers.flows {
-            match flow {
+        for &n in self.writers.get_or_init(|| self.writers()).get(&object.unnamed()).into_iter().flatten() {
+            match &self.function.pointers.flows[n] {
                 Flow::Store { at, value } if self.of_pointer(*at) == Some((object, field)) => add(Some((Value::Pointer(*value), 0))),
                 Flow::CopyBytes { to, .. } if self.of_pointer(*to).is_some_and(|(root, _)| root == object) => add(None),
                 Flow::Call { callee: Called::Named(name), arguments, .. } => {
@@ -256,6 +272,22 @@ impl<'a> Origins<'a> {
             }
         }
         content
+    }
+
+    fn writers(&self) -> BTreeMap<Root<'static>, BTreeSet<usize>> {
+        let mut found = BTreeMap::<_, BTreeSet<_>>::new();
+        for (n, flow) in self.function.pointers.flows.iter().enumerate() {
+            let targets = match flow {
+                Flow::Store { at, .. } | Flow::CopyBytes { to: at, .. } => &[Some(*at)][..],
+                Flow::Call { arguments, .. } => arguments,
+                _ => &[],
+            };
+            targets
+                .iter()
+                .filter_map(|&at| self.of_pointer(at?))
+                .for_each(|(root, _)| _ = found.entry(root.unnamed()).or_default().insert(n));
+        }
+        found
     }
 
     /// What this function stores behind its parameters.

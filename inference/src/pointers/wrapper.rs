@@ -19,6 +19,7 @@ use model::ids::{FunctionKey, NodeId, PointerId, SiteKey};
 use model::pointer::{Called, Flow};
 use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 use predictor::ordered::Gather;
+use rayon::prelude::*;
 
 use super::endless::{never_returning, returning};
 use super::origin::{Fillings, Origins, Root, Value};
@@ -52,7 +53,7 @@ pub(crate) fn unwrapped(program: &Program) -> Program {
             break;
         }
         let arrays = arrays(&program);
-        for function in &mut program.functions {
+        program.functions.par_iter_mut().for_each(|function| {
             if let Some((_, nodes)) = found.get(&function.call_name()) {
                 for node in nodes.iter().filter(|(key, _)| *key == function.key).map(|(_, node)| node.index()) {
                     if let NodeKind::Call(call) = &mut function.nodes[node].kind {
@@ -61,7 +62,7 @@ pub(crate) fn unwrapped(program: &Program) -> Program {
                 }
             }
             give_to_calls(function, &found, &fillings, &arrays);
-        }
+        });
     }
     give_together(&mut program, &fillings);
     program
@@ -80,15 +81,12 @@ fn wrappers(program: &Program, fillings: &Fillings, endless: &BTreeSet<String>) 
     let idle: BTreeSet<&str> =
         bodies.iter().filter(|(_, all)| all.iter().all(|body| is_idle(body, &outside))).map(|(name, _)| name.as_str()).gather();
     let defined = |name: &str| !outside(name) && !idle.contains(name);
-    let mut found = Wrappers::new();
-    for (name, bodies) in bodies.iter().filter(|(name, _)| !program.taken.contains(*name)) {
-        let all: Option<Vec<_>> =
-            bodies.iter().map(|body| wrapper(body, &defined, fillings, endless).map(|found| (body.key, found))).collect();
-        let Some(all) = all.filter(|all| all.windows(2).all(|two| two[0].1.0 == two[1].1.0)) else { continue };
-        if let Some((_, (wrapper, _))) = all.first() {
-            found.insert(name.clone(), (wrapper.clone(), all.iter().map(|(key, (_, node))| (*key, *node)).collect()));
-        }
-    }
+    let common = |(name, bodies): (&String, &Vec<&Function>)| {
+        let all = bodies.iter().map(|body| wrapper(body, &defined, fillings, endless)).collect::<Option<Vec<_>>>()?;
+        let nodes = bodies.iter().zip(&all).map(|(body, own)| (body.key, own.1)).collect();
+        all.iter().all(|own| own.0 == all[0].0).then(|| (name.clone(), (all[0].0.clone(), nodes)))
+    };
+    let mut found: Wrappers = bodies.par_iter().filter(|(name, _)| !program.taken.contains(*name)).filter_map(common).collect();
     let strangers = handed_strangers(program, &found);
     found.retain(|name, _| !strangers.contains(name));
     found

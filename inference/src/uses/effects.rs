@@ -66,7 +66,10 @@ impl<'h, 'a> Effects<'h, 'a> {
                     let stores = written.entry(datum).or_default();
                     if access.rw.writes() {
                         stores.insert(point.1);
-                    } else if stores.is_empty() || code.flow(function).between(NodeId(0), point.1, stores).is_some() {
+                    } else if stores.is_empty()
+                        || read.contains(&datum)
+                        || code.flow(function).between(NodeId(0), point.1, stores).is_some()
+                    {
                         read.insert(datum);
                     }
                 }
@@ -83,9 +86,9 @@ impl<'h, 'a> Effects<'h, 'a> {
         let (paths, place) = (&self.holds.paths[function.index()], &access.place);
         let mut pointers = paths.pointers_to(place);
         if matches!(place, Place::Pointer { .. }) {
-            return Vec::from_iter(pointers.find_map(|pointer| self.given(function, paths.object(pointer))));
+            return Vec::from_iter(pointers.find_map(|pointer| self.given(function, paths.origins.object(pointer))));
         }
-        let holders = set_of(pointers.map(|pointer| paths.holder(paths.object(pointer))));
+        let holders = set_of(pointers.map(|pointer| paths.holder(paths.origins.object(pointer))));
         let is_outer =
             |holder: &&Place| holders.len() == 1 && !self.has_mutex(place) && (holder.is_single_instance() || self.has_mutex(holder));
         let member = holders.first().copied().flatten().filter(is_outer).map(|holder| (holder, Reach::Member(place)));

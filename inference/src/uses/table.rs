@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::NodeId;
 use model::operation::{Effect, is_standard_library};
 use model::pair::Rw;
-use model::program::Place;
+use model::program::{NodeKind, Place};
 use predictor::ordered::set_of;
 
 use super::effects::{Datum, Effects};
@@ -58,7 +58,7 @@ fn collect<'a>(holds: &'a Holds<'a>) -> impl Iterator<Item = Uses<'a>> {
     // Each with the global mutexes that are dedicated to it.
     let (mut found, mut effects) = (BTreeMap::<Datum<'a>, (Uses<'a>, BTreeSet<MutexId>)>::new(), Effects::new(holds));
     for function in holds.context.code.functions() {
-        let own = effects.of(function);
+        let (own, mut known) = (effects.of(function), BTreeMap::new());
         for &(point, (place, reach), rw) in &own {
             let (all, is_generic, attached) = Default::default();
             let (uses, globals) =
@@ -67,7 +67,13 @@ fn collect<'a>(holds: &'a Holds<'a>) -> impl Iterator<Item = Uses<'a>> {
             let (is_update, phase) = (rw == Rw::Update, phase(holds, place, site));
             uses.all.push(Use { site, is_update, held: holds.classes.at(point), phase });
             if phase != Phase::SetUp {
-                uses.attached.extend(reached(holds, place, point, is_update));
+                if matches!(place, Place::Field { .. }) && holds.is_locked(point) {
+                    // All plain accesses of one place have the same objects.
+                    let node = holds.context.code.node(point);
+                    let same = if let NodeKind::Access(access) = &node.kind { Ok(&access.place) } else { Err(point) };
+                    let objects = known.entry((place, same)).or_insert_with(|| objects(holds, place, point));
+                    uses.attached.extend(reached(holds, objects, point, is_update));
+                }
                 globals.extend(is_update.then(|| dedicated(holds, &own, point, place)).into_iter().flatten());
             }
         }
@@ -100,18 +106,21 @@ fn is_set_once(holds: &Holds<'_>, uses: &Uses<'_>) -> bool {
     is_own && 0.0 < most && most <= 1.0 && most < execution.at((function, NodeId(0))).count
 }
 
-/// The mutexes that a node's function holds, and has reached from the object whose field the node uses. Those in another
-/// object count only at an update: a message points to its queue too, and the holder of that sets fields which the sender owns.
-fn reached(holds: &Holds<'_>, field: &Place, point: Point, is_update: bool) -> impl Iterator<Item = MutexId> {
+/// The objects whose field a node may use.
+fn objects(holds: &Holds<'_>, field: &Place, point: Point) -> BTreeSet<Path> {
     let paths = &holds.paths[point.0.index()];
-    let is_wanted = matches!(field, Place::Field { .. }) && holds.is_locked(point);
     let object = |pointer| {
-        let mut path = paths.path(pointer);
         let loads = [paths.place(pointer), paths.holder(pointer)].iter().position(|&place| place == Some(field))?;
+        let mut path = paths.path(pointer);
         path.offsets.truncate(path.offsets.len().checked_sub(loads + 1)?);
         Some(path)
     };
-    let objects: Vec<Path> = if is_wanted { paths.used(point.1).filter_map(object).collect() } else { Vec::new() };
+    set_of(paths.used(point.1).filter_map(object))
+}
+
+/// The mutexes that a node's function holds, and has reached from those. Those in another
+/// object count only at an update: a message points to its queue too, and the holder of that sets fields which the sender owns.
+fn reached(holds: &Holds<'_>, objects: &BTreeSet<Path>, point: Point, is_update: bool) -> impl Iterator<Item = MutexId> {
     let is_reached = move |mutex: &&Path| {
         let loads =
             |object: &Path| mutex.offsets.strip_prefix(&object.offsets[..]).filter(|_| object.root == mutex.root)?.len().checked_sub(1);

@@ -57,23 +57,20 @@ impl Blocks {
         ran: impl Fn(&Place) -> bool,
         shared: impl Fn(&Class) -> BTreeSet<Place>,
     ) -> BTreeMap<Place, BTreeSet<Place>> {
-        let mut by_object: BTreeMap<u32, Vec<&Class>> = BTreeMap::new();
-        for class in points_to.classes() {
-            by_object.entry(class.object).or_default().push(class);
-        }
-        let behind = |class: &Class| -> BTreeSet<Place> {
-            let within = by_object.get(&class.object).into_iter().flatten().filter(|other| other.offset >= class.offset);
-            within.flat_map(|other| shared(other)).gather()
+        let shared = |class: &Class| ((class.object, class.offset), shared(class));
+        let shared = Vec::from_iter(points_to.classes().iter().map(shared).filter(|own| !own.1.is_empty()).gather::<BTreeSet<_>>());
+        let behind = |class: &Class| {
+            let rest = &shared[shared.partition_point(|own| own.0 < (class.object, class.offset))..];
+            let within = || rest.iter().take_while(|own| own.0.0 == class.object).flat_map(|own| &own.1);
+            let mut found = BTreeSet::new();
+            within().all(|place| (found.insert(place), !class.whole || found.len() <= MOST_JOINED).1).then_some(found)
         };
         let mut joined = BTreeMap::new();
         for block in &self.places {
             let mut targets: BTreeSet<Place> = match self.seen_with.get(block) {
                 Some(seen) => seen.iter().flat_map(&stands_for).gather(),
                 None if ran(block) => continue,
-                None => {
-                    let found = points_to.of_place(block).map(|class| (class.whole, behind(class)));
-                    found.filter(|(whole, found)| !whole || found.len() <= MOST_JOINED).flat_map(|(_, found)| found).gather()
-                }
+                None => points_to.of_place(block).filter_map(behind).flatten().cloned().gather(),
             };
             // Nobody gives a global back: its address came there by another way through the same code.
             targets.retain(|place| !self.has(place) && !matches!(place, Place::Global { .. } | Place::GlobalElement { .. }));

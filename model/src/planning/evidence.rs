@@ -32,6 +32,8 @@ pub enum Evidence {
     OtherResult,
     /// A harmful race that needs an injected lock, with its chain.
     HarmfulRace,
+    /// A thread uses an object after it has published it to another.
+    Publication,
     /// Any other data race.
     Race,
     /// A library keeps state in a global or in the C library, and has no mutex for it.
@@ -63,6 +65,7 @@ impl fmt::Display for Evidence {
             Self::Break => "the program's own locking is inconsistent",
             Self::OtherResult => "a result differs, though no test fails",
             Self::HarmfulRace => "a race that can lose an update",
+            Self::Publication => "it uses an object that it has handed to another thread",
             Self::Race => "a race with no known harm",
             Self::StaticState => "its calls rely on static data that other threads can change",
             Self::Pair => "another thread could come between two accesses",

@@ -82,7 +82,9 @@ fn define_budget(module: Module<'_>, plan: &Plan, scoped: &BTreeSet<LockId>, wat
         words[place / WORD] |= (need(lock, scoped) as u64) << (8 * (place % WORD));
     }
     for lock in plan.of_class(Class::Precaution) {
-        let risk = rank(lock.pairs.iter().map(|pair| pair.risk), lock.evidence.iter().copied().any(Evidence::is_of_guard));
+        // A use after publication is a fault like a race, although the runs saw none.
+        let risks = lock.pairs.iter().map(|pair| pair.risk).chain(lock.evidence.get(&Evidence::Publication).map(|_| Some(Risk::Race)));
+        let risk = rank(risks, lock.evidence.iter().copied().any(Evidence::is_of_guard));
         let closes_gaps = lock.keeps_mutex() && lock.pairs.iter().all(|pair| pair.risk.is_none());
         words[meter(lock.id.index())] = if closes_gaps { budget::GAP } else { weight(risk) };
     }

@@ -100,7 +100,7 @@ pub fn candidates(subject: &Subject, evidence: &Evidence, thresholds: &Threshold
         let group = |place: Option<usize>, v| place.map_or_else(|| set_of([v]), |place| groups[place].clone());
         let joint: BTreeSet<VariableId> = group(a, x).union(&group(b, y)).copied().gather();
         if joint.len() <= thresholds.members.min(MOST_MEMBERS)
-            && is_clique(&joint, &mined, thresholds)
+            && mined.weakest(&joint, thresholds).is_some_and(|weakest| enough(weakest, thresholds))
             && layout(&joint, &variables).is_some()
         {
             groups = groups.into_iter().enumerate().filter(|(n, _)| Some(*n) != a && Some(*n) != b).map(|(_, group)| group).collect();
@@ -112,11 +112,6 @@ pub fn candidates(subject: &Subject, evidence: &Evidence, thresholds: &Threshold
 
 fn enough(strength: Strength, thresholds: &Thresholds) -> bool {
     strength.support >= thresholds.support && strength.confidence >= thresholds.confidence
-}
-
-fn is_clique(group: &BTreeSet<VariableId>, mined: &Mined, thresholds: &Thresholds) -> bool {
-    let correlated = |x, y| mined.strength(x, y, thresholds).is_some_and(|strength| enough(strength, thresholds));
-    group.iter().all(|&x| group.iter().all(|&y| x == y || correlated(x, y)))
 }
 
 fn kinds(rw: Rw) -> impl Iterator<Item = Touch> {
@@ -213,8 +208,8 @@ impl Mined {
 enum Layout {
     /// In globals: one instance.
     Globals,
-    /// In objects of this type.
-    Objects(String),
+    /// In objects of one type.
+    Objects,
 }
 
 /// The layout of a set; `None` for a mixture that is not handled.
@@ -224,9 +219,8 @@ fn layout(group: &BTreeSet<VariableId>, variables: &Variables) -> Option<Layout>
         return Some(Layout::Globals);
     }
     let records: BTreeSet<&str> = group.iter().filter_map(|&v| variables.field_of(v)).map(|(record, _)| record).gather();
-    let (&record, rest) = (records.first()?, records.len() - 1);
     let elements = places().any(|place| matches!(place, Place::GlobalElement { .. }));
-    (rest == 0 && !elements && group.iter().all(|&v| variables.field_of(v).is_some())).then(|| Layout::Objects(record.to_owned()))
+    (records.len() == 1 && !elements && group.iter().all(|&v| variables.field_of(v).is_some())).then_some(Layout::Objects)
 }
 
 /// Names the sets, and lists the sites of their variables.
@@ -241,7 +235,7 @@ fn watch_list(groups: &[BTreeSet<VariableId>], variables: &Variables, program: &
             for (site, place, rw) in accesses_to(program, variables, variable) {
                 let instance = match layout {
                     Layout::Globals => Some(Instance::Only),
-                    Layout::Objects(_) => offset(place, variables, variable).map(Instance::Object),
+                    Layout::Objects => offset(place, variables, variable).map(Instance::Object),
                 };
                 let kinds = match rw {
                     Rw::Read => Kinds::Reads,
@@ -250,7 +244,7 @@ fn watch_list(groups: &[BTreeSet<VariableId>], variables: &Variables, program: &
                 };
                 let number = (u16::try_from(number), u8::try_from(member));
                 if let (Some(instance), (Ok(set), Ok(member))) = (instance, number) {
-                    let member = (members_at(place, group, variables) == 1).then_some(member);
+                    let member = (variables.of_place(place).filter(|v| group.contains(v)).count() == 1).then_some(member);
                     watched.push(Watched { site, kinds, set, member, instance });
                 }
             }
@@ -274,11 +268,6 @@ fn accesses_to<'a>(
             .filter(move |access| !variables.is_block(&access.place) && variables.of_place(&access.place).any(|v| v == variable));
         meant.map(move |access| (site, &access.place, access.rw))
     })
-}
-
-/// Of how many variables of the set an access to this place may be one.
-fn members_at(place: &Place, group: &BTreeSet<VariableId>, variables: &Variables) -> usize {
-    variables.of_place(place).filter(|v| group.contains(v)).count()
 }
 
 /// How far an access to a field lies behind the beginning of its object.
@@ -330,7 +319,8 @@ pub fn join(program: &Program, variables: &mut Variables, evidence: &Evidence, t
                 let variable = VariableId::new(0);
                 known.push(Correlated { set: set.clone(), variable, members, strength, runs: seen.runs });
             }
-            strength => joined.left.push(format!("{set} does not count as correlated: {}", weak(strength))),
+            Some(strength) => joined.left.push(format!("{set} does not count as correlated: {strength}")),
+            None => joined.left.push(format!("{set} does not count as correlated: some of its variables were never accessed together")),
         }
     }
     // What was watched most first, and of that the larger sets: what is known grows from run to run, and so may sets.
@@ -357,8 +347,4 @@ pub fn unite_all(variables: &mut Variables, evidence: &Evidence) {
     for members in all {
         variables.unite(&members);
     }
-}
-
-fn weak(strength: Option<Strength>) -> String {
-    strength.map_or_else(|| "some of its variables were never accessed together".to_owned(), |strength| strength.to_string())
 }

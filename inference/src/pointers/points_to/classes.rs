@@ -33,7 +33,7 @@ struct Object {
     /// Where its offset 0 lies in its contents.
     contents: Cell,
     signature: Signature,
-    /// Functions and globals in it, by the numbers that `mark` was given.
+    /// Functions and globals in it.
     symbols: Vec<u32>,
 }
 
@@ -79,22 +79,19 @@ impl Classes {
         Cell { object: ObjectId(root), offset: if whole { 0 } else { cell.offset.wrapping_add(shift) } }
     }
 
+    fn root(&mut self, cell: Cell) -> &mut Object {
+        let root = self.find(cell).object;
+        &mut self.objects[root.0 as usize]
+    }
+
     /// Whether all fields of a cell's object are one.
     pub(super) fn is_whole(&mut self, cell: Cell) -> bool {
-        let root = self.find(cell).object;
-        self.objects[root.0 as usize].whole
+        self.root(cell).whole
     }
 
-    /// Takes note that a function or global lies in an object.
-    pub(super) fn mark(&mut self, cell: Cell, symbol: u32) {
-        let root = self.find(cell).object;
-        self.objects[root.0 as usize].symbols.push(symbol);
-    }
-
-    /// The functions and globals in a cell's object.
-    pub(super) fn symbols(&mut self, cell: Cell) -> &[u32] {
-        let root = self.find(cell).object;
-        &self.objects[root.0 as usize].symbols
+    /// The functions and globals in a cell's object, by number.
+    pub(super) fn symbols(&mut self, cell: Cell) -> &mut Vec<u32> {
+        &mut self.root(cell).symbols
     }
 
     /// Where the pointer in a cell points to.
@@ -111,29 +108,22 @@ impl Classes {
 
     /// The parameter of what lies in a cell, as something that is called.
     pub(super) fn parameter(&mut self, cell: Cell, index: usize) -> Cell {
-        let root = self.find(cell).object.0 as usize;
-        while self.objects[root].signature.parameters.len() <= index {
+        while self.parameters(cell) <= index {
             let new = self.fresh();
-            self.objects[root].signature.parameters.push(new);
+            self.root(cell).signature.parameters.push(new);
         }
-        self.objects[root].signature.parameters[index]
+        self.root(cell).signature.parameters[index]
     }
 
     /// How many parameters are known of what lies in a cell.
     pub(super) fn parameters(&mut self, cell: Cell) -> usize {
-        let root = self.find(cell).object.0 as usize;
-        self.objects[root].signature.parameters.len()
+        self.root(cell).signature.parameters.len()
     }
 
     /// The result of what lies in a cell, as something that is called.
     pub(super) fn result(&mut self, cell: Cell) -> Cell {
-        let root = self.find(cell).object.0 as usize;
-        if let Some(known) = self.objects[root].signature.result {
-            return known;
-        }
-        let new = self.fresh();
-        self.objects[root].signature.result = Some(new);
-        new
+        let result = self.root(cell).signature.result.unwrap_or_else(|| self.fresh());
+        *self.root(cell).signature.result.insert(result)
     }
 
     /// Makes two cells one, and all that follows from it.

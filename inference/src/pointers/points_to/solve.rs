@@ -79,7 +79,7 @@ impl<'a> Solver<'a> {
         let number = u32::try_from(self.names.len()).expect("fewer than 2^32 symbols");
         self.names.push((name, if self.bodies.contains_key(name) { Kind::Function } else { Kind::Global }));
         self.symbols.insert(name, (cell, number));
-        self.classes.mark(cell, number);
+        self.classes.symbols(cell).push(number);
         for body in self.bodies.get(name).cloned().unwrap_or_default() {
             for index in 0..program.functions[body].pointers.parameters {
                 let (outside, inside) = (self.classes.parameter(cell, index as usize), self.value(body, PointerId(index)));

@@ -116,7 +116,9 @@ pub(super) fn in_function(points: &BTreeSet<Point>, function: FunctionId) -> imp
 
 /// The nodes that no lock excludes from the holders of the guard. A mutex without a name may be the guard.
 fn unheld(Guarded { held, .. }: Guarded<'_, '_>, contexts: &Contexts) -> BTreeSet<Point> {
-    let is_common = |id| contexts.holding.iter().all(|&holder| held.holds.has(id, holder));
+    let mut common = contexts.holding.first().map(|&first| held.holds.classes.at(first).to_vec());
+    common.iter_mut().for_each(|ids| ids.retain(|&id| contexts.holding.iter().all(|&holder| held.holds.has(id, holder))));
+    let is_common = |id| common.as_ref().is_none_or(|ids| ids.contains(&id));
     let is_excluded = |point: Point| held.holds.at(point).any(|(_, mutex)| held.holds.classes.of_path(mutex).is_none_or(is_common));
     contexts.bare.iter().chain(&contexts.exposed).copied().filter(|&point| !is_excluded(point) && !is_set_up(held, point)).gather()
 }

@@ -31,8 +31,7 @@ fn relies(held: &Held<'_>, uses: &Uses<'_>, (function, lock): Point) -> bool {
     let is_within = |node: NodeId| held.has((function, node)) && holds.steps((function, node)).is_empty();
     let stores = |node: NodeId| code.node((function, node)).accesses().iter().any(|access| access.rw.writes());
     // A function of the user's may repeat the check.
-    let callers = holds.context.with_possible_callers(uses.points());
-    let reads: Set<NodeId> = callers.iter().filter(|point| point.0 == function && !stores(point.1)).map(|point| point.1).collect();
+    let reads: Set<NodeId> = holds.context.leading_to(function, &uses.points().collect()).iter().filter(|&node| !stores(node)).collect();
     let before = code.flow(function).after(lock, |node| is_within(node) && !reads.contains(node));
     let mut firsts = before
         .iter()
@@ -47,7 +46,7 @@ fn relies(held: &Held<'_>, uses: &Uses<'_>, (function, lock): Point) -> bool {
         let next = |&node: &NodeId| <[NodeId; 1]>::try_from(onward(held, (function, node))).ok().map(|[only]| only);
         let mut straight = std::iter::successors(next(&read), next).take(code.flow(function).size()).take_while(|&node| is_within(node));
         match paths.loads_pointer(read) {
-            true => straight.any(|node| paths.used(node).any(|pointer| paths.holder(paths.object(pointer)) == Some(uses.place))),
+            true => straight.any(|node| paths.used(node).any(|pointer| paths.holder(paths.origins.object(pointer)) == Some(uses.place))),
             false => straight.any(|node| uses.writes().any(|point| point == (function, node))),
         }
     })

@@ -77,7 +77,10 @@ impl<'a> Seen<'a> {
         let (own, reached) = (functions(points), with_callees(context, points.iter().copied()));
         let is_meant = |point: &Point| (own.contains(&point.0) || reached.contains(point)) && !held.has(*point);
         let (bare, at) = (self.accesses(uses.points().filter(is_meant)), |point: &Point| context.execution.at(*point));
-        if !bare.is_disjoint(&self.harmful) {
+        // The guard would not keep out a reader that lacks it too.
+        let is_excluded = |rival: &Site| rival.effect.writes() || !held.is_bare(rival.point);
+        let mut rivals = bare.intersection(&self.harmful).map(|&site| &context.shared.conflicts(site).racing);
+        if rivals.any(|racing| racing.is_empty() || racing.iter().any(is_excluded)) {
             return Some(Evidence::ConfirmedBreak);
         }
         // A helper may also run under the guard, and be ordered by that.
@@ -87,7 +90,7 @@ impl<'a> Seen<'a> {
             points.iter().all(|point| at(point).ran && context.code.call(*point).is_none())
         } else {
             points.iter().any(|point| at(point).ran && at(point).threaded)
-                && !bare.iter().any(|&site| context.shared.conflicts(site).races)
+                && !bare.iter().any(|&site| context.shared.conflicts(site).races())
                 && (is_ordered(&self.received) || !is_clear && (is_ordered(&self.ordered) || self.is_private(held, uses, &bare)))
         };
         (!is_cleared).then_some(Evidence::Break)

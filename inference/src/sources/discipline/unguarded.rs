@@ -21,6 +21,7 @@ use crate::evidence;
 use crate::held::guard::{Contexts, Held};
 use crate::observed::code::Point;
 use crate::observed::operands::source_name;
+use crate::policy::MOST_PLACES;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::ruled;
@@ -213,8 +214,10 @@ fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, table: &Table<'_>,
         }
     }
     rivals.retain(|point| code.is_open(point.0));
+    // A program's guess would exceed the budget of code.
+    let is_too_large = rivals.len() > MOST_PLACES && one.evidence == Some(Evidence::Break) && !held.holds.context.execution.is_open();
     // In place of a global mutex, the lock keeps no thread waiting that the mutex would not.
-    (!rivals.is_empty()).then(|| Part {
+    (!rivals.is_empty() && !is_too_large).then(|| Part {
         hoists: sections_around(held.holds, &rivals, &|id| held.holds.is_global(&held.holds.classes.get(id).name)),
         ..shared_by(held.holds, &rivals)
     })

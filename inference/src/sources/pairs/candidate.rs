@@ -81,7 +81,7 @@ impl Candidate {
         self.variables.extend(variables);
         self.counts.add(counts);
         if variables.iter().any(|&id| context.shared.get(id).conflicted) {
-            let races = [first, second].into_iter().any(|site| context.shared.conflicts(site).races);
+            let races = [first, second].into_iter().any(|site| context.shared.conflicts(site).races());
             self.risk = self.risk.min(if races { Risk::Race } else { Risk::Opportunity });
         }
     }
@@ -160,7 +160,7 @@ impl Candidate {
 
     /// Whether one of its accesses is in a data race.
     pub(crate) fn races(&self, context: &Context<'_>) -> bool {
-        self.sites().any(|site| context.shared.conflicts(site).races)
+        self.sites().any(|site| context.shared.conflicts(site).races())
     }
 
     /// Whether it can get a lock, and was asked for or is a harmful race.

@@ -72,7 +72,7 @@ pub(super) fn links(context: &Context<'_>, known: &[Candidate]) -> Vec<Candidate
             let own = use_of(context, pair, both, counts);
             let mut rivals =
                 uses.get(&both).into_iter().flatten().filter(|rival| (0..2).all(|n| own.writes[n] || rival.writes[n])).peekable();
-            let races = [pair.first, pair.second].into_iter().any(|site| context.shared.conflicts(site).races);
+            let races = [pair.first, pair.second].into_iter().any(|site| context.shared.conflicts(site).races());
             let only_checks = !context.shared.get(both[0]).writers.contains(&head);
             // Without a race, a mutex in common is the sign that two variables belong together.
             let is_related = shares_mutex(context, pair) && (only_checks || is_straight(context, region));

@@ -26,7 +26,7 @@ pub(super) fn mark(context: &Context<'_>, candidates: &mut [Candidate]) {
 /// Whether a region of a constraint has a data race or can lose an update. Otherwise it only fixes the order of whole critical sections.
 pub(crate) fn is_unserializable(context: &Context<'_>, candidates: &[Candidate], constraint: &Constraint) -> bool {
     let ends = ends(context, constraint);
-    let races = |site: Site| context.shared.conflicts(site).races;
+    let races = |site: Site| context.shared.conflicts(site).races();
     // A program that unlocks for long work, as a cache does on a miss, may well mean the last write to win.
     let is_work = |point: Point| context.spans.has(point, Does::OPEN_ENDED) && context.code.sync(point).is_none();
     let loses_update = |pair: &Candidate| {

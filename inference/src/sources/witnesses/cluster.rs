@@ -286,8 +286,11 @@ impl<'a> Cluster<'a> {
             return Entry::Keeps(self.data.clone());
         }
         // A caller that keeps the mutex covers it, at less cost than an injected lock.
-        let is_kept = |at: &Point| self.members.get(&(at.0, true)).is_some_and(|own| !own.may_begin_unlocked && own.points.contains(at));
-        let is_optional = member.is_sibling || self.holds.context.with_possible_callers(member.points.iter().copied()).iter().any(is_kept);
+        let leads_here = |caller, own: &Member| {
+            self.holds.context.leading_to(caller, &member.points).iter().any(|at| own.points.contains(&(caller, at)))
+        };
+        let mut keeping = self.members.iter().filter(|(key, own)| key.1 && !own.may_begin_unlocked);
+        let is_optional = member.is_sibling || keeping.any(|(key, own)| leads_here(key.0, own));
         let stacks = member.callers.iter().map(|stack| stack.iter().map(|&call| (call, !self.avoids(function, call))).collect()).collect();
         Entry::Takes(Taking { nodes: self.firsts(&member.points).map(|first| vec![first]).collect(), stacks, is_optional })
     }

@@ -3,7 +3,6 @@
 //!
 //! The functions that may take a given lock are found on demand, by walking from those that take it directly to their callers.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
@@ -15,6 +14,7 @@ use model::program::{Call, Callee, Function, Node, NodeKind, Place, Program};
 use predictor::ordered::{Arrange, Gather};
 
 use super::components::components;
+use super::held::{Held, Name, keep_common};
 use super::machine::AllOperations;
 use super::ways_out::WaysOut;
 
@@ -36,28 +36,13 @@ pub(super) enum Kind {
     Program,
 }
 
-impl AnyLock {
-    /// Whose it is.
-    #[must_use]
-    pub(super) fn kind(&self) -> Kind {
-        match self {
-            Self::Injected(_) => Kind::Injected,
-            Self::Program(_) => Kind::Program,
-        }
-    }
-}
-
-/// A lock of the program: the number of the place of its object.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Name(pub u32);
-
 /// What one function may do when called.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Effect {
     /// Wait for another thread or a peer, and then return.
     pub waits: bool,
     /// Return with these held.
-    pub leaves: BTreeMap<Name, Mode>,
+    pub leaves: Held,
     /// Release these of the caller's.
     pub releases: BTreeSet<Name>,
 }
@@ -71,8 +56,6 @@ pub(super) struct Effects {
     callers: Vec<Vec<usize>>,
     /// Those whose calls go on with what is held of injected locks.
     callers_going_on: Vec<Vec<usize>>,
-    /// What [`Self::strongest`] has found for the last lock.
-    last: RefCell<Option<(LockId, Vec<Option<Mode>>)>>,
     names: Vec<Place>,
     /// The functions that take a lock themselves, at most how strongly.
     takers: BTreeMap<AnyLock, BTreeMap<usize, Mode>>,
@@ -81,8 +64,8 @@ pub(super) struct Effects {
     ending: Vec<BTreeSet<NodeId>>,
 }
 
-/// The program's locks that may be held when control arrives at a node.
-pub(super) type ProgramHolds = BTreeMap<NodeId, BTreeSet<(Name, Mode)>>;
+/// By node: the program's locks that may be held when control arrives there.
+pub(super) type ProgramHolds = Vec<Held>;
 
 impl Effects {
     /// Computes them. Before calls of `endings` the thread gives up its injected locks.
@@ -103,25 +86,26 @@ impl Effects {
         let component = components(&called);
         let mut order: Vec<usize> = (0..called.len()).collect();
         order.arrange_by_key(|&f| component[f]);
-        let (ways_out, names, (takers, last)) = (WaysOut::new(program), names(program), Default::default());
-        let mut effects = Self { of, targets, callers, callers_going_on, last, names, takers, ways_out, ending };
+        let (ways_out, names, takers) = (WaysOut::new(program), names(program), BTreeMap::new());
+        let mut effects = Self { of, targets, callers, callers_going_on, names, takers, ways_out, ending };
         effects.takers = effects.own_takers(program, operations);
+        let mut is_stale = vec![true; called.len()];
         for group in order.chunk_by(|&a, &b| component[a] == component[b]) {
-            let alone = group.len() == 1 && !called[group[0]].contains(&group[0]);
-            loop {
-                let mut stable = true;
+            while group.iter().any(|&f| is_stale[f]) {
                 for &f in group {
-                    stable &= !effects.ways_out.look(f, &program.functions[f], &effects.targets[f]);
-                    let now = effects.once(f, &program.functions[f]);
-                    stable &= now == effects.of[f];
-                    effects.of[f] = now;
-                }
-                if stable || alone {
-                    break;
+                    if std::mem::take(&mut is_stale[f]) && effects.update(f, &program.functions[f]) {
+                        effects.callers[f].iter().for_each(|&caller| is_stale[caller] = true);
+                    }
                 }
             }
         }
         effects
+    }
+
+    /// The same for other operations. What calls do to the program's locks does not depend on them.
+    #[must_use]
+    pub(super) fn with(&self, program: &Program, operations: &AllOperations) -> Self {
+        Self { takers: self.own_takers(program, operations), ..self.clone() }
     }
 
     fn own_takers(&self, program: &Program, operations: &AllOperations) -> BTreeMap<AnyLock, BTreeMap<usize, Mode>> {
@@ -211,14 +195,6 @@ impl Effects {
         found
     }
 
-    /// How strongly, at most, calls of any of `functions` may take an injected lock, if at all. It is best asked in the order of locks.
-    pub(super) fn strongest(&self, lock: LockId, functions: &[usize]) -> Option<Mode> {
-        let mut last = self.last.borrow_mut();
-        last.take_if(|known| known.0 != lock);
-        let (_, modes) = last.get_or_insert_with(|| (lock, self.may_take(AnyLock::Injected(lock), Kind::Injected)));
-        functions.iter().filter_map(|&function| modes[function]).max()
-    }
-
     /// The functions of the program that a node may call.
     #[must_use]
     pub(super) fn targets(&self, function: usize, node: NodeId) -> &[usize] {
@@ -234,36 +210,39 @@ impl Effects {
             || self.targets(function, at).iter().any(|&callee| self.of[callee].waits)
     }
 
-    fn once(&self, f: usize, function: &Function) -> Effect {
-        let mut effect = self.of[f].clone();
-        let nodes = function.nodes.iter().enumerate();
-        effect.waits |=
-            nodes.map(|(n, node)| (NodeId::new(n), node)).any(|(n, node)| self.may_wait(f, n, node) && self.ways_out.leads_out(f, n));
-        self.program_holds_into(f, function, &mut effect);
-        effect
+    /// Looks at a function once more, with what is known of its callees. Whether its callers have more to know.
+    fn update(&mut self, f: usize, function: &Function) -> bool {
+        let has_ways = self.ways_out.look(f, function, &self.targets[f]);
+        let nodes = || function.nodes.iter().enumerate().map(|(n, node)| (NodeId::new(n), node));
+        let waits = !self.of[f].waits && nodes().any(|(at, node)| self.may_wait(f, at, node) && self.ways_out.leads_out(f, at));
+        let mut releases = Vec::new();
+        let holds = self.follow(f, function, &mut |name| releases.push(name));
+        let effect = &mut self.of[f];
+        effect.waits |= waits;
+        let leaves = nodes().filter(|(_, node)| node.kind == NodeKind::Return).filter(|(at, _)| effect.leaves.unite(&holds[at.index()]));
+        let changes = leaves.count() + releases.into_iter().filter(|&name| effect.releases.insert(name)).count();
+        has_ways || waits || changes > 0
     }
 
     /// The program's locks that may be held at each node.
     #[must_use]
     pub(super) fn program_holds(&self, f: usize, function: &Function) -> ProgramHolds {
-        self.program_holds_into(f, function, &mut Effect::default())
+        self.follow(f, function, &mut |_| ())
     }
 
-    fn program_holds_into(&self, f: usize, function: &Function, effect: &mut Effect) -> ProgramHolds {
-        // What is held on some path, and on all. A release of anything else is one of the caller's lock.
-        let (mut some, mut all) = (ProgramHolds::new(), ProgramHolds::new());
+    /// `of_caller` is told of each release of a lock that is not held on all paths.
+    fn follow(&self, f: usize, function: &Function, of_caller: &mut dyn FnMut(Name)) -> ProgramHolds {
+        // What is held on some path, and on all. The latter is `None` until a path has come there.
+        let (mut some, mut all) = (vec![Held::default(); function.nodes.len()], vec![None::<Held>; function.nodes.len()]);
         let mut work = BTreeSet::from_iter((!function.nodes.is_empty()).then_some(NodeId(0)));
         while let Some(at) = work.pop_first() {
-            let (node, [mut may, mut must]) = (function.node(at), [&mut some, &mut all].map(|held| held.entry(at).or_default().clone()));
-            self.step(f, at, node, &mut may, &mut Effect::default());
-            self.step(f, at, node, &mut must, effect);
-            may.iter().filter(|_| node.kind == NodeKind::Return).for_each(|&(name, mode)| raise(&mut effect.leaves, name, mode));
+            let (node, mut may, mut must) = (function.node(at), some[at.index()].clone(), all[at.index()].get_or_insert_default().clone());
+            self.step(f, at, node, &mut may, &mut |_| ());
+            self.step(f, at, node, &mut must, of_caller);
             for &to in &node.successors {
-                let before = some.get(&to).map(|known| (known.len(), all[&to].len()));
-                let (some, all) = (some.entry(to).or_default(), all.entry(to).or_insert_with(|| must.clone()));
-                some.extend(&may);
-                all.retain(|&(name, _)| [Mode::R, Mode::X].iter().any(|&mode| must.contains(&(name, mode))));
-                work.extend((before != Some((some.len(), all.len()))).then_some(to));
+                let is_first = all[to.index()].is_none();
+                let has_fewer = keep_common(all[to.index()].get_or_insert_with(|| must.clone()), &must);
+                work.extend((some[to.index()].unite(&may) || is_first || has_fewer).then_some(to));
             }
         }
         some
@@ -288,8 +267,7 @@ impl Effects {
     }
 
     fn number(&self, object: &Place) -> Name {
-        let number = self.names.binary_search(object).expect("the places of all lock operations are listed");
-        Name(u32::try_from(number).expect("fewer than 2^32 locks"))
+        Name(self.names.binary_search(object).expect("the places of all lock operations are listed"))
     }
 
     /// The locks of the program that may lie at an address: the one of that name, or else any. A mutex that is locked through a pointer
@@ -302,43 +280,37 @@ impl Effects {
     /// What people call a lock of the program.
     #[must_use]
     pub(super) fn text(&self, name: Name) -> String {
-        format!("lock {}", self.names[name.0 as usize])
+        format!("lock {}", self.names[name.0])
     }
 
     /// Whether, and how, one of the program's locks may be held after a node, given how it is held before.
     #[must_use]
     pub(super) fn program_step(&self, f: usize, at: NodeId, node: &Node, name: Name, before: Option<Mode>) -> BTreeSet<Option<Mode>> {
-        let mut held: BTreeSet<(Name, Mode)> = before.map(|mode| (name, mode)).into_iter().gather();
-        self.step(f, at, node, &mut held, &mut Effect::default());
-        let modes: BTreeSet<Option<Mode>> = held.into_iter().filter(|(of, _)| *of == name).map(|(_, mode)| Some(mode)).gather();
+        let mut held = Held::from_iter(before.map(|mode| (name, mode)));
+        self.step(f, at, node, &mut held, &mut |_| ());
+        let modes: BTreeSet<Option<Mode>> = held.iter().filter(|(of, _)| *of == name).map(|(_, mode)| Some(mode)).gather();
         // A call may return with the lock held, and may not; an own operation decides.
         let maybe = !self.takes(node).any(|(of, _, waits)| of == name && waits) && before.is_none();
         if modes.is_empty() || maybe { modes.into_iter().chain([None]).gather() } else { modes }
     }
 
-    /// What a node does to the program's locks.
-    fn step(&self, f: usize, at: NodeId, node: &Node, held: &mut BTreeSet<(Name, Mode)>, effect: &mut Effect) {
+    /// What a node does to the program's locks. `unheld` is told of each that it releases and that is not among them.
+    fn step(&self, f: usize, at: NodeId, node: &Node, held: &mut Held, unheld: &mut dyn FnMut(Name)) {
+        let NodeKind::Call(call) = &node.kind else { return };
         let callees = self.targets(f, at);
+        let mut release =
+            |name: Name, held: &mut Held| _ = (!(held.remove((name, Mode::R)) | held.remove((name, Mode::X)))).then(|| unheld(name));
         // What is called back may be called never: it releases nothing for sure.
-        let is_called = !matches!(&node.kind, NodeKind::Call(call) if !call.calls_back.is_empty());
-        if is_called && let Some((&first, rest)) = callees.split_first() {
+        if call.calls_back.is_empty()
+            && let Some((&first, rest)) = callees.split_first()
+        {
             let by_all = |name: &&Name| rest.iter().all(|&callee| self.of[callee].releases.contains(*name));
-            self.of[first].releases.iter().filter(by_all).for_each(|&name| release(name, held, effect));
+            self.of[first].releases.iter().filter(by_all).for_each(|&name| release(name, held));
         }
-        for &callee in callees {
-            held.extend(self.of[callee].leaves.iter().map(|(&name, &mode)| (name, mode)));
-        }
+        callees.iter().for_each(|&callee| _ = held.unite(&self.of[callee].leaves));
         // The operation of a call is what all in all it does, whatever its body seems to do on the way.
         held.extend(self.takes(node).map(|(name, mode, _)| (name, mode)));
-        self.drops(node).for_each(|name| release(name, held, effect));
-    }
-}
-
-fn release(name: Name, held: &mut BTreeSet<(Name, Mode)>, effect: &mut Effect) {
-    let before = held.len();
-    held.retain(|(of, _)| *of != name);
-    if held.len() == before {
-        effect.releases.insert(name);
+        self.drops(node).for_each(|name| release(name, held));
     }
 }
 

@@ -1,6 +1,7 @@
 //! Checks one injected lock in one function. It must be held across each pair and at each access that it protects, and released at every
 //! exit. It must never be upgraded from read mode, nor held while waiting for another thread or spinning on the protected variable.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::certificate::{Finding, Part};
@@ -11,7 +12,7 @@ use model::plan::{Action, At, Lock, Pair};
 use model::program::{Function, NodeKind, Place};
 use predictor::ordered::Arrange;
 
-use super::calls::Effects;
+use super::calls::{AnyLock, Effects, Kind};
 use super::early::Early;
 use super::machine::{Hold, Operations, arriving};
 use super::spin::{Touchers, held_around_a_wait};
@@ -33,6 +34,8 @@ pub(super) struct Frame<'a> {
     pub effects: &'a Effects,
     /// What comes before all threads.
     pub early: &'a Early,
+    /// By function, once it is asked for: how strongly a call may take the lock. All frames of one lock share it.
+    pub in_calls: &'a OnceCell<Vec<Option<Mode>>>,
 }
 
 /// Everything that is wrong, one sentence each. `touchers` are those of the lock's places.
@@ -70,6 +73,12 @@ impl Frame<'_> {
 
     pub(super) fn at(&self, node: NodeId) -> Part {
         Part::Node(self.function.key, node)
+    }
+
+    /// How strongly, at most, calls of some functions may take the lock, if at all.
+    pub(super) fn strongest(&self, functions: &[usize]) -> Option<Mode> {
+        let modes = || self.in_calls.get_or_init(|| self.effects.may_take(AnyLock::Injected(self.lock.id), Kind::Injected));
+        functions.iter().filter_map(|&function| modes()[function]).max()
     }
 
     /// Whether the program certainly accesses the one instance of the variable here.
@@ -134,7 +143,7 @@ fn at_node(frame: &Frame<'_>, at: NodeId, arriving: Hold, found: &mut Vec<Findin
     if mode > Mode::R || targets.is_empty() {
         return;
     }
-    if let Some(more) = frame.effects.strongest(frame.lock.id, targets).filter(|more| *more > Mode::R) {
+    if let Some(more) = frame.strongest(targets).filter(|more| *more > Mode::R) {
         found.push(frame.says(&format!("{more} is acquired in a call at {at} while only R is held"), frame.at(at)));
     }
 }

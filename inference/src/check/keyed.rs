@@ -15,32 +15,40 @@ use predictor::ordered::Gather;
 
 use super::calls::{AnyLock, Effects};
 use super::components::components;
+use super::held::Held;
 use super::machine::{AllOperations, arriving, by_function};
 use super::order::nested;
 
-/// The first may be held while the second is taken.
-type Edge = (AnyLock, AnyLock);
+/// Each of some locks may be held while each of some others is taken.
+struct Edges {
+    held: Vec<AnyLock>,
+    taken: Vec<AnyLock>,
+    /// The keyed lock that is the reason, if there is one.
+    reason: Option<LockId>,
+}
 
 /// The locks that may be on a cycle which a keyed lock closes, or whose reservations may be.
-pub(super) fn entangled(program: &Program, plan: &Plan, all: &AllOperations) -> BTreeSet<LockId> {
+pub(super) fn entangled(program: &Program, plan: &Plan, all: &AllOperations, effects: &Effects) -> BTreeSet<LockId> {
     let keyed: Vec<&Lock> = plan.locks.iter().filter(|lock| lock.enabled && lock.by != Key::Type).collect();
     if keyed.is_empty() {
         return BTreeSet::new();
     }
-    let effects = Effects::of(program, all, &[]);
+    let effects = effects.with(program, all);
     let functions: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
     let scopes: BTreeMap<AnyLock, &Lock> =
         keyed.iter().filter(|lock| lock.by == Key::Mutex).map(|&lock| (AnyLock::Injected(lock.id), lock)).gather();
     let is_scope = |lock: &AnyLock| scopes.contains_key(lock);
-    // Each edge with the keyed lock that is the reason for it, if there is one.
-    let mut edges = Vec::<(Edge, Option<LockId>)>::new();
     let (mut within, mut around) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
     for (held, taken) in nested(program, &by_function(all), &effects) {
-        edges.extend((!is_scope(&held) && !is_scope(&taken)).then_some(((held, taken), None)));
         within.entry(held).or_default().push(taken);
         around.entry(taken).or_default().push(held);
     }
-    let mut program_holds = BTreeMap::new();
+    let plain = |(&held, taken): (&AnyLock, &Vec<AnyLock>)| Edges {
+        held: vec![held],
+        taken: taken.iter().copied().filter(|own| !is_scope(own)).collect(),
+        reason: None,
+    };
+    let (mut edges, mut program_holds) = (Vec::from_iter(within.iter().filter(|(held, _)| !is_scope(held)).map(plain)), BTreeMap::new());
     for lock in &keyed {
         let own = AnyLock::Injected(lock.id);
         let [within, around] = [&within, &around].map(|all| all.get(&own).map_or(&[][..], Vec::as_slice));
@@ -55,9 +63,9 @@ pub(super) fn entangled(program: &Program, plan: &Plan, all: &AllOperations) -> 
         let (mut held, mut is_bare) = (BTreeSet::new(), false);
         for (f, at) in lock.accesses.iter().filter_map(|access| Some((*functions.get(&access.function)?, access.node))) {
             let function = &program.functions[f];
-            let holds: Option<&BTreeSet<_>> = program_holds.entry(f).or_insert_with(|| effects.program_holds(f, function)).get(&at);
-            is_bare |= holds.is_none_or(BTreeSet::is_empty);
-            held.extend(holds.into_iter().flatten().map(|&(name, _)| AnyLock::Program(name)));
+            let holds = program_holds.entry(f).or_insert_with(|| effects.program_holds(f, function)).get(at.index());
+            is_bare |= holds.is_none_or(Held::is_empty);
+            held.extend(holds.into_iter().flat_map(Held::iter).map(|(name, _)| AnyLock::Program(name)));
             let is_held = |other: &&AnyLock| {
                 let AnyLock::Injected(id) = **other else { return false };
                 let Some(operations) = all.get(&(id, function.key)) else { return false };
@@ -65,9 +73,7 @@ pub(super) fn entangled(program: &Program, plan: &Plan, all: &AllOperations) -> 
             };
             held.extend(inner.iter().filter(|_| lock.by == Key::Object).filter(is_held));
         }
-        let mut add = |outer: Vec<AnyLock>, taken: &[AnyLock]| {
-            edges.extend(outer.into_iter().flat_map(|held| taken.iter().map(move |&taken| ((held, taken), Some(lock.id)))));
-        };
+        let mut add = |held: Vec<AnyLock>, taken: &[AnyLock]| edges.push(Edges { held, taken: taken.to_vec(), reason: Some(lock.id) });
         let inner = Vec::from_iter(inner);
         if lock.accesses.is_empty() {
             continue;
@@ -94,15 +100,24 @@ pub(super) fn entangled(program: &Program, plan: &Plan, all: &AllOperations) -> 
 }
 
 /// The reasons of the edges on cycles, and the injected locks in the components of these.
-fn on_cycles(edges: &[(Edge, Option<LockId>)]) -> BTreeSet<LockId> {
-    let locks = Vec::from_iter(edges.iter().flat_map(|&((held, taken), _)| [held, taken]).collect::<BTreeSet<_>>());
+fn on_cycles(edges: &[Edges]) -> BTreeSet<LockId> {
+    let locks = Vec::from_iter(edges.iter().flat_map(|own| own.held.iter().chain(&own.taken)).copied().collect::<BTreeSet<_>>());
     let number = |lock: &AnyLock| locks.partition_point(|other| other < lock);
+    // Each set of edges goes through a vertex of its own, so the graph grows with the sum of their ends, and not with the product.
     let mut successors = vec![Vec::new(); locks.len()];
-    edges.iter().for_each(|((held, taken), _)| successors[number(held)].push(number(taken)));
-    let of = components(&successors);
-    let cyclic = edges.iter().filter(|((held, taken), _)| held != taken && of[number(held)] == of[number(taken)]);
-    let (mut found, closed): (BTreeSet<LockId>, BTreeSet<usize>) =
-        cyclic.filter_map(|((held, _), reason)| Some(((*reason)?, of[number(held)]))).unzip();
+    for Edges { held, taken, .. } in edges {
+        let between = successors.len();
+        held.iter().for_each(|held| successors[number(held)].push(between));
+        successors.push(taken.iter().map(number).collect());
+    }
+    let (of, mut found, mut closed) = (components(&successors), BTreeSet::new(), BTreeSet::new());
+    for (Edges { held, taken, reason }, &component) in edges.iter().zip(&of[locks.len()..]) {
+        let [held, taken] = [held, taken].map(|all| Vec::from_iter(all.iter().filter(|lock| of[number(lock)] == component)));
+        if let Some(reason) = reason.filter(|_| held.iter().any(|held| taken.iter().any(|taken| taken != held))) {
+            found.insert(reason);
+            closed.insert(component);
+        }
+    }
     for (lock, _) in locks.iter().zip(&of).filter(|(_, component)| closed.contains(component)) {
         found.extend(if let AnyLock::Injected(id) = lock { Some(*id) } else { None });
     }

@@ -7,6 +7,7 @@ mod calls;
 mod components;
 mod coverage;
 mod early;
+mod held;
 mod keyed;
 pub(crate) mod machine;
 mod mechanisms;

@@ -8,12 +8,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::certificate::Unordered;
+use model::ids::LockId;
 use model::pair::Mode;
 use model::program::Program;
 use predictor::ordered::Gather;
+use rayon::prelude::*;
 
-use super::calls::{AnyLock, Effects, Kind};
+use super::calls::{AnyLock, Effects};
 use super::components::components;
+use super::held::Held;
 use super::machine::ByFunction;
 use super::scene::{InCalls, Scene, Taking};
 
@@ -25,19 +28,30 @@ pub(super) type Wait = ((AnyLock, Mode), (AnyLock, Mode));
 pub(super) struct Order {
     /// Waits that form circles in which injected locks have part, with the functions in which each arises.
     pub circles: BTreeMap<Wait, BTreeSet<usize>>,
+    /// The locks in components that were too large to look for those.
+    pub unexamined: BTreeSet<AnyLock>,
     /// The locks that are held while others are taken, or taken while others are held, in order.
     pub rungs: Vec<(BTreeSet<AnyLock>, Option<Unordered>)>,
 }
 
-/// Looks at the whole program.
+/// A closer look at a component takes a step for each of its locks and each edge that leaves one. Beyond so many it is spared.
+const MOST_STEPS: usize = 1_000_000;
+
+/// Looks at the whole program. A very large component is taken to be a circle, unless one of its locks `is_claimed` to be on none.
 #[must_use]
-pub(super) fn order(program: &Program, operations: &ByFunction<'_>, effects: &Effects) -> Order {
+pub(super) fn order(program: &Program, operations: &ByFunction<'_>, effects: &Effects, is_claimed: &dyn Fn(LockId) -> bool) -> Order {
     let rough = Rough::of(program, operations, effects);
-    let mut found = Order::default();
+    let (mut found, of_locks) = (Order::default(), &rough.edges[2 * program.functions.len()..]);
     for locks in rough.groups {
         if locks.len() == 1 || locks.iter().all(|lock| matches!(lock, AnyLock::Program(_))) {
             let why = (locks.len() > 1).then_some(Unordered::Program);
             found.rungs.push((locks, why));
+            continue;
+        }
+        let edges: usize = effects.locks().zip(of_locks).filter(|(lock, _)| locks.contains(lock)).map(|(_, edges)| edges.len()).sum();
+        if locks.len() * edges > MOST_STEPS && !locks.iter().any(|lock| matches!(lock, AnyLock::Injected(id) if is_claimed(*id))) {
+            found.unexamined.extend(&locks);
+            found.rungs.push((locks, Some(Unordered::Circle)));
             continue;
         }
         let (waits, circles) = examine(program, operations, effects, &locks);
@@ -79,15 +93,14 @@ impl Rough {
         // Each function twice: called with program locks held, and with injected ones still held.
         let count = program.functions.len();
         let functions = 2 * count;
-        let called = |f: usize, held: Kind| if held == Kind::Injected { count + f } else { f };
         let locks: Vec<AnyLock> = effects.locks().collect();
         let number = |lock: &AnyLock| locks.binary_search(lock).ok().map(|place| functions + place);
-        let mut edges: Vec<BTreeSet<usize>> = vec![BTreeSet::new(); functions + locks.len()];
-        let mut concerned: BTreeSet<usize> = BTreeSet::new();
+        // By function: the program's locks that may be held when it is called.
+        let (mut edges, mut under) = (vec![Vec::new(); functions + locks.len()], vec![Held::default(); count]);
         for (place, &lock) in locks.iter().enumerate() {
             for &f in effects.takers(lock).into_iter().flatten().map(|(f, _)| f) {
-                edges[f].insert(functions + place);
-                edges[count + f].insert(functions + place);
+                edges[f].push(functions + place);
+                edges[count + f].push(functions + place);
             }
         }
         for f in 0..count {
@@ -96,20 +109,24 @@ impl Rough {
             let scene = Scene::of(program, f, operations, effects);
             for (held, wanted) in scene.pairs() {
                 let (Some(held), Some(wanted)) = (number(&held), number(&wanted)) else { continue };
-                edges[held].insert(wanted);
-                concerned.extend([held, wanted]);
+                edges[held].push(wanted);
             }
-            for (held, callee) in scene.held_at_calls() {
-                let Some(number) = number(&held) else { continue };
-                edges[number].insert(called(callee, held.kind()));
-                concerned.insert(number);
+            for (held, callee) in scene.injected_at_calls() {
+                number(&AnyLock::Injected(held)).into_iter().for_each(|held| edges[held].push(count + callee));
             }
+            scene.program_at_calls().for_each(|(callee, held)| _ = under[callee].unite(held));
         }
-        let edges: Vec<Vec<usize>> = edges.into_iter().map(|to| to.into_iter().collect()).collect();
+        for (callee, held) in under.iter().enumerate() {
+            held.iter().filter_map(|(name, _)| number(&AnyLock::Program(name))).for_each(|held| edges[held].push(callee));
+        }
+        for to in &mut edges {
+            to.sort_unstable();
+            to.dedup();
+        }
         let of = components(&edges);
-        // What is taken in a call under a lock is concerned as well.
+        // The locks that are held over anything, and what is taken under them.
         let mut reached = vec![false; edges.len()];
-        let mut work: Vec<usize> = concerned.iter().copied().collect();
+        let mut work: Vec<usize> = (functions..edges.len()).filter(|&lock| !edges[lock].is_empty()).collect();
         while let Some(vertex) = work.pop() {
             if !core::mem::replace(&mut reached[vertex], true) {
                 work.extend(&edges[vertex]);
@@ -127,15 +144,15 @@ type Waits = BTreeMap<Wait, BTreeSet<usize>>;
 
 /// All waits between some locks that are not refuted, and those of them that form circles.
 fn examine(program: &Program, operations: &ByFunction<'_>, effects: &Effects, locks: &BTreeSet<AnyLock>) -> (Waits, Waits) {
-    let in_calls: InCalls = locks.iter().map(|&lock| (lock, Taking::of(effects, lock))).gather();
+    let in_calls: InCalls = locks.par_iter().map(|&lock| (lock, Taking::of(effects, lock))).collect();
     let mut scenes: BTreeMap<usize, Scene<'_>> = BTreeMap::new();
     let mut all = Waits::new();
-    for f in 0..program.functions.len() {
+    let waiting = |f: usize| {
         let scene = Scene::of(program, f, operations, effects);
-        let waits = scene.waits(&in_calls);
-        if !waits.is_empty() {
-            scenes.insert(f, scene);
-        }
+        Some((f, scene.waits(&in_calls), scene)).filter(|(_, waits, _)| !waits.is_empty())
+    };
+    for (f, waits, scene) in (0..program.functions.len()).into_par_iter().filter_map(waiting).collect::<Vec<_>>() {
+        scenes.insert(f, scene);
         for wait in waits {
             all.entry(wait).or_default().insert(f);
         }
@@ -164,30 +181,27 @@ fn examine(program: &Program, operations: &ByFunction<'_>, effects: &Effects, lo
         all.retain(|_, places| !places.is_empty());
         if !refuted {
             // What lies between two circles is not on one.
-            let left: Vec<Wait> = circles.keys().copied().collect();
-            let of = components(&follow(&left));
-            let mut sizes: BTreeMap<usize, usize> = BTreeMap::new();
-            of.iter().for_each(|&component| *sizes.entry(component).or_default() += 1);
-            let keep: BTreeSet<Wait> = left.iter().zip(&of).filter(|(_, component)| sizes[component] > 1).map(|(wait, _)| *wait).gather();
-            let ours: BTreeSet<usize> =
-                left.iter().zip(&of).filter(|(wait, _)| !is_the_programs(wait)).map(|(_, &component)| component).gather();
-            let theirs = |wait: &Wait| left.iter().zip(&of).any(|(other, component)| other == wait && !ours.contains(component));
-            circles.retain(|wait, _| keep.contains(wait) && !theirs(wait));
+            let of = on_circles(&circles);
+            let ours: BTreeSet<usize> = of.iter().filter(|(wait, _)| !is_the_programs(wait)).map(|(_, &component)| component).gather();
+            circles.retain(|wait, _| of.get(wait).is_some_and(|component| ours.contains(component)));
             return (all, circles);
         }
     }
 }
 
-/// For each wait, those that may follow it.
-fn follow(waits: &[Wait]) -> Vec<Vec<usize>> {
-    let mut holding: BTreeMap<AnyLock, Vec<usize>> = BTreeMap::new();
-    for (w, (held, _)) in waits.iter().enumerate() {
-        holding.entry(held.0).or_default().push(w);
-    }
-    let next = |(_, (lock, mode)): &Wait| -> Vec<usize> {
-        holding.get(lock).into_iter().flatten().copied().filter(|&other| !waits[other].0.1.compatible(*mode)).collect()
+/// The waits that lie on circles, each with the number of its component. The graph has two vertices for a lock in a mode: held, and wanted.
+fn on_circles(waits: &Waits) -> BTreeMap<Wait, usize> {
+    let ends = Vec::from_iter(waits.keys().flat_map(|&(held, wanted)| [held, wanted]).gather::<BTreeSet<_>>());
+    let number = |end: &(AnyLock, Mode)| ends.partition_point(|other| other < end);
+    let vertices = |(held, wanted): &Wait| [number(held), ends.len() + number(wanted)];
+    let blocking = |&(lock, mode): &(AnyLock, Mode)| {
+        let held = [Mode::R, Mode::U, Mode::X].into_iter().filter(|other| !other.compatible(mode));
+        held.filter_map(|other| ends.binary_search(&(lock, other)).ok()).collect()
     };
-    waits.iter().map(next).collect()
+    let mut edges: Vec<Vec<usize>> = ends.iter().map(|_| Vec::new()).chain(ends.iter().map(blocking)).collect();
+    waits.keys().map(vertices).for_each(|[held, wanted]| edges[held].push(wanted));
+    let of = components(&edges);
+    waits.keys().map(|wait| (wait, vertices(wait))).filter(|(_, [a, b])| of[*a] == of[*b]).map(|(wait, [a, _])| (*wait, of[a])).gather()
 }
 
 fn is_the_programs(((held, _), (wanted, _)): &Wait) -> bool {

@@ -3,6 +3,7 @@
 //! Every pair must be covered, every listed access protected, and every exit must release. A possible wait, an upgrade or a cycle is
 //! no violation here: it makes the pairs guarded, and only a plan that calls them certified is wrong.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::certificate::{Certificate, Finding, LockTitle, Part, Unordered};
@@ -17,7 +18,7 @@ use super::calls::{AnyLock, Effects};
 use super::coverage::{Frame, misplaced, pair_is_covered};
 use super::early::Early;
 use super::keyed::entangled;
-use super::machine::{Operations, arriving, by_function, operations};
+use super::machine::{AllOperations, Operations, arriving, by_function, operations};
 use super::order::{Order, nested, order};
 use super::verdict::{certificate, rung, title};
 
@@ -36,13 +37,15 @@ struct Hazards {
 /// A cycle through a precaution ends that precaution's hold, so repairs get their tiers among themselves.
 #[must_use]
 pub fn judge_plan(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
+    let effects = Effects::of(program, &AllOperations::new(), &[]);
+    let judge = |plan: &Plan| judge_with(program, plan, &effects);
     if plan.of_class(Class::Repair).next().is_none() || plan.of_class(Class::Precaution).next().is_none() {
-        return judge(program, plan);
+        return judge(plan);
     }
     let mut all = plan.clone();
     let repairs = all.locks.iter_mut().filter(|lock| lock.class == Class::Repair);
     repairs.flat_map(|lock| &mut lock.pairs).for_each(|pair| pair.tier = Tier::Guarded);
-    let ((mut certificate, tiers), (alone, tiers_alone)) = (judge(program, &all), judge(program, &plan.repairs()));
+    let ((mut certificate, tiers), (alone, tiers_alone)) = rayon::join(|| judge(&all), || judge(&plan.repairs()));
     let more: Vec<Finding> = alone.wrong.into_iter().filter(|finding| !certificate.wrong.contains(finding)).collect();
     certificate.wrong.extend(more);
     certificate.checked = certificate.wrong.is_empty();
@@ -52,20 +55,21 @@ pub fn judge_plan(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
     (certificate, tiers.collect())
 }
 
-fn judge(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
+fn judge_with(program: &Program, plan: &Plan, effects: &Effects) -> (Certificate, Vec<Tier>) {
     let all = operations(plan);
     let mut typed = all.clone();
     typed.retain(|(lock, _), _| plan.locks.get(lock.index()).is_some_and(|lock| lock.by == Key::Type));
-    let effects = Effects::of(program, &typed, &[]);
+    let effects = effects.with(program, &typed);
     // A lock lists its accesses here, so none is excused as early.
     let early = Early::default();
-    let order = order(program, &by_function(&typed), &effects);
+    let is_certified = |id: LockId| plan.lock(id).is_some_and(|lock| lock.pairs.iter().any(|pair| pair.tier == Tier::Certified));
+    let order = order(program, &by_function(&typed), &effects, &is_certified);
     let keys: BTreeMap<FunctionKey, usize> = program.functions.iter().enumerate().map(|(f, function)| (function.key, f)).gather();
-    let entangled = entangled(program, plan, &all);
+    let entangled = entangled(program, plan, &all, &effects);
     let (nothing, places) = (Operations::default(), BTreeSet::new());
     let (mut wrong, mut tiers) = (Vec::new(), Vec::new());
     for lock in &plan.locks {
-        let mut hazards = Hazards::default();
+        let (mut hazards, in_calls) = (Hazards::default(), OnceCell::new());
         wrong.extend(broken_order(lock));
         if lock.by == Key::Type && lock.address.is_some() {
             let text = format!("{}: only a lock with by = \"mutex\" or \"object\" can have an address", lock.id);
@@ -78,7 +82,7 @@ fn judge(program: &Program, plan: &Plan) -> (Certificate, Vec<Tier>) {
                 continue;
             };
             let (function, operations) = (&program.functions[index], all.get(&(lock.id, key)).unwrap_or(&nothing));
-            let frame = Frame { index, function, lock, places: &places, operations, effects: &effects, early: &early };
+            let frame = Frame { index, function, lock, places: &places, operations, effects: &effects, early: &early, in_calls: &in_calls };
             wrong.extend(violations(&frame, &mut hazards));
             find_hazards(&frame, &mut hazards);
         }
@@ -132,7 +136,7 @@ fn broken_order(lock: &Lock) -> Option<Finding> {
 }
 
 fn is_on_cycle(order: &Order, lock: LockId) -> bool {
-    order.circles.keys().any(|((held, _), _)| *held == AnyLock::Injected(lock))
+    order.unexamined.contains(&AnyLock::Injected(lock)) || order.circles.keys().any(|((held, _), _)| *held == AnyLock::Injected(lock))
 }
 
 fn violations(frame @ Frame { lock, .. }: &Frame<'_>, hazards: &mut Hazards) -> BTreeSet<Finding> {
@@ -174,7 +178,7 @@ fn find_hazards(frame: &Frame<'_>, hazards: &mut Hazards) {
         for hold in holds {
             let Some((_, mode)) = frame.operations.after(At::Before(at), hold) else { continue };
             hazards.upgrades |= strengthens && matches!(hold, Some((_, Mode::R)));
-            hazards.upgrades |= mode == Mode::R && !targets.is_empty() && frame.effects.strongest(frame.lock.id, targets) > Some(Mode::R);
+            hazards.upgrades |= mode == Mode::R && frame.strongest(targets) > Some(Mode::R);
             let takes_mutex = frame.effects.takes(frame.function.node(at)).next().is_some();
             hazards.nests |= takes_mutex || !targets.is_empty();
         }

@@ -9,6 +9,7 @@ use model::program::{Function, Program};
 use predictor::ordered::Gather;
 
 use super::calls::{AnyLock, Effects, Kind, ProgramHolds, acquires_at};
+use super::held::Held;
 use super::machine::{ByFunction, Hold, Operations, arriving};
 use super::order::Wait;
 
@@ -100,28 +101,21 @@ impl<'a> Scene<'a> {
         found
     }
 
-    /// Which locks are held when which functions are called.
+    /// Which injected locks are held when which functions are called.
     #[must_use]
-    pub(super) fn held_at_calls(&self) -> BTreeSet<(AnyLock, usize)> {
-        let mut found = BTreeSet::new();
-        for at in (0..self.function.nodes.len()).map(NodeId::new) {
-            for lock in self.held_in_calls(at) {
-                let targets = self.effects.goes_on_to(self.index, at, lock.kind());
-                found.extend(targets.iter().map(|&callee| (lock, callee)));
-            }
+    pub(super) fn injected_at_calls(&self) -> Vec<(LockId, usize)> {
+        let mut found = Vec::new();
+        for (&lock, (operations, arriving)) in &self.injected {
+            let held = arriving.iter().filter(|&(&at, holds)| holds.iter().any(|&hold| operations.after(At::Before(at), hold).is_some()));
+            found.extend(held.flat_map(|(&at, _)| self.effects.goes_on_to(self.index, at, Kind::Injected)).map(|&callee| (lock, callee)));
         }
         found
     }
 
-    /// The locks that may be held while a call at a node runs.
-    fn held_in_calls(&self, at: NodeId) -> BTreeSet<AnyLock> {
-        let mut held = BTreeSet::new();
-        for (&lock, (operations, arriving)) in &self.injected {
-            let mut holds = arriving.get(&at).into_iter().flatten();
-            held.extend(holds.any(|&hold| operations.after(At::Before(at), hold).is_some()).then_some(AnyLock::Injected(lock)));
-        }
-        held.extend(self.program.get(&at).into_iter().flatten().map(|&(name, _)| AnyLock::Program(name)));
-        held
+    /// Each function that is called, with the program's locks that may be held there.
+    pub(super) fn program_at_calls(&self) -> impl Iterator<Item = (usize, &Held)> {
+        let callees = |(at, held)| self.effects.targets(self.index, NodeId::new(at)).iter().map(move |&callee| (callee, held));
+        self.program.iter().enumerate().flat_map(callees)
     }
 
     /// The holds of an injected lock at the moment when something else is taken at a node.
@@ -144,7 +138,7 @@ impl<'a> Scene<'a> {
                 }
             }
         }
-        held.extend(self.program.get(&at).into_iter().flatten().map(|&(name, mode)| (AnyLock::Program(name), mode)));
+        held.extend(self.program[at.index()].iter().map(|(name, mode)| (AnyLock::Program(name), mode)));
         held.retain(|(lock, _)| *lock != taken.lock);
         held
     }
@@ -153,10 +147,8 @@ impl<'a> Scene<'a> {
     #[must_use]
     pub(super) fn waits(&self, in_calls: &InCalls) -> BTreeSet<Wait> {
         let mut found = BTreeSet::new();
-        if self.injected.is_empty() && self.program.values().all(BTreeSet::is_empty) {
-            return found;
-        }
-        for at in (0..self.function.nodes.len()).map(NodeId::new) {
+        let may_hold = |at: &NodeId| !self.injected.is_empty() || !self.program[at.index()].is_empty();
+        for at in (0..self.function.nodes.len()).map(NodeId::new).filter(may_hold) {
             for taken in self.taken_at(at, in_calls).iter().filter(|taken| self.is_wanting(at, taken)) {
                 let held = self.held_when(at, taken).into_iter().filter(|(held, _)| in_calls.contains_key(held));
                 found.extend(held.map(|held| (held, (taken.lock, taken.mode))));

@@ -51,11 +51,12 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
         if !lock.enabled {
             continue;
         }
-        let known: OnceCell<Touchers> = OnceCell::new();
+        let (known, in_calls) = (OnceCell::<Touchers>::new(), &OnceCell::new());
         for index in concerned(&keys, lock, places, &users) {
             let function = &program.functions[index];
             let own = all.get(&(lock.id, function.key));
-            let frame = Frame { index, function, lock, places, operations: own.unwrap_or(&nothing), effects: &effects, early: &early };
+            let frame =
+                Frame { index, function, lock, places, operations: own.unwrap_or(&nothing), effects: &effects, early: &early, in_calls };
             match &function.refused {
                 None => {
                     let touchers = || known.get_or_init(|| Touchers::of(program, &users, places));
@@ -74,7 +75,7 @@ pub fn judge(program: &Program, plan: &Plan, protects: &[BTreeSet<Place>]) -> Ve
         wrong.push(Finding { text, lock: Some(*lock), part: Part::Whole });
     }
     wrong.extend(plan.endings.iter().filter_map(|name| not_ending(program, &effects, name)));
-    let order = order(program, &by_function(&all), &effects);
+    let order = order(program, &by_function(&all), &effects, &|_| true);
     wrong.extend(order.circles.iter().map(|(wait, functions)| in_a_circle(program, plan, &effects, wait, functions)));
 
     let mut suspects: BTreeSet<LockId> = wrong.iter().filter_map(|finding| finding.lock).gather();

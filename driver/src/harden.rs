@@ -223,7 +223,7 @@ fn inject(project: &Project, linked: &Linked, plan: Plan, certificate: &Certific
     observer(Event::Building);
     let folder = input::scratch()?;
     let path = folder.path().join(project.program.file_name().unwrap_or_default());
-    let operations = variant::hardened(linked, &plan, Some(origin), &project.cache(), &path)?;
+    let operations = variant::hardened(linked, &plan, Some(origin), &project.cache(), &path, observer)?;
     reliance::verify([&project.program, &path], &linked.capture, &plan, observer)?;
     let certificate_path = certificate::store(project, &plan, certificate)?;
     let unhardened = linked.needed().into_iter().map(|(_, path)| path).filter(|path| !capture::is_hardened(path)).collect();
@@ -284,7 +284,7 @@ fn within_budget(mut decision: Decision, mut time: impl FnMut(&Plan) -> Result<O
 fn timed(project: &Project, linked: &Linked, inputs: &Inputs, plan: &Plan, workload: &Workload) -> Result<Overhead, Failure> {
     let scratch = recordings(project)?;
     let trial = scratch.path().join("hardened");
-    variant::hardened(linked, plan, None, &project.cache(), &trial)?;
+    variant::hardened(linked, plan, None, &project.cache(), &trial, &|_| ())?;
     measure(project, &inputs.program, workload, &trial, scratch.path())
 }
 

@@ -16,6 +16,7 @@ use model::pass::{Answer, HARDENED, Hooks, MECHANISMS, Order, PassError, Transfo
 use model::plan::Plan;
 use model::program::Module;
 use model::weave;
+use rayon::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_bytes::Bytes;
@@ -70,24 +71,24 @@ pub(crate) fn functions_of(linked: &[Linked], cache: &Cache) -> Result<Vec<BTree
 }
 
 /// What `read` says of each unit. It is asked about those that the cache does not have under this `kind`.
-pub(super) fn cached<T: Serialize + DeserializeOwned>(
+pub(super) fn cached<T: Serialize + DeserializeOwned + Send>(
     units: &[&Unit],
     cache: &Cache,
     kind: &[u8],
     read: impl FnOnce(&[&Unit]) -> Result<Vec<Result<T, PassError>>, Failure>,
 ) -> Result<Vec<T>, Failure> {
     let version = own_version();
-    let entries: Vec<_> = units.iter().map(|unit| cache.entry(&[version.as_bytes(), kind, &unit.bitcode])).collect();
+    let entries: Vec<_> = units.par_iter().map(|unit| cache.entry(&[version.as_bytes(), kind, &unit.bitcode])).collect();
     cached_in(units, &entries, |missing| in_units(missing, read(missing)?))
 }
 
 /// A result for each item: from its entry, or else from one call of `make` for all that are missing.
-pub(super) fn cached_in<I: Copy, T: Serialize + DeserializeOwned>(
+pub(super) fn cached_in<I: Copy, T: Serialize + DeserializeOwned + Send>(
     items: &[I],
     entries: &[Entry],
     make: impl FnOnce(&[I]) -> Result<Vec<T>, Failure>,
 ) -> Result<Vec<T>, Failure> {
-    let mut results: Vec<Option<T>> = entries.iter().map(|entry| postcard::from_bytes(&entry.read()?).ok()).collect();
+    let mut results: Vec<Option<T>> = entries.par_iter().map(|entry| postcard::from_bytes(&entry.read()?).ok()).collect();
     let missing: Vec<usize> = (0..items.len()).filter(|&n| results[n].is_none()).collect();
     if !missing.is_empty() {
         for (&n, result) in missing.iter().zip(make(&missing.iter().map(|&n| items[n]).collect::<Vec<_>>())?) {
@@ -152,7 +153,8 @@ fn transformed<'u>(units: &[&'u Unit], plan: Option<&Plan>, answer: Answer) -> R
 
 /// The plan's locks that one of these units cannot give their mechanism.
 pub(super) fn unlowered(units: &[&Unit], plan: &Plan, cache: &Cache) -> Result<Unlowered, Failure> {
-    let (text, work) = (plan_text(plan), || Work::Transform { plan: Some(plan_text(plan)), hooks: None });
+    let text = plan_text(plan);
+    let work = || Work::Transform { plan: Some(text.clone()), hooks: None };
     let ask = |units: &[&Unit]| exchange(order(MECHANISMS, &Order { work: work(), units: bitcode_of(units) }));
     let each: Vec<Unlowered> = cached(units, cache, blake3::hash(text.as_bytes()).as_bytes(), ask)?;
     Ok(each.into_iter().flatten().collect())

@@ -11,7 +11,8 @@ use model::external::SETS_CANCEL_TYPE;
 use model::ids::FunctionKey;
 use model::pass::Hooks;
 use model::plan::{Mechanism, Plan};
-use model::program::{Call, Callee, Function, Gap, Node, NodeKind, Place, Program, Uncovered};
+use model::program::{Call, Callee, Function, Gap, Module, NodeKind, Place, Program, Uncovered};
+use serde::{Deserialize, Serialize};
 
 use super::monitors::{Monitors, Woven};
 use super::objects::objects;
@@ -27,7 +28,14 @@ use crate::project::linked::Linked;
 const TABLE: &str = "the table of locks";
 
 /// Builds a program or library for production at `out`, whole or not at all. Returns how many operations were inserted.
-pub(crate) fn hardened(linked: &Linked, plan: &Plan, origin: Option<Hardened>, cache: &Cache, out: &Path) -> Result<u64, Failure> {
+pub(crate) fn hardened(
+    linked: &Linked,
+    plan: &Plan,
+    origin: Option<Hardened>,
+    cache: &Cache,
+    out: &Path,
+    observer: Observer<'_>,
+) -> Result<u64, Failure> {
     let scratch = scratch()?;
     let (request, operations) = if is_lock_free(plan) {
         let mut plan = plan.clone();
@@ -38,6 +46,8 @@ pub(crate) fn hardened(linked: &Linked, plan: &Plan, origin: Option<Hardened>, c
     } else {
         with_locks(linked, plan, cache, scratch.path(), out)?
     };
+    let changed = linked.capture.units.iter().zip(&request.bitcode).filter_map(|(unit, new)| Some((unit, new.as_deref()?)));
+    compile(&Vec::from_iter(changed), cache, observer)?;
     relink_cached(&linked.capture, &Relink { hardened: origin, ..request }, Some(cache))?;
     Ok(operations)
 }
@@ -131,21 +141,43 @@ pub(super) fn planned_units<'c>(capture: &'c Capture, plan: &Plan, cache: &Cache
     }
     let strengthened = plan.memory_orders.iter().map(|entry| entry.function);
     let functions: BTreeSet<FunctionKey> = plan.locks.iter().flat_map(|lock| lock.functions()).chain(strengthened).collect();
-    let modules = units::extract(&all, cache)?.into_iter().zip(all);
-    let sets_cancel_type =
-        |node: &Node| matches!(&node.kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if name == SETS_CANCEL_TYPE);
+    let contents = units::cached(&all, cache, b"contents", |missing| {
+        Ok(units::extract(missing, cache)?.into_iter().map(|module| Ok(Contents::of(module))).collect())
+    })?;
     // Reservations make each call on a mutex dearer, unless the passes prove that they cannot reach it. They can only for a unit's own.
     let reserves = plan.locks.iter().any(|lock| lock.enabled && lock.by == model::plan::Key::Mutex);
-    let is_own = |place: &Place| matches!(place, Place::Global { name, .. } | Place::GlobalElement { name, .. } if name.contains('@'));
-    let locks_own = |node: &Node| matches!(&node.kind, NodeKind::Call(Call { sync: Some((_, places)), .. }) if places.iter().any(is_own));
-    let matters = |function: &Function| {
-        functions.contains(&function.key) || function.nodes.iter().any(|node| sets_cancel_type(node) || reserves && locks_own(node))
-    };
     let copying = BTreeSet::from_iter(plan.locks.iter().flat_map(|lock| lock.copies()).filter_map(|name| Some(name.split_once('@')?.1)));
-    Ok(modules
-        .filter(|(module, _)| module.functions.iter().any(matters) || copying.contains(&*module.name))
-        .map(|(_, unit)| unit)
-        .collect())
+    let matters = |own: &Contents| {
+        own.sets_cancel_type
+            || (reserves && own.locks_own)
+            || copying.contains(&*own.name)
+            || own.functions.iter().any(|key| functions.contains(key))
+    };
+    Ok(contents.iter().zip(all).filter(|(own, _)| matters(own)).map(|(_, unit)| unit).collect())
+}
+
+/// What decides whether a plan concerns a unit. It is read in a small part of the time that the unit's functions take.
+#[derive(Serialize, Deserialize)]
+struct Contents {
+    name: String,
+    functions: Vec<FunctionKey>,
+    sets_cancel_type: bool,
+    /// Whether it locks a mutex that other units cannot name.
+    locks_own: bool,
+}
+
+impl Contents {
+    fn of(Module { name, functions, .. }: Module) -> Self {
+        let nodes = || functions.iter().flat_map(|function| &function.nodes);
+        let calls = || nodes().filter_map(|node| if let NodeKind::Call(call) = &node.kind { Some(call) } else { None });
+        let is_own = |place: &Place| matches!(place, Place::Global { name, .. } | Place::GlobalElement { name, .. } if name.contains('@'));
+        Self {
+            name,
+            functions: functions.iter().map(|function| function.key).collect(),
+            sets_cancel_type: calls().any(|call| matches!(&call.callee, Callee::Direct(name) if name == SETS_CANCEL_TYPE)),
+            locks_own: calls().flat_map(|call| &call.sync).any(|(_, places)| places.iter().any(is_own)),
+        }
+    }
 }
 
 /// Compiles the new bitcode of units into the cache, on all cores.

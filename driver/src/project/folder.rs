@@ -3,7 +3,7 @@
 //! | file | what it is |
 //! |---|---|
 //! | `profile` | `model::observation::Observations`, or a `Profile` if all runs were made with `--paper`; framed, postcard |
-//! | `plan.toml` | `model::plan::Repair` |
+//! | `plan.toml`, `plan.refused.toml` | `model::plan::Plan` (`plans`) |
 //! | `certificate.json`, `certificate.txt` | what the checker established about the plan (`certificate`) |
 //! | `constraints.toml` | what `fix` added (`constraints`) |
 //! | `schedules/` | failing schedules that `check` found |
@@ -20,14 +20,11 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
-use model::ids::fnv1a;
-use model::plan::{PAPER_SCHEMA, PLAN_SCHEMA, Plan};
 use profiler::swap::Recovery;
 
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
-use crate::base::wording::pasted;
-use crate::base::{input, tables};
+use crate::base::input;
 
 /// A program and its folder.
 #[derive(Clone, Debug)]
@@ -42,8 +39,6 @@ pub(crate) struct Project {
 
 /// In a build tree's folder: the files that `profile --project` swaps, each ended by a zero byte.
 const SWAPPED: &str = "swapped";
-/// The file by which edits of the plan are noticed. Without it, any other plan counts as edited.
-const CHECKSUM: &str = "build/plan.checksum";
 
 impl Project {
     /// The project of a program that must exist. Nothing is created yet.
@@ -116,27 +111,6 @@ impl Project {
         fs::File::open(&self.folder).and_then(|folder| folder.lock().map(|()| folder)).map_err(|error| cannot_write(&self.folder, &error))
     }
 
-    /// Stores the plan, for people to read and edit. One that was edited is kept under another name.
-    pub(crate) fn store_plan(&self, plan: &Plan, observer: Observer<'_>) -> Result<PathBuf, Failure> {
-        let checksum = |bytes: &[u8]| format!("{:016x}\n", fnv1a(bytes));
-        let (path, text) = (self.plan_path(), plan_text(plan));
-        let old = fs::read(&path).unwrap_or_default();
-        if !old.is_empty() && old != text.as_bytes() && fs::read_to_string(self.folder.join(CHECKSUM)).ok() != Some(checksum(&old)) {
-            let kept = (1_u32..).map(|n| path.with_added_extension(format!("edited-{n}"))).find(|kept| !kept.exists()).unwrap_or_default();
-            self.store(&kept, &old)?;
-            observer(Event::Warning(&format!(
-                "{} was edited, or written by an older atomfix; the new plan does not have those edits\n  \
-                 help: apply them with `atomfix harden --plan {}`, or make them permanent in atomfix.toml",
-                path.display(),
-                pasted(&kept)
-            )));
-        }
-        self.store(&path, text.as_bytes())?;
-        self.subfolder("build")?;
-        self.store_text(CHECKSUM, &checksum(text.as_bytes()))?;
-        Ok(path)
-    }
-
     /// Stores a text.
     pub(crate) fn store_text(&self, name: &str, text: &str) -> Result<PathBuf, Failure> {
         let path = self.folder.join(name);
@@ -147,76 +121,6 @@ impl Project {
     pub(super) fn store(&self, path: &Path, bytes: &[u8]) -> Result<(), Failure> {
         fs::create_dir_all(&self.folder).map_err(|error| cannot_write(&self.folder, &error))?;
         input::replace(path, bytes, self.mode_of(path)).map_err(|error| cannot_write(path, &error))
-    }
-}
-
-/// The plan as TOML with a comment that says what it is.
-pub(crate) fn plan_text(plan: &Plan) -> String {
-    // Schedules name a hardened build by this text, so a key that the plan's schema lacks must not be written.
-    let is_known = |line: &&str| match *line {
-        "class = \"repair\"\n" => plan.schema >= PLAN_SCHEMA,
-        "tier = \"certified\"\n" => plan.schema > PAPER_SCHEMA,
-        _ => true,
-    };
-    let body: String = toml::to_string(plan).expect("a plan has a TOML form").split_inclusive('\n').filter(is_known).collect();
-    format!(
-        "# The locks that `atomfix harden` injects. Set `enabled = false` to switch one off.\n\
-         # Node numbers belong to the build named below; infer again after changing the source.\n{body}"
-    )
-}
-
-/// The plan in a plan file or in a hardened program, for whichever build.
-pub fn plan_in(path: &Path) -> Result<Plan, Failure> {
-    let text = match capture::find::record_of(path).and_then(|record| record.hardened) {
-        Some(hardened) => hardened.plan,
-        None => plan_file(path)?,
-    };
-    any_plan(&text, &path.display().to_string(), None)
-}
-
-fn plan_file(path: &Path) -> Result<String, Failure> {
-    const MOST_MEBIBYTES: u64 = 256;
-    input::read_text(path, MOST_MEBIBYTES)
-        .map_err(|error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix infer` writes a plan"))
-}
-
-/// Reads a plan that people may have edited, with its text.
-pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Plan, String), Failure> {
-    let text = plan_file(path)?;
-    Ok((parse_plan(&text, &path.display().to_string(), build)?, text))
-}
-
-/// Reads a plan's text; `name` is for messages.
-pub(crate) fn parse_plan(text: &str, name: &str, build: &str) -> Result<Plan, Failure> {
-    any_plan(text, name, Some(build))
-}
-
-fn any_plan(text: &str, name: &str, build: Option<&str>) -> Result<Plan, Failure> {
-    let refused = |what: String| Failure::usage(what, "undo the edit, or write the plan anew with `atomfix infer`");
-    let plan = tables::parse_large(text, |plan| check_part(plan, build)).map_err(|mistake| match mistake.line {
-        Some(line) => refused(format!("{name}: not a plan: TOML parse error at line {line}: {}", mistake.what)),
-        None => refused(mistake.in_file(name)),
-    })?;
-    match plan.locks.first().filter(|lock| lock.id.index() != 0) {
-        Some(lock) => Err(refused(format!("{name}: lock number 0 has the id {}", lock.id))),
-        None => Ok(plan),
-    }
-}
-
-/// What must hold of a plan, and of any run of its locks.
-fn check_part(plan: &Plan, build: Option<&str>) -> Result<(), String> {
-    if !(PAPER_SCHEMA..=PLAN_SCHEMA).contains(&plan.schema) {
-        return Err(format!("schema {} is not known to this atomfix, which reads {PAPER_SCHEMA} to {PLAN_SCHEMA}", plan.schema));
-    }
-    if let Some(percent) = plan.max_overhead.filter(|percent| !percent.is_finite() || *percent < 0.0) {
-        return Err(format!("max_overhead = {percent} is not a percentage"));
-    }
-    if build.is_some_and(|build| plan.build != build) {
-        return Err("this plan was made for another build".to_owned());
-    }
-    match plan.locks.windows(2).find(|two| two[1].id.index() != two[0].id.index() + 1) {
-        Some(two) => Err(format!("{} follows {}, but locks are numbered in order from 0", two[1].id, two[0].id)),
-        None => Ok(()),
     }
 }
 

@@ -15,6 +15,7 @@ pub(crate) mod linked;
 mod memory_orders;
 pub(crate) mod mutexes;
 pub(crate) mod overlapped;
+mod plans;
 pub(crate) mod private;
 pub(crate) mod profiles;
 pub(crate) mod progress;
@@ -24,7 +25,8 @@ pub(crate) mod swapped;
 pub(crate) mod unrepaired;
 pub(crate) mod witnesses;
 
-pub use folder::plan_in;
-pub(crate) use folder::{Project, cannot_write, parse_plan, plan_text, read_plan};
+pub(crate) use folder::{Project, cannot_write};
+pub use plans::plan_in;
+pub(crate) use plans::{parse_plan, plan_text, read_plan};
 pub(crate) use private::environment;
 pub(crate) use profiles::{layout, load};

@@ -128,7 +128,7 @@ impl Workshop {
         observer(Event::Building);
         for (file, decision) in load.files.iter().zip(&candidate.decisions).filter(|(_, decision)| has_locks(decision)) {
             let out = self.new_path(load);
-            variant::hardened(&file.linked, &decision.plan, None, &file.project.cache(), &out)?;
+            variant::hardened(&file.linked, &decision.plan, None, &file.project.cache(), &out, &|_| ())?;
             candidate.builds.push((file.project.clone(), out));
         }
         Ok(())

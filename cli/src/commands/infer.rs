@@ -44,7 +44,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         let planned = progress::shown(|observer| driver::infer(&options, observer))?;
         arguments.json.write(|| render::json::planned(&options, &planned))?;
         let limits = driver::harden::limits(&options.program, &planned.inferred.plan, None)?;
-        render::infer::show(&options, &planned, &limits, if arguments.stats { Detail::Full } else { detail });
+        render::infer::show(&options, &planned, &limits, detail);
+        if arguments.stats && detail == Detail::Brief {
+            render::infer::show_counts(&planned.inferred);
+        }
     }
     Ok(Exit::Clean.into())
 }

@@ -28,6 +28,12 @@ pub(crate) fn show(options: &Options, Planned { inferred, plan_path, .. }: &Plan
     println!("The plan is in {}. Next: atomfix harden {} -o {}", plan_path.display(), pasted(&options.program), pasted(hardened.as_ref()));
 }
 
+/// Prints the counts of `-v`, without its lists.
+pub(crate) fn show_counts(inferred: &Inferred) {
+    pair_counts(&inferred.plan).for_each(|line| println!("{line}"));
+    println!("\n{}", readable(&inferred.statistics.to_string()));
+}
+
 /// Prints the failures that `profile` could not repair, those whose repair is a guess, and what it did not finish.
 pub(crate) fn show_unrepaired(options: &Options) {
     unrepaired_failures(&options.program).iter().for_each(|failure| println!("found by `profile`, and not repaired: {failure}"));
@@ -91,12 +97,11 @@ fn body(inferred: &Inferred, plan: &Plan, detail: Detail, is_short: bool) -> Vec
     }
     lines.extend(not_covered(&inferred.uncovered).into_iter().map(|(why, names)| format!("not covered: {names} ({why})")));
     if detail == Detail::Full {
-        lines.extend(tiers(plan));
-        lines.extend(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line));
+        lines.extend(pair_counts(plan));
     }
     lines.extend(is_short.then(|| "  help: -v lists the regions of each lock, and why others have none".to_owned()));
     lines.extend(overhead(plan));
-    lines.extend(inferred.findings.iter().map(|finding| format!("note: {finding}")));
+    lines.extend(listed(inferred.findings.iter().map(|finding| format!("note: {finding}")), "", "more note", detail));
     lines.extend(inferred.certificate.wrong.iter().map(|finding| format!("the checker rejects this plan: {}", finding.text)));
     if detail == Detail::Full {
         lines.push(format!("\n{}", inferred.statistics));
@@ -115,6 +120,10 @@ fn class_line(plan: &Plan, class: Class, locks: usize) -> Option<String> {
         percent => format!("paused beyond a run-time budget of {}%", (percent * 100.0).round() / 100.0),
     };
     (plan.schema >= PLAN_SCHEMA).then(|| format!("{}, {when}:", counted(locks, &class.to_string())))
+}
+
+fn pair_counts(plan: &Plan) -> impl Iterator<Item = String> {
+    tiers(plan).into_iter().chain(plan.shares.iter().filter(|share| at_risk(share) > 0).map(share_line))
 }
 
 /// Pairs of a class that should be atomic and that a lock could keep so.

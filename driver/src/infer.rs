@@ -8,6 +8,7 @@ mod sites;
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use capture::cache::Cache;
 use inference::Optimization;
@@ -25,7 +26,7 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::readable;
 use crate::build::extracted::extracted;
-use crate::build::mechanisms::{locate, settle_mechanisms};
+use crate::build::mechanisms::{Addresses, settle_mechanisms};
 use crate::build::reliance::mutex_calls;
 use crate::build::witnessed;
 use crate::project::constraints::Stored;
@@ -195,6 +196,7 @@ pub(crate) struct Inputs {
     build: String,
     linked: Linked,
     cache: Cache,
+    addresses: Addresses,
     mutex_calls: MutexCalls,
     /// Whether the paper's algorithm applies: it was asked for, or the profile has nothing else to go by.
     pub(crate) paper: bool,
@@ -285,6 +287,7 @@ impl Inputs {
             build: linked.capture.build.clone(),
             linked: linked.clone(),
             cache: project.cache(),
+            addresses: Addresses::default(),
             mutex_calls: mutex_calls(&linked.capture)?,
             program,
             observations,
@@ -337,9 +340,10 @@ impl Inputs {
 
     /// Runs inference with the passes at hand for its questions.
     fn locating<T>(&self, more: &[&Stored], run: impl FnOnce(Target<'_>) -> T) -> Result<T, Failure> {
-        let failed = Cell::new(None);
-        let locator =
-            |sought: &[Sought]| locate(&self.linked, sought, &self.cache).map_err(|error| failed.set(Some(error))).unwrap_or_default();
+        let failed = OnceLock::new();
+        let locator = |sought: &[Sought]| {
+            self.addresses.locate(&self.linked, sought, &self.cache).map_err(|error| failed.set(error)).unwrap_or_default()
+        };
         let (mut target, tentative) = (Target::new(&locator, self.mutex_calls), self.tentative(more));
         (target.witnesses, target.tentative, target.collisions) = (&self.witnesses, &tentative, &self.collisions);
         let result = run(target);
@@ -415,9 +419,8 @@ impl Inputs {
                 has_more.then(|| "the paper's algorithm uses neither the rules of atomfix.toml nor the constraints of `fix`".to_owned());
             (inferred.plan, inferred.certificate, inferred.findings, inferred.statistics, unused.into_iter().collect())
         } else {
-            let decision = self.locating(more, |target| {
-                decide::infer(&self.program, &self.observations, &self.build, &options, Target { begins, ..target })
-            })?;
+            let decision =
+                self.locating(more, |target| decide::infer(&self.program, &self.observations, &self.build, &options, target, begins))?;
             let (findings, unused) = ([&decision.findings[..], &decision.certificate.limits].concat(), self.unused(&decision));
             let statistics = Statistics::of_plan(&self.program, &decision.plan);
             (decision.plan, decision.certificate, findings, statistics, unused)

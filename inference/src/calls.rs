@@ -1,29 +1,46 @@
 //! The call graph and its strongly connected components.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, HashSet};
 
 use model::external::{Blocking, SyncOp};
 use model::ids::{FunctionId, NodeId};
-use model::program::{Call, Callee, NodeKind, Program};
+use model::program::{Call, Callee, Function, NodeKind, Program};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
-use predictor::ordered::{Gather, set_of};
+use predictor::ordered::set_of;
 
-use crate::base::by_node::ByNode;
 use crate::base::sets::Set;
+
+/// What the calls of one function may enter.
+type Callees = BTreeMap<NodeId, Vec<FunctionId>>;
 
 /// Who calls whom.
 #[derive(Clone, Debug)]
 pub(crate) struct Calls {
     /// The functions of the program, as calls name them.
-    defined: BTreeSet<String>,
-    callees: ByNode<FunctionId>,
+    defined: HashSet<String>,
+    /// By `FunctionId`.
+    callees: Vec<Callees>,
     /// Components of functions that call each other, callees before callers.
     components: Vec<Vec<FunctionId>>,
     /// By `FunctionId`.
     component_of: Vec<usize>,
     /// By component: the others that it calls, sorted.
     component_callees: Vec<Vec<usize>>,
+    /// By component: the leader of each other one that calls it.
+    component_callers: Vec<Vec<FunctionId>>,
+}
+
+/// Some functions and their callers.
+pub(crate) struct Above<'a> {
+    calls: &'a Calls,
+    leaders: Set<FunctionId>,
+}
+
+impl Above<'_> {
+    pub(crate) fn any(&self, functions: &[FunctionId]) -> bool {
+        functions.iter().any(|&function| self.leaders.contains(self.calls.leader(function)))
+    }
 }
 
 impl Calls {
@@ -47,40 +64,41 @@ impl Calls {
             Callee::OneOf(names) => named(names),
             Callee::Assembly => Vec::new(),
         };
-        let mut callees = ByNode::default();
-        for function in &program.functions {
-            let calls = function.nodes.iter().enumerate().filter_map(|(n, node)| match &node.kind {
-                NodeKind::Call(call) => Some((NodeId::new(n), reached(call))),
-                _ => None,
-            });
-            callees.push(calls);
-        }
-        Self::between(by_name.into_keys().gather(), callees)
+        let calls = |function: &Function| {
+            let nodes = (0..).map(NodeId).zip(&function.nodes);
+            nodes.filter_map(|(id, node)| if let NodeKind::Call(call) = &node.kind { Some((id, reached(call))) } else { None }).collect()
+        };
+        Self::between(by_name.keys().cloned().collect(), program.functions.iter().map(calls).collect())
     }
 
     /// The same without some of the calls.
     #[must_use]
     pub(crate) fn without(&self, is_left_out: impl Fn(FunctionId, NodeId) -> bool) -> Self {
-        let mut kept = ByNode::default();
-        for function in (0..self.callees.len()).map(FunctionId::new) {
-            let calls = self.callees.of_function(function).filter(|(node, _)| !is_left_out(function, *node));
-            kept.push(calls.map(|(node, callees)| (node, callees.iter().copied())));
-        }
-        Self::between(self.defined.clone(), kept)
+        self.with(|function| self.callees[function.index()].clone().into_iter().filter(|own| !is_left_out(function, own.0)).collect())
     }
 
-    fn between(defined: BTreeSet<String>, callees: ByNode<FunctionId>) -> Self {
+    /// The same functions with other calls.
+    pub(crate) fn with(&self, calls: impl Fn(FunctionId) -> Callees) -> Self {
+        Self::between(self.defined.clone(), self.functions().map(calls).collect())
+    }
+
+    fn between(defined: HashSet<String>, mut callees: Vec<Callees>) -> Self {
+        callees.iter_mut().for_each(|own| own.retain(|_, callees| !callees.is_empty()));
         let components = components(&callees);
         let mut component_of = vec![0; callees.len()];
         for (c, component) in components.iter().enumerate() {
             component.iter().for_each(|function| component_of[function.index()] = c);
         }
         let outside = |(c, component): (usize, &Vec<FunctionId>)| {
-            let called = component.iter().flat_map(|&function| callees.items_of(function));
+            let called = component.iter().flat_map(|&function| callees[function.index()].values().flatten());
             Vec::from_iter(set_of(called.map(|callee| component_of[callee.index()]).filter(|&callee| callee != c)))
         };
-        let component_callees = components.iter().enumerate().map(outside).collect();
-        Self { defined, callees, components, component_of, component_callees }
+        let component_callees = Vec::from_iter(components.iter().enumerate().map(outside));
+        let mut component_callers = vec![Vec::new(); components.len()];
+        for (members, called) in components.iter().zip(&component_callees) {
+            called.iter().for_each(|&callee| component_callers[callee].push(members[0]));
+        }
+        Self { defined, callees, components, component_of, component_callees, component_callers }
     }
 
     /// Whether a direct call of this name calls a function of the program.
@@ -92,12 +110,12 @@ impl Calls {
     /// The functions of the program that a node may call.
     #[must_use]
     pub(crate) fn callees_at(&self, function: FunctionId, node: NodeId) -> &[FunctionId] {
-        self.callees.of_node(function, node)
+        self.callees[function.index()].get(&node).map_or(&[], Vec::as_slice)
     }
 
     /// The calls of a function into the program.
     pub(crate) fn of_function(&self, function: FunctionId) -> impl Iterator<Item = (NodeId, &[FunctionId])> {
-        self.callees.of_function(function)
+        self.callees[function.index()].iter().map(|(&node, callees)| (node, &callees[..]))
     }
 
     /// The ids of all functions.
@@ -125,31 +143,33 @@ impl Calls {
     /// The functions of which something holds, and those that may call one of them, directly or not.
     #[must_use]
     pub(crate) fn reaching(&self, own: impl Fn(FunctionId) -> bool) -> Set<FunctionId> {
-        let mut found = Set::default();
-        // Callees come before callers.
-        for (members, callees) in self.components.iter().zip(&self.component_callees) {
-            let mut called = callees.iter().map(|&callee| self.components[callee][0]);
-            if members.iter().any(|&member| own(member)) || called.any(|callee| found.contains(callee)) {
-                found.extend(members.iter().copied());
-            }
-        }
-        found
+        let reaches = self.may_reach(self.functions().filter(|&function| own(function)));
+        self.functions().filter(|&function| reaches.any(&[function])).collect()
+    }
+
+    /// These functions, and those that may call one. Only the components above them are visited.
+    pub(crate) fn may_reach(&self, functions: impl Iterator<Item = FunctionId>) -> Above<'_> {
+        let callers = |function| self.component_callers[self.component_of(function)].iter().copied();
+        Above { calls: self, leaders: Set::closure(functions.map(|function| self.leader(function)), callers) }
+    }
+
+    /// The member that stands for a function's component.
+    fn leader(&self, function: FunctionId) -> FunctionId {
+        self.components[self.component_of(function)][0]
     }
 
     /// Whether a function may call itself directly.
     #[must_use]
     pub(crate) fn calls_itself(&self, function: FunctionId) -> bool {
-        self.callees.items_of(function).contains(&function)
+        self.of_function(function).any(|(_, callees)| callees.contains(&function))
     }
 }
 
-fn components(callees: &ByNode<FunctionId>) -> Vec<Vec<FunctionId>> {
+fn components(callees: &[Callees]) -> Vec<Vec<FunctionId>> {
     let mut graph: DiGraph<(), ()> = DiGraph::with_capacity(callees.len(), 0);
     let indices: Vec<NodeIndex> = (0..callees.len()).map(|_| graph.add_node(())).collect();
-    for caller in 0..callees.len() {
-        for callee in set_of(callees.items_of(FunctionId::new(caller))) {
-            graph.add_edge(indices[caller], indices[callee.index()], ());
-        }
+    for (own, &caller) in callees.iter().zip(&indices) {
+        graph.extend_with_edges(set_of(own.values().flatten()).into_iter().map(|callee| (caller, indices[callee.index()])));
     }
     let members = |component: Vec<NodeIndex>| Vec::from_iter(set_of(component.into_iter().map(|index| FunctionId::new(index.index()))));
     // Kosaraju's algorithm, since it does not recurse; it lists callees before callers.

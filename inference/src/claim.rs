@@ -8,6 +8,7 @@ use model::ids::{FunctionId, VariableId};
 
 use crate::held::classes::MutexId;
 use crate::observed::code::{Point, Site};
+use crate::regions::refusal::Refusal;
 use crate::regions::region::Region;
 
 /// Some regions must exclude the other users of their data.
@@ -95,6 +96,6 @@ pub(crate) struct Guard<'a> {
     pub(crate) routes: Vec<Address>,
     /// Whether the evidence is only enough to take it. An injected lock then stands in only where the mutex is in reach, and not proven alive.
     pub(crate) is_doubtful: bool,
-    /// Finds its critical sections, which an injected lock must exclude too. `None` if such a lock would add nothing.
-    pub(crate) sections: Box<dyn Fn() -> Option<Part> + 'a>,
+    /// Finds its critical sections, which an injected lock must exclude too. Or else why no such lock is made.
+    pub(crate) sections: Box<dyn Fn() -> Result<Part, Refusal> + Send + Sync + 'a>,
 }

@@ -1,15 +1,16 @@
 //! The shared input of the phases that `decide` runs: a program, its profile, and facts derived from them.
 
-use std::cell::OnceCell;
 use std::collections::BTreeSet;
+use std::sync::OnceLock;
 
 use model::constraint::Constraint;
-use model::ids::{FunctionId, NodeId, VariableId};
+use model::ids::{FunctionId, VariableId};
 use model::observation::{Observations, Outcome};
 use model::program::Program;
 use predictor::ordered::{Gather, set_of};
 
 use crate::base::sets::Set;
+use crate::calls::Calls;
 use crate::locate::{MutexCalls, NOWHERE, Target};
 use crate::observed::code::{Code, Point, climb};
 use crate::observed::execution::Execution;
@@ -38,7 +39,9 @@ pub(crate) struct Context<'a> {
     pub(crate) constrained: Vec<VariableId>,
     pub(crate) order: WeakOrder,
     /// By function.
-    known_callers: Vec<OnceCell<Vec<Point>>>,
+    known_callers: Vec<OnceLock<Vec<Point>>>,
+    /// Those that the code allows, and those that ran.
+    all_calls: OnceLock<Calls>,
 }
 
 impl<'a> Context<'a> {
@@ -80,8 +83,8 @@ impl<'a> Context<'a> {
         let constrained = options.constraints.iter().map(|constraint| shared.add_exclusion(&code, points(constraint))).collect();
         let mut spans = Spans::of(&code, &execution, &shared);
         let walks = classify(&Seen { code: &code, totals: &totals, execution: &execution, shared: &shared }, &mut spans);
-        let known_callers = vec![OnceCell::new(); program.functions.len()];
-        Self { options, target, code, totals, execution, operands, shared, spans, walks, constrained, order, known_callers }
+        let (known_callers, all_calls) = (vec![OnceLock::new(); program.functions.len()], OnceLock::new());
+        Self { options, target, code, totals, execution, operands, shared, spans, walks, constrained, order, known_callers, all_calls }
     }
 
     /// The calls of a function that ran, and those in the user's code that name it.
@@ -102,12 +105,13 @@ impl<'a> Context<'a> {
         climb(points, |function| self.known_callers(function), passes)
     }
 
-    /// The nodes of one function that are among some, or may lead to them.
-    pub(crate) fn leading_to(&self, function: FunctionId, points: &BTreeSet<Point>) -> Set<NodeId> {
-        let (calls, own) = (&self.code.calls, Set::from_iter(points.iter().map(|point| point.0)));
-        let above = calls.reaching(|one| own.contains(one));
-        let leads = |at: Point| self.execution.at(at).callees.keys().chain(calls.callees_at(at.0, at.1)).any(|&one| above.contains(one));
-        self.code.points(function).filter(|&at| points.contains(&at) || leads(at)).map(|at| at.1).collect()
+    /// Whether a node is among some, or may lead to them: by calls that the code allows, or that ran.
+    pub(crate) fn leads_to(&self, points: BTreeSet<Point>) -> impl Fn(Point) -> bool {
+        let Self { code, execution, .. } = self;
+        let callees = |at: Point| Vec::from_iter(execution.at(at).callees.keys().chain(code.calls.callees_at(at.0, at.1)).copied());
+        let all = || code.calls.with(|function| code.points(function).map(|at| (at.1, callees(at))).collect());
+        let above = self.all_calls.get_or_init(all).may_reach(points.iter().map(|point| point.0));
+        move |at| points.contains(&at) || above.any(&callees(at))
     }
 
     /// Whether a node is covered, or else a call on each chain of known calls that leads to it.

@@ -14,7 +14,7 @@ use predictor::ordered::{Gather, set_of};
 use crate::check::judge_plan;
 use crate::context::Context;
 use crate::evidence;
-pub use crate::locate::{Locator, MutexCalls, NOWHERE, STEPS, Sought, Target};
+pub use crate::locate::{Locator, MutexCalls, NOWHERE, Progress, STEPS, Sought, Target};
 use crate::locks::select::{Selection, select};
 use crate::observed::lock_callbacks::with_lock_callbacks;
 use crate::options::Options;
@@ -52,10 +52,17 @@ pub struct Proposal {
 
 /// Infers a plan for `build` of `program`, and has the checker certify what it can.
 #[must_use]
-pub fn infer(program: &Program, observations: &Observations, build: &str, options: &Options, target: Target<'_>) -> Decided {
-    with_locks(program, observations, (options, target), |analyzed, context, selection, candidates| {
+pub fn infer(
+    program: &Program,
+    observations: &Observations,
+    build: &str,
+    options: &Options,
+    target: Target<'_>,
+    begins: Progress<'_>,
+) -> Decided {
+    with_locks(program, observations, (options, target), begins, |analyzed, context, selection, candidates| {
         let mut plan = emit::plan(context, &selection.locks, candidates, build);
-        (target.begins)(STEPS);
+        begins(STEPS);
         let certificate = certify(analyzed, &mut plan);
         let unenforced = (0..options.constraints.len()).filter(|&n| !can_enforce(context, &options.constraints[n])).collect();
         let (findings, mut unused_rules) = (emit::findings(context, selection), ruled::unused(context, candidates));
@@ -129,7 +136,7 @@ fn can_enforce(context: &Context<'_>, constraint: &Constraint) -> bool {
 /// Says for each site why the plan of [`infer`] has a lock there or none.
 #[must_use]
 pub fn explain(program: &Program, observations: &Observations, options: &Options, target: Target<'_>, sites: &[SiteKey]) -> String {
-    with_locks(program, observations, (options, target), |_, context, selection, candidates| {
+    with_locks(program, observations, (options, target), &|_| (), |_, context, selection, candidates| {
         sites.iter().map(|&site| crate::plan::explain::explain(context, &selection.locks, candidates, site)).collect()
     })
 }
@@ -199,11 +206,12 @@ pub(crate) fn with_locks<T>(
     program: &Program,
     observations: &Observations,
     (options, target): (&Options, Target<'_>),
+    begins: Progress<'_>,
     report: impl FnOnce(&Program, &Context<'_>, &Selection, &[Candidate]) -> T,
 ) -> T {
-    (target.begins)(1);
+    begins(1);
     let analyzed = Analyzed::of(program);
-    (target.begins)(2);
+    begins(2);
     let plain = Context::for_plan((&analyzed.program, &analyzed.points_to), observations, options, target);
     let marked = with_lock_callbacks(&plain.code, &plain.totals, &plain.execution);
     let context = marked.as_ref().map_or(plain, |marked| {
@@ -212,8 +220,8 @@ pub(crate) fn with_locks<T>(
         let mutex_calls = if is_hidden { MutexCalls::OwnSeen } else { target.mutex_calls };
         Context::for_plan((&marked.program, &analyzed.points_to), observations, options, Target { mutex_calls, ..target })
     });
-    (target.begins)(3);
+    begins(3);
     let mut candidates = pairs::candidates(&context);
-    let locks = select(&context, &mut candidates);
+    let locks = select(&context, &mut candidates, begins);
     report(&analyzed.program, &context, &locks, &candidates)
 }

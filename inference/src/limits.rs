@@ -8,11 +8,13 @@ use std::fmt;
 
 use model::external::handed::{self, Handed};
 use model::external::{self, Attribute, mutexes};
-use model::ids::{FunctionKey, Label, LockId, NodeId};
+use model::ids::{FunctionId, FunctionKey, LockId, NodeId};
 use model::plan::{Action, At, Class, Key, Lock, Mechanism, Plan, Tier};
 use model::program::{Call, Callee, Function, NodeKind, Place, Program};
 
-use crate::base::sets::closure;
+use crate::base::sets::{Set, closure};
+use crate::check::machine::{AllOperations, Hold, arriving, operations};
+use crate::observed::code::{Code, Point};
 use crate::pointers::analyzed::Analyzed;
 
 /// One reason.
@@ -28,13 +30,11 @@ pub enum Limit {
     Full,
 }
 
-type Point = (FunctionKey, NodeId);
-
 /// The limits of the repairs that call the runtime.
 #[must_use]
 pub fn limits(program: &Program, plan: &Plan) -> Vec<(LockId, Limit)> {
     let program = Analyzed::of(program).program;
-    let code = Code::of(&program);
+    let code = Locked::of(&program, plan);
     let called: BTreeSet<&str> = program.functions.iter().flat_map(calls).flat_map(named).map(String::as_str).collect();
     let with = |attribute| called.iter().copied().find(|name| external::has(name, attribute));
     let inherited = || Some(format!("{} and {}", with(Attribute::Maps)?, with(Attribute::Forks)?));
@@ -42,10 +42,9 @@ pub fn limits(program: &Program, plan: &Plan) -> Vec<(LockId, Limit)> {
     let mut found = Vec::new();
     for lock in locking_repairs(plan) {
         let held = code.held(lock);
-        let waits = held.iter().find_map(|&point| code.wait_in(code.call(point)?)).map(Limit::Waits);
+        let waits = held.iter().find_map(|&point| code.wait_in(point)).map(Limit::Waits);
         let is_guarded = lock.pairs.iter().any(|pair| pair.tier == Tier::Guarded || pair.except.is_some());
-        let accesses = || lock.accesses.iter().map(|access| (access.function, access.node));
-        let is_private = accesses().next().is_some() && accesses().all(|point| code.is_on_globals(point));
+        let is_private = !lock.accesses.is_empty() && code.accesses(lock).all(|point| code.is_on_globals(point));
         let overflows = lock.by != Key::Type && code.repeats_access(lock, &held);
         let processes = sharing.clone().filter(|_| !is_private).map(Limit::Processes);
         let all = [processes, waits.or(is_guarded.then_some(Limit::Guarded)), overflows.then_some(Limit::Full)];
@@ -68,8 +67,8 @@ pub fn uses_library_mutex(function: &Function) -> bool {
 /// Whether a repair may be held over such a call.
 #[must_use]
 pub fn spans_library_mutex(program: &Program, plan: &Plan) -> bool {
-    let code = Code::of(program);
-    locking_repairs(plan).flat_map(|lock| code.held(lock)).filter_map(|point| code.call(point)).any(is_on_library_mutex)
+    let locked = Locked::of(program, plan);
+    locking_repairs(plan).flat_map(|lock| locked.held(lock)).filter_map(|point| locked.code.call(point)).any(is_on_library_mutex)
 }
 
 fn is_on_library_mutex(call: &Call) -> bool {
@@ -104,97 +103,48 @@ fn continuing(function: &Function) -> BTreeSet<NodeId> {
     }
 }
 
-/// The operations of one lock.
-struct Operations(BTreeMap<(FunctionKey, At), Vec<Action>>);
-
-impl Operations {
-    fn of(lock: &Lock) -> Self {
-        let mut all = BTreeMap::<_, Vec<_>>::new();
-        lock.operations.iter().for_each(|one| all.entry((one.function, one.at)).or_default().push(one.action));
-        Self(all)
-    }
-
-    /// Whether a hold with this label outlasts the step from one node to the next.
-    fn keeps(&self, (function, from): Point, to: NodeId, label: Label) -> bool {
-        let mut actions = [At::Edge(from, to), At::Before(to)].into_iter().filter_map(|at| self.0.get(&(function, at))).flatten();
-        !actions.any(|&action| action == Action::Release(label) || matches!(action, Action::Acquire(_, other) if other != label))
-    }
-
-    /// Whether that step releases any hold.
-    fn releases(&self, (function, from): Point, to: NodeId) -> bool {
-        let mut actions = [At::Edge(from, to), At::Before(to)].into_iter().filter_map(|at| self.0.get(&(function, at))).flatten();
-        actions.any(|action| matches!(action, Action::Release(_)))
-    }
+/// A program's code with the operations of a plan.
+struct Locked<'p> {
+    code: Code<'p>,
+    ids: BTreeMap<FunctionKey, FunctionId>,
+    operations: AllOperations,
 }
 
-struct Code<'p> {
-    by_key: BTreeMap<FunctionKey, &'p Function>,
-    by_name: BTreeMap<String, FunctionKey>,
-    /// The functions whose address is taken, by their type.
-    taken: BTreeMap<&'p str, Vec<FunctionKey>>,
-}
-
-impl<'p> Code<'p> {
-    fn of(program: &'p Program) -> Self {
-        let mut taken = BTreeMap::<_, Vec<_>>::new();
-        for function in program.functions.iter().filter(|function| program.taken.contains(&function.call_name())) {
-            taken.entry(function.signature.as_str()).or_default().push(function.key);
-        }
-        let all = || program.functions.iter();
-        Self { by_key: all().map(|one| (one.key, one)).collect(), by_name: all().map(|one| (one.call_name(), one.key)).collect(), taken }
+impl<'p> Locked<'p> {
+    fn of(program: &'p Program, plan: &Plan) -> Self {
+        let ids = program.functions.iter().map(|function| function.key).zip((0..).map(FunctionId)).collect();
+        Self { code: Code::of(program), ids, operations: operations(plan) }
     }
 
-    fn node(&self, (function, node): Point) -> Option<&'p model::program::Node> {
-        self.by_key.get(&function)?.nodes.get(node.index())
-    }
-
-    fn successors(&self, point: Point) -> impl Iterator<Item = NodeId> + use<'p> {
-        self.node(point).into_iter().flat_map(|node| &node.successors).copied()
-    }
-
-    fn call(&self, point: Point) -> Option<&'p Call> {
-        if let NodeKind::Call(call) = &self.node(point)?.kind { Some(call) } else { None }
+    fn accesses(&self, lock: &Lock) -> impl Iterator<Item = Point> {
+        lock.accesses.iter().filter_map(|access| Some((*self.ids.get(&access.function)?, access.node)))
     }
 
     /// The waits within a library's mutex end no hold, so its code is left out.
-    fn callees(&self, point: Point) -> Vec<FunctionKey> {
-        let Some(call) = self.call(point).filter(|call| !is_on_library_mutex(call)) else { return Vec::new() };
-        let by_type = if let Callee::Indirect(signature) = &call.callee { self.taken.get(signature.as_str()) } else { None };
-        named(call)
-            .iter()
-            .chain(&call.calls_back)
-            .filter_map(|name| self.by_name.get(name))
-            .chain(by_type.into_iter().flatten())
-            .copied()
-            .collect()
-    }
-
-    /// Adds all that the calls among these nodes may run.
-    fn with_callees(&self, points: impl IntoIterator<Item = Point>) -> BTreeSet<Point> {
-        let mut entered = BTreeSet::new();
-        closure(points, |point| {
-            let new = self.callees(point).into_iter().filter(|&callee| entered.insert(callee));
-            new.flat_map(|callee| continuing(self.by_key[&callee]).into_iter().map(move |node| (callee, node))).collect::<Vec<_>>()
-        })
+    fn callees(&self, point: Point) -> &[FunctionId] {
+        if self.code.call(point).is_some_and(is_on_library_mutex) { &[] } else { self.code.calls.callees_at(point.0, point.1) }
     }
 
     /// The nodes that may run while a lock is held.
     fn held(&self, lock: &Lock) -> BTreeSet<Point> {
-        let operations = &Operations::of(lock);
-        let acquired = lock.operations.iter().filter_map(|one| match (one.action, one.at) {
-            (Action::Acquire(_, label), At::Before(node) | At::Edge(_, node)) => Some(((one.function, node), label)),
-            _ => None,
-        });
-        let states = closure(acquired, |(point, label)| {
-            self.successors(point).filter(move |&next| operations.keeps(point, next, label)).map(move |next| ((point.0, next), label))
-        });
+        let (program, mut own, mut entered) = (self.code.program, Vec::new(), Set::default());
         // A thread's function may do all its work on the way to `pthread_exit`, so no path of the lock's own functions is left out.
-        self.with_callees(states.into_iter().map(|(point, _)| point))
+        for (&id, all) in
+            self.operations.iter().filter(|(key, _)| key.0 == lock.id).filter_map(|(key, all)| Some((self.ids.get(&key.1)?, all)))
+        {
+            let is_held = |(at, holds): &(NodeId, BTreeSet<Hold>)| holds.iter().any(|&hold| all.after(At::Before(*at), hold).is_some());
+            own.extend(arriving(program.function(id), all).into_iter().filter(is_held).map(|(at, _)| (id, at)));
+        }
+        closure(own, |point| {
+            let new = self.callees(point).iter().copied().filter(|&callee| entered.insert(callee));
+            Vec::from_iter(new.flat_map(|callee| continuing(program.function(callee)).into_iter().map(move |node| (callee, node))))
+        })
     }
 
     /// The function without bitcode in which a call may wait for something other than a mutex.
-    fn wait_in(&self, call: &Call) -> Option<String> {
-        if matches!(&call.callee, Callee::Indirect(signature) if !self.taken.contains_key(signature.as_str())) {
+    fn wait_in(&self, point: Point) -> Option<String> {
+        let call = self.code.call(point)?;
+        if matches!(call.callee, Callee::Indirect(_)) && self.callees(point).is_empty() {
             return Some("a callback".to_owned());
         }
         let may_wait = |name: &&String| {
@@ -205,11 +155,11 @@ impl<'p> Code<'p> {
             let is_unannounced = mutexes::find(name).is_some() && !is_on_library_mutex(call);
             known.is_some_and(|known| known.blocking.is_some()) || is_io || is_unknown || is_unannounced || is_listed
         };
-        named(call).iter().filter(|name| !self.by_name.contains_key(*name)).find(may_wait).cloned()
+        named(call).iter().filter(|name| !self.code.calls.is_defined(name)).find(may_wait).cloned()
     }
 
     fn is_on_globals(&self, point: Point) -> bool {
-        let accesses = self.node(point).map_or(&[][..], |node| node.accesses());
+        let accesses = self.code.node(point).accesses();
         !accesses.is_empty() && accesses.iter().all(|access| matches!(access.place, Place::Global { .. } | Place::GlobalElement { .. }))
     }
 
@@ -218,21 +168,24 @@ impl<'p> Code<'p> {
         if matches!(lock.address, Some(model::address::Address::Global { .. })) {
             return false;
         }
-        let is_single = |point| self.node(point).is_some_and(|node| node.accesses().iter().any(|access| access.place.is_single_instance()));
-        let mut reaching: BTreeSet<Point> = lock
-            .accesses
-            .iter()
-            .map(|access| (access.function, access.node))
-            .filter(|&point| held.contains(&point) && !is_single(point))
-            .collect();
+        let is_single = |point| self.code.node(point).accesses().iter().any(|access| access.place.is_single_instance());
         let mut callers = BTreeMap::<_, Vec<_>>::new();
-        held.iter().for_each(|&point| self.callees(point).into_iter().for_each(|callee| callers.entry(callee).or_default().push(point)));
-        reaching = closure(reaching, |point| callers.get(&point.0).into_iter().flatten().copied());
-        let (operations, callers) = (&Operations::of(lock), &callers);
-        let onward = |point: Point| {
+        held.iter().for_each(|&point| self.callees(point).iter().for_each(|&callee| callers.entry(callee).or_default().push(point)));
+        let (callers, accesses) = (&callers, self.accesses(lock).filter(|&point| held.contains(&point) && !is_single(point)));
+        let reaching = closure(accesses, |point| callers.get(&point.0).into_iter().flatten().copied());
+        let onward = |(function, from): Point| {
+            let own = self.operations.get(&(lock.id, self.code.program.function(function).key));
+            let releases = move |at| own.is_some_and(|own| own.at(at).iter().any(|action| matches!(action, Action::Release(_))));
             // A callee's release frees nothing while its caller has a scope.
-            let is_kept = move |&next: &NodeId| callers.contains_key(&point.0) || !operations.releases(point, next);
-            self.successors(point).filter(is_kept).map(move |next| (point.0, next)).filter(|next| held.contains(next))
+            let is_kept =
+                move |&&to: &&NodeId| callers.contains_key(&function) || !(releases(At::Edge(from, to)) || releases(At::Before(to)));
+            self.code
+                .flow(function)
+                .successors(from)
+                .iter()
+                .filter(is_kept)
+                .map(move |&to| (function, to))
+                .filter(|next| held.contains(next))
         };
         reaching.into_iter().any(|point| closure(onward(point), onward).contains(&point))
     }

@@ -27,7 +27,7 @@ pub struct Sought {
 pub(crate) type Question<'a> = (Key, &'a Address, Point);
 
 /// Says for each whether it can be had. A missing answer is no.
-pub type Locator<'a> = &'a dyn Fn(&[Sought]) -> Vec<bool>;
+pub type Locator<'a> = &'a (dyn Fn(&[Sought]) -> Vec<bool> + Sync);
 
 /// Finds nothing, so no lock names an address.
 pub const NOWHERE: Locator<'static> = &|_| Vec::new();
@@ -47,6 +47,9 @@ pub enum MutexCalls {
 /// The steps of inference: pointers, profile, pairs, mutexes, repairs, discipline, precautions and the check.
 pub const STEPS: usize = 8;
 
+/// Is told when each of the [`STEPS`] begins, counted from 1.
+pub type Progress<'a> = &'a dyn Fn(usize);
+
 /// What the passes and the link can do for a plan.
 #[derive(Clone, Copy)]
 pub struct Target<'a> {
@@ -60,14 +63,12 @@ pub struct Target<'a> {
     pub tentative: &'a [Constraint],
     /// What production has logged. The precautions there become repairs.
     pub collisions: &'a [Collision],
-    /// Is told when each of the [`STEPS`] begins, counted from 1.
-    pub begins: &'a dyn Fn(usize),
 }
 
 impl<'a> Target<'a> {
     /// A target with these two.
     #[must_use]
     pub fn new(locator: Locator<'a>, mutex_calls: MutexCalls) -> Self {
-        Self { locator, mutex_calls, witnesses: &[], tentative: &[], collisions: &[], begins: &|_| () }
+        Self { locator, mutex_calls, witnesses: &[], tentative: &[], collisions: &[] }
     }
 }

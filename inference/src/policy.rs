@@ -16,7 +16,7 @@ pub(crate) const SHARE_OF_PAIRS: f64 = 0.2;
 /// A run of at most so many nodes says nothing about how hot its code is, so those guesses may have the whole budget.
 pub(crate) const SHORT_RUN: f64 = 100_000.0;
 
-/// The guesses of a plan are taken in at most so many places. Each such function gets further bodies.
+/// The precautions of one budget are taken in at most so many places. Each such function gets further bodies.
 pub(crate) const MOST_PLACES: usize = 512;
 
 /// A site that runs less often than this in a run may have missed its conflicts by chance.

@@ -219,9 +219,15 @@ fn observations(runs: &[Observed]) -> Observations {
 }
 
 fn hardening(case: &Case, runs: &[Observed], options: &Options) -> Plan {
-    let plan =
-        decide::infer(&case.program, &observations(runs), "test", options, decide::Target::new(decide::NOWHERE, decide::MutexCalls::Seen))
-            .plan;
+    let plan = decide::infer(
+        &case.program,
+        &observations(runs),
+        "test",
+        options,
+        decide::Target::new(decide::NOWHERE, decide::MutexCalls::Seen),
+        &|_| (),
+    )
+    .plan;
     assert_eq!(check(&case.program, &plan).wrong, []);
     plan
 }

@@ -38,7 +38,7 @@ fn plan(case: &Case, observations: &Observations, options: &Options, witnessed: 
     let witnesses = Vec::from_iter((!witnessed.is_empty()).then_some(witness));
     let mut target = Target::new(decide::NOWHERE, MutexCalls::Seen);
     (target.witnesses, target.tentative) = (&witnesses, tentative);
-    let plan = decide::infer(&case.program, observations, "test", options, target).plan;
+    let plan = decide::infer(&case.program, observations, "test", options, target, &|_| ()).plan;
     assert_eq!(decide::check(&case.program, &plan).wrong, []);
     plan
 }
@@ -127,7 +127,7 @@ fn a_guess_stays_a_precaution_beside_a_repair_of_the_same_data() {
     let evidence = |witnesses: &[Witness]| {
         let mut target = Target::new(decide::NOWHERE, MutexCalls::Seen);
         target.witnesses = witnesses;
-        let plan = decide::infer(&case.program, &sequential(&case), "test", &Options::default(), target).plan;
+        let plan = decide::infer(&case.program, &sequential(&case), "test", &Options::default(), target, &|_| ()).plan;
         assert_eq!(decide::check(&case.program, &plan).wrong, []);
         Vec::from_iter(plan.locks.iter().flat_map(|lock| lock.evidence.iter().copied()))
     };
@@ -145,7 +145,7 @@ fn a_guard_on_a_cycle_with_a_precaution_keeps_its_own_lock() {
     let witnesses = [Witness { parties, data, is_precaution: true, ..Witness::default() }];
     let mut target = Target::new(decide::NOWHERE, MutexCalls::Seen);
     target.witnesses = &witnesses;
-    let plan = decide::infer(&case.program, &sequential(&case), "test", &Options::default(), target).plan;
+    let plan = decide::infer(&case.program, &sequential(&case), "test", &Options::default(), target, &|_| ()).plan;
     assert_eq!(decide::check(&case.program, &plan).wrong, []);
     let evidence = Vec::from_iter(plan.locks.iter().map(|lock| Vec::from_iter(lock.evidence.iter().copied())));
     assert_eq!(evidence, [[Evidence::StaticState], [Evidence::Overlap]]);

@@ -1,7 +1,7 @@
 //! What whole programs do, in small: they recycle requests, read their settings, and call through large tables. The programs are in `whole/`.
 
 use model::evidence::Evidence;
-use model::plan::{Key, Plan};
+use model::plan::{Action, Key, Mechanism, Plan, Risk};
 
 use crate::check::sandbox::Sandbox;
 
@@ -135,4 +135,100 @@ fn a_use_after_publication_gets_a_lock_and_one_before_it_does_not() {
 fn a_race_confirms_a_missing_lock_only_if_that_would_remove_it() {
     let is_confirmed = |source| plan(&built(source), "").locks.iter().any(|lock| lock.evidence.contains(&Evidence::ConfirmedBreak));
     assert_eq!(["-DLOCKED bystander.c", "bystander.c"].map(is_confirmed), [true, false]);
+}
+
+#[test]
+fn a_hold_that_a_callee_only_seems_to_leave_guards_nothing_in_its_callers() {
+    for way in ["", "-DON_ERROR", "-DREADS"] {
+        assert_eq!(variables(&plan(&built(&format!("{way} leaked.c")), "")), [""; 0], "{way}");
+    }
+    assert_eq!(variables(&plan(&built("-DFORGETS leaked.c"), "")), ["level, which is locked elsewhere"]);
+}
+
+#[test]
+fn a_counter_that_becomes_atomic_in_a_callee_takes_no_mutex() {
+    let plan = plan(&built("counted.c"), "");
+    assert!(plan.locks.iter().any(|lock| lock.mechanism == Mechanism::Atomic), "{:?}", plan.locks);
+    assert!(plan.locks.iter().all(|lock| lock.by != Key::Mutex), "{:?}", plan.locks);
+}
+
+/// Two threads run `work`, and the other functions never run.
+fn generated(declarations: &str, work: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "app.c",
+        format!(
+            "#include <pthread.h>
+            #include <unistd.h>
+            pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+            {declarations}
+            static void *work(void *unused) {{ for (int i = 0; i < 20; i++, usleep(100)) {{ {work} }} return unused; }}
+            int main(void) {{
+              pthread_t threads[2];
+              for (int i = 0; i < 2; i++) pthread_create(&threads[i], 0, work, 0);
+              for (int i = 0; i < 2; i++) pthread_join(threads[i], 0);
+            }}"
+        ),
+    );
+    sandbox.shell("atomfix cc -g -O1 -pthread app.c -o app").has(0, &[]);
+    sandbox
+}
+
+fn places(plan: &Plan) -> usize {
+    plan.locks.iter().flat_map(|lock| &lock.operations).filter(|operation| matches!(operation.action, Action::Acquire(..))).count()
+}
+
+#[test]
+fn a_harmful_race_whose_lock_would_be_taken_everywhere_is_named_and_not_locked() {
+    let with_writers = |count: usize| {
+        let writers = String::from_iter((0..count).map(|n| format!("void set{n}(void) {{ total = {n}; }}\n")));
+        let table = String::from_iter((0..count).map(|n| format!("set{n}, ")));
+        plan(
+            &generated(
+                &format!("int total;\n{writers}void (*setters[])(void) = {{{table}}};"),
+                "int old = total; getppid(); total = old + 1;",
+            ),
+            "",
+        )
+    };
+    let (few, many) = (with_writers(10), with_writers(600));
+    assert!(few.locks.iter().any(|lock| lock.evidence.contains(&Evidence::HarmfulRace)), "{:?}", few.locks);
+    assert_eq!(variables(&many), [""; 0]);
+    assert!(
+        many.refused.iter().any(|pair| pair.risk == Some(Risk::Race) && pair.why.starts_with("over the size limit")),
+        "{:?}",
+        many.refused
+    );
+}
+
+#[test]
+fn missing_locks_in_code_that_never_ran_fit_the_budget_and_shared_data_comes_first() {
+    let users = |n: usize| {
+        format!(
+            "int data{n}; void locked{n}(void) {{ pthread_mutex_lock(&mutex), data{n}++, pthread_mutex_unlock(&mutex); }}
+            void bare{n}(void) {{ data{n}++; }} void (*both{n}[])(void) = {{locked{n}, bare{n}}};\n"
+        )
+    };
+    let plan = plan(&generated(&String::from_iter((0..700).map(users)), "locked699();"), "");
+    assert!((1..=512).contains(&places(&plan)), "{} places", places(&plan));
+    assert!(variables(&plan).contains(&"data699, which is locked elsewhere"), "{:?}", variables(&plan));
+}
+
+#[test]
+fn a_long_list_of_refused_pairs_lies_beside_the_plan_and_is_read_with_it() {
+    let (declarations, work): (String, String) =
+        (0..150).map(|n| (format!("int data{n};"), format!("data{n}++, getppid(), data{n}--;"))).collect();
+    let sandbox = generated(&declarations, &work);
+    sandbox.write("atomfix.toml", "[[ignore]]\nfunction = \"work\"\n");
+    let refused = plan(&sandbox, "").refused;
+    let text = sandbox.read("app.atomfix/plan.toml");
+    assert!(refused.len() >= 150 && text.lines().count() < 50, "{text}");
+    assert!(text.contains(&format!("# The {} pairs without a lock are in plan.refused.toml", refused.len())), "{text}");
+    let counts = sandbox.shell("atomfix infer ./app --stats").has(0, &["pairs refused"]);
+    assert!(counts.out.lines().count() < 40, "{}", counts.out);
+
+    sandbox.write("app.c", "int main(void) { static volatile int once; return once++; }");
+    sandbox.shell("rm app.atomfix/profile && atomfix cc -g app.c -o app").has(0, &[]);
+    assert_eq!(plan(&sandbox, "").refused, []);
+    assert!(!sandbox.path("app.atomfix/plan.refused.toml").exists());
 }

@@ -2,6 +2,9 @@
 //! shape of the code and from runs. A mechanism that is no lock needs two proofs: that of the LLVM passes, which see types and data flow, and
 //! that of the checker.
 
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
 use capture::cache::Cache;
 use inference::decide::{Sought, without_addresses};
 use model::certificate::Certificate;
@@ -54,15 +57,24 @@ pub(crate) fn settle_copies(
     Ok(())
 }
 
-/// Whether each address can be computed at its node. The passes are shown a plan with one lock for each.
-pub(crate) fn locate(linked: &Linked, sought: &[Sought], cache: &Cache) -> Result<Vec<bool>, Failure> {
-    let mut plan = Plan { schema: PLAN_SCHEMA, ..Plan::default() };
-    for (id, one) in (0..).map(LockId::new).zip(sought) {
-        let accesses = vec![LockedAccess { function: one.function, node: one.node, rw: Rw::Write }];
-        plan.locks.push(Lock { accesses, address: Some(one.address.clone()), ..Lock::empty(id, one.by) });
+/// What the passes have said of the addresses in one file. They read a whole unit for an answer, and inference repeats its questions.
+#[derive(Default)]
+pub(crate) struct Addresses(Mutex<BTreeMap<Sought, bool>>);
+
+impl Addresses {
+    /// Whether each address can be computed at its node. The passes are shown a plan with one lock for each new question.
+    pub(crate) fn locate(&self, linked: &Linked, sought: &[Sought], cache: &Cache) -> Result<Vec<bool>, Failure> {
+        let (mut known, mut plan) =
+            (self.0.lock().unwrap_or_else(PoisonError::into_inner), Plan { schema: PLAN_SCHEMA, ..Plan::default() });
+        let new = Vec::from_iter((0..).map(LockId::new).zip(sought.iter().filter(|one| !known.contains_key(one))));
+        for &(id, one) in &new {
+            let accesses = vec![LockedAccess { function: one.function, node: one.node, rw: Rw::Write }];
+            plan.locks.push(Lock { accesses, address: Some(one.address.clone()), ..Lock::empty(id, one.by) });
+        }
+        let failed = unlowered(linked, &plan, cache)?;
+        known.extend(new.into_iter().map(|(id, one)| (one.clone(), !failed.contains_key(&id))));
+        Ok(sought.iter().map(|one| known[one]).collect())
     }
-    let failed = unlowered(linked, &plan, cache)?;
-    Ok(plan.locks.iter().map(|lock| !failed.contains_key(&lock.id)).collect())
 }
 
 /// Makes an injected lock of each one whose address the passes refuse, in a plan that was read from `name`, with a warning for each.

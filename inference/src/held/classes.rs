@@ -1,14 +1,13 @@
 //! Numbers the *classes* of mutexes, and indexes where each is taken and held. A class has all mutexes whose paths end in one global or field.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
-use model::ids::FunctionId;
-use predictor::ordered::Gather;
+use model::ids::{FunctionId, NodeId};
+use predictor::ordered::{Gather, set_of};
 
 use super::locking::{Locking, Operation};
 use super::paths::Path;
-use crate::base::by_node::ByNode;
 use crate::observed::code::{Code, Point};
 
 /// A class, in the order of their names.
@@ -30,7 +29,8 @@ pub(crate) struct Class {
 #[derive(Default)]
 pub(crate) struct Classes {
     classes: Vec<Class>,
-    held: ByNode<MutexId>,
+    /// By function and node.
+    held: Vec<BTreeMap<NodeId, Vec<MutexId>>>,
 }
 
 impl MutexId {
@@ -44,10 +44,12 @@ impl Classes {
         let steps = functions.iter().flat_map(|function| function.steps.values().flatten());
         let names: BTreeSet<&Address> = steps.filter_map(|(_, mutex)| mutex.name.as_ref()).gather();
         let class = |name: &Address| Class { name: name.clone(), acquisitions: Vec::new(), held_at: Vec::new(), is_used: false };
-        let mut all = Self { classes: names.into_iter().map(class).collect(), held: ByNode::default() };
+        let mut all = Self { classes: names.into_iter().map(class).collect(), held: Vec::new() };
         for own in functions {
             let ids = Vec::from_iter(own.holds.iter().map(|(_, mutex)| all.of_path(mutex)));
-            all.held.push(own.arriving.iter().map(|(&node, held)| (node, held.ones().filter_map(|n| ids[n]).gather::<BTreeSet<_>>())));
+            all.held.push(
+                own.arriving.iter().map(|(&node, held)| (node, Vec::from_iter(set_of(held.ones().filter_map(|n| ids[n]))))).collect(),
+            );
         }
         for function in code.functions() {
             all.index(function, &functions[function.index()]);
@@ -56,7 +58,7 @@ impl Classes {
     }
 
     fn index(&mut self, function: FunctionId, own: &Locking) {
-        for (node, ids) in self.held.of_function(function) {
+        for (&node, ids) in &self.held[function.index()] {
             ids.iter().for_each(|id| self.classes[id.0].held_at.push((function, node)));
         }
         for (&node, steps) in &own.steps {
@@ -90,6 +92,6 @@ impl Classes {
 
     /// Those that a node's own function holds on arrival there.
     pub(crate) fn at(&self, (function, node): Point) -> &[MutexId] {
-        self.held.of_node(function, node)
+        self.held[function.index()].get(&node).map_or(&[], Vec::as_slice)
     }
 }

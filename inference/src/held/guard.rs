@@ -1,8 +1,7 @@
 //! Finds where one of the program's mutexes (a *guard*) is held, either by a function itself or by some of its callers.
 
-use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::rc::Rc;
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
 
 use model::address::Address;
 use model::ids::FunctionId;
@@ -12,6 +11,7 @@ use super::classes::{Class, MutexId};
 use super::holds::{Holds, callees};
 use super::locking::Operation;
 use super::paths::{Path, owner};
+use crate::base::memo::Memo;
 use crate::base::sets::Set;
 use crate::observed::code::Point;
 
@@ -23,9 +23,9 @@ pub(crate) struct Held<'a> {
     /// The functions that are called with it, at least sometimes, and do not unlock their caller's hold.
     under: Set<FunctionId>,
     /// By function, for `set_up`: whether it builds an object that has this guard.
-    pub(super) builds: RefCell<BTreeMap<FunctionId, bool>>,
+    pub(super) builds: Memo<FunctionId, bool>,
     /// The contexts that were asked for. Each suspect asks for those of the same data.
-    known: RefCell<BTreeMap<Vec<Point>, Rc<Contexts>>>,
+    known: Memo<Vec<Point>, Arc<Contexts>>,
 }
 
 /// The outermost nodes that lead to some accesses without passing a critical section's border.
@@ -49,7 +49,7 @@ impl<'a> Held<'a> {
         };
         let passes = |call, callee| execution.may_have_rivals(call) && !is_own_matter(call, callee);
         let under = holds.called_under(held_at.iter().copied(), passes);
-        Self { holds, id, guard, under, builds: RefCell::default(), known: RefCell::default() }
+        Self { holds, id, guard, under, builds: Memo::default(), known: Memo::default() }
     }
 
     /// Whether a node's own function holds it there.
@@ -109,11 +109,17 @@ impl<'a> Held<'a> {
     }
 
     /// Those of some accesses. What runs before the first thread is left out.
-    pub(crate) fn contexts(&self, accesses: impl Iterator<Item = Point>) -> Rc<Contexts> {
-        Rc::clone(self.known.borrow_mut().entry(accesses.collect()).or_insert_with_key(|accesses| Rc::new(self.climb(accesses))))
+    pub(crate) fn contexts(&self, accesses: impl Iterator<Item = Point>) -> Arc<Contexts> {
+        self.known.get(accesses.collect(), |accesses| Arc::new(self.climb(accesses)))
     }
 
-    fn climb(&self, accesses: &[Point]) -> Contexts {
+    /// Whether the lock is decided at a node that lacks it, and not by the callers of its function.
+    pub(crate) fn is_outermost(&self, point: Point) -> bool {
+        self.is_bare(point) || self.holds.is_locked(point) || self.is_built_by(point.0)
+    }
+
+    /// The same as [`Self::contexts`], for accesses that are asked for only once.
+    pub(crate) fn climb(&self, accesses: &[Point]) -> Contexts {
         let (mut work, mut entered) = (VecDeque::from(accesses.to_vec()), Set::<FunctionId>::default());
         let [mut holding, mut bare, mut exposed] = [const { Vec::new() }; 3];
         let execution = &self.holds.context.execution;
@@ -121,7 +127,7 @@ impl<'a> Held<'a> {
             match () {
                 () if !self.holds.has_rivals(point) => {}
                 () if self.has(point) => holding.push(point),
-                () if self.is_bare(point) || self.holds.is_locked(point) || self.is_built_by(function) => bare.push(point),
+                () if self.is_outermost(point) => bare.push(point),
                 () => {
                     exposed.extend(execution.is_called_from_outside(function).then_some(point));
                     if entered.insert(function) {

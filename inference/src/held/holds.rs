@@ -2,8 +2,8 @@
 //!
 //! Callees come first, so that a call does what its callee leaves undone (`locking`). Other modules know a mutex by its class (`classes`).
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use model::address::Address;
 use model::external::{self, SyncOp};
@@ -36,7 +36,7 @@ pub(crate) struct Holds<'a> {
     functions: Vec<Locking>,
     pub(crate) classes: Classes,
     /// By class.
-    routes: Vec<OnceCell<Vec<Address>>>,
+    routes: Vec<OnceLock<Vec<Address>>>,
     /// The records whose fields each module accesses.
     records: BTreeSet<(&'a str, &'a str)>,
     /// What these do to an object needs no lock, so what their callers hold says nothing.
@@ -44,13 +44,13 @@ pub(crate) struct Holds<'a> {
     /// By function: the nodes that run only while the file is loaded or the program starts up, or in a one-time initializer.
     once: Vec<Set<NodeId>>,
     stripes: Stripes,
-    sections: Vec<OnceCell<Sections>>,
+    sections: Vec<OnceLock<Sections>>,
     /// The functions that lead to a call on a mutex of libc, and to one on any other lock.
-    lockers: OnceCell<[Set<FunctionId>; 2]>,
+    lockers: OnceLock<[Set<FunctionId>; 2]>,
     /// For `callbacks`.
-    pub(crate) open_calls: OnceCell<BTreeSet<Point>>,
+    pub(crate) open_calls: OnceLock<BTreeSet<Point>>,
     /// For `unshared`.
-    pub(super) unshared: OnceCell<BTreeSet<MutexId>>,
+    pub(super) unshared: OnceLock<BTreeSet<MutexId>>,
 }
 
 impl<'a> Holds<'a> {
@@ -79,8 +79,8 @@ impl<'a> Holds<'a> {
         let mut calls = vec![Vec::new(); all.len()];
         code.functions().for_each(|callee| context.known_callers(callee).for_each(|call| calls[call.0.index()].push((call, callee))));
         calls.iter_mut().for_each(|own| own.sort_unstable());
-        let (builders, stripes, open_calls) = (builders(context, &paths), Stripes::of(code), OnceCell::new());
-        let sections = vec![OnceCell::new(); all.len()];
+        let (builders, stripes, open_calls) = (builders(context, &paths), Stripes::of(code), OnceLock::new());
+        let sections = vec![OnceLock::new(); all.len()];
         let (classes, routes, unshared, lockers) = Default::default();
         let mut holds = Self {
             context,
@@ -102,16 +102,23 @@ impl<'a> Holds<'a> {
             holds.functions[function.index()] = holds.locking(function);
         }
         let classes = Classes::of(code, &holds.functions);
-        Self { routes: classes.ids().map(|_| OnceCell::new()).collect(), classes, ..holds }
+        Self { routes: classes.ids().map(|_| OnceLock::new()).collect(), classes, ..holds }
     }
 
     fn locking(&self, function: FunctionId) -> Locking {
         let code = &self.context.code;
         let mut steps: BTreeMap<NodeId, Steps> = code.points(function).map(|point| (point.1, self.steps_of(point))).gather();
+        let takes = |step: &&(Operation, Path)| step.0.acquires() || step.0 == Operation::MayGet;
+        let taken = Vec::from_iter(steps.values().flatten().filter(takes).map(|step| step.1.clone()));
+        for (operation, mutex) in steps.values_mut().flatten().filter(|step| step.0 == Operation::MayUnlock) {
+            if taken.iter().any(|other| is_alike(mutex, other) || is_vague(mutex)) {
+                *operation = Operation::Unlock;
+            }
+        }
         let unlocked: Vec<Path> = steps.values().flatten().filter(|step| step.0 == Operation::Unlock).map(|step| step.1.clone()).collect();
         let is_unlocked = |mutex: &Path| unlocked.iter().any(|other| is_alike(mutex, other) || is_vague(other));
         steps.retain(|_, own| {
-            own.retain(|(operation, mutex)| *operation != Operation::MayGet || is_unlocked(mutex));
+            own.retain(|(operation, mutex)| *operation != Operation::MayUnlock && (*operation != Operation::MayGet || is_unlocked(mutex)));
             !own.is_empty()
         });
         let mut locking = Locking { steps, ..Locking::default() };
@@ -122,14 +129,21 @@ impl<'a> Holds<'a> {
         if !inherited.is_empty() {
             locking.follow(self.context, function, inherited.clone());
         }
-        let returns = code.points(function).filter(|&point| code.node(point).kind == NodeKind::Return);
-        let left: BTreeSet<usize> = returns.filter_map(|point| locking.arriving.get(&point.1)).flat_map(|held| held.ones()).gather();
+        let returns = || code.points(function).filter(|&point| code.node(point).kind == NodeKind::Return);
+        let left: BTreeSet<usize> = returns().filter_map(|point| locking.arriving.get(&point.1)).flat_map(|held| held.ones()).gather();
         let left = || left.iter().map(|&n| &locking.holds[n]);
         let is_first = |node: NodeId| straight(self, (function, ENTRY)).1.contains(node);
+        // What only a callee does, and only on some paths, would otherwise count in all callers up to `main`.
+        let is_optional = |wanted: Operation, mutex: &Path| {
+            let does = |own: &Steps| own.iter().any(|step| step.0 == wanted && is_alike(mutex, &step.1));
+            let nodes: Set<NodeId> = locking.steps.iter().filter(|(_, own)| does(own)).map(|(&node, _)| node).collect();
+            let is_in_callee = !nodes.is_empty() && nodes.iter().all(|node| code.sync((function, node)).is_none());
+            is_in_callee && returns().any(|end| code.flow(function).between(ENTRY, end.1, &nodes).is_some())
+        };
         let mut summary = Steps::new();
         for (node, mutex) in left().filter(|(_, mutex)| !inherited.iter().any(|other| is_alike(mutex, other))) {
             let operation = match locking.steps[node][..] {
-                _ if is_unlocked(mutex) => Operation::MayGet,
+                _ if is_unlocked(mutex) || is_optional(Operation::Get, mutex) => Operation::MayGet,
                 [(Operation::Lock, _)] if is_first(*node) => Operation::Lock,
                 [(Operation::Share, _)] => Operation::Share,
                 _ => Operation::Get,
@@ -139,7 +153,8 @@ impl<'a> Holds<'a> {
         // A function that waits for a condition may adopt the mutex in a guard, which it releases without unlocking.
         let waits = code.points(function).any(|point| code.sync(point) == Some(SyncOp::Wait));
         let released = inherited.iter().filter(|mutex| !waits && !left().any(|(_, other)| is_alike(mutex, other)));
-        summary.extend(released.map(|mutex| (Operation::Unlock, mutex.clone())));
+        let release = |mutex: &Path| if is_optional(Operation::Unlock, mutex) { Operation::MayUnlock } else { Operation::Unlock };
+        summary.extend(released.map(|mutex| (release(mutex), mutex.clone())));
         let is_given = |mutex: &Path| matches!(mutex.root, Root::Parameter(_)) && mutex.offsets.len() == 1;
         summary.extend(locking.steps.values().flatten().filter(|step| step.0 == Operation::Manage && is_given(&step.1)).cloned());
         summary.retain(|(_, mutex)| !matches!(mutex.root, Root::Local(_)));

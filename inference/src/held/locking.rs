@@ -11,6 +11,7 @@ use model::ids::{FunctionId, NodeId};
 use predictor::ordered::{Gather, map_of, set_of};
 
 use super::paths::{Path, Root};
+use crate::base::sets::Set;
 use crate::context::Context;
 
 pub(super) const ENTRY: NodeId = NodeId(0);
@@ -25,8 +26,10 @@ pub(crate) enum Operation {
     Get,
     /// It gets it as a reader.
     Share,
-    /// A callee returns with it on some paths and unlocks it on others. This counts if the caller unlocks it.
+    /// A callee returns with it on some paths only. This counts if the caller unlocks it.
     MayGet,
+    /// A callee unlocks it on some paths only, in a call of its own. This is an unlock if the caller takes it.
+    MayUnlock,
     /// It initializes or destroys it.
     Manage,
 }
@@ -91,8 +94,8 @@ impl Locking {
         let unmatched = unlocks().filter(|&(node, _, mutex)| arriving.get(&node).is_some_and(|held| ended(held, mutex).is_empty()));
         let is_the_callers = |mutex: &&Path| !matches!(mutex.root, Root::Local(_));
         // A later unlock of what the function locks itself is on a path that cannot be taken.
-        let is_locked_before =
-            |node: NodeId, mutex: &Path| holds.iter().any(|(since, own)| flow.rank(*since) < flow.rank(node) && is_alike(own, mutex));
+        let leads_to = |from: NodeId, to: NodeId| flow.rank(from) < flow.rank(to) && flow.between(from, to, &Set::default()).is_some();
+        let is_locked_before = |node: NodeId, mutex: &Path| holds.iter().any(|(since, own)| is_alike(own, mutex) && leads_to(*since, node));
         let unmatched: BTreeSet<&Path> =
             unmatched.filter(|step| !is_locked_before(step.0, step.2)).map(|step| step.2).filter(is_the_callers).gather();
         let unmatched = unmatched.into_iter().cloned().collect();

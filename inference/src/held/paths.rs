@@ -1,7 +1,6 @@
 //! Identifies a mutex by its access path, such as `pool->queue.lock`, and translates a callee's paths into its caller's (Blackshear,
 //! Gorogiannis, O'Hearn and Sergey, "RacerD"). Points-to analysis would merge all mutexes that are locked through `void *` or one wrapper.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::address::Address;
@@ -12,6 +11,7 @@ use model::program::{Function, Node, Place};
 use predictor::ordered::Gather;
 use rayon::prelude::*;
 
+use crate::base::memo::Memo;
 use crate::base::sets::{Set, closure};
 use crate::context::Context;
 use crate::observed::code::Point;
@@ -123,7 +123,7 @@ pub(crate) struct Paths<'a> {
     /// The results of its calls of accessors.
     accessed: BTreeMap<PointerId, Accessor<'a>>,
     /// Each use of a field asks for the paths of all its uses.
-    known: RefCell<BTreeMap<PointerId, Path>>,
+    known: Memo<PointerId, Path>,
 }
 
 /// What a function returns that only finds a global, or a part of its argument: a singleton, a getter, or `operator->`.
@@ -269,7 +269,7 @@ impl<'a> Paths<'a> {
     }
 
     pub(crate) fn path(&self, pointer: PointerId) -> Path {
-        self.known.borrow_mut().entry(pointer).or_insert_with(|| self.follow(pointer, LONGEST)).clone()
+        self.known.get(pointer, |_| self.follow(pointer, LONGEST))
     }
 
     /// The parameter that a function has stored where it loads this pointer from, as the constructor of a guard does.

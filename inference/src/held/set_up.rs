@@ -13,8 +13,7 @@ use crate::observed::code::Point;
 
 /// Whether a node runs while the guard or its object is built or destroyed, or only once in a profiled program.
 pub(crate) fn is_set_up(held: &Held<'_>, point @ (function, _): Point) -> bool {
-    let is_building = || manages(held, function) || builds(held, function, &mut Set::default());
-    *held.builds.borrow_mut().entry(function).or_insert_with(is_building)
+    held.builds.get(function, |_| manages(held, function) || builds(held, function, &mut Set::default()))
         || (!held.holds.context.execution.is_open() && runs_once(held, point, &mut Set::default()))
 }
 

@@ -15,8 +15,7 @@ impl Holds<'_> {
     /// Whether several threads of a program have each held a mutex of this class, and shared nothing under one. The tests of a library
     /// may give each thread its own object, where other callers do not.
     pub(crate) fn is_unshared(&self, id: MutexId) -> bool {
-        let execution = &self.context.execution;
-        !execution.is_open() && !execution.is_overlapped && self.unshared.get_or_init(|| self.all_unshared()).contains(&id)
+        self.context.execution.is_closed() && self.unshared.get_or_init(|| self.all_unshared()).contains(&id)
     }
 
     fn all_unshared(&self) -> BTreeSet<MutexId> {

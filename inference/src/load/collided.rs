@@ -31,7 +31,7 @@ pub struct Examined {
 /// Those of the target's collisions whose functions the program has.
 #[must_use]
 pub fn examine(program: &Program, observations: &Observations, options: &Options, target: Target<'_>) -> Vec<Examined> {
-    with_locks(program, observations, (options, target), |_, context, selection, _| {
+    with_locks(program, observations, (options, target), &|_| (), |_, context, selection, _| {
         let (code, readable) = (&context.code, options.rules.readable);
         let examined = |one: &Located| Examined {
             collision: one.collision,

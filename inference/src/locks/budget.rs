@@ -1,6 +1,10 @@
-//! Fits the *guesses* of a plan into its budgets of time and of code, with every lock on. A guess is a precaution without a known fault.
+//! Fits precautions into the budgets of time and of code, with every lock on. *Guesses*, which have no known fault, must fit both.
+//! The other precautions of a program must fit that of code.
 //!
-//! The strongest evidence comes first, and then the cheapest lock. The pairs of a guess that does not fit are refused, and so named.
+//! The strongest evidence comes first, then code that ran, then data that the runs shared, and then the cheapest lock. The pairs of a
+//! lock that does not fit are refused, and so named.
+
+use std::collections::BTreeMap;
 
 use model::evidence::Evidence;
 use model::plan::Key;
@@ -20,23 +24,31 @@ pub(super) fn allowance(Context { options, execution, .. }: &Context<'_>, eviden
     Allowance(options.max_overhead * (execution.cpu_ns / 100.0).max(unnoticed / DEFAULT_OVERHEAD / execution.processes))
 }
 
-/// Removes from some lists of locks the guesses that do not fit. The others keep their order.
+/// Removes from some lists of locks the precautions that do not fit. The others keep their order.
 pub(super) fn fit(context: &Context<'_>, lists: &mut [&mut Vec<Group>], candidates: &mut [Candidate]) {
-    let mut guesses = Vec::from_iter(lists.iter_mut().flat_map(|list| list.iter_mut()).filter(|group| is_guess(context, group)));
-    guesses.arrange_by(|a, b| a.evidence.first().cmp(&b.evidence.first()).then(a.cost(context).total_cmp(&b.cost(context))));
-    let (Allowance(mut time), mut places) = (allowance(context, Evidence::Pair), MOST_PLACES);
+    let all = lists.iter_mut().flat_map(|list| list.iter_mut()).map(|group| (is_guess(context, group), group));
+    let mut all = Vec::from_iter(all.filter(|&(is_guess, _)| is_guess || context.execution.is_closed()));
+    // Code that never ran costs no time, and would otherwise take all places.
+    let has_run = |group: &Group| group.candidates.iter().any(|&n| context.execution.at(candidates[n].head()).ran);
+    let rank = |group: &Group| (group.evidence.first().copied(), !has_run(group), group.data.variables.is_empty());
+    all.arrange_by(|(_, a), (_, b)| rank(a).cmp(&rank(b)).then(a.cost(context).total_cmp(&b.cost(context))));
+    let (Allowance(mut time), mut places) = (allowance(context, Evidence::Pair), BTreeMap::new());
     let of_pairs = time * (SHORT_RUN / context.execution.events).clamp(SHARE_OF_PAIRS, 1.0);
-    for guess in guesses {
-        time = if guess.evidence.first() == Some(&Evidence::Pair) { time.min(of_pairs) } else { time };
-        let refusal = match guess.cost(context) {
-            cost if cost > time => Refusal::OverBudget(100.0 * cost / context.execution.cpu_ns.max(1.0)),
-            _ if guess.places > places => Refusal::TooLarge,
-            cost => {
-                (time, places) = (time - cost, places - guess.places);
+    for (is_guess, group) in all {
+        let strongest = group.evidence.first().copied();
+        time = if strongest == Some(Evidence::Pair) { time.min(of_pairs) } else { time };
+        // All guesses share one budget of code, and the others have one for each kind of evidence.
+        let places = places.entry(strongest.filter(|_| !is_guess)).or_insert(MOST_PLACES);
+        let cost = if is_guess { group.cost(context) } else { 0.0 };
+        let refusal = match () {
+            () if cost > time => Refusal::OverBudget(100.0 * cost / context.execution.cpu_ns.max(1.0)),
+            () if group.places > *places => Refusal::TooLarge,
+            () => {
+                (time, *places) = (time - cost, *places - group.places);
                 continue;
             }
         };
-        guess.candidates.drain(..).for_each(|n| candidates[n].region = Err(refusal.clone()));
+        group.candidates.drain(..).for_each(|n| candidates[n].region = Err(refusal.clone()));
     }
     lists.iter_mut().for_each(|list| list.retain(|group| !group.candidates.is_empty()));
 }
@@ -45,9 +57,8 @@ pub(super) fn fit(context: &Context<'_>, lists: &mut [&mut Vec<Group>], candidat
 fn is_guess(Context { totals, shared, execution, .. }: &Context<'_>, group @ Group { data, .. }: &Group) -> bool {
     let (sites, is_wide) = (|| group.usage.keys().flat_map(|&point| totals.recorded(point)), group.key == Key::Type);
     let is_own = |site| shared.of_site(site).iter().any(|id| data.variables.contains_key(id));
-    let is_removed = |site, rival: &Site| !is_wide || (is_own(site) && (rival.effect.writes() || group.usage.contains_key(&rival.point)));
-    let races =
-        |site: Site| group.usage[&site.point].exclusive && shared.conflicts(site).racing.iter().any(|rival| is_removed(site, rival));
+    let is_removed = |site| is_own(site) && shared.conflicts(site).is_removed_by(|point| group.usage.contains_key(&point));
+    let races = |site: Site| group.usage[&site.point].exclusive && if is_wide { is_removed(site) } else { shared.conflicts(site).races() };
     let overlapped = || (is_wide && !execution.is_open() && !totals.conflicts.is_empty()) || sites().any(|at| totals.sites[&at].concurrent);
     let is_tested = |own| own == Evidence::Break && overlapped() && !sites().any(races);
     group.evidence.iter().all(|&own| matches!(own, Evidence::Publication | Evidence::Race | Evidence::Pair) || is_tested(own))

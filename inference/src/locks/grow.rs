@@ -6,6 +6,7 @@ use model::evidence::Evidence;
 use model::ids::VariableId;
 use model::plan::Key;
 use predictor::ordered::{Arrange, Gather, set_of};
+use rayon::prelude::*;
 
 use crate::context::Context;
 use crate::mechanism::group::{Allowance, Group, Price};
@@ -42,7 +43,7 @@ impl<'c> Locks<'c> {
 
     /// Adds candidates while the allowance pays: by risk, and then the cheapest first. Returns the others, with what their locks would cost.
     pub(super) fn add_within(&mut self, wanted: &BTreeSet<usize>, allowance: Allowance) -> Vec<(usize, Price)> {
-        let mut left: Vec<(usize, Price)> = wanted.iter().map(|&n| (n, self.offer(n).price)).collect();
+        let mut left: Vec<(usize, Price)> = wanted.par_iter().map(|&n| (n, self.offer(n).price)).collect();
         left.arrange_by(|a, b| self.candidates[a.0].risk.cmp(&self.candidates[b.0].risk).then(a.1.whole.total_cmp(&b.1.whole)));
         left.retain_mut(|(n, price)| {
             let offer = self.offer(*n);

@@ -23,6 +23,7 @@ use crate::claim::Part;
 use crate::mechanism::group::{Allowance, Group, Price};
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
+use crate::policy::MOST_PLACES;
 use crate::regions::region::{Region, measured};
 
 /// Merges and hoists until nothing changes. The result is in lock order, and comes before `inner`.
@@ -119,8 +120,15 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
     // Only functions that ran cost something, and may end the work early.
     let has_run = |function| context.execution.at((function, NodeId(0))).ran;
     tails.arrange_by_key(|&(function, tail)| (!has_run(function), function, Reverse(code.flow(function).rank(tail))));
+    let by_function = || tails.chunk_by(|a, b| a.0 == b.0);
+    let sections =
+        |own: &[Point]| nesting.holds.sections(own[0].0).values().filter(|within| own.iter().any(|at| within.contains(at.1))).count();
+    if allowance.0.is_finite() && by_function().map(sections).sum::<usize>() > MOST_PLACES.max(group.places) {
+        (group.lacks_hoists, group.is_hoisted) = (true, true);
+        return false;
+    }
     let most = allowance.0.max(group.cost(context));
-    for own in tails.chunk_by(|a, b| a.0 == b.0) {
+    for own in by_function() {
         if more.cost(context) > most {
             break;
         }

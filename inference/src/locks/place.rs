@@ -3,6 +3,7 @@
 //! Regions that touch all use the strongest mode that any of them, or a call in them, needs. This avoids upgrading a read lock, which could
 //! deadlock: a thread that upgrades while holding a program mutex may wait for a reader that wants that mutex.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::evidence::Evidence;
@@ -26,8 +27,10 @@ use crate::regions::region::Region;
 pub(crate) fn placements(nesting @ Nesting { context, .. }: &Nesting<'_>, group: &Group) -> BTreeMap<FunctionId, Placement> {
     let pairs = group.regions.iter().map(|region| (region, Origin::Pair));
     let regions: Vec<(&Region, Origin)> = pairs.chain(group.hoists.iter().map(|region| (region, Origin::Hoist))).collect();
-    let exclusive = exclusive_points(nesting, group);
-    let mode = |point: &Point| if exclusive.contains(point) { Mode::X } else { Mode::R };
+    let exclusive = LazyCell::new(|| exclusive_points(nesting, group));
+    let mode = |point: &Point| {
+        if group.usage.get(point).is_some_and(|usage| usage.exclusive) || exclusive.contains(point) { Mode::X } else { Mode::R }
+    };
     let mut functions: BTreeMap<FunctionId, (Vec<Constraint>, BTreeMap<NodeId, Mode>)> = BTreeMap::new();
     for &(Region { frontier, interior, .. }, origin) in &regions {
         let mode = mode(&(frontier.function, frontier.head));

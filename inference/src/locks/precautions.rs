@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 
 use model::evidence::Evidence;
 use model::plan::{Key, Risk};
-use predictor::ordered::Gather;
+use predictor::ordered::{Gather, set_of};
+use rayon::prelude::*;
 
 use super::budget::allowance;
 use super::grow::Locks;
@@ -17,6 +18,7 @@ use super::repairs::Repairs;
 use crate::mechanism::choose::keyed;
 use crate::mechanism::group::Group;
 use crate::mechanism::injected::{crosses_mutex, in_way_of_key};
+use crate::policy::MOST_PLACES;
 use crate::regions::refusal::Refusal;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::Candidate;
@@ -71,6 +73,13 @@ fn locks_of(
 ) -> Vec<Group> {
     let (context, execution) = (nesting.context, &nesting.context.execution);
     let allowance = allowance(context, evidence);
+    // A variable with so many accesses cannot fit, whatever else happens. It must not be priced again and again, nor be joined with others.
+    let places = |n: usize| candidates[n].claim(context, keys[n], evidence, |_, _| false).parts.into_iter().flat_map(|part| part.accesses);
+    let is_too_large = |&n: &usize| set_of(places(n).map(|site| site.point)).len() > MOST_PLACES;
+    if evidence > Evidence::HarmfulRace || execution.is_closed() {
+        let too_large = (wanted & left).into_par_iter().filter(is_too_large).collect();
+        refuse(candidates, left, too_large, &Refusal::TooLarge);
+    }
     loop {
         let (mut locks, mut hot) = (Locks::new(context, candidates, keys, evidence), Vec::new());
         // Evidence of harm gets a lock however hot the code is.

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::evidence::Evidence;
 use model::ids::FunctionId;
 use model::plan::{Class, Key, Mechanism, Risk};
+use rayon::prelude::*;
 
 use super::budget::fit;
 use super::ignored::Ignored;
@@ -20,8 +21,9 @@ use crate::claim::{Data, Part};
 use crate::context::Context;
 use crate::held::holds::Holds;
 use crate::held::inversions::inversions;
+use crate::locate::Progress;
 use crate::mechanism::atomic::{add_other_updates, cover, sequences};
-use crate::mechanism::choose::{build, keys, refusals};
+use crate::mechanism::choose::{build, keys};
 use crate::mechanism::group::{Allowance, Group};
 use crate::observed::code::Point;
 use crate::observed::totals::Frontier;
@@ -29,6 +31,7 @@ use crate::place::operation::Placement;
 use crate::regions::refusal::Refusal;
 use crate::regions::region::{Region, single};
 use crate::sources::discipline::guard::Guards;
+use crate::sources::discipline::seen::Seen;
 use crate::sources::discipline::unguarded::Cover;
 use crate::sources::discipline::{gaps, unguarded};
 use crate::sources::pairs::candidate::Candidate;
@@ -54,8 +57,8 @@ pub(crate) struct Selection {
 }
 
 /// Chooses the locks, in lock order. A precaution without a budget would never be on, so its pairs are refused.
-pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> Selection {
-    (context.target.begins)(4);
+pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>, begins: Progress<'_>) -> Selection {
+    begins(4);
     let holds = Holds::of(context);
     let [possible, executed, named] = [Paths::Possible, Paths::Executed, Paths::Named].map(|paths| Nesting::of(&holds, paths));
     witnesses::leave_to_loads(context, candidates);
@@ -63,21 +66,24 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> 
     let mut ignored = Ignored::of(&holds, &uses);
     let mut collisions = promote::locate(&mut ignored);
     promote::pairs(&mut ignored, &collisions, candidates);
-    (context.target.begins)(5);
+    begins(5);
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
     let mut repairs = repairs(&possible, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
 
-    (context.target.begins)(6);
+    begins(6);
     let (mut claimed, mut unlocked) = beyond_pairs(&holds, &uses, &repairs, candidates);
     ignored.leave(&mut claimed, candidates);
     promote::locks(&holds, &collisions, &mut claimed);
-    let (witnessed, suspects) = claimed.into_iter().partition(|group| group.class() == Class::Repair);
+    let (witnessed, mut suspects) = claimed.into_iter().partition(|group| group.class() == Class::Repair);
     let witnessed = resolve(&named, witnessed, &repairs.locks, Allowance::UNLIMITED);
     let always_on = [&witnessed[..], &repairs.locks].concat();
-    let mut suspects = resolve(&named, suspects, &always_on, Allowance::UNLIMITED);
+    // Ordering only adds to a lock, so it is spared for those that do not fit already.
+    fit(context, &mut [&mut suspects], candidates);
+    let mut suspects =
+        resolve(&named, suspects, &always_on, if context.execution.is_closed() { Allowance::ANY_TIME } else { Allowance::UNLIMITED });
     let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&suspects[..], &always_on].concat() };
-    (context.target.begins)(7);
+    begins(7);
     let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);
     ignored.leave(&mut precautions, candidates);
     if context.options.max_overhead <= 0.0 {
@@ -90,7 +96,7 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> 
         precautions.iter_mut().for_each(|precaution| cover(context, precaution, &sequence));
     }
 
-    let mut chosen = Vec::new();
+    let mut chosen = Vec::<Chosen>::new();
     for (groups, nesting, mechanism) in [
         (precautions, &executed, Mechanism::Lock),
         (suspects, &named, Mechanism::Lock),
@@ -98,7 +104,7 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> 
         (repairs.locks, &possible, Mechanism::Lock),
         (repairs.atomic, &possible, Mechanism::Atomic),
     ] {
-        chosen.extend(groups.into_iter().map(|group| Chosen { placements: placements(nesting, &group), group, mechanism }));
+        chosen.par_extend(groups.into_par_iter().map(|group| Chosen { placements: placements(nesting, &group), group, mechanism }));
     }
     for n in 0..chosen.len() {
         let group = &chosen[n].group;
@@ -127,9 +133,9 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>) -> 
 
 /// The locks of the witnesses and of the discipline, and a refusal for each of their regions that may be left without one.
 fn beyond_pairs(holds: &Holds<'_>, uses: &Table<'_>, repairs: &Repairs, candidates: &mut Vec<Candidate>) -> (Vec<Group>, Vec<Candidate>) {
-    let (context, guards) = (holds.context, Guards::of(holds));
+    let (context, guards, mut unlocked) = (holds.context, Guards::of(holds), Vec::new());
     let witnessed = witnesses::claims(holds, uses);
-    let mut shown = Vec::from_iter(build(context, &witnessed, candidates).into_iter().map(|(_, group)| group));
+    let mut shown = Vec::from_iter(build(context, &witnessed, candidates, &mut unlocked).into_iter().map(|(_, group)| group));
     // A guard adds nothing to an atomic instruction on the same accesses.
     let is_atomic = |guard: &Group| repairs.atomic.iter().any(|repair| guard.usage.keys().all(|at| repair.usage.contains_key(at)));
     shown.retain(|group| group.class() == Class::Repair || !is_atomic(group));
@@ -144,7 +150,8 @@ fn beyond_pairs(holds: &Holds<'_>, uses: &Table<'_>, repairs: &Repairs, candidat
         _ => Cover::InjectedLock,
     };
     let cover = |at, updates: &[Point]| known().chain(&repairs.atomic).filter(|own| locks(own, at, updates)).map(kind).max();
-    let missing = unguarded::claims((&guards, uses), candidates, &cover);
+    let seen = Seen::of(context, candidates, repairs.atomic.iter().flat_map(Group::accesses).collect());
+    let missing = unguarded::claims((&guards, uses), &seen, &cover);
     let is_closed = |gap: &Region| {
         let covers = |group: &&Group| gap.points().all(|point| group.usage.contains_key(&point));
         let closes = |group: &Group| group.key == Key::Mutex || !gaps::stays_open(holds, gap, &group.usage);
@@ -153,7 +160,7 @@ fn beyond_pairs(holds: &Holds<'_>, uses: &Table<'_>, repairs: &Repairs, candidat
 
     // The functions that lack one guard must also exclude each other, and its critical sections pay for one lock only.
     let (mut taking, mut by_guard) = (Vec::new(), BTreeMap::<_, Group>::new());
-    for (claim, group) in build(context, &missing, candidates) {
+    for (claim, group) in build(context, &missing, candidates, &mut unlocked) {
         match claim.guard.as_ref().filter(|_| group.key == Key::Type) {
             Some(guard) => by_guard.entry((guard.class, group.class())).or_default().absorb(context, group),
             None => taking.push(group),
@@ -175,7 +182,7 @@ fn beyond_pairs(holds: &Holds<'_>, uses: &Table<'_>, repairs: &Repairs, candidat
         }
     }
     let mut by_function = BTreeMap::new();
-    for (_, gap @ Group { key, .. }) in build(context, &gaps::claims(holds, candidates, &is_closed), candidates) {
+    for (_, gap @ Group { key, .. }) in build(context, &gaps::claims(holds, candidates, &is_closed), candidates, &mut Vec::new()) {
         let alike = by_function.entry((gap.regions[0].frontier.function, gap.class(), key));
         alike.or_insert(Group { key, ..Group::default() }).absorb(context, gap);
     }
@@ -184,8 +191,8 @@ fn beyond_pairs(holds: &Holds<'_>, uses: &Table<'_>, repairs: &Repairs, candidat
     let by_type = Vec::from_iter(all.iter().chain(&repairs.locks).filter(|group| group.key != Key::Object).chain(&repairs.atomic));
     let has_lock = |at: Point| by_type.iter().any(|group| group.usage.contains_key(&at));
     let statics = witnesses::statics::claims(holds, uses, &has_lock);
-    all.extend(build(context, &statics, candidates).into_iter().map(|(_, group)| group));
-    (all, [&witnessed, &missing].into_iter().flat_map(|claims| refusals(context, claims)).collect())
+    all.extend(build(context, &statics, candidates, &mut unlocked).into_iter().map(|(_, group)| group));
+    (all, unlocked)
 }
 
 /// Adds a precaution to a guard that takes the same mutex at one of its nodes, or else returns it. A race at either shows that the function

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use model::address::Address;
 use model::plan::{Key, Risk};
 use predictor::ordered::{Gather, set_of};
+use rayon::prelude::*;
 
 use super::atomic::sequences;
 use super::forgotten::Forgotten;
@@ -78,34 +79,36 @@ fn at_accesses<'a>(group: &Group, object: Option<&'a Address>) -> impl Iterator<
 }
 
 /// The locks of claims that are no pairs of the profile, each with its claim. The regions that they list are added to the candidates.
-pub(crate) fn build<'c, 'a>(context: &Context<'_>, claims: &'c [Claim<'a>], all: &mut Vec<Candidate>) -> Vec<(&'c Claim<'a>, Group)> {
+/// Those of claims with a guard are also added to `unlocked`, each with the reason to give if it ends up under no lock.
+pub(crate) fn build<'c, 'a>(
+    context: &Context<'_>,
+    claims: &'c [Claim<'a>],
+    all: &mut Vec<Candidate>,
+    unlocked: &mut Vec<Candidate>,
+) -> Vec<(&'c Claim<'a>, Group)> {
     let can_reserve = !claims.is_empty() && can_reserve(context);
     let of_mutexes = claims.iter().filter(|_| can_reserve).flat_map(|claim| mutex::questions(context, claim));
     let located = &locate(context, of_mutexes.chain(claims.iter().flat_map(object::questions)).gather());
-    let mut found = Vec::new();
-    for claim in claims {
-        let (by_mutex, risk) = (can_reserve.then(|| mutex::locks(context, claim, located)).flatten(), evidence::risk(claim.evidence));
+    let locks = |claim: &Claim<'_>| match can_reserve.then(|| mutex::locks(context, claim, located)).flatten() {
+        Some(by_mutex) => Ok(by_mutex),
+        None if !mutex::may_stand_in(claim, located) => Err(Refusal::MutexOutOfReach),
         // Atomic instructions stand in for a lock by type, and keep objects apart at less cost.
-        let cheapest = |typed: Group| by_object(context, claim, located).filter(|_| sequences(context, &typed).is_none()).unwrap_or(typed);
-        let injected = || mutex::may_stand_in(claim, located).then(|| by_type(context, claim)).flatten().map(cheapest);
-        for mut group in by_mutex.unwrap_or_else(|| Vec::from_iter(injected())) {
+        None => by_type(context, claim)
+            .map(|typed| vec![by_object(context, claim, located).filter(|_| sequences(context, &typed).is_none()).unwrap_or(typed)]),
+    };
+    let mut found = Vec::new();
+    for (claim, groups) in claims.iter().zip(claims.par_iter().map(locks).collect::<Vec<_>>()) {
+        let (risk, why) = (evidence::risk(claim.evidence), groups.as_ref().err().cloned().unwrap_or(Refusal::MutexOutOfReach));
+        let listed = claim.parts.iter().filter(|_| claim.guard.is_some()).flat_map(|part| &part.listed);
+        let listed = listed.map(|own| ruled::listed(context, own, &claim.data, Risk::Opportunity)).filter(|own| own.region.is_ok());
+        unlocked.extend(listed.map(|own| Candidate { region: Err(why.clone()), ..own }));
+        for mut group in groups.unwrap_or_default() {
             for candidate in group.listed.drain(..).map(|region| ruled::listed(context, &region, &claim.data, risk)) {
                 group.candidates.extend(candidate.region.is_ok().then_some(all.len()));
                 all.push(candidate);
             }
             found.extend((!group.candidates.is_empty()).then(|| (claim, Group { risks: set_of([risk]), ..group })));
         }
-    }
-    found
-}
-
-/// The regions that claims with a guard list, each refused as if it had got no lock.
-pub(crate) fn refusals(context: &Context<'_>, claims: &[Claim<'_>]) -> Vec<Candidate> {
-    let mut found = Vec::new();
-    for claim in claims.iter().filter(|claim| claim.guard.is_some()) {
-        let listed =
-            claim.parts.iter().flat_map(|part| &part.listed).map(|own| ruled::listed(context, own, &claim.data, Risk::Opportunity));
-        found.extend(listed.filter(|own| own.region.is_ok()).map(|own| Candidate { region: Err(Refusal::MutexOutOfReach), ..own }));
     }
     found
 }

@@ -202,6 +202,8 @@ pub(crate) struct Allowance(pub(crate) f64);
 
 impl Allowance {
     pub(crate) const UNLIMITED: Self = Self(f64::INFINITY);
+    /// Only the size is limited.
+    pub(crate) const ANY_TIME: Self = Self(f64::MAX);
 
     pub(crate) fn pays(self, price: Price) -> bool {
         self.0.is_infinite() || !price.is_too_large && (price.extra <= 0.0 || price.whole <= self.0)

@@ -17,10 +17,11 @@ use crate::held::paths::record_of;
 use crate::observed::code::{Point, Site};
 use crate::observed::mutation::field;
 use crate::observed::spans::Does;
+use crate::regions::refusal::Refusal;
 use crate::sources::pairs::candidate::{Candidate, Unit};
 
 /// One lock by type, which the critical sections of the claim's guard take too.
-pub(super) fn by_type(context: &Context<'_>, claim: &Claim<'_>) -> Option<Group> {
+pub(super) fn by_type(context: &Context<'_>, claim: &Claim<'_>) -> Result<Group, Refusal> {
     let mut parts = claim.parts.clone();
     match &claim.guard {
         Some(guard) => parts.push((guard.sections)()?),
@@ -30,7 +31,7 @@ pub(super) fn by_type(context: &Context<'_>, claim: &Claim<'_>) -> Option<Group>
             lists.for_each(|list| list.retain(|region| !region.is_single() || context.code.call(region.head()).is_some()));
         }
     }
-    Some(Group::of(context, claim, Key::Type, parts))
+    Ok(Group::of(context, claim, Key::Type, parts))
 }
 
 /// Whether a region takes a mutex under which its own variables are accessed. Unless its lock is hoisted, any contention is a cycle.

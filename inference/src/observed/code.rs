@@ -1,8 +1,8 @@
 //! The user's code: its sites, control flow, loops and static calls. Sites inside the C++ library are left out, since what they do counts
 //! for the user's call.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use model::external::{self, Attribute, Blocking, SyncOp, handed};
 use model::ids::{FunctionId, NodeId, SiteKey};
@@ -13,7 +13,7 @@ use model::site::Position;
 use rayon::prelude::*;
 
 use crate::base::flow::Flow;
-use crate::base::sets::{Set, closure};
+use crate::base::sets::Set;
 use crate::calls::Calls;
 
 /// A node of a function.
@@ -38,7 +38,7 @@ pub(crate) struct Code<'a> {
     library: Set<FunctionId>,
     is_async: bool,
     points: BTreeMap<SiteKey, Point>,
-    loops: Vec<OnceCell<Loops>>,
+    loops: Vec<OnceLock<Loops>>,
 }
 
 impl<'a> Code<'a> {
@@ -55,7 +55,7 @@ impl<'a> Code<'a> {
                 callees.iter().for_each(|callee| callers[callee.index()].push((function, node)));
             }
         }
-        Self { program, calls, flows, callers, library, is_async, points, loops: vec![OnceCell::new(); program.functions.len()] }
+        Self { program, calls, flows, callers, library, is_async, points, loops: vec![OnceLock::new(); program.functions.len()] }
     }
 
     /// The site that the recorder knows by this key.
@@ -187,8 +187,14 @@ pub(crate) fn climb<C: Iterator<Item = Point>>(
     callers: impl Fn(FunctionId) -> C,
     passes: impl Fn(Point) -> bool,
 ) -> BTreeSet<Point> {
-    let mut entered = Set::default();
-    closure(points, |point| (passes(point) && entered.insert(point.0)).then(|| callers(point.0)).into_iter().flatten())
+    let (mut found, mut entered, mut next) = (Vec::from_iter(points), Set::default(), 0);
+    while let Some(&point) = found.get(next) {
+        if passes(point) && entered.insert(point.0) {
+            found.extend(callers(point.0));
+        }
+        next += 1;
+    }
+    found.into_iter().collect()
 }
 
 /// A position in a function's own source, and not in what was inlined into it.

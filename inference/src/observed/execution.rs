@@ -113,7 +113,7 @@ impl Execution {
 
     /// Whether a node can run beside another thread under any load. A library's callers may have threads where its tests have none.
     pub(crate) fn may_have_rivals(&self, point: Point) -> bool {
-        self.is_open || self.is_overlapped || self.at(point).threaded
+        !self.is_closed() || self.at(point).threaded
     }
 
     /// Iterations of a loop for each entry, at least 1. Blocks without sites have no count, so the nearest ones that have stand in.
@@ -144,6 +144,11 @@ impl Execution {
     /// Whether code of another linked file may call the functions that are not local.
     pub(crate) fn is_open(&self) -> bool {
         self.is_open
+    }
+
+    /// Whether it is a program, and the profile shows what its threads run. Nothing then stands for unknown callers.
+    pub(crate) fn is_closed(&self) -> bool {
+        !self.is_open && !self.is_overlapped
     }
 
     /// Sets what the recorder counted. Returns the accesses that each execution of a library call makes.

@@ -15,12 +15,15 @@ use crate::pointers::origin::Origins;
 
 /// Each access of such a pair, with an access of the thread that received the object.
 pub(super) fn published(code: &Code<'_>, totals: &Totals) -> Vec<(Site, Site)> {
-    let received = |&(first, remote): &(Site, Site)| {
-        let own = pairs_in(&totals.pairs, first.point.0).map(|own| own.0).filter(move |pair| pair.first == first);
-        own.filter(|pair| !totals.is_locked(&pair.second) && publishes(code, totals, pair))
-            .flat_map(move |pair| [first, pair.second].map(|own| (own, remote)))
-    };
-    totals.weakly_ordered.iter().filter(|(first, _)| first.effect == Effect::Write).flat_map(received).collect()
+    let handed = Vec::from_iter(totals.weakly_ordered.iter().filter(|(first, _)| first.effect == Effect::Write));
+    let mut found = Vec::new();
+    for same in handed.chunk_by(|a, b| a.0 == b.0) {
+        let own = pairs_in(&totals.pairs, same[0].0.point.0).map(|own| own.0).filter(|pair| pair.first == same[0].0);
+        for pair in own.filter(|pair| !totals.is_locked(&pair.second) && publishes(code, totals, pair)) {
+            found.extend(same.iter().flat_map(|&&(first, remote)| [(first, remote), (pair.second, remote)]));
+        }
+    }
+    found
 }
 
 /// Whether an atomic access or a prebuilt call between the two stores their object's address in a global or a field.

@@ -50,6 +50,11 @@ impl Conflicts {
     pub(crate) fn races(&self) -> bool {
         !self.racing.is_empty()
     }
+
+    /// Whether a lock would remove one of its races. It does not keep out a reader that lacks it too.
+    pub(crate) fn is_removed_by(&self, has_lock: impl Fn(Point) -> bool) -> bool {
+        self.racing.iter().any(|rival| rival.effect.writes() || has_lock(rival.point))
+    }
 }
 
 /// What to make of two accesses that a mutex or an atomic ordered in every run. That is how data is published, but it may be chance.
@@ -214,7 +219,7 @@ impl Shared {
                 .for_each(|(memory, effect)| unrun.entry(memory).or_default().push(Site { point, effect }));
         }
         // The callers of a library are not known. In a program, some other thread must lead to the write, and start-up code is safe from it.
-        let roots = (!execution.is_open() && !execution.is_overlapped).then(|| Roots::of(code, execution));
+        let roots = execution.is_closed().then(|| Roots::of(code, execution));
         let endangers = |write: &Site, site: &Site| {
             let (writer, user) = (write.point.0, site.point.0);
             roots.as_ref().is_none_or(|roots| roots.is_reached(writer) && (totals.sites[site].concurrent || !roots.have_one(writer, user)))

@@ -107,7 +107,7 @@ pub(crate) fn site_text(facts: &Facts<'_>, site: SiteKey) -> String {
 impl Facts<'_> {
     /// Whether a node may touch a variable in some way, itself or in a call.
     pub(crate) fn touches(&self, touching: &mut Touching<'_>, variable: VariableId, function: FunctionId, node: NodeId) -> bool {
-        self.touches_itself(touching.how(), variable, function, node) || touching.any_may(self.calls.callees_at(function, node), variable)
+        self.touches_itself(touching.how, variable, function, node) || touching.any_may(self.calls.callees_at(function, node), variable)
     }
 
     pub(crate) fn touches_itself(&self, how: Touch, variable: VariableId, function: FunctionId, node: NodeId) -> bool {

@@ -8,8 +8,8 @@
 //! Not handled: objects that are copied bytewise or swapped; objects whose address escapes, since guards are not used that way; control
 //! flow within a function.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use model::ids::{PointerId, SiteKey};
 use model::pointer::{Called, Flow};
@@ -100,7 +100,7 @@ pub(crate) struct Origins<'a> {
     /// The flows that make a value, sorted by that.
     sources: Vec<(PointerId, &'a Flow)>,
     /// By object: the numbers of the flows that may write it.
-    writers: OnceCell<BTreeMap<Root<'static>, BTreeSet<usize>>>,
+    writers: OnceLock<BTreeMap<Root<'static>, BTreeSet<usize>>>,
 }
 
 /// The value that a flow makes.
@@ -117,7 +117,7 @@ impl<'a> Origins<'a> {
     pub(crate) fn of(function: &'a Function) -> Self {
         let mut sources = Vec::from_iter(function.pointers.flows.iter().filter_map(|flow| Some((target(flow)?, flow))));
         sources.arrange_by_key(|own| own.0);
-        Self { function, sources, writers: OnceCell::new() }
+        Self { function, sources, writers: OnceLock::new() }
     }
 
     fn sources(&self, pointer: PointerId) -> &[(PointerId, &'a Flow)] {

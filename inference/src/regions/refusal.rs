@@ -17,7 +17,7 @@ pub(crate) enum Refusal {
     NoBudget,
     /// The predicted overhead of its precaution, in percent.
     OverBudget(f64),
-    /// Its precaution and the other guesses would be taken in too many places.
+    /// Its precaution and the others of its budget would be taken in too many places.
     TooLarge,
     /// Its precaution would be one lock for all objects of a type.
     NoObject,
@@ -42,9 +42,7 @@ impl fmt::Display for Refusal {
             Self::Excused(runs) => write!(f, "it was interleaved without harm (passing runs: {runs})"),
             Self::NoBudget => f.write_str("over the time budget: it is no repair, and --max-overhead 0 allows no precaution"),
             Self::OverBudget(percent) => write!(f, "over the time budget: its lock would add {percent:.2}% (--max-overhead)"),
-            Self::TooLarge => {
-                write!(f, "over the size limit: it has no known fault, and such locks may be taken in {MOST_PLACES} places")
-            }
+            Self::TooLarge => write!(f, "over the size limit: precautions with such evidence may be taken in {MOST_PLACES} places"),
             Self::NoObject => f.write_str("it has no known fault, and its lock would serialize all objects of its type"),
             Self::HoistOverBudget => {
                 f.write_str("over the time budget: its lock would have to be taken before a busy mutex (--max-overhead)")

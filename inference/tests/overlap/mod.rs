@@ -127,7 +127,7 @@ fn repaired(library: &str, test: &str, pair: &str) -> Vec<String> {
     let everywhere = |sought: &[Sought]| vec![true; sought.len()];
     let mut target = Target::new(&everywhere, MutexCalls::Seen);
     target.witnesses = &witnesses;
-    let decided = decide::infer(&library, &Observations::default(), "test", &Options::default(), target);
+    let decided = decide::infer(&library, &Observations::default(), "test", &Options::default(), target, &|_| ());
     assert_eq!(decided.certificate.wrong, []);
     let plan = &decided.plan;
     let line = |lock: &Lock| {

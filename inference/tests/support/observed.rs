@@ -56,7 +56,7 @@ pub(crate) fn interleaved(case: &Case, outcome: Outcome, pair: PairKey, (functio
 /// The plan, which the checker must accept with the tiers that it states.
 pub(crate) fn repair(case: &Case, runs: &[Observed], options: &Options) -> Plan {
     let observations = Observations { runs: (0..).map(RunId).zip(runs.iter().cloned()).collect(), ..Observations::default() };
-    let plan = infer(&case.program, &observations, "test", options, Target::new(NOWHERE, MutexCalls::Seen)).plan;
+    let plan = infer(&case.program, &observations, "test", options, Target::new(NOWHERE, MutexCalls::Seen), &|_| ()).plan;
     assert_eq!(inference::decide::check(&case.program, &plan).wrong, []);
     plan
 }

@@ -46,8 +46,7 @@ pub(crate) fn admit(facts: &Facts<'_>, config: &Config) -> Admission {
         admission.refused.push(refusal(facts, None, ends, evidence.seen, "its ends are not in one function"));
     }
     let meetings = Meetings::of(facts.evidence, facts.variables, |locks| trusted(facts, locks));
-    let observed_variables = groups.keys().map(|(variable, ..)| *variable).collect();
-    let mut writing = Touching::of(facts.calls, facts.accesses, Touch::Writes, &observed_variables);
+    let mut writing = Touching::of(facts.calls, facts.accesses, Touch::Writes);
     let observed = groups.iter().map(|(&place, group)| (place, group.evidence.atomicity)).gather();
     let weakened = match config.reads {
         Reads::Shared => weakened(facts, &mut writing, &observed),

@@ -20,8 +20,7 @@ const LONGEST: u64 = 4096;
 
 /// Refuses the pairs that would be held around a loop that waits for the variable to change, or around one that counts for long.
 pub(crate) fn refuse_spins(facts: &Facts<'_>, writing: &mut Touching<'_>, admission: &mut Admission) {
-    let about = admission.pairs.iter().map(|pair| pair.variable).collect();
-    let mut reading = Touching::of(facts.calls, facts.accesses, Touch::Reads, &about);
+    let mut reading = Touching::of(facts.calls, facts.accesses, Touch::Reads);
     let spinning = admission.pairs.iter().filter_map(|pair| Some((pair.clone(), spins(facts, writing, &mut reading, pair)?)));
     admission.give_up(facts, &Vec::from_iter(spinning));
 }

@@ -11,7 +11,6 @@ use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Rw;
 use model::program::{NodeKind, Program};
 
-use crate::base::by_node::ByNode;
 use crate::base::sets::Set;
 use crate::variables::variable::Variables;
 
@@ -36,7 +35,8 @@ pub(crate) struct NodeAccess {
 /// All accesses of a program.
 #[derive(Clone, Debug)]
 pub(crate) struct Accesses {
-    of: ByNode<NodeAccess>,
+    /// By function and node.
+    of: Vec<Vec<Vec<NodeAccess>>>,
 }
 
 impl Accesses {
@@ -59,22 +59,18 @@ impl Accesses {
             }
             found
         };
-        let mut of = ByNode::default();
-        for function in &program.functions {
-            of.push(function.nodes.iter().enumerate().map(|(n, node)| (NodeId::new(n), of_node(node))));
-        }
-        Self { of }
+        Self { of: program.functions.iter().map(|function| function.nodes.iter().map(of_node).collect()).collect() }
     }
 
     /// What one node accesses itself.
     #[must_use]
     pub(crate) fn of_node(&self, function: FunctionId, node: NodeId) -> &[NodeAccess] {
-        self.of.of_node(function, node)
+        &self.of[function.index()][node.index()]
     }
 
     /// Every access of a function, by node.
     pub(crate) fn of_function(&self, function: FunctionId) -> impl Iterator<Item = (NodeId, &NodeAccess)> {
-        self.of.of_function(function).flat_map(|(node, found)| found.iter().map(move |access| (node, access)))
+        (0..).map(NodeId).zip(&self.of[function.index()]).flat_map(|(node, found)| found.iter().map(move |access| (node, access)))
     }
 
     /// The nodes of a function that must access `variable`.

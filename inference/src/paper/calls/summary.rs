@@ -3,15 +3,14 @@
 //! An indirect call may reach what points-to analysis found (`indirect`), else every function of the type that it names whose address is
 //! taken. Not handled: calls back into the program by libraries that `points_to` knows nothing of; they are taken to do nothing.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Rw;
 use model::program::{NodeKind, Program};
 
-use super::reach::{Reach, SLOTS};
 use crate::base::sets::Set;
-use crate::calls::{Calls, waits};
+use crate::calls::{Above, Calls, waits};
 use crate::paper::calls::access::{Accesses, NodeAccess};
 
 /// Why each function may wait for another thread or a peer and then return, if it may. Indexed by `FunctionId`, as `returning` is (`ends`).
@@ -64,66 +63,29 @@ impl Touch {
     }
 }
 
-/// Which functions may read, or write, some variables, themselves or through calls; asked in the order of variables, it is computed piece by
-/// piece (`reach`).
-#[derive(Clone, Debug)]
+/// Which functions may read, or write, some variables, themselves or through calls. It is best asked in the order of variables.
 pub(crate) struct Touching<'a> {
-    how: Touch,
+    pub(crate) how: Touch,
     calls: &'a Calls,
-    /// The variables, sorted.
-    about: Vec<VariableId>,
-    /// Places in `about` with the functions that do so themselves, sorted.
-    direct: Vec<(usize, FunctionId)>,
-    piece: Option<(usize, Reach<'a>)>,
+    /// The functions that do so themselves.
+    direct: BTreeMap<VariableId, Vec<FunctionId>>,
+    last: Option<(VariableId, Above<'a>)>,
 }
 
 impl<'a> Touching<'a> {
-    /// Collects who does so itself to one of the variables `about`.
-    #[must_use]
-    pub(crate) fn of(calls: &'a Calls, accesses: &Accesses, how: Touch, about: &Set<VariableId>) -> Self {
-        let about: Vec<VariableId> = about.iter().collect();
-        let mut direct = Vec::new();
+    pub(crate) fn of(calls: &'a Calls, accesses: &Accesses, how: Touch) -> Self {
+        let mut direct = BTreeMap::<_, Vec<_>>::new();
         for function in calls.functions() {
             let touched = accesses.of_function(function).filter(|(_, access)| how.is(access));
-            direct.extend(touched.filter_map(|(_, access)| Some((about.binary_search(&access.variable).ok()?, function))));
+            touched.for_each(|(_, access)| direct.entry(access.variable).or_default().push(function));
         }
-        direct.sort_unstable();
-        direct.dedup();
-        Self { how, calls, about, direct, piece: None }
+        Self { how, calls, direct, last: None }
     }
 
-    /// Which way of touching.
-    #[must_use]
-    pub(crate) fn how(&self) -> Touch {
-        self.how
-    }
-
-    /// Whether a call of any of `callees` may touch `variable`, one of those that were asked about, so.
+    /// Whether a call of any of `callees` may touch `variable` so.
     pub(crate) fn any_may(&mut self, callees: &[FunctionId], variable: VariableId) -> bool {
-        if callees.is_empty() {
-            return false;
-        }
-        let Ok(index) = self.about.binary_search(&variable) else {
-            debug_assert!(false, "{variable} was not asked about");
-            return true;
-        };
-        let piece = index / SLOTS;
-        let reach = match self.piece.take() {
-            Some((known, reach)) if known == piece => reach,
-            _ => self.reach(piece),
-        };
-        let may = callees.iter().any(|&callee| reach.has(callee, index));
-        self.piece = Some((piece, reach));
-        may
-    }
-
-    fn reach(&self, piece: usize) -> Reach<'a> {
-        let mut reach = Reach::new(self.calls);
-        let before = |end: usize| self.direct.partition_point(|&(index, _)| index < end);
-        for &(index, function) in &self.direct[before(piece * SLOTS)..before((piece + 1) * SLOTS)] {
-            reach.add(function, index);
-        }
-        reach.close();
-        reach
+        self.last.take_if(|last| last.0 != variable);
+        let above = || (variable, self.calls.may_reach(self.direct.get(&variable).into_iter().flatten().copied()));
+        !callees.is_empty() && self.last.get_or_insert_with(above).1.any(callees)
     }
 }

@@ -173,7 +173,7 @@ impl Order<'_> {
                 let range = &row.ranges[tangle];
                 for call in &mut calls[tangle] {
                     let modes = taking.under(call.origin.lock);
-                    let more = modes.at_all.count_any(call.callees, modes.slots(range));
+                    let more = modes.at_all.of_any(call.callees, modes.slots(range)).count();
                     call.spans += more;
                     total += more;
                     if total > MOST_EDGES || more == 0 {

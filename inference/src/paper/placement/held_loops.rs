@@ -13,8 +13,7 @@ use crate::place::operation::{EdgeAction, Placement};
 
 /// For each lock and function, the nodes of loops that may wait for the variable and around which the lock may be held all the time.
 pub(crate) fn held_around(facts: &Facts<'_>, placements: &Placements) -> BTreeMap<(VariableId, FunctionId), Set<NodeId>> {
-    let about = placements.spots.keys().map(|(variable, _)| *variable).collect();
-    let touching = |how: Touch| Touching::of(facts.calls, facts.accesses, how, &about);
+    let touching = |how: Touch| Touching::of(facts.calls, facts.accesses, how);
     let (mut writing, mut reading) = (touching(Touch::Writes), touching(Touch::Reads));
     let mut found = BTreeMap::new();
     for (&(variable, function), placement) in &placements.spots {
@@ -23,7 +22,7 @@ pub(crate) fn held_around(facts: &Facts<'_>, placements: &Placements) -> BTreeMa
         for cycle in flow.cycles(&held, |from, to| stays_held(placement, from, to)) {
             // What is seen at once comes first: calls take a pass over the call graph.
             let any = |inner: &Set<NodeId>, touching: &mut Touching<'_>| {
-                let itself = inner.iter().any(|node| facts.touches_itself(touching.how(), variable, function, node));
+                let itself = inner.iter().any(|node| facts.touches_itself(touching.how, variable, function, node));
                 itself || inner.iter().any(|node| touching.any_may(facts.calls.callees_at(function, node), variable))
             };
             let mut only_reads = |inner: &Set<NodeId>| !any(inner, &mut writing) && any(inner, &mut reading);

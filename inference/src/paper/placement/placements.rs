@@ -11,10 +11,9 @@ use model::pair::Mode;
 use predictor::ordered::Gather;
 
 use crate::base::flow::Flow;
-use crate::calls::Calls;
+use crate::calls::{Above, Calls};
 use crate::config::Optimizations;
 use crate::paper::admission::pair::AdmittedPair;
-use crate::paper::calls::reach::{Reach, SLOTS};
 use crate::place::constraint::{Constraint, Constraints, Origin};
 use crate::place::operation::{BetweenWrites, Demand, Placement, place};
 
@@ -80,24 +79,20 @@ pub(crate) fn place_all(
     changed: &BTreeSet<Spot>,
 ) {
     // Variables have nothing to do with each other here.
-    let mut all: Vec<VariableId> = changed.iter().map(|spot| spot.0).collect();
-    all.dedup();
-    for variables in all.chunks(SLOTS) {
-        let (first, last) = (variables[0], variables[variables.len() - 1]);
-        let mut again: Vec<Spot> = changed.range((first, FunctionId(0))..=(last, FunctionId(u32::MAX))).copied().collect();
-        let mut strong = Strong::of(calls, placements, variables);
-        loop {
+    for own in Vec::from_iter(changed.iter().copied()).chunk_by(|a, b| a.0 == b.0) {
+        let (variable, mut again) = (own[0].0, own.to_vec());
+        let mut strong = strong_calls(calls, placements, variable);
+        while !again.is_empty() {
             for &spot in &again {
                 let placement = placed(flows, calls, placements, demands, &strong, spot);
                 placements.spots.insert(spot, placement);
             }
-            strong = Strong::of(calls, placements, variables);
-            let spots = variables.iter().flat_map(|&variable| placements.of_variable(variable).map(move |(f, p)| ((variable, f), p)));
-            let upgraded = spots.filter(|&(spot, placement)| holds_weakly_around(placement, &strong.calls(calls, spot, placement)));
-            again = upgraded.map(|(spot, _)| spot).collect();
-            if again.is_empty() {
-                break;
-            }
+            strong = strong_calls(calls, placements, variable);
+            let is_upgraded = |&(function, placement): &(FunctionId, &Placement)| {
+                let mut weak = placement.running.iter().filter(|(_, holds)| holds.labels.values().any(|s| s.least == Mode::R));
+                weak.any(|(&node, _)| strong.any(calls.callees_at(function, node)))
+            };
+            again = placements.of_variable(variable).filter(is_upgraded).map(|(function, _)| (variable, function)).collect();
         }
     }
 }
@@ -107,14 +102,14 @@ fn placed(
     calls: &Calls,
     placements: &Placements,
     demands: &BTreeMap<Spot, BTreeMap<NodeId, Mode>>,
-    strong: &Strong<'_>,
+    strong: &Above<'_>,
     spot: Spot,
 ) -> Placement {
     let (variable, function) = spot;
     let (none, empty) = (BTreeMap::new(), Constraints::default());
     let constraints = placements.constraints.get(&spot).unwrap_or(&empty);
     let covers_calls = !constraints.list.is_empty();
-    let modes = calls.of_function(function).filter(|(_, callees)| covers_calls && strong.any(callees, variable));
+    let modes = calls.of_function(function).filter(|(_, callees)| covers_calls && strong.any(callees));
     let modes = modes.map(|(node, _)| (node, Mode::X)).gather();
     let accesses = demands.get(&spot).unwrap_or(&none);
     let between_writes = if placements.sets.contains(&variable) { BetweenWrites::Nobody } else { BetweenWrites::Readers };
@@ -124,40 +119,8 @@ fn placed(
     place(&demand, &known)
 }
 
-/// Whether a placement holds R around any of these calls.
-fn holds_weakly_around(placement: &Placement, calls: &[NodeId]) -> bool {
-    let weak = |node: &NodeId| placement.running.get(node).is_some_and(|holds| holds.labels.values().any(|s| s.least == Mode::R));
-    calls.iter().any(weak)
-}
-
-/// Which functions may, calls included, acquire the locks of some variables more strongly than R.
-struct Strong<'a> {
-    /// Sorted, as many as a `Reach` is about.
-    variables: &'a [VariableId],
-    reach: Reach<'a>,
-}
-
-impl<'a> Strong<'a> {
-    fn of(calls: &'a Calls, placements: &Placements, variables: &'a [VariableId]) -> Self {
-        let mut reach = Reach::new(calls);
-        for (index, &variable) in variables.iter().enumerate() {
-            for (function, placement) in placements.of_variable(variable) {
-                if placement.acquires.values().any(|&mode| mode > Mode::R) {
-                    reach.add(function, index);
-                }
-            }
-        }
-        reach.close();
-        Self { variables, reach }
-    }
-
-    fn any(&self, callees: &[FunctionId], variable: VariableId) -> bool {
-        self.variables.binary_search(&variable).is_ok_and(|slot| callees.iter().any(|&callee| self.reach.has(callee, slot)))
-    }
-
-    /// The calls during which a lock is held and may be acquired more strongly than R.
-    fn calls(&self, calls: &Calls, (variable, function): Spot, placement: &Placement) -> Vec<NodeId> {
-        let held = placement.running.keys().copied();
-        held.filter(|&node| self.any(calls.callees_at(function, node), variable)).collect()
-    }
+/// The functions that may, calls included, acquire the lock of a variable more strongly than R.
+fn strong_calls<'a>(calls: &'a Calls, placements: &Placements, variable: VariableId) -> Above<'a> {
+    let own = placements.of_variable(variable).filter(|(_, placement)| placement.acquires.values().any(|&mode| mode > Mode::R));
+    calls.may_reach(own.map(|(function, _)| function))
 }

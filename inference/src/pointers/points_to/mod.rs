@@ -12,7 +12,7 @@ mod classes;
 mod solve;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
+use std::sync::Arc;
 
 use model::ids::{FunctionId, PointerId, SiteKey};
 use model::program::{Place, Program};
@@ -47,7 +47,7 @@ pub struct Class {
     /// Whether the analysis had to take all fields of the memory as one.
     pub whole: bool,
     /// Globals that the memory may be part of.
-    pub globals: Rc<BTreeSet<String>>,
+    pub globals: Arc<BTreeSet<String>>,
     /// Which class of objects it is in, by a number that means nothing else.
     pub object: u32,
     /// Where in these objects it lies, in bytes from a point that they have in common.
@@ -74,7 +74,7 @@ impl PointsTo {
         let (mut classes, mut globals) = (Vec::<Class>::new(), BTreeMap::new());
         for ((object, offset), places) in found {
             let cell = Cell { object, offset };
-            let globals = Rc::clone(globals.entry(object).or_insert_with(|| Rc::new(solver.names_in(cell, Kind::Global))));
+            let globals = Arc::clone(globals.entry(object).or_insert_with(|| Arc::new(solver.names_in(cell, Kind::Global))));
             let whole = solver.classes.is_whole(cell);
             classes.push(Class { places: places.into_iter().cloned().gather(), whole, globals, object: object.0, offset });
         }

@@ -39,9 +39,10 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, candidates: &[Candidate], is_clos
         // An injected lock is shared while any function locks a mutex of this name. Between two read locks, it is the other way round.
         let sections = Box::new(move || {
             // After such a wait the lock would come after the mutex, in a cycle that the runtime does not see.
-            let class = class.filter(|_| !context.code.points(unlock.0).any(|point| holds.waits_unseen(point)))?;
+            let class =
+                class.filter(|_| !context.code.points(unlock.0).any(|point| holds.waits_unseen(point))).ok_or(Refusal::MutexOutOfReach)?;
             let locks = holds.classes.get(class).acquisitions.iter().filter(|&&(_, operation)| !(reads && operation == Operation::Share));
-            Some(Part { regions: locks.map(|&(lock, _)| single(context, lock)).collect(), is_exclusive: reads, ..Part::default() })
+            Ok(Part { regions: locks.map(|&(lock, _)| single(context, lock)).collect(), is_exclusive: reads, ..Part::default() })
         });
         let data = Data { title: Some("a split critical section".to_owned()), ..Data::default() };
         let evidence = ruled::required(context, &gap, &data).unwrap_or(Evidence::Break);

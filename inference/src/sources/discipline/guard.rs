@@ -1,10 +1,11 @@
 //! Infers the *guard* of each global and field, the mutex that protects it: a static, context-sensitive form of Eraser's lock sets.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use model::ids::FunctionId;
 use predictor::ordered::Gather;
+use rayon::prelude::*;
 
 use crate::held::classes::MutexId;
 use crate::held::guard::Held;
@@ -18,7 +19,7 @@ use crate::uses::table::Table;
 /// The program's mutexes by class. Where each is held is found on demand.
 pub(crate) struct Guards<'a> {
     pub(super) holds: &'a Holds<'a>,
-    held: BTreeMap<MutexId, OnceCell<Held<'a>>>,
+    held: BTreeMap<MutexId, OnceLock<Held<'a>>>,
 }
 
 /// What ties a mutex to some data, the strongest first.
@@ -42,15 +43,16 @@ pub(super) struct Guarded<'g, 'a> {
 
 impl<'a> Guards<'a> {
     pub(crate) fn of(holds: &'a Holds<'a>) -> Self {
-        Self { holds, held: holds.classes.used().map(|id| (id, OnceCell::new())).gather() }
+        Self { holds, held: holds.classes.used().map(|id| (id, OnceLock::new())).gather() }
     }
 
     /// The data that have a guard. The other fields of its record get it too, if one exported function makes all their updates: that
     /// function would have been the only one to lock.
     pub(super) fn guarded<'g>(&'g self, table: &'g Table<'g>) -> Vec<Guarded<'g, 'a>> {
         let (mut found, mut rest) = (Vec::new(), BTreeMap::<&str, Vec<&Uses<'_>>>::new());
-        for uses in &table.rows {
-            match (self.guard(uses), uses.record()) {
+        let guards: Vec<_> = table.rows.par_iter().map(|uses| self.guard(uses)).collect();
+        for (uses, guard) in table.rows.iter().zip(guards) {
+            match (guard, uses.record()) {
                 (None, Some(record)) => rest.entry(record).or_default().push(uses),
                 (guarded, _) => found.extend(guarded),
             }

@@ -10,7 +10,7 @@ pub(crate) mod guard;
 mod recheck;
 
 mod fault;
-mod seen;
+pub(crate) mod seen;
 
 pub(crate) mod extent;
 pub(crate) mod gaps;

@@ -31,7 +31,8 @@ fn relies(held: &Held<'_>, uses: &Uses<'_>, (function, lock): Point) -> bool {
     let is_within = |node: NodeId| held.has((function, node)) && holds.steps((function, node)).is_empty();
     let stores = |node: NodeId| code.node((function, node)).accesses().iter().any(|access| access.rw.writes());
     // A function of the user's may repeat the check.
-    let reads: Set<NodeId> = holds.context.leading_to(function, &uses.points().collect()).iter().filter(|&node| !stores(node)).collect();
+    let uses_data = holds.context.leads_to(uses.points().collect());
+    let reads: Set<NodeId> = code.points(function).filter(|&at| uses_data(at) && !stores(at.1)).map(|at| at.1).collect();
     let before = code.flow(function).after(lock, |node| is_within(node) && !reads.contains(node));
     let mut firsts = before
         .iter()

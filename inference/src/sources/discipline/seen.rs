@@ -20,10 +20,12 @@ use crate::sources::pairs::candidate::Candidate;
 use crate::uses::row::Uses;
 
 /// The recorded order and ownership.
-pub(super) struct Seen<'a> {
-    context: &'a Context<'a>,
+pub(crate) struct Seen<'a> {
+    pub(super) context: &'a Context<'a>,
     /// The accesses of harmful races, and of pairs behind a failure.
     harmful: BTreeSet<Site>,
+    /// The accesses that repairs make atomic instructions.
+    atomic: BTreeSet<Point>,
     /// Accesses that a release and an acquire ordered with a conflicting one of another thread.
     ordered: BTreeSet<Site>,
     /// Those that a wait for a condition, a semaphore or a barrier ordered so. That is no chance.
@@ -37,7 +39,7 @@ pub(super) struct Seen<'a> {
 }
 
 impl<'a> Seen<'a> {
-    pub(super) fn of(context: &'a Context<'a>, candidates: &[Candidate]) -> Self {
+    pub(crate) fn of(context: &'a Context<'a>, candidates: &[Candidate], atomic: BTreeSet<Point>) -> Self {
         let Context { code, totals, execution, .. } = context;
         let ends = |one: &Candidate| [one.head(), one.tail()].into_iter().flat_map(|point| context.totals.recorded(point));
         let harmful = candidates.iter().filter(|one| one.is_harmful(context)).flat_map(|one| one.sites().chain(ends(one))).gather();
@@ -67,7 +69,7 @@ impl<'a> Seen<'a> {
         };
         let parallel = totals.pairs.iter().filter(|(_, counts)| counts.threads > 1).map(|(pair, _)| pair.frontier.function);
         let in_threads = called_from(context, code.functions().filter(starts_thread).chain(parallel).collect());
-        Self { context, harmful, ordered, received, neighbors, threads, in_threads }
+        Self { context, harmful, atomic, ordered, received, neighbors, threads, in_threads }
     }
 
     /// That for a function which uses some data without its guard. `None` if that was handed over. That it seemed published or
@@ -77,10 +79,14 @@ impl<'a> Seen<'a> {
         let (own, reached) = (functions(points), with_callees(context, points.iter().copied()));
         let is_meant = |point: &Point| (own.contains(&point.0) || reached.contains(point)) && !held.has(*point);
         let (bare, at) = (self.accesses(uses.points().filter(is_meant)), |point: &Point| context.execution.at(*point));
-        // The guard would not keep out a reader that lacks it too.
-        let is_excluded = |rival: &Site| rival.effect.writes() || !held.is_bare(rival.point);
-        let mut rivals = bare.intersection(&self.harmful).map(|&site| &context.shared.conflicts(site).racing);
-        if rivals.any(|racing| racing.is_empty() || racing.iter().any(is_excluded)) {
+        // A callee that only counts needs no mutex once it does so atomically.
+        let conflicting = Vec::from_iter(bare.iter().filter(|&&site| !context.shared.conflicts(site).rivals.is_empty()));
+        let only_calls = points.iter().all(|point| at(point).ran && context.code.call(*point).is_some());
+        if only_calls && !conflicting.is_empty() && conflicting.iter().all(|site| self.atomic.contains(&site.point)) {
+            return None;
+        }
+        let mut harmful = bare.intersection(&self.harmful).map(|&site| context.shared.conflicts(site));
+        if harmful.any(|conflicts| !conflicts.races() || conflicts.is_removed_by(|point| !held.is_bare(point))) {
             return Some(Evidence::ConfirmedBreak);
         }
         // A helper may also run under the guard, and be ordered by that.

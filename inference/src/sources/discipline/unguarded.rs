@@ -1,13 +1,14 @@
 //! Claims the functions that access data without the mutex that its other users hold.
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use model::address::Address;
 use model::evidence::Evidence;
 use model::ids::FunctionId;
 use model::plan::Class;
-use predictor::ordered::Gather;
+use predictor::ordered::{Arrange, Gather, set_of};
+use rayon::prelude::*;
 
 use super::extent::{extent, search, sections_around, shared_by, up_to_locks};
 use super::fault::{Fault, Lack, calls_in, in_function, lacks};
@@ -19,11 +20,12 @@ use crate::claim::{Claim, Data, Entry, Guard, Part, Rivals, Taking};
 use crate::context::Context;
 use crate::evidence;
 use crate::held::guard::{Contexts, Held};
+use crate::held::holds::Holds;
 use crate::observed::code::Point;
 use crate::observed::operands::source_name;
 use crate::policy::MOST_PLACES;
-use crate::regions::region::Region;
-use crate::sources::pairs::candidate::Candidate;
+use crate::regions::refusal::Refusal;
+use crate::regions::region::{Region, single};
 use crate::sources::pairs::ruled;
 use crate::uses::row::Uses;
 use crate::uses::table::Table;
@@ -36,6 +38,8 @@ struct Deviation<'a, 'h> {
     below: Set<FunctionId>,
     fault: Fault,
     is_sole: bool,
+    /// Whether the runs shared any of that data, and its best score.
+    rank: (bool, f64),
     evidence: Option<Evidence>,
     /// The memory that shows it best.
     uses: &'a Uses<'a>,
@@ -50,6 +54,41 @@ struct Deviation<'a, 'h> {
 }
 
 impl Deviation<'_, '_> {
+    /// Adds the same function's fault on other data. The clearest fault stands for all.
+    fn absorb(&mut self, other: Self) {
+        if (!other.is_sole, other.fault) < (!self.is_sole, self.fault) {
+            (self.fault, self.is_sole, self.uses) = (other.fault, other.is_sole, other.uses);
+        }
+        self.evidence = other.evidence.into_iter().chain(self.evidence).min();
+        self.rank = (self.rank.0 | other.rank.0, self.rank.1.max(other.rank.1));
+        self.checks.extend(other.checks);
+        self.faulty.extend(other.faulty);
+    }
+
+    /// Finds its uses of all the data that its guard has.
+    fn add_uses(&mut self, guarded: &[(&Uses<'_>, Arc<Contexts>)]) {
+        let (held @ &Held { holds, .. }, function) = (self.held, self.function);
+        self.below = holds.only_below(function);
+        let is_called_with_it = self.faulty.iter().any(|&point| !held.is_bare(point));
+        for (uses, contexts) in guarded {
+            let (mut own, direct) = (nodes_of(self, contexts), || uses.points().filter(|point| point.0 == function));
+            if is_called_with_it {
+                own.extend(direct().filter(|&point| !holds.is_locked(point)));
+            }
+            if self.fault == Fault::HoldsAnother && uses.points().any(|point| self.faulty.contains(&point)) {
+                own.extend(direct().filter(|&point| held.is_bare(point)));
+            }
+            if !own.is_empty() {
+                self.bare.extend(own);
+                self.aliased.extend(contexts.bare.iter().filter(|&&other| holds.is_locked(other)));
+            }
+        }
+        // Only a global mutex can be taken before its object is found.
+        if holds.is_global(held.guard) && !holds.locks_any(function) {
+            self.bare.extend(search(holds, function, &self.bare));
+        }
+    }
+
     /// To set a field without reading it is what initialization does.
     fn may_initialize(&self) -> bool {
         self.fault == Fault::Accesses && self.uses.writes().any(|point| self.faulty.contains(&point))
@@ -69,8 +108,8 @@ pub(crate) enum Cover {
 /// A claim for each deviation that its locks leave open. `cover` gives the strongest lock of a node that excludes some updates.
 pub(crate) fn claims<'a>(
     (guards, uses): (&'a Guards<'_>, &'a Table<'a>),
-    candidates: &[Candidate],
-    cover: &dyn Fn(Point, &[Point]) -> Option<Cover>,
+    seen: &Seen<'_>,
+    cover: &(dyn Fn(Point, &[Point]) -> Option<Cover> + Sync),
 ) -> Vec<Claim<'a>> {
     let context = guards.holds.context;
     let has = |one: &Deviation<'_, '_>, least: Cover| {
@@ -87,55 +126,58 @@ pub(crate) fn claims<'a>(
             return Some(claim);
         }
         // A second injected lock would add nothing, but the program's mutex does.
-        claim.guard.iter_mut().filter(|_| injected).for_each(|guard| guard.sections = Box::new(|| None));
+        claim.guard.iter_mut().filter(|_| injected).for_each(|guard| guard.sections = Box::new(|| Err(Refusal::MutexOutOfReach)));
         (!precaution).then_some(claim)
     };
-    let found = deviations(&Seen::of(context, candidates), &guards.guarded(uses)).into_iter();
-    found.filter(|one| context.code.is_open(one.function)).filter_map(open).collect()
+    deviations(seen, &guards.guarded(uses)).into_par_iter().filter_map(open).collect()
 }
 
-/// The likely ones, by guard and function.
+/// The likely ones in functions that can take a lock, by guard and function.
 fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Deviation<'g, 'a>> {
-    let mut found = BTreeMap::new();
-    let all = guarded.iter().flat_map(|&data| lacks(data).into_iter().filter(|lack| lack.is_likely).map(move |lack| (data, lack)));
-    for (Guarded { uses, held, .. }, lack) in all {
-        let (evidence, Lack { fault, function, points, is_sole, .. }) = (seen.evidence(held, uses, &lack), lack);
-        let deviation = found.entry((held.id, function)).or_insert_with(|| {
-            let ([faulty, bare, aliased], below) = (Default::default(), held.holds.only_below(function));
-            Deviation { held, function, below, fault, is_sole, evidence, uses, faulty, checks: Vec::new(), bare, aliased }
-        });
-        if (!is_sole, fault) < (!deviation.is_sole, deviation.fault) {
-            (deviation.fault, deviation.is_sole, deviation.uses) = (fault, is_sole, uses);
+    let likely = |&data @ Guarded { uses, held, .. }: &Guarded<'g, 'a>| {
+        let own = lacks(data).into_iter().filter(move |lack| lack.is_likely && held.holds.context.code.is_open(lack.function));
+        own.map(move |lack| {
+            let checks = lack.points.iter().flat_map(|&check| up_to_locks(held.holds, check, &relying_locks(held, uses, check))).collect();
+            let (evidence, Lack { fault, function, points: faulty, is_sole, score, .. }) = (seen.evidence(held, uses, &lack), lack);
+            let ((below, bare, aliased), rank) = (Default::default(), (uses.is_shared(), score));
+            Deviation { held, function, below, fault, is_sole, rank, evidence, uses, faulty, checks, bare, aliased }
+        })
+    };
+    let mut found = BTreeMap::<_, Deviation<'g, 'a>>::new();
+    for one in guarded.par_iter().flat_map_iter(likely).collect::<Vec<_>>() {
+        match found.get_mut(&(one.held.id, one.function)) {
+            Some(known) => known.absorb(one),
+            None => _ = found.insert((one.held.id, one.function), one),
         }
-        deviation.evidence = evidence.into_iter().chain(deviation.evidence).min();
-        deviation.checks.extend(points.iter().flat_map(|&check| up_to_locks(held.holds, check, &relying_locks(held, uses, check))));
-        deviation.faulty.extend(points);
     }
+    let mut rows = BTreeMap::<_, Vec<_>>::new();
     for Guarded { uses, held, .. } in guarded {
-        let (holds, contexts) = (held.holds, LazyCell::new(|| held.contexts(uses.points())));
-        let locked = LazyCell::new(|| Vec::from_iter(contexts.bare.iter().copied().filter(|&other| holds.is_locked(other))));
-        for (&(_, function), deviation) in found.range_mut((held.id, FunctionId(0))..=(held.id, FunctionId(u32::MAX))) {
-            let mut own = nodes_of(deviation, &contexts);
-            if deviation.faulty.iter().any(|&point| !held.is_bare(point)) {
-                own.extend(uses.points().filter(|&point| point.0 == function && !holds.is_locked(point)));
-            }
-            if deviation.fault == Fault::HoldsAnother && uses.points().any(|point| deviation.faulty.contains(&point)) {
-                own.extend(uses.points().filter(|&point| point.0 == function && held.is_bare(point)));
-            }
-            if !own.is_empty() {
-                deviation.bare.extend(own);
-                deviation.aliased.extend(locked.iter());
-            }
-        }
+        rows.entry(held.id).or_default().push((*uses, held.contexts(uses.points())));
     }
-    for (&(_, function), deviation) in &mut found {
-        // Only a global mutex can be taken before its object is found.
-        let holds = deviation.held.holds;
-        if holds.is_global(deviation.held.guard) && !holds.locks_any(function) {
-            deviation.bare.extend(search(holds, function, &deviation.bare));
-        }
-    }
-    found.into_values().collect()
+    let mut found = likeliest(seen.context, found.into_values().collect());
+    found.par_iter_mut().for_each(|one| one.add_uses(&rows[&one.held.id]));
+    found
+}
+
+/// Each needs a place in the budget of code, so no more of a program's are examined than that has, besides those that ran.
+fn likeliest<'g, 'a>(context: &Context<'_>, all: Vec<Deviation<'g, 'a>>) -> Vec<Deviation<'g, 'a>> {
+    let has_run = |one: &Deviation<'_, '_>| one.faulty.iter().any(|&point| context.execution.at(point).ran);
+    let is_asked = |one: &Deviation<'_, '_>| {
+        one.faulty.iter().any(|&point| ruled::required(context, &single(context, point), &data(one)).is_some())
+            || context.target.collisions.iter().any(|collision| collision.region == context.code.program.function(one.function).key)
+    };
+    let (mut found, mut unrun): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|one| !context.execution.is_closed() || has_run(one) || is_asked(one));
+    unrun.arrange_by(|a, b| b.rank.0.cmp(&a.rank.0).then(b.rank.1.total_cmp(&a.rank.1)));
+    found.extend(unrun.into_iter().take(MOST_PLACES));
+    found.arrange_by_key(|one| (one.held.id, one.function));
+    found
+}
+
+fn data(Deviation { held, uses, .. }: &Deviation<'_, '_>) -> Data {
+    let Context { code, shared, .. } = held.holds.context;
+    let variables = uses.sites().flat_map(|site| shared.of_site(site)).map(|&id| (id, Rivals::All)).gather();
+    Data { variables, title: Some(format!("{}, which is locked elsewhere", source_name(code, uses.place))), ..Data::default() }
 }
 
 /// The nodes of its function that lead to some accesses with no lock.
@@ -180,10 +222,7 @@ fn only_loads(context: &Context<'_>, (function, node): Point, seen: &mut BTreeSe
 }
 
 fn claim<'a>(one: Deviation<'a, '_>, table: &'a Table<'a>) -> Option<Claim<'a>> {
-    let (context, regions) = (one.held.holds.context, regions(&one)?);
-    let variables = one.uses.sites().flat_map(|site| context.shared.of_site(site)).map(|&id| (id, Rivals::All)).gather();
-    let title = Some(format!("{}, which is locked elsewhere", source_name(&context.code, one.uses.place)));
-    let data = Data { variables, title, ..Data::default() };
+    let (context, regions, data) = (one.held.holds.context, regions(&one)?, data(&one));
     let listed = Vec::from_iter(regions.iter().filter(|region| region.is_single() && one.faulty.contains(&region.head())).cloned());
     let evidence = listed.iter().find_map(|region| ruled::required(context, region, &data)).or(one.evidence)?;
     // Each use takes the mutex, or comes after one that does.
@@ -197,28 +236,50 @@ fn claim<'a>(one: Deviation<'a, '_>, table: &'a Table<'a>) -> Option<Claim<'a>> 
     let is_global = one.held.holds.is_global(one.held.guard) && one.faulty.iter().all(|&point| one.held.is_bare(point));
     let is_clear = one.is_sole || is_global || one.evidence == Some(Evidence::ConfirmedBreak);
     let is_doubtful = !is_clear || one.fault == Fault::HoldsAnother || one.may_initialize();
-    let guard = Some(Guard { class: Some(one.held.id), routes, is_doubtful, sections: Box::new(move || sections(&one, table, &covered)) });
+    let guard = Some(Guard {
+        class: Some(one.held.id),
+        routes,
+        is_doubtful,
+        sections: Box::new(move || sections(&one, evidence, table, &covered)),
+    });
     Some(Claim { parts: vec![Part { regions, listed, is_exclusive: true, entry, ..Part::default() }], data, guard, evidence })
 }
 
 /// The critical sections that use the same data as the `covered` nodes.
 /// The lock of a function which they call would make them exclusive too.
-fn sections(one @ Deviation { held, .. }: &Deviation<'_, '_>, table: &Table<'_>, covered: &BTreeSet<Point>) -> Option<Part> {
-    let mut rivals = &one.aliased | &held.virtual_calls();
-    let code = &held.holds.context.code;
-    let reached = held.holds.called_under(covered.iter().copied(), |_, _| true);
-    for uses in table.at(covered.iter().copied().chain(reached.iter().flat_map(|function| code.points(function)))) {
-        let (contexts, under_another) = (held.contexts(uses.points()), uses.points().filter(|_| one.fault == Fault::HoldsAnother));
-        if nodes_of(one, &contexts).into_iter().chain(under_another).any(|point| covered.contains(&point)) {
-            rivals.extend(&contexts.holding);
+fn sections(
+    one @ Deviation { held, .. }: &Deviation<'_, '_>,
+    evidence: Evidence,
+    table: &Table<'_>,
+    covered: &BTreeSet<Point>,
+) -> Result<Part, Refusal> {
+    let under_another = covered.iter().copied().filter(|_| one.fault == Fault::HoldsAnother);
+    let uses = table.at(unguarded_below(one, covered).into_iter().chain(under_another)).flat_map(Uses::points);
+    let mut rivals = &(&one.aliased | &held.virtual_calls()) | &held.climb(&Vec::from_iter(uses)).holding;
+    rivals.retain(|point| held.holds.context.code.is_open(point.0));
+    match rivals.len() {
+        0 => Err(Refusal::MutexOutOfReach),
+        // The races and failures that confirm a break have locks of their own.
+        count if count > MOST_PLACES && evidence >= Evidence::ConfirmedBreak && held.holds.context.execution.is_closed() => {
+            Err(Refusal::TooLarge)
         }
+        // In place of a global mutex, the lock keeps no thread waiting that the mutex would not.
+        _ => Ok(Part {
+            hoists: sections_around(held.holds, &rivals, &|id| held.holds.is_global(&held.holds.classes.get(id).name)),
+            ..shared_by(held.holds, &rivals)
+        }),
     }
-    rivals.retain(|point| code.is_open(point.0));
-    // A program's guess would exceed the budget of code.
-    let is_too_large = rivals.len() > MOST_PLACES && one.evidence == Some(Evidence::Break) && !held.holds.context.execution.is_open();
-    // In place of a global mutex, the lock keeps no thread waiting that the mutex would not.
-    (!rivals.is_empty() && !is_too_large).then(|| Part {
-        hoists: sections_around(held.holds, &rivals, &|id| held.holds.is_global(&held.holds.classes.get(id).name)),
-        ..shared_by(held.holds, &rivals)
-    })
+}
+
+/// The nodes that some of its own lead to without the guard: those for which [`nodes_of`] gives one of these.
+fn unguarded_below(&Deviation { held, function, ref below, .. }: &Deviation<'_, '_>, own: &BTreeSet<Point>) -> Vec<Point> {
+    let (holds @ Holds { context, .. }, lacks) = (held.holds, |point: Point| held.holds.has_rivals(point) && !held.has(point));
+    let nodes = |functions: Set<FunctionId>| Vec::from_iter(functions.iter().flat_map(|function| context.code.points(function)));
+    let own = || own.iter().copied().filter(|&point| !holds.is_locked(point));
+    let inner = nodes(holds.called_under(own(), |_, callee| callee != function && below.contains(callee)));
+    let is_exposed = |point: Point| point.0 == function && context.execution.is_called_from_outside(function);
+    let outermost = set_of(own().chain(inner).filter(|&point| lacks(point) && (held.is_outermost(point) || is_exposed(point))));
+    let is_passed = |point: Point| lacks(point) && !held.is_outermost(point);
+    let helpers = holds.called_under(outermost.iter().copied(), |call, _| outermost.contains(&call) || is_passed(call));
+    nodes(helpers).into_iter().filter(|&point| is_passed(point)).chain(outermost).collect()
 }

@@ -225,7 +225,7 @@ impl<'a> Cluster<'a> {
             let named = guards.iter().flat_map(|held| held.contexts(self.data.iter().copied()).holding.clone());
             let inner = holds.context.with_known_callers(self.data.clone(), |point| !holds.is_locked(point));
             let all = named.chain(inner.into_iter().filter(|&point| has_unnamed && holds.is_locked(point)));
-            Some(shared_by(holds, &all.filter(|point| context.code.is_open(point.0)).gather()))
+            Ok(shared_by(holds, &all.filter(|point| context.code.is_open(point.0)).gather()))
         });
         Claim {
             parts,
@@ -286,11 +286,9 @@ impl<'a> Cluster<'a> {
             return Entry::Keeps(self.data.clone());
         }
         // A caller that keeps the mutex covers it, at less cost than an injected lock.
-        let leads_here = |caller, own: &Member| {
-            self.holds.context.leading_to(caller, &member.points).iter().any(|at| own.points.contains(&(caller, at)))
-        };
+        let leads_here = self.holds.context.leads_to(member.points.clone());
         let mut keeping = self.members.iter().filter(|(key, own)| key.1 && !own.may_begin_unlocked);
-        let is_optional = member.is_sibling || keeping.any(|(key, own)| leads_here(key.0, own));
+        let is_optional = member.is_sibling || keeping.any(|(key, own)| own.points.iter().any(|&at| at.0 == key.0 && leads_here(at)));
         let stacks = member.callers.iter().map(|stack| stack.iter().map(|&call| (call, !self.avoids(function, call))).collect()).collect();
         Entry::Takes(Taking { nodes: self.firsts(&member.points).map(|first| vec![first]).collect(), stacks, is_optional })
     }

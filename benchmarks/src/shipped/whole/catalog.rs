@@ -55,7 +55,7 @@ const RECYCLED_POOL: Edit = Edit {
     ],
 };
 
-/// The last one takes an hour, so it runs only on request.
+/// The last one takes eight minutes for each of its builds, so it runs only on request.
 pub(super) const PROGRAMS: [Program; 5] = [
     Program {
         package: Package {
@@ -118,6 +118,7 @@ pub(super) const PROGRAMS: [Program; 5] = [
             source: debian("mariadb", "10.11"),
             mutated: "sql/sql_connect.cc",
             configure: r#"configure -DWITH_{WSREP,UNIT_TESTS,MARIABACKUP}=OFF -DWITHOUT_DYNAMIC_PLUGINS=ON -DWITH_{SSL,PCRE,LIBFMT,ZLIB}=system -DWITH_SYSTEMD=no \
+                -DCMAKE_DISABLE_FIND_PACKAGE_GSSAPI=ON \
                 -DPLUGIN_{ARCHIVE,AUTH_GSSAPI,BLACKHOLE,COLUMNSTORE,CONNECT,FEDERATED{,X},MROONGA,OQGRAPH,ROCKSDB,S3,SPHINX,SPIDER,PERFSCHEMA,PARTITION}=NO"#,
             build: "build mariadbd",
             shipped: "out/sql/mariadbd",

@@ -103,7 +103,6 @@ impl Effects {
     }
 
     /// The same for other operations. What calls do to the program's locks does not depend on them.
-    #[must_use]
     pub(super) fn with(&self, program: &Program, operations: &AllOperations) -> Self {
         Self { takers: self.own_takers(program, operations), ..self.clone() }
     }

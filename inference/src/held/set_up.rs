@@ -13,7 +13,7 @@ use crate::observed::code::Point;
 
 /// Whether a node runs while the guard or its object is built or destroyed, or only once in a profiled program.
 pub(crate) fn is_set_up(held: &Held<'_>, point @ (function, _): Point) -> bool {
-    held.builds.get(function, |_| manages(held, function) || builds(held, function, &mut Set::default()))
+    held.builds.get(function, |_| manages(held, function) || builds(held, function))
         || (!held.holds.context.execution.is_open() && runs_once(held, point, &mut Set::default()))
 }
 
@@ -43,15 +43,19 @@ fn runs_once(held: &Held<'_>, (function, node): Point, seen: &mut Set<FunctionId
 
 /// Whether a function builds or destroys the guard's object, or only such functions call it. A `clear` that the constructor shares with a
 /// caller that never ran is none. If it never ran itself, its callers must lie in its own module.
-fn builds(held: &Held<'_>, function: FunctionId, seen: &mut Set<FunctionId>) -> bool {
-    let (context, known) = (held.holds.context, Vec::from_iter(held.holds.context.known_callers(function)));
+fn builds(held: &Held<'_>, function: FunctionId) -> bool {
+    let (context, execution, mut is_building) = (held.holds.context, &held.holds.context.execution, true);
     let module = |function: FunctionId| &context.code.program.function(function).module;
-    let is_known = !context.execution.callers(function).is_empty() || known.iter().all(|call| module(call.0) == module(function));
-    let is_inner = is_known && !known.is_empty() && !context.execution.is_called_from_outside(function);
-    !seen.insert(function)
-        || held.is_built_by(function)
-        || (manages(held, function) && !starts_threads(context, function))
-        || (is_inner && known.iter().all(|&(caller, _)| builds(held, caller, seen)))
+    Set::closure([function], |own| {
+        if !is_building || held.is_built_by(own) || (manages(held, own) && !starts_threads(context, own)) {
+            return Vec::new();
+        }
+        let known = Vec::from_iter(context.known_callers(own).map(|call| call.0));
+        let is_known = !execution.callers(own).is_empty() || known.iter().all(|&caller| module(caller) == module(own));
+        is_building = is_known && !known.is_empty() && !execution.is_called_from_outside(own);
+        known
+    });
+    is_building
 }
 
 /// Whether a function initializes or destroys the guard, or stores the pointer to it.

@@ -126,16 +126,13 @@ fn unheld(Guarded { held, .. }: Guarded<'_, '_>, contexts: &Contexts) -> BTreeSe
 /// Some nodes as those of the one among their functions through which all are reached.
 fn in_one_function(context: &Context<'_>, points: &BTreeSet<Point>) -> Option<BTreeSet<Point>> {
     functions(points).into_iter().find_map(|function| {
-        let lifted = points.iter().map(|&point| calls_in(context, function, point, &mut BTreeSet::new()));
+        let lifted = points.iter().map(|&point| calls_in(context, function, point));
         Some(lifted.collect::<Option<Vec<_>>>()?.into_iter().flatten().gather())
     })
 }
 
 /// The nodes of a function that lead to a node, if no other way does.
-pub(super) fn calls_in(context: &Context<'_>, function: FunctionId, point: Point, seen: &mut BTreeSet<FunctionId>) -> Option<Vec<Point>> {
-    if point.0 == function || !seen.insert(point.0) {
-        return Some(Vec::from_iter((point.0 == function).then_some(point)));
-    }
-    context.known_callers(point.0).next()?;
-    context.known_callers(point.0).map(|call| calls_in(context, function, call, seen)).collect::<Option<Vec<_>>>().map(|all| all.concat())
+pub(super) fn calls_in(context: &Context<'_>, function: FunctionId, point: Point) -> Option<Vec<Point>> {
+    let leading = || context.with_known_callers([point], |at| at.0 != function);
+    context.is_within(point, |at| at.0 == function).then(|| in_function(&leading(), function).collect())
 }

@@ -183,7 +183,7 @@ fn data(Deviation { held, uses, .. }: &Deviation<'_, '_>) -> Data {
 /// The nodes of its function that lead to some accesses with no lock.
 fn nodes_of(&Deviation { held: &Held { holds, .. }, function, ref below, .. }: &Deviation<'_, '_>, contexts: &Contexts) -> Vec<Point> {
     let bare = below.iter().flat_map(|own| in_function(&contexts.bare, own));
-    let bare = bare.filter_map(|point| calls_in(holds.context, function, point, &mut BTreeSet::new())).flatten();
+    let bare = bare.filter_map(|point| calls_in(holds.context, function, point)).flatten();
     bare.chain(contexts.exposed.iter().copied().filter(|point| point.0 == function)).filter(|&point| !holds.is_locked(point)).collect()
 }
 

@@ -250,7 +250,7 @@ pub(crate) fn named_plan(
     extract: impl FnOnce() -> Result<Program, Failure>,
     observer: Observer<'_>,
 ) -> Result<(Plan, Certificate), Failure> {
-    let (mut plan, text) = project::read_plan(path, &linked.capture.build)?;
+    let (mut plan, text) = project.read_plan(path, &linked.capture.build)?;
     let mut program = extract()?;
     let _ = program.mark_blocking(&plan.blocking);
     let certificate = match plan.schema {

@@ -27,6 +27,6 @@ pub(crate) mod witnesses;
 
 pub(crate) use folder::{Project, cannot_write};
 pub use plans::plan_in;
-pub(crate) use plans::{parse_plan, plan_text, read_plan};
+pub(crate) use plans::{parse_plan, plan_text};
 pub(crate) use private::environment;
 pub(crate) use profiles::{layout, load};

@@ -16,22 +16,23 @@ use crate::base::{input, tables};
 const CHECKSUM: &str = "build/plan.checksum";
 /// A plan's own file lists at most so many refused pairs.
 const MOST_REFUSED: usize = 100;
-/// The extension of the file beside it that lists more. That is a plan without locks.
-const REFUSED: &str = "refused.toml";
+/// The file that lists more. It is a plan without locks.
+const REFUSED: &str = "plan.refused.toml";
 
 impl Project {
     /// Stores the plan, for people to read and edit. One that was edited is kept under another name.
     pub(crate) fn store_plan(&self, plan: &Plan, observer: Observer<'_>) -> Result<PathBuf, Failure> {
         let checksum = |bytes: &[u8]| format!("{:016x}\n", fnv1a(bytes));
-        let (path, mut text) = (self.plan_path(), plan_text(plan));
-        if plan.refused.len() > MOST_REFUSED {
+        let path = self.plan_path();
+        let text = if plan.refused.len() > MOST_REFUSED {
             let refused = Plan { schema: plan.schema, build: plan.build.clone(), refused: plan.refused.clone(), ..Plan::default() };
-            self.store(&path.with_extension(REFUSED), toml::to_string(&refused).expect("a plan has a TOML form").as_bytes())?;
-            let pointer = format!("\n# The {} pairs without a lock are in plan.{REFUSED}.\n", plan.refused.len());
-            text = plan_text(&Plan { refused: Vec::new(), ..plan.clone() }) + &pointer;
+            self.store_text(REFUSED, &toml::to_string(&refused).expect("a plan has a TOML form"))?;
+            let pointer = format!("\n# The {} pairs without a lock are in {REFUSED}.\n", plan.refused.len());
+            plan_text(&Plan { refused: Vec::new(), ..plan.clone() }) + &pointer
         } else {
-            let _ = fs::remove_file(path.with_extension(REFUSED));
-        }
+            let _ = fs::remove_file(self.folder.join(REFUSED));
+            plan_text(plan)
+        };
         let old = fs::read(&path).unwrap_or_default();
         if !old.is_empty() && old != text.as_bytes() && fs::read_to_string(self.folder.join(CHECKSUM)).ok() != Some(checksum(&old)) {
             let kept = (1_u32..).map(|n| path.with_added_extension(format!("edited-{n}"))).find(|kept| !kept.exists()).unwrap_or_default();
@@ -47,6 +48,12 @@ impl Project {
         self.subfolder("build")?;
         self.store_text(CHECKSUM, &checksum(text.as_bytes()))?;
         Ok(path)
+    }
+
+    /// Reads a plan for this program that people may have edited, copied or moved, with its text.
+    pub(crate) fn read_plan(&self, path: &Path, build: &str) -> Result<(Plan, String), Failure> {
+        let (plan, text) = plan_file(path, Some(build))?;
+        Ok((with_refused(plan, &self.folder.join(REFUSED))?, text))
     }
 }
 
@@ -69,7 +76,7 @@ pub(crate) fn plan_text(plan: &Plan) -> String {
 pub fn plan_in(path: &Path) -> Result<Plan, Failure> {
     match capture::find::record_of(path).and_then(|record| record.hardened) {
         Some(hardened) => any_plan(&hardened.plan, &path.display().to_string(), None),
-        None => Ok(plan_file(path, None)?.0),
+        None => with_refused(plan_file(path, None)?.0, &path.with_file_name(REFUSED)),
     }
 }
 
@@ -77,16 +84,15 @@ fn plan_file(path: &Path, build: Option<&str>) -> Result<(Plan, String), Failure
     const MOST_MEBIBYTES: u64 = 256;
     let unreadable = |error| Failure::usage(format!("{}: {error}", path.display()), "`atomfix infer` writes a plan");
     let text = input::read_text(path, MOST_MEBIBYTES).map_err(unreadable)?;
-    let (mut plan, beside) = (any_plan(&text, &path.display().to_string(), build)?, path.with_extension(REFUSED));
-    if plan.refused.is_empty() && beside.exists() {
-        plan.refused = Some(plan_file(&beside, None)?.0).filter(|own| own.build == plan.build).unwrap_or_default().refused;
-    }
-    Ok((plan, text))
+    Ok((any_plan(&text, &path.display().to_string(), build)?, text))
 }
 
-/// Reads a plan that people may have edited, with its text.
-pub(crate) fn read_plan(path: &Path, build: &str) -> Result<(Plan, String), Failure> {
-    plan_file(path, Some(build))
+/// Gives a plan that lists no refused pairs those of this file, if it is of the same build.
+fn with_refused(mut plan: Plan, file: &Path) -> Result<Plan, Failure> {
+    if plan.refused.is_empty() && file.exists() {
+        plan.refused = Some(plan_file(file, None)?.0).filter(|own| own.build == plan.build).unwrap_or_default().refused;
+    }
+    Ok(plan)
 }
 
 /// Reads a plan's text; `name` is for messages.

@@ -36,8 +36,8 @@ use crate::fix;
 use crate::fix::session::hardened_already;
 use crate::fix::stage::Fixed;
 use crate::infer;
+use crate::project::Project;
 use crate::project::captured::refuse_unwritable;
-use crate::project::{Project, read_plan};
 use crate::repair::parts::for_library;
 use crate::repair::rounds::Rounds;
 use crate::repair::searches::{Conditions, Goal};
@@ -227,7 +227,8 @@ impl Opened {
         let plans = subject
             .linked
             .iter()
-            .filter_map(|linked| Some(read_plan(&Project::of(&linked.path).plan_path(), &linked.capture.build).ok()?.0));
+            .map(|linked| (Project::of(&linked.path), &linked.capture.build))
+            .filter_map(|(project, build)| Some(project.read_plan(&project.plan_path(), build).ok()?.0));
         let plans = plans.collect::<Vec<_>>().into_iter().chain(subject.plan.take()).collect();
         subject.program.clone_from(&subject.project.program);
         let workspace = Workspace::open(&subject, &subject.extracted(observer)?, stored.settings().jobs.unwrap_or_else(processors))?;

@@ -14,13 +14,12 @@ use crate::base::wording::readable;
 use crate::fix::load::Load;
 use crate::fix::patch::reading::is_project;
 use crate::project::load::as_passing;
-use crate::project::read_plan;
 
 /// With a bug for each stored repair of a load.
 pub(super) fn of_load(load: &Load) -> Result<Causes, Failure> {
     let each = load.files.iter().map(|file| {
         // A file without a plan has no repairs.
-        let plan = read_plan(&file.project.plan_path(), &file.linked.capture.build).ok().map(|(plan, _)| plan);
+        let plan = file.project.read_plan(&file.project.plan_path(), &file.linked.capture.build).ok().map(|(plan, _)| plan);
         let witnesses = if plan.is_some() { file.project.witnesses()? } else { Vec::new() };
         Ok(causes(&file.program, &as_passing(file.seen.clone()), &witnesses, &plan.unwrap_or_default()))
     });

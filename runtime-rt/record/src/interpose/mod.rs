@@ -7,6 +7,7 @@
 mod atomic;
 mod channels;
 mod condition;
+mod connections;
 mod heap;
 mod lock;
 mod meeting;

@@ -22,7 +22,7 @@ static void configure(void) {
   char *here = getcwd(NULL, 0);
   FILE *file = fopen("conf", "w");
   fprintf(file, "ServerRoot %s\nDocumentRoot %s/pages\nListen 127.0.0.1:%d\nUser #%d\nGroup #%d\n", here, here, choose_port(), getuid(), getgid());
-  fputs("ServerName localhost\nPidFile pid\nDefaultRuntimeDir .\nErrorLog /dev/stderr\nLogLevel crit\nTypesConfig types\n"
+  fputs("ServerName localhost\nPidFile pid\nDefaultRuntimeDir .\nErrorLog errors\nLogLevel crit\nTypesConfig types\n"
         "ServerLimit 1\nStartServers 1\nThreadsPerChild 8\nMaxRequestWorkers 8\nMinSpareThreads 1\nAsyncRequestWorkerFactor 100\n"
         "BufferedLogs On\nCustomLog log \"%h %t %>s %U\"\nErrorDocument 404 \"gone\"\nSetEnvIf Host localhost near\n"
         "Header set X-Near yes env=near\nRewriteEngine On\nRewriteRule ^/old/(.*) /$1\n<Location />\nRequire all granted\n</Location>\n", file);
@@ -64,7 +64,9 @@ int main(int count, char **words) {
   signal(SIGPIPE, SIG_IGN), in_threads(client);
   stop(httpd);
   char line[256], path[256];
-  FILE *log = fopen("log", "r");
+  FILE *log = fopen("log", "r"), *errors = fopen("errors", "r");
+  /* Its own standard error is /dev/null by now. */
+  while (fgets(line, sizeof line, errors)) fputs(line, stderr);
   for (int status; fgets(line, sizeof line, log); requests--) CHECK(sscanf(line, "127.0.0.1 [%*26c] %d %s", &status, path) == 2);
   CHECK(requests == 0);
 }

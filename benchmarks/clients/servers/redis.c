@@ -1,5 +1,6 @@
 /* Starts Redis on a Unix socket, with threads for input and output, an append-only file, and lazy freeing. One thread keeps many
-   connections busy, since Redis uses its threads only then. They count, store, and build and drop sets; each answer must be right. */
+   connections busy, since Redis uses its threads only then. They count, store, and build and drop sets; each answer must be right,
+   and so must the counters that several of its threads update. */
 #include "server.h"
 
 #define ROUNDS SIZE(12, 600)
@@ -7,15 +8,16 @@
 enum { CONNECTIONS = 32, MEMBERS = 140, ROUNDS_OF_A_SET = 4 };
 
 static char line[256];
+static long sent;
 
 static const char *answer(FILE *connection) { return CHECK(fgets(line, sizeof line, connection)), line; }
 
 static void ask(FILE *out, int client, int round) {
-  fprintf(out, "INCR count\r\nSET key%d %d\r\nGET key%d\r\n", client, round, client);
+  sent += fprintf(out, "INCR count\r\nSET key%d %d\r\nGET key%d\r\n", client, round, client);
   if (round % ROUNDS_OF_A_SET == client % ROUNDS_OF_A_SET) {
-    fprintf(out, "SADD set%d", client);
-    for (int member = 0; member < MEMBERS; member++) fprintf(out, " m%d", member);
-    fprintf(out, "\r\nUNLINK set%d\r\n", client);
+    sent += fprintf(out, "SADD set%d", client);
+    for (int member = 0; member < MEMBERS; member++) sent += fprintf(out, " m%d", member);
+    sent += fprintf(out, "\r\nUNLINK set%d\r\n", client);
   }
   CHECK(!fflush(out));
 }
@@ -27,7 +29,7 @@ static void hear(FILE *in, int client, int round) {
 
 static long statistic(FILE *in, FILE *out, const char *name) {
   char text[8192] = "";
-  fputs("INFO memory\r\n", out), fflush(out);
+  sent += fprintf(out, "INFO memory stats\r\n"), fflush(out);
   size_t length = atoi(answer(in) + 1) + 2;
   CHECK(length < sizeof text && fread(text, 1, length, in) == length && strstr(text, name));
   return atol(strstr(text, name) + strlen(name));
@@ -43,8 +45,11 @@ int main(int count, char **words) {
     for (int i = 0; i < CONNECTIONS; i++) ask(out[i], i, round);
     for (int i = 0; i < CONNECTIONS; i++) hear(in[i], i, round);
   }
-  fputs("INCRBY count 0\r\n", out[0]), fflush(out[0]);
+  sent += fprintf(out[0], "INCRBY count 0\r\n"), fflush(out[0]);
   CHECK(atoi(answer(in[0]) + 1) == ROUNDS * CONNECTIONS);
   while (statistic(in[0], out[0], "lazyfreed_objects:") < ROUNDS * CONNECTIONS / ROUNDS_OF_A_SET) usleep(1000);
+  CHECK(statistic(in[0], out[0], "lazyfree_pending_objects:") == 0);
+  long received = statistic(in[0], out[0], "total_net_input_bytes:");
+  CHECK(received == sent);
   stop(redis);
 }

@@ -11,7 +11,7 @@ pub(super) struct Program {
     pub(super) package: Package,
     /// A change of one line that has nothing to do with threads.
     pub(super) edit: Edit,
-    /// Published bugs that the mutation of critical sections does not give.
+    /// Bugs that the mutation of critical sections does not give.
     pub(super) bugs: &'static [Edit],
 }
 
@@ -55,6 +55,56 @@ const RECYCLED_POOL: Edit = Edit {
     ],
 };
 
+/// Critical sections of a form that the mutation does not recognize, and an atomic update that became a plain one.
+const HTTPD_BUGS: [Edit; 5] = [
+    UNLOCKED_LOG,
+    RECYCLED_POOL,
+    Edit {
+        name: "unlocked-push",
+        file: "server/mpm_fdqueue.c",
+        texts: &[
+            ["(rv = apr_thread_mutex_lock(queue->one_big_mutex)) != APR_SUCCESS", "(rv = APR_SUCCESS) != APR_SUCCESS"],
+            ["apr_thread_mutex_unlock(queue->one_big_mutex);", ""],
+            ["return apr_thread_mutex_unlock(queue->one_big_mutex);", "return APR_SUCCESS;"],
+        ],
+    },
+    Edit {
+        name: "unlocked-keep-alive",
+        file: "server/mpm/event/event.c",
+        texts: &[[
+            "apr_thread_mutex_lock(timeout_mutex);\n        wakeup = TO_QUEUE_APPEND(cs->sc->ka_q, cs);",
+            "wakeup = TO_QUEUE_APPEND(cs->sc->ka_q, cs);\n        apr_thread_mutex_lock(timeout_mutex);",
+        ]],
+    },
+    Edit {
+        name: "plain-idlers",
+        file: "server/mpm_fdqueue.c",
+        texts: &[["apr_atomic_inc32(&queue_info->idlers)", "queue_info->idlers++"]],
+    },
+];
+
+/// Redis has few mutexes. Its counters are atomic, and these updates become a load and a store.
+const REDIS_BUGS: [Edit; 3] = [
+    Edit {
+        name: "split-input-bytes",
+        file: "src/networking.c",
+        texts: &[["atomicIncr(server.stat_net_input_bytes, nread);", "server.stat_net_input_bytes = server.stat_net_input_bytes + nread;"]],
+    },
+    Edit {
+        name: "split-pending-objects",
+        file: "src/lazyfree.c",
+        texts: &[["atomicIncr(lazyfree_objects,1);", "lazyfree_objects = lazyfree_objects + 1;"]],
+    },
+    Edit {
+        name: "unlocked-delete",
+        file: "src/bio.c",
+        texts: &[[
+            "pthread_mutex_lock(&bio_mutex[type]);\n        listDelNode(bio_jobs[type],ln);",
+            "listDelNode(bio_jobs[type],ln);\n        pthread_mutex_lock(&bio_mutex[type]);",
+        ]],
+    },
+];
+
 /// The last one takes eight minutes for each of its builds, so it runs only on request.
 pub(super) const PROGRAMS: [Program; 5] = [
     Program {
@@ -74,13 +124,13 @@ pub(super) const PROGRAMS: [Program; 5] = [
             load: "clang-22 $LOADS/../servers/httpd.c",
         },
         edit: Edit { name: "edit", file: "modules/loggers/mod_log_config.c", texts: &[["return \"-\";", "return NULL;"]] },
-        bugs: &[UNLOCKED_LOG, RECYCLED_POOL],
+        bugs: &HTTPD_BUGS,
     },
     Program {
         package: Package {
             name: "whole-redis",
             source: debian("redis", "7.0.15"),
-            mutated: "src/bio.c src/networking.c",
+            mutated: "src/bio.c src/lazyfree.c src/networking.c",
             configure: ":",
             build: r#"make -j$CMAKE_BUILD_PARALLEL_LEVEL -C src redis-server CC="$CC" CFLAGS=-w USE_SYSTEMD=no USE_{SYSTEM_,}JEMALLOC=yes"#,
             shipped: "src/redis-server",
@@ -89,7 +139,7 @@ pub(super) const PROGRAMS: [Program; 5] = [
             load: "clang-22 $LOADS/../servers/redis.c",
         },
         edit: Edit { name: "edit", file: "src/networking.c", texts: &[["MAX_ACCEPTS_PER_CALL 1000", "MAX_ACCEPTS_PER_CALL 900"]] },
-        bugs: &[],
+        bugs: &REDIS_BUGS,
     },
     Program {
         package: Package {

@@ -7,7 +7,7 @@ pub const DEFAULT_OVERHEAD: f64 = 5.0;
 /// short test cannot show it to be hot.
 pub(crate) const UNNOTICED_NS: f64 = 3_000_000.0;
 
-/// The share of that which is always allowed to all guesses together. A light workload of a server takes only a few milliseconds.
+/// The share of that which is always allowed to all guesses together, in a library or a short run.
 pub(crate) const SHARE_OF_GUESSES: f64 = 0.1;
 
 /// The share of the budget for guesses that never raced. The runtime pauses them beyond it.

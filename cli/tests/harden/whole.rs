@@ -46,6 +46,32 @@ fn a_request_that_a_prebuilt_library_recycles_gets_no_lock() {
 }
 
 #[test]
+fn a_record_that_is_reused_with_its_descriptor_gets_no_lock() {
+    let plan = plan(&built("descriptors.c"), "together");
+    assert!(plan.locks.is_empty() && plan.refused.is_empty(), "{:?} {:?}", variables(&plan), plan.refused);
+}
+
+#[test]
+fn a_reused_descriptor_hides_no_race_between_clients_that_come_in_turn() {
+    let plan = plan(&built("descriptors.c"), "in-turn");
+    assert!(variables(&plan).iter().any(|name| name.contains("requests")), "{:?}", variables(&plan));
+}
+
+#[test]
+fn a_callee_that_changes_a_record_does_not_make_the_readers_of_its_first_field_suspects() {
+    let locks = |flags: &str| variables(&plan(&built(&format!("classes.c {flags}")), "")).join("; ");
+    assert!(!locks("").contains("locked elsewhere"), "{}", locks(""));
+    assert!(locks("-DRESIZES").contains("classes[].size, which is locked elsewhere"), "{}", locks("-DRESIZES"));
+}
+
+#[test]
+fn the_races_that_a_missing_lock_causes_get_no_lock_besides_its_repair() {
+    let plan = plan(&built("stripes.c"), "");
+    let has = |evidence| plan.locks.iter().any(|lock| lock.evidence.contains(&evidence));
+    assert!(has(Evidence::ConfirmedBreak) && !has(Evidence::HarmfulRace) && !has(Evidence::Race), "{:?}", plan.locks);
+}
+
+#[test]
 fn a_race_on_a_recycled_block_does_not_spread_to_what_the_block_was_before() {
     let sandbox = built("reused.c");
     let plan = plan(&sandbox, "");
@@ -215,7 +241,7 @@ fn missing_locks_in_code_that_never_ran_fit_the_budget_and_shared_data_comes_fir
 }
 
 #[test]
-fn a_long_list_of_refused_pairs_lies_beside_the_plan_and_is_read_with_it() {
+fn a_long_list_of_refused_pairs_lies_beside_the_plan_and_is_read_with_it_and_its_copies() {
     let (declarations, work): (String, String) =
         (0..150).map(|n| (format!("int data{n};"), format!("data{n}++, getppid(), data{n}--;"))).collect();
     let sandbox = generated(&declarations, &work);
@@ -224,6 +250,8 @@ fn a_long_list_of_refused_pairs_lies_beside_the_plan_and_is_read_with_it() {
     let text = sandbox.read("app.atomfix/plan.toml");
     assert!(refused.len() >= 150 && text.lines().count() < 50, "{text}");
     assert!(text.contains(&format!("# The {} pairs without a lock are in plan.refused.toml", refused.len())), "{text}");
+    sandbox.shell("cp app.atomfix/plan.toml copy.toml && atomfix harden ./app --plan copy.toml -o safe").has(0, &[]);
+    assert_eq!(driver::infer::plan_in(&sandbox.path("safe")).expect("a plan").refused, refused);
     let counts = sandbox.shell("atomfix infer ./app --stats").has(0, &["pairs refused"]);
     assert!(counts.out.lines().count() < 40, "{}", counts.out);
 

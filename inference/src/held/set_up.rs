@@ -32,13 +32,12 @@ pub(crate) fn may_be_new(held: &Held<'_>, (function, node): Point) -> bool {
 /// Whether `main` leads to a node by one chain of calls, through no loop.
 fn runs_once(held: &Held<'_>, (function, node): Point, seen: &mut Set<FunctionId>) -> bool {
     let (context, code) = (held.holds.context, &held.holds.context.code);
-    let is_once = code.loop_around(function, node, node).is_none() && seen.insert(function);
-    is_once
-        && match Vec::from_iter(context.known_callers(function))[..] {
-            [] => code.program.function(function).name == "main",
-            [call] => code.callee(call).is_some() && runs_once(held, call, seen),
-            _ => false,
-        }
+    let is_entered_once = match Vec::from_iter(context.known_callers(function).take(2))[..] {
+        [] => code.program.function(function).name == "main",
+        [call] => code.callee(call).is_some() && seen.insert(function) && runs_once(held, call, seen),
+        _ => false,
+    };
+    is_entered_once && code.loop_around(function, node, node).is_none()
 }
 
 /// Whether a function builds or destroys the guard's object, or only such functions call it. A `clear` that the constructor shares with a

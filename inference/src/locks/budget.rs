@@ -19,9 +19,12 @@ use crate::sources::pairs::candidate::Candidate;
 
 /// What a precaution with this evidence may cost. For guesses it is also the limit of their sum.
 pub(super) fn allowance(Context { options, execution, .. }: &Context<'_>, evidence: Evidence) -> Allowance {
-    let unnoticed = if evidence > Evidence::HarmfulRace { SHARE_OF_GUESSES * UNNOTICED_NS } else { UNNOTICED_NS };
+    // The longer a program has run, the better its counts show what is hot. A library's callers may use it in any way.
+    let doubt = if execution.is_closed() { (SHORT_RUN / execution.events).min(1.0) } else { 1.0 };
+    let unnoticed = if evidence > Evidence::HarmfulRace { doubt * SHARE_OF_GUESSES * UNNOTICED_NS } else { UNNOTICED_NS };
     // The processes of one run share its minimum, or a suite of many short tests would have no budget to keep.
-    Allowance(options.max_overhead * (execution.cpu_ns / 100.0).max(unnoticed / DEFAULT_OVERHEAD / execution.processes))
+    let ns = options.max_overhead * (execution.cpu_ns / 100.0).max(unnoticed / DEFAULT_OVERHEAD / execution.processes);
+    Allowance { ns, limits_size: true }
 }
 
 /// Removes from some lists of locks the precautions that do not fit. The others keep their order.
@@ -32,7 +35,7 @@ pub(super) fn fit(context: &Context<'_>, lists: &mut [&mut Vec<Group>], candidat
     let has_run = |group: &Group| group.candidates.iter().any(|&n| context.execution.at(candidates[n].head()).ran);
     let rank = |group: &Group| (group.evidence.first().copied(), !has_run(group), group.data.variables.is_empty());
     all.arrange_by(|(_, a), (_, b)| rank(a).cmp(&rank(b)).then(a.cost(context).total_cmp(&b.cost(context))));
-    let (Allowance(mut time), mut places) = (allowance(context, Evidence::Pair), BTreeMap::new());
+    let (mut time, mut places) = (allowance(context, Evidence::Pair).ns, BTreeMap::new());
     let of_pairs = time * (SHORT_RUN / context.execution.events).clamp(SHARE_OF_PAIRS, 1.0);
     for (is_guess, group) in all {
         let strongest = group.evidence.first().copied();
@@ -53,13 +56,15 @@ pub(super) fn fit(context: &Context<'_>, lists: &mut [&mut Vec<Group>], candidat
     lists.iter_mut().for_each(|list| list.retain(|group| !group.candidates.is_empty()));
 }
 
-/// A break is a guess if threads ran its code side by side without a race. One by type taxes a whole program, so any threads will do.
+/// A break is a guess if threads ran its code side by side, without a race on its data that the lock would remove. A lock by type taxes a
+/// whole program, so there it is one as soon as any threads have met.
 fn is_guess(Context { totals, shared, execution, .. }: &Context<'_>, group @ Group { data, .. }: &Group) -> bool {
     let (sites, is_wide) = (|| group.usage.keys().flat_map(|&point| totals.recorded(point)), group.key == Key::Type);
     let is_own = |site| shared.of_site(site).iter().any(|id| data.variables.contains_key(id));
-    let is_removed = |site| is_own(site) && shared.conflicts(site).is_removed_by(|point| group.usage.contains_key(&point));
-    let races = |site: Site| group.usage[&site.point].exclusive && if is_wide { is_removed(site) } else { shared.conflicts(site).races() };
-    let overlapped = || (is_wide && !execution.is_open() && !totals.conflicts.is_empty()) || sites().any(|at| totals.sites[&at].concurrent);
-    let is_tested = |own| own == Evidence::Break && overlapped() && !sites().any(races);
-    group.evidence.iter().all(|&own| matches!(own, Evidence::Publication | Evidence::Race | Evidence::Pair) || is_tested(own))
+    let is_removed = |site| shared.conflicts(site).is_removed_by(|point| !is_wide || group.usage.contains_key(&point));
+    let races = |site: Site| group.usage[&site.point].exclusive && is_own(site) && is_removed(site);
+    let taxes_all = is_wide && !execution.is_open() && !totals.conflicts.is_empty();
+    let is_tested = || taxes_all || (sites().any(|at| totals.sites[&at].concurrent) && !sites().any(races));
+    let is_weak = |own| matches!(own, Evidence::Publication | Evidence::Race | Evidence::Pair) || (own == Evidence::Break && is_tested());
+    group.evidence.iter().copied().all(is_weak)
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod nesting;
 
+mod explained;
 mod grow;
 pub(crate) mod order;
 pub(crate) mod place;

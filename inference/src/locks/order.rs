@@ -123,11 +123,11 @@ fn hoist(nesting: &Nesting<'_>, group: &mut Group, scopes: &[&Region], allowance
     let by_function = || tails.chunk_by(|a, b| a.0 == b.0);
     let sections =
         |own: &[Point]| nesting.holds.sections(own[0].0).values().filter(|within| own.iter().any(|at| within.contains(at.1))).count();
-    if allowance.0.is_finite() && by_function().map(sections).sum::<usize>() > MOST_PLACES.max(group.places) {
+    if allowance.limits_size && by_function().map(sections).sum::<usize>() > MOST_PLACES.max(group.places) {
         (group.lacks_hoists, group.is_hoisted) = (true, true);
         return false;
     }
-    let most = allowance.0.max(group.cost(context));
+    let most = allowance.ns.max(group.cost(context));
     for own in by_function() {
         if more.cost(context) > most {
             break;

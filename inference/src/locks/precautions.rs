@@ -103,7 +103,7 @@ fn locks_of(
         if unhoisted.is_empty() {
             let percent = |cost: f64| 100.0 * cost / execution.cpu_ns.max(1.0);
             for (n, price) in hot {
-                let is_only_large = price.is_too_large && price.whole <= allowance.0;
+                let is_only_large = price.is_too_large && price.whole <= allowance.ns;
                 candidates[n].region = Err(if is_only_large { Refusal::TooLarge } else { Refusal::OverBudget(percent(price.whole)) });
                 left.remove(&n);
             }

@@ -10,6 +10,7 @@ use model::plan::{Class, Key, Mechanism, Risk};
 use rayon::prelude::*;
 
 use super::budget::fit;
+use super::explained::clear_races;
 use super::ignored::Ignored;
 use super::nesting::{Nesting, Paths};
 use super::order::resolve;
@@ -77,11 +78,12 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>, beg
     promote::locks(&holds, &collisions, &mut claimed);
     let (witnessed, mut suspects) = claimed.into_iter().partition(|group| group.class() == Class::Repair);
     let witnessed = resolve(&named, witnessed, &repairs.locks, Allowance::UNLIMITED);
+    clear_races(&holds, &witnessed, &mut candidates[..keys.len()]);
     let always_on = [&witnessed[..], &repairs.locks].concat();
     // Ordering only adds to a lock, so it is spared for those that do not fit already.
     fit(context, &mut [&mut suspects], candidates);
     let mut suspects =
-        resolve(&named, suspects, &always_on, if context.execution.is_closed() { Allowance::ANY_TIME } else { Allowance::UNLIMITED });
+        resolve(&named, suspects, &always_on, Allowance { limits_size: context.execution.is_closed(), ..Allowance::UNLIMITED });
     let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&suspects[..], &always_on].concat() };
     begins(7);
     let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);

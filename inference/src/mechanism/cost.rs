@@ -14,6 +14,8 @@ const UNCONTENDED_NS: f64 = 30.0;
 const TRANSFER_NS: f64 = 180.0;
 /// An acquisition and release of a lock that another thread had last.
 pub(crate) const CONTENDED_NS: f64 = UNCONTENDED_NS + TRANSFER_NS;
+/// What an atomic instruction adds to a plain one.
+const ATOMIC_NS: f64 = 5.0;
 /// Opening and closing a scope.
 const SCOPE_NS: f64 = 25.0;
 /// Locking an address in a scope.
@@ -103,6 +105,11 @@ impl Load {
             }
         };
         cost.max(0.0)
+    }
+
+    /// Those that it adds as atomic instructions. The cache line of the data moves anyway.
+    pub(crate) fn cost_as_atomic(&self) -> f64 {
+        self.acquisitions[1].max(0.0) * ATOMIC_NS
     }
 
     /// Another thread waits for a hold if it wants the lock, in a conflicting mode, while the hold lasts. Time in which the program

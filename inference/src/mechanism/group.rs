@@ -196,16 +196,18 @@ impl Price {
     }
 }
 
-/// What one lock may cost in the profiled run, in nanoseconds. The running program limits the sum.
+/// What one lock may cost. The budgets limit the sum.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Allowance(pub(crate) f64);
+pub(crate) struct Allowance {
+    /// In the profiled run.
+    pub(crate) ns: f64,
+    pub(crate) limits_size: bool,
+}
 
 impl Allowance {
-    pub(crate) const UNLIMITED: Self = Self(f64::INFINITY);
-    /// Only the size is limited.
-    pub(crate) const ANY_TIME: Self = Self(f64::MAX);
+    pub(crate) const UNLIMITED: Self = Self { ns: f64::INFINITY, limits_size: false };
 
     pub(crate) fn pays(self, price: Price) -> bool {
-        self.0.is_infinite() || !price.is_too_large && (price.extra <= 0.0 || price.whole <= self.0)
+        !(self.limits_size && price.is_too_large) && (price.extra <= 0.0 || price.whole <= self.ns)
     }
 }

@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::external::{Blocking, SyncOp};
+use model::counters::SAMPLED_BLOCKS;
+use model::external::SyncOp;
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::observation::{Activity, Observations, Observed, Outcome};
 use model::operation::entry_of;
@@ -20,8 +21,11 @@ use crate::base::sets::Set;
 
 /// Nanoseconds of one node.
 const NODE_NS: f64 = 1.0;
-/// A call that may block counts as at most so much processor time. Its measured time includes waiting, and the peer that it woke.
+/// Uninstrumented code counts as at most so much processor time for each execution, that of a system call. Its measured time includes
+/// waiting, preemption and first uses, which would make every lock look cheap.
 const SYSTEM_CALL_NS: f64 = 4_000.0;
+/// Fewer samples of a block are chance: in a light run each one stands for more executions than the block ever had.
+const FEWEST_SAMPLES: u64 = 3;
 
 /// One node in an average run.
 #[derive(Clone, Debug, Default)]
@@ -182,7 +186,8 @@ impl Execution {
             let each = |count: u64| count as f64 / recorded.max(1) as f64;
             work.insert(point, each(accesses));
             let node = self.at_mut(point);
-            node.count = (recorded + activity.skipped) as f64 / passing.len() as f64;
+            let is_chance = recorded > 0 && activity.skipped < FEWEST_SAMPLES * u64::from(SAMPLED_BLOCKS);
+            node.count = (recorded + if is_chance { 0 } else { activity.skipped }) as f64 / passing.len() as f64;
             node.time = least_gap.map_or(0.0, |gap| (gap - 1) as f64);
             (node.waits, node.migrates) = (each(activity.waited), (activity.migrated as f64 / accesses.max(1) as f64).min(1.0));
             (node.ran, node.spun, node.threaded) = (true, activity.spun, activity.threaded);
@@ -232,17 +237,13 @@ impl Execution {
     fn time_nodes(&mut self, code: &Code<'_>, passing: &[&Observed], work: &BTreeMap<Point, f64>) {
         let points: Vec<Point> = code.all_points().filter(|&point| self.at(point).count > 0.0).collect();
         let weight = |point: &Point| work.get(point).map_or(1.0, |accesses| accesses.max(1.0));
-        let busy = |point: &Point| {
-            let may_block = code.call(*point).is_some_and(|call| matches!(call.blocking, Some(Blocking::Peer | Blocking::Descriptor)));
-            self.at(*point).count * if may_block { self.at(*point).time.min(SYSTEM_CALL_NS) } else { self.at(*point).time }
-        };
         if let Some(baselines) = passing.iter().map(|run| run.baseline).collect::<Option<Vec<_>>>().filter(|all| !all.is_empty()) {
             self.cpu_ns = baselines.iter().map(|baseline| baseline.cpu_ns as f64).sum::<f64>() / baselines.len() as f64;
             self.wall_ns = baselines.iter().map(|baseline| baseline.wall_ns as f64).sum::<f64>() / baselines.len() as f64;
         } else {
             // Under a heavier load, the time before the first thread does not count.
             let working = points.iter().filter(|&&point| self.among_threads.is_empty() || self.ran_threaded(point));
-            self.cpu_ns = working.map(|point| busy(point) + self.at(*point).count * weight(point) * NODE_NS).sum();
+            self.cpu_ns = working.map(|&at| self.at(at).count * (self.at(at).time.min(SYSTEM_CALL_NS) + weight(&at) * NODE_NS)).sum();
             self.wall_ns = self.cpu_ns / 2.0;
         }
         self.events = points.iter().map(|point| self.at(*point).count * weight(point)).sum();

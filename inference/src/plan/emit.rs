@@ -55,7 +55,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
             by: group.key,
             resumes: !group.hoists.is_empty(),
             cost: whole(group.load.acquisitions()),
-            predicted_ns: whole(group.cost(context)),
+            predicted_ns: whole(if *mechanism == Mechanism::Atomic { group.load.cost_as_atomic() } else { group.cost(context) }),
             pairs: own.into_iter().filter_map(pair).collect(),
             accesses: accesses.collect(),
             operations,

@@ -10,7 +10,7 @@ use model::pair::Rw;
 use model::program::{NodeKind, Place};
 use predictor::ordered::set_of;
 
-use super::effects::{Datum, Effects};
+use super::effects::{Datum, Effects, Reach};
 use super::row::{Phase, Use, Uses};
 use crate::held::classes::MutexId;
 use crate::held::holds::Holds;
@@ -35,7 +35,8 @@ impl<'a> Table<'a> {
             outermost.and_then(|record| members.get(record)).is_some_and(|kinds| kinds.len() > 1)
         };
         let changed = collect(holds).filter(|uses| uses.writes().next().is_some() && !is_set_once(holds, uses));
-        let rows = Vec::from_iter(changed.map(|uses| Uses { is_generic: is_generic(&uses), ..uses }));
+        let mut rows = Vec::from_iter(changed.map(|uses| Uses { is_generic: is_generic(&uses), ..uses }));
+        leave_out_first_fields(holds, &mut rows);
         let mut by_point = Vec::from_iter(rows.iter().enumerate().flat_map(|(n, uses)| uses.points().map(move |point| (point, n))));
         by_point.sort_unstable();
         Self { rows, by_point }
@@ -83,6 +84,25 @@ fn collect<'a>(holds: &'a Holds<'a>) -> impl Iterator<Item = Uses<'a>> {
         uses.all.dedup_by_key(|one| one.site);
         if uses.attached.is_empty() { Uses { attached: globals, ..uses } } else { uses }
     })
+}
+
+/// A record has the name of its first field. If it is only changed by callees that are given it, and no code writes that field through a
+/// pointer, then a read of the field is no use of what they change.
+fn leave_out_first_fields<'a>(holds: &Holds<'a>, rows: &mut [Uses<'a>]) {
+    let code = &holds.context.code;
+    let written = set_of(rows.iter().filter(|uses| matches!(uses.place, Place::Field { offset: 0, .. })).filter_map(Uses::record));
+    for uses in rows.iter_mut().filter(|uses| uses.reach == Reach::Itself) {
+        let spares_it = |point: Point| {
+            let paths = &holds.paths[point.0.index()];
+            let given =
+                paths.arguments(code.node(point).site).iter().position(|own| own.and_then(|at| paths.place(at)) == Some(uses.place));
+            let records = set_of(given.into_iter().flat_map(|n| records_behind(holds, point, n)));
+            code.callee(point).is_some_and(|name| !is_standard_library(name)) && !records.is_empty() && records.is_disjoint(&written)
+        };
+        if uses.writes().all(spares_it) {
+            uses.all.retain(|one| code.call(one.site.point).is_some());
+        }
+    }
 }
 
 fn phase(holds: &Holds<'_>, place: &Place, site: Site) -> Phase {

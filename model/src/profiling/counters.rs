@@ -21,6 +21,8 @@ pub const ENTRY: usize = 32;
 pub const CAPACITY: usize = 1 << 23;
 /// Bytes of a recording with this table.
 pub const SIZE: usize = OFFSET + ENTRY * CAPACITY;
+/// Basic blocks from one sample to the next, on average, while recording pauses.
+pub const SAMPLED_BLOCKS: u16 = 2048;
 
 /// What is counted; the arguments are given with each. A *pair* is head, tail, first and second access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

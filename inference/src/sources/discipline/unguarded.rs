@@ -89,6 +89,11 @@ impl Deviation<'_, '_> {
         }
     }
 
+    fn has_collided(&self) -> bool {
+        let Context { code, target, .. } = self.held.holds.context;
+        target.collisions.iter().any(|collision| collision.region == code.program.function(self.function).key)
+    }
+
     /// To set a field without reading it is what initialization does.
     fn may_initialize(&self) -> bool {
         self.fault == Fault::Accesses && self.uses.writes().any(|point| self.faulty.contains(&point))
@@ -115,8 +120,7 @@ pub(crate) fn claims<'a>(
     let has = |one: &Deviation<'_, '_>, least: Cover| {
         let updates = Vec::from_iter(one.uses.updates().filter(|&at| context.execution.at(at).ran && context.code.call(at).is_none()));
         // A precaution that has collided keeps its extent, which may be wider than that of the other lock.
-        context.target.collisions.iter().all(|collision| collision.region != context.code.program.function(one.function).key)
-            && one.faulty.iter().all(|&point| context.is_within(point, |own| cover(own, &updates) >= Some(least)))
+        !one.has_collided() && one.faulty.iter().all(|&point| context.is_within(point, |own| cover(own, &updates) >= Some(least)))
     };
     let open = |one: Deviation<'a, '_>| {
         let [injected, precaution, repair] = [Cover::InjectedLock, Cover::Precaution, Cover::Repair].map(|least| has(&one, least));
@@ -151,10 +155,11 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
         }
     }
     let mut rows = BTreeMap::<_, Vec<_>>::new();
-    for Guarded { uses, held, .. } in guarded {
+    let mut found = likeliest(seen.context, found.into_values().collect());
+    let lacked = set_of(found.iter().map(|one| one.held.id));
+    for Guarded { uses, held, .. } in guarded.iter().filter(|data| lacked.contains(&data.held.id)) {
         rows.entry(held.id).or_default().push((*uses, held.contexts(uses.points())));
     }
-    let mut found = likeliest(seen.context, found.into_values().collect());
     found.par_iter_mut().for_each(|one| one.add_uses(&rows[&one.held.id]));
     found
 }
@@ -163,8 +168,7 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
 fn likeliest<'g, 'a>(context: &Context<'_>, all: Vec<Deviation<'g, 'a>>) -> Vec<Deviation<'g, 'a>> {
     let has_run = |one: &Deviation<'_, '_>| one.faulty.iter().any(|&point| context.execution.at(point).ran);
     let is_asked = |one: &Deviation<'_, '_>| {
-        one.faulty.iter().any(|&point| ruled::required(context, &single(context, point), &data(one)).is_some())
-            || context.target.collisions.iter().any(|collision| collision.region == context.code.program.function(one.function).key)
+        one.faulty.iter().any(|&point| ruled::required(context, &single(context, point), &data(one)).is_some()) || one.has_collided()
     };
     let (mut found, mut unrun): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|one| !context.execution.is_closed() || has_run(one) || is_asked(one));

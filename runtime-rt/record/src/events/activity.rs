@@ -4,7 +4,7 @@
 
 use core::sync::atomic::Ordering;
 
-use model::counters::Event;
+use model::counters::{Event, SAMPLED_BLOCKS};
 use model::ids::{FunctionKey, SiteKey};
 use model::operation::entry_of;
 
@@ -16,8 +16,6 @@ use crate::memory::shadow::Address;
 use crate::output::table::{SiteIndex, mix};
 use crate::sys;
 
-/// Basic blocks from one sample to the next, on average.
-const PERIOD: u16 = 2048;
 /// Accesses in a row to at most two addresses, without a plain store, that make a spin loop: if a remote write ends them, and if not.
 const SPIN: (u32, u32) = (64, 2048);
 
@@ -44,7 +42,7 @@ impl Activity {
     /// Basic blocks until the next sample. The number varies so that it cannot fall in step with a loop.
     pub(crate) fn next_period(&mut self) -> u16 {
         self.samples += 1;
-        1 + (mix(self.samples) >> 48) as u16 % (2 * PERIOD - 1)
+        1 + (mix(self.samples) >> 48) as u16 % (2 * SAMPLED_BLOCKS - 1)
     }
 
     /// Whether this sample should look if the pause is over.
@@ -93,7 +91,7 @@ impl Recorder {
     /// A sample fell on this block while recording paused.
     pub(crate) fn count_skipped(&self, thread: &mut Thread, key: SiteKey) {
         if let Some(site) = self.call_site(thread, key) {
-            self.note_many(thread, Event::Skipped, site, PERIOD.into());
+            self.note_many(thread, Event::Skipped, site, SAMPLED_BLOCKS.into());
         }
     }
 

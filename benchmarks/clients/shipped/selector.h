@@ -9,7 +9,7 @@ __attribute__((weak)) int mutant_selected(int number) {
   static int selected = -2;
   static char reached[1 << 14];
   if (selected == -2) selected = getenv("MUTANT") ? atoi(getenv("MUTANT")) : -1;
-  if (selected == -1 && !reached[number]) reached[number] = 1, fprintf(stderr, "reached %d\n", number);
+  if (selected == -1 && !reached[number]) reached[number] = 1, fprintf(stderr, "reached %d\n", number), fflush(stderr);
   return number == selected;
 }
 #endif

@@ -19,6 +19,8 @@ use crate::measure::Cost;
 const LUCK: f64 = 0.01;
 /// A bug that fails every run may only have become rarer, which one or two runs would not show.
 pub(super) const FEWEST_RUNS: u32 = 20;
+/// The options with which no lock pauses.
+pub(super) const EVERY_LOCK: &str = "max_overhead=none";
 
 pub(super) struct Load {
     program: PathBuf,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Result;
 use serde::{Deserialize, Serialize};
 
-use super::load::{Load, Rate};
+use super::load::{EVERY_LOCK, Load, Rate};
 use super::screen::Baseline;
 use super::tree::{Tree, Variant};
 use crate::journal::kept_under;
@@ -91,6 +91,14 @@ pub(super) fn trial(tree: &Tree<'_>, baseline: Baseline, bug: &Variant, flags: F
             };
         Ok(Trial { verdict, original, took })
     })
+}
+
+/// Whether the file of a trial with default flags passes as many runs while no lock pauses.
+pub(super) fn is_gone_with_every_lock(tree: &Tree<'_>, baseline: Baseline, bug: &Variant, trial: Trial) -> Result<bool> {
+    let Some(runs) = trial.took.and(trial.original.runs_needed()) else { return Ok(false) };
+    let build = Flags::Default.build(bug);
+    let load = Load::new(tree, &build, hang_limit(baseline)).with_options(EVERY_LOCK);
+    kept_under(&tree.atomfix, &build.join("every-lock.json"), || Ok(load.rate(Rate { wrong: 1, runs })?.wrong == 0))
 }
 
 /// The folder of a hardened build of a variant without a bug, unless atomfix failed. It is made only once for each build of atomfix.

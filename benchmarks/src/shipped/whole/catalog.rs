@@ -77,9 +77,9 @@ const HTTPD_BUGS: [Edit; 5] = [
         ]],
     },
     Edit {
-        name: "plain-idlers",
+        name: "plain-push",
         file: "server/mpm_fdqueue.c",
-        texts: &[["apr_atomic_inc32(&queue_info->idlers)", "queue_info->idlers++"]],
+        texts: &[["apr_atomic_casptr((void *)&queue_info->recycled_pools,", "(queue_info->recycled_pools = new_recycle,"]],
     },
 ];
 
@@ -104,6 +104,16 @@ const REDIS_BUGS: [Edit; 3] = [
         ]],
     },
 ];
+
+/// A reader gives up its reference to the table before it has the mutex again.
+const EARLY_RELEASE: Edit = Edit {
+    name: "early-release",
+    file: "db/db_impl.cc",
+    texts: &[
+        ["  mem->Unref();\n  if (imm != nullptr) imm->Unref();\n  current", "  if (imm != nullptr) imm->Unref();\n  current"],
+        ["have_stat_update = true;\n    }\n", "have_stat_update = true;\n    }\n    mem->Unref();\n"],
+    ],
+};
 
 /// The last one takes eight minutes for each of its builds, so it runs only on request.
 pub(super) const PROGRAMS: [Program; 5] = [
@@ -160,7 +170,7 @@ pub(super) const PROGRAMS: [Program; 5] = [
             ..VISIBLE[2]
         },
         edit: Edit { name: "edit", file: "db/db_impl.cc", texts: &[["kNumNonTableCacheFiles = 10;", "kNumNonTableCacheFiles = 12;"]] },
-        bugs: &[],
+        bugs: &[EARLY_RELEASE],
     },
     Program {
         package: Package {

@@ -11,7 +11,7 @@ use crate::child::Child;
 use crate::journal::kept_under;
 use crate::measure::{alternate, ratio};
 use crate::session::{LIMIT, plan_in};
-use crate::shipped::load::Load;
+use crate::shipped::load::{EVERY_LOCK, Load};
 use crate::shipped::tree::{Tree, Variant};
 use crate::shipped::trial::Flags;
 
@@ -39,12 +39,12 @@ struct Statistics {
     pauses: u64,
 }
 
-/// Of a variant that is hardened. The original is the program without a bug.
-pub(super) fn overhead(tree: &Tree<'_>, variant: &Variant, rounds: usize) -> Result<Overhead> {
-    let (original, hardened) = (tree.unmutated()?.original(), Flags::Default.build(variant));
+/// Of the program without a bug, once it is hardened.
+pub(super) fn overhead(tree: &Tree<'_>, rounds: usize) -> Result<Overhead> {
+    let (original, hardened) = (tree.unmutated()?.original(), Flags::Default.build(&tree.unmutated()?));
     kept_under(&format!("{} {rounds}", tree.atomfix), &hardened.join("overhead.json"), || {
         let load = |build: &Path| Load::new(tree, build, LIMIT);
-        let ways = [load(&original), load(&hardened).with_options("max_overhead=none"), load(&hardened)];
+        let ways = [load(&original), load(&hardened).with_options(EVERY_LOCK), load(&hardened)];
         let (costs, plan) = (alternate(rounds, &ways, Load::cost)?, plan_in(&hardened)?);
         let predicted = plan.fixed_ns + plan.locks.iter().map(|lock| lock.predicted_ns).sum::<u64>();
         Ok(Overhead {
@@ -56,6 +56,14 @@ pub(super) fn overhead(tree: &Tree<'_>, variant: &Variant, rounds: usize) -> Res
             paused: paused(load(&hardened))?,
         })
     })
+}
+
+/// The processor time of a hardened variant with every lock on, beside the program without a bug.
+pub(super) fn all_on(tree: &Tree<'_>, variant: &Variant, rounds: usize) -> Result<f64> {
+    let hardened = Flags::Default.build(variant);
+    let ways = [Load::new(tree, &tree.unmutated()?.original(), LIMIT), Load::new(tree, &hardened, LIMIT).with_options(EVERY_LOCK)];
+    let measure = || alternate(rounds, &ways, Load::cost).map(|costs| ratio(costs[1].cpu, costs[0].cpu));
+    kept_under(&format!("{} {rounds}", tree.atomfix), &hardened.join("all-on.json"), measure)
 }
 
 fn paused(load: Load) -> Result<usize> {

@@ -3,7 +3,7 @@
 use anyhow::Result;
 
 use super::catalog::{PROGRAMS, Program};
-use super::overhead::{Overhead, overhead};
+use super::overhead::{Overhead, all_on, overhead};
 use super::stages::{Stages, stages};
 use crate::measure::{Cost, mebibytes, ratio};
 use crate::session::{Environment, Problems, chosen, noted};
@@ -29,25 +29,28 @@ struct Row {
     stages: Stages,
     overhead: Overhead,
     bugs: usize,
-    /// For each bug that is gone, the processor time of its file with every lock on, beside the original without a bug.
-    gone: Vec<f64>,
+    /// Those that are gone with default flags.
+    gone: usize,
+    /// For each bug that is gone with every lock on, the processor time of its file, beside the original without a bug.
+    locked: Vec<f64>,
 }
 
 /// Prints a line for each bug, and the tables.
 pub fn run(environment: &Environment, options: &Options) -> Result<Problems> {
     let mut costs =
-        Table::new(["program", "every lock on", "predicted", "default", "code", "locks", "paused", "bugs", "gone", "dearest of those"]);
+        Table::new(["program", "every lock on", "predicted", "default", "code", "locks", "paused", "bugs", "gone", "all on", "dearest"]);
     let mut times = Table::new(["program", "stage", "processor s", "wall s", "MiB", "plain builds"]);
     let mut problems = Vec::new();
     let offered = if options.names.is_empty() { &PROGRAMS[..4] } else { &PROGRAMS };
     for program in chosen(offered, &options.names, |program| name(program))? {
-        let Some(Row { stages, overhead, bugs, gone }) = noted(&mut problems, name(program), row(environment, program, options)) else {
+        let Some(Row { stages, overhead, bugs, gone, locked }) = noted(&mut problems, name(program), row(environment, program, options))
+        else {
             continue;
         };
         let Overhead { all_on, predicted, default, code, locks, paused } = overhead;
         let ratios = [all_on, predicted, default, code].map(|ratio| format!("{ratio:.2}"));
-        let counts = [locks, paused, bugs, gone.len()].map(|count| count.to_string());
-        let dearest = crate::table::or_dash(gone.into_iter().reduce(f64::max).map(|ratio| format!("{ratio:.2}")));
+        let counts = [locks, paused, bugs, gone, locked.len()].map(|count| count.to_string());
+        let dearest = crate::table::or_dash(locked.into_iter().reduce(f64::max).map(|ratio| format!("{ratio:.2}")));
         costs.row([name(program).to_owned()].into_iter().chain(ratios).chain(counts).chain([dearest]));
         let Stages { plain, profile, harden, edited } = stages;
         for (stage, Cost { wall, cpu, memory }) in
@@ -69,7 +72,7 @@ fn name(program: &Program) -> &'static str {
 fn row(environment: &Environment, program: &Program, options: &Options) -> Result<Row> {
     let tree = Tree::open(environment, &program.package)?;
     let (baseline, stages) = (screen::baseline(&tree)?, stages(&tree, program)?);
-    let mut row = Row { stages, overhead: overhead(&tree, &tree.unmutated()?, options.rounds)?, bugs: 0, gone: Vec::new() };
+    let mut row = Row { stages, overhead: overhead(&tree, options.rounds)?, bugs: 0, gone: 0, locked: Vec::new() };
     let published =
         program.bugs.iter().take(options.most).map(|bug| Ok(Bug { name: bug.name.to_owned(), variant: bug.variant(&tree, "bugs")? }));
     let mut bugs = published.collect::<Result<Vec<_>>>()?;
@@ -80,8 +83,11 @@ fn row(environment: &Environment, program: &Program, options: &Options) -> Resul
         let trial = trial::trial(&tree, baseline, &bug.variant, Flags::Default)?;
         println!("{} {}: {trial}", name(program), bug.name);
         row.bugs += usize::from(trial.verdict != Verdict::Unconfirmed);
-        if matches!(trial.verdict, Verdict::Gone { .. }) {
-            row.gone.push(overhead(&tree, &bug.variant, options.rounds)?.all_on);
+        row.gone += usize::from(matches!(trial.verdict, Verdict::Gone { .. }));
+        if trial::is_gone_with_every_lock(&tree, baseline, &bug.variant, trial)? {
+            let cost = all_on(&tree, &bug.variant, options.rounds)?;
+            println!("  gone with every lock on, at {cost:.2}");
+            row.locked.push(cost);
         }
     }
     Ok(row)

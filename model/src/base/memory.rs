@@ -306,11 +306,9 @@ impl Overrides {
     /// The other way round; `None` for any other request.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Self> {
+        let read = |number: u8| Order::from_number(number.into());
         let entry = |&[ref site @ .., order, failure]: &[u8; 10]| {
-            (
-                SiteKey(u64::from_le_bytes(*site)),
-                Orders { order: Order::from_number(order.into()), failure: Order::from_number(failure.into()) },
-            )
+            (SiteKey(u64::from_le_bytes(*site)), Orders { order: read(order), failure: read(failure) })
         };
         Some(Self(bytes.strip_prefix(ORDER_SITES)?.as_chunks().0.iter().map(entry).collect()))
     }

@@ -33,14 +33,11 @@ pub struct Position {
 
 impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.file.is_empty() {
-            return if self.function.is_empty() { f.write_str("?") } else { write!(f, "{}", self.function) };
+        match (self.file.as_str(), self.column) {
+            ("", _) => f.write_str(if self.function.is_empty() { "?" } else { &self.function }),
+            (file, 0) => write!(f, "{file}:{}", self.line),
+            (file, column) => write!(f, "{file}:{}:{column}", self.line),
         }
-        write!(f, "{}:{}", self.file, self.line)?;
-        if self.column != 0 {
-            write!(f, ":{}", self.column)?;
-        }
-        Ok(())
     }
 }
 

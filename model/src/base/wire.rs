@@ -138,12 +138,8 @@ pub fn write_atomically(path: &std::path::Path, bytes: &[u8]) -> std::io::Result
         file.write_all(bytes)?;
         file.sync_all()
     });
-    let result = written.and_then(|()| std::fs::rename(&part, path));
-    if result.is_err() {
-        // The write's own error is the one to report; a part that cannot be removed loses nothing.
-        let _ = std::fs::remove_file(&part);
-    }
-    result
+    // The write's own error is the one to report; a part that cannot be removed loses nothing.
+    written.and_then(|()| std::fs::rename(&part, path)).inspect_err(|_| _ = std::fs::remove_file(&part))
 }
 
 /// Stores these types as their text, in every format.

@@ -63,8 +63,7 @@ impl fmt::Display for Node {
 
 impl fmt::Display for Counted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let steps: Vec<String> = self.steps.iter().map(ToString::to_string).collect();
-        write!(f, "counts from {} to {}, until {} -> {}", steps.join(", "), self.header, self.test, self.out)
+        write!(f, "counts from {} to {}, until {} -> {}", joined(&self.steps), self.header, self.test, self.out)
     }
 }
 
@@ -92,17 +91,17 @@ impl fmt::Display for Call {
             write!(f, " [{access}]")?;
         }
         if let Some((op, objects)) = &self.sync {
-            write!(f, " {op:?}(")?;
-            for (index, object) in objects.iter().enumerate() {
-                write!(f, "{}{object}", if index == 0 { "" } else { ", " })?;
-            }
-            f.write_str(")")?;
+            write!(f, " {op:?}({})", joined(objects))?;
         }
         if let Some(blocking) = self.blocking {
             write!(f, " blocks on {blocking:?}")?;
         }
         Ok(())
     }
+}
+
+pub(crate) fn joined(items: &[impl fmt::Display]) -> String {
+    items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]

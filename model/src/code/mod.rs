@@ -2,7 +2,7 @@
 
 pub mod call_stack;
 pub mod external;
-mod listing;
+pub(crate) mod listing;
 pub mod operation;
 pub mod pointer;
 pub mod program;

@@ -334,11 +334,8 @@ impl Program {
     pub fn sites(&self) -> BTreeMap<SiteKey, (FunctionId, NodeId)> {
         let mut sites = BTreeMap::new();
         for (f, function) in self.functions.iter().enumerate() {
-            for (n, node) in function.nodes.iter().enumerate() {
-                if let Some(site) = node.site {
-                    sites.insert(site, (FunctionId::new(f), NodeId::new(n)));
-                }
-            }
+            let own = (0..).map(NodeId).zip(&function.nodes).filter_map(|(id, node)| Some((node.site?, (FunctionId::new(f), id))));
+            sites.extend(own);
         }
         sites
     }
@@ -368,6 +365,14 @@ impl Function {
     #[must_use]
     pub fn node(&self, id: NodeId) -> &Node {
         &self.nodes[id.index()]
+    }
+
+    /// Its calls, each with its node.
+    pub fn calls(&self) -> impl Iterator<Item = (NodeId, &Call)> {
+        (0..)
+            .map(NodeId)
+            .zip(&self.nodes)
+            .filter_map(|(id, node)| if let NodeKind::Call(call) = &node.kind { Some((id, call)) } else { None })
     }
 
     /// Where a node of it stands, as people read it: `file:line (function)`.

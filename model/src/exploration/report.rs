@@ -282,19 +282,15 @@ impl core::str::FromStr for Coverage {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        match text {
-            "all sequentially consistent schedules" => return Ok(Self::All),
-            "all orders of atomic blocks" => return Ok(Self::Blocks),
-            "up to 1 preemption" => return Ok(Self::Preemptions(1)),
-            "up to 1 delay" => return Ok(Self::Delays(1)),
-            _ => {}
+        let irregular = [Self::All, Self::Blocks, Self::Preemptions(1), Self::Delays(1)];
+        if let Some(coverage) = irregular.into_iter().find(|coverage| alloc::format!("{coverage}") == text) {
+            return Ok(coverage);
         }
         let number = |prefix: &str, suffix: &str| text.strip_prefix(prefix)?.strip_suffix(suffix)?.parse::<u64>().ok();
-        let bound = |number: u64| u32::try_from(number).ok();
-        number("up to ", " preemptions")
-            .and_then(bound)
+        let bound = |unit: &str| u32::try_from(number("up to ", unit)?).ok();
+        bound(" preemptions")
             .map(Self::Preemptions)
-            .or_else(|| number("up to ", " delays").and_then(bound).map(Self::Delays))
+            .or_else(|| bound(" delays").map(Self::Delays))
             .or_else(|| number("sampled: ", "").map(Self::Sampled))
             .or_else(|| number("unfinished: ", "").map(Self::Partial))
             .ok_or("not a statement of coverage")

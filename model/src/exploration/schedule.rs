@@ -251,12 +251,10 @@ impl fmt::Display for Word<'_> {
             return f.write_str("\\e");
         }
         for (at, part) in self.0.split(' ').enumerate() {
-            let mark = if at > 0 {
-                "\\_"
-            } else if part == "-" || part.starts_with('*') {
-                "\\!"
-            } else {
-                ""
+            let mark = match at {
+                0 if part == "-" || part.starts_with('*') => "\\!",
+                0 => "",
+                _ => "\\_",
             };
             write!(f, "{mark}{}", Line(part))?;
         }
@@ -359,10 +357,7 @@ fn parse_run(line: &str) -> Option<Run> {
         None => 1,
         Some(count) => count.strip_prefix('*')?.parse().ok().filter(|&count| count > 1)?,
     };
-    if next().is_some() {
-        return None;
-    }
-    Some(Run { step: ScheduleStep { thread, kind, site, object, picks: Vec::new() }, count })
+    next().is_none().then(|| Run { step: ScheduleStep { thread, kind, site, object, picks: Vec::new() }, count })
 }
 
 /// The lines of a text. A line without its line end is the mark of a truncated text.
@@ -394,9 +389,7 @@ impl<'a> Lines<'a> {
     fn one<T>(&mut self, prefix: &str, what: &'static str, read: impl Fn(&'a str) -> Option<T>) -> Result<T, ScheduleError> {
         self.line += 1;
         let rest = &self.text[self.consumed..];
-        let Some((line, _)) = rest.split_once('\n') else {
-            return Err(self.error(Problem::Truncated(what)));
-        };
+        let (line, _) = rest.split_once('\n').ok_or_else(|| self.error(Problem::Truncated(what)))?;
         let value = line.strip_prefix(prefix).and_then(read).ok_or_else(|| self.error(Problem::Expected(what)))?;
         self.consumed += line.len() + 1;
         Ok(value)

@@ -12,6 +12,7 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::base::ids::{FunctionKey, LockId, NodeId};
+use crate::code::listing::joined;
 use crate::planning::plan::{At, Pair, Refused, Saving};
 
 /// The version of the certificate's form.
@@ -121,9 +122,7 @@ impl fmt::Display for LockTitle {
 
 impl fmt::Display for Rung {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (l, lock) in self.locks.iter().enumerate() {
-            write!(f, "{}{lock}", if l > 0 { ", " } else { "" })?;
-        }
+        f.write_str(&joined(&self.locks))?;
         match self.unordered {
             None => Ok(()),
             Some(Unordered::Readers) => f.write_str(" (in any order: only readers hold one and wait for another)"),

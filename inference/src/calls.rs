@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use model::external::{Blocking, SyncOp};
 use model::ids::{FunctionId, NodeId};
-use model::program::{Call, Callee, Function, NodeKind, Program};
+use model::program::{Call, Callee, Function, Program};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 use predictor::ordered::set_of;
@@ -64,10 +64,7 @@ impl Calls {
             Callee::OneOf(names) => named(names),
             Callee::Assembly => Vec::new(),
         };
-        let calls = |function: &Function| {
-            let nodes = (0..).map(NodeId).zip(&function.nodes);
-            nodes.filter_map(|(id, node)| if let NodeKind::Call(call) = &node.kind { Some((id, reached(call))) } else { None }).collect()
-        };
+        let calls = |function: &Function| function.calls().map(|(id, call)| (id, reached(call))).collect();
         Self::between(by_name.keys().cloned().collect(), program.functions.iter().map(calls).collect())
     }
 

@@ -35,7 +35,8 @@ pub enum Limit {
 pub fn limits(program: &Program, plan: &Plan) -> Vec<(LockId, Limit)> {
     let program = Analyzed::of(program).program;
     let code = Locked::of(&program, plan);
-    let called: BTreeSet<&str> = program.functions.iter().flat_map(calls).flat_map(named).map(String::as_str).collect();
+    let called: BTreeSet<&str> =
+        program.functions.iter().flat_map(Function::calls).flat_map(|(_, call)| named(call)).map(String::as_str).collect();
     let with = |attribute| called.iter().copied().find(|name| external::has(name, attribute));
     let inherited = || Some(format!("{} and {}", with(Attribute::Maps)?, with(Attribute::Forks)?));
     let sharing = with(Attribute::SharesMemory).map(str::to_owned).or_else(inherited);
@@ -61,7 +62,7 @@ pub fn locking_repairs(plan: &Plan) -> impl Iterator<Item = &Lock> {
 /// Whether a function makes a call on a library's mutex.
 #[must_use]
 pub fn uses_library_mutex(function: &Function) -> bool {
-    calls(function).any(is_on_library_mutex)
+    function.calls().any(|(_, call)| is_on_library_mutex(call))
 }
 
 /// Whether a repair may be held over such a call.
@@ -73,10 +74,6 @@ pub fn spans_library_mutex(program: &Program, plan: &Plan) -> bool {
 
 fn is_on_library_mutex(call: &Call) -> bool {
     matches!(&call.callee, Callee::Direct(name) if mutexes::find(name).is_some())
-}
-
-fn calls(function: &Function) -> impl Iterator<Item = &Call> {
-    function.nodes.iter().filter_map(|node| if let NodeKind::Call(call) = &node.kind { Some(call) } else { None })
 }
 
 fn named(call: &Call) -> &[String] {

@@ -71,11 +71,11 @@ impl Effects {
     /// Computes them. Before calls of `endings` the thread gives up its injected locks.
     #[must_use]
     pub(super) fn of(program: &Program, operations: &AllOperations, endings: &[String]) -> Self {
-        let targets = resolve(program, program.functions.iter().map(calls).collect());
+        let targets = resolve(program);
         let called: Vec<Vec<usize>> = targets.iter().map(|of| distinct(of.values().flatten().copied())).collect();
         let (mut callers, mut callers_going_on) = (vec![Vec::new(); called.len()], vec![Vec::new(); called.len()]);
         let is_ending = |call: &Call| matches!(&call.callee, Callee::Direct(name) if endings.contains(name));
-        let of_function = |function: &Function| calls(function).into_iter().filter(|(_, call)| is_ending(call)).map(|(at, _)| at).gather();
+        let of_function = |function: &Function| function.calls().filter(|(_, call)| is_ending(call)).map(|(at, _)| at).gather();
         let ending: Vec<BTreeSet<NodeId>> = program.functions.iter().map(of_function).collect();
         for (caller, of_nodes) in targets.iter().enumerate() {
             let going_on = of_nodes.iter().filter(|(at, _)| !ending[caller].contains(at)).flat_map(|(_, callees)| callees.iter().copied());
@@ -334,13 +334,7 @@ fn objects(node: &Node) -> impl Iterator<Item = (SyncOp, &Place)> {
     sync.into_iter().flat_map(|(op, objects)| objects.iter().map(|object| (*op, object)))
 }
 
-/// The calls of a function.
-fn calls(function: &Function) -> Vec<(NodeId, &Call)> {
-    let nodes = function.nodes.iter().enumerate();
-    nodes.filter_map(|(n, node)| if let NodeKind::Call(call) = &node.kind { Some((NodeId::new(n), call)) } else { None }).collect()
-}
-
-fn resolve(program: &Program, calls: Vec<Vec<(NodeId, &Call)>>) -> Vec<BTreeMap<NodeId, Vec<usize>>> {
+fn resolve(program: &Program) -> Vec<BTreeMap<NodeId, Vec<usize>>> {
     let mut names: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     let mut types: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for (f, function) in program.functions.iter().enumerate() {
@@ -357,7 +351,7 @@ fn resolve(program: &Program, calls: Vec<Vec<(NodeId, &Call)>>) -> Vec<BTreeMap<
     };
     let called_back = |call: &Call| call.calls_back.iter().filter_map(|name| names.get(name)).flatten().copied().collect::<Vec<usize>>();
     let all = |call: &Call| [reached(&call.callee), called_back(call)].concat();
-    calls.into_iter().map(|calls| calls.into_iter().map(|(at, call)| (at, all(call))).gather()).collect()
+    program.functions.iter().map(|function| function.calls().map(|(at, call)| (at, all(call))).gather()).collect()
 }
 
 /// The modes in which a node's own operations take a lock.

@@ -106,11 +106,7 @@ fn locks_of(call: &Call) -> &[Place] {
 
 /// For the place of a lock, that of its class: the least, names before pointers. Pointers of which the analysis knows nothing are one class.
 fn locks(program: &Program, points_to: &PointsTo) -> BTreeMap<Place, Place> {
-    let calls = program.functions.iter().flat_map(|function| &function.nodes).flat_map(|node| match &node.kind {
-        NodeKind::Call(call) => locks_of(call),
-        _ => &[],
-    });
-    let used: BTreeSet<&Place> = calls.collect();
+    let used: BTreeSet<&Place> = program.functions.iter().flat_map(Function::calls).flat_map(|(_, call)| locks_of(call)).collect();
     let mut leaders: BTreeMap<Place, Place> = BTreeMap::new();
     let pointers = || used.iter().copied().filter(|place| matches!(place, Place::Pointer { .. }));
     let unknown = pointers().find(|&place| points_to.of_place(place).next().is_none());

@@ -192,11 +192,8 @@ fn unlocked(function: &Function, origins: &Origins<'_>, lock: &Behind) -> Option
         }
         Behind::Field(..) | Behind::Unknown => false,
     };
-    function.nodes.iter().find_map(|node| match &node.kind {
-        NodeKind::Call(call) => match &call.sync {
-            Some((SyncOp::Unlock, places)) => places.iter().find(|place| is_it(place)).cloned(),
-            _ => None,
-        },
+    function.calls().find_map(|(_, call)| match &call.sync {
+        Some((SyncOp::Unlock, places)) => places.iter().find(|place| is_it(place)).cloned(),
         _ => None,
     })
 }

@@ -135,7 +135,7 @@ fn wrapper(
     fillings: &Fillings,
     endless: &BTreeSet<String>,
 ) -> Option<(Wrapper, NodeId)> {
-    function.nodes.iter().find(|node| matches!(&node.kind, NodeKind::Call(call) if lock_operation(call).is_some()))?;
+    function.calls().find_map(|(_, call)| lock_operation(call))?;
     let (mut found, mut accesses, returning) = (None, Vec::new(), returning(function, endless));
     for (n, node) in function.nodes.iter().enumerate().filter(|&(n, _)| returning[n]) {
         match &node.kind {
@@ -189,8 +189,7 @@ fn reaches(function: &Function, from: NodeId, to: NodeId) -> bool {
 
 /// Arrays of locks whose elements are chosen by a computed index.
 pub(crate) fn arrays(program: &Program) -> BTreeSet<String> {
-    let nodes = program.functions.iter().flat_map(|function| &function.nodes);
-    let locks = nodes.filter_map(|node| if let NodeKind::Call(call) = &node.kind { lock_operation(call) } else { None });
+    let locks = program.functions.iter().flat_map(Function::calls).filter_map(|(_, call)| lock_operation(call));
     locks.filter_map(|(_, place)| if let Place::GlobalElement { name, .. } = place { Some(name.clone()) } else { None }).gather()
 }
 

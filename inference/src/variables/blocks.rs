@@ -11,7 +11,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::program::{NodeKind, Place, Program};
+use model::program::{Function, Place, Program};
 use predictor::ordered::Gather;
 
 use crate::pointers::points_to::{Class, PointsTo};
@@ -27,8 +27,7 @@ pub(crate) struct Blocks {
 impl Blocks {
     /// Those of all calls of a program that give blocks back.
     pub(crate) fn of(program: &Program) -> Self {
-        let nodes = program.functions.iter().flat_map(|function| &function.nodes);
-        let calls = nodes.filter_map(|node| if let NodeKind::Call(call) = &node.kind { Some(call) } else { None });
+        let calls = program.functions.iter().flat_map(Function::calls).map(|(_, call)| call);
         let accesses = calls.filter(|call| call.gives_back()).flat_map(|call| &call.accesses);
         Self { places: accesses.map(|access| access.place.clone()).gather(), seen_with: BTreeMap::new() }
     }

@@ -99,12 +99,7 @@ impl<'a> Starts<'a> {
     }
 
     fn find(&self) -> Set<FunctionId> {
-        self.calls.reaching(|function| {
-            let nodes = self.program.function(function).nodes.iter().enumerate();
-            let mut calls =
-                nodes.filter_map(|(n, node)| if let NodeKind::Call(call) = &node.kind { Some((NodeId::new(n), call)) } else { None });
-            calls.any(|(node, call)| self.itself(function, node, call))
-        })
+        self.calls.reaching(|function| self.program.function(function).calls().any(|(node, call)| self.itself(function, node, call)))
     }
 
     /// Whether a call may start a thread, whatever the functions of the program do that it reaches.

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use model::external::{self, SyncOp};
 use model::ids::{FunctionId, NodeId};
-use model::program::{Call, Callee, Node, NodeKind, Program};
+use model::program::{Call, Callee, Function, NodeKind, Program};
 use predictor::ordered::Gather;
 
 use crate::base::sets::Set;
@@ -40,8 +40,8 @@ pub(crate) fn returning(program: &Program, calls: &Calls) -> Vec<Set<NodeId>> {
 /// protected.
 #[must_use]
 pub(crate) fn endings(program: &Program, calls: &Calls, returning: &[Set<NodeId>], touch: impl Fn(FunctionId) -> bool) -> BTreeSet<String> {
-    let takes = |node: &Node| matches!(call_of(&node.kind), Some(Call { sync: Some((SyncOp::Lock | SyncOp::ReadLock, _)), .. }));
-    let minding = calls.reaching(|function| touch(function) || program.function(function).nodes.iter().any(takes));
+    let takes = |(_, call): (NodeId, &Call)| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock, _)));
+    let minding = calls.reaching(|function| touch(function) || program.function(function).calls().any(takes));
     let all = program.functions.iter().enumerate().map(|(f, function)| (FunctionId::new(f), function));
     let (mut ending, mut coming_back): (BTreeSet<String>, BTreeSet<String>) = Default::default();
     for (f, function) in all {
@@ -51,34 +51,28 @@ pub(crate) fn endings(program: &Program, calls: &Calls, returning: &[Set<NodeId>
             ending.insert(function.call_name());
         }
     }
-    let nodes = program.functions.iter().flat_map(|function| &function.nodes);
-    let called = nodes.filter_map(|node| if let Callee::Direct(name) = &call_of(&node.kind)?.callee { Some(name) } else { None });
-    called.filter(|name| ending.contains(*name) && !coming_back.contains(*name)).cloned().gather()
+    called_by_name(program).filter(|name| ending.contains(*name) && !coming_back.contains(*name)).cloned().gather()
 }
 
 /// Whether a node calls one of these.
 #[must_use]
 pub(crate) fn is_ending(program: &Program, endings: &BTreeSet<String>, function: FunctionId, node: NodeId) -> bool {
-    let call = call_of(&program.function(function).node(node).kind);
-    call.is_some_and(|call| matches!(&call.callee, Callee::Direct(name) if endings.contains(name)))
+    let kind = &program.function(function).node(node).kind;
+    matches!(kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if endings.contains(name))
 }
 
 /// The functions that an exception may leave. In a program that calls nothing of C++, no pointer leads to what throws.
 fn throwing(program: &Program, calls: &Calls) -> Set<FunctionId> {
-    let all_calls = || program.functions.iter().flat_map(|function| &function.nodes).filter_map(|node| call_of(&node.kind));
-    if !all_calls().any(|call| matches!(&call.callee, Callee::Direct(name) if external::may_throw(name))) {
+    if !called_by_name(program).any(|name| external::may_throw(name)) {
         return Set::default();
     }
     let nothing = Set::default();
-    calls.reaching(|function| {
-        let nodes = program.function(function).nodes.iter().enumerate();
-        let mut calls_of = nodes.filter_map(|(n, node)| Some((NodeId::new(n), call_of(&node.kind)?)));
-        calls_of.any(|(node, call)| throws_at(calls, function, node, call, &nothing))
-    })
+    calls.reaching(|function| program.function(function).calls().any(|(node, call)| throws_at(calls, function, node, call, &nothing)))
 }
 
-fn call_of(kind: &NodeKind) -> Option<&Call> {
-    if let NodeKind::Call(call) = kind { Some(call) } else { None }
+fn called_by_name(program: &Program) -> impl Iterator<Item = &String> {
+    let calls = program.functions.iter().flat_map(Function::calls);
+    calls.filter_map(|(_, call)| if let Callee::Direct(name) = &call.callee { Some(name) } else { None })
 }
 
 /// Whether an exception may come out of a call.

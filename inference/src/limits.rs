@@ -13,7 +13,7 @@ use model::plan::{Action, At, Class, Key, Lock, Mechanism, Plan, Tier};
 use model::program::{Call, Callee, Function, NodeKind, Place, Program};
 
 use crate::base::sets::{Set, closure};
-use crate::check::machine::{AllOperations, Hold, arriving, operations};
+use crate::check::machine::{AllOperations, arriving, operations};
 use crate::observed::code::{Code, Point};
 use crate::pointers::analyzed::Analyzed;
 
@@ -129,8 +129,9 @@ impl<'p> Locked<'p> {
         for (&id, all) in
             self.operations.iter().filter(|(key, _)| key.0 == lock.id).filter_map(|(key, all)| Some((self.ids.get(&key.1)?, all)))
         {
-            let is_held = |(at, holds): &(NodeId, BTreeSet<Hold>)| holds.iter().any(|&hold| all.after(At::Before(*at), hold).is_some());
-            own.extend(arriving(program.function(id), all).into_iter().filter(is_held).map(|(at, _)| (id, at)));
+            own.extend(
+                arriving(program.function(id), all).into_iter().filter(|(at, holds)| all.may_hold(*at, holds)).map(|(at, _)| (id, at)),
+            );
         }
         closure(own, |point| {
             let new = self.callees(point).iter().copied().filter(|&callee| entered.insert(callee));

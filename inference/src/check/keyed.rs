@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{FunctionKey, LockId};
-use model::plan::{At, Key, Lock, Plan};
+use model::plan::{Key, Lock, Plan};
 use model::program::{Node, Program};
 use predictor::ordered::Gather;
 
@@ -69,7 +69,7 @@ pub(super) fn entangled(program: &Program, plan: &Plan, all: &AllOperations, eff
             let is_held = |other: &&AnyLock| {
                 let AnyLock::Injected(id) = **other else { return false };
                 let Some(operations) = all.get(&(id, function.key)) else { return false };
-                arriving(function, operations).get(&at).into_iter().flatten().any(|&hold| operations.after(At::Before(at), hold).is_some())
+                arriving(function, operations).get(&at).is_some_and(|holds| operations.may_hold(at, holds))
             };
             held.extend(inner.iter().filter(|_| lock.by == Key::Object).filter(is_held));
         }

@@ -83,6 +83,11 @@ impl Operations {
     pub(crate) fn after(&self, place: At, hold: Hold) -> Hold {
         self.at(place).iter().fold(hold, |hold, &action| apply(hold, action))
     }
+
+    /// Whether the lock may be held while a node runs, given the holds that arrive there.
+    pub(crate) fn may_hold(&self, at: NodeId, arriving: &BTreeSet<Hold>) -> bool {
+        arriving.iter().any(|&hold| self.after(At::Before(at), hold).is_some())
+    }
 }
 
 /// What one operation does.

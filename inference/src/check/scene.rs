@@ -106,7 +106,7 @@ impl<'a> Scene<'a> {
     pub(super) fn injected_at_calls(&self) -> Vec<(LockId, usize)> {
         let mut found = Vec::new();
         for (&lock, (operations, arriving)) in &self.injected {
-            let held = arriving.iter().filter(|&(&at, holds)| holds.iter().any(|&hold| operations.after(At::Before(at), hold).is_some()));
+            let held = arriving.iter().filter(|&(&at, holds)| operations.may_hold(at, holds));
             found.extend(held.flat_map(|(&at, _)| self.effects.goes_on_to(self.index, at, Kind::Injected)).map(|&callee| (lock, callee)));
         }
         found

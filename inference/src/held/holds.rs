@@ -242,6 +242,11 @@ impl<'a> Holds<'a> {
         })
     }
 
+    /// The classes that have an address among their routes.
+    pub(crate) fn classes_at(&self, address: &Address) -> Vec<MutexId> {
+        self.classes.used().filter(|&id| self.routes(id).contains(address)).collect()
+    }
+
     /// The critical sections that a function begins, as far as an injected lock may cover them too: up to any wait that the runtime does not
     /// see. A callee that may return with a mutex begins one only if the function unlocks it.
     pub(crate) fn sections(&self, function: FunctionId) -> &Sections {

@@ -15,8 +15,7 @@ use crate::sources::pairs::candidate::Candidate;
 pub(super) fn clear_races(holds: &Holds<'_>, repairs: &[Group], candidates: &mut [Candidate]) {
     let context = holds.context;
     for repair in repairs.iter().filter(|repair| repair.evidence.contains(&Evidence::ConfirmedBreak)) {
-        let is_taken = |id: &_| repair.takes_mutex() && repair.address.as_ref().is_some_and(|own| holds.routes(*id).contains(own));
-        let guards = Vec::from_iter(holds.classes.used().filter(is_taken));
+        let guards = repair.address.as_ref().filter(|_| repair.takes_mutex()).map(|own| holds.classes_at(own)).unwrap_or_default();
         // The critical sections share a lock by type, so they are among its nodes.
         let has_lock = |at: Point| repair.usage.contains_key(&at) || guards.iter().any(|&id| holds.has(id, at));
         let is_exclusive = |at: &Point| repair.usage.get(at).is_some_and(|usage| usage.exclusive) && !holds.is_locked(*at);

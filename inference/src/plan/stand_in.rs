@@ -74,8 +74,7 @@ fn held(context: &Context<'_>, all: &AllOperations, lock: &Lock) -> Vec<Part> {
 
 /// The code that runs under the mutex at an address, if the program has any.
 fn rivals(holds: &Holds<'_>, (plan, all): (&Plan, &AllOperations), address: &Address) -> Option<Part> {
-    let (context, mut classes) = (holds.context, Vec::from_iter(holds.classes.used()));
-    classes.retain(|&id| holds.routes(id).contains(address));
+    let (context, classes) = (holds.context, holds.classes_at(address));
     let routes: BTreeSet<&Address> = classes.iter().flat_map(|&id| holds.routes(id)).gather();
     let is_locked = |point: Point| classes.iter().any(|&id| holds.has(id, point));
     let locked: BTreeSet<Point> = classes.iter().flat_map(|&id| &holds.classes.get(id).held_at).copied().gather();

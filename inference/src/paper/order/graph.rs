@@ -113,21 +113,15 @@ impl OrderGraph {
             graph.add_edge(node, hub, ());
         }
         for (edge, &node) in edges.iter().zip(&nodes) {
-            for mode in [Mode::R, Mode::U, Mode::X].into_iter().filter(|mode| !mode.compatible(edge.held_mode)) {
-                if let Some(&hub) = hubs.get(&(edge.held, mode)) {
-                    graph.add_edge(hub, node, ());
-                }
-            }
+            let blocked = [Mode::R, Mode::U, Mode::X].into_iter().filter(|mode| !mode.compatible(edge.held_mode));
+            graph.extend_with_edges(blocked.filter_map(|mode| Some((*hubs.get(&(edge.held, mode))?, node))));
         }
-        let mut cycles: Vec<Vec<Edge>> = kosaraju_scc(&graph)
-            .into_iter()
-            .filter(|component| component.len() > 1)
-            .map(|component| {
-                let mut found: Vec<usize> = component.iter().map(|node| node.index()).filter(|&index| index < edges.len()).collect();
-                found.sort_unstable();
-                found.into_iter().map(|index| *edges[index]).collect()
-            })
-            .collect();
+        let members = |component: Vec<NodeIndex>| {
+            let mut found: Vec<Edge> = component.iter().filter_map(|node| edges.get(node.index())).map(|&&edge| edge).collect();
+            found.sort_unstable();
+            found
+        };
+        let mut cycles = Vec::from_iter(kosaraju_scc(&graph).into_iter().filter(|component| component.len() > 1).map(members));
         cycles.arrange_by(Ord::cmp);
         cycles
     }

@@ -96,9 +96,7 @@ impl Order<'_> {
         for (under, calls) in [(Under::Program, calls), (Under::Injected, going_on)].into_iter().skip(usize::from(same)) {
             let of_component = |index: usize| NodeIndex::new(vertices.first_hub(under) + index);
             for (component, callees) in calls.component_callees() {
-                for &callee in callees {
-                    graph.add_edge(of_component(component), of_component(callee), ());
-                }
+                graph.extend_with_edges(callees.iter().map(|&callee| (of_component(component), of_component(callee))));
             }
             for (&(variable, function), placement) in &placements.spots {
                 if !placement.acquires.is_empty() {
@@ -106,9 +104,9 @@ impl Order<'_> {
                 }
             }
             for (&lock, takers) in &self.takers {
-                for &(function, _) in takers {
-                    graph.add_edge(hub(under, function), vertices.of_lock(LockKey::Program(lock)), ());
-                }
+                graph.extend_with_edges(
+                    takers.iter().map(|&(function, _)| (hub(under, function), vertices.of_lock(LockKey::Program(lock)))),
+                );
             }
         }
         let mut edges: Vec<(NodeIndex, NodeIndex)> = Vec::new();
@@ -128,9 +126,7 @@ impl Order<'_> {
             }
             edges.sort_unstable();
             edges.dedup();
-            edges.iter().for_each(|&(from, to)| {
-                graph.add_edge(from, to, ());
-            });
+            graph.extend_with_edges(&edges);
         }
         sorted(&graph, &vertices)
     }
@@ -150,14 +146,12 @@ fn sorted(graph: &DiGraph<(), ()>, vertices: &Vertices) -> Vec<Tangle> {
     let next = |c: usize| components[c].iter().flat_map(|&v| graph.neighbors(v)).map(|v| of_vertex[v.index()]).filter(move |&to| to != c);
     let mut waiting = vec![0_usize; components.len()];
     (0..components.len()).flat_map(next).for_each(|to| waiting[to] += 1);
-    let tangles: Vec<Tangle> = components
-        .iter()
-        .map(|component| {
-            let mut locks: Vec<LockKey> = component.iter().filter_map(|&vertex| vertices.lock(vertex)).collect();
-            locks.sort_unstable();
-            Tangle { locks }
-        })
-        .collect();
+    let tangle = |component: &Vec<NodeIndex>| {
+        let mut locks: Vec<LockKey> = component.iter().filter_map(|&vertex| vertices.lock(vertex)).collect();
+        locks.sort_unstable();
+        Tangle { locks }
+    };
+    let mut tangles: Vec<Tangle> = components.iter().map(tangle).collect();
     // Hubs first, since they hold others back; then the tangle with the smallest lock.
     let key = |c: usize| Reverse((tangles[c].locks.first().copied(), c));
     let mut ready: BinaryHeap<_> = (0..components.len()).filter(|&c| waiting[c] == 0).map(key).collect();
@@ -171,7 +165,6 @@ fn sorted(graph: &DiGraph<(), ()>, vertices: &Vertices) -> Vec<Tangle> {
         }
         order.push(c);
     }
-    let mut tangles = tangles;
     let all = order.into_iter().map(|c| Tangle { locks: core::mem::take(&mut tangles[c].locks) });
     all.filter(|tangle| !tangle.locks.is_empty()).collect()
 }

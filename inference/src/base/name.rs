@@ -27,12 +27,8 @@ pub(crate) fn source_name(program: &Program, sites: &BTreeMap<SiteKey, (Function
 
 /// A name that no other place has: two pointers may be used at one position of the source, as inlined code is.
 pub(crate) fn told_apart(program: &Program, sites: &BTreeMap<SiteKey, (FunctionId, NodeId)>, place: &Place) -> String {
-    let unique = place.to_string();
-    match place {
-        Place::Pointer { site } => match source_name(program, sites, place) {
-            known if known != unique => format!("{known} ({site})"),
-            _ => unique,
-        },
-        _ => unique,
+    match (place, source_name(program, sites, place)) {
+        (Place::Pointer { site }, known) if known != place.to_string() => format!("{known} ({site})"),
+        _ => place.to_string(),
     }
 }

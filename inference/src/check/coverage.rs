@@ -44,9 +44,7 @@ pub(super) fn violations<'t>(frame: &Frame<'_>, touchers: impl FnOnce() -> &'t T
     let mut found = Vec::new();
     let arriving = arriving(frame.function, frame.operations);
     for (at, actions) in frame.operations.iter() {
-        if let Some(why) = misplaced(frame, at, actions) {
-            found.push(frame.says(&why, Part::Operations(frame.function.key, at)));
-        }
+        found.extend(misplaced(frame, at, actions).map(|why| frame.says(&why, Part::Operations(frame.function.key, at))));
     }
     for (&at, holds) in &arriving {
         for &hold in holds {
@@ -208,11 +206,7 @@ fn leads_to(function: &Function, tail: NodeId, inside: impl Fn(NodeId) -> bool) 
     let mut found = BTreeSet::new();
     let mut work = vec![tail];
     while let Some(node) = work.pop() {
-        for &from in into.get(&node).into_iter().flatten().filter(|from| inside(**from)) {
-            if found.insert(from) {
-                work.push(from);
-            }
-        }
+        work.extend(into.get(&node).into_iter().flatten().filter(|&&from| inside(from) && found.insert(from)));
     }
     found
 }

@@ -46,11 +46,9 @@ pub(crate) fn operations(plan: &Plan) -> AllOperations {
             of_function.places.entry(operation.at).or_default().push(operation.action);
         }
     }
-    for operations in all.values_mut() {
-        for actions in operations.places.values_mut() {
-            // Releases, then degrades, then acquires: the order of the variants.
-            actions.arrange_by(Ord::cmp);
-        }
+    for actions in all.values_mut().flat_map(|operations| operations.places.values_mut()) {
+        // Releases, then degrades, then acquires: the order of the variants.
+        actions.arrange_by(Ord::cmp);
     }
     all
 }

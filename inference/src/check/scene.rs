@@ -132,11 +132,8 @@ impl<'a> Scene<'a> {
     fn held_when(&self, at: NodeId, taken: &Taken) -> BTreeSet<(AnyLock, Mode)> {
         let mut held: BTreeSet<(AnyLock, Mode)> = BTreeSet::new();
         for (&lock, (_, arriving)) in self.injected.iter().filter(|_| !taken.alone) {
-            for &hold in arriving.get(&at).into_iter().flatten() {
-                if let Some((_, mode)) = self.hold_when(lock, at, hold, taken) {
-                    held.insert((AnyLock::Injected(lock), mode));
-                }
-            }
+            let holds = arriving.get(&at).into_iter().flatten().filter_map(|&hold| self.hold_when(lock, at, hold, taken));
+            held.extend(holds.map(|(_, mode)| (AnyLock::Injected(lock), mode)));
         }
         held.extend(self.program[at.index()].iter().map(|(name, mode)| (AnyLock::Program(name), mode)));
         held.retain(|(lock, _)| *lock != taken.lock);

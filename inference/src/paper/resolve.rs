@@ -172,7 +172,7 @@ impl State<'_> {
             }
         }
         functions.extend(changed.iter().map(|spot| spot.1));
-        place_all(self.facts.flows, self.order.facts().going_on, &mut self.placements, &self.demands, &changed);
+        place_all(self.facts.flows, self.order.facts.going_on, &mut self.placements, &self.demands, &changed);
         self.order.look_at(&self.placements, &functions);
     }
 
@@ -196,7 +196,7 @@ impl State<'_> {
             if !dear.is_empty() {
                 return Err(self.too_much(&spans(&graph, &cycles), 4, config).unwrap_or(Setback::Stuck(dear)));
             }
-            let (found, stuck) = hoists(self.facts, self.order.facts(), &self.placements, &graph, &cycles, &rank);
+            let (found, stuck) = hoists(self.facts, self.order.facts, &self.placements, &graph, &cycles, &rank);
             if !stuck.is_empty() {
                 return Err(Setback::Stuck(stuck));
             }
@@ -269,7 +269,7 @@ impl State<'_> {
 
     /// Places spots anew, with what follows from them.
     fn place_again(&mut self, changed: &BTreeSet<Spot>) {
-        place_all(self.facts.flows, self.order.facts().going_on, &mut self.placements, &self.demands, changed);
+        place_all(self.facts.flows, self.order.facts.going_on, &mut self.placements, &self.demands, changed);
         self.look_again(changed);
     }
 

@@ -168,20 +168,9 @@ fn settle(demand: &Demand<'_>, updates: &BTreeSet<NodeId>) -> Placement {
     // Joining makes labels more precise, and holds shorter: what relied on a longer one gets its acquisition after all.
     loop {
         placement = solve(demand, &decisions, updates);
-        let bare: Vec<NodeId> = decisions
-            .joined
-            .iter()
-            .copied()
-            .filter(|node| heads.get(node).is_some_and(|&mode| !is_held(&placement, *node, mode)))
-            .collect();
-        let naked: Vec<(NodeId, Mode)> = demand
-            .accesses
-            .iter()
-            .map(|(&node, &mode)| (node, mode))
-            .filter(|(node, mode)| {
-                !decisions.acquires.contains_key(node) && !decisions.joined.contains(node) && !is_held(&placement, *node, *mode)
-            })
-            .collect();
+        let bare = Vec::from_iter(decisions.joined.iter().copied().filter(|&node| !is_held(&placement, node, heads[&node])));
+        let is_open = |node: &NodeId| !decisions.acquires.contains_key(node) && !decisions.joined.contains(node);
+        let naked = Vec::from_iter(demand.accesses.iter().filter(|&(node, &mode)| is_open(node) && !is_held(&placement, *node, mode)));
         if bare.is_empty() && naked.is_empty() {
             return placement;
         }
@@ -189,7 +178,7 @@ fn settle(demand: &Demand<'_>, updates: &BTreeSet<NodeId>) -> Placement {
             decisions.joined.remove(&node);
             decisions.acquires.insert(node, heads[&node]);
         }
-        for (node, mode) in naked {
+        for (&node, &mode) in naked {
             decisions.acquires.insert(node, mode_at(node, mode));
         }
     }

@@ -345,12 +345,8 @@ impl<'a> Origins<'a> {
 impl Fillings {
     /// Those of all short functions.
     pub(crate) fn of(program: &Program) -> Self {
-        let short: Vec<(String, Origins<'_>)> = program
-            .functions
-            .iter()
-            .filter(|function| function.nodes.len() <= LONGEST && function.pointers.parameters > 0)
-            .map(|function| (function.call_name(), Origins::of(function)))
-            .collect();
+        let short = program.functions.iter().filter(|function| function.nodes.len() <= LONGEST && function.pointers.parameters > 0);
+        let short = Vec::from_iter(short.map(|function| (function.call_name(), Origins::of(function))));
         let mut all = Self::default();
         for _ in 0..LEVELS {
             let mut next: BTreeMap<String, Vec<Filling>> = BTreeMap::new();

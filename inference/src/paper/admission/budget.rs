@@ -25,16 +25,11 @@ pub(crate) fn enforce(facts: &Facts<'_>, budget: Budget, admission: &mut Admissi
     let why = |cost: u64| format!("its lock would be over budget: {} operations a run, {} % of all accesses", cost / runs, share(cost));
     let refused = Vec::from_iter(admission.pairs.iter().filter_map(|pair| Some((pair.clone(), why(*hot.get(&pair.variable)?)))));
     admission.give_up(facts, &refused);
-    hot.iter()
-        .map(|(&variable, &cost)| {
-            let name = facts.variables.get(variable);
-            format!(
-                "{name} stays unprotected: its lock would be taken {} times a run, at {} % of all accesses (--budget)",
-                cost / runs,
-                share(cost)
-            )
-        })
-        .collect()
+    let finding = |(&variable, &cost): (&VariableId, &u64)| {
+        let (name, times, share) = (facts.variables.get(variable), cost / runs, share(cost));
+        format!("{name} stays unprotected: its lock would be taken {times} times a run, at {share} % of all accesses (--budget)")
+    };
+    hot.iter().map(finding).collect()
 }
 
 /// Operations that the lock of each variable with admitted pairs would need, as often as its sites ran.

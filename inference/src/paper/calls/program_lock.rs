@@ -156,15 +156,11 @@ impl ProgramLocks {
     fn effect(&self, steps: &[LockStep], callees: &[FunctionId], at: NodeId, held: &mut Held, summary: &mut LockSummary) {
         let summaries = || callees.iter().map(|callee| &self.summaries[callee.index()]);
         // Of several candidates for an indirect call, only what all release is released.
-        let mut released = summaries().map(|callee| callee.releases.clone());
-        if let Some(first) = released.next() {
-            for lock in released.fold(first, |all, more| all.intersection(&more).copied().gather()) {
-                release(lock, held, summary);
-            }
+        let by_all = |lock: &&ProgramLockId| summaries().all(|callee| callee.releases.contains(lock));
+        for &lock in summaries().take(1).flat_map(|first| &first.releases).filter(by_all) {
+            release(lock, held, summary);
         }
-        for (&lock, &mode) in summaries().flat_map(|callee| &callee.leaves) {
-            held.insert((lock, at), mode);
-        }
+        held.extend(summaries().flat_map(|callee| &callee.leaves).map(|(&lock, &mode)| ((lock, at), mode)));
         // What is known of the call itself counts more than what its body seems to do.
         for &step in steps {
             match step {

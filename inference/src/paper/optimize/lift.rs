@@ -164,19 +164,12 @@ impl View<'_> {
     }
 
     /// The count of the nearest node at or before this one through which all its executions come.
-    fn last_count(&self, mut node: NodeId) -> Option<u64> {
-        let mut steps = 0;
-        loop {
-            if let Some(count) = self.count(node) {
-                return Some(count);
-            }
-            let [before] = self.flow.predecessors(node) else { return None };
-            steps += 1;
-            if self.flow.successors(*before).len() != 1 || steps > self.flow.size() {
-                return None;
-            }
-            node = *before;
-        }
+    fn last_count(&self, node: NodeId) -> Option<u64> {
+        let before = |&to: &NodeId| match self.flow.predecessors(to) {
+            &[from] if self.flow.successors(from).len() == 1 => Some(from),
+            _ => None,
+        };
+        std::iter::successors(Some(node), before).take(self.flow.size() + 1).find_map(|node| self.count(node))
     }
 
     /// Whether the lock is certainly held from one iteration to the next already, as strongly, and never given up in between.

@@ -59,13 +59,11 @@ fn sequence(mut left: BTreeSet<VariableId>, weights: &BTreeMap<(VariableId, Vari
     let (mut front, mut back): (Vec<VariableId>, Vec<VariableId>) = (Vec::new(), Vec::new());
     while !left.is_empty() {
         // All sinks there are, or else the best source.
-        let now: Vec<VariableId> =
-            if sinks.is_empty() { queue.last().map(|best| best.2.0).into_iter().collect() } else { sinks.iter().rev().copied().collect() };
-        if sinks.is_empty() {
-            front.extend(&now)
-        } else {
-            back.extend(&now)
-        }
+        let (now, side): (Vec<VariableId>, _) = match queue.last() {
+            Some(best) if sinks.is_empty() => (vec![best.2.0], &mut front),
+            _ => (sinks.iter().rev().copied().collect(), &mut back),
+        };
+        side.extend(&now);
         for variable in now {
             left.remove(&variable);
             sinks.remove(&variable);

@@ -51,12 +51,10 @@ struct Taking<'a> {
     under_injected: Option<Modes<'a>>,
 }
 
-/// What calls may do to the locks of one piece of the row: take them at all, more strongly than R, exclusively.
+/// What calls may do to the locks of one piece of the row: take them in at least R, U and X, in this order.
 struct Modes<'a> {
     start: usize,
-    at_all: Reach<'a>,
-    above_read: Reach<'a>,
-    exclusive: Reach<'a>,
+    at_least: [(Mode, Reach<'a>); 3],
 }
 
 impl<'a> Row<'a> {
@@ -83,17 +81,10 @@ impl<'a> Row<'a> {
     }
 
     fn modes<'b>(&self, order: &Order<'b>, calls: &'b Calls, piece: Range<usize>) -> Modes<'b> {
-        let new = || Reach::new(calls);
-        let mut modes = Modes { start: piece.start, at_all: new(), above_read: new(), exclusive: new() };
+        let (start, mut at_least) = (piece.start, [Mode::R, Mode::U, Mode::X].map(|mode| (mode, Reach::new(calls))));
         for index in piece {
             let mut add = |function: FunctionId, mode: Mode| {
-                modes.at_all.add(function, index);
-                if mode > Mode::R {
-                    modes.above_read.add(function, index);
-                }
-                if mode == Mode::X {
-                    modes.exclusive.add(function, index);
-                }
+                at_least.iter_mut().filter(|(least, _)| *least <= mode).for_each(|(_, reach)| reach.add(function, index));
             };
             match self.locks[index].1 {
                 LockKey::Injected(variable) => {
@@ -104,10 +95,8 @@ impl<'a> Row<'a> {
                 LockKey::Program(lock) => order.takers.get(&lock).into_iter().flatten().for_each(|&(function, mode)| add(function, mode)),
             }
         }
-        modes.at_all.close();
-        modes.above_read.close();
-        modes.exclusive.close();
-        modes
+        at_least.iter_mut().for_each(|(_, reach)| reach.close());
+        Modes { start, at_least }
     }
 }
 
@@ -121,21 +110,17 @@ impl<'a> Taking<'a> {
 }
 
 impl Modes<'_> {
-    /// The part of the piece that lies in a range of the row.
-    fn slots(&self, range: &Range<usize>) -> Range<usize> {
-        range.start.saturating_sub(self.start)..range.end.saturating_sub(self.start).min(SLOTS)
+    /// The slots of the piece that lie in a range of the row, and whose locks calls of `callees` may take.
+    fn slots(&self, callees: &[FunctionId], range: &Range<usize>) -> impl Iterator<Item = usize> + use<> {
+        let [(_, at_all), ..] = &self.at_least;
+        at_all.of_any(callees, range.start.saturating_sub(self.start)..range.end.saturating_sub(self.start).min(SLOTS))
     }
 
     /// What calls of `callees` may take of a range of the row, at most how strongly.
     fn taken(&self, callees: &[FunctionId], range: &Range<usize>) -> impl Iterator<Item = (usize, Mode)> {
-        let any = |reach: &Reach<'_>, slot: usize| callees.iter().any(|&callee| reach.has(callee, slot));
-        self.at_all.of_any(callees, self.slots(range)).map(move |slot| {
-            let mode = match (any(&self.exclusive, slot), any(&self.above_read, slot)) {
-                (true, _) => Mode::X,
-                (false, true) => Mode::U,
-                (false, false) => Mode::R,
-            };
-            (self.start + slot, mode)
+        self.slots(callees, range).map(move |slot| {
+            let stronger = self.at_least[1..].iter().rfind(|(_, reach)| callees.iter().any(|&callee| reach.has(callee, slot)));
+            (self.start + slot, stronger.map_or(Mode::R, |&(mode, _)| mode))
         })
     }
 }
@@ -173,7 +158,7 @@ impl Order<'_> {
                 let range = &row.ranges[tangle];
                 for call in &mut calls[tangle] {
                     let modes = taking.under(call.origin.lock);
-                    let more = modes.at_all.of_any(call.callees, modes.slots(range)).count();
+                    let more = modes.slots(call.callees, range).count();
                     call.spans += more;
                     total += more;
                     if total > MOST_EDGES || more == 0 {

@@ -78,11 +78,7 @@ impl Local<'_> {
     fn held(&self, moment: Moment) -> HeldAt {
         let mut found = HeldAt::new();
         for (&variable, placement) in self.injected {
-            let at_nodes = match moment {
-                Moment::Arriving => &placement.arriving,
-                Moment::Running => &placement.running,
-            };
-            for (&at, holds) in at_nodes {
+            for (&at, holds) in holds(placement, moment) {
                 let origins =
                     holds.labels.iter().map(|(&from, strength)| (Origin { lock: LockKey::Injected(variable), from }, strength.most));
                 found.entry(at).or_default().extend(origins);
@@ -107,7 +103,7 @@ impl Local<'_> {
         let Some(placement) = self.injected.get(&variable) else { return false };
         let strong = |holds: &Holds| !holds.none && holds.labels.values().all(|strength| strength.least >= mode);
         // Most questions need no second look: held on all paths, or on none.
-        match holds(placement, at, moment) {
+        match holds(placement, moment).get(&at) {
             None => return false,
             Some(holds) if strong(holds) => return true,
             Some(_) => {}
@@ -137,10 +133,10 @@ impl Takes {
 /// One lock followed along the paths on which another is held; by the other, and the one.
 pub(super) type Known = BTreeMap<(Origin, VariableId), Followed>;
 
-fn holds(placement: &Placement, at: NodeId, moment: Moment) -> Option<&Holds> {
+fn holds(placement: &Placement, moment: Moment) -> &BTreeMap<NodeId, Holds> {
     match moment {
-        Moment::Arriving => placement.arriving.get(&at),
-        Moment::Running => placement.running.get(&at),
+        Moment::Arriving => &placement.arriving,
+        Moment::Running => &placement.running,
     }
 }
 

@@ -14,7 +14,7 @@ use crate::paper::placement::Placements;
 /// What every function holds and takes, kept up to date while placements change.
 #[derive(Clone, Debug)]
 pub(crate) struct Order<'a> {
-    pub(super) facts: &'a OrderFacts<'a>,
+    pub(crate) facts: &'a OrderFacts<'a>,
     /// By `FunctionId`.
     pub(super) locals: Vec<Takes>,
     /// The functions that wait for each of the program's locks, and how.
@@ -36,12 +36,6 @@ impl<'a> Order<'a> {
         let mut order = Self { facts, locals: vec![Takes::default(); facts.program.functions.len()], takers };
         order.look_at(placements, &(0..facts.program.functions.len()).map(FunctionId::new).gather());
         order
-    }
-
-    /// What it was made from.
-    #[must_use]
-    pub(crate) fn facts(&self) -> &'a OrderFacts<'a> {
-        self.facts
     }
 
     /// Looks at functions again, since their placements have changed.

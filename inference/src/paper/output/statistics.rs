@@ -138,9 +138,6 @@ fn regions(resolution: &Resolution) -> (usize, usize) {
 impl fmt::Display for Statistics {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let width = self.rows.iter().map(|(name, _)| name.len()).max().unwrap_or_default();
-        for (name, value) in &self.rows {
-            writeln!(f, "{name:width$}  {value}")?;
-        }
-        Ok(())
+        self.rows.iter().try_for_each(|(name, value)| writeln!(f, "{name:width$}  {value}"))
     }
 }

@@ -65,9 +65,8 @@ pub(crate) fn constraints(pairs: &[AdmittedPair]) -> BTreeMap<Spot, Constraints>
 
 /// Removes everything about one variable; returns in which functions there was something.
 pub(crate) fn remove<T>(spots: &mut BTreeMap<Spot, T>, variable: VariableId) -> Vec<FunctionId> {
-    let keys: Vec<Spot> = spots.range((variable, FunctionId(0))..=(variable, FunctionId(u32::MAX))).map(|(&spot, _)| spot).collect();
-    keys.iter().for_each(|spot| drop(spots.remove(spot)));
-    keys.into_iter().map(|(_, function)| function).collect()
+    let own = spots.extract_if((variable, FunctionId(0))..=(variable, FunctionId(u32::MAX)), |_, _| true);
+    own.map(|((_, function), _)| function).collect()
 }
 
 /// Places all operations of `changed` spots anew, and of those that this makes upgraded; the others stay as they are.

@@ -69,7 +69,7 @@ impl<'s> Candidate<'s> {
 pub fn candidates<'s>(code: &Code, survey: &'s Survey, rules: &dyn Rules, callers: Callers) -> Vec<Candidate<'s>> {
     let functions = BTreeSet::from_iter(survey.calls.iter().map(|call| call.function));
     let names = BTreeMap::from_iter(functions.into_iter().map(|function| (function, code.name(function))));
-    let is_closed = |function| code.is_closed(function, callers, survey.has_threads);
+    let is_closed = |function| code.has_all_callers(function, callers, survey.has_threads);
     let is_open = |function: FunctionId| !is_closed(function) || survey.solitary.contains(&function);
     let mut latest: BTreeMap<FunctionId, Vec<(u64, &Call)>> = BTreeMap::new();
     let mut found: BTreeMap<[&str; 2], Vec<(usize, Candidate<'_>)>> = BTreeMap::new();

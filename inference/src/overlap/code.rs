@@ -92,7 +92,7 @@ impl Code {
     }
 
     /// Whether a function has all its callers in this threaded program, so that they say which of its calls overlap.
-    pub fn is_closed(&self, function: FunctionId, callers: Callers, has_threads: bool) -> bool {
+    pub fn has_all_callers(&self, function: FunctionId, callers: Callers, has_threads: bool) -> bool {
         match callers {
             Callers::ThisProgram => self.libraries.is_empty() && (has_threads || self.can_create_threads),
             Callers::OfLibraries if self.can_create_threads => self.role(function) == Role::Program,
@@ -102,7 +102,7 @@ impl Code {
 
     /// Whether a function is under test, and may have callers beyond this program.
     pub fn may_be_overlapped(&self, function: FunctionId) -> bool {
-        self.role(function).is_tested() && !self.is_closed(function, Callers::Any, self.can_create_threads)
+        self.role(function).is_tested() && !self.has_all_callers(function, Callers::Any, self.can_create_threads)
     }
 
     /// The functions with these linkage names, and all that call them.

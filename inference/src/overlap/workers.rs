@@ -39,7 +39,7 @@ pub fn candidates<'s>(code: &Code, survey: &'s Survey, rules: &dyn Rules, caller
             if seen.get(&key) >= Some(&ALIKE)
                 || !may_meet(at, repeated)
                 || rules.forbid(both)
-                || (!is_declared && code.is_closed(repeated.function, callers, true))
+                || (!is_declared && code.has_all_callers(repeated.function, callers, true))
                 || is_outside_life(survey, repeated, at)
             {
                 continue;

@@ -290,7 +290,7 @@ fn tests(options: &Options, project: &Project, skipped: &mut BTreeMap<String, Ve
 
 /// Whether some of the project's code under test may have callers beyond this program.
 fn has_open_code(code: &Code, callers: Callers, tally: &Tally) -> bool {
-    let is_open = |function: FunctionId| code.role(function).is_tested() && !code.is_closed(function, callers, tally.has_threads());
+    let is_open = |function: FunctionId| code.role(function).is_tested() && !code.has_all_callers(function, callers, tally.has_threads());
     code.program.functions.iter().enumerate().any(|(id, function)| is_open(FunctionId::new(id)) && !is_installed(function))
 }
 

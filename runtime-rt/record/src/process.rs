@@ -4,7 +4,7 @@
 
 use core::cell::UnsafeCell;
 use core::ffi::{CStr, c_void};
-use core::sync::atomic::{AtomicU32, Ordering};
+use core::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use model::ids::SiteKey;
 
@@ -56,10 +56,8 @@ pub(crate) static PAUSES: Once<Pauses> = Once::new();
 /// The process's recorder, once it has begun.
 static RECORDER: Once<Recorder> = Once::new();
 static BEGINNING: Spin = Spin::new();
-/// 0 before the first event; 1 when recording; 2 when the process is not recorded.
-static STATE: AtomicU32 = AtomicU32::new(0);
-const RECORDING: u32 = 1;
-const OFF_STATE: u32 = 2;
+/// Whether it is decided if the process is recorded, which the first event does.
+static IS_DECIDED: AtomicBool = AtomicBool::new(false);
 
 /// The site of this thread's last call, pauses included; `None` before the first.
 pub(crate) fn last_call() -> Option<SiteKey> {
@@ -214,7 +212,7 @@ fn keeping_errno<R>(act: impl FnOnce() -> R) -> R {
 #[cold]
 fn register() -> Option<(&'static Recorder, &'static Local)> {
     // An ifunc resolver runs before the settings can be known. That of a library runs even before this file can call libc.
-    if STATE.load(Ordering::Acquire) == 0 && !sys::has_environment() {
+    if !IS_DECIDED.load(Ordering::Acquire) && !sys::has_environment() {
         return None;
     }
     keeping_errno(register_thread)
@@ -225,8 +223,7 @@ fn register_thread() -> Option<(&'static Recorder, &'static Local)> {
     sys::set_thread_word((&raw const OFF).cast_mut().cast());
     let recorder = begin()?;
     let local = &sys::leak::<Local>(1)?[0];
-    let number = recorder.add_thread(&local.public);
-    let Some(number) = number else {
+    let Some(number) = recorder.add_thread(&local.public) else {
         recorder.mapping.drop_count(model::recording::Drop::TooManyThreads, 1);
         return None;
     };
@@ -247,10 +244,9 @@ fn register_thread() -> Option<(&'static Recorder, &'static Local)> {
 /// Begins the recording, with the first event of the process.
 fn begin() -> Option<&'static Recorder> {
     let _taken = BEGINNING.take();
-    if STATE.load(Ordering::Acquire) == 0 {
-        let recorder = make();
-        RECORDER.set(recorder);
-        STATE.store(if recorder.is_some() { RECORDING } else { OFF_STATE }, Ordering::Release);
+    if !IS_DECIDED.load(Ordering::Acquire) {
+        RECORDER.set(make());
+        IS_DECIDED.store(true, Ordering::Release);
     }
     RECORDER.get()
 }
@@ -406,7 +402,7 @@ extern "C" fn forked() {
     serial::in_child();
     let Some((recorder, local)) = current() else {
         // This thread is not recorded, and those that the child makes have no recording of their own.
-        STATE.store(OFF_STATE, Ordering::Relaxed);
+        IS_DECIDED.store(true, Ordering::Relaxed);
         RECORDER.set(None);
         return;
     };
@@ -427,7 +423,6 @@ extern "C" fn forked() {
         local.public.inside.store(0, Ordering::Release);
     } else {
         sys::set_thread_word((&raw const OFF).cast_mut().cast());
-        STATE.store(OFF_STATE, Ordering::Relaxed);
         RECORDER.set(None);
     }
 }

@@ -95,26 +95,18 @@ fn parse(text: &[u8]) -> Option<Settings> {
     };
     let mut rest = text;
     while let Some(colon) = rest.iter().rposition(|&byte| byte == b':') {
-        let number = |digits: &[u8]| core::str::from_utf8(digits).ok().and_then(|digits| digits.parse().ok());
         let option = &rest[colon + 1..];
-        if let Some(seed) = option.strip_prefix(b"seed=").and_then(number) {
-            settings.seed = seed;
-        } else if let Some(delay) = option.strip_prefix(b"delay=").and_then(number) {
-            settings.delay = Delays::from_number(delay);
-        } else if let Some(serial) = option.strip_prefix(b"serial=").and_then(number) {
-            settings.serial = serial != 0;
-        } else if let Some(operations) = option.strip_prefix(b"operations=").and_then(number) {
-            settings.operations = operations != 0;
-        } else if let Some(sets) = option.strip_prefix(b"sets=").and_then(number) {
-            settings.sets = sets != 0;
-        } else if let Some(pauses) = option.strip_prefix(b"pauses=").and_then(number) {
-            settings.pauses = pauses != 0;
-        } else if let Some(order) = option.strip_prefix(b"wanted=").and_then(Wanted::parse) {
-            settings.orders.add(order);
-        } else if let Some(trap) = option.strip_prefix(b"trap=").and_then(Trap::parse) {
-            settings.traps.add(trap);
-        } else {
-            break;
+        let (name, value) = option.split_at(option.iter().position(|&byte| byte == b'=').map_or(0, |sign| sign + 1));
+        match (name, core::str::from_utf8(value).ok().and_then(|digits| digits.parse().ok())) {
+            (b"seed=", Some(seed)) => settings.seed = seed,
+            (b"delay=", Some(delay)) => settings.delay = Delays::from_number(delay),
+            (b"serial=", Some(serial)) => settings.serial = serial != 0,
+            (b"operations=", Some(operations)) => settings.operations = operations != 0,
+            (b"sets=", Some(sets)) => settings.sets = sets != 0,
+            (b"pauses=", Some(pauses)) => settings.pauses = pauses != 0,
+            (b"wanted=", _) if let Some(order) = Wanted::parse(value) => settings.orders.add(order),
+            (b"trap=", _) if let Some(trap) = Trap::parse(value) => settings.traps.add(trap),
+            _ => break,
         }
         rest = &rest[..colon];
     }

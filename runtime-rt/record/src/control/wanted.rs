@@ -98,22 +98,19 @@ impl Order {
 
 /// The orders that one process is to bring about. No site is in two of them.
 #[derive(Debug, Default)]
-pub(crate) struct Orders {
-    count: usize,
-    orders: [Option<Order>; MOST_WANTED],
-}
+pub(crate) struct Orders([Option<Order>; MOST_WANTED]);
 
 impl Orders {
     /// One more, if there is room for it.
     pub(crate) fn add(&mut self, wanted: Wanted) {
-        if let Some(place) = self.orders.get_mut(self.count) {
-            (*place, self.count) = (Some(Order::new(wanted)), self.count + 1);
+        if let Some(free) = self.0.iter_mut().find(|order| order.is_none()) {
+            *free = Some(Order::new(wanted));
         }
     }
 
     /// Whether there are none.
     pub(crate) fn is_empty(&self) -> bool {
-        self.count == 0
+        self.0[0].is_none()
     }
 
     /// Before an access: holds the thread back if an order is to come about there.
@@ -126,12 +123,12 @@ impl Orders {
 
     /// The order that this site is in.
     pub(crate) fn of(&self, site: SiteKey) -> Option<&Order> {
-        self.orders[..self.count].iter().flatten().find(|order| order.wanted.is_at(site))
+        self.0.iter().map_while(Option::as_ref).find(|order| order.wanted.is_at(site))
     }
 
     /// In a forked child: who was held is not here.
     pub(crate) fn after_fork(&self) {
-        self.orders.iter().flatten().for_each(|order| order.held.free());
+        self.0.iter().flatten().for_each(|order| order.held.free());
     }
 }
 

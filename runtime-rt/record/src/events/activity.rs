@@ -61,7 +61,7 @@ impl Recorder {
     /// The thread is about to make a call.
     #[inline]
     pub(crate) fn count_call(&self, thread: &mut Thread, key: SiteKey) {
-        if let Some(site) = self.call_site(thread, key) {
+        if let Some(site) = self.site(thread, key) {
             let executions = self.ran(thread, site);
             self.start_timer(thread, site, executions);
         }
@@ -70,8 +70,8 @@ impl Recorder {
     /// The thread has entered a function from this call.
     #[inline]
     pub(crate) fn count_entry(&self, thread: &mut Thread, caller: Option<SiteKey>, function: FunctionKey) {
-        let Some(entry) = self.call_site(thread, entry_of(function)) else { return };
-        if let Some(call) = caller.and_then(|call| self.call_site(thread, call)) {
+        let Some(entry) = self.site(thread, entry_of(function)) else { return };
+        if let Some(call) = caller.and_then(|call| self.site(thread, call)) {
             self.note(thread, Event::Entered, [call, entry]);
         }
         let executions = self.ran(thread, entry);
@@ -90,7 +90,7 @@ impl Recorder {
 
     /// A sample fell on this block while recording paused.
     pub(crate) fn count_skipped(&self, thread: &mut Thread, key: SiteKey) {
-        if let Some(site) = self.call_site(thread, key) {
+        if let Some(site) = self.site(thread, key) {
             self.note_many(thread, Event::Skipped, site, SAMPLED_BLOCKS.into());
         }
     }
@@ -131,7 +131,7 @@ impl Recorder {
     /// The innermost call under way is about to wait in a way that the lock runtime does not see in a library.
     pub(crate) fn waits_unseen(&self, thread: &mut Thread) {
         let is_recording = self.by_operation && thread.is_recording(self.pace.window());
-        if let Some(site) = thread.frames.call_above(0).filter(|_| is_recording).and_then(|(key, _)| self.call_site(thread, key)) {
+        if let Some(site) = thread.frames.call_above(0).filter(|_| is_recording).and_then(|(key, _)| self.site(thread, key)) {
             self.note(thread, Event::Spun, [site]);
         }
     }
@@ -179,7 +179,7 @@ impl Recorder {
         }
         for up in 0.. {
             let Some((key, _)) = thread.frames.call_above(up).filter(|&(_, at)| Some(at) > since) else { break };
-            if let Some(site) = self.call_site(thread, key) {
+            if let Some(site) = self.site(thread, key) {
                 self.note(thread, event, [site]);
             }
         }

@@ -45,24 +45,20 @@ impl Updated {
 
 /// Until when other threads used what they counted themselves off from.
 #[derive(Default)]
-struct Gone {
-    known: usize,
-    until: [Option<(ThreadNumber, Serial)>; Self::MOST],
-}
+struct Gone([Option<(ThreadNumber, Serial)>; Self::MOST]);
 
 impl Gone {
     const MOST: usize = 32;
 
     fn add(&mut self, thread: ThreadNumber, until: Serial) {
-        if let Some(place) = self.until.get_mut(self.known) {
-            *place = Some((thread, until));
-            self.known += 1;
+        if let Some(free) = self.0.iter_mut().find(|known| known.is_none()) {
+            *free = Some((thread, until));
         }
     }
 
     /// Whether the access lies before its thread's leave.
     fn covers(&self, slot: &Slot) -> bool {
-        self.until.iter().flatten().any(|&(thread, until)| thread == slot.thread && slot.access.at <= until)
+        self.0.iter().flatten().any(|&(thread, until)| thread == slot.thread && slot.access.at <= until)
     }
 }
 

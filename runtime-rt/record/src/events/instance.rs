@@ -272,13 +272,9 @@ impl Instances {
         Some(Self(sys::leak(BUCKETS)?))
     }
 
-    fn number(key: InstanceKey) -> BucketNumber {
-        key.object.map_or_else(|| bucket_of(u64::from(key.set)), |object| bucket_of_page(object.page()))
-    }
-
     /// An access to an instance is about to happen: its bucket is held until it is given up.
     pub(crate) fn hold(&self, key: InstanceKey) -> BucketNumber {
-        let number = Self::number(key);
+        let number = key.object.map_or_else(|| bucket_of(u64::from(key.set)), |object| bucket_of_page(object.page()));
         self.0[usize::from(number.0)].lock.lock();
         number
     }

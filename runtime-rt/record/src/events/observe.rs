@@ -253,7 +253,7 @@ impl Recorder {
         let (head, tail) = thread.frames.frontier(earlier.at)?;
         let mut node = |end, access| match end {
             End::Access => Ok(access),
-            End::Call(key) => self.call_site(thread, key).ok_or(Drop::TableFull),
+            End::Call(key) => self.site(thread, key).ok_or(Drop::TableFull),
         };
         Ok((node(head, earlier.site)?, node(tail, site)?))
     }

@@ -359,13 +359,8 @@ impl Recorder {
         Some(index)
     }
 
-    /// The site of a call that contains accesses.
-    pub(crate) fn call_site(&self, thread: &mut Thread, key: SiteKey) -> Option<SiteIndex> {
-        self.site(thread, key)
-    }
-
     #[inline]
-    fn site(&self, thread: &mut Thread, key: SiteKey) -> Option<SiteIndex> {
+    pub(crate) fn site(&self, thread: &mut Thread, key: SiteKey) -> Option<SiteIndex> {
         match thread.sites.find(site_hash(key), |entry| entry.key == key) {
             Ok(place) => Some(thread.sites.at(place).index),
             Err(_) => self.load_site(thread, key),
@@ -457,7 +452,7 @@ impl Recorder {
 
     /// A heap block begins a new object.
     pub(crate) fn allocate(&self, thread: &mut Thread, caller: Option<SiteKey>, start: Address) {
-        let site = caller.and_then(|caller| self.call_site(thread, caller));
+        let site = caller.and_then(|caller| self.site(thread, caller));
         self.shadow.add_start(start, site);
     }
 

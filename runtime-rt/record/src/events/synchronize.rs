@@ -34,7 +34,7 @@ impl Recorder {
         let calling = thread.frames.calling().map(|(call, activation)| Making { lock, call, activation });
         let earlier = core::mem::replace(&mut thread.making, calling);
         let class = match (earlier, calling) {
-            (Some(earlier), Some(now)) if now.continues(earlier) => self.call_site(thread, now.call).map(|class| (earlier, class)),
+            (Some(earlier), Some(now)) if now.continues(earlier) => self.site(thread, now.call).map(|class| (earlier, class)),
             _ => None,
         };
         if let Some((earlier, class)) = class {

@@ -18,6 +18,7 @@ use crate::events::thread::Thread;
 use crate::memory::cell::Access;
 use crate::memory::change::Effect;
 use crate::memory::shadow::Address;
+use crate::output::table::partition_point;
 
 /// What two accesses have in common.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -61,16 +62,7 @@ impl Watch {
 
     /// The first entry of a site.
     pub(crate) fn first(&self, key: SiteKey) -> Option<Entry> {
-        let (mut low, mut high) = (0, self.count);
-        // invariant: sites before `low` are smaller, those from `high` on are not.
-        while low < high {
-            let middle = low + (high - low) / 2;
-            if self.site(middle).is_some_and(|site| site < key) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
+        let low = partition_point(0..self.count, |index| self.site(index).is_some_and(|site| site < key));
         (self.site(low) == Some(key)).then_some(Entry(low))
     }
 

@@ -10,7 +10,7 @@ use core::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
 use crate::memory::frame::Serial;
 use crate::memory::shadow::Address;
-use crate::output::table::{Table, mix};
+use crate::output::table::{Table, mix, partition_point};
 use crate::sys::{self, Zeroed};
 
 /// The instances held at an access.
@@ -146,16 +146,7 @@ impl History {
     pub(crate) fn at(&self, serial: Serial) -> HeldSet {
         let count = self.count.load(Ordering::Acquire);
         let oldest = count.saturating_sub(CHANGES);
-        let (mut low, mut high) = (oldest, count);
-        // invariant: changes below `low` came at or before the serial, those from `high` on after it.
-        while low < high {
-            let middle = low + (high - low) / 2;
-            if self.change(middle).0 <= serial.number() {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
+        let low = partition_point(oldest..count, |number| self.change(number).0 <= serial.number());
         let found = match low.checked_sub(1) {
             None => HeldSet::NONE,
             Some(_) if low == oldest => HeldSet::ANY,

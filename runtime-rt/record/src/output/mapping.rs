@@ -163,11 +163,10 @@ impl Mapping {
             // SAFETY: our own descriptor; the mapping keeps the file.
             unsafe { sys::call(libc::SYS_close, [file, 0, 0, 0, 0, 0]) };
         }
-        if !kept {
-            self.map(libc::MAP_PRIVATE | libc::MAP_ANONYMOUS, usize::MAX);
-        }
         if kept {
             self.begin(identity);
+        } else {
+            self.map(libc::MAP_PRIVATE | libc::MAP_ANONYMOUS, usize::MAX);
         }
         kept
     }

@@ -3,6 +3,7 @@
 //!
 //! Invariant: an entry is whole before the count covers it, and counted before the index shows it. Lookups take no lock.
 
+use core::ops::Range;
 use core::sync::atomic::{AtomicU32, Ordering};
 
 use crate::sys::{self, Spin};
@@ -143,6 +144,16 @@ pub(crate) fn mix(mut bits: u64) -> u64 {
     bits = (bits ^ bits >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     bits = (bits ^ bits >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
     bits ^ bits >> 31
+}
+
+/// As `slice::partition_point`, for entries that are read by their number.
+pub(crate) fn partition_point(mut numbers: Range<usize>, is_before: impl Fn(usize) -> bool) -> usize {
+    // invariant: those below the range are before the point, and those above it are not.
+    while !numbers.is_empty() {
+        let middle = numbers.start.midpoint(numbers.end);
+        numbers = if is_before(middle) { middle + 1..numbers.end } else { numbers.start..middle };
+    }
+    numbers.start
 }
 
 #[cfg(test)]

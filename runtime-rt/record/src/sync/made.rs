@@ -51,14 +51,12 @@ impl Made {
 
     /// A lock was made anew.
     pub(crate) fn set(&self, lock: Address, class: Option<SiteIndex>) {
-        for entry in self.probe(lock) {
-            let known = entry.address.load(Ordering::Relaxed);
-            let mine =
-                known == lock.0 || known == 0 && entry.address.compare_exchange(0, lock.0, Ordering::Relaxed, Ordering::Relaxed).is_ok();
-            if mine {
-                entry.class.store(class.map_or(0, |class| class.0 + 1), Ordering::Relaxed);
-                return;
-            }
+        let claims = |entry: &&Entry| match entry.address.load(Ordering::Relaxed) {
+            known if known == lock.0 => true,
+            known => known == 0 && entry.address.compare_exchange(0, lock.0, Ordering::Relaxed, Ordering::Relaxed).is_ok(),
+        };
+        if let Some(entry) = self.probe(lock).find(claims) {
+            entry.class.store(class.map_or(0, |class| class.0 + 1), Ordering::Relaxed);
         }
     }
 

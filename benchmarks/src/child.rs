@@ -157,6 +157,11 @@ impl Finished {
         if self.status.success() { Ok(self) } else { bail!("`{}` failed: {}", self.shown, self.why()) }
     }
 
+    /// The same for `check`, which exits with 1 when it has found a failure.
+    pub(crate) fn concluded(self) -> Result<Self> {
+        if self.status.code() == Some(1) { Ok(self) } else { self.succeeded() }
+    }
+
     /// What `check` reported in this file, whatever it found.
     pub fn report(&self, file: &Path) -> Result<Report> {
         self.json(file)

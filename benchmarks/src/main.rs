@@ -147,20 +147,11 @@ enum Command {
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    let line = CommandLine::parse();
-    match run(&line) {
-        Ok(problems) if problems.is_empty() => ExitCode::SUCCESS,
-        Ok(problems) => {
-            for problem in problems {
-                eprintln!("atomfix-bench: {problem}");
-            }
-            ExitCode::FAILURE
-        }
-        Err(error) => {
-            eprintln!("atomfix-bench: {error:#}");
-            ExitCode::FAILURE
-        }
+    let problems = run(&CommandLine::parse()).unwrap_or_else(|error| vec![format!("{error:#}")]);
+    for problem in &problems {
+        eprintln!("atomfix-bench: {problem}");
     }
+    if problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 /// What was not as it should be. A command that was built anew meanwhile may be the cause, and is named then.

@@ -43,14 +43,9 @@ impl fmt::Display for Table {
         let width = |column: usize| self.rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count()).max().unwrap_or(0);
         let widths: Vec<usize> = (0..columns).map(width).collect();
         for (number, row) in self.rows.iter().enumerate() {
-            let mut line = String::new();
-            for (cell, &width) in row.iter().zip(&widths) {
-                if is_number(cell) {
-                    line.push_str(&format!("{cell:>width$}  "));
-                } else {
-                    line.push_str(&format!("{cell:<width$}  "));
-                }
-            }
+            let padded =
+                |(cell, &width): (&String, &usize)| if is_number(cell) { format!("{cell:>width$}  ") } else { format!("{cell:<width$}  ") };
+            let line: String = row.iter().zip(&widths).map(padded).collect();
             writeln!(f, "{}", line.trim_end())?;
             if number == 0 {
                 writeln!(f, "{}", "-".repeat(widths.iter().sum::<usize>() + 2 * columns.saturating_sub(1)))?;

@@ -18,6 +18,7 @@ use super::outcome::{self, Words};
 use super::search::{self, MOST_PREEMPTIONS, Search};
 use super::source;
 use crate::child::Child;
+use crate::session::{bundled, files_of};
 
 /// Programs with more schedules are left out: plain search would take too long.
 const MOST_SCHEDULES: u64 = 6_000;
@@ -183,13 +184,12 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     fn atomfix(&self, arguments: &[&str]) -> Result<()> {
-        Child::new(self.atomfix, LIMIT).within(self.folder).args(arguments).run()?.succeeded()?;
-        Ok(())
+        Child::new(self.atomfix, LIMIT).within(self.folder).args(arguments).succeed().map(drop)
     }
 
     /// The gated interpreter. What keeps the state goes through assembly, so that it has no hooks.
     fn interpreter(&self) -> Result<PathBuf> {
-        let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("agreement");
+        let sources = bundled("agreement");
         for file in ["state.h", "state.c", "operations.h", "interpreter.c"] {
             fs::copy(sources.join(file), self.folder.join(file)).with_context(|| file.to_owned())?;
         }
@@ -200,12 +200,9 @@ impl Builder<'_> {
         self.atomfix(&["check", "./interpreter", "--max-schedules", "1", "--", "0"])?;
         let builds = self.folder.join("interpreter.atomfix/build");
         // Beside it lies a list of what has no hooks, with an extension.
-        let mut entries = fs::read_dir(&builds).with_context(|| builds.display().to_string())?;
         let is_gated = |name: &str| name.starts_with("gate-") && !name.contains('.');
-        let is_build =
-            |entry: &std::io::Result<fs::DirEntry>| entry.as_ref().map_or(true, |entry| is_gated(&entry.file_name().to_string_lossy()));
-        let entry = entries.find(is_build).context("no gated build was made")?;
-        Ok(entry?.path())
+        let gated = files_of(&builds)?.into_iter().find(|path| is_gated(&path.file_name().unwrap_or_default().to_string_lossy()));
+        gated.context("no gated build was made")
     }
 
     fn build(&self, source: &str, output: &str) -> Result<()> {
@@ -223,11 +220,7 @@ impl Builder<'_> {
             let check = Child::new(self.atomfix, LIMIT).within(self.folder).args(["check", "./app", "--outcomes", "--json", "app.json"]);
             let preemptions = bound.map_or_else(|| "none".to_owned(), |bound| bound.to_string());
             let spurious = ["--spurious"].into_iter().filter(|_| program.spurious);
-            let end = check.args(["--strategy", strategy, "--preemptions", &preemptions]).args(spurious).run()?;
-            if !matches!(end.status.code(), Some(0 | 1)) {
-                end.succeeded()?;
-                continue;
-            }
+            check.args(["--strategy", strategy, "--preemptions", &preemptions]).args(spurious).run()?.concluded()?;
             let report: Report = serde_json::from_str(&fs::read_to_string(self.folder.join("app.json"))?)?;
             let found = report.results.first().map(outcome::of_report).unwrap_or_default();
             let difference = outcome::difference(words, &found);

@@ -89,17 +89,14 @@ fn code(op: Op, restart: bool) -> Option<Code> {
 /// The program as an argument for the interpreter; `None` when it does what is not here.
 #[must_use]
 pub(crate) fn data(program: &Program) -> Option<String> {
-    let mut text = String::new();
+    let mut words = Vec::new();
     for body in &program.bodies {
-        // Writing to a string cannot fail.
-        let _ = write!(text, " {}", body.len());
+        words.push(body.len().to_string());
         for op in body {
-            for number in code(*op, program.restart)?.numbers {
-                let _ = write!(text, " {number}");
-            }
+            words.extend(code(*op, program.restart)?.numbers.map(|number| number.to_string()));
         }
     }
-    Some(text.trim_start().to_owned())
+    Some(words.join(" "))
 }
 
 /// The program as C, to be linked with `state.c`; `None` when it does what is not here.
@@ -113,6 +110,7 @@ pub(crate) fn c(program: &Program) -> Option<String> {
     // As in the interpreter.
     let last = if handles { "  sched_yield();\n" } else { "" };
     for (number, body) in program.bodies.iter().enumerate() {
+        // Writing to a string cannot fail.
         let _ = writeln!(text, "static void body{number}(void) {{\n  enum {{ body = {number} }};");
         for (at, op) in body.iter().enumerate() {
             let skip = if let Op::SkipUnless { count, .. } = op { at + 1 + count } else { 0 };

@@ -140,19 +140,9 @@ pub(super) fn run(atomfix: &Path) -> Result<(Table, Vec<String>)> {
             counts.iter_mut().zip(each).for_each(|(count, holds)| *count += u32::from(holds));
             slowest = slowest.max(result.seconds);
         }
-        let [spare, wrong, found, by_default, binary, patch, word] = counts.map(|count| count.to_string());
-        table.row([
-            name.to_owned(),
-            spare,
-            wrong,
-            found,
-            by_default,
-            format!("{slowest:.2}"),
-            binary,
-            patch,
-            word,
-            format!("{:.2}", sequential / weak),
-        ]);
+        let [spare, wrong, found, by_default, binary, patch, word] = counts;
+        let [slowest, cost] = [slowest, sequential / weak].map(|number| format!("{number:.2}"));
+        table.cells(&[&name, &spare, &wrong, &found, &by_default, &slowest, &binary, &patch, &word, &cost]);
     }
     Ok((table, problems))
 }

@@ -5,7 +5,7 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 
 use super::library_catalog::{LIBRARIES, Library};
@@ -100,9 +100,7 @@ fn search(environment: &Environment, library: &Library, stem: &Path, settings: &
     let end = command.args(library.arguments.split(' ')).run()?;
     let report: Report = end.json(&json)?;
     let types = report.tests.iter().filter(|tested| tested.scenarios > 0).count();
-    if types == 0 {
-        bail!("no scenario was explored; see {}", log.display());
-    }
+    ensure!(types > 0, "no scenario was explored; see {}", log.display());
     let is_real =
         |bug: &Bug| library.real.iter().any(|(kind, part)| *kind == bug.kind && format!("{} {}", bug.message, bug.location).contains(part));
     let (real, alarms): (Vec<_>, Vec<_>) = report.bugs.into_iter().partition(is_real);

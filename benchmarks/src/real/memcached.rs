@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child as Process, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 
 use super::chain::{Chain, Options};
 use super::latency::{self, Latency};
@@ -139,9 +139,7 @@ fn suite(which: Make, folder: &Path, tests: &[&str], hardened: &Path) -> Result<
 /// The tests that fail, by name.
 fn failing(folder: &Path, tests: &[&str]) -> Result<BTreeSet<String>> {
     let end = Child::new("prove", LIMIT).within(folder).args(["-j", "4"]).args(tests).run()?;
-    if end.timed_out() {
-        bail!("`{}` ran into its time limit", end.shown);
-    }
+    ensure!(!end.timed_out(), "`{}` ran into its time limit", end.shown);
     Ok(failures(&end.stdout))
 }
 
@@ -222,9 +220,7 @@ impl Server {
             if let Some(status) = server.process.try_wait()? {
                 bail!("the server ended with {status} before it listened");
             }
-            if start.elapsed() > Duration::from_secs(10) {
-                bail!("{} does not listen after 10 s", program.display());
-            }
+            ensure!(start.elapsed() <= Duration::from_secs(10), "{} does not listen after 10 s", program.display());
             std::thread::sleep(Duration::from_millis(20));
         }
         let told = fs::read_to_string(&ports)?;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 
 use crate::session;
 use crate::session::{Environment, Problems, chosen, noted};
@@ -81,9 +81,7 @@ fn compare(environment: &Environment, project: &Project, table: &mut Table) -> R
     fs::rename(&product, folder.join("plain"))?;
     fs::copy(folder.join("hardened"), &product)?;
     let hardened = verdicts(environment, project, &folder, "hardened.log")?;
-    if fs::read(&product)? != fs::read(folder.join("hardened"))? {
-        bail!("the tests built {} anew", project.product);
-    }
+    ensure!(fs::read(&product)? == fs::read(folder.join("hardened"))?, "the tests built {} anew", project.product);
 
     let passed = |verdicts: &BTreeMap<String, String>| verdicts.values().filter(|verdict| *verdict == "ok").count();
     table.cells(&[&project.name, &session::plan(&product)?.locks.len(), &plain.len(), &passed(&plain), &passed(&hardened)]);

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use model::plan::Class;
 use model::report::{Build, CheckResult, Coverage, Outcome, Report};
 
@@ -158,10 +158,5 @@ pub(crate) fn check(atomfix: &Path, folder: &Path, program: &str, limit: Duratio
     let seconds = limit.as_secs().to_string();
     let child = Child::new(atomfix, limit * 3).within(folder).arg("check").arg(format!("./{program}"));
     let child = child.args(["--strategy", "dfs", "--preemptions", "none", "--timeout", &seconds, "--json", &json]);
-    let end = child.args([option, "--"]).args(arguments).run()?;
-    if !matches!(end.status.code(), Some(0 | 1)) {
-        end.succeeded()?;
-        bail!("`check` neither succeeded nor failed");
-    }
-    end.report(&folder.join(&json))
+    child.args([option, "--"]).args(arguments).run()?.concluded()?.report(&folder.join(&json))
 }

@@ -64,18 +64,13 @@ fn harden(environment: &Environment, built: &Built, program: &Program) -> Result
 
 /// The mean lengths of admitted pairs, from the lines of `infer --stats`.
 fn lengths(stats: &str) -> String {
-    let mut parts = Vec::new();
-    for (line, mode) in stats.lines().filter_map(|line| Some((line, line.split_once("pairs admitted, ")?.1))) {
-        let mode = mode.split_whitespace().next().unwrap_or_default();
-        if let Some((count, length)) = line.rsplit_once(" (mean length ") {
-            let count = count.rsplit(' ').next().unwrap_or_default();
-            let length = length.split(' ').next().unwrap_or_default();
-            if count != "0" {
-                parts.push(format!("{count} {mode} of {length}"));
-            }
-        }
-    }
-    parts.join(", ")
+    let part = |line: &str| {
+        let mode = line.split_once("pairs admitted, ")?.1.split_whitespace().next()?;
+        let (before, after) = line.rsplit_once(" (mean length ")?;
+        let (count, length) = (before.rsplit(' ').next()?, after.split(' ').next()?);
+        (count != "0").then(|| format!("{count} {mode} of {length}"))
+    };
+    stats.lines().filter_map(part).collect::<Vec<_>>().join(", ")
 }
 
 /// What is not as it should be with one program.

@@ -28,7 +28,7 @@ pub(crate) const MOST_JOINED: usize = 4;
 /// So many harmless interleavings are no luck, however few the runs.
 pub(crate) const ROUTINE_INTERLEAVINGS: u64 = 256;
 
-/// So many passing runs show that an interleaving after a completed update is harmless.
+/// So many passing runs show that an interleaving after a completed update is harmless, or that one of failing runs is unusual.
 pub(crate) const ENOUGH_RUNS: usize = 3;
 
 /// One failing run implicates at most so many pairs: among more, some are there by chance.

@@ -78,6 +78,14 @@ fn failing_runs_outweigh_lucky_passes() {
 }
 
 #[test]
+fn failing_runs_implicate_no_pair_without_a_race_unless_enough_runs_pass() {
+    let case = sections("write", "read", "");
+    let failing = vec![interleaved(&case, Failed, key("f", 2, 5), ("f", 2), 100); 5];
+    expect(&case, &[vec![run(&case)], failing.clone()].concat(), &["x 2..5 Mutex Opportunity certified"]);
+    expect(&case, &[vec![run(&case); 3], failing].concat(), &["x 2..5 Mutex Implicated certified"]);
+}
+
+#[test]
 fn a_lock_over_a_mutex_is_taken_before_it_everywhere() {
     let case = parse(FORGOTTEN_MUTEX);
     let plan = expect(&case, &[run(&case)], &["x 1..3 Type Race certified"]);

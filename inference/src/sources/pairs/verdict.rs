@@ -50,11 +50,13 @@ pub(super) fn implicate(context: &Context<'_>, candidates: &mut [Candidate]) {
     let races = candidates.iter().zip(&is_race).filter(|(_, is_race)| **is_race).flat_map(|(race, _)| race.remotes.values());
     let likelier = races.filter(|seen| matches!(rates(context, seen), (failing, passing) if failing > passing));
     let raced: BTreeSet<usize> = likelier.flat_map(|seen| seen.failed.iter().copied()).gather();
+    // That a passing run or two lack an interleaving says nothing: a busy program has thousands that are rare.
+    let has_control = context.totals.runs(Outcome::Undisturbed) + context.totals.runs(Outcome::Perturbed) >= ENOUGH_RUNS;
     for (run, mut suspects) in suspects {
         suspects.arrange_by(|a, b| b.0.total_cmp(&a.0));
         let (is_clear, best) = (suspects.len() <= MOST_IMPLICATED, suspects[0].0);
         suspects.retain(|(excess, failures, _)| (is_clear || *failures > 1) && *excess >= 0.8 * best);
-        if is_demonstrated(context) || raced.contains(&run) {
+        if is_demonstrated(context) || raced.contains(&run) || !has_control {
             suspects.retain(|&(.., n)| is_race[n]);
         }
         suspects.iter().take(MOST_IMPLICATED).for_each(|&(.., n)| candidates[n].risk = Risk::Implicated);

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 fn main() {
-    let sources = ["copies", "fields", "linking", "loops", "overlap", "shim", "watch", "plugin"].map(|name| format!("src/llvm/{name}.cpp"));
+    let sources = ["copies", "fields", "linking", "loops", "overlap", "shim", "plugin"].map(|name| format!("src/llvm/{name}.cpp"));
     sources.iter().for_each(|source| println!("cargo:rerun-if-changed={source}"));
     // As one file, since reading LLVM's headers takes most of the time.
     let whole = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join("whole.cpp");

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Shows what atomfix does: one kernel through all commands, pbzip2 through profile and harden, a repair under load, a promotion, a hotfix, and a bug of memcached.
+# Shows what atomfix does: one kernel through all commands, pbzip2 through profile and harden, a repair under load, a pinned lock, a hotfix, and a bug of memcached.
 # Needs atomfix and atomfix-bench in the folder $1. With --build after that, as from `make demo`, each is built before its first use.
 set -euo pipefail
 
@@ -101,12 +101,12 @@ say "  hardened  $(passes 10 ./cache.hard 1000000)"
 say "The cost, beside the source-level fix (medians of five runs):"
 compare ./cache.fixed ./cache.hard 1000000
 
-title "8. A promotion: a function that forgets its mutex, and that no test runs in two threads (benchmarks/load/forgotten_stack.c)"
+title "8. A pinned lock: a function that forgets its mutex, and that no test runs in two threads (benchmarks/load/forgotten_stack.c)"
 cp "$root"/benchmarks/load/{hot.h,forgotten_stack.c,unlocked_accounts.c} .
 run atomfix cc -g -O2 -pthread forgotten_stack.c -o stack
 run atomfix profile ./stack --no-experiments --seed 1 -- 0
 brief atomfix harden ./stack -o stack.hard
-say "That lock is a guess, and would pause under load. But the running program sees the race, and keeps it on:"
+say "That lock is a guess, and would pause under load. But two threads meet at it, and that keeps it on:"
 run env ATOMFIX_OPTIONS=log=stack.log ./stack.hard 1000000
 run atomfix report ./stack --race-report stack.log
 say "  original  $(passes 10 ./stack 1000000)"

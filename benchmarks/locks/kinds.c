@@ -1,7 +1,7 @@
 // What one protected operation costs with each kind of lock (type, object, mutex), on private and on shared data.
 //
 // Prints lines of `what TAB threads TAB nanoseconds`: wall time per operation, all threads together, the median of some rounds. Each
-// case runs in a process of its own, so that it inherits no bias. With an argument, only the cases whose name contains it run.
+// case runs in a process of its own, so that it inherits no state. With an argument, only the cases whose name contains it run.
 // A round counts only if every thread had a processor throughout; a case without enough such rounds prints NaN.
 #define _GNU_SOURCE
 #include <dlfcn.h>

@@ -1,5 +1,5 @@
 //! Compares the cost of injected locks with other locks, using C programs linked with the lock runtime, and `parking_lot`.
-//! They have the short ways inline, like the repairs of hardened code, but test no switches.
+//! They call the hooks like the repairs of hardened code, but test no switches.
 //!
 //! The ratios that we promise are checked where a machine can show them: alone, by processor time.
 
@@ -49,9 +49,8 @@ pub fn run(environment: &Environment) -> Result<Problems> {
     let (of_program, of_library) = (archive::lock(&folder)?, folder.join("libatomfix_rt_lock_hidden.a"));
     fs::write(&of_library, archives::LOCK_HIDDEN.content).with_context(|| format!("cannot write {}", of_library.display()))?;
     // `sections` has the runtime of shared libraries, which is the slower one.
-    let (program, library) = ((&of_program, archives::LOCK_SHORT_WAYS), (&of_library, archives::LOCK_HIDDEN_SHORT_WAYS));
-    for (name, (archive, ways)) in [("locks", program), ("kinds", program), ("sections", library)] {
-        text += &Child::new(build(&folder, name, archive, ways)?, LIMIT).succeed()?.stdout;
+    for (name, archive) in [("locks", &of_program), ("kinds", &of_program), ("sections", &of_library)] {
+        text += &Child::new(build(&folder, name, archive)?, LIMIT).succeed()?.stdout;
     }
     let mut costs = parse(&text);
     parking_lot(&mut costs);
@@ -60,13 +59,12 @@ pub fn run(environment: &Environment) -> Result<Problems> {
     Ok(costs.problems())
 }
 
-fn build(folder: &Path, name: &str, archive: &Path, ways: &str) -> Result<PathBuf> {
+fn build(folder: &Path, name: &str, archive: &Path) -> Result<PathBuf> {
     let (program, object) = (folder.join(name), folder.join(format!("{name}.o")));
     let clang = |arguments: &[&str], inputs: &[PathBuf], out: &Path| {
         Child::new("clang-22", LIMIT).args(arguments).args(inputs).arg("-o").arg(out).succeed()
     };
-    clang(&["-O2", "-pthread", "-c", "-emit-llvm"], &[bundled(&format!("locks/{name}.c"))], &object)?;
-    archive::compile_with_short_ways(&object, ways)?;
+    clang(&["-O2", "-pthread", "-c"], &[bundled(&format!("locks/{name}.c"))], &object)?;
     clang(&["-pthread"], &capture::with_lock_runtime(&[object], archive, folder)?, &program)?;
     Ok(program)
 }

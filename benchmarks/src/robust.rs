@@ -1,5 +1,4 @@
-//! Repeats the lock runtime's tests of waits and exits (`runtime-rt/lock/tests/programs`) any number of times, with the short ways
-//! inline as in hardened code. The runtime's own tests run them without.
+//! Repeats the lock runtime's tests of waits and exits (`runtime-rt/lock/tests/programs`) any number of times.
 //!
 //! A full pass takes hours, so it can be interrupted: what is done is kept in a file, and counts again as long as archive and program
 //! are the same.
@@ -17,7 +16,7 @@ use crate::archive;
 use crate::journal::{Journal, fingerprint};
 use crate::session::{Environment, Problems, bundled, files_of};
 use crate::table::Table;
-use runner::{Extent, Inline, Outcome, Place, Program};
+use runner::{Extent, Outcome, Place, Program};
 
 /// Runs of each program.
 const RUNS: usize = 1000;
@@ -31,8 +30,7 @@ struct Results(Mutex<Journal<Progress>>);
 /// Runs the programs, and prints a line for each.
 pub fn run(environment: &Environment) -> Result<Problems> {
     let (folder, scratch, programs) = (environment.folder("robust")?, tempfile::tempdir()?, bundled("../runtime-rt/lock/tests/programs"));
-    let inline: Inline = |file| archive::compile_with_short_ways(file, archives::LOCK_SHORT_WAYS).map_err(|error| format!("{error:#}"));
-    let place = Place { programs, scratch: scratch.path().to_owned(), archive: archive::lock(&folder)?, inline: Some(inline) };
+    let place = Place { programs, scratch: scratch.path().to_owned(), archive: archive::lock(&folder)? };
     let shared = Vec::from_iter(files_of(&place.programs)?.into_iter().filter(|path| is_shared(path)).chain([place.archive.clone()]));
     let results = Results(Mutex::new(Journal::open(folder.join(format!("results-{}.json", fingerprint(&shared)?)))?));
     let outcomes =

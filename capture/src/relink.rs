@@ -85,6 +85,10 @@ pub fn relink_cached(capture: &Capture, relink: &Relink, cache: Option<&Cache>) 
         calls::call_past_wrappers(&runtime.objects, &capture.record.arguments)?;
     }
     let mut line = arguments(capture, replaced, &added(relink, &extra, &runtime));
+    if relink.hardened.is_some() && !runtime.objects.is_empty() {
+        // Before version 2.34, glibc has some of the runtime's functions in these.
+        line.extend(["--push-state", "--as-needed", "-lpthread", "-ldl", "--pop-state"].map(str::to_owned));
+    }
     let versioned = match (capture.record.output, &relink.hardened) {
         (OutputKind::Shared, _) => BTreeSet::new(),
         (OutputKind::Executable, Some(_)) => version_script::open_up(&mut line, capture, &runtime.interposed(), temporary.path())?,

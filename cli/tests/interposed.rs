@@ -14,9 +14,7 @@ fn interposed(archive: &[u8]) -> Vec<String> {
         let exported = file.symbols().filter(|symbol| symbol.is_global() && !symbol.is_undefined() && symbol.kind() != SymbolKind::Data);
         names.extend(exported.map(|symbol| symbol.name().expect("a name").to_owned()));
     }
-    // Inlined short ways call some of the lock runtime's own functions.
-    names
-        .retain(|name| !name.starts_with("__atomfix_") && !(name.starts_with("_R") && name.contains("15atomfix_rt_lock")) && name != ENTRY);
+    names.retain(|name| !name.starts_with("__atomfix_") && name != ENTRY);
     names
 }
 

@@ -68,8 +68,6 @@ pub(crate) struct Data {
     pub(crate) is_seldom_written: bool,
     /// Where it lies, if that is in one of many objects or slots.
     pub(crate) object: Option<Object>,
-    /// The functions with its accesses that are called through pointers.
-    pub(crate) followed: BTreeSet<FunctionId>,
 }
 
 /// An object, or a slot of an array, that can have a lock of its own.

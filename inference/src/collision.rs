@@ -1,4 +1,4 @@
-//! Reads the *collisions* that hardened programs log: data races that a thread saw while it held a precaution.
+//! Reads the *collisions* that hardened programs log: two threads met at a precaution. In a log of version 0.7, they had a data race.
 //!
 //! ```text
 //! atomfix: 4711: collision lock3 version=1 region=9f3c0a1b2c3d4e5f function=0123456789abcdef node=12 access=write (shelf.top)
@@ -17,12 +17,12 @@ pub const VERSION: u32 = 1;
 /// What every line of the lock runtime begins with, before the number of its process.
 const START: &str = "atomfix: ";
 
-/// The other party is not known, except that it writes the memory.
+/// The other party is not known. One of the two writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Collision {
     /// The function that held the lock.
     pub region: FunctionKey,
-    /// That of the plain access that another thread raced with: the region's, or one that it calls.
+    /// That of the access: the region's, or one that it calls.
     pub function: FunctionKey,
     pub node: NodeId,
     /// Whether the lock is by object, and the other thread had not locked the same one. So it does not prevent the race.

@@ -65,8 +65,8 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
             each(units, |unit| gate_in_parts(unit, &own))
         }
         _ if let Some(order) = order.strip_prefix(HARDENED) => {
-            let (announces, plan, units, ways): (bool, String, Vec<&Bytes>, &str) = read(order)?;
-            write(&hardened(&units, &parsed(Some(plan))?.unwrap_or_default(), announces, ways))
+            let (announces, plan, units): (bool, String, Vec<&Bytes>) = read(order)?;
+            write(&hardened(&units, &parsed(Some(plan))?.unwrap_or_default(), announces))
         }
         _ if let Some(order) = order.strip_prefix(MECHANISMS) => {
             let Order { work, units } = read(order)?;
@@ -93,14 +93,12 @@ fn worked((Order { work, units }, whole): (Order<'_>, Whole)) -> Result<Answer, 
     Ok(Answer::Transformed(units.par_iter().map(rewrite).collect(), table))
 }
 
-fn hardened(units: &[&Bytes], plan: &Plan, announces_mutexes: bool, ways: &str) -> Answer {
+fn hardened(units: &[&Bytes], plan: &Plan, announces_mutexes: bool) -> Answer {
     let cancellation = cancellation(units);
     let done: Vec<_> = units.par_iter().map(|unit| harden_unit(unit, plan, cancellation, announces_mutexes)).collect();
-    let scoped = done.iter().flatten().flat_map(|(_, scoped, _)| scoped).copied().collect();
-    let table = inject::table_with_scopes(plan, &scoped, &Vec::from_iter(plan.watched().map(|lock| lock.id))).map(ByteBuf::from);
-    let failed = inject::Survey::default();
-    let watched = inject::choose(&Vec::from_iter(done.iter().map(|unit| unit.as_ref().map_or(&failed, |(.., survey)| survey))));
-    let finished = done.into_par_iter().zip(watched).map(|(unit, watched)| finish_hardened(unit?.0, plan, &scoped, &watched, ways));
+    let scoped = done.iter().flatten().flat_map(|(_, scoped)| scoped).copied().collect();
+    let table = inject::table_with_scopes(plan, &scoped).map(ByteBuf::from);
+    let finished = done.into_par_iter().map(|unit| finish_hardened(unit?.0, plan, &scoped));
     Answer::Transformed(finished.collect(), Some(table))
 }
 

@@ -14,7 +14,7 @@ use model::plan::Plan;
 use serde_bytes::ByteBuf;
 
 use crate::extract::{self, Act, Body, Calls};
-use crate::inject::{Atomics, Copies, Glances, PlannedBody, Survey, Watched, operations_of};
+use crate::inject::{Atomics, Copies, Glances, PlannedBody, operations_of};
 use crate::instrument::{
     Bare, Cancellation, OwnLocals, WaysOut, add_frame, bind_hooks_early, cover_jumps, cover_suspensions, cover_ways_out, enter,
     inline_hooks, instrument_nodes, look_once, private_addresses, quiet_functions, uncaptured_locals, unhook_locals, use_sized_hooks,
@@ -46,8 +46,6 @@ pub(crate) struct Extras<'a> {
     pub(crate) announces_mutexes: bool,
     /// The sites of the calls that the gate may repeat.
     pub(crate) repeated: Option<&'a BTreeSet<SiteKey>>,
-    /// Gets what watched regions may run.
-    pub(crate) survey: Option<&'a mut Survey>,
 }
 
 /// Transforms a module. With a plan, the program needs [`inject::lock_table`].
@@ -71,39 +69,29 @@ pub(crate) fn rewrite_unit(bitcode: &[u8], what: &Transform<'_>, extras: Extras<
     })
 }
 
-/// A unit of a file that ships, the repairs of which it opens scopes, and its calls.
+/// A unit of a file that ships, and the repairs of which it opens scopes.
 pub(crate) fn harden_unit(
     bitcode: &[u8],
     plan: &Plan,
     cancellation: Cancellation,
     announces_mutexes: bool,
-) -> Result<(Transformed, Vec<LockId>, Survey), PassError> {
+) -> Result<(Transformed, Vec<LockId>), PassError> {
     with_module(bitcode, |module| {
         let what = Transform { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
-        let mut survey = Survey::default();
-        let extras = Extras { cancellation: Some(cancellation), announces_mutexes, survey: Some(&mut survey), ..Extras::default() };
+        let extras = Extras { cancellation: Some(cancellation), announces_mutexes, ..Extras::default() };
         let done = transform_module(module, &what, extras)?;
         let scoped = inject::locks_with_scopes(module, plan);
-        Ok((Transformed { bitcode: module.bitcode(), ..done }, scoped, survey))
+        Ok((Transformed { bitcode: module.bitcode(), ..done }, scoped))
     })
 }
 
-/// Gives such a unit its watched copies, its idle bodies and the runtime's short `ways`, once the `scoped` repairs and the calls of all units
-/// are known.
-pub(crate) fn finish_hardened(
-    unit: Transformed,
-    plan: &Plan,
-    scoped: &BTreeSet<LockId>,
-    watched: &Watched,
-    ways: &str,
-) -> Result<Transformed, PassError> {
+/// Gives such a unit its idle bodies, once the `scoped` repairs of all units are known.
+pub(crate) fn finish_hardened(unit: Transformed, plan: &Plan, scoped: &BTreeSet<LockId>) -> Result<Transformed, PassError> {
     if !inject::has_switches(plan) {
         return Ok(unit);
     }
     let finished = with_module(&unit.bitcode, |module| {
-        let added = inject::add_watches(module, plan, watched)? + inject::add_idle_bodies(module, plan, scoped)?;
-        let operations = unit.operations + added as u64;
-        inject::add_short_ways(module, plan, ways)?;
+        let operations = unit.operations + inject::add_idle_bodies(module, plan, scoped)? as u64;
         Ok((operations > 0).then(|| (module.bitcode(), operations)))
     })?;
     Ok(match finished {
@@ -156,7 +144,7 @@ fn finish_gated(module: Module<'_>) -> Result<(), PassError> {
 
 /// Transforms a live module; the result's bitcode is left empty.
 pub(crate) fn transform_module(module: Module<'_>, what: &Transform<'_>, extras: Extras<'_>) -> Result<Transformed, PassError> {
-    let (hooks, Extras { weaver, cancellation, announces_mutexes, repeated, survey }) = (what.hooks, extras);
+    let (hooks, Extras { weaver, cancellation, announces_mutexes, repeated }) = (what.hooks, extras);
     let cancellation = cancellation.unwrap_or_else(|| Cancellation::of(module.functions().map(Function::name)));
     let mut bodies = extract::bodies(module)?;
     let shipped = what.plan.filter(|_| hooks.is_none());
@@ -178,9 +166,6 @@ pub(crate) fn transform_module(module: Module<'_>, what: &Transform<'_>, extras:
         }
         None => bodies.iter().map(|_| PlannedBody::default()).collect(),
     };
-    if let Some((survey, plan)) = survey.zip(what.plan) {
-        *survey = Survey::of(module, &bodies, &planned, plan);
-    }
     let repeated = repeated.filter(|sites| !sites.is_empty());
     let mut private = private_addresses(&bodies);
     if hooks != Some(Hooks::Gate) {
@@ -228,7 +213,7 @@ pub(crate) fn transform_module(module: Module<'_>, what: &Transform<'_>, extras:
         events.into_iter().for_each(Inserter::finish);
         atomics.lower(module, body.function);
         if let Some(plan) = what.plan.filter(|plan| hooks.is_none() && planned.len() > 0 && inject::has_switches(plan)) {
-            inject::add_switches(module, body.function, planned, plan);
+            inject::add_switches(module, (body.key, body.function), planned, plan);
         }
         own_locals.into_iter().for_each(|locals| locals.keep_others_on_stack(module));
     }

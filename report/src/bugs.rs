@@ -58,7 +58,7 @@ pub enum Standing {
     Repaired,
 }
 
-/// A data race that a hardened program saw under a precaution.
+/// Two threads that met at a precaution of a hardened program.
 #[derive(Clone, Debug, Serialize)]
 pub struct Collided {
     /// That of the access which saw it.

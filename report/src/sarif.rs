@@ -65,7 +65,7 @@ pub fn sarif(subject: &Subject, diagnosed: &Diagnosed) -> String {
         let text =
             rule.as_ref().map_or_else(|| title.clone(), |rule| format!("{title}. If that is deliberate, add to atomfix.toml:\n{rule}"));
         let result = json!({ "level": if rule.is_some() { "warning" } else { "note" }, "message": message(&text) });
-        log.add(subject, ["collision", "A hardened program has logged a data race"], &[place], result);
+        log.add(subject, ["collision", "Two threads met at a precaution of a hardened program"], &[place], result);
     }
     add_pairs(subject, &mut log);
     let rules: Value = log.rules.iter().map(|(id, text)| json!({ "id": id, "shortDescription": { "text": text } })).collect();

@@ -8,7 +8,6 @@
 //! points are weak: a program that defines one of these functions itself, as tinycthread does with C11's, keeps its own.
 //!
 //! The lock archives have a second object, `interposers.c`, so that they also work in a link that `capture` has no part in.
-//! Their short ways (`runtime-rt/lock/src/inline`) are also kept as LLVM IR, from the same compilation.
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hasher};
@@ -58,14 +57,10 @@ fn main() {
     let profile = out.ancestors().find(|folder| folder.join(".cargo-lock").is_file());
     let target = profile.and_then(Path::parent).unwrap_or(&out).join("atomfix-archives");
     for (name, package, features) in ARCHIVES {
-        let whole = target.join(format!("{name}.ll"));
-        let built = build(&workspace, &target, package, features, &whole);
+        let built = build(&workspace, &target, package, features);
         let reduced = out.join(format!("libatomfix_rt_{name}.a"));
         let (object, doors) = (reduced.with_extension("o"), doors(&built));
         reduce(&built, &doors, &object, package);
-        if package == "lock" {
-            share_short_ways(&whole, &object);
-        }
         let interposers = (package == "lock").then(|| interpose(&object, &doors, features));
         pack([object].into_iter().chain(interposers), &reduced);
         println!("cargo::rustc-env={}_HASH={:016x}", name.to_uppercase(), hash(&reduced));
@@ -80,8 +75,7 @@ fn hash(file: &Path) -> u64 {
 }
 
 /// Each by itself, as an archive and nothing else: cargo optimizes across crates only what is no Rust library as well.
-/// The lock runtime is also written to `whole`, as LLVM IR.
-fn build(workspace: &Path, target: &Path, package: &str, features: &str, whole: &Path) -> PathBuf {
+fn build(workspace: &Path, target: &Path, package: &str, features: &str) -> PathBuf {
     let mut cargo = Command::new(env::var_os("CARGO").expect("cargo sets CARGO"));
     cargo.current_dir(workspace).args(["rustc", "--quiet", "--profile", "runtime", "--crate-type", "staticlib", "--features", features]);
     cargo.arg(format!("--package=atomfix-rt-{package}")).arg("--target-dir").arg(target);
@@ -103,7 +97,6 @@ fn build(workspace: &Path, target: &Path, package: &str, features: &str, whole: 
         cargo.arg("-Copt-level=s");
         // In a pointer to a member function of C++, an odd address would mean a virtual function.
         cargo.arg("-Cllvm-args=-align-all-functions=1");
-        cargo.arg(format!("--emit=llvm-ir={}", whole.display()));
     }
     let status = cargo.status().expect("cargo starts");
     assert!(status.success(), "the runtime archives do not build");
@@ -148,32 +141,6 @@ fn reduce(from: &Path, doors: &BTreeSet<String>, object: &Path, package: &str) {
         .arg(object));
     // Linkers keep one section group of a name, and would give the program's Rust code our empty personality routine.
     run(tool("llvm-objcopy").arg("--redefine-sym=DW.ref.rust_eh_personality=DW.ref.atomfix_eh_personality").arg(object));
-}
-
-/// Writes the short ways of the `whole` runtime beside its `object`, in which the symbols that they name become hidden globals.
-fn share_short_ways(whole: &Path, object: &Path) {
-    // LLVM 23 has new spellings for what the ways do not need: the module's assembly, and effects on memory that x86 lacks.
-    let (readable, text) = (whole.with_extension("22.ll"), fs::read_to_string(whole).expect("rustc wrote it"));
-    let lines = text.split_inclusive('\n').filter(|line| !line.starts_with("module asm") && !line.starts_with("    \""));
-    let without = |text: String, access: &str| text.replace(&format!(", target_mem: {access})"), ")");
-    fs::write(&readable, ["none", "read", "write", "readwrite"].into_iter().fold(lines.collect(), without)).expect("it can be written");
-    let extracted =
-        tool("llvm-extract").args(["-S", "--rfunc=^__atomfix_(short|again)_"]).arg(readable).output().expect("it is part of llvm-22");
-    if !extracted.status.success() {
-        println!("cargo::warning=LLVM 22 cannot read this rustc's IR, so hardened code will call every hook; Rust 1.100 avoids that");
-    }
-    // The program would inherit the module's flags, and its functions the personality and some attributes of the ways.
-    let is_needed =
-        |line: &&str| !["!llvm.", "target "].iter().any(|start| line.starts_with(start)) && !line.contains("@rust_eh_personality");
-    let text = String::from_utf8_lossy(&extracted.stdout)
-        .replace(" personality ptr @rust_eh_personality", "")
-        .replace(r#""probe-stack"="inline-asm""#, r#""min-legal-vector-width"="0""#);
-    let text: String = text.lines().filter(is_needed).flat_map(|line| [line, "\n"]).collect();
-    fs::write(object.with_extension("ll"), &text).expect("OUT_DIR can be written");
-    let imports = text.lines().filter(|line| line.starts_with('@') || line.starts_with("declare "));
-    let names = imports.filter_map(|line| line.split_once('@')?.1.split([' ', '(']).next()).map(|name| name.trim_matches('"'));
-    let options = names.flat_map(|name| [format!("--globalize-symbol={name}"), format!("--set-symbol-visibility={name}=hidden")]);
-    run(tool("llvm-objcopy").args(options).arg(object));
 }
 
 /// Joins the sections of each kind. The gate has 9,000, on which GNU's linker would spend two thirds of each link.

@@ -51,10 +51,10 @@ fn a_pair_is_a_precaution_until_an_experiment_makes_it_fail() {
     let harden = "atomfix harden ./app -o hard; atomfix check ./hard";
     let said = sandbox.shell(&format!("atomfix profile ./app --seed 1 -- plenty; {harden}"));
     let said = said.has(0, &["experiments: no failure", "1 precaution,", "only precautions keep out assert", "1 failure not found while"]);
-    assert!(!said.out.contains("always on") && !said.out.contains("gone"), "{}", said.out);
+    assert!(!["always on", "gone", "steps back"].iter().any(|words| said.out.contains(words)), "{}", said.out);
     let said = sandbox.shell(&format!("atomfix profile ./app --seed 1 --runs 50; {harden}"));
     let said = said.has(0, &["the repairs exclude it", "1 repair, always on", "by keeping the program's mutex", "1 failure gone"]);
-    assert!(!said.out.contains("only precautions"), "{}", said.out);
+    assert!(!said.out.contains("only precautions") && said.out.contains("note: the search keeps a lock"), "{}", said.out);
 }
 
 #[test]

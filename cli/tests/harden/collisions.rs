@@ -92,10 +92,10 @@ fn counter() -> Sandbox {
 #[test]
 fn a_collision_makes_repairs_of_its_precaution_and_of_the_other_writers_until_the_code_changes() {
     let sandbox = shelf();
-    let said = ["1 of 1 collision in this file got a repair", "shelf.c:8 (drain): another thread raced on shelf.top"];
+    let said = ["1 of 1 collision in this file got a repair", "shelf.c:8 (drain): two threads met on shelf.top"];
     sandbox.shell(&format!("{HARDEN} --race-report log")).has(0, &said);
     for before in ["", "rm libshelf.so.atomfix/profile;"] {
-        sandbox.shell(&format!("{before} {HARDEN}")).has(0, &["evidence: a hardened build logged a data race here"]);
+        sandbox.shell(&format!("{before} {HARDEN}")).has(0, &["evidence: two threads met here in a hardened build"]);
         let plan = plan(&sandbox, "libshelf.so");
         assert_eq!([Class::Repair, Class::Precaution].map(|class| functions(&plan, class)), ["drain refill", "visit"]);
         sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 LD_LIBRARY_PATH=hard ./host load").good();
@@ -188,7 +188,7 @@ extern \"C\" void test() { Bag().put(); }";
     // The first node after the entry reads `limit`.
     let line = collision(&plan(&sandbox, "libbag.so"), "Bag::room");
     sandbox.write("log", format!("{} node=1 access=read (Bag.used)", line.split_once(" node=").expect("a node").0));
-    sandbox.shell("atomfix harden libbag.so --no-experiments -o out --race-report log").has(0, &["1 of 1 collision", "raced on Bag.limit"]);
+    sandbox.shell("atomfix harden libbag.so --no-experiments -o out --race-report log").has(0, &["1 of 1 collision", "met on Bag.limit"]);
     let plan = plan(&sandbox, "libbag.so");
     assert_eq!(functions(&plan, Class::Repair), "Bag::resize Bag::room");
     assert!(plan.of_class(Class::Repair).any(|lock| lock.variable.starts_with("Bag.used")), "the precaution keeps its extent: {plan:?}");

@@ -444,8 +444,8 @@ fn the_position_of_strtok_is_locked_over_its_loop() {
 
 /// glibc has one buffer of `inet_ntoa` for each thread.
 #[test]
-fn a_thread_local_buffer_of_libc_promotes_nothing() {
+fn a_thread_local_buffer_of_libc_gets_no_lock() {
     let library = "#include <arpa/inet.h>\nint operation(int key) { return inet_ntoa({(in_addr_t)key})[0] - '0'; }";
     let (summary, log) = with_libc_state(library, "500000");
-    assert!(summary.contains("the static data of inet_ntoa") && !log.contains(" collision "), "{summary}{log}");
+    assert!(!summary.contains("the static data of inet_ntoa") && !log.contains(" collision "), "{summary}{log}");
 }

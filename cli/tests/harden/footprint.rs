@@ -14,8 +14,6 @@ const KIB: u64 = 1024;
 #[derive(Default)]
 struct Facts {
     code: u64,
-    /// Whether it has a precaution that is watched for data races.
-    is_watched: bool,
     data: u64,
     exports: BTreeSet<String>,
     imports: BTreeSet<String>,
@@ -30,7 +28,6 @@ fn facts(path: &Path) -> Facts {
     let content = fs::read(path).expect("a file");
     let file = ElfFile64::<Endianness>::parse(&*content).expect("an ELF file");
     let (endian, mut facts) = (file.endian(), Facts::default());
-    facts.is_watched = file.symbol_by_name(model::watch::BEGIN.name).is_some();
     for section in file.sections().filter(|section| section.address() != 0) {
         *(if section.kind() == SectionKind::Text { &mut facts.code } else { &mut facts.data }) += section.size();
     }
@@ -63,8 +60,7 @@ fn documented(row: &str) -> BTreeSet<String> {
 #[track_caller]
 fn compare(original: &Path, hardened: &Path) -> BTreeSet<String> {
     let (before, after) = (facts(original), facts(hardened));
-    let most = 68 * KIB + if after.is_watched { 12 * KIB } else { 0 };
-    assert!((4 * KIB..most).contains(&(after.code - before.code)), "{} bytes of code", after.code - before.code);
+    assert!((4 * KIB..68 * KIB).contains(&(after.code - before.code)), "{} bytes of code", after.code - before.code);
     assert!(after.data - before.data < 256 * KIB, "{} bytes of data", after.data - before.data);
     assert_eq!((after.headers, after.flags, after.properties), (before.headers, before.flags, before.properties));
     let imports: BTreeSet<String> = &(&after.imports - &before.imports) - &documented("imports");

@@ -37,15 +37,6 @@ impl Runtime {
         }
     }
 
-    /// What hardened code that is linked with it has inline.
-    pub(super) fn short_ways(self) -> &'static str {
-        match self {
-            Self::Lock => archives::LOCK_SHORT_WAYS,
-            Self::HiddenLock => archives::LOCK_HIDDEN_SHORT_WAYS,
-            Self::Record | Self::Gate | Self::Monitor => "",
-        }
-    }
-
     fn file_name(self) -> &'static str {
         match self {
             Self::Record => "libatomfix_rt_record.a",

@@ -129,15 +129,10 @@ pub(super) fn transform_within<'u>(
 }
 
 /// The same for a file that ships. Calls on libraries' mutexes are announced if there are `announcing` units.
-pub(super) fn harden<'u>(
-    planned: &[&'u Unit],
-    announcing: &[&'u Unit],
-    plan: &Plan,
-    short_ways: &str,
-) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
+pub(super) fn harden<'u>(planned: &[&'u Unit], announcing: &[&'u Unit], plan: &Plan) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
     let mut seen = BTreeSet::new();
     let units: Vec<&Unit> = planned.iter().chain(announcing).copied().filter(|unit| seen.insert(&unit.bitcode)).collect();
-    let order = (!announcing.is_empty(), plan_text(plan), bitcode_of(&units), short_ways);
+    let order = (!announcing.is_empty(), plan_text(plan), bitcode_of(&units));
     transformed(&units, Some(plan), exchange(self::order(HARDENED, &order))?)
 }
 

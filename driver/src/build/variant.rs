@@ -1,6 +1,6 @@
 //! Builds variants of captured programs and libraries: with a plan's locks in them, or hooks, or both, and the runtime that these call.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use capture::cache::Cache;
@@ -11,7 +11,7 @@ use model::external::SETS_CANCEL_TYPE;
 use model::ids::FunctionKey;
 use model::pass::Hooks;
 use model::plan::{Mechanism, Plan};
-use model::program::{Call, Callee, Function, Gap, Module, NodeKind, Place, Program, Uncovered};
+use model::program::{Callee, Function, Gap, Module, Place, Program, Uncovered};
 use serde::{Deserialize, Serialize};
 
 use super::monitors::{Monitors, Woven};
@@ -84,8 +84,8 @@ pub(crate) fn monitored(linked: &Linked, plan: Option<&Plan>, woven: Woven<'_>, 
 fn with_locks(linked: &Linked, plan: &Plan, cache: &Cache, scratch: &Path, out: &Path) -> Result<(Relink, u64), Failure> {
     let capture = &linked.capture;
     let runtime = Runtime::of_locks(linked);
-    let planned = [planned_units(capture, plan, cache)?, watched_units(capture, plan, cache)?].concat();
-    let (transformed, table) = units::harden(&planned, &announcing_units(capture, plan, cache)?, plan, runtime.short_ways())?;
+    let planned = planned_units(capture, plan, cache)?;
+    let (transformed, table) = units::harden(&planned, &announcing_units(capture, plan, cache)?, plan)?;
     // A unit in which nothing was inserted keeps the object that the user's build made.
     let changed = capture.units.iter().map(|unit| transformed.get(&*unit.bitcode).filter(|done| done.operations > 0));
     let request = Relink {
@@ -108,29 +108,6 @@ fn announcing_units<'c>(capture: &'c Capture, plan: &Plan, cache: &Cache) -> Res
     let using = capture.units.iter().zip(&modules).filter(|(_, module)| module.functions.iter().any(uses_library_mutex));
     let using: Vec<&Unit> = using.map(|(unit, _)| unit).collect();
     Ok(if !using.is_empty() && spans_library_mutex(&Program::link(modules), plan) { using } else { Vec::new() })
-}
-
-/// The units with code that a watched call may come to.
-fn watched_units<'c>(capture: &'c Capture, plan: &Plan, cache: &Cache) -> Result<Vec<&'c Unit>, Failure> {
-    let regions = plan.watched().flat_map(|lock| &lock.operations).map(|operation| operation.function);
-    let watched: BTreeSet<FunctionKey> = regions.chain(plan.followed()).collect();
-    if watched.is_empty() {
-        return Ok(Vec::new());
-    }
-    let modules = units::extract(&capture.units.iter().collect::<Vec<_>>(), cache)?;
-    let all = || modules.iter().enumerate().flat_map(|(unit, module)| module.functions.iter().map(move |function| (unit, function)));
-    let mut unreached: BTreeMap<&str, (usize, &Function)> = all().map(|(unit, function)| (&*function.name, (unit, function))).collect();
-    let mut work: Vec<_> = all().filter(|(_, function)| watched.contains(&function.key)).collect();
-    let mut reached = BTreeSet::new();
-    while let Some((unit, function)) = work.pop() {
-        reached.insert(unit);
-        for node in &function.nodes {
-            if let NodeKind::Call(Call { callee: Callee::Direct(name), .. }) = &node.kind {
-                work.extend(unreached.remove(&**name));
-            }
-        }
-    }
-    Ok(reached.into_iter().map(|unit| &capture.units[unit]).collect())
 }
 
 /// The units that a plan may change, and those that allow asynchronous cancellation, which the passes must know of.
@@ -168,8 +145,7 @@ struct Contents {
 
 impl Contents {
     fn of(Module { name, functions, .. }: Module) -> Self {
-        let nodes = || functions.iter().flat_map(|function| &function.nodes);
-        let calls = || nodes().filter_map(|node| if let NodeKind::Call(call) = &node.kind { Some(call) } else { None });
+        let calls = || functions.iter().flat_map(Function::calls).map(|(_, call)| call);
         let is_own = |place: &Place| matches!(place, Place::Global { name, .. } | Place::GlobalElement { name, .. } if name.contains('@'));
         Self {
             name,

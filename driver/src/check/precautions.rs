@@ -1,4 +1,4 @@
-//! Tells when a failure is kept out by precautions alone. They pause under load, so such a failure may come back in production.
+//! Tells when a failure that exploration no longer finds may come back in production: precautions pause there, and any lock can step back.
 
 use explorer::compare::{self, Fate};
 use explorer::protocol::message::Message;
@@ -19,6 +19,13 @@ const EFFORT: u64 = 3;
 const LEAST_EXECUTIONS: u64 = 1000;
 
 const UNEXPLORED: &str = "not explored without precautions";
+
+/// What to say if the plan has a repair that the runtime can drop where the gate does not.
+pub(super) fn stepping_back(subject: &Subject) -> Option<String> {
+    let note = "the search keeps a lock however long its holder takes; in production a repair that keeps stalling other threads steps back \
+                (ATOMFIX_OPTIONS=log=FILE records that)";
+    inference::limits::locking_repairs(subject.plan.as_ref()?).next().map(|_| note.to_owned())
+}
 
 /// Whether a failure that this build lacks may come back when precautions pause.
 #[must_use]

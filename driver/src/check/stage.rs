@@ -92,6 +92,7 @@ pub fn check(options: &Options, observer: Observer<'_>) -> Result<Checked, Failu
             build.explored.found.remarks.extend(note.is_some().then_some(Message::RestsOnPrecautions));
             // The brief form shows only the first notes, and this one qualifies the verdict.
             build.result.notes.splice(..0, note);
+            build.result.notes.extend(precautions::stepping_back(subject));
         }
         if is_named && found.leaves_files {
             isolation::leave_files(options, &mut build, observer)?;

@@ -112,7 +112,9 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>, beg
         let group = &chosen[n].group;
         let is_guard = group.is_guard();
         let lists_its_accesses = group.data.title.is_none() || group.risks.contains(&Risk::Implicated);
-        if (is_guard || (group.class() == Class::Repair && lists_its_accesses)) && is_one_swap(context, &chosen, n) {
+        if ((is_guard && group.key == Key::Type) || (group.class() == Class::Repair && lists_its_accesses))
+            && is_one_swap(context, &chosen, n)
+        {
             chosen[n].mechanism = Mechanism::Atomic;
         } else if group.key == Key::Type && group.data.scratch.is_some() {
             chosen[n].mechanism = Mechanism::Copies;

@@ -92,9 +92,12 @@ pub(crate) fn build<'c, 'a>(
     let locks = |claim: &Claim<'_>| match can_reserve.then(|| mutex::locks(context, claim, located)).flatten() {
         Some(by_mutex) => Ok(by_mutex),
         None if !mutex::may_stand_in(claim, located) => Err(Refusal::MutexOutOfReach),
-        // Atomic instructions stand in for a lock by type, and keep objects apart at less cost.
-        None => by_type(context, claim)
-            .map(|typed| vec![by_object(context, claim, located).filter(|_| sequences(context, &typed).is_none()).unwrap_or(typed)]),
+        // Atomic instructions stand in for a lock by type, and keep objects apart at less cost. But they cannot pause, and a guard only guesses
+        // that threads share an object.
+        None => by_type(context, claim).map(|typed| {
+            let is_better = |_: &Group| claim.evidence.is_of_guard() || sequences(context, &typed).is_none();
+            vec![by_object(context, claim, located).filter(is_better).unwrap_or(typed)]
+        }),
     };
     let mut found = Vec::new();
     for (claim, groups) in claims.iter().zip(claims.par_iter().map(locks).collect::<Vec<_>>()) {

@@ -101,7 +101,6 @@ impl Group {
         (self.key, self.is_hoisted) = (self.key.min(other.key), false);
         self.data.scratch = self.data.scratch.take().zip(other.data.scratch).map(|(own, more)| &own | &more);
         self.data.is_seldom_written &= other.data.is_seldom_written;
-        self.data.followed.extend(other.data.followed);
         self.data.title = self.data.title.take().or(other.data.title);
         for (id, rivals) in other.data.variables {
             self.data.variables.entry(id).and_modify(|known| *known = rivals.max(*known)).or_insert(rivals);

@@ -40,7 +40,6 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
             node,
             rw: if usage.writes { Rw::Write } else { Rw::Read },
         });
-        let followed = group.data.followed.iter().filter(|_| group.class() == Class::Precaution);
         Lock {
             id: LockId::new(n),
             enabled: true,
@@ -50,7 +49,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
             address: group.address.clone(),
             copied: group.data.scratch.iter().flatten().filter(|_| *mechanism == Mechanism::Copies).cloned().collect(),
             restarts: group.data.is_seldom_written && group.key == Key::Type,
-            followed: followed.map(|&function| program.function(function).key).gather(),
+            followed: BTreeSet::new(),
             variable: group.data.title.clone().unwrap_or_else(|| name(context, own.iter().flat_map(|(candidate, _)| &candidate.variables))),
             by: group.key,
             resumes: !group.hoists.is_empty(),

@@ -203,7 +203,7 @@ pub const LENGTH_BLOCK: u64 = u64::MAX - 1;
 /// Bytes that each injected lock has in the table, aligned to as many.
 pub const LOCK_BYTES: usize = 64;
 /// Where in a lock stands what changes with every exclusive tenure (`LOCK_GLANCE`), in bytes.
-pub const LOCK_LAST: usize = 24;
+pub const LOCK_LAST: usize = 16;
 /// The table of injected locks, which relinking a hardened build defines: `LOCK_BYTES` zeroed bytes each.
 pub const LOCK_TABLE: &str = "__atomfix_locks";
 /// Beside it: how many there are (`u32`).

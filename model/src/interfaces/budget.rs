@@ -1,17 +1,18 @@
 //! The table through which the runtime pauses the locks of a hardened build (plan schema 3), and the hooks that precautions call.
 //!
-//! [`TABLE`] is an array of cache lines of [`LINE`] bytes. Words default to 64 bits; unlisted bytes are zero. Version 1 lacks the last
-//! three parts. To choose which precaution to pause, the runtime divides the cost of each by its *weight*.
+//! [`TABLE`] is an array of cache lines of [`LINE`] bytes. Words default to 64 bits; unlisted bytes are zero.
 //!
 //! | lines | content |
 //! |---|---|
-//! | 1 | word 0: the version, 1 or 2. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`] |
+//! | 1 | word 0: 1. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`]. Word 2: the number of regions |
 //! | as many as needed | a *switch* for each lock: one byte, 0 while the lock is on. Hardened code tests it before it calls a hook |
-//! | 1 for each lock | its *meter*. Word 0: 0 for a repair, else the weight. Word 1 of a repair: a byte for each [`Pending`] |
+//! | 1 for each lock | its *meter*. Word 0: 1 for a precaution, and in the upper half where its known threads are. Word 1 of a repair: a byte for each [`Pending`] |
 //! | as many as needed | a *live bit* for each lock, in 32-bit words: 1 while its switch is on. One instruction tests a function's locks |
 //! | as many as needed | a byte for each lock: which calls on the program's mutexes the runtime must observe for it |
-//! | as many as needed | a watch record for each precaution that looks for data races (`watch`) |
+//! | as many as needed | each [`Region`] of the precautions that have a known fault |
+//! | 5 for each of those | its known threads ([`ARRIVE`]) |
 
+use super::abi::Type::{Pointer, U32, U64, Void};
 use super::abi::{self, Archive, Hook};
 
 /// The symbol, which is hidden. A program that does not define it has no precautions.
@@ -27,21 +28,42 @@ pub const UNLIMITED: u64 = u64::MAX;
 /// One percent as a budget.
 pub const PERCENT: u64 = 10_000;
 
-/// The weight of a precaution on a data race. Lighter ones have no known fault, and get a smaller part of the budget.
-pub const RACE: u64 = 16;
-/// The weight of one that only closes gaps between critical sections, and of no other.
-pub const GAP: u64 = 1024;
-
-/// Hooks of locks, each with the one that a precaution calls in its place. That does the same, and now and then times it.
-pub const METERED: [(Hook, Hook); 7] = [
-    metered(abi::LOCK_ACQUIRE, "__atomfix_metered_acquire"),
-    metered(abi::LOCK_RELEASE, "__atomfix_metered_release"),
+/// Hooks of locks, each with the one that a precaution calls in its place. That does the same, and counts the call.
+pub const METERED: [(Hook, Hook); 5] = [
+    (abi::LOCK_ACQUIRE, METERED_ACQUIRE),
     metered(abi::LOCK_GLANCE, "__atomfix_metered_glance"),
     metered(abi::SCOPE_OPEN, "__atomfix_metered_scope_open"),
-    metered(abi::SCOPE_CLOSE, "__atomfix_metered_scope_close"),
     metered(abi::SCOPE_LOCK, "__atomfix_metered_scope_lock"),
     metered(abi::SCOPE_PIN, "__atomfix_metered_scope_pin"),
 ];
+
+/// `acquire(lock, mode, label, subject, frame)`. The *subject* is the address of the object that the region begins with; 0: static data.
+pub const METERED_ACQUIRE: Hook =
+    Hook { name: "__atomfix_metered_acquire", result: Void, arguments: &[Pointer, U32, U32, U64, Pointer], archives: &[Archive::Lock] };
+
+/// `arrive(lock, known)`: the lock is not on, and this byte among its known threads is zero. The byte's place there is the lowest byte of the
+/// thread's number, plus a hash of the function from 1 to 64.
+pub const ARRIVE: Hook = Hook { name: "__atomfix_arrive", result: Void, arguments: &[Pointer, Pointer], archives: &[Archive::Lock] };
+/// The bytes of a lock's known threads.
+pub const KNOWN: usize = 256 + 64;
+/// Where glibc keeps a thread's number in its control block. If a version does not, all threads count as one.
+pub const THREAD: u64 = 0x2d0;
+
+/// What the log says of a region at which threads have met.
+#[derive(Clone, Copy, Debug)]
+#[repr(C)]
+pub struct Region {
+    /// The key of its function.
+    pub function: u64,
+    /// The number of its lock.
+    pub lock: u32,
+    /// That of its acquire.
+    pub label: u32,
+    /// Its first access.
+    pub node: u32,
+    /// 1 if that writes.
+    pub writes: u32,
+}
 
 const fn metered(hook: Hook, name: &'static str) -> (Hook, Hook) {
     (hook, Hook { name, archives: &[Archive::Lock], ..hook })
@@ -82,9 +104,6 @@ pub const fn meters(locks: usize) -> usize {
     SWITCHES + locks.next_multiple_of(LINE)
 }
 
-/// Word 0 of a table that has all parts.
-pub const VERSION: u64 = 2;
-
 /// Where the live bits are, in bytes.
 #[must_use]
 pub const fn live_bits(locks: usize) -> usize {
@@ -95,6 +114,12 @@ pub const fn live_bits(locks: usize) -> usize {
 #[must_use]
 pub const fn needs(locks: usize) -> usize {
     live_bits(locks) + locks.div_ceil(8).next_multiple_of(LINE)
+}
+
+/// Where the first [`Region`] is, in bytes.
+#[must_use]
+pub const fn regions(locks: usize) -> usize {
+    (needs(locks) + locks).next_multiple_of(LINE)
 }
 
 /// What a lock needs to see of the calls on the program's mutexes, the most first.

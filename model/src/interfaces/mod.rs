@@ -7,6 +7,5 @@ pub mod notice;
 #[cfg(feature = "std")]
 pub mod pass;
 pub mod tasks;
-pub mod watch;
 #[cfg(feature = "std")]
 pub mod weave;

@@ -16,7 +16,7 @@ use crate::code::program::Module;
 /// `Vec<Result<Unlowered, PassError>>`, unit by unit.
 pub const MECHANISMS: &[u8] = b"mechanisms";
 
-/// Before whether to announce libraries' mutexes, a plan's text, all units that it changes and the runtime's short ways, asks for the units
+/// Before whether to announce libraries' mutexes, a plan's text and all units that it changes, asks for the units
 /// as they ship. The answer is an [`Answer::Transformed`].
 pub const HARDENED: &[u8] = b"hardened";
 

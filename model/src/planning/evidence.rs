@@ -12,7 +12,7 @@ pub enum Evidence {
     Rule,
     /// A failing schedule, a forced interleaving, or the statistics of failing runs.
     Failure,
-    /// A hardened program has logged a data race under this lock, while it was a precaution.
+    /// A hardened program has logged that two threads met at this lock, while it was a precaution.
     Collision,
     /// Calls that are meant to overlap fail when they do, or a load or a race report shows the same.
     Witness,
@@ -43,6 +43,12 @@ pub enum Evidence {
 }
 
 impl Evidence {
+    /// Whether it is a race or a break of the program's locking. Threads that meet at such a precaution pin it.
+    #[must_use]
+    pub const fn is_known_fault(self) -> bool {
+        !matches!(self, Self::OtherResult | Self::Pair)
+    }
+
     /// Whether it comes from calls that only atomfix has overlapped. Such a precaution is a *guard*.
     #[must_use]
     pub const fn is_of_guard(self) -> bool {
@@ -55,7 +61,7 @@ impl fmt::Display for Evidence {
         f.pad(match self {
             Self::Rule => "a rule in atomfix.toml",
             Self::Failure => "a test fails when it is interleaved",
-            Self::Collision => "a hardened build logged a data race here",
+            Self::Collision => "two threads met here in a hardened build",
             Self::Witness => "two calls fail or race when they overlap",
             Self::ConfirmedBreak => "it omits the data's usual mutex, and fails or races",
             Self::CheapRace => "a race that can lose an update, and is cheap to remove",

@@ -1,7 +1,7 @@
 //! Inserts the plan's lock operations into each function.
 //!
 //! At one program point, releases go first, then downgrades to read mode, then acquires by ascending lock id (`model::plan`).
-//! Releases go by descending id. So a thread that waits for the outer lock, or races with a watched call of it, finds the inner ones free.
+//! Releases go by descending id. So a thread that waits for the outer lock finds the inner ones free.
 
 use std::cmp::Reverse;
 use std::collections::btree_map::Entry;

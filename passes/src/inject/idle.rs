@@ -15,17 +15,15 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use model::abi::{self, LOCK_BYTES, LOCK_TABLE};
-use model::budget::{self, Need, Pending, SWITCHES, TABLE};
+use model::budget::{self, KNOWN, Need, Pending, SWITCHES, TABLE};
 use model::external::{self, SyncOp};
 use model::ids::LockId;
 use model::plan::{Class, Plan};
-use model::watch::{BYTES, KNOWN, NOTE};
 
-use super::copyable::can_be_copied;
 use super::direct::{ORIGINAL, call_directly, calls_out_of_reach, locks_or_unlocks, may_have_own_mutex};
+use super::meetings::{known_byte, known_threads};
 use super::switches::{INLINE_COST, byte};
 use super::table::{count, need};
-use super::watch::{SUFFIX, drop_notes_of_locals, is_newcomer, record_of};
 use crate::PassError;
 use crate::graph::reachable;
 use crate::llvm::{Builder, Function, Instruction, Module, Opcode, Value};
@@ -42,7 +40,7 @@ const MOST_DISCOUNT: i32 = 500;
 enum Idle {
     /// A load from the table, which can then be this value.
     Load(u64),
-    /// A load of the running thread's byte among those at this place of a watch record. It can be 1 if the entry tests it.
+    /// A load of the running thread's byte among those at this place of a lock's known threads. It can be 1 if the entry tests it.
     Known(usize),
     /// A hook of a repair's scope, which may have no test.
     Hook,
@@ -57,34 +55,30 @@ pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Plan, scoped: &BTreeSet
         loads.insert(SWITCHES + lock.id.index(), (lock.id, Idle::Load(1)));
         loads.extend(Pending::ALL.map(|what| (what.place(lock.id.index(), count(plan) as usize), (lock.id, Idle::Load(0)))));
     }
-    let records: BTreeMap<usize, LockId> = plan.watched().filter_map(|lock| Some((record_of(plan, lock.id)?, lock.id))).collect();
-    loads.extend(records.iter().map(|(&place, &lock)| (place, (lock, Idle::Load(0)))));
-    let unit = Unit { module, plan, loads, records };
+    let unit = Unit { module, plan, loads, known: known_threads(plan).map(|(lock, place)| (place, lock)).collect() };
     // The front end marks each function as one or the other when it does not optimize.
     let is_optimized = |function: Function<'_>| function.is_defined() && !function.has("optnone") && !function.has("alwaysinline");
-    let watching: Vec<LockId> = plan.locks.iter().filter(|lock| need(lock, scoped) != Need::Nothing).map(|lock| lock.id).collect();
-    let seeks_mutexes = !watching.is_empty() && may_have_own_mutex(module);
+    let observing: Vec<LockId> = plan.locks.iter().filter(|lock| need(lock, scoped) != Need::Nothing).map(|lock| lock.id).collect();
+    let seeks_mutexes = !observing.is_empty() && may_have_own_mutex(module);
     let has_tests = |function| Function::instructions(function).any(|one| unit.classify(one).is_some());
-    let has_notes = module.function(NOTE.name).is_some();
-    if !module.functions().any(|function| is_optimized(function) && (seeks_mutexes || has_notes || has_tests(function))) {
+    if !module.functions().any(|function| is_optimized(function) && (seeks_mutexes || has_tests(function))) {
         return Ok(0);
     }
     discount_hooks(module);
     module.run_passes(INLINE)?;
-    drop_notes_of_locals(module);
     // clang inlines once more, and functions have their callees' hooks by now.
     discount_hooks(module);
     let out_of_reach = if seeks_mutexes { calls_out_of_reach(module) } else { Vec::new() };
     out_of_reach.iter().for_each(|&call| call_directly(module, call));
-    let is_copyable = |&function: &Function<'_>| is_optimized(function) && can_be_copied(function) && !function.name().contains(SUFFIX);
+    let is_copyable = |&function: &Function<'_>| is_optimized(function) && can_be_copied(function);
     let copyable = || module.functions().filter(is_copyable).collect::<Vec<_>>();
-    // A paused precaution leaves hints in the mutexes that it reserved, which the stand-ins have to clear.
-    let leaves_hints = plan.of_class(Class::Precaution).any(|lock| need(lock, scoped) == Need::Calls);
+    // A lock call may have to resume a paused precaution that takes its mutex.
+    let expects_newcomers = plan.of_class(Class::Precaution).any(|lock| need(lock, scoped) == Need::Calls);
     for function in copyable() {
         let idle = unit.idle_in(function);
-        let direct = if leaves_hints { Vec::new() } else { mutex_calls(function) };
+        let direct = if expects_newcomers { Vec::new() } else { mutex_calls(function) };
         let mut locks = locks_of(&idle);
-        locks.extend(watching.iter().filter(|_| !direct.is_empty()));
+        locks.extend(observing.iter().filter(|_| !direct.is_empty()));
         let Some(copy) = unit.split(function, &idle, &locks) else { continue };
         direct.into_iter().for_each(|call| call_directly(module, call));
         // While a repair or another function's lock is on, its own precautions may still be paused.
@@ -107,8 +101,18 @@ fn discount_hooks(module: Module<'_>) {
     }
 }
 
+/// Assembly may define a symbol, and a copy may have another frame.
+fn can_be_copied(function: Function<'_>) -> bool {
+    let is_unique = |callee: Value<'_>| {
+        callee.assembly().is_some_and(|text| !text.is_empty())
+            || ["llvm.returnaddress", "llvm.frameaddress"].iter().any(|intrinsic| callee.name().starts_with(intrinsic))
+    };
+    let is_plain = !function.is_coroutine() && !function.calls_returning_twice() && !function.is_for_inlining();
+    is_plain && !function.calls().any(|call| is_unique(call.called()))
+}
+
 fn is_hook(callee: Value<'_>) -> bool {
-    callee.name().starts_with("__atomfix_") && !callee.name().starts_with(ORIGINAL) || callee.name().contains(SUFFIX)
+    callee.name().starts_with("__atomfix_") && !callee.name().starts_with(ORIGINAL)
 }
 
 fn locks_of(idle: &[(Instruction<'_>, LockId, Idle)]) -> BTreeSet<LockId> {
@@ -138,8 +142,8 @@ struct Unit<'a, 'm> {
     plan: &'a Plan,
     /// By their place in the table.
     loads: HashMap<usize, (LockId, Idle)>,
-    /// The places of the watch records.
-    records: BTreeMap<usize, LockId>,
+    /// The places of the locks' known threads.
+    known: BTreeMap<usize, LockId>,
 }
 
 impl<'m> Unit<'_, 'm> {
@@ -162,8 +166,8 @@ impl<'m> Unit<'_, 'm> {
         match one.opcode() {
             Opcode::LLVMLoad if one.is_atomic() => {
                 let place = place_in(TABLE)?;
-                let record = self.records.range(..place).next_back().filter(|&(record, _)| (KNOWN..BYTES).contains(&(place - record)));
-                record.map(|(_, &lock)| (lock, Idle::Known(place))).or_else(|| self.loads.get(&place).copied())
+                let known = self.known.range(..=place).next_back().filter(|&(first, _)| place - first < KNOWN);
+                known.map(|(_, &lock)| (lock, Idle::Known(place))).or_else(|| self.loads.get(&place).copied())
             }
             Opcode::LLVMCall if [abi::SCOPE_OPEN.name, abi::SCOPE_CLOSE.name].contains(&one.called().name().as_str()) => {
                 let lock = LockId::new(place_in(LOCK_TABLE)? / LOCK_BYTES);
@@ -239,6 +243,11 @@ impl<'m> Unit<'_, 'm> {
         });
         let is_live = builder.is_not_null(live.reduce(|any, more| builder.or(any, more))?);
         let places = BTreeSet::from_iter(idle.filter_map(|idle| if let Idle::Known(place) = idle { Some(place) } else { None }));
-        Some(places.into_iter().fold(is_live, |any, place| builder.or(any, is_newcomer(self.module, builder, place))))
+        let is_newcomer = |place| {
+            let known = builder.load(self.module.integer(8), known_byte(builder, place));
+            known.make_volatile();
+            builder.equals(known.into(), self.module.zero(self.module.integer(8)))
+        };
+        Some(places.into_iter().fold(is_live, |any, place| builder.or(any, is_newcomer(place))))
     }
 }

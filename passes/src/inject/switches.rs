@@ -11,16 +11,19 @@
 //! | glance | the lock is on, or the frame has a hold |
 //! | unwind | the frame has any hold; always in a caller of `setjmp`, since a jump may bring back older values of the locals |
 //!
+//! A precaution with a known fault that is not on first calls `arrive`, unless it knows the thread.
+//!
 //! The scopes of a repair that joins critical sections open and close without a test, so that `merge` can follow them. The runtime tests the switch.
 
 use std::collections::{BTreeMap, HashMap};
 
 use model::abi::{self, Hook};
-use model::budget::{METERED, Pending, SWITCHES, TABLE};
-use model::ids::LockId;
+use model::budget::{ARRIVE, METERED, METERED_ACQUIRE, Pending, SWITCHES, TABLE};
+use model::ids::{FunctionKey, LockId};
 use model::plan::{Class, PLAN_SCHEMA, Plan};
 
 use super::apply::PlannedBody;
+use super::meetings::{known_byte, known_threads, place_of, subject};
 use super::table::{address_of, count, joins_sections};
 use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Ordering, Value};
@@ -41,29 +44,37 @@ struct Switched<'a, 'm> {
     plan: &'a Plan,
     /// A local: the label of the frame's hold plus one, or 0.
     held: Value<'m>,
+    /// Where the table has the threads that it knows in this function.
+    known: Option<usize>,
     builder: &'a Builder<'m>,
 }
 
 /// Adds the tests to a function. Comes after all hooks are in it.
-pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, planned: &PlannedBody, plan: &Plan) {
+pub(crate) fn add_switches<'m>(module: Module<'m>, (key, function): (FunctionKey, Function<'m>), planned: &PlannedBody, plan: &Plan) {
     let calls: Vec<Instruction<'m>> = function.instructions().filter(|one| one.opcode() == Opcode::LLVMCall).collect();
     let builder = &Builder::new(module, function);
     let (Some(first), Some(start)) = (function.instructions().next(), function.start()) else {
         return;
     };
-    let mut locks = BTreeMap::new();
+    let (mut locks, known) = (BTreeMap::new(), BTreeMap::from_iter(known_threads(plan)));
     for id in planned.locks() {
         builder.before(first);
         let held = builder.alloca(module.integer(64));
         builder.before(start);
         builder.store(builder.u64(0), held);
-        locks.insert(id, Switched { id, class: plan.class(id), plan, held, builder });
+        let known = known.get(&id).map(|&place| place_of(key, place));
+        locks.insert(id, Switched { id, class: plan.class(id), plan, held, known, builder });
     }
     let by_address: HashMap<Value<'m>, _> = locks.values().map(|lock| (address_of(module, lock.id), *lock)).collect();
     let hook_of = |call: Instruction<'m>| Some(call.called().name()).and_then(|name| abi::HOOKS.iter().find(|hook| hook.name == name));
     let mut hooks: Vec<_> = calls.into_iter().filter_map(|call| Some((call, *hook_of(call)?))).collect();
     // A glance finds its other half in its own block, so it comes before that is split.
     hooks.sort_by_key(|&(_, hook)| hook != abi::LOCK_GLANCE);
+    let subject_of = |&(call, hook): &(Instruction<'m>, Hook)| {
+        let lock = by_address.get(&call.argument(0)?).filter(|lock| hook == abi::LOCK_ACQUIRE && lock.known.is_some())?;
+        Some((call, subject(builder, plan.lock(lock.id)?, call)?))
+    };
+    let subjects: HashMap<_, _> = hooks.iter().filter_map(subject_of).collect();
     let may_jump_back = function.calls_returning_twice();
     for (call, hook) in hooks.into_iter().filter(|&(_, hook)| !may_jump_back || hook != abi::LOCK_UNWIND) {
         builder.before(call);
@@ -72,21 +83,21 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, function: Function<'m>, plann
             let any = locks.values().map(|lock| lock.is_held()).reduce(|any, held| builder.or(any, held));
             any.into_iter().for_each(|any| call.only_if(call, any, Odds::Unknown));
         } else if let Some(lock) = call.argument(0).and_then(|address| by_address.get(&address)) {
-            lock.guard(call, hook);
+            lock.guard(call, hook, subjects.get(&call).copied());
         }
     }
 }
 
 /// Builds the test of a lock's switch.
 pub(super) fn is_on<'m>(module: Module<'m>, builder: &Builder<'m>, lock: LockId) -> Value<'m> {
-    builder.equals(load(module, builder, SWITCHES + lock.index()), module.zero(module.integer(8)))
+    builder.equals(load(builder, byte(module, SWITCHES + lock.index())), module.zero(module.integer(8)))
 }
 
 /// Notes before an instruction that a repair has done something. Only the first time writes, so the line stays shared.
 pub(super) fn clear<'m>(builder: &Builder<'m>, before: Instruction<'m>, plan: &Plan, what: (LockId, Pending)) {
     let (module, place) = (builder.module, what.1.place(what.0.index(), count(plan) as usize));
     builder.before(before);
-    let is_pending = builder.is_not_null(load(module, builder, place));
+    let is_pending = builder.is_not_null(load(builder, byte(module, place)));
     builder.store(module.zero(module.integer(8)), byte(module, place));
     let store = before.previous().expect("it was just built");
     store.set_ordering(Ordering::LLVMAtomicOrderingUnordered);
@@ -94,8 +105,8 @@ pub(super) fn clear<'m>(builder: &Builder<'m>, before: Instruction<'m>, plan: &P
     builder.before(before);
 }
 
-fn load<'m>(module: Module<'m>, builder: &Builder<'m>, place: usize) -> Value<'m> {
-    let load = builder.load(module.integer(8), byte(module, place));
+fn load<'m>(builder: &Builder<'m>, address: Value<'m>) -> Value<'m> {
+    let load = builder.load(builder.module.integer(8), address);
     load.set_ordering(Ordering::LLVMAtomicOrderingUnordered);
     load.into()
 }
@@ -107,7 +118,7 @@ pub(super) fn byte(module: Module<'_>, place: usize) -> Value<'_> {
 }
 
 impl<'m> Switched<'_, 'm> {
-    fn guard(self, call: Instruction<'m>, hook: Hook) {
+    fn guard(self, call: Instruction<'m>, hook: Hook, subject: Option<Value<'m>>) {
         if self.class == Class::Repair && [abi::LOCK_ACQUIRE, abi::LOCK_GLANCE, abi::SCOPE_OPEN].contains(&hook) {
             clear(self.builder, call, self.plan, (self.id, Pending::Entry));
         }
@@ -128,12 +139,35 @@ impl<'m> Switched<'_, 'm> {
             abi::LOCK_GLANCE => self.glance(call),
             _ => return,
         }
-        call.redirect(Declared::new(self.builder.module).hook(&self.variant(hook)));
+        if self.variant(hook) != METERED_ACQUIRE {
+            return call.redirect(Declared::new(self.builder.module).hook(&self.variant(hook)));
+        }
+        let (builder, mut arguments) = (self.builder, call.arguments());
+        builder.before(call);
+        arguments.insert(3, subject.map_or_else(|| builder.u64(0), |subject| builder.word(subject)));
+        let metered = builder.hook(&METERED_ACQUIRE, &arguments).as_instruction().expect("a call is an instruction");
+        metered.set_inline_cost(builder.module, INLINE_COST);
+        call.erase();
+    }
+
+    /// Before an acquire: tells the lock of a thread that it does not know, unless it is on.
+    fn arrive(self, acquire: Instruction<'m>, place: usize) {
+        let (builder, module) = (self.builder, self.builder.module);
+        let is_off = builder.not(self.is_on());
+        let last = acquire.previous().expect("the test was just built");
+        let known = known_byte(builder, place);
+        let is_new = builder.equals(load(builder, known), module.zero(module.integer(8)));
+        let call = builder.hook(&ARRIVE, &[address_of(module, self.id), known]).as_instruction().expect("a call is an instruction");
+        call.set_inline_cost(module, INLINE_COST);
+        last.next().expect("more was built").only_if(call, is_off, Odds::Unknown);
+        call.only_if(call, is_new, Odds::Rarely);
+        builder.before(acquire);
     }
 
     fn acquire(self, call: Instruction<'m>, release: Hook) {
         let builder = self.builder;
         let (Some(lock), Some(frame)) = (call.argument(0), call.argument(3)) else { return };
+        self.known.into_iter().for_each(|place| self.arrive(call, place));
         let (is_on, no) = (self.is_on(), builder.module.zero(builder.module.integer(1)));
         let is_left = builder.select(is_on, no, self.is_held());
         let label = builder.resize(builder.add(self.held(), builder.u64(u64::MAX)), builder.module.integer(32));

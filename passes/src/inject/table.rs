@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 
 use model::abi::{LOCK_BYTES, LOCK_COUNT, LOCK_NAMES, LOCK_TABLE, SCOPE_OPEN};
-use model::budget::{self, Need, Pending};
-use model::evidence::Evidence;
+use model::budget::{self, Need, Pending, Region};
 use model::ids::LockId;
-use model::plan::{Class, Key, Lock, Mechanism, Plan, Risk};
-use model::watch;
+use model::plan::{Class, Key, Lock, Mechanism, Plan};
 
+use super::meetings::{known_threads, regions};
 use super::switches::has_switches;
 use crate::PassError;
 use crate::llvm::{Module, Value, with_new_module};
@@ -21,7 +20,7 @@ const CET_MARKS: &str = "!llvm.module.flags = !{!0, !1}
 /// Bitcode that defines `__atomfix_locks`, `__atomfix_lock_count` and `__atomfix_lock_names`. An empty plan has a table of
 /// one slot and a count of zero, so that the runtime's references link. It also defines what lets precautions pause.
 pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
-    table_with_scopes(plan, &plan.locks.iter().map(|lock| lock.id).collect(), &[])
+    table_with_scopes(plan, &plan.locks.iter().map(|lock| lock.id).collect())
 }
 
 /// The repairs of which a module opens scopes. One whose sections are all merged has none.
@@ -31,8 +30,8 @@ pub(crate) fn locks_with_scopes(module: Module<'_>, plan: &Plan) -> Vec<LockId> 
     plan.locks.iter().map(|lock| lock.id).filter(|&lock| opened.contains(&address_of(module, lock))).collect()
 }
 
-/// As [`lock_table`], for a file in which only these repairs have scopes, and which watches these precautions.
-pub(crate) fn table_with_scopes(plan: &Plan, scoped: &BTreeSet<LockId>, watched: &[LockId]) -> Result<Vec<u8>, PassError> {
+/// As [`lock_table`], for a file in which only these repairs have scopes.
+pub(crate) fn table_with_scopes(plan: &Plan, scoped: &BTreeSet<LockId>) -> Result<Vec<u8>, PassError> {
     let count = count(plan);
     with_new_module("atomfix-locks", |module| {
         let bytes = module.array(module.integer(8), u64::from(count.max(1)) * LOCK_BYTES as u64);
@@ -49,7 +48,7 @@ pub(crate) fn table_with_scopes(plan: &Plan, scoped: &BTreeSet<LockId>, watched:
         let array = module.constant_array(module.pointer(), &names);
         module.define(module.global(LOCK_NAMES, array.ty()), array);
         if has_switches(plan) {
-            define_budget(module, plan, scoped, watched, count as usize);
+            define_budget(module, plan, scoped, count as usize);
         }
         module.link_text(CET_MARKS)?;
         module.verify()?;
@@ -71,26 +70,23 @@ fn is_injected_repair(lock: &Lock) -> bool {
     lock.enabled && !lock.operations.is_empty() && lock.class == Class::Repair && lock.mechanism == Mechanism::Lock
 }
 
-fn define_budget(module: Module<'_>, plan: &Plan, scoped: &BTreeSet<LockId>, watched: &[LockId], count: usize) {
+fn define_budget(module: Module<'_>, plan: &Plan, scoped: &BTreeSet<LockId>, count: usize) {
     const WORD: usize = size_of::<u64>();
     let meter = |number: usize| (budget::meters(count) + number * budget::LINE) / WORD;
-    let mut words = vec![0; watch::record(watched.len(), count) / WORD];
-    words[..2].copy_from_slice(&[budget::VERSION, millionths(plan.max_overhead)]);
+    let (regions, known) = (regions(plan), Vec::from_iter(known_threads(plan)));
+    let mut words = vec![0; budget::regions(count) / WORD];
+    words[..3].copy_from_slice(&[1, millionths(plan.max_overhead), regions.len() as u64]);
+    for Region { function, lock, label, node, writes } in regions {
+        words.extend([function, u64::from(lock) | u64::from(label) << 32, u64::from(node) | u64::from(writes) << 32]);
+    }
+    words.resize(known.last().map_or(words.len(), |(_, place)| (place + budget::KNOWN) / WORD), 0);
     words[budget::live_bits(count) / WORD..budget::needs(count) / WORD].fill(u64::MAX);
     for lock in &plan.locks {
         let place = budget::needs(count) + lock.id.index();
         words[place / WORD] |= (need(lock, scoped) as u64) << (8 * (place % WORD));
     }
-    for lock in plan.of_class(Class::Precaution) {
-        // A use after publication is a fault like a race, although the runs saw none.
-        let risks = lock.pairs.iter().map(|pair| pair.risk).chain(lock.evidence.get(&Evidence::Publication).map(|_| Some(Risk::Race)));
-        let risk = rank(risks, lock.evidence.iter().copied().any(Evidence::is_of_guard));
-        let closes_gaps = lock.keeps_mutex() && lock.pairs.iter().all(|pair| pair.risk.is_none());
-        words[meter(lock.id.index())] = if closes_gaps { budget::GAP } else { weight(risk) };
-    }
-    for (number, lock) in (1_u64..).zip(watched) {
-        words[meter(lock.index()) + watch::NUMBER / WORD] = number << (8 * (watch::NUMBER % WORD));
-    }
+    plan.of_class(Class::Precaution).for_each(|lock| words[meter(lock.id.index())] = 1);
+    known.into_iter().for_each(|(lock, place)| words[meter(lock.index())] |= (place as u64) << 32);
     for lock in plan.locks.iter().filter(|lock| is_injected_repair(lock)) {
         for what in [Pending::Entry].into_iter().chain(joins_sections(lock).then_some(Pending::Reservation)) {
             let place = what.place(lock.id.index(), count);
@@ -115,17 +111,6 @@ pub(super) fn need(lock: &Lock, scoped: &BTreeSet<LockId>) -> Need {
     }
 }
 
-/// The class of a precaution whose pairs have these risks. A pair without one breaks the locking discipline, which comes before a race.
-/// A guard ranks with that: atomfix supplied the thread of its race, so its code may be as correct.
-fn rank(risks: impl Iterator<Item = Option<Risk>>, is_guard: bool) -> Risk {
-    risks.chain(is_guard.then_some(None)).map(|risk| risk.unwrap_or(Risk::Implicated)).min().unwrap_or(Risk::Opportunity)
-}
-
-/// Each class of risk may cost four times as much as the next weaker one.
-fn weight(risk: Risk) -> u64 {
-    (budget::RACE << (2 * Risk::Race as u32)) >> (2 * risk as u32)
-}
-
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is not negative, and saturates to `UNLIMITED`")]
 fn millionths(percent: Option<f64>) -> u64 {
     percent.filter(|&percent| percent >= 0.0).map_or(budget::DEFAULT, |percent| (percent * budget::PERCENT as f64).ceil() as u64)
@@ -135,16 +120,4 @@ fn millionths(percent: Option<f64>) -> u64 {
 pub(super) fn address_of(module: Module<'_>, lock: LockId) -> Value<'_> {
     let table = module.global(LOCK_TABLE, module.array(module.integer(8), 0));
     module.constant_address(table, u64::from(lock.0) * LOCK_BYTES as u64)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_guard_weighs_as_a_break_does_and_more_than_a_race_of_the_programs_own_threads() {
-        let [race, guard, broken] = [(Some(Risk::Race), false), (Some(Risk::Race), true), (None, false)]
-            .map(|(risk, is_guard)| weight(rank([risk].into_iter(), is_guard)));
-        assert_eq!((race, guard, broken), (budget::RACE, 4 * budget::RACE, 4 * budget::RACE));
-    }
 }

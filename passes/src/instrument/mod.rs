@@ -29,7 +29,6 @@ mod spin;
 mod suspensions;
 
 pub(crate) use access::{Bare, behind, instrument_nodes};
-pub(crate) use annotations::is_exempt_from_sanitizers;
 pub(crate) use cancellation::Cancellation;
 pub(crate) use escape::private_addresses;
 pub(crate) use frame::{WaysOut, add_frame, cover_jumps, cover_ways_out, enter};
@@ -39,7 +38,6 @@ pub(crate) use locals::unhook_locals;
 pub(crate) use memory_orders::announce_orders;
 pub(crate) use quiet::quiet_functions;
 pub(crate) use sanitizer::for_thread_sanitizer;
-pub(crate) use signature::changed_stream;
 pub(crate) use sized::use_sized_hooks;
 pub(crate) use spin::look_once;
 pub(crate) use suspensions::{OwnLocals, cover_suspensions, uncaptured_locals};

@@ -4,8 +4,6 @@
 
 use model::external::handed::Object;
 
-use crate::llvm::{Instruction, Value, demangle};
-
 /// The members of libstdc++'s string that do not look at its text. Its templates call them while it has no valid text or length.
 const OF_FIELDS: [&str; 8] =
     ["_M_capacity", "_M_create", "_M_data", "_M_dispose", "_M_get_allocator", "_M_is_local", "_M_length", "_M_local_data"];
@@ -33,14 +31,6 @@ pub(super) fn said(mangled: &str, readable: &str, count: usize) -> Option<Vec<Sa
         said.insert(0, of_object(mangled, name));
     }
     (said.len() == count).then_some(said)
-}
-
-/// The C++ stream that a call of the function with this mangled name changes.
-pub(crate) fn changed_stream<'m>(mangled: &str, call: Instruction<'m>) -> Option<Value<'m>> {
-    let arguments = call.arguments();
-    let said = said(mangled, &demangle(mangled)?, arguments.len())?;
-    let is_changed = |said: &Said| said.object == Some(Object::Stream) && !said.only_reads;
-    said.iter().position(is_changed).map(|index| arguments[index]).filter(|stream| stream.ty().is_plain_pointer())
 }
 
 /// The object whose member a function of this name is.

@@ -32,12 +32,6 @@ impl Function<'_> {
             .is_ok_and(|index| !llvm!(core::LLVMGetEnumAttributeAtIndex(self.raw, index, kind(attribute))).is_null())
     }
 
-    /// How many bytes its first parameter is declared to point to.
-    pub(crate) fn first_parameter_bytes(self) -> Option<u64> {
-        let attribute = llvm!(core::LLVMGetEnumAttributeAtIndex(self.raw, 1, kind("dereferenceable")));
-        (!attribute.is_null()).then(|| llvm!(core::LLVMGetEnumAttributeValue(attribute)))
-    }
-
     /// Adds an attribute without a value.
     pub(crate) fn add(self, module: Module<'_>, attribute: &str) {
         let made = llvm!(core::LLVMCreateEnumAttribute(module.context, kind(attribute), 0));

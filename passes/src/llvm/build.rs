@@ -174,6 +174,17 @@ impl<'m> Builder<'m> {
         self.located(llvm!(core::LLVMBuildGEP2(self.raw, byte.raw, address.raw, &raw mut offset, 1, c"".as_ptr())))
     }
 
+    /// The address of a byte of an array, whose index is the byte at this offset in the running thread's control block.
+    pub(crate) fn byte_of_thread(&self, array: Value<'m>, offset: u64) -> Value<'m> {
+        /// The address space of x86-64's `fs` segment.
+        const THREAD_SEGMENT: u32 = 257;
+        let (module, byte) = (self.module, self.module.integer(8));
+        let pointer = llvm!(core::LLVMPointerTypeInContext(module.context, THREAD_SEGMENT));
+        let place = Value::new(llvm!(core::LLVMConstIntToPtr(module.constant(module.integer(64), offset).raw, pointer)));
+        let mut index = self.word(self.load(byte, place).into()).raw;
+        Value::new(llvm!(core::LLVMBuildGEP2(self.raw, byte.raw, array.raw, &raw mut index, 1, c"".as_ptr())))
+    }
+
     /// The value itself, or any fixed one if it is undefined.
     pub(crate) fn frozen(&self, value: Value<'m>) -> Value<'m> {
         self.located(llvm!(core::LLVMBuildFreeze(self.raw, value.raw, c"".as_ptr())))

@@ -1,5 +1,6 @@
-// Gives calls that overlap their own copies of static variables. A module has a table of slots, each with an owner and a copy of every variable.
-// A function claims a slot for its thread when it begins, and restores the former owner when it returns.
+// Gives calls that overlap their own copies of static variables. Each variable has a table of slots, each with an owner and a copy.
+// A function claims a slot for its thread when it begins, and restores the former owner when it returns. If that frees the slot, it clears
+// the copy: the program could not wipe a secret there.
 //
 // The copies are static data, so they take nothing from any thread's stack or thread-local storage, and are safe in a signal handler.
 // To share a slot is always safe, since the original shares the variable. So a thread uses again a slot that it still owns, as after an
@@ -10,6 +11,7 @@
 #include "llvm/IR/IRBuilder.h"
 #include "llvm/IR/Module.h"
 #include "llvm/IR/ReplaceConstant.h"
+#include "llvm/Transforms/Utils/BasicBlockUtils.h"
 
 using namespace llvm;
 
@@ -42,8 +44,8 @@ Value *element(IRBuilder<> &builder, GlobalVariable *table, Value *slot) {
   return builder.CreateInBoundsGEP(table->getValueType(), table, {builder.getInt64(0), slot});
 }
 
-/// Makes a function hold a slot. Returns its number, at the start of the function's own code.
-PHINode *hold_slot(Function &function, GlobalVariable *owners) {
+/// Makes a function hold a slot. Returns its copy, at the start of the function's own code.
+Value *hold_slot(Function &function, GlobalVariable *owners, GlobalVariable *copies, uint64_t bytes) {
   // Locals must stay in the first block.
   BasicBlock &entry = function.getEntryBlock();
   for (Instruction &instruction : make_early_inc_range(entry))
@@ -77,12 +79,19 @@ PHINode *hold_slot(Function &function, GlobalVariable *owners) {
   PHINode *slot = builder.CreatePHI(word, 2);
   slot->addIncoming(tried, probe);
   slot->addIncoming(builder.getInt64(SLOTS), next);
+  Value *copy = element(builder, copies, slot);
+  SmallVector<Instruction *> returns;
   for (BasicBlock &block : function)
-    if (isa<ReturnInst>(block.getTerminator())) {
-      builder.SetInsertPoint(block.getTerminator());
-      builder.CreateAlignedStore(owner, element(builder, owners, slot), Align(8))->setAtomic(AtomicOrdering::Release);
-    }
-  return slot;
+    if (isa<ReturnInst>(block.getTerminator()))
+      returns.push_back(block.getTerminator());
+  for (Instruction *end : returns) {
+    builder.SetInsertPoint(end);
+    builder.SetInsertPoint(SplitBlockAndInsertIfThen(builder.CreateIsNull(owner), end->getIterator(), false));
+    builder.CreateMemSet(copy, builder.getInt8(0), bytes, copies->getAlign());
+    builder.SetInsertPoint(end);
+    builder.CreateAlignedStore(owner, element(builder, owners, slot), Align(8))->setAtomic(AtomicOrdering::Release);
+  }
+  return copy;
 }
 
 } // namespace
@@ -97,10 +106,9 @@ extern "C" uint64_t atomfix_copyable_bytes(LLVMValueRef value) {
 
 extern "C" void atomfix_copy_for_calls(LLVMModuleRef of, const LLVMValueRef *variables, size_t count) {
   Module &module = *unwrap(of);
-  GlobalVariable *owners = table(module, "copies.owners", CACHE_LINE, Align(CACHE_LINE));
-  DenseMap<Function *, PHINode *> slots;
   for (LLVMValueRef value : ArrayRef(variables, count)) {
     GlobalVariable &variable = *unwrap<GlobalVariable>(value);
+    GlobalVariable *owners = table(module, variable.getName() + ".owners", CACHE_LINE, Align(CACHE_LINE));
     GlobalVariable *copies = table(module, variable.getName() + ".copies", slot_bytes(variable), slot_alignment(variable));
     convertUsersOfConstantsToInstructions({&variable});
     variable.removeDeadConstantUsers();
@@ -108,10 +116,8 @@ extern "C" void atomfix_copy_for_calls(LLVMModuleRef of, const LLVMValueRef *var
     for (User *user : variable.users())
       functions.insert(cast<Instruction>(user)->getFunction());
     for (Function *function : functions) {
-      PHINode *&slot = slots[function];
-      slot = slot ? slot : hold_slot(*function, owners);
-      IRBuilder<> builder(slot->getNextNode());
-      variable.replaceUsesWithIf(element(builder, copies, slot), [&](Use &use) { return cast<Instruction>(use.getUser())->getFunction() == function; });
+      Value *copy = hold_slot(*function, owners, copies, module.getDataLayout().getTypeAllocSize(variable.getValueType()));
+      variable.replaceUsesWithIf(copy, [&](Use &use) { return cast<Instruction>(use.getUser())->getFunction() == function; });
     }
   }
 }

@@ -34,7 +34,6 @@ mod reading;
 mod reshape;
 mod shim;
 mod symbols;
-mod watch;
 
 pub(crate) use build::{Builder, Signature};
 pub(crate) use debug::{inlining_chain, source_of};

@@ -23,12 +23,6 @@ pub const LOCK: Archive = Archive { content: include_bytes!(concat!(env!("OUT_DI
 pub const LOCK_HIDDEN: Archive =
     Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock_hidden.a")), hash: env!("LOCK_HIDDEN_HASH") };
 
-/// The short ways of the hooks of [`LOCK`], as LLVM IR that only code linked with that archive may inline. Empty if LLVM cannot read rustc's.
-pub const LOCK_SHORT_WAYS: &str = include_str!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock.ll"));
-
-/// The same for [`LOCK_HIDDEN`].
-pub const LOCK_HIDDEN_SHORT_WAYS: &str = include_str!(concat!(env!("OUT_DIR"), "/libatomfix_rt_lock_hidden.ll"));
-
 /// The scheduling gate (`check`).
 pub const GATE: Archive = Archive { content: include_bytes!(concat!(env!("OUT_DIR"), "/libatomfix_rt_gate.a")), hash: env!("GATE_HASH") };
 

@@ -6,29 +6,29 @@
 
 use model::pair::Mode;
 
-use crate::budget::waits;
-use crate::budget::{live, stalls};
+use crate::budget::meetings::{self, Delay};
+use crate::budget::stalls;
 use crate::inspect::MOMENT;
 use crate::protocol::atomic::{Ordering, fence};
 use crate::protocol::enter::attempt;
 use crate::protocol::graph::{Fate, fate};
 use crate::protocol::hold::Origin;
 use crate::protocol::leave::{Keep, abandon, disown};
-use crate::protocol::lock::{Attempt, Lock, Me, Obstacle, Request, obstructors, tenure};
+use crate::protocol::lock::{Attempt, Cause, Lock, Me, Obstacle, Request, obstructors, tenure};
 use crate::protocol::thread::LOOKING;
 use crate::protocol::wait::{self, Order, Patience, Stamp, Turn, Waiting};
 use crate::protocol::word::{FAIR, OFF, WAITERS};
 use crate::revoke::revoke;
 use crate::sys::clock::now;
 use crate::turns::Conflict;
-use crate::{deadlock, inspect, lobby, options};
+use crate::{deadlock, events, inspect, lobby, options};
 
 /// Rounds of spinning, at most: some microseconds in all.
 const SPIN_MOST: u32 = 24;
 /// Rounds of a pause after which stores of other processors have arrived: a microsecond or so.
 const DRAIN: u32 = 25;
 
-/// Enters, whatever it takes, unless the lock pauses or steps back meanwhile.
+/// Enters, whatever it takes, unless the lock steps back meanwhile, or is a precaution that has waited enough.
 #[cold]
 pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
     if lock.word().has(OFF) {
@@ -36,32 +36,31 @@ pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
     }
     let order = if me.thread.can_block_others() { Order::Free } else { Order::Bound };
     let turn = if order == Order::Bound { Turn::Last } else { Turn::Passes };
-    let (began, mut conflict) = (waits::begin(), Conflict::default());
-    conflict.give_way(me);
-    if !spin(me, lock, Request { mode, origin, turn }) {
-        live::charging(lock, &mut || queue(me, lock, Request { mode, origin, turn }, order));
-        lobby::call_next(lock);
-    }
-    waits::end(lock, began);
+    let (request, mut conflict, mut delay) = (Request { mode, origin, turn }, Conflict::default(), Delay::default());
+    delay.at_lock(me, lock, request);
+    meetings::waiting(lock, &mut || {
+        conflict.give_way(me);
+        if !spin(me, lock, request) {
+            queue(me, lock, request, order, &mut delay);
+            lobby::call_next(lock);
+        }
+    });
 }
 
 #[inline(never)]
-fn queue(me: Me, lock: &Lock, request: Request, order: Order) {
-    if order == Order::Bound && lobby::pass(me, lock, request) {
+fn queue(me: Me, lock: &Lock, request: Request, order: Order, delay: &mut Delay) {
+    if order == Order::Bound && delay.limit(lock).is_none() && lobby::pass(me, lock, request) {
         return;
     }
     let stamp = Stamp(lock.stamp.fetch_add(1, Ordering::Relaxed));
     let turn = if order == Order::Bound { Turn::After(stamp) } else { Turn::Passes };
     let waiting = Waiting { lock: lock.address(), mode: request.mode, order, stamp, patience: Patience::Fresh };
-    park(me, lock, Request { turn, ..request }, waiting);
+    park(me, lock, Request { turn, ..request }, waiting, delay);
 }
 
 /// Tries for a short while. How long is the average of what was enough lately, as in glibc's adaptive mutex.
 /// Each round has one more pause, since each look takes the lock's cache line from its holder.
 fn spin(me: Me, lock: &Lock, request: Request) -> bool {
-    if options::processors() < 2 {
-        return false;
-    }
     let average = u32::from(lock.spin.load(Ordering::Relaxed));
     let limit = SPIN_MOST.min(average * 2 + 10);
     let mut rounds = 0;
@@ -82,7 +81,7 @@ fn spin(me: Me, lock: &Lock, request: Request) -> bool {
     entered
 }
 
-fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting) {
+fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting, delay: &mut Delay) {
     let shown = me.domain.waiting(me.slot());
     let began = now();
     let mut obstacle = Obstacle::Holders;
@@ -102,12 +101,15 @@ fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting) {
                 break;
             }
             // Readers leave without a fence: one whose last store is still on its way does not see the flag, and seems to be inside.
-            // A pause is enough for that, and where it is not, this thread looks again after a moment. A barrier would
-            // interrupt everybody each time that somebody parks.
+            // A pause is enough for that, and where it is not, this thread looks again after a moment.
             (0..DRAIN).for_each(|_| core::hint::spin_loop());
         }
-        let is_needless = live::is_paused(lock) || stalls::skips(lock, request.origin.label);
-        if is_needless || (waiting.patience == Patience::Overdue && live::is_paused_by_wait(lock, began)) {
+        delay.at_lock(me, lock, request);
+        if delay.is_too_long(lock, began) {
+            events::note(lock, Some(request.origin.label), Cause::Timeout);
+            return abandon(me, lock);
+        }
+        if stalls::skips(lock, request.origin.label) {
             return abandon(me, lock);
         }
         if obstacle == Obstacle::Queue && (now().since(began) >= options::inspection() || is_needed_by_a_holder(me, lock)) {
@@ -121,7 +123,7 @@ fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting) {
         if waiting.patience == Patience::Overdue {
             inspect_holders(me, lock, request.mode);
         }
-        deadlock::park(me, &me.thread.park, LOOKING, MOMENT);
+        deadlock::park(me, &me.thread.park, LOOKING, delay.limit(lock).map_or(MOMENT, |all| all.since(now().since(began)).min(MOMENT)));
         if now().since(began) >= MOMENT {
             waiting.patience = Patience::Overdue;
         }

@@ -43,8 +43,10 @@ pub struct View {
     pub count: u32,
 }
 
-/// Counts an event at its place.
+/// Counts an event for its lock, and at its place.
+#[inline(never)]
 pub fn note(lock: &Lock, label: Option<u32>, cause: Cause) {
+    lock.count(cause);
     let key = lock.address() as u64 + cause as u64;
     let label = label.map_or(0, |label| label.wrapping_add(1));
     for event in &EVENTS {

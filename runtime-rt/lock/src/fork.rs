@@ -2,11 +2,10 @@
 //!
 //! Not covered: a child made by a raw `clone` or `_Fork`, which run no handlers; waiters there find the old holders' threads dead.
 
-use crate::held::FENCES;
 use crate::process::{self, DOMAIN};
 use crate::protocol::atomic::Ordering;
 use crate::protocol::lock::{Lock, Me};
-use crate::protocol::word::{BIASED, OFF, PRECAUTION, READERS, RESUMES, STEPS_BACK, Word};
+use crate::protocol::word::{OFF, PRECAUTION, READERS, RESUMES, STEPS_BACK, Word};
 use crate::{order, table};
 
 /// Has `in_child` run in forked children.
@@ -32,7 +31,6 @@ unsafe extern "C" fn in_child() {
         thread.stall.inspectors.store(0, Ordering::Relaxed);
         DOMAIN.waiting(slot).store(0, Ordering::Relaxed);
     }
-    FENCES.after_fork();
     order::after_fork();
     for lock in table::locks() {
         lock.reset(without_others(lock, me));
@@ -46,7 +44,6 @@ fn without_others(lock: &Lock, me: Option<Me>) -> Word {
     let mine = word.owner().filter(|owner| me.is_some_and(|me| me.slot() == *owner));
     match (mine, word.exclusive()) {
         (Some(slot), Some(exclusive)) => kept.owned(exclusive, slot, word.ticket()),
-        (Some(slot), None) if word.has(BIASED) => kept.biased(slot),
         _ => kept,
     }
 }

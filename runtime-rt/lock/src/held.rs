@@ -1,68 +1,26 @@
-//! Releases a thread's object locks and mutex reservations. Also maps the table of *permits*, which say who may lock an object without
+//! Releases a thread's object locks and mutex reservations. Also has the table of *permits*, which say who may lock an object without
 //! checking the locks of other threads.
 
-use core::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
+use core::sync::atomic::AtomicU32;
 
-use crate::budget::sleepers;
-use crate::process::DOMAIN;
 use crate::protocol::entry::{Entry, KEYS};
 use crate::protocol::hold::{Bits, Frame, Index};
-use crate::protocol::keyed::fences::Fences;
 use crate::protocol::keyed::objects::{self, Objects};
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::scope::State;
 use crate::sys::clock::Nanoseconds;
 use crate::{events, options, sys};
 
-pub(crate) type Permits = [AtomicU32; KEYS];
-
-/// Null until an object is locked. Then 2 MiB, of which a page is touched for each 64 KiB of locked objects. Read only within a scope.
-static PERMITS: AtomicPtr<Permits> = AtomicPtr::new(core::ptr::null_mut());
-pub(crate) static FENCES: Fences = Fences::new();
+/// 2 MiB, of which a page is touched for each 64 KiB of locked objects. A file that locks no object does not have it.
+static PERMITS: [AtomicU32; KEYS] = [const { AtomicU32::new(0) }; KEYS];
 
 /// How long a thread stands back for an overdue waiter.
 pub(crate) const HEAD_START: Nanoseconds = Nanoseconds(50_000);
 
-/// The table of permits, if it is mapped.
-#[inline(always)]
-pub(crate) fn permits() -> Option<&'static Permits> {
-    // SAFETY: null, or mapped memory of that size, which is unmapped only while no thread is in a scope.
-    unsafe { PERMITS.load(Ordering::Acquire).as_ref() }
-}
-
-/// The same, mapped if the kernel has the memory.
-#[cold]
-pub(crate) fn map_permits() -> Option<&'static Permits> {
-    sys::memory::provide(&PERMITS);
-    permits()
-}
-
-/// Unmaps the table, unless a thread is in a scope. None is at `dlclose`, but other threads go on running during `exit`.
-pub(crate) fn unmap_permits() {
-    let are_idle = || DOMAIN.slots().all(|slot| DOMAIN.thread(slot).scopes.state() == State::IDLE);
-    if permits().is_none() || !(DOMAIN.asymmetric)() || !are_idle() {
-        return;
-    }
-    let table = PERMITS.swap(core::ptr::null_mut(), Ordering::SeqCst);
-    (DOMAIN.barrier)();
-    if are_idle() {
-        // SAFETY: a thread that has read the pointer had opened its scope before, which the barrier has made visible.
-        unsafe { sys::memory::unmap(table) };
-    } else {
-        let _ = PERMITS.compare_exchange(core::ptr::null_mut(), table, Ordering::SeqCst, Ordering::Relaxed);
-    }
-}
-
-/// Before a seccomp filter applies, which may forbid mapping the table.
-pub(crate) fn confine() {
-    map_permits();
-    sys::sandbox::confine();
-}
-
 /// The object locks of this process.
 #[inline(always)]
-pub(crate) fn objects(permits: &'static Permits) -> Objects {
-    Objects { permits, fences: &FENCES, wake }
+pub(crate) fn objects() -> Objects {
+    Objects { permits: &PERMITS, wake }
 }
 
 /// Ends a hold or a reservation of this thread.
@@ -74,7 +32,7 @@ pub(crate) fn release(me: Me, index: Index) {
 #[cold]
 #[inline(never)]
 fn wake(cell: &AtomicU32, entry: Entry) {
-    sleepers::waking(&mut || sys::futex::wake_all(cell));
+    sys::futex::wake_all(cell);
     if entry.is_overdue() {
         sys::futex::nap(HEAD_START);
     }
@@ -132,7 +90,6 @@ fn release_early(me: Me, index: Index, cause: Cause) {
     let scopes = &me.thread.scopes;
     if options::statistics() && scopes.entry(index) != Entry(0) {
         let lock = scopes.lock_of(index);
-        lock.count(cause);
         events::note(lock, scopes.label(lock), cause);
     }
     release(me, index);

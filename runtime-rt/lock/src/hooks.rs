@@ -15,9 +15,9 @@ use crate::held;
 use crate::protocol::enter::{attempt, enter, enter_slowly, join, reader_may_stay, take_open, upgrade_alone};
 use crate::protocol::glance::{Glance, glance};
 use crate::protocol::hold::{Bits, Frame, Origin, Place, Ticket};
-use crate::protocol::leave::{Keep, disown, drop_tenure, follow, give_back, leave, slip_out, tell, weaken};
+use crate::protocol::leave::{Keep, disown, drop_tenure, follow, give_back, leave, leave_reading, slip_out, tell, weaken};
 use crate::protocol::lock::{Attempt, Cause, Lock, Me, Request, mine, tenure};
-use crate::protocol::short::{self, Short};
+use crate::protocol::short;
 use crate::protocol::thread::Thread;
 use crate::protocol::wait::Turn;
 use crate::protocol::word::{RESUMES, STEPS_BACK};
@@ -37,8 +37,8 @@ pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label
         return acquire_resuming(lock, mode, label, frame);
     }
     let Some(me) = me else { return acquire(lock, mode, label, frame) };
-    if !acquire_at_once(me, lock, Bits::passed(mode), Origin { label, frame: Frame(frame) }).is_closed() {
-        return;
+    if !Bits::passed(mode).is_read() {
+        sys::memory::claim_line(lock.address());
     }
     if lock.word().has(STEPS_BACK) {
         acquire(lock, mode, label, frame);
@@ -51,19 +51,6 @@ pub unsafe extern "C" fn __atomfix_acquire(lock: &'static Lock, mode: u32, label
     }
 }
 
-/// Tries the short way, and finishes it.
-#[inline(always)]
-pub(crate) fn acquire_at_once(me: Me, lock: &'static Lock, mode: Bits, origin: Origin) -> Short {
-    if !mode.is_read() {
-        sys::memory::claim_line(lock.address());
-    }
-    let short = short::acquire(me, lock, mode, origin);
-    if short == Short::Unfinished(()) {
-        acquire_otherwise(lock, mode, origin);
-    }
-    short
-}
-
 /// `model::abi::LOCK_RELEASE`.
 ///
 /// # Safety
@@ -71,19 +58,23 @@ pub(crate) fn acquire_at_once(me: Me, lock: &'static Lock, mode: Bits, origin: O
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_release(lock: &'static Lock, label: u32, frame: usize) {
     let Some(me) = process::me_at_once() else { return release(lock, label, frame) };
-    if !release_at_once(me, lock, Origin { label, frame: Frame(frame) }, None) && short::only_of_other(me, Frame(frame)).is_none() {
-        release_owned(lock, label, frame, me.thread);
-    }
-}
-
-/// Releases by the short way, and returns whether that was open.
-#[inline(always)]
-pub(crate) fn release_at_once(me: Me, lock: &'static Lock, origin: Origin, known: Option<Bits>) -> bool {
-    let short = short::release(me, lock, origin, known);
-    if let Short::Unfinished(mode) = short {
+    let Some(mode) = me.thread.only(lock, Origin { label, frame: Frame(frame) }).filter(|_| !me.thread.is_busy()) else {
+        if short::only_of_other(me, Frame(frame)).is_none() {
+            release(lock, label, frame);
+        }
+        return;
+    };
+    let is_done = if mode.is_read() {
+        slip_out(me, lock, (Place::Only, mode), Bits::NONE)
+    } else {
+        at_work(me, lock, || {
+            me.thread.withdraw(Place::Only);
+            give_back(me, lock, me.thread.only_ticket())
+        })
+    };
+    if !is_done {
         left(lock, mode, me.thread.only_ticket());
     }
-    !short.is_closed()
 }
 
 /// An acquire of a lock whose holds resume after a condition wait.
@@ -100,23 +91,23 @@ extern "C" fn acquire_resuming(lock: &'static Lock, mode: u32, label: u32, frame
     process::me().into_iter().for_each(hand_over::settle);
 }
 
-/// An idle thread reads a lock that bars nobody from that, but is not `LIGHT`: an entry and a fence.
-#[inline(never)]
-extern "C" fn acquire_reading(lock: &'static Lock, mode: u32, label: u32, frame: usize, thread: &'static Thread) {
+/// An idle thread reads a lock that bars nobody from that: an entry and a fence.
+#[inline(always)]
+fn acquire_reading(lock: &'static Lock, mode: u32, label: u32, frame: usize, thread: &'static Thread) {
     let me = process::of(thread);
     if !lock.word().welcomes_readers() {
         return acquire(lock, mode, label, frame);
     }
     let (mode, origin) = (Bits::passed(mode), Origin { label, frame: Frame(frame) });
-    me.thread.publish_only(lock, mode, origin);
-    if !reader_may_stay(me, lock) {
+    me.thread.publish(Place::Only, lock, mode, origin, me.thread.next_ticket());
+    if !reader_may_stay(lock) {
         acquire_otherwise(lock, mode, origin);
     }
 }
 
 /// An idle thread takes U or X of a lock that nobody has: one compare-and-swap.
-#[inline(never)]
-extern "C" fn acquire_open(lock: &'static Lock, mode: u32, label: u32, frame: usize, thread: &'static Thread) {
+#[inline(always)]
+fn acquire_open(lock: &'static Lock, mode: u32, label: u32, frame: usize, thread: &'static Thread) {
     let me = process::of(thread);
     let bits = Bits::passed(mode);
     begin_work(me.thread, lock);
@@ -125,7 +116,7 @@ extern "C" fn acquire_open(lock: &'static Lock, mode: u32, label: u32, frame: us
         end_work(me.thread);
         return acquire(lock, mode, label, frame);
     }
-    me.thread.publish_owned(lock, bits, Origin { label, frame: Frame(frame) }, ticket);
+    me.thread.publish(Place::Only, lock, bits, Origin { label, frame: Frame(frame) }, ticket);
     end_work(me.thread);
 }
 
@@ -189,32 +180,15 @@ extern "C" fn acquire(lock: &'static Lock, mode: u32, label: u32, frame: usize) 
     end_work(me.thread);
 }
 
-/// An acquire whose short way closed after its entry was shown.
+/// A reader has shown its only entry, and found a writer.
 #[cold]
 #[inline(never)]
 fn acquire_otherwise(lock: &'static Lock, mode: Bits, origin: Origin) {
     let Some(me) = process::me() else { return };
     begin_work(me.thread, lock);
-    short::retreat(me, lock, mode);
+    leave_reading(me, lock, Place::Only, me.thread.only_ticket());
     block::acquire(me, lock, mode.mode(), origin);
     end_work(me.thread);
-}
-
-/// The thread's only entry ends, which owns the word: one compare-and-swap.
-#[inline(never)]
-extern "C" fn release_owned(lock: &'static Lock, label: u32, frame: usize, thread: &'static Thread) {
-    let me = process::of(thread);
-    let only = me.thread.only(lock, Origin { label, frame: Frame(frame) });
-    if me.thread.is_busy() || only.is_none_or(Bits::is_read) {
-        return release(lock, label, frame);
-    }
-    begin_work(me.thread, lock);
-    me.thread.withdraw(Place::Only);
-    let given = give_back(me, lock, me.thread.only_ticket());
-    end_work(me.thread);
-    if !given {
-        left(lock, Bits::passed(3), me.thread.only_ticket());
-    }
 }
 
 /// Any other release.
@@ -334,11 +308,8 @@ pub fn give_up(me: Me, cause: Cause) {
     }
     for view in me.thread.entries() {
         let lock = Lock::at(view.lock);
-        if view.in_force {
-            lock.count(cause);
-            if options::statistics() {
-                crate::events::note(lock, Some(view.origin.label), cause);
-            }
+        if view.in_force && options::statistics() {
+            crate::events::note(lock, Some(view.origin.label), cause);
         }
         at_work(me, lock, || drop_tenure(me, lock));
     }
@@ -349,6 +320,7 @@ pub fn give_up(me: Me, cause: Cause) {
 pub fn repair(me: Me) {
     me.thread.recount();
     me.thread.library_mutex.store(0, Ordering::Relaxed);
+    me.thread.stands_back.store(0, Ordering::Relaxed);
     me.thread.stall.blocker.store(0, Ordering::Release);
     deadlock::unblock(me);
     if me.thread.scopes.state().depth() == 0 {
@@ -400,10 +372,12 @@ fn sweep_between(me: Me, dead: Range<usize>) {
     }
 }
 
-pub(crate) fn at_work(me: Me, lock: &Lock, work: impl FnOnce()) {
+#[inline(always)]
+pub(crate) fn at_work<T>(me: Me, lock: &Lock, work: impl FnOnce() -> T) -> T {
     begin_work(me.thread, lock);
-    work();
+    let result = work();
     end_work(me.thread);
+    result
 }
 
 #[inline(always)]

@@ -3,13 +3,14 @@
 //! | the holder | verdict |
 //! |---|---|
 //! | its thread is dead | `dead-thread` |
+//! | is in I/O | `stream` |
 //! | waits for something unknown, directly or not | `blocked` |
 //! | used the processor for an interval since it was first watched | `spinning` |
 //! | has hardly run, and may be in code whose waits are not seen | from the 3rd inspection: `blocked`, or `timeout` in a library |
 //! | anything else: descheduled, swapped out, stopped | `timeout` at the 50th inspection; at the 5th if its processor time is unknown |
 //!
-//! The wait until a verdict is charged as a stall. So is, by `sleepers`, one for a holder that sleeps in a call which the runtime does not
-//! see: such a sleep may time out before any inspection, again and again. A hold is revoked at once where its lock has stepped back.
+//! The wait until a verdict is charged as a stall. So is one for a holder that keeps sleeping in I/O, or in a call which the runtime does
+//! not see (`sleepers`): each sleep may end before any inspection. A hold is revoked at once where its lock has stepped back.
 //!
 //! A watch belongs to the hold, not to a waiter: any number of holders can be watched, and many waiters cost no more than one.
 //! Inspections are counted, not seconds, so stopping the whole process revokes nothing. Cycles are found earlier, in `deadlock`.
@@ -19,11 +20,11 @@ use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use crate::budget::{sleepers, stalls};
 use crate::process::DOMAIN;
 use crate::protocol::entry::Blocker;
-use crate::protocol::graph::{Fate, fate};
+use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::{Place, Slot};
 use crate::protocol::lock::{Cause, Lock, Me, Obstructor};
 use crate::protocol::scope::MAX_ENTRIES;
-use crate::protocol::thread::MAX_HOLDS;
+use crate::protocol::thread::{MAX_HOLDS, Thread};
 use crate::protocol::watch::{WATCHES, Watch};
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
 use crate::{options, sys};
@@ -46,8 +47,9 @@ pub(crate) enum Sight {
 
 impl Sight {
     /// That of a thread with a record.
-    pub(crate) fn of_file() -> Self {
-        if sys::linkage::is_library() || sys::linkage::calls_libraries() { Self::Partial } else { Self::All }
+    pub(crate) fn of(thread: &Thread) -> Self {
+        let is_partial = sys::linkage::is_library() || sys::linkage::calls_libraries() || thread.waits_unseen.load(Relaxed);
+        if is_partial { Self::Partial } else { Self::All }
     }
 }
 
@@ -87,7 +89,8 @@ fn watch(slot: Slot, index: usize) -> &'static Watch {
 
 #[inline(never)]
 fn verdict(me: Me, holder: Slot, (lock, label): (&Lock, Option<u32>), watch: &Watch, hold: u32) -> Option<Cause> {
-    let (tid, time, interval) = (me.domain.thread(holder).tid.load(Relaxed), now(), options::inspection());
+    let thread = me.domain.thread(holder);
+    let (tid, time, interval) = (thread.tid.load(Relaxed), now(), options::inspection());
     if watch.hold.load(Acquire) != hold {
         watch.inspections.store(0, Relaxed);
         watch.cpu.store(cpu_of(tid).map_or(0, |cpu| cpu.0), Relaxed);
@@ -100,16 +103,15 @@ fn verdict(me: Me, holder: Slot, (lock, label): (&Lock, Option<u32>), watch: &Wa
     let fate = || fate(me.domain, holder, me.slot());
     let is_due = time.since(last) >= interval && watch.inspected.compare_exchange(last.0, time.0, Relaxed, Relaxed).is_ok();
     let inspect =
-        || judge(tid, fate(), Sight::of_file(), watch.inspections.fetch_add(1, Relaxed) + 1, Nanoseconds(watch.cpu.load(Relaxed)));
+        || judge(tid, fate(), Sight::of(thread), watch.inspections.fetch_add(1, Relaxed) + 1, Nanoseconds(watch.cpu.load(Relaxed)));
     let is_avoided = || label.is_some_and(|label| stalls::is_avoided(lock, label));
+    let is_in_io = thread.blocked.load(Relaxed) == Blocked::Stream.pack();
     if let Some(cause) = is_due.then(inspect).flatten().or_else(|| is_avoided().then_some(Cause::Timeout)) {
-        sleepers::withdraw(tid);
         stalls::charge(lock, label, lasted);
-        return Some(cause);
+        return Some(if cause == Cause::Blocked && is_in_io { Cause::Stream } else { cause });
     }
-    // The holder may be in a wait that it shows by the time that the kernel answers.
-    if Sight::of_file() == Sight::Partial && fate() == Fate::Runs && sys::thread::stands_still(tid) && fate() == Fate::Runs {
-        sleepers::suspect(tid, lock, label, lasted);
+    if (is_in_io || Sight::of(thread) == Sight::Partial && fate() == Fate::Runs) && sleepers::keeps_sleeping(tid) {
+        stalls::charge(lock, label, lasted);
     }
     None
 }

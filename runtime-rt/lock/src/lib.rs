@@ -1,9 +1,8 @@
 //! The runtime of the hardened build: fast locks that can be revoked from a holder that makes no progress.
 //!
 //! `hooks` has the entry points for hardened code, and `interpose` wraps calls that block or exit nonlocally. Both act on `protocol`, the
-//! locks' state machine, with `block` (spin, park, inspect) and `revoke` beside it. `budget` pauses precautions, whose hooks are `metered`.
-//! It also makes any lock step back where its holders keep others waiting in vain. `watch` promotes a precaution at which threads race, and
-//! `inline` is what hardened code runs before it calls a hook.
+//! locks' state machine, with `block` (spin, park, inspect) and `revoke` beside it. `budget` pauses and pins precautions, whose hooks are
+//! `metered`. It also makes any lock step back where its holders keep others waiting in vain.
 //! A *hold* is one acquisition, and a *tenure* all of one thread's holds on one lock. `docs/internals/locks.md` states the semantics.
 //!
 //! No std, no allocator, no formatting, nothing read or written unless `ATOMFIX_OPTIONS` asks for it.
@@ -60,8 +59,6 @@ pub mod start;
 
 #[cfg(not(feature = "loom"))]
 pub mod hooks;
-#[cfg(all(not(feature = "loom"), panic = "abort"))]
-mod inline;
 #[cfg(not(feature = "loom"))]
 pub mod interpose;
 #[cfg(not(feature = "loom"))]
@@ -72,8 +69,6 @@ pub mod order;
 mod resume;
 #[cfg(not(feature = "loom"))]
 pub mod scopes;
-#[cfg(not(feature = "loom"))]
-pub mod watch;
 
 #[cfg(not(feature = "loom"))]
 pub use budget::statistics;

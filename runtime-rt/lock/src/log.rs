@@ -1,7 +1,7 @@
 //! Where the runtime writes, if an option asks it to: the file of `log=`, or else standard error.
 //!
 //! The file is opened before `main`, since servers drop privileges and change directory. If the program has closed or reused that descriptor,
-//! it is reopened by name. Standard error is used only while it is the file that it was at start: its number may be reused for data.
+//! or the file was rotated, each line opens it by name. Standard error is used only while it is the file that it was at start: its number may be reused for data.
 
 use core::ffi::c_int;
 use core::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};
@@ -19,16 +19,18 @@ static LOG_INODE: AtomicU64 = AtomicU64::new(0);
 
 /// Descriptors from here on are out of the program's way: programs may count on getting the lowest ones.
 const FIRST_OF_OURS: usize = 200;
+/// The name by which `status` asks about a descriptor.
+const EMPTY: *const u8 = c"".as_ptr().cast();
 
 /// Chooses where lines go. The error is the name of a log that cannot be opened.
 pub(crate) fn prepare(name: Option<&[u8]>) -> Result<(), &[u8]> {
     let opened = name.and_then(copy).and_then(open).map(out_of_the_way);
     let kept = opened.unwrap_or(libc::STDERR_FILENO);
     if is_wanted()
-        && let Some((device, inode)) = identity(kept)
+        && let Some(status) = status(kept, EMPTY)
     {
-        LOG_DEVICE.store(device, Ordering::Relaxed);
-        LOG_INODE.store(inode, Ordering::Relaxed);
+        LOG_DEVICE.store(status.st_dev, Ordering::Relaxed);
+        LOG_INODE.store(status.st_ino, Ordering::Relaxed);
         LOG.store(u32::try_from(kept + 1).unwrap_or(0), Ordering::Relaxed);
     }
     name.filter(|_| opened.is_none()).map_or(Ok(()), Err)
@@ -46,7 +48,7 @@ fn has_name() -> bool {
 /// Fills `NAME`, and returns the part that is the given name. `None` if it is too long.
 fn copy(name: &[u8]) -> Option<&'static [AtomicU8]> {
     // SAFETY: the kernel writes at most so many bytes of `NAME`, which no other thread uses yet.
-    let directory = || unsafe { sys::sandbox::optional(libc::SYS_getcwd, [NAME.as_ptr().expose_provenance(), NAME.len(), 0, 0, 0, 0]) };
+    let directory = || unsafe { sys::call::call(libc::SYS_getcwd, [NAME.as_ptr().expose_provenance(), NAME.len(), 0, 0, 0, 0]) };
     let start = if name.first() == Some(&b'/') { 0 } else { usize::try_from(directory()).unwrap_or(0) };
     if let Some(zero) = NAME.get(start.wrapping_sub(1)) {
         zero.store(b'/', Ordering::Relaxed);
@@ -66,16 +68,36 @@ fn out_of_the_way(opened: c_int) -> c_int {
 /// The descriptor that was chosen before `main`, if it still is the same file.
 fn kept() -> Option<c_int> {
     let kept = c_int::try_from(LOG.load(Ordering::Relaxed).checked_sub(1)?).ok()?;
-    (identity(kept)? == (LOG_DEVICE.load(Ordering::Relaxed), LOG_INODE.load(Ordering::Relaxed))).then_some(kept)
+    is_chosen(status(kept, EMPTY)?).then_some(kept)
 }
 
-/// Which file a descriptor is open on: device and inode.
-fn identity(descriptor: c_int) -> Option<(u64, u64)> {
+/// The status of a descriptor's file, or of the one with this name. Asked of the kernel, since older versions of glibc have no `fstat`.
+fn status(descriptor: c_int, name: *const u8) -> Option<libc::stat> {
     // SAFETY: all-zero is a value of this structure of integers.
     let mut status = unsafe { core::mem::zeroed::<libc::stat>() };
-    // SAFETY: the kernel writes the live `status` only.
-    let known = unsafe { libc::fstat(descriptor, &raw mut status) } == 0;
-    known.then_some((status.st_dev, status.st_ino))
+    let place = (&raw mut status).expose_provenance();
+    let arguments = [(descriptor as isize).cast_unsigned(), name.expose_provenance(), place, libc::AT_EMPTY_PATH as usize, 0, 0];
+    // SAFETY: the kernel reads the zero-terminated name, and writes the live `status`.
+    (unsafe { sys::call::call(libc::SYS_newfstatat, arguments) } == 0).then_some(status)
+}
+
+/// Whether it is the file that was chosen before `main`.
+fn is_chosen(status: libc::stat) -> bool {
+    (status.st_dev, status.st_ino) == (LOG_DEVICE.load(Ordering::Relaxed), LOG_INODE.load(Ordering::Relaxed))
+}
+
+/// Whether the log's name is another file's by now, or this one is deleted. A process that has changed its root finds neither.
+fn is_rotated(kept: c_int) -> bool {
+    let is_deleted = || status(kept, EMPTY).is_some_and(|own| own.st_nlink == 0);
+    status(libc::AT_FDCWD, NAME.as_ptr().cast()).map_or_else(is_deleted, |named| !is_chosen(named))
+}
+
+/// Gives the log's descriptor back, when a library is unloaded.
+pub(crate) fn stop() {
+    if let Some(kept) = kept().filter(|&kept| kept != libc::STDERR_FILENO) {
+        LOG.store(0, Ordering::Relaxed);
+        close(kept);
+    }
 }
 
 /// What a call that makes a descriptor returned.
@@ -83,17 +105,15 @@ fn descriptor(result: isize) -> Option<c_int> {
     c_int::try_from(result).ok().filter(|&descriptor| descriptor >= 0)
 }
 
-/// Writes a line. It preserves `errno`.
+/// Writes a line.
 #[inline(never)]
 pub(crate) fn write(line: Line) {
-    sys::call::keeping_errno(|| {
-        let kept = kept();
-        let opened = if kept.is_none() && has_name() { open(&NAME) } else { None };
-        if let Some(descriptor) = kept.or(opened) {
-            line.write(descriptor);
-        }
-        opened.into_iter().for_each(close);
-    });
+    let kept = kept();
+    let opened = if has_name() && kept.is_none_or(is_rotated) { open(&NAME) } else { None };
+    if let Some(descriptor) = opened.or(kept) {
+        line.write(descriptor);
+    }
+    opened.into_iter().for_each(close);
 }
 
 /// Writes a line of this process, which is filled as by `Line::fill`.

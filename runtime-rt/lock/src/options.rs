@@ -4,11 +4,11 @@
 //! |---|---|
 //! | `stats=1` | print counters at exit, to standard error or the log |
 //! | `stats=json`, `stats_every=SECONDS` | print them as JSON; print them while the process runs too (`start` handles them) |
-//! | `log=FILE` | append them to this file, and a line whenever a lock steps back or is promoted |
+//! | `log=FILE` | append them to this file, and a line whenever a lock steps back or is pinned |
 //! | `inspect_ms=N` | the inspection interval, 100 if not given |
-//! | `sandbox=1` | make no optional system calls (`start` handles it) |
+//! | `sandbox=1` | read no clock of a thread (`start` handles it) |
 //! | `max_overhead=PERCENT`, `max_overhead=none` | the budget of precautions (`start` handles it) |
-//! | `promote=0` | precautions are not watched for data races (`start` handles it) |
+//! | `promote=0` | no precaution is pinned (`start` handles it) |
 //! | `flicker=1` | for testing: precautions pause and resume at random, all the time (`start` handles it) |
 //! | `off=1` | no lock does anything |
 //! | `off=LOCK` | this one does not: one of its variables, or `lockN` |
@@ -16,7 +16,7 @@
 //! They are joined by `:`; a double one belongs to a C++ name. What is not understood is warned of, and skipped.
 
 use core::ffi::CStr;
-use core::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use core::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use model::budget::{PERCENT, UNLIMITED};
 
@@ -26,8 +26,6 @@ use crate::sys::clock::Nanoseconds;
 const INSPECT_MS: u64 = 100;
 
 static INSPECT: AtomicU64 = AtomicU64::new(INSPECT_MS);
-/// 0: not counted yet.
-static PROCESSORS: AtomicU32 = AtomicU32::new(0);
 static STATISTICS: AtomicBool = AtomicBool::new(false);
 
 /// One option.
@@ -174,23 +172,6 @@ pub fn statistics() -> bool {
 #[must_use]
 pub fn inspection() -> Nanoseconds {
     Nanoseconds::milliseconds(INSPECT.load(Ordering::Relaxed))
-}
-
-/// How many processors this process may use.
-#[must_use]
-pub fn processors() -> u32 {
-    let known = PROCESSORS.load(Ordering::Relaxed);
-    if known != 0 {
-        return known;
-    }
-    // 1024 processors; a larger set makes the call fail, and then there are certainly two.
-    let mut set = [0_u64; 16];
-    // SAFETY: the kernel writes at most the given number of bytes into the live array.
-    let result =
-        unsafe { crate::sys::sandbox::optional(libc::SYS_sched_getaffinity, [0, size_of_val(&set), (&raw mut set).addr(), 0, 0, 0]) };
-    let counted = if result > 0 { set.iter().map(|word| word.count_ones()).sum::<u32>().max(1) } else { 2 };
-    PROCESSORS.store(counted, Ordering::Relaxed);
-    counted
 }
 
 #[cfg(test)]

@@ -14,7 +14,6 @@
 use core::ffi::c_void;
 use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
-use crate::budget::sleepers;
 use crate::owner;
 use crate::protocol::domain::{BATCH, BATCHES, Domain, MAX_THREADS, RESIDENT, RESTING};
 use crate::protocol::hold::Slot;
@@ -23,7 +22,6 @@ use crate::protocol::lock::{Lock, Me};
 use crate::protocol::slots::Slots;
 use crate::protocol::thread::{TOLD, Thread};
 use crate::sys;
-use crate::sys::membarrier::Support;
 use crate::tls;
 
 static THREADS: [Thread; RESIDENT] = [const { Thread::new() }; RESIDENT];
@@ -46,23 +44,14 @@ const ENDED: u32 = u32::MAX;
 
 /// The domain of this process.
 #[cfg_attr(panic = "abort", unsafe(link_section = ".data.rel.ro.atomfix_domain"))]
-pub static DOMAIN: Domain = Domain {
-    threads: &THREADS,
-    waiting: &WAITING,
-    high: AtomicU32::new(0),
-    barrier: sys::membarrier::barrier,
-    asymmetric: || sys::membarrier::support() == Support::Ready,
-    now: || sys::clock::now().0,
-    unpark,
-    needed: owner::needed,
-};
+pub static DOMAIN: Domain = Domain { threads: &THREADS, waiting: &WAITING, high: AtomicU32::new(0), unpark, needed: owner::needed };
 
 /// The key whose destructor ends a thread's registration, plus one; 0: not made yet.
 static KEY: AtomicU32 = AtomicU32::new(0);
 
 fn unpark(thread: &Thread) {
     if thread.park.swap(TOLD, Ordering::SeqCst) != TOLD {
-        sleepers::waking(&mut || sys::futex::wake(&thread.park));
+        sys::futex::wake(&thread.park);
     }
 }
 

@@ -20,9 +20,6 @@ pub fn revoke(domain: &'static Domain, lock: &Lock, from: Obstructor, cause: Cau
         entries.find(|view| view.lock == lock.address() && view.ticket == from.ticket).map(|view| view.origin.label)
     });
     let mut ended = holder.revoke(lock.address(), from.ticket);
-    if (domain.asymmetric)() {
-        (domain.barrier)();
-    }
     loop {
         let word = lock.word();
         if !word.is_owned_by(from.slot, from.ticket) {
@@ -35,7 +32,6 @@ pub fn revoke(domain: &'static Domain, lock: &Lock, from: Obstructor, cause: Cau
         }
     }
     if ended {
-        lock.count(cause);
         events::note(lock, label, cause);
     }
     wait::wake(domain, lock);
@@ -48,7 +44,6 @@ pub fn revoke_entry(domain: &'static Domain, blocker: Blocker, cause: Cause) {
     let lock = scopes.lock_of(blocker.index);
     let label = scopes.label(lock);
     if blocker.replace(domain, Entry(0)).is_some() {
-        lock.count(cause);
         events::note(lock, label, cause);
         sys::futex::wake_all(blocker.cell(domain));
     }

@@ -10,7 +10,7 @@ use crate::options::{self, Setting};
 use crate::protocol::lock::Lock;
 use crate::protocol::word::OFF;
 use crate::text::Line;
-use crate::{fork, held, log, process, sys, table, tls};
+use crate::{fork, log, process, sys, table, tls};
 
 /// Listed among the functions that the loader calls first.
 #[cfg(all(panic = "abort", not(feature = "library")))]
@@ -37,7 +37,7 @@ mod library {
     }
 }
 
-/// Reads the options, registers for process-wide barriers, for thread ends and for forks.
+/// Reads the options, registers for thread ends and for forks.
 ///
 /// # Safety
 /// `environment` is the null-terminated array of zero-terminated strings that the process was started with.
@@ -60,9 +60,6 @@ pub unsafe extern "C" fn start(_: c_int, _: *const *const c_char, environment: *
     if let Err(log) = log::prepare(log) {
         warn(b"counters go to standard error at exit, since nothing can be written to '", log);
     }
-    let _ = sys::membarrier::support();
-    // Later, a thread that is bound to one processor would answer for all.
-    let _ = options::processors();
     let _ = process::key();
     fork::arrange();
 }
@@ -80,7 +77,7 @@ pub unsafe extern "C" fn __atomfix_library_start(environment: *const *const c_ch
 
 /// Its last destructor.
 pub extern "C" fn __atomfix_library_stop() {
-    held::unmap_permits();
+    log::stop();
 }
 
 fn apply(setting: Setting<'_>) {
@@ -108,8 +105,8 @@ fn apply_other(option: &[u8]) {
     let (value, is) =
         (|key: &[u8]| options::value_of(option, key), |whole: &[u8]| options::value_of(option, whole).is_some_and(<[u8]>::is_empty));
     match (value(b"stats_every=").map(options::number), value(b"max_overhead=").map(options::budget)) {
-        _ if is(b"sandbox=1") => held::confine(),
-        _ if is(b"promote=0") => live::LOOKS.forbid(),
+        _ if is(b"sandbox=1") => sys::sandbox::confine(),
+        _ if is(b"promote=0") => live::forbid_pins(),
         _ if is(b"flicker=1") => live::flicker(),
         _ if is(b"stats=json") => statistics::use_json(),
         _ if is(b"sandbox=0") || is(b"promote=1") => {}

@@ -6,7 +6,6 @@
 
 use core::sync::atomic::Ordering::Relaxed;
 
-use crate::options;
 use crate::protocol::lock::Me;
 use crate::protocol::watch::Turns;
 use crate::sys::clock::now;
@@ -35,7 +34,7 @@ impl Conflict {
         let turns = &me.thread.turns;
         if self.turns.replace(turns).is_none() {
             let time = now().0;
-            if time < turns.conflict.load(Relaxed) + WORK && options::processors() > 1 {
+            if time < turns.conflict.load(Relaxed) + WORK {
                 turns.busy_until.store(time + MEMORY, Relaxed);
             }
             self.gives_way = (turns.until.load(Relaxed)..turns.busy_until.load(Relaxed)).contains(&time);

@@ -23,7 +23,7 @@ fn place(folder: &str) -> Place {
     let scratch = Path::new(env!("CARGO_TARGET_TMPDIR")).join(folder);
     let archive = scratch.join("libatomfix_rt_lock.a");
     fs::create_dir_all(&scratch).and_then(|()| fs::write(&archive, archives::LOCK.content)).expect("the scratch folder is writable");
-    Place { programs: here().join("tests/programs"), scratch, archive, inline: None }
+    Place { programs: here().join("tests/programs"), scratch, archive }
 }
 
 /// Keeps nothing from one test to the next.

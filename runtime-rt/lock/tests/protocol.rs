@@ -1,13 +1,10 @@
 //! The protocol under every interleaving of a few threads, up to a bound of preemptions, with the memory of weak processors:
 //! no two incompatible holds at once, what one writes the next one sees, no wake-up lost.
 //!
-//! `cargo test -p atomfix-rt-lock --features loom --test protocol`. Loom has no process-wide barrier: both halves of an asymmetric
-//! fence are full ones here, so what is explored is the logic around them, not the barrier itself.
+//! `cargo test -p atomfix-rt-lock --features loom --test protocol`.
 
 #[path = "protocol/keyed.rs"]
 mod keyed;
-#[path = "protocol/short.rs"]
-mod short;
 #[path = "protocol/taken.rs"]
 mod taken;
 
@@ -21,7 +18,7 @@ use atomfix_rt_lock::protocol::leave::{abandon, drop_tenure, leave, weaken};
 use atomfix_rt_lock::protocol::lock::{Attempt, Lock, Me, Request, tenure};
 use atomfix_rt_lock::protocol::thread::{LOOKING, TOLD, Thread};
 use atomfix_rt_lock::protocol::wait::{self, Order, Patience, Stamp, Turn, Waiting};
-use atomfix_rt_lock::protocol::word::{LIGHT, READERS, WAITERS, Word};
+use atomfix_rt_lock::protocol::word::{READERS, WAITERS, Word};
 use loom::cell::UnsafeCell;
 use model::pair::Mode::{self, R, U, X};
 
@@ -35,6 +32,8 @@ struct World {
     /// Program memory of which every access is atomic, so that loom lets two of them meet.
     number: &'static AtomicU32,
 }
+
+const ORIGIN: Origin = Origin { label: 1, frame: Frame(1) };
 
 struct Data(UnsafeCell<()>);
 
@@ -52,9 +51,6 @@ fn world() -> World {
         threads: leaked(threads),
         waiting: leaked(waiting),
         high: AtomicU32::new(u32::try_from(MAX_THREADS).expect("a small number")),
-        barrier: || loom::sync::atomic::fence(Ordering::SeqCst),
-        asymmetric: || true,
-        now: || 0,
         unpark: |thread| {
             thread.park.store(TOLD, Ordering::SeqCst);
         },
@@ -147,14 +143,6 @@ fn explore_within<const N: usize>(preemptions: usize, prepare: fn(World), bodies
 
 fn nothing(_: World) {}
 
-fn light(world: World) {
-    world.lock.reset(Word(LIGHT | READERS));
-}
-
-fn biased(world: World) {
-    world.lock.reset(Word(0).biased(Slot(0)));
-}
-
 #[test]
 fn writers_exclude_each_other() {
     explore(nothing, [|w, s| w.region(s, X), |w, s| w.region(s, X)]);
@@ -177,21 +165,6 @@ fn readers_and_writers_exclude_each_other() {
 }
 
 #[test]
-fn light_readers_and_writers_exclude_each_other() {
-    explore(light, [|w, s| w.region(s, R), |w, s| w.region(s, X)]);
-    explore(
-        light,
-        [
-            |w, s| {
-                w.region(s, R);
-                w.region(s, R);
-            },
-            |w, s| w.region(s, X),
-        ],
-    );
-}
-
-#[test]
 fn an_upgrade_waits_for_readers_and_excludes_them() {
     fn upgrade(w: World, s: u16) {
         w.enter(s, U, 1);
@@ -201,9 +174,7 @@ fn an_upgrade_waits_for_readers_and_excludes_them() {
         w.leave(s);
     }
     explore(nothing, [upgrade, |w, s| w.region(s, R)]);
-    explore(light, [upgrade, |w, s| w.region(s, R)]);
     explore(nothing, [upgrade, upgrade]);
-    explore(biased, [upgrade, |w, s| w.region(s, R)]);
 }
 
 #[test]
@@ -219,7 +190,6 @@ fn a_writer_that_lets_readers_in_for_a_while_stays_alone_with_its_writes() {
     }
     explore(nothing, [admit, |w, s| w.region(s, X)]);
     explore(nothing, [admit, |w, s| w.region(s, R)]);
-    explore(biased, [admit, |w, s| w.region(s, R)]);
 }
 
 #[test]
@@ -233,29 +203,12 @@ fn a_degraded_writer_keeps_writers_out() {
     }
     explore(nothing, [degrade, |w, s| w.region(s, X)]);
     explore(nothing, [degrade, |w, s| w.region(s, R)]);
-    explore(biased, [degrade, |w, s| w.region(s, X)]);
 }
 
 #[test]
-fn a_bias_is_ended_without_harm_at_any_moment() {
-    explore(biased, [|w, s| w.region(s, X), |w, s| w.region(s, X)]);
-    explore(biased, [|w, s| w.region(s, U), |w, s| w.region(s, R)]);
+fn a_stronger_nested_hold_leaves_the_outer_one() {
     explore(
-        biased,
-        [
-            |w, s| {
-                w.region(s, X);
-                w.region(s, R);
-            },
-            |w, s| w.region(s, X),
-        ],
-    );
-}
-
-#[test]
-fn a_nested_hold_survives_the_end_of_a_bias() {
-    explore(
-        biased,
+        nothing,
         [
             |w, s| {
                 w.enter(s, U, 1);
@@ -277,13 +230,10 @@ fn nested_holds_neither_weaken_nor_outlive_the_outer_one() {
         w.touch(mode);
         w.leave(s);
     }
-    for prepare in [nothing, biased] {
-        explore(prepare, [|w, s| twice(w, s, X), |w, s| w.region(s, X)]);
-        explore(prepare, [|w, s| twice(w, s, X), |w, s| w.region(s, R)]);
-        explore(prepare, [|w, s| twice(w, s, U), |w, s| w.region(s, X)]);
-        explore(prepare, [|w, s| twice(w, s, R), |w, s| w.region(s, X)]);
-    }
-    explore(light, [|w, s| twice(w, s, R), |w, s| w.region(s, X)]);
+    explore(nothing, [|w, s| twice(w, s, X), |w, s| w.region(s, X)]);
+    explore(nothing, [|w, s| twice(w, s, X), |w, s| w.region(s, R)]);
+    explore(nothing, [|w, s| twice(w, s, U), |w, s| w.region(s, X)]);
+    explore(nothing, [|w, s| twice(w, s, R), |w, s| w.region(s, X)]);
     explore(
         nothing,
         [
@@ -350,27 +300,13 @@ mod glances {
         }
     }
 
-    fn enters(w: World, s: u16) {
-        w.enter(s, R, 1);
-        w.leave(s);
-    }
-
     #[test]
     fn one_that_holds_saw_no_writer_at_work() {
-        for prepare in [nothing, light, biased] {
-            explore(prepare, [writes, looks]);
-            explore(prepare, [writes_twice, looks]);
-            explore(prepare, [upgrades, looks]);
-            explore(prepare, [strengthens, looks]);
-        }
+        explore(nothing, [writes, looks]);
+        explore(nothing, [writes_twice, looks]);
+        explore(nothing, [upgrades, looks]);
+        explore(nothing, [strengthens, looks]);
         explore(nothing, [writes, writes, looks]);
-    }
-
-    #[test]
-    fn nor_one_that_a_bias_came_or_went_under() {
-        explore(biased, [writes_twice, looks, enters]);
-        // The thread with the bias looks, while others take it away and write.
-        explore(biased, [looks, writes_twice]);
     }
 
     #[test]
@@ -414,8 +350,6 @@ fn a_parked_waiter_is_always_woken() {
     }
     explore(nothing, [|w, s| w.region(s, X), |w, s| waits(w, s, X)]);
     explore(nothing, [|w, s| w.region(s, R), |w, s| waits(w, s, X)]);
-    explore(light, [|w, s| w.region(s, R), |w, s| waits(w, s, X)]);
-    explore(biased, [|w, s| w.region(s, X), |w, s| waits(w, s, R)]);
     // Of two readers that leave at once, neither may leave the wake-up to the other.
     explore(nothing, [|w, s| w.region(s, R), |w, s| w.region(s, R), |w, s| waits(w, s, X)]);
     // Of two waiters one may be left to the other, which wakes it when it leaves.
@@ -439,7 +373,6 @@ fn a_revoked_tenure_and_its_release_do_not_disturb_the_next_owner() {
                 let word = w.lock.word();
                 if let Some(owner) = word.owner() {
                     w.domain.thread(owner).revoke(w.lock.address(), word.ticket());
-                    (w.domain.barrier)();
                     let now = w.lock.word();
                     if now.is_owned_by(owner, word.ticket()) {
                         let _ = w.lock.swap(now, Word(now.freed().0 | READERS));

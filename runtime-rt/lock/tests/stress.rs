@@ -15,7 +15,6 @@ use atomfix_rt_lock::protocol::leave::{drop_tenure, weaken};
 use atomfix_rt_lock::protocol::lock::{Attempt, Lock, Me, Request};
 use atomfix_rt_lock::protocol::thread::Thread;
 use atomfix_rt_lock::protocol::wait::Turn;
-use atomfix_rt_lock::sys::membarrier::{self, Support};
 use model::pair::Mode::{self, R, U, X};
 
 const THREADS: u16 = 4;
@@ -36,9 +35,6 @@ fn world() -> &'static World {
         threads: (&*threads).try_into().expect("as many as the type says"),
         waiting: (&*waiting).try_into().expect("as many as the type says"),
         high: AtomicU32::new(u32::from(THREADS)),
-        barrier: membarrier::barrier,
-        asymmetric: || !cfg!(miri) && membarrier::support() == Support::Ready,
-        now: || 0,
         unpark: |_| (),
         needed: |_, _, _| Needed::Unknown,
     };
@@ -106,7 +102,6 @@ fn no_write_is_lost_among_writers() {
 #[test]
 fn readers_never_see_half_a_write() {
     stress(|world, me, random| if random % 10 == 0 { write(world, me) } else { read(world, me) });
-    // Long enough without writers for readers to do without fences.
     stress(|world, me, random| if random % 1000 == 0 { write(world, me) } else { read(world, me) });
 }
 
@@ -167,7 +162,7 @@ fn glances_that_hold_never_see_half_a_write() {
         0
     };
     stress(|world, me, random| if random % 10 == 0 { twice(world, me) } else { look(world, me) });
-    // Long enough alone for a bias, which others end.
+    // One writer, beside readers that seldom acquire.
     stress(|world, me, random| {
         if me.slot() == Slot(0) {
             twice(world, me)

@@ -74,7 +74,7 @@ impl Logged {
             let Some(Entry { writes, lines, .. }) = self.log.collisions.remove(&one.collision) else { continue };
             let (data, access) = (variable.as_deref().unwrap_or("the memory"), if writes { "write" } else { "read" });
             let (times, fate) = (counted(lines, "time"), if *is_ignored { "; atomfix.toml ignores it" } else { fate(one) });
-            let title = format!("another thread raced on {data} at this {access}, under a precaution in {region} (logged {times}){fate}");
+            let title = format!("two threads met on {data} at this {access}, under a precaution in {region} (logged {times}){fate}");
             let keys = [("function", Some(region)), ("variable", variable.as_ref())];
             let keys = keys.into_iter().filter_map(|(key, name)| Some(format!("\n{key} = {}", toml::Value::from(name?.as_str()))));
             let rule = (!is_ignored).then(|| format!("[[ignore]]{}", String::from_iter(keys)));

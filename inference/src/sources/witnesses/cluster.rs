@@ -155,14 +155,6 @@ fn witnessed<'t, 'a>(context: &Context<'_>, table: &'t Table<'a>, nodes: &BTreeS
     table.at(nodes.iter().copied()).filter(|uses| uses.record().is_some() || uses.sites().any(takes_part)).collect()
 }
 
-/// The functions of these nodes that one of the nodes may call through a pointer.
-fn behind_pointers(context: &Context<'_>, nodes: &BTreeSet<Point>) -> BTreeSet<FunctionId> {
-    let (code, functions) = (&context.code, set_of(nodes.iter().map(|point| point.0)));
-    let calls = nodes.iter().filter(|&&point| code.call(point).is_some() && code.callee(point).is_none());
-    let reached = calls.flat_map(|&call| callees(context, call).into_iter().chain(code.calls.callees_at(call.0, call.1).iter().copied()));
-    reached.filter(|callee| functions.contains(callee)).gather()
-}
-
 fn stores(context: &Context<'_>, point: Point) -> bool {
     context.code.node(point).accesses().iter().any(|access| access.rw.writes())
 }
@@ -210,7 +202,6 @@ impl<'a> Cluster<'a> {
         let data = Data {
             is_seldom_written: !has_guard && witnesses.iter().any(|witness| witness.is_first_use),
             object: (!has_guard).then(|| self.object(&own, &used)).flatten(),
-            followed: behind_pointers(context, &own),
             ..self.describe(&own, &used, &locks)
         };
         let is_required = || parts.iter().flat_map(|part| &part.listed).any(|region| ruled::required(context, region, &data).is_some());

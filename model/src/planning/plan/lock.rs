@@ -53,8 +53,8 @@ pub struct Lock {
     /// Whether an exclusive hold may begin in read mode, and start again before its first side effect. No shared hold of such a lock writes.
     #[serde(default, skip_serializing_if = "is_default")]
     pub restarts: bool,
-    /// The functions with its data that its regions call through pointers. A watched call follows those.
-    #[serde(default, skip_serializing_if = "is_default")]
+    /// Some stored plans have this key. It has no effect, and is not written.
+    #[serde(default, skip_serializing)]
     pub followed: BTreeSet<FunctionKey>,
     /// Acquisitions in one profiled run.
     #[serde(default)]

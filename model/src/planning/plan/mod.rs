@@ -7,7 +7,6 @@ mod lock;
 mod operation;
 mod pair;
 
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -17,7 +16,7 @@ pub use operation::{Action, At, Operation};
 pub use pair::{Pair, Refused, Risk, Share, Tier, confidence};
 use serde::{Deserialize, Serialize};
 
-use crate::base::ids::{FunctionKey, LockId};
+use crate::base::ids::LockId;
 use crate::base::memory::Strengthened;
 
 /// The schema of the paper's algorithm, in which a lock protects all accesses of its variable.
@@ -101,17 +100,6 @@ impl Plan {
     #[must_use]
     pub fn mechanism(&self, lock: LockId) -> Mechanism {
         self.lock(lock).map(|lock| lock.mechanism).unwrap_or_default()
-    }
-
-    /// The precautions whose regions are watched for data races. One that keeps the program's mutex covers only what that protects already.
-    pub fn watched(&self) -> impl Iterator<Item = &Lock> {
-        self.of_class(Class::Precaution).filter(|lock| !lock.operations.is_empty() && !lock.keeps_mutex()).take(u16::MAX.into())
-    }
-
-    /// The functions that watched calls follow through pointers.
-    #[must_use]
-    pub fn followed(&self) -> BTreeSet<FunctionKey> {
-        self.watched().flat_map(|lock| &lock.followed).copied().collect()
     }
 
     /// The enabled locks of one class.

@@ -1,6 +1,7 @@
 //! Tests of signatures.
 
 use super::*;
+use crate::llvm::demangle;
 
 /// One letter an argument: of its object (`m`, `s`, `t`; `-` for none), in capitals where it may be written.
 fn letters(mangled: &str, count: usize) -> String {

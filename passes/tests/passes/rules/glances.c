@@ -36,7 +36,7 @@ int half(void) { return x ? y : 7; }
 // CHECK:       [[TOKEN:%.*]] = call i64 @__atomfix_glance(ptr @__atomfix_locks)
 // CHECK-NEXT:  [[FIRST:%.*]] = load i32, ptr @x
 // CHECK-NEXT:  fence acquire
-// CHECK-NEXT:  [[LAST:%.*]] = load atomic i64, ptr getelementptr inbounds {{.*}}@__atomfix_locks, i64 24) monotonic, align 8
+// CHECK-NEXT:  [[LAST:%.*]] = load atomic i64, ptr getelementptr inbounds {{.*}}@__atomfix_locks, i64 16) monotonic, align 8
 // CHECK-NEXT:  [[THEN:%.*]] = xor i64 [[TOKEN]], -1
 // CHECK-NEXT:  [[MOVED:%.*]] = icmp ne i64 [[LAST]], [[THEN]]
 // CHECK-NEXT:  br i1 [[MOVED]], label %[[AGAIN:[0-9]+]], label %[[DONE:[0-9]+]], {{.*}}!prof

@@ -1,5 +1,5 @@
 // A plan of schema 3 tests a lock's switch before each hook. The test before a release folds into the one before the acquisition. A
-// precaution calls the metered hooks, and the gate sees neither tests nor those hooks.
+// precaution that is not on tests whether it knows the thread. It calls the metered hooks, and the gate sees neither tests nor those hooks.
 // COMPILE: -O1
 // RUN: harden+O2 CHECK
 // RUN: harden+gate GATE
@@ -20,7 +20,8 @@ int x;
 
 // CHECK-LABEL: @update(
 // CHECK: load atomic i8, {{.*}}@__atomfix_budget, i64 64) unordered
-// CHECK-NOT: load atomic
+// CHECK: load atomic i8
+// CHECK: call void @__atomfix_arrive(
 // CHECK: call void @__atomfix_metered_acquire(
 // CHECK-NOT: load atomic
 // CHECK: call void @__atomfix_metered_release(

@@ -1,5 +1,5 @@
 //! Keeps the time that a program loses to stalls within a twentieth of the wall time. A *stall* is a wait that only a revocation ended, or
-//! one for a holder that sleeps where the runtime cannot see it, or for the owner of a mutex that sleeps (`sleepers`).
+//! one for a holder or for the owner of a mutex that keeps sleeping (`sleepers`).
 //!
 //! All locks share one leaky bucket. When it overflows, the lock that stalls *steps back*: for some time, hooks skip the acquisitions at the
 //! place where the stalling hold began. Its other places go on excluding each other. A hook that finds the time over ends that.

@@ -9,7 +9,6 @@ use core::sync::atomic::{AtomicBool, AtomicU64};
 use crate::budget::engaged;
 use crate::budget::live;
 use crate::budget::meter::Precaution;
-use crate::budget::record::Record;
 use crate::budget::stalls::Pauses;
 use crate::budget::waits;
 use crate::events;
@@ -70,7 +69,7 @@ fn write_json((number, lock): (usize, &Lock)) {
     const PRECAUTION: &[u8] = br#""precaution","on_percent":#.#,"pauses":#,"cost_us":#,"promoted":$}"#;
     let ([waits, waited], one, pid) = (waits::of(number), live::numbered(number), sys::thread::pid());
     let counts = [pid.into(), number as u64, waits, waited, events_of(lock), Pauses::of(lock).count.load(Relaxed)];
-    let (mut line, promoted): (_, &[u8]) = (Line::empty(), if one.is_some_and(Precaution::is_promoted) { b"true" } else { b"false" });
+    let (mut line, promoted): (_, &[u8]) = (Line::empty(), if one.is_some_and(Precaution::is_pinned) { b"true" } else { b"false" });
     line.fill(COUNTS, &counts, &[name(number as u64)]);
     line.fill(if one.is_some() { PRECAUTION } else { br#""repair"}"# }, &one.map(figures).unwrap_or_default(), &[promoted]);
     log::write(line);
@@ -120,10 +119,8 @@ fn write_lock((index, lock): (usize, &Lock)) {
     if let Some(one) = live::numbered(index) {
         let [percent, tenths, pauses, cost] = figures(one);
         log::about_lock(b"precaution lock# on=#.#% pauses=# cost_us=#", &[number, percent, tenths, pauses, cost]);
-        if one.is_promoted() {
+        if one.is_pinned() {
             log::about_lock(b"precaution lock# promoted", &[number]);
-        } else if let Some(keeps) = one.record.map(Record::keeps).filter(|&keeps| keeps != 0) {
-            log::about_lock(b"precaution lock# kept-on-for-shared-data times=#", &[number, keeps.into()]);
         }
     }
     if stalls.count.load(Relaxed) != 0 {

@@ -19,7 +19,7 @@ pub(crate) static ACTIVITY: Activity = Activity::new();
 /// No lock has holds in the runtime, and none ever will.
 pub(crate) const NEEDS_NOTHING: u32 = 1 << 2;
 /// A lock that cannot pause is on. Then even threads without holds show their waits for mutexes, since only a revocation ends a
-/// cycle through them. That slows every contended mutex, and a precaution's cycle ends without it: the wait makes it pause.
+/// cycle through them. That slows every contended mutex, and a precaution's cycle ends without it: its waits are short.
 pub(crate) const SHOWS_ALL_WAITS: u32 = 1 << 3;
 /// A precaution is paused, and lock calls have to resume it.
 pub(crate) const HAS_PAUSED: u32 = 1 << 4;
@@ -40,9 +40,8 @@ pub(crate) fn is_tracking() -> bool {
 /// Brings the summary up to date. A thread that has written reads the switches again, so the last write is never stale.
 #[inline(never)]
 pub(super) fn update() {
-    // SAFETY: the table begins with a word that never changes.
-    let Some(table) = table::budget().filter(|table| unsafe { table.cast::<u64>().read() } == budget::VERSION) else {
-        ACTIVITY.set_flags(SHOWS_ALL_WAITS | table::budget().map_or(0, |_| HAS_PAUSED));
+    let Some(table) = table::budget() else {
+        ACTIVITY.set_flags(SHOWS_ALL_WAITS);
         return;
     };
     let count = table::locks().len();

@@ -1,12 +1,13 @@
 //! Turns the tracking of the program's mutex calls on and off (`protocol::activity`), and charges its cost.
 //!
-//! Hooks turn it on. Lock calls turn it off again once no hook has asked for it for a `PERIOD`. Meanwhile they are charged to the lock that
+//! Hooks turn it on. Lock calls turn it off again once no hook has asked for it for a while. Meanwhile they are charged to the lock that
 //! last did.
 
 use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicU64, AtomicUsize};
 
 use super::live::{self, Call};
+use super::policy::{LOCK_CALLS, TRACKING, TRACKING_PRICE};
 use super::summary::{ACTIVITY, is_tracking};
 use crate::protocol::domain::Domain;
 use crate::protocol::lock::Lock;
@@ -14,16 +15,11 @@ use crate::sys::clock::{Nanoseconds, now};
 use crate::table;
 use crate::tls::{self, Countdown};
 
-/// Hundreds of times as long as the barrier that ends the tracking.
-const PERIOD: Nanoseconds = Nanoseconds::milliseconds(2);
-/// A thread's lock calls from one review to the next.
-const CALLS: u32 = 1024;
-
 /// The number of the lock that last asked.
 static ASKER: AtomicUsize = AtomicUsize::new(0);
 static REVIEWED: AtomicU64 = AtomicU64::new(0);
 
-/// In a hook of `lock`. For a pin or a reservation, the thread's record must show that already.
+/// In a hook of `lock`. For a pin or a reservation, the thread's record must show that already, behind a fence.
 #[inline(always)]
 pub(crate) fn ask(lock: &Lock) {
     if !ACTIVITY.is_fresh() {
@@ -43,14 +39,16 @@ pub(crate) fn is_due() -> bool {
 #[cold]
 #[inline(never)]
 pub(crate) fn review(domain: &Domain, may_end: fn() -> bool) {
-    Countdown::Tracking.set(if live::flickers() { 0 } else { CALLS });
+    Countdown::Tracking.set(if live::flickers() { 0 } else { LOCK_CALLS });
     live::tick(Call::Wait);
     if !is_tracking() || tls::is_barred() {
         return;
     }
     let (time, last) = (now(), REVIEWED.load(Relaxed));
-    live::charge_calls(ASKER.load(Relaxed), CALLS, time);
-    let is_over = time.since(Nanoseconds(last)) >= PERIOD || live::flickers();
+    if let Some(one) = live::numbered(ASKER.load(Relaxed)).filter(|one| one.is_on() && !one.is_pinned() && !live::flickers()) {
+        live::charge(one, TRACKING_PRICE * u64::from(LOCK_CALLS), time.0);
+    }
+    let is_over = time.since(Nanoseconds(last)) >= Nanoseconds(TRACKING) || live::flickers();
     if is_over && REVIEWED.compare_exchange(last, time.0, Relaxed, Relaxed).is_ok() && !ACTIVITY.fade() {
         ACTIVITY.end(domain, may_end);
     }

@@ -6,9 +6,8 @@
 use core::ffi::c_int;
 
 use super::define::interpose;
-use super::mutex::{C11, Family, POSIX};
+use super::mutex::{C11, Call, Family, POSIX};
 use super::{begin_blocking, end_blocking, library_mutex};
-use crate::budget::sleepers;
 use crate::process;
 use crate::protocol::graph::Blocked;
 use crate::protocol::lock::Me;
@@ -17,15 +16,16 @@ use crate::sys::mutex::Mutex;
 
 #[inline(never)]
 fn wait(family: &Family, mutex: Mutex, original: &dyn Fn() -> c_int) -> c_int {
-    if sleepers::is_suspected(mutex.owner()) {
-        sleepers::waking(&mut || ());
-    }
     let result = match process::me().filter(|me| !me.thread.holds_nothing() && !me.thread.is_busy() && library_mutex::wanted(*me).is_none())
     {
         Some(me) => wait_and_resume(me, family, mutex, original),
         None => block(original),
     };
-    if may_unlock(family, result) { unless_failed(family.await_reservations(mutex, &|| family.lock(mutex)), result) } else { result }
+    if may_unlock(family, result) {
+        unless_failed(family.await_reservations(mutex, Call::Waits, &|| family.lock(mutex)), result)
+    } else {
+        result
+    }
 }
 
 #[inline(never)]

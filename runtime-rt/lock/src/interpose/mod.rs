@@ -92,14 +92,6 @@ impl Forecast for Option<Blocked> {
     }
 }
 
-/// Before a call that usually does not wait, but may: holds are kept, and who waits for one sees that this thread may be blocked.
-#[inline(never)]
-fn show_blocking(blocked: Blocked) -> Option<Me> {
-    let me = process::me()?;
-    me.thread.blocked.store(blocked.pack(), Ordering::Release);
-    Some(me)
-}
-
 /// After it. A cancelled call never gets here; its thread ends.
 #[inline(never)]
 fn end_blocking(blocking: Option<Me>) {

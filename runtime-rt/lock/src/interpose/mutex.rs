@@ -1,9 +1,9 @@
 //! Wrappers for POSIX and C11 mutexes. A thread keeps its injected locks while it waits for one, and publishes the wait for cycle
 //! detection.
 //!
-//! A thread that gets a mutex which another thread has reserved unlocks it, waits, and repeats its call. Even `trylock` and timed locks
-//! wait: the original program could be delayed here, but perhaps could not fail. For the same reason, no call fails just because another
-//! thread has locked the mutex briefly, only to find it reserved.
+//! A thread that gets a mutex which another thread has reserved unlocks it, waits, and repeats its call. For a repair, even `trylock` and timed
+//! locks wait: the original program could be delayed here, but perhaps could not fail. A precaution's reservation they revoke instead.
+//! No call fails just because another thread has locked the mutex briefly, only to find it reserved.
 //!
 //! A thread without injected locks calls libc directly if the mutex looks free, or if all injected locks can pause. Its wait is then not
 //! published, so a deadlock through it ends only when a lock pauses or times out. While `tracking` is off, no call looks for
@@ -16,18 +16,28 @@ use super::define::{interpose, original};
 use super::take::await_owner;
 use super::{begin_lock, end_lock};
 use crate::budget::summary::{ACTIVITY, HAS_PAUSED, NEEDS_NOTHING, SHOWS_ALL_WAITS, is_tracking};
-use crate::budget::{sleepers, tracking, visitors};
+use crate::budget::{newcomers, tracking};
 use crate::process;
 use crate::protocol::activity::LIVE;
 use crate::protocol::entry::Entry;
 use crate::protocol::graph::Blocked;
-use crate::protocol::lock::Me;
+use crate::protocol::lock::{Cause, Me};
+use crate::revoke::revoke_entry;
 use crate::scopes::wait::{Wait, spin};
 use crate::scopes::{reserve, stuck, takers};
 use crate::sys::mutex::Mutex;
 use crate::turns::Conflict;
 
 type Function = unsafe extern "C" fn(usize) -> c_int;
+
+/// How long the program expects a call to take.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Call {
+    /// Any time.
+    Waits,
+    /// No time, or until a deadline.
+    Tries,
+}
 
 /// libc's functions for one family of mutexes. Both return 0 for success.
 pub(super) struct Family {
@@ -97,37 +107,22 @@ impl Family {
         if word & (LIVE | HAS_PAUSED) != 0 && tracking::is_due() {
             tracking::review(&process::DOMAIN, stuck::is_empty);
         }
-        if word & HAS_PAUSED != 0 && visitors::is_expected(mutex.address()) {
-            return Self::lock_as_visitor(mutex, self);
+        if word & HAS_PAUSED != 0 && newcomers::is_expected(mutex.address()) {
+            newcomers::at_mutex(mutex.address());
         }
-        crate::watch::hooks::before_lock(mutex.address());
         let me = if word & (LIVE | SHOWS_ALL_WAITS) == 0 { None } else { process::me_inline() };
         // Reading a contended mutex before the lock call costs a transfer of its cache line.
         if word & SHOWS_ALL_WAITS != 0 && !mutex.seems_free() || me.is_some_and(|me| me.thread.is_involved()) {
             return Self::lock_carefully(mutex, self);
         }
         let result = call(self.lock, mutex);
-        // A stale hint is cleared too, so that later calls take the short way.
-        if result != 0 || !reserve::is_possible(mutex) || reserve::is_clear(me, mutex) {
-            result
-        } else {
-            Self::finish_hinted(mutex, 0, self)
-        }
+        if result != 0 || !reserve::is_possible() || reserve::is_clear(me, mutex) { result } else { Self::finish_unclear(mutex, self) }
     }
 
     /// The mutex comes first, here and below, so that it stays in its register.
     #[inline(never)]
     extern "C" fn lock_carefully(mutex: Mutex, family: &Self) -> c_int {
-        Self::finish_hinted(mutex, family.lock(mutex), family)
-    }
-
-    #[cold]
-    #[inline(never)]
-    extern "C" fn lock_as_visitor(mutex: Mutex, family: &Self) -> c_int {
-        visitors::lock_as_visitor(mutex.address(), || {
-            crate::watch::hooks::before_lock(mutex.address());
-            Self::lock_carefully(mutex, family)
-        })
+        Self::finish(mutex, family.lock(mutex), family)
     }
 
     /// The program's call of `trylock`, which a spinning lock makes in a loop.
@@ -135,16 +130,16 @@ impl Family {
     fn try_lock_for_program(&self, mutex: Mutex) -> c_int {
         let result = call(self.try_lock, mutex);
         let is_settled = match result {
-            _ if !is_tracking() && !mutex.may_have_hint() => true,
+            _ if !is_tracking() => true,
             0 => reserve::pinned().is_none() && reserve::is_clear(process::me(), mutex),
-            _ => !takers::may_have(mutex, None) && !mutex.may_have_hint(),
+            _ => !takers::exist(),
         };
         if is_settled { result } else { self.settle(mutex, result, self.busy, &|| call(self.try_lock, mutex)) }
     }
 
     /// Finishes a call of the lock function. The common cases need no stack frame.
     #[inline(never)]
-    extern "C" fn finish_hinted(mutex: Mutex, result: c_int, family: &Self) -> c_int {
+    extern "C" fn finish(mutex: Mutex, result: c_int, family: &Self) -> c_int {
         if result != 0 {
             return result;
         }
@@ -160,13 +155,13 @@ impl Family {
 
     #[inline(never)]
     extern "C" fn finish_unclear(mutex: Mutex, family: &Self) -> c_int {
-        family.finish_tracked(mutex, &|| family.lock(mutex))
+        family.finish_tracked(mutex, Call::Waits, &|| family.lock(mutex))
     }
 
     /// Finishes a locking call that succeeded; `again` repeats it.
     #[inline(always)]
-    fn finish_tracked(&self, mutex: Mutex, again: &dyn Fn() -> c_int) -> c_int {
-        let result = if reserve::is_possible(mutex) { self.await_reservations(mutex, again) } else { 0 };
+    fn finish_tracked(&self, mutex: Mutex, call: Call, again: &dyn Fn() -> c_int) -> c_int {
+        let result = if reserve::is_possible() { self.await_reservations(mutex, call, again) } else { 0 };
         if let (0, Some(me)) = (result, reserve::pinned()) {
             me.thread.scopes.locked(mutex.address());
         }
@@ -184,34 +179,37 @@ impl Family {
             result
         }
         match repeated(first, mutex, refusal, function) {
-            0 => self.finish_tracked(mutex, &|| repeated(function(), mutex, refusal, function)),
+            0 => self.finish_tracked(mutex, Call::Tries, &|| repeated(function(), mutex, refusal, function)),
             error => error,
         }
     }
 
     /// With the mutex held: returns 0 once it is held and not reserved by another thread, or the error of `lock`.
     #[inline(never)]
-    pub(super) fn await_reservations(&self, mutex: Mutex, lock: &dyn Fn() -> c_int) -> c_int {
-        if reserve::of_another_thread(mutex).is_none() {
+    pub(super) fn await_reservations(&self, mutex: Mutex, call: Call, lock: &dyn Fn() -> c_int) -> c_int {
+        let Some((first, me)) = reserve::of_another_thread(mutex).and_then(|first| Some((first, process::me_or_register()?))) else {
             return 0;
-        }
-        let count = reserve::standing_back(mutex);
-        count.fetch_add(1, Ordering::SeqCst);
-        let result = self.stand_back(mutex, lock);
-        count.fetch_sub(1, Ordering::SeqCst);
+        };
+        let mut wait = Wait::default();
+        wait.delay.at_entry(me, None, first);
+        let outer = me.thread.stands_back.swap(mutex.address(), Ordering::SeqCst);
+        let result = self.stand_back(me, mutex, call, lock, &mut wait);
+        me.thread.stands_back.store(outer, Ordering::SeqCst);
         result
     }
 
     #[inline(always)]
-    fn stand_back(&self, mutex: Mutex, lock: &dyn Fn() -> c_int) -> c_int {
-        let mut wait = Wait::default();
+    fn stand_back(&self, me: Me, mutex: Mutex, call: Call, lock: &dyn Fn() -> c_int, wait: &mut Wait) -> c_int {
         while let Some(blocker) = reserve::of_another_thread(mutex) {
-            let Some(me) = process::me_or_register().filter(|me| me.slot() != blocker.slot) else { break };
             // A loop that reserves the mutex anew before each unlock would keep this thread out for ever.
             if wait.ends_starvation(me, blocker) {
                 break;
             }
-            if takers::may_have(mutex, Some(me.slot())) && wait.outlasts(me, blocker) {
+            if wait.outlasts(me, blocker) {
+                continue;
+            }
+            if call == Call::Tries && reserve::is_of_guess(blocker) {
+                revoke_entry(me.domain, blocker, Cause::Timeout);
                 continue;
             }
             self.unlock(mutex);
@@ -226,7 +224,7 @@ impl Family {
 
     #[inline(never)]
     extern "C" fn unlock_tracked(mutex: Mutex, family: &Self) -> c_int {
-        if !sleepers::is_suspected(mutex.owner()) && reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
+        if reserve::pinned().is_none_or(|me| reserve::before_simple_unlock(me, mutex)) {
             family.unlock(mutex)
         } else {
             Self::unlock_carefully(mutex, family)
@@ -238,12 +236,7 @@ impl Family {
         if let Some(me) = reserve::pinned() {
             reserve::before_unlock(me, mutex);
         }
-        if !sleepers::is_suspected(mutex.owner()) {
-            return family.unlock(mutex);
-        }
-        let mut result = 0;
-        sleepers::waking(&mut || result = family.unlock(mutex));
-        result
+        family.unlock(mutex)
     }
 }
 
@@ -269,7 +262,7 @@ fn outlasts_passing_owner(mutex: Mutex) -> bool {
         mutex.owner() != me.thread.tid.load(Ordering::Relaxed)
             && await_owner(me, None, mutex, &|| mutex.is_locked() && is_passing()).is_none()
     };
-    reserve::is_possible(mutex) && is_passing() && process::me_or_register().is_some_and(outlasts)
+    reserve::is_possible() && is_passing() && process::me_or_register().is_some_and(outlasts)
 }
 
 #[cold]
@@ -293,7 +286,7 @@ macro_rules! interpose_family {
             // SAFETY: the caller's mutex.
             $family.lock_for_program(unsafe { Mutex::at(mutex) })
         }
-        // What that does while the word of `ACTIVITY` is zero, in ten instructions. The compiler folds no atomic load into a test.
+        // What that does while the word of `ACTIVITY` is zero, in nine instructions. The compiler folds no atomic load into a test.
         #[cfg(all(target_arch = "x86_64", panic = "abort"))]
         core::arch::global_asm!(
             concat!(".pushsection .text.__atomfix_instead_of_", stringify!($lock), ",\"ax\",@progbits"),
@@ -308,8 +301,7 @@ macro_rules! interpose_family {
             "push rdi", ".cfi_adjust_cfa_offset 8",
             concat!("call qword ptr [rip + ", stringify!($lock), "@GOTPCREL]"),
             "pop rdi", ".cfi_adjust_cfa_offset -8",
-            "mov ecx, dword ptr [rip + {activity}]",
-            "or ecx, dword ptr [rdi + {hint}]",
+            "cmp dword ptr [rip + {activity}], 0",
             "jnz 2f",
             "ret",
             "2: mov esi, eax",
@@ -318,8 +310,8 @@ macro_rules! interpose_family {
             ".cfi_endproc",
             concat!(".size __atomfix_instead_of_", stringify!($lock), ", . - __atomfix_instead_of_", stringify!($lock)),
             ".popsection",
-            activity = sym ACTIVITY, general = sym $lock, hint = const crate::sys::mutex::SPINS, family = sym $family,
-            finish = sym Family::finish_hinted,
+            activity = sym ACTIVITY, general = sym $lock, family = sym $family,
+            finish = sym Family::finish,
         );
         interpose! {
             /// Locks a mutex unless it is locked.

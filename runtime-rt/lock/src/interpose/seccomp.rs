@@ -1,13 +1,11 @@
 //! Noticing that the program confines itself with seccomp, through `prctl` or `syscall` (as libseccomp does).
 //!
-//! Under a filter the runtime makes fewer system calls. Strict mode allows none of them, nor reading the clock, so its thread takes no locks.
+//! Under a filter the runtime reads no thread's clock. Strict mode allows no futex and no clock at all, so its thread takes no locks.
 
 use core::ffi::{c_int, c_long};
 
 use super::define::interpose;
-use crate::held::{self, FENCES};
-use crate::process::{self, DOMAIN};
-use crate::tls;
+use crate::{process, sys, tls};
 
 /// Makes the program's system call of this number, with these first arguments.
 #[inline(always)]
@@ -25,8 +23,7 @@ pub(super) fn watching<T: Into<c_long> + Copy>(number: c_long, [first, second, f
         process::leave();
         tls::set_barred(true);
     } else if filter != 0 {
-        FENCES.suspend(&DOMAIN);
-        held::confine();
+        sys::sandbox::confine();
     }
     let result = call();
     if is_strict && result.into() != 0 {

@@ -1,51 +1,24 @@
 //! Wrappers for variadic formatted I/O. A stub saves all argument registers, calls `before`, and tail-calls the original.
 //!
-//! No code runs after the call, so the thread cannot be marked as blocked during it. If it blocks with injected locks, waiters fall back on
-//! their timeout.
+//! No code runs after the call, so the thread cannot be marked as blocked during it. If it has injected locks, it counts from then on as
+//! one that may wait unseen (`inspect`).
 
-use core::sync::atomic::{Ordering, compiler_fence};
+use core::sync::atomic::Ordering;
 
 use super::define::original;
-use super::stdio::{Standard, Wanted, before_input, before_output, standard};
-use super::stream::{self, peer};
-use super::{Forecast, end_blocking};
-
-/// Where the stream of a call is.
-#[derive(Clone, Copy)]
-enum From {
-    /// The first argument.
-    First,
-    /// None: the first argument is a descriptor.
-    Descriptor,
-    /// A standard one.
-    Standard(Standard),
-}
+use super::end_blocking;
+use crate::process;
 
 /// A function with any number of arguments.
-struct Variadic {
-    original: unsafe extern "C" fn(),
-    stream: From,
-    reads: Option<Wanted>,
-}
+type Variadic = unsafe extern "C" fn();
 
-/// What the stubs call, with the first argument of the call that they interrupt. The address of the original.
-unsafe extern "C" fn before(function: &'static Variadic, first: *mut libc::FILE) -> usize {
-    let stream = match function.stream {
-        From::First => Some(first),
-        From::Standard(which) => Some(standard(which)),
-        From::Descriptor => None,
-    };
-    let blocking = match (stream, function.reads) {
-        // SAFETY: the caller's stream.
-        (Some(stream), Some(wanted)) => unsafe { before_input(stream, wanted) },
-        // SAFETY: as above.
-        (Some(stream), None) => unsafe { before_output(stream) },
-        // A C `int` fills the low half of its register.
-        (None, _) => Forecast::begin(peer((first.addr() & 0x7fff_ffff).try_into().unwrap_or(0), stream::OUTPUT, 0)),
-    };
-    compiler_fence(Ordering::SeqCst);
-    end_blocking(blocking);
-    function.original as usize
+/// What the stubs call. The address of the original.
+extern "C" fn before(function: &'static Variadic) -> usize {
+    if let Some(me) = process::me().filter(|me| me.thread.can_block_others()) {
+        me.thread.waits_unseen.store(true, Ordering::Relaxed);
+    }
+    end_blocking(None);
+    *function as usize
 }
 
 // Keeps the registers of a variadic call, asks `before` about the function in r11, and goes on to the original.
@@ -67,7 +40,6 @@ core::arch::global_asm!(
     "sub rsp, 128", ".cfi_adjust_cfa_offset 128",
     "movaps [rsp], xmm0", "movaps [rsp + 16], xmm1", "movaps [rsp + 32], xmm2", "movaps [rsp + 48], xmm3",
     "movaps [rsp + 64], xmm4", "movaps [rsp + 80], xmm5", "movaps [rsp + 96], xmm6", "movaps [rsp + 112], xmm7",
-    "mov rsi, rdi",
     "mov rdi, r11",
     "call {before}",
     "mov r11, rax",
@@ -100,7 +72,6 @@ core::arch::global_asm!(
     "stp x0, x1, [sp]", "stp x2, x3, [sp, #16]", "stp x4, x5, [sp, #32]", "stp x6, x7, [sp, #48]",
     "stp q0, q1, [sp, #64]", "stp q2, q3, [sp, #96]", "stp q4, q5, [sp, #128]", "stp q6, q7, [sp, #160]",
     "stp x8, x30, [sp, #192]", ".cfi_rel_offset x30, 200",
-    "mov x1, x0",
     "mov x0, x16",
     "bl {before}",
     "mov x16, x0",
@@ -116,11 +87,11 @@ core::arch::global_asm!(
 
 /// Defines stubs.
 macro_rules! variadic {
-    ($($name:ident, $stream:expr, $reads:expr;)*) => {$(
+    ($($name:ident)*) => {$(
         mod $name {
             use super::*;
 
-            static FUNCTION: Variadic = Variadic { original: original!($name() -> ()), stream: $stream, reads: $reads };
+            static FUNCTION: Variadic = original!($name() -> ());
             core::arch::global_asm!(
                 concat!(".pushsection .text.__atomfix_instead_of_", stringify!($name), ",\"ax\",@progbits"),
                 concat!(".globl __atomfix_instead_of_", stringify!($name)),
@@ -146,35 +117,8 @@ macro_rules! variadic {
     )*};
 }
 
-const LINE: Option<Wanted> = Some(Wanted::Line);
-const INPUT: From = From::Standard(Standard::Input);
-const OUTPUT: From = From::Standard(Standard::Output);
-
 variadic! {
-    scanf, INPUT, LINE;
-    fscanf, From::First, LINE;
-    vscanf, INPUT, LINE;
-    vfscanf, From::First, LINE;
-    __isoc99_scanf, INPUT, LINE;
-    __isoc99_fscanf, From::First, LINE;
-    __isoc99_vscanf, INPUT, LINE;
-    __isoc99_vfscanf, From::First, LINE;
-
-    __isoc23_scanf, INPUT, LINE;
-    __isoc23_fscanf, From::First, LINE;
-    __isoc23_vscanf, INPUT, LINE;
-    __isoc23_vfscanf, From::First, LINE;
-
-    printf, OUTPUT, None;
-    fprintf, From::First, None;
-    vprintf, OUTPUT, None;
-    vfprintf, From::First, None;
-    __printf_chk, OUTPUT, None;
-    __fprintf_chk, From::First, None;
-    __vprintf_chk, OUTPUT, None;
-    __vfprintf_chk, From::First, None;
-    dprintf, From::Descriptor, None;
-    vdprintf, From::Descriptor, None;
-    __dprintf_chk, From::Descriptor, None;
-    __vdprintf_chk, From::Descriptor, None;
+    scanf fscanf vscanf vfscanf __isoc99_scanf __isoc99_fscanf __isoc99_vscanf __isoc99_vfscanf
+    __isoc23_scanf __isoc23_fscanf __isoc23_vscanf __isoc23_vfscanf
+    printf fprintf vprintf vfprintf __printf_chk __fprintf_chk __vprintf_chk __vfprintf_chk dprintf vdprintf __dprintf_chk __vdprintf_chk
 }

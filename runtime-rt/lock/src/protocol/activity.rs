@@ -6,12 +6,12 @@
 //! | fresh | 1 | 1 | fading, by `fade` |
 //! | fading | 1 | 0 | fresh, by a hook; dormant, by `end` |
 //!
-//! A hook writes its thread's record and then reads the word, with no fence, and writes the word only if it is not fresh. `end` issues a
-//! process-wide barrier and then reads all records. So it either sees the record, or the hook changes the word.
+//! A hook writes its thread's record, fences, and then reads the word, which it writes only if that is not fresh. `end` reads the word, fences,
+//! and then reads all records. So it either sees the record, or the hook changes the word.
 //!
 //! Bits 2-7 are the caller's flags, so that one instruction tests all. Bits 8-31 tell one fading from the next, and are zero when dormant.
 
-use super::atomic::{AtomicU32, Ordering, compiler_fence, constructor, fence_after_swap};
+use super::atomic::{AtomicU32, Ordering, constructor, fence, fence_after_swap};
 use super::domain::Domain;
 
 /// See the module's table.
@@ -43,11 +43,10 @@ impl Activity {
         self.word.load(Ordering::Acquire)
     }
 
-    /// After a hook has written its record. If not, `refresh` must follow.
+    /// After a hook has written its record and fenced. If not, `refresh` must follow.
     #[inline(always)]
     #[must_use]
     pub fn is_fresh(&self) -> bool {
-        compiler_fence(Ordering::SeqCst);
         self.word() & FRESH != 0
     }
 
@@ -66,11 +65,8 @@ impl Activity {
     /// Makes it dormant if it is fading, no thread has anything, and it `may` then.
     pub fn end(&self, domain: &Domain, may: fn() -> bool) {
         let seen = self.word();
-        let is_quiet = || are_quiet(domain) && may();
-        if seen & (LIVE | FRESH) == LIVE && (domain.asymmetric)() && is_quiet() {
-            (domain.barrier)();
-            let _ = is_quiet() && self.update(|word| (word == seen).then_some(word & FLAGS));
-        }
+        fence(Ordering::SeqCst);
+        let _ = seen & (LIVE | FRESH) == LIVE && are_quiet(domain) && may() && self.update(|word| (word == seen).then_some(word & FLAGS));
     }
 
     /// Replaces the flags, and returns whether that changed them.

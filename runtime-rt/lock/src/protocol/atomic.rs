@@ -8,7 +8,7 @@ pub use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, AtomicUsize, Order
 #[cfg(feature = "loom")]
 pub use loom::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, AtomicUsize, Ordering, fence};
 
-/// The light half of an asymmetric fence; loom has no process-wide barrier, so there it is a full one.
+/// Loom has none. A full one stands for the waiter's second look, which finds a release that has missed it.
 #[cfg(feature = "loom")]
 pub fn compiler_fence(_: Ordering) {
     fence(Ordering::SeqCst);

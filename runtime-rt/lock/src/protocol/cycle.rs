@@ -123,7 +123,7 @@ pub fn is_of_precaution(domain: &Domain, link: Link) -> bool {
     }
 }
 
-/// While a bias ends or a revocation is under way, a lock's word can briefly name a thread that no longer holds it.
+/// While a revocation is under way, a lock's word can briefly name a thread that no longer holds it.
 fn is_held(domain: &Domain, edge: Edge) -> bool {
     match edge.link {
         Link::Lock(lock, holder) => domain.thread(edge.to).entries_of(lock).any(|view| view.in_force && view.ticket == holder.ticket),

@@ -52,12 +52,6 @@ pub struct Domain {
     pub waiting: &'static [AtomicU64; RESIDENT],
     /// One more than the highest slot ever used.
     pub high: AtomicU32,
-    /// Makes the memory operations of all running threads before it visible to this one, and the reverse.
-    pub barrier: fn(),
-    /// Whether the barrier really reaches other threads.
-    pub asymmetric: fn() -> bool,
-    /// Nanoseconds since some time.
-    pub now: fn() -> u64,
     /// Makes a parked thread, or one about to park, look again.
     pub unpark: fn(&Thread),
     /// Who must act before a thread that is blocked in this goes on.

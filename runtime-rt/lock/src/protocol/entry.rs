@@ -49,13 +49,6 @@ impl Entry {
         Self::new(address >> LINE_BITS, SHARED | u32::from(mode.0 & 0b10 != 0) << 1)
     }
 
-    /// Whether two addresses lie in one object's line.
-    #[inline(always)]
-    #[cfg(panic = "abort")]
-    pub(crate) fn share_line(one: usize, other: usize) -> bool {
-        (one ^ other) >> LINE_BITS == 0
-    }
-
     /// A reservation of the mutex at `address`.
     #[inline(always)]
     #[must_use]

@@ -12,11 +12,8 @@
 //! them. Let a load see what a tenure T wrote, or come between two accesses of T.
 //!
 //! - T wrote `last` before the first read of it. Then the word, read after that, showed T; or T had left, and the load came after it.
-//! - T wrote `last` in between: the second read finds another value (`last`: no value comes back).
+//! - T wrote `last` in between: the second read finds another value.
 //! - T wrote `last` after the second read: its accesses come after that, so the load saw none of them.
-//!
-//! Tenures under a bias write no `last`. But a bias begins when a tenure ends, which is seen in the same way; or it was there before,
-//! and then the word keeps everybody from glancing but the thread that has the bias.
 //!
 //! A thread that already has an entry for the lock takes the normal path, since acquiring and releasing must update that entry.
 
@@ -42,9 +39,7 @@ impl Glance {
 #[must_use]
 pub fn glance(me: Me, lock: &Lock) -> Option<Glance> {
     let last = lock.last.load(Ordering::Acquire);
-    let word = lock.word();
-    let open = word.is_open_to_glances() || me.thread.is_favored_by(word);
-    (open && me.thread.is_at_ease(lock)).then_some(Glance(last))
+    (lock.word().is_open_to_glances() && me.thread.is_at_ease(lock)).then_some(Glance(last))
 }
 
 /// Whether what was loaded since then is what a read hold would have let see. Hardened code has this inline.

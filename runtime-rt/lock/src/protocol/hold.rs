@@ -3,7 +3,7 @@
 //!
 //! | field | content |
 //! |---|---|
-//! | key | address of the lock, plus the `Mode` and a hint in the low bits; 0: free |
+//! | key | address of the lock, plus the `Mode` in the low bits; 0: free |
 //! | frame, label | the origin: the activation, and the newest label in it |
 //! | ticket | of the tenure; unique within the thread until 2^31 tenures later; odd |
 //! | revoked | the last ticket that another thread revoked here |
@@ -99,8 +99,6 @@ pub enum Place {
 
 /// The bits of a key that hold the mode.
 pub(super) const MODE: usize = 0b11;
-/// The bit of a key that says: entered by showing the entry alone. A hint, for a release to know that the word was not taken.
-pub(super) const QUICK: usize = 0b100;
 /// All bits of a key below a lock's alignment.
 pub(super) const LOW: usize = model::abi::LOCK_BYTES - 1;
 

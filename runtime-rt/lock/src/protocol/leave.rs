@@ -6,7 +6,6 @@
 use model::pair::Mode;
 
 use super::atomic::{Ordering, compiler_fence};
-use super::bias;
 use super::hold::{Bits, Origin, Place, Ticket, View};
 use super::lock::{Lock, Me, mine};
 use super::wait;
@@ -23,8 +22,8 @@ pub enum Keep {
     Update,
 }
 
-/// Gives the exclusive part of this tenure up, and wakes whom that makes room for. Does nothing when the word is not this tenure's
-/// (revoked, or biased).
+/// Gives the exclusive part of this tenure up, and wakes whom that makes room for. Does nothing when the word is not this tenure's,
+/// as after a revocation.
 #[inline(never)]
 pub fn disown(me: Me, lock: &Lock, ticket: Ticket, keep: Keep) {
     loop {
@@ -77,9 +76,8 @@ pub fn leave(me: Me, lock: &Lock, view: View) {
 pub fn slip_out(me: Me, lock: &Lock, (place, mode): (Place, Bits), rest: Bits) -> bool {
     me.thread.withdraw(place);
     compiler_fence(Ordering::SeqCst);
-    let word = lock.word();
     // A tenure that is as strong as before makes no room for anybody.
-    rest >= mode || mode.is_read() && word.is_unwatched() || me.thread.is_favored_by(word)
+    rest >= mode || mode.is_read() && lock.word().is_unwatched()
 }
 
 /// After `slip_out`: does to the word, and for the waiters, what that asks for.
@@ -102,7 +100,7 @@ pub fn leave_reading(me: Me, lock: &Lock, place: Place, ticket: Ticket) {
 #[inline(always)]
 pub fn give_back(me: Me, lock: &Lock, ticket: Ticket) -> bool {
     let word = lock.word();
-    word.is_owned_by(me.slot(), ticket) && !word.has(WAITERS) && lock.swap(word, bias::left(me, lock, word))
+    word.is_owned_by(me.slot(), ticket) && !word.has(WAITERS) && lock.swap(word, word.freed())
 }
 
 /// After an entry was withdrawn: does to the word, and for the waiters, what that asks for.
@@ -111,7 +109,7 @@ pub fn tell(me: Me, lock: &Lock, mode: Mode, ticket: Ticket) {
     compiler_fence(Ordering::SeqCst);
     let word = lock.word();
     if word.is_owned_by(me.slot(), ticket) {
-        // Of U or X; or of R nested in them, or what a bias that fell left behind.
+        // Of U or X; or of R nested in them.
         settle(me, lock, ticket);
     }
     if mode == Mode::R && word.has(WAITERS) {
@@ -125,11 +123,7 @@ pub fn weaken(me: Me, lock: &Lock, origin: Origin, to: Mode) {
     let Some(share) = me.thread.share(lock, origin.frame) else { return };
     let Some(here) = share.here.filter(|here| here.label == origin.label && here.mode > Bits::of(to)) else { return };
     me.thread.set_mode(here.place, Bits::of(to));
-    compiler_fence(Ordering::SeqCst);
     let word = lock.word();
-    if me.thread.is_favored_by(word) {
-        return;
-    }
     let next = if to == Mode::R { Word(word.freed().0 | READERS) } else { word.owned(Exclusive::U, me.slot(), share.ticket) };
     let simple = share.rest == Bits::NONE && word.is_owned_by(me.slot(), share.ticket) && !word.has(WAITERS);
     if !(simple && lock.swap(word, next)) {
@@ -144,7 +138,7 @@ pub fn drop_tenure(me: Me, lock: &Lock) {
     }
 }
 
-/// Ends a wait without the lock, because it has paused. What the thread had of it ends too: its frame will release by the new label, and
+/// Ends a wait without the lock, because that has taken too long or the lock has stepped back. What the thread had of it ends too: its frame will release by the new label, and
 /// an upgrade that was begun bars readers. A wake-up that was meant for this thread is passed on.
 #[cold]
 pub fn abandon(me: Me, lock: &Lock) {

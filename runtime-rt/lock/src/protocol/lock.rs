@@ -2,11 +2,11 @@
 //!
 //! Main invariant: if two threads have unrevoked holds of one lock, their modes are compatible (`Mode::compatible`).
 //!
-//! Not here: acquiring (`enter`), releasing (`leave`), biased locking (`bias`).
+//! Not here: acquiring (`enter`), releasing (`leave`).
 
 use model::pair::Mode;
 
-use super::atomic::{AtomicU16, AtomicU32, AtomicU64, Ordering, array, constructor};
+use super::atomic::{AtomicU16, AtomicU32, AtomicU64, Ordering, array, constructor, fence};
 use super::domain::Domain;
 use super::hold::{Origin, Slot, Ticket, View};
 use super::thread::Thread;
@@ -22,11 +22,7 @@ pub struct Lock {
     pub stamp: AtomicU32,
     /// How long spinning has lately been worth while.
     pub spin: AtomicU16,
-    /// How often a bias was revoked.
-    pub unbiased: AtomicU16,
-    /// When the lock became `LIGHT`, or until when it must not, and how dear that has been (`bias::Season`).
-    pub season: AtomicU64,
-    /// Whose tenure had the exclusive part last, and how often in a row (`last`). Written by the owner alone.
+    /// How often a thread has got the exclusive part. Written by the owner alone, and read by a `glance`.
     pub last: AtomicU64,
     /// Events by `Cause`; each stops at its greatest value.
     counts: [AtomicU16; CAUSES],
@@ -94,8 +90,6 @@ impl Lock {
                 word: AtomicU64::new(0),
                 stamp: AtomicU32::new(0),
                 spin: AtomicU16::new(0),
-                unbiased: AtomicU16::new(0),
-                season: AtomicU64::new(0),
                 last: AtomicU64::new(0),
                 counts: array![AtomicU16::new(0); CAUSES],
             }
@@ -135,6 +129,13 @@ impl Lock {
     #[inline(always)]
     pub fn swap(&self, from: Word, to: Word) -> bool {
         self.word.compare_exchange(from.0, to.0, Ordering::SeqCst, Ordering::Relaxed).is_ok()
+    }
+
+    /// The thread has just got the exclusive part. What it writes under the lock is seen after this.
+    #[inline(always)]
+    pub fn count_owner(&self) {
+        self.last.store(self.last.load(Ordering::Relaxed) + 1, Ordering::Release);
+        fence(Ordering::Release);
     }
 
     /// Sets flags; the word before.

@@ -16,10 +16,8 @@ pub mod slots;
 
 pub mod wait;
 
-pub mod bias;
 pub mod enter;
 pub mod glance;
-pub mod last;
 pub mod leave;
 pub mod lock;
 pub mod short;

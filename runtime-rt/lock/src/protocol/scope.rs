@@ -15,9 +15,6 @@ pub const MAX_ENTRIES: usize = if cfg!(feature = "loom") { 2 } else { 16 };
 /// How many scopes a thread can have open; more are left out.
 pub const MAX_SCOPES: usize = if cfg!(feature = "loom") { 1 } else { 32 };
 
-/// Of how many other threads one remembers how far their reservations have ended.
-const KNOWN: usize = if cfg!(feature = "loom") { 1 } else { 16 };
-
 /// Bits 0-15: the entries in use. 16-23: how many scopes are open. 24: there was a pin. 25: a hook is at work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct State(u32);
@@ -44,17 +41,11 @@ pub struct Scope {
 pub struct Scopes {
     entries: [AtomicU32; MAX_ENTRIES],
     state: AtomicU32,
-    /// The state of the generator that samples fenced acquisitions.
-    pub(super) random: AtomicU32,
-    /// Its takes of mutexes since it last had to join their cell (`takers`).
-    pub(super) takes: AtomicU32,
     clock: AtomicU64,
     open: [Scope; MAX_SCOPES],
     /// For each entry: the address of the plan's lock that it belongs to, and a `Tick` that orders it by age.
     origins: [(AtomicUsize, AtomicU64); MAX_ENTRIES],
     later: Later,
-    /// For some other threads: a `Tick` before which all their reservations have ended, above 16 bits with the slot.
-    ended: [AtomicU64; KNOWN],
 }
 
 impl State {
@@ -183,13 +174,10 @@ impl Scopes {
             Self {
                 entries: array![AtomicU32::new(0); MAX_ENTRIES],
                 state: AtomicU32::new(0),
-                random: AtomicU32::new(0),
-                takes: AtomicU32::new(0),
                 clock: AtomicU64::new(0),
                 open: array![Scope::new(); MAX_SCOPES],
                 origins: array![(AtomicUsize::new(0), AtomicU64::new(0)); MAX_ENTRIES],
                 later: Later::new(),
-                ended: array![AtomicU64::new(0); KNOWN],
             }
         }
     }
@@ -321,11 +309,17 @@ impl Scopes {
         Lock::at(self.origins[index.0 as usize % MAX_ENTRIES].0.load(Relaxed))
     }
 
-    /// Any thread: the label of the outermost scope of a lock for which the thread has an entry.
+    /// Any thread: the outermost scope of a lock for which the thread has an entry.
+    #[must_use]
+    pub fn outermost(&self, lock: &Lock) -> Option<&Scope> {
+        // Hidden from the optimizer, which would unroll the search.
+        core::hint::black_box(self.open.as_slice()).iter().find(|scope| scope.mode_of(lock).is_some())
+    }
+
+    /// Its label.
     #[must_use]
     pub fn label(&self, lock: &Lock) -> Option<u32> {
-        // Hidden from the optimizer, which would unroll the search.
-        core::hint::black_box(self.open.as_slice()).iter().find(|scope| scope.mode_of(lock).is_some()).map(|scope| scope.origin().label)
+        self.outermost(lock).map(|scope| scope.origin().label)
     }
 
     /// Gives the first entry to `lock` while no other is in use. Its stale age is right: older than all that follow.
@@ -362,31 +356,8 @@ impl Scopes {
     #[inline(always)]
     fn tick(&self) -> Tick {
         let now = self.clock.load(Relaxed) + 1;
-        self.clock.store(now, Release);
+        self.clock.store(now, Relaxed);
         Tick(now)
-    }
-
-    /// The stamp of a reservation that the thread makes now. Its entry is written before the next tick.
-    #[inline(always)]
-    #[must_use]
-    pub fn now(&self) -> Tick {
-        Tick(self.clock.load(Relaxed))
-    }
-
-    /// Whether this thread knows that the reservation with this stamp, of the thread in `slot`, has ended.
-    #[inline(always)]
-    #[must_use]
-    pub fn knows_ended(&self, slot: Slot, stamp: Tick) -> bool {
-        let known = self.ended[usize::from(slot.0) % KNOWN].load(Relaxed);
-        known & 0xffff == u64::from(slot.0) && stamp.0 < known >> 16
-    }
-
-    /// Remembers it if the thread in `slot`, whose record is `other`, has no reservation now.
-    pub fn learn(&self, slot: Slot, other: &Self) {
-        let now = other.clock.load(Acquire);
-        if !State(USED).used().any(|index| other.entry(index).is_reservation()) {
-            self.ended[usize::from(slot.0) % KNOWN].store(now << 16 | u64::from(slot.0), Relaxed);
-        }
     }
 
     /// Records a pin in the state `ONE_SCOPE`.

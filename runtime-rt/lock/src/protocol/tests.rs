@@ -36,9 +36,6 @@ fn domain() -> &'static Domain {
         threads: <&_>::try_from(&*Box::leak(threads.into_boxed_slice())).expect("as many as the type says"),
         waiting: <&_>::try_from(&*Box::leak(waiting.into_boxed_slice())).expect("as many as the type says"),
         high: AtomicU32::new(4),
-        barrier: || {},
-        asymmetric: || true,
-        now: || 0,
         unpark: |thread| {
             thread.park.store(TOLD, Ordering::Relaxed);
         },

@@ -11,12 +11,11 @@
 
 use super::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering, array, compiler_fence, constructor};
 use super::cycle::Stall;
-use super::hold::{Bits, Frame, Here, Hold, Index, LOW, MODE, Origin, Place, QUICK, Share, Slot, Ticket, View, bit};
+use super::hold::{Bits, Frame, Here, Hold, Index, LOW, MODE, Origin, Place, Share, Slot, Ticket, View, bit};
 use super::lock::Lock;
 use super::scope::Scopes;
 #[cfg(not(feature = "loom"))]
 use super::watch::{Turns, WATCHES, Watch};
-use super::word::Word;
 
 /// How many holds a thread can have at once; more are left out.
 pub const MAX_HOLDS: usize = if cfg!(feature = "loom") { 2 } else { 16 };
@@ -39,10 +38,6 @@ pub struct Thread {
     pub busy: AtomicUsize,
     /// The record's own index, once it is in use.
     pub slot: AtomicU32,
-    /// What the lower half of a word biased to this thread has in its bias, switch and owner bits.
-    pub mark: AtomicU32,
-    /// Reader acquisitions that needed a fence.
-    pub fenced: AtomicU32,
     /// The first of them shares a line with the fields above: what a thread with one hold writes, and others look at, is that line.
     pub(super) holds: [Hold; MAX_HOLDS],
     /// Its number in the kernel; 0: the record is free.
@@ -71,12 +66,20 @@ pub struct Thread {
     pub(crate) library_mutex: AtomicUsize,
     #[cfg(not(feature = "loom"))]
     pub(crate) turns: Turns,
+    /// Whether it has made a call with holds whose wait cannot be shown.
+    #[cfg(not(feature = "loom"))]
+    pub(crate) waits_unseen: core::sync::atomic::AtomicBool,
+    /// The mutex for whose reservation it stands back; 0: none.
+    pub(crate) stands_back: AtomicUsize,
+    /// What its latest regions of some precautions by type began with (`budget::meetings`).
+    #[cfg(not(feature = "loom"))]
+    pub(crate) subjects: [AtomicUsize; 8],
     /// Written by the threads that wait for it.
     #[cfg(not(feature = "loom"))]
     pub(crate) watches: [Watch; WATCHES],
 }
 
-const _: () = assert!(cfg!(feature = "loom") || core::mem::offset_of!(Thread, holds) + size_of::<Hold>() == 64);
+const _: () = assert!(cfg!(feature = "loom") || core::mem::offset_of!(Thread, holds) + size_of::<Hold>() <= 64);
 
 impl Thread {
     constructor! {
@@ -88,8 +91,6 @@ impl Thread {
                 ticket: AtomicU32::new(0),
                 busy: AtomicUsize::new(0),
                 slot: AtomicU32::new(0),
-                mark: AtomicU32::new(0),
-                fenced: AtomicU32::new(0),
                 holds: array![Hold::new(); MAX_HOLDS],
                 tid: AtomicU32::new(0),
                 park: AtomicU32::new(0),
@@ -106,6 +107,11 @@ impl Thread {
                 library_mutex: AtomicUsize::new(0),
                 #[cfg(not(feature = "loom"))]
                 turns: Turns::new(),
+                #[cfg(not(feature = "loom"))]
+                waits_unseen: core::sync::atomic::AtomicBool::new(false),
+                stands_back: AtomicUsize::new(0),
+                #[cfg(not(feature = "loom"))]
+                subjects: [const { AtomicUsize::new(0) }; _],
                 #[cfg(not(feature = "loom"))]
                 watches: [const { Watch::new() }; WATCHES],
             }
@@ -133,23 +139,15 @@ impl Thread {
         self.used.load(Ordering::Relaxed) | self.scopes.state().entries_and_pin() != 0
     }
 
-    /// Any thread: whether it has no hold, reservation or pin, and no hook is at work. What it did under them comes before.
+    /// Any thread: whether it has no hold, reservation or pin, no hook is at work, and it stands back for none. What it did under them comes before.
     pub(super) fn is_quiet(&self) -> bool {
-        self.scopes.is_quiet() && self.is_idle()
+        self.scopes.is_quiet() && self.is_idle() && self.stands_back.load(Ordering::Relaxed) == 0
     }
 
     /// Gives the record to a thread: its index, by which words name it.
     pub fn settle_in(&self, slot: Slot) {
         self.slot.store(u32::from(slot.0), Ordering::Relaxed);
         self.ticket.store(self.ticket.load(Ordering::Relaxed) | 1, Ordering::Relaxed);
-        self.mark.store(Word(0).biased(slot).lower(), Ordering::Relaxed);
-    }
-
-    /// Own thread: whether a word is biased to it, and not switched off.
-    #[inline(always)]
-    #[must_use]
-    pub fn is_favored_by(&self, word: Word) -> bool {
-        word.lower() & Word::MARK == self.mark.load(Ordering::Relaxed)
     }
 
     /// Own thread: whether it has no entry, and no hook is at work.
@@ -174,20 +172,7 @@ impl Thread {
         self.busy.load(Ordering::Relaxed) != 0
     }
 
-    /// Own thread: the mode of its only entry, if that is the first, has this lock and origin, and was `publish_only`.
-    #[inline(always)]
-    #[must_use]
-    pub fn quick(&self, lock: &Lock, origin: Origin) -> Option<Bits> {
-        let [hold, ..] = &self.holds;
-        let low = hold.key.load(Ordering::Relaxed) ^ (lock.address() | QUICK);
-        let matches = low <= MODE
-            && self.used.load(Ordering::Relaxed) == 1
-            && hold.label.load(Ordering::Relaxed) == origin.label
-            && hold.frame.load(Ordering::Relaxed) == origin.frame.0;
-        matches.then_some(Bits(low))
-    }
-
-    /// Own thread: the same, however it was entered.
+    /// Own thread: the mode of its only entry, if that is the first, and has this lock and origin.
     #[inline(always)]
     #[must_use]
     pub fn only(&self, lock: &Lock, origin: Origin) -> Option<Bits> {
@@ -262,30 +247,6 @@ impl Thread {
         // Acquire also where the entry turns out to be gone, as in `entries_of`.
         let of_lock = |hold: &Hold| hold.key.load(Ordering::Acquire) ^ lock.address() <= LOW;
         self.indices().any(|index| of_lock(self.hold(index)) && self.hold(index).in_force())
-    }
-
-    /// Own thread: shows a hold as its only one, which is all there is to it.
-    #[inline(always)]
-    pub fn publish_only(&self, lock: &Lock, mode: Bits, origin: Origin) {
-        self.publish_first(lock.address() | QUICK | mode.0, origin, self.next_ticket());
-    }
-
-    /// Own thread: shows a hold as its only one, whose tenure owns the word.
-    #[inline(always)]
-    pub fn publish_owned(&self, lock: &Lock, mode: Bits, origin: Origin, ticket: Ticket) {
-        self.publish_first(lock.address() | mode.0, origin, ticket);
-    }
-
-    #[inline(always)]
-    fn publish_first(&self, key: usize, origin: Origin, ticket: Ticket) {
-        let [hold, ..] = &self.holds;
-        self.used.store(1, Ordering::Relaxed);
-        // From here on the entry is taken, also for a signal handler of this thread.
-        compiler_fence(Ordering::Release);
-        hold.ticket.store(ticket.0, Ordering::Relaxed);
-        hold.label.store(origin.label, Ordering::Relaxed);
-        hold.frame.store(origin.frame.0, Ordering::Relaxed);
-        hold.key.store(key, Ordering::Release);
     }
 
     /// Own thread: the ticket of its only entry, which is the first.
@@ -383,12 +344,11 @@ impl Thread {
         self.at(place).label.store(label, Ordering::Relaxed);
     }
 
-    /// Own thread: changes the mode of an entry. What has become R ends like what was entered so.
+    /// Own thread: changes the mode of an entry.
     #[inline(always)]
     pub fn set_mode(&self, place: Place, mode: Bits) {
         let hold = self.at(place);
-        let hint = if mode.is_read() { QUICK } else { 0 };
-        hold.key.store(hold.key.load(Ordering::Relaxed) & !MODE | mode.0 | hint, Ordering::Release);
+        hold.key.store(hold.key.load(Ordering::Relaxed) & !MODE | mode.0, Ordering::Release);
     }
 
     /// Own thread: ends an entry. Its accesses stay before it.
@@ -478,6 +438,9 @@ impl Thread {
         self.busy.store(0, Ordering::Relaxed);
         self.blocked.store(0, Ordering::Relaxed);
         self.library_mutex.store(0, Ordering::Relaxed);
+        self.stands_back.store(0, Ordering::Relaxed);
+        #[cfg(not(feature = "loom"))]
+        self.waits_unseen.store(false, Ordering::Relaxed);
         self.scopes.clear();
         self.stall.blocker.store(0, Ordering::Relaxed);
         self.stall.end();

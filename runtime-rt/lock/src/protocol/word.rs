@@ -11,17 +11,14 @@
 //! | 3 | `WAITERS` | a thread may be parked: who makes room must look for it |
 //! | 4 | `FAIR` | a parked thread waited long: threads that hold nothing queue behind it |
 //! | 5 | `READERS` | a reader may have published since a writer last found none |
-//! | 6 | `LIGHT` | readers need no fence; who claims the word must do a process-wide barrier first |
-//! | 7 | `BIASED` | only the owner may enter, by publishing an entry alone; kind is 0 |
 //! | 8 | `OFF` | switched off: hooks do nothing |
 //! | 9 | `RESUMES` | holds are taken again after a condition wait |
 //! | 10 | `PRECAUTION` | it gives way to repairs: in a cycle, and when a thread has no room for more holds |
-//! | 11 | `STEPS_BACK` | hooks skip some of its acquisitions (`budget::stalls`); it only closes the short way |
-//! | 16-31 | owner | slot of the thread that owns kind or bias, plus one |
-//! | 32-63 | ticket | of the owner's hold; 0 with `BIASED` |
+//! | 11 | `STEPS_BACK` | hooks skip some of its acquisitions (`budget::stalls`) |
+//! | 16-31 | owner | slot of the thread that owns kind, plus one |
+//! | 32-63 | ticket | of the owner's hold |
 //!
-//! May a thread that holds none of this lock enter, given the word? (Held by another thread; a bias of one's own is an
-//! entry without any further check.)
+//! May a thread that holds none of this lock enter, given the word?
 //!
 //! | word | R | U | X |
 //! |---|---|---|---|
@@ -29,11 +26,10 @@
 //! | kind U | yes | no | no |
 //! | kind U, `UPGRADING` | no | no | no |
 //! | kind X | no | no | no |
-//! | `BIASED` | after the bias is revoked | likewise | likewise |
 //! | `OFF` | every operation succeeds and leaves no trace | | |
 //!
 //! Transitions: `0→U`, `0→X` (acquire), `U→U+UPGRADING→X` (upgrade), `X→U` (a nested X region ends), `U→0`, `X→0`
-//! (release, degrade, revocation), `0→BIASED→0|U|X`. Flags are set and cleared independently of kind.
+//! (release, degrade, revocation). Flags are set and cleared independently of kind.
 
 use crate::protocol::hold::{Slot, Ticket};
 
@@ -54,10 +50,6 @@ pub const FAIR: u64 = 1 << 4;
 /// See the module's table.
 pub const READERS: u64 = 1 << 5;
 /// See the module's table.
-pub const LIGHT: u64 = 1 << 6;
-/// See the module's table.
-pub const BIASED: u64 = 1 << 7;
-/// See the module's table.
 pub const OFF: u64 = 1 << 8;
 /// See the module's table.
 pub const RESUMES: u64 = 1 << 9;
@@ -68,7 +60,7 @@ pub(crate) const STEPS_BACK: u64 = 1 << 11;
 const OWNER_SHIFT: u32 = 16;
 const TICKET_SHIFT: u32 = 32;
 /// Everything that says who owns the lock.
-const OWNERSHIP: u64 = KIND | UPGRADING | BIASED | (0xffff << OWNER_SHIFT) | (0xffff_ffff << TICKET_SHIFT);
+const OWNERSHIP: u64 = KIND | UPGRADING | (0xffff << OWNER_SHIFT) | (0xffff_ffff << TICKET_SHIFT);
 
 /// The exclusive part of a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,16 +72,6 @@ pub enum Exclusive {
 }
 
 impl Word {
-    /// The bits of the lower half that tell whether the word is biased to one thread, and not switched off.
-    pub const MARK: u32 = Self(0xffff_0000 | BIASED | OFF).lower();
-
-    /// Its lower half: all but the ticket.
-    #[inline(always)]
-    #[must_use]
-    pub const fn lower(self) -> u32 {
-        (self.0 & 0xffff_ffff) as u32
-    }
-
     /// Whether any of these flags is set.
     #[inline(always)]
     #[must_use]
@@ -115,47 +97,25 @@ impl Word {
         Self(self.freed().0 | kind | owner_bits(slot) | ((ticket.0 as u64) << TICKET_SHIFT))
     }
 
-    /// The word biased towards this thread; flags stay.
-    #[inline(always)]
-    #[must_use]
-    pub const fn biased(self, slot: Slot) -> Self {
-        Self(self.freed().0 | BIASED | owner_bits(slot))
-    }
-
-    /// Whether a reader that published its entry holds the lock without a fence.
-    #[inline(always)]
-    #[must_use]
-    pub const fn is_light(self) -> bool {
-        const BARS: u64 = 1 | UPGRADING | FAIR | BIASED | OFF;
-        self.0 & (BARS | LIGHT | READERS) == LIGHT | READERS
-    }
-
     /// Whether it is open, nobody waits for long, and no reader may be inside.
     #[inline(always)]
     #[must_use]
     pub const fn is_plain(self) -> bool {
-        self.0 & (KIND | FAIR | READERS | LIGHT | BIASED | OFF) == 0
+        self.0 & (KIND | FAIR | READERS | OFF) == 0
     }
 
     /// Whether nobody can be writing under it who would have to be waited for.
     #[inline(always)]
     #[must_use]
     pub const fn is_open_to_glances(self) -> bool {
-        self.0 & (KIND | UPGRADING | BIASED) == 0
+        self.0 & (KIND | UPGRADING) == 0
     }
 
-    /// Whether nobody owns kind or bias, and nobody waits.
+    /// Whether nobody owns kind, and nobody waits.
     #[inline(always)]
     #[must_use]
     pub const fn is_unwatched(self) -> bool {
         self.0 & (WAITERS | (0xffff << OWNER_SHIFT)) == 0
-    }
-
-    /// Whom it is biased towards.
-    #[inline(always)]
-    #[must_use]
-    pub fn biased_to(self) -> Option<Slot> {
-        if self.has(BIASED) { self.owner() } else { None }
     }
 
     /// The exclusive part, if anybody has it.
@@ -169,18 +129,18 @@ impl Word {
         }
     }
 
-    /// Whether nobody has the exclusive part and neither bias nor switch keep it from being taken.
+    /// Whether nobody has the exclusive part and it is not switched off.
     #[inline(always)]
     #[must_use]
     pub const fn is_open(self) -> bool {
-        self.0 & (KIND | BIASED | OFF) == 0
+        self.0 & (KIND | OFF) == 0
     }
 
     /// Whether a reader that published its entry must withdraw it.
     #[inline(always)]
     #[must_use]
     pub const fn bars_readers(self) -> bool {
-        self.0 & KIND == KIND_X || self.has(UPGRADING | BIASED | OFF)
+        self.0 & KIND == KIND_X || self.has(UPGRADING | OFF)
     }
 
     /// Whether a reader may publish its entry: none is barred, and nobody waits for long.
@@ -190,7 +150,7 @@ impl Word {
         !self.bars_readers() && !self.has(FAIR)
     }
 
-    /// The thread that owns kind or bias.
+    /// The thread that owns kind.
     #[inline(always)]
     #[must_use]
     pub fn owner(self) -> Option<Slot> {
@@ -209,7 +169,7 @@ impl Word {
     #[inline(always)]
     #[must_use]
     pub const fn is_owned_by(self, slot: Slot, ticket: Ticket) -> bool {
-        const MASK: u64 = BIASED | (0xffff << OWNER_SHIFT) | (0xffff_ffff << TICKET_SHIFT);
+        const MASK: u64 = (0xffff << OWNER_SHIFT) | (0xffff_ffff << TICKET_SHIFT);
         self.0 & MASK == owner_bits(slot) | ((ticket.0 as u64) << TICKET_SHIFT)
     }
 }
@@ -230,12 +190,9 @@ mod tests {
             for exclusive in [Exclusive::U, Exclusive::X] {
                 let word = flags.owned(exclusive, slot, Ticket(u32::MAX));
                 assert_eq!((word.exclusive(), word.owner(), word.ticket()), (Some(exclusive), Some(slot), Ticket(u32::MAX)));
-                assert!(word.is_owned_by(slot, Ticket(u32::MAX)) && !word.is_owned_by(slot, Ticket(1)) && word.biased_to().is_none());
+                assert!(word.is_owned_by(slot, Ticket(u32::MAX)) && !word.is_owned_by(slot, Ticket(1)));
                 assert_eq!(word.freed().0, flags.0);
             }
-            let biased = flags.biased(slot);
-            assert!(biased.biased_to() == Some(slot) && !biased.is_open() && biased.exclusive().is_none() && biased.bars_readers());
-            assert_eq!(biased.freed().0, flags.0);
         }
         assert_eq!(flags.owner(), None);
     }

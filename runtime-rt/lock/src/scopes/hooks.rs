@@ -5,15 +5,15 @@
 
 use super::wait;
 use crate::budget::{stalls, tracking};
-use crate::held::{self, Permits};
+use crate::held;
 use crate::hooks::dead_frames;
 use crate::process;
-use crate::protocol::atomic::Ordering;
+use crate::protocol::atomic::{Ordering, fence};
 use crate::protocol::entry::Entry;
 use crate::protocol::hold::{Bits, Frame, Index, Origin};
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::scope::State;
-use crate::protocol::short::{self, FIRST, Short};
+use crate::protocol::short::{self, FIRST};
 use crate::protocol::thread::Thread;
 use crate::protocol::word::{OFF, STEPS_BACK};
 
@@ -23,21 +23,12 @@ use crate::protocol::word::{OFF, STEPS_BACK};
 /// `lock` is an entry of the table of locks, `mode` is 1 to 3, and `frame` is an address in a frame of the caller's thread.
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_open(lock: &'static Lock, mode: u32, label: u32, frame: usize) {
-    let me = process::me_at_once();
-    if me.is_some_and(|me| !open_at_once(me, lock, Bits::passed(mode), Origin { label, frame: Frame(frame) }).is_closed()) {
-        return;
-    }
-    match me {
+    match process::me_at_once() {
         _ if lock.word().has(OFF | STEPS_BACK) => open_unless_skipped(lock, mode, label, frame),
-        Some(me) if me.thread.scopes.state() != State::IDLE => open_nested(lock, mode, label, frame, me.thread),
-        _ => open_carefully(lock, mode, label, frame),
+        Some(me) if short::open(me, lock, Bits::passed(mode), Origin { label, frame: Frame(frame) }) => {}
+        Some(me) => open_nested(lock, mode, label, frame, me.thread),
+        None => open_carefully(lock, mode, label, frame),
     }
-}
-
-/// Tries the short way.
-#[inline(always)]
-pub(crate) fn open_at_once(me: Me, lock: &Lock, mode: Bits, origin: Origin) -> Short {
-    if lock.word().has(OFF | STEPS_BACK) { Short::Closed } else { short::open(me, lock, mode, origin) }
 }
 
 /// If the lock has stepped back at this place, a scope of the same frame closes, since the frame will close it by the new label.
@@ -104,16 +95,11 @@ pub unsafe extern "C" fn __atomfix_scope_lock(lock: &'static Lock, address: usiz
     let scopes = &me.thread.scopes;
     let has = |opened: Bits| scopes.entry(FIRST).covers(Entry::object(address, opened.merged(Bits::passed(mode))));
     let has_it = || scopes.state() == State::ONE_ENTRY && scopes.scope(0).mode_of(lock).is_none_or(has);
-    if lock_at_once(me, lock, address, Bits::passed(mode), None).is_closed() && !has_it() {
+    if let Some(wanted) = short::begin_object(me, lock, address, Bits::passed(mode)) {
+        enter(me, FIRST, wanted, State::ONE_ENTRY);
+    } else if !has_it() {
         lock_among_others(lock, address, mode, me.thread);
     }
-}
-
-/// Tries the short way, and finishes it.
-#[inline(always)]
-pub(crate) fn lock_at_once(me: Me, lock: &'static Lock, address: usize, mode: Bits, known: Option<Bits>) -> Short<Entry> {
-    let Some(wanted) = short::begin_object(me, lock, address, mode, known) else { return Short::Closed };
-    if enter(me, FIRST, wanted, State::ONE_ENTRY) { Short::Done(wanted) } else { Short::Unfinished(wanted) }
 }
 
 #[cold]
@@ -141,38 +127,19 @@ fn lock_evicting(lock: &'static Lock, wanted: Entry, state: State, thread: &'sta
     enter(process::of(thread), index, wanted, state);
 }
 
-/// Returns whether a bias made that short.
 #[inline(always)]
-fn enter(me: Me, index: Index, wanted: Entry, after: State) -> bool {
-    let permits = held::permits();
-    let is_biased = matches!(permits, Some(permits) if held::objects(permits).enter(me, index, wanted));
-    if is_biased {
+fn enter(me: Me, index: Index, wanted: Entry, after: State) {
+    if held::objects().enter(me, index, wanted) {
         me.thread.scopes.commit(after);
     } else {
-        core::hint::cold_path();
-        enter_unbiased(me.thread, index, wanted, after, permits);
+        enter_slowly(me.thread, index, wanted, after);
     }
-    is_biased
-}
-
-#[inline(never)]
-fn enter_unbiased(thread: &'static Thread, index: Index, wanted: Entry, after: State, permits: Option<&'static Permits>) {
-    let Some(permits) = permits else { return enter_first(thread, index, wanted, after) };
-    let me = process::of(thread);
-    if !held::objects(permits).confirm(me, index, wanted) {
-        wait::take(me, permits, index, wanted);
-    }
-    thread.scopes.commit(after);
 }
 
 #[cold]
 #[inline(never)]
-fn enter_first(thread: &'static Thread, index: Index, wanted: Entry, after: State) {
-    let Some(permits) = held::map_permits() else {
-        thread.scopes.lock_of(index).count(Cause::Full);
-        return thread.scopes.commit(after.without(index));
-    };
-    wait::take(process::of(thread), permits, index, wanted);
+fn enter_slowly(thread: &'static Thread, index: Index, wanted: Entry, after: State) {
+    wait::take(process::of(thread), index, wanted);
     thread.scopes.commit(after);
 }
 
@@ -183,19 +150,11 @@ fn enter_first(thread: &'static Thread, index: Index, wanted: Entry, after: Stat
 #[cfg_attr(panic = "abort", unsafe(no_mangle))]
 pub unsafe extern "C" fn __atomfix_scope_close(lock: &'static Lock, label: u32, frame: usize) {
     let Some(me) = process::me_at_once() else { return close_after_search(lock, label, frame) };
-    if !close_at_once(me, lock, Origin { label, frame: Frame(frame) }, None) {
+    if short::close(me, lock, Origin { label, frame: Frame(frame) }) {
+        held::release(me, FIRST);
+    } else {
         close_innermost(lock, label, frame, me.thread);
     }
-}
-
-/// Closes a scope by the short way, and returns whether that was open.
-#[inline(always)]
-pub(crate) fn close_at_once(me: Me, lock: &Lock, origin: Origin, known: Option<Bits>) -> bool {
-    let is_closed = short::close(me, lock, origin, known);
-    if is_closed {
-        held::release(me, FIRST);
-    }
-    is_closed
 }
 
 #[cold]
@@ -253,6 +212,7 @@ pub unsafe extern "C" fn __atomfix_scope_pin(lock: &'static Lock) {
     }
     scopes.begin();
     scopes.commit(scopes.pin_first());
+    fence(Ordering::SeqCst);
     tracking::ask(lock);
 }
 
@@ -262,6 +222,7 @@ extern "C" fn pin_among_others(lock: &'static Lock, thread: &'static Thread) {
     if state.depth() != 0 {
         scopes.begin();
         scopes.commit(scopes.pin(state, lock));
+        fence(Ordering::SeqCst);
         tracking::ask(lock);
     }
 }

@@ -4,17 +4,18 @@
 
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use crate::budget::{live, stalls};
-use crate::held::{self, HEAD_START, Permits};
+use crate::budget::meetings::{self, Delay};
+use crate::budget::stalls;
+use crate::held::{self, HEAD_START};
 use crate::inspect::MOMENT;
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Index;
 use crate::protocol::keyed::objects::{Objects, Outcome, blockers};
-use crate::protocol::lock::{Cause, Me};
+use crate::protocol::lock::{Cause, Lock, Me};
 use crate::revoke::revoke_entry;
 use crate::sys::clock::{Nanoseconds, now};
 use crate::turns::{Conflict, pause};
-use crate::{deadlock, inspect, options, sys};
+use crate::{deadlock, events, inspect, options, sys};
 
 /// How often a spinning thread looks, with one more pause each time: some microseconds in all.
 const LOOKS: u32 = 24;
@@ -27,23 +28,25 @@ static MARKS: AtomicU32 = AtomicU32::new(0);
 /// One acquisition, which may wait for several holders in turn.
 #[derive(Default)]
 pub(crate) struct Wait {
+    /// The lock that it is for. None: it is the program's call on a mutex.
+    own: Option<&'static Lock>,
     rounds: u32,
     pub(crate) conflict: Conflict,
+    pub(crate) delay: Delay,
     parked: Option<Nanoseconds>,
+    /// Whether its own lock has waited enough.
+    is_over: bool,
 }
 
-/// Takes an object lock into a vacant entry.
+/// Takes an object lock into a vacant entry, unless it is a precaution's and that would take long.
 #[inline(never)]
-pub(super) fn take(me: Me, permits: &'static Permits, index: Index, wanted: Entry) {
-    let (objects, mut wait) = (held::objects(permits), Wait::default());
-    loop {
+pub(super) fn take(me: Me, index: Index, wanted: Entry) {
+    let (objects, mut wait) = (held::objects(), Wait::of(me.thread.scopes.lock_of(index)));
+    while !wait.gives_up(me) {
         defer(me, objects, wanted, &mut wait);
         match objects.attempt(me, index, wanted) {
             Outcome::Taken => return,
             Outcome::Raced => {}
-            Outcome::Blocked(blocker) if me.thread.scopes.is_of_precaution(index) => {
-                live::waiting(me.thread.scopes.lock_of(index), &mut || wait.uncharged(me, blocker, wanted));
-            }
             Outcome::Blocked(blocker) => wait.until_released(me, blocker, wanted),
         }
     }
@@ -71,14 +74,22 @@ fn defer(me: Me, objects: Objects, wanted: Entry, wait: &mut Wait) {
 #[inline(never)]
 pub(crate) fn spin(is_done: &dyn Fn() -> bool) -> bool {
     // The bound is hidden, or the loop is unrolled.
-    options::processors() > 1
-        && (1..core::hint::black_box(LOOKS + 1)).any(|pauses| {
-            pause(pauses);
-            is_done()
-        })
+    (1..core::hint::black_box(LOOKS + 1)).any(|pauses| {
+        pause(pauses);
+        is_done()
+    })
 }
 
 impl Wait {
+    pub(crate) fn of(lock: &'static Lock) -> Self {
+        Self { own: Some(lock), rounds: 0, conflict: Conflict::default(), delay: Delay::default(), parked: None, is_over: false }
+    }
+
+    /// Whether the thread goes on without its lock, since that is a precaution and has waited enough. That is counted.
+    pub(crate) fn gives_up(&self, me: Me) -> bool {
+        self.own.filter(|_| self.is_over).inspect(|lock| events::note(lock, me.thread.scopes.label(lock), Cause::Timeout)).is_some()
+    }
+
     /// With the mutex held, which keeps a taker from its next region: spins until the present one ends, and returns whether it has.
     pub(crate) fn outlasts(&mut self, me: Me, taker: Blocker) -> bool {
         if self.rounds >= SPINS || taker.entry.is_awaited() || self.conflict.must_give_way(me) {
@@ -87,7 +98,7 @@ impl Wait {
         self.rounds += 1;
         let (other, has_ended) = (me.domain.thread(taker.slot), || taker.current(me.domain).is_none());
         let waits = || other.turns.awaits_owner.load(Ordering::Relaxed) || other.blocked.load(Ordering::Relaxed) != 0;
-        live::waiting(other.scopes.lock_of(taker.index), &mut || _ = spin(&|| has_ended() || waits()));
+        meetings::waiting(other.scopes.lock_of(taker.index), &mut || _ = spin(&|| has_ended() || waits()));
         has_ended()
     }
 
@@ -103,15 +114,18 @@ impl Wait {
         is_starved
     }
 
-    /// Returns when the entry has changed, if need be by revoking it. The wait is charged to the holder's lock.
+    /// Returns when the entry has changed, if need be by revoking it, or when the thread `gives_up`. The wait is charged to the thread's own
+    /// lock if that is a precaution, and else to the holder's.
     pub(crate) fn until_released(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
-        live::waiting(me.domain.thread(blocker.slot).scopes.lock_of(blocker.index), &mut || self.uncharged(me, blocker, wanted));
+        self.delay.at_entry(me, self.own, blocker);
+        let charged = self.own.filter(|own| own.is_precaution()).unwrap_or_else(|| inspect::origin(me, blocker).0);
+        meetings::waiting(charged, &mut || self.uncharged(me, blocker, wanted));
     }
 
     #[inline(never)]
     fn uncharged(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
         self.rounds = self.rounds.saturating_add(1);
-        if self.rounds <= SPINS && !blocker.entry.is_awaited() && options::processors() > 1 {
+        if self.rounds <= SPINS && !blocker.entry.is_awaited() {
             // The waiter for an object has closed its permit, and the holder would wait for it.
             if wanted.is_reservation() {
                 if self.rounds > 1 {
@@ -132,18 +146,26 @@ impl Wait {
             if time.since(first) >= MOMENT && !blocker.entry.is_overdue() {
                 blocker = blocker.replace(me.domain, blocker.entry.overdue()).unwrap_or(blocker);
             }
+            let held = me.domain.thread(blocker.slot).scopes.lock_of(blocker.index);
+            self.is_over = self.own.is_some_and(|own| self.delay.is_too_long(own, first));
+            if self.is_over {
+                break;
+            }
+            if self.delay.is_too_long(held, first) {
+                revoke_entry(me.domain, blocker, Cause::Timeout);
+                continue;
+            }
             if time.since(began) >= MOMENT {
-                if live::is_paused_by_wait(me.domain.thread(blocker.slot).scopes.lock_of(blocker.index), began) {
-                    revoke_entry(me.domain, blocker, Cause::Timeout);
-                    continue;
-                }
                 judge(me, blocker);
                 if blocker.entry.is_shared() {
                     blockers(me, wanted).filter_map(|other| mark(me, other)).for_each(|other| judge(me, other));
                 }
             }
             me.thread.stall.blocker.store(blocker.pack(), Ordering::Release);
-            deadlock::park(me, blocker.cell(me.domain), blocker.entry.0, time.since(began).min(options::inspection()).max(MOMENT));
+            let patience = self.own.and_then(|own| self.delay.limit(own)).or_else(|| self.delay.limit(held));
+            let longest = time.since(began).min(options::inspection()).max(MOMENT);
+            let longest = patience.map_or(longest, |all| all.since(time.since(first)).min(longest));
+            deadlock::park(me, blocker.cell(me.domain), blocker.entry.0, longest);
         }
         me.thread.stall.blocker.store(0, Ordering::Release);
     }

@@ -92,19 +92,10 @@ pub fn cpu_of(tid: u32) -> Option<Nanoseconds> {
     of(thread_clock(tid).ok()?)
 }
 
-/// How long all threads of the process have run, unless the kernel may not be asked.
-pub(crate) fn cpu_of_process() -> Option<Nanoseconds> {
-    of(read(libc::CLOCK_PROCESS_CPUTIME_ID.unsigned_abs() as usize).ok()?)
-}
-
 /// The processor time of a thread, or the negative error number.
 pub(super) fn thread_clock(tid: u32) -> Result<libc::timespec, isize> {
     // The kernel's encoding of "scheduled time of this thread": the number inverted, shifted, 4 (a thread) and 2 (scheduled).
-    read((!tid << 3 | 0b110) as usize)
-}
-
-fn read(clock: usize) -> Result<libc::timespec, isize> {
-    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    let (clock, mut time) = ((!tid << 3 | 0b110) as usize, libc::timespec { tv_sec: 0, tv_nsec: 0 });
     // SAFETY: the kernel writes the live `time` only.
     let result = unsafe { optional(libc::SYS_clock_gettime, [clock, (&raw mut time).addr(), 0, 0, 0, 0]) };
     if result == 0 { Ok(time) } else { Err(result) }

@@ -1,19 +1,8 @@
-//! Mapping the tables that few programs need, and reading memory that may be gone by now.
+//! Mapping the records of further threads, and a hint to the cache.
 
 use core::sync::atomic::{AtomicPtr, Ordering};
 
 use super::call::call;
-
-/// Copies ranges of this process to one buffer, up to the first that is not there. Returns the bytes copied; `None` if the kernel does not let us ask.
-pub(crate) fn gather(ranges: &[libc::iovec], buffer: &mut [u8]) -> Option<usize> {
-    let here = libc::iovec { iov_base: buffer.as_mut_ptr().cast(), iov_len: buffer.len() };
-    // The main thread may have ended.
-    let arguments =
-        [super::thread::tid() as usize, (&raw const here).expose_provenance(), 1, ranges.as_ptr().expose_provenance(), ranges.len(), 0];
-    // SAFETY: the kernel writes the live `buffer` only, and checks the other addresses itself.
-    let copied = unsafe { super::sandbox::optional(libc::SYS_process_vm_readv, arguments) };
-    usize::try_from(copied).ok().or((copied == -(libc::EFAULT as isize)).then_some(0))
-}
 
 /// Makes a null pointer point to zeroed memory for a `T`. Returns whether it points to something now.
 pub(crate) fn provide<T>(place: &AtomicPtr<T>) -> bool {
@@ -27,18 +16,9 @@ pub(crate) fn provide<T>(place: &AtomicPtr<T>) -> bool {
     let fresh = core::ptr::with_exposed_provenance_mut(address);
     if place.compare_exchange(core::ptr::null_mut(), fresh, Ordering::SeqCst, Ordering::Acquire).is_err() {
         // SAFETY: no other thread has seen it.
-        unsafe { unmap(fresh) };
+        let _ = unsafe { call(libc::SYS_munmap, [address, size_of::<T>(), 0, 0, 0, 0]) };
     }
     true
-}
-
-/// Unmaps what `provide` mapped.
-///
-/// # Safety
-/// No thread uses it any more.
-pub(crate) unsafe fn unmap<T>(memory: *mut T) {
-    // SAFETY: the caller's duty.
-    let _ = unsafe { call(libc::SYS_munmap, [memory.addr(), size_of::<T>(), 0, 0, 0, 0]) };
 }
 
 /// Comes before a load of what this thread is about to write. The load alone would fetch the cache line twice: to share, and then to own.

@@ -1,6 +1,6 @@
-//! The fields of glibc's `pthread_mutex_t` (and `mtx_t`) that the runtime uses. Static initializers make the layout part of the ABI.
+//! The fields of glibc's `pthread_mutex_t` (and `mtx_t`) that the runtime reads. Static initializers make the layout part of the ABI.
 
-use core::sync::atomic::{AtomicU16, AtomicU32, AtomicU64, Ordering};
+use core::sync::atomic::{AtomicU32, Ordering};
 
 use super::clock::Nanoseconds;
 
@@ -13,14 +13,8 @@ const KIND: usize = 16;
 /// Its bits for robust, priority-inheriting and priority-protected mutexes.
 const SPECIAL: u32 = 16 | 32 | PROTECTED;
 const PROTECTED: u32 = 64;
-/// `__spins`, which only adaptive mutexes use, and `__elision`, which all but those may use.
-pub(crate) const SPINS: usize = 20;
-const ELISION: usize = 22;
-/// The bits of the kind that make a mutex adaptive.
-const ADAPTIVE: u32 = 3;
-
-/// `__list`, which only robust mutexes use.
-const LIST: usize = 24;
+/// The bit of one that several processes may use.
+const SHARED: u32 = 128;
 
 /// A live mutex. The program makes one by passing it to a stand-in, or by accessing the object that has it.
 #[derive(Clone, Copy, Debug)]
@@ -79,16 +73,16 @@ impl Mutex {
         unsafe { peek(self.0) == 0 }
     }
 
-    /// False if `spare` is zero, in most cases. It is one load.
+    /// Whether it is unlocked, and of a kind whose word is then zero.
     #[inline(always)]
-    pub(crate) fn may_have_hint(self) -> bool {
-        self.field(SPINS) != 0
+    pub(crate) fn is_plainly_free(self) -> bool {
+        self.field(WORD) == 0
     }
 
-    /// Whether it is unlocked and has no hint. The hint is read last, since an owner leaves it before it unlocks.
-    #[inline(always)]
-    pub(crate) fn is_untouched(self) -> bool {
-        self.field(WORD) | self.field(SPINS) == 0
+    /// Whether its owner is no thread of this process: it has ended, or stayed with the parent at a fork.
+    pub(crate) fn is_orphaned(self) -> bool {
+        let owner = self.owner();
+        owner != 0 && self.field(KIND) & SHARED == 0 && !super::thread::lives(owner) && self.owner() == owner
     }
 
     /// Whether threads may sleep for it. Only for one that `can_be_tried`.
@@ -116,20 +110,5 @@ impl Mutex {
     fn field(self, offset: usize) -> u32 {
         // SAFETY: an aligned field of the live mutex.
         unsafe { &*core::ptr::with_exposed_provenance::<AtomicU32>(self.0 + offset) }.load(Ordering::Acquire)
-    }
-
-    /// Sixty-four bits that the holder may write, unless the mutex is of a special kind.
-    #[inline(always)]
-    pub(crate) fn stamp(&self) -> Option<&AtomicU64> {
-        // SAFETY: an aligned field of the live mutex.
-        self.can_be_tried().then(|| unsafe { &*core::ptr::with_exposed_provenance(self.0 + LIST) })
-    }
-
-    /// Sixteen bits that are zero after initialization and that glibc leaves alone in a mutex of this kind.
-    #[inline(always)]
-    pub(crate) fn spare(&self) -> &AtomicU16 {
-        let spare = if self.field(KIND) & ADAPTIVE == ADAPTIVE { ELISION } else { SPINS };
-        // SAFETY: an aligned field of the live mutex.
-        unsafe { &*core::ptr::with_exposed_provenance(self.0 + spare) }
     }
 }

@@ -1,8 +1,6 @@
 //! Whether a seccomp filter may punish system calls that the original program never makes.
 //!
-//! Once confined, the runtime makes only `futex` calls, reads the monotonic clock, and maps records for more threads.
-//! Every other call goes through `optional`, and
-//! its caller copes with an error.
+//! Once confined, the runtime reads no thread's clock, for which libc cannot answer without the kernel.
 
 use core::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
 

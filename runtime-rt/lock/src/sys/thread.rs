@@ -1,7 +1,6 @@
-//! Thread and process IDs, and whether another thread is alive or running.
+//! Thread and process IDs, and whether another thread is alive.
 
 use super::call::call;
-use super::sandbox::optional;
 
 /// This thread's number in the kernel. glibc knows it without a system call, and encodes it in the id of the thread's clock.
 #[must_use]
@@ -34,27 +33,22 @@ pub(crate) fn handle() -> usize {
     usize::try_from(unsafe { libc::pthread_self() }).unwrap_or(0)
 }
 
-/// Whether the thread of this number is on no processor now: its clock counts nanoseconds. No if the kernel may not be asked.
-#[cold]
-pub(crate) fn stands_still(tid: u32) -> bool {
-    super::clock::cpu_of(tid).is_some_and(|first| super::clock::cpu_of(tid) == Some(first))
-}
-
-/// How often this thread has lost its processor while it could run, unless the kernel may not be asked.
-#[inline(never)]
-pub(crate) fn preemptions() -> Option<u32> {
-    // SAFETY: all-zero is a value of this structure of integers.
-    let mut usage = unsafe { core::mem::zeroed::<libc::rusage>() };
-    // SAFETY: the kernel writes the live `usage` only.
-    let result = unsafe { optional(libc::SYS_getrusage, [libc::RUSAGE_THREAD as usize, (&raw mut usage).expose_provenance(), 0, 0, 0, 0]) };
-    u32::try_from(usage.ru_nivcsw & 0xffff_ffff).ok().filter(|_| result == 0)
-}
-
-/// Whether the process has never had a second thread.
+/// Whether the process has never had a second thread. No if glibc is too old to say.
 #[inline(always)]
 pub(crate) fn is_alone() -> bool {
-    unsafe extern "C" {
-        safe static __libc_single_threaded: core::sync::atomic::AtomicU8;
+    #[cfg(target_arch = "x86_64")]
+    {
+        let flag: *const core::sync::atomic::AtomicU8;
+        // SAFETY: it only loads the address of a weak symbol.
+        unsafe {
+            core::arch::asm!(
+                ".weak __libc_single_threaded", "mov {}, qword ptr [rip + __libc_single_threaded@GOTPCREL]",
+                out(reg) flag, options(nostack, preserves_flags, readonly),
+            );
+        }
+        // SAFETY: null, or glibc's variable.
+        unsafe { flag.as_ref() }.is_some_and(|flag| flag.load(core::sync::atomic::Ordering::Relaxed) != 0)
     }
-    __libc_single_threaded.load(core::sync::atomic::Ordering::Relaxed) != 0
+    #[cfg(not(target_arch = "x86_64"))]
+    false
 }

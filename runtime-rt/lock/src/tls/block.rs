@@ -1,7 +1,6 @@
 //! An executable's four words of thread-local storage.
 //!
 //! `#[thread_local]` is unstable and `thread_local!` needs std, so they are defined in assembly. They lie at a constant offset.
-//! Hardened code has these accesses `inline`, so they are in the syntax that any assembler of a user's build expects.
 
 use core::arch::{asm, global_asm};
 use core::sync::atomic::{AtomicU32, Ordering};

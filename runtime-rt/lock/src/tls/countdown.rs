@@ -21,13 +21,6 @@ impl Countdown {
         with_counter(self as usize, |counter| counter.store(value, Relaxed));
     }
 
-    /// Undoes one step that did not run out.
-    #[inline(always)]
-    #[cfg(panic = "abort")]
-    pub(crate) fn take_back(self) {
-        with_counter(self as usize, |counter| counter.store(counter.load(Relaxed).wrapping_add(1), Relaxed));
-    }
-
     /// Counts down. Once it has run out, it stays so until it is set.
     #[inline(always)]
     pub(crate) fn runs_out(self, steps: u32) -> bool {

@@ -1,28 +1,47 @@
-// What a plan of schema 3 adds to a program: switches and meters, and hooks behind tests. Locks 0 and 1 are precautions of data races.
+// What a plan adds to a program: switches and meters, and hooks behind tests. Locks 0 and 1 are precautions, with a known fault under
+// KNOWN_FAULTS.
 #pragma once
 #include "scopes.h"
 
-void __atomfix_metered_acquire(void *lock, uint32_t mode, uint32_t label, void *frame);
-void __atomfix_metered_release(void *lock, uint32_t label, void *frame);
+void __atomfix_metered_acquire(void *lock, uint32_t mode, uint32_t label, void *subject, void *frame);
+void __atomfix_arrive(void *lock, unsigned char *known);
 
-// The default budget; then a line of switches, and a line for each lock, which begins with its weight.
-#ifdef ONLY_PRECAUTIONS
-// The live bits and the needs follow. The other locks need nothing.
-__attribute__((aligned(64), visibility("hidden"))) uint64_t __atomfix_budget[8 * 8] = {2, UINT64_MAX - 1, [16] = 16, [24] = 16, [56] = 0x02020101};
+// In words: the default budget, the switches at 8, a line for each lock from 16, the live bits at 48, the needs at 56, and the known threads.
+#ifdef KNOWN_FAULTS
+#define PRECAUTION(n) (1 | (uint64_t)(64 + 40 * n) * 8 << 32)
 #else
-__attribute__((aligned(64), visibility("hidden"))) uint64_t __atomfix_budget[6 * 8] = {1, UINT64_MAX - 1, [16] = 16, [24] = 16};
+#define PRECAUTION(n) 1
 #endif
+__attribute__((aligned(64), visibility("hidden"))) uint64_t __atomfix_budget[64 + 2 * 40] = {
+    1, UINT64_MAX - 1, [16] = PRECAUTION(0), [24] = PRECAUTION(1),
+#ifdef ONLY_PRECAUTIONS
+    // The other locks need nothing.
+    [56] = 0x02020101,
+#endif
+};
 
 static inline int is_on(int n) { return !__atomic_load_n((unsigned char *)&__atomfix_budget[8] + n, __ATOMIC_RELAXED); }
 
-// How often it has paused, from its line.
+// How often it has paused, and whether it is pinned, from its line.
 static inline uint32_t pauses(int n) { return (uint32_t)__atomic_load_n(&__atomfix_budget[16 + 8 * n + 7], __ATOMIC_RELAXED); }
+static inline int is_pinned(int n) { return __atomic_load_n(&__atomfix_budget[16 + 8 * n + 7], __ATOMIC_RELAXED) >> 48; }
 
 // A region of a precaution that lasts so long.
 static inline void guarded(int n, int milliseconds) {
   FRAME;
   int held = is_on(n);
-  if (held) __atomfix_metered_acquire(LOCK(n), X, 1, frame);
+  if (held) __atomfix_metered_acquire(LOCK(n), X, 1, 0, frame);
   if (milliseconds) doze(milliseconds);
-  if (held) __atomfix_metered_release(LOCK(n), 1, frame);
+  if (held) RELEASE(n, 1);
 }
+
+// Keeps a rival waiting briefly, in a region that `begin` and `end` make, until that has pinned a lock. On a busy machine a wait may miss the
+// region, or last too long.
+#define MEET(n, begin, rivals, argument, end)     \
+  while (!is_pinned(n)) {                         \
+    begin;                                        \
+    struct rival *other = rival(rivals, argument); \
+    doze(5);                                      \
+    end;                                          \
+    CHECK(passes(other));                         \
+  }

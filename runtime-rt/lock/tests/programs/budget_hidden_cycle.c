@@ -1,5 +1,5 @@
-// With only precautions, a thread without holds does not show its wait for a mutex. A cycle through it ends since the precaution pauses.
-// stats: none
+// With only precautions, a thread without holds does not show its wait for a mutex. A cycle through it ends since a precaution is not waited for long.
+// stats: timeout=1
 // options: inspect_ms=100000
 #define ONLY_PRECAUTIONS
 #include "budget.h"
@@ -21,13 +21,13 @@ static void *has_no_hold(void *unused) {
 }
 int main(void) {
   FRAME;
-  __atomfix_metered_acquire(LOCK(0), X, 1, frame);
+  __atomfix_metered_acquire(LOCK(0), X, 1, 0, frame);
   pthread_t first = start(wants_the_precaution, 0);
   await(&has_inner);
   pthread_t second = start(has_no_hold, 0);
   await(&has_outer);
   pthread_mutex_lock(&outer), pthread_mutex_unlock(&outer);
-  __atomfix_metered_release(LOCK(0), 1, frame);
+  __atomfix_release(LOCK(0), 1, frame);
   finish(first), finish(second);
   CHECK(pauses(0) > 0);
   return 0;

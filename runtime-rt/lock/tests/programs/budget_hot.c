@@ -13,10 +13,8 @@ int main(void) {
   }
   CHECK(is_on(1) && is_on(2));
   while (!is_on(0)) usleep(1000);
-  ACQUIRE(0, X, 1);
-  // A rival has to wait, which pauses it again.
   uint32_t before = pauses(0);
-  CHECK(is_free(0, R) && pauses(0) > before);
-  RELEASE(0, 1);
+  while (is_on(0)) guarded(0, 0);
+  CHECK(pauses(0) == before + 1 && is_on(1));
   return 0;
 }

@@ -1,5 +1,5 @@
-// A precaution that is seldom taken, but serializes workers, pauses. Its waiters then go on, although it is still held.
-// stats: none
+// A precaution that is seldom taken, but serializes workers, pauses. A waiter soon goes on, although the lock is still held.
+// stats: timeout>=2
 // options: inspect_ms=100000
 #include "budget.h"
 static volatile int paused;

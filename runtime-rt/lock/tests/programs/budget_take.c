@@ -1,7 +1,8 @@
-// The owner of a mutex waits for a thread whose precaution takes it. The wait is charged, and ends by a pause, with no inspection.
+// The owner of a mutex waits for a thread whose precaution takes it. The wait soon ends, with no inspection, and pauses the lock.
 // That is no verdict on the owner: a repair still waits for it.
 // stats: timeout=1
 // options: inspect_ms=60000
+#define KNOWN_FAULTS
 #include "budget.h"
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static void takes(void *lock) {
@@ -12,7 +13,7 @@ static void takes(void *lock) {
 }
 int main(void) {
   CHECK(!pthread_mutex_lock(&mutex));
-  CHECK(passes(rival(takes, (void *)0)) && pauses(0) == 1);
+  CHECK(passes(rival(takes, (void *)0)) && !is_pinned(0) && pauses(0) == 1);
   struct rival *repair = rival(takes, (void *)2);
   CHECK(is_kept_out(repair) && !pthread_mutex_unlock(&mutex) && passes(repair));
   // The hook is metered too.

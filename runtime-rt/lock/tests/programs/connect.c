@@ -1,6 +1,6 @@
-// Regions held across accept, and across connects: one that waits because the queue of connections is full, and one that nobody could
-// have known not to wait.
-// stats: stream=3
+// Regions held across accept, and across connects: one that waits because the queue of connections is full, and one that does not.
+// stats: stream=2
+// options: inspect_ms=5
 #include <stddef.h>
 #include <sys/socket.h>
 #include <sys/un.h>

@@ -1,6 +1,7 @@
 // Regions held across reads and writes of descriptors that count events, tell the time, or report signals and changes of files, while
 // the thread that makes them ready needs the lock.
 // stats: stream=7
+// options: inspect_ms=5
 #include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/inotify.h>

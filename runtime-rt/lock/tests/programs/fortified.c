@@ -1,7 +1,8 @@
 // Regions held across the functions that fortified builds call in the place of libc's ordinary ones.
 // languages: c c++
 // flags: -U_FORTIFY_SOURCE
-// stats: stream=6 poll=2
+// stats: stream|blocked=6 poll=2
+// options: inspect_ms=5
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>

@@ -1,8 +1,8 @@
-// Loads that are all there is to a region: readers that only glance never see a writer's half, whether it enters, upgrades, lets
-// readers in for a while, or has a bias that others end; a thread that has something of the lock does not glance.
+// Loads that are all there is to a region: readers that only glance never see a writer's half, whether it enters, upgrades, or lets
+// readers in for a while; a thread that has something of the lock does not glance.
 // stats: none
 #include "hooks.h"
-enum { READERS = 2, WRITES = 3000, LAST = 24 };
+enum { READERS = 2, WRITES = 3000, LAST = 16 };
 static volatile long number;
 static volatile int stop;
 static unsigned long held[READERS];
@@ -50,13 +50,13 @@ int main(void) {
     CHECK(__atomfix_glance(LOCK(1)));
     RELEASE(0, 1);
   }
-  // Alone for so long that the lock is biased to this thread, which may glance then.
+  // A thread that has had the lock to itself may glance.
   for (int i = 0; i < 300; i++) {
     ACQUIRE(0, X, 1);
     write_twice();
     RELEASE(0, 1);
   }
-  CHECK((LOCK(0)->bytes[0] & 128) == 0 || look(&value));
+  CHECK(look(&value));
 
   pthread_t readers[READERS];
   for (intptr_t i = 0; i < READERS; i++) readers[i] = start(reader, (void *)i);

@@ -1,5 +1,5 @@
 // Writes that block halfway although the pipe was ready, in a program whose own clock stands still. The reader needs the lock.
-// stats: stream=1 blocked=2
+// stats: stream=3
 // options: inspect_ms=20
 #include <sys/uio.h>
 #include "hooks.h"

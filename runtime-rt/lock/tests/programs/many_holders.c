@@ -14,7 +14,7 @@ static void *body(void *dies) {
   return 0;
 }
 // The counter of `dead-thread` in a lock's 64 bytes.
-static int revoked(int n) { return ((volatile uint16_t *)(LOCK(n)->bytes + 32))[13]; }
+static int revoked(int n) { return ((volatile uint16_t *)(LOCK(n)->bytes + 24))[13]; }
 int main(void) {
   for (int i = 0; i < 7; i++) held = 0, pthread_detach(start(body, i == 6 ? &shared : 0)), await(&held);
   struct rival *writer = rival(writes, &shared);

@@ -1,6 +1,7 @@
 // Regions held across the calls that receive from an empty socket, send into a full one, or take a connection, while the thread at the
 // other end needs the lock.
 // stats: stream=13
+// options: inspect_ms=5
 #include <fcntl.h>
 #include <stddef.h>
 #include <sys/socket.h>

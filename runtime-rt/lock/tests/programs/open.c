@@ -2,6 +2,7 @@
 // languages: c c++
 // flags: -U_FORTIFY_SOURCE
 // stats: stream=14
+// options: inspect_ms=5
 #include <fcntl.h>
 #include <sys/stat.h>
 #include "takes_turns.h"
@@ -16,7 +17,7 @@ static FILE *stream;
 static volatile int opened;
 static void let_go(int call) {
   int end, flags = (call <= READING ? O_WRONLY : O_RDONLY) | O_NONBLOCK;
-  // The one that waits has given up, but may not have got to its wait.
+  // The one that waits has lost its lock, but may not have got to its wait.
   while ((end = open(name, flags)) < 0) doze(1);
   if (call > READING) await(&opened);
   opened = 0;
@@ -37,7 +38,7 @@ static void wait_in(int call) {
     case 10: stream = freopen(name, "r", stream); break;
     case 11: stream = freopen64(name, "r", stream); break;
     case 12: CHECK(!fclose(stream)); stream = fopen64(name, "r"); break;
-    case 13: end = creat(name, 0600); break;
+    case 13: CHECK(!fclose(stream)); end = creat(name, 0600); break;
     default: end = creat64(name, 0600);
   }
   if (call > READING) raise_flag(&opened);

@@ -1,5 +1,5 @@
 // A line whose beginning is there and whose end waits for the lock: nothing is given up, and the first inspection sees a blocked thread.
-// stats: blocked=1
+// stats: stream=1
 // options: inspect_ms=20
 #include "hooks.h"
 static int ends[2];

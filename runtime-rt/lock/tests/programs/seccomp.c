@@ -1,4 +1,4 @@
-// Locks exclude, and biases and stuck holds end, under a filter that kills for every system call that the runtime could add.
+// Locks exclude, and stuck holds end, under a filter that kills for the clock of a thread.
 // The filter is installed by prctl, by syscall, or before the program starts (with sandbox=1).
 // stats: none
 // options: inspect_ms=10
@@ -10,7 +10,7 @@
 #define KILL(call) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##call, 0, 1), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS)
 static struct sock_filter rules[] = {
     BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
-    KILL(membarrier), KILL(gettid), KILL(getpid), KILL(tgkill), KILL(process_vm_readv), KILL(sched_getaffinity), KILL(fcntl), KILL(ppoll),
+    KILL(clock_gettime), KILL(membarrier), KILL(gettid), KILL(getpid), KILL(tgkill), KILL(process_vm_readv), KILL(sched_getaffinity), KILL(fcntl), KILL(ppoll),
     BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
 };
 static object shared;

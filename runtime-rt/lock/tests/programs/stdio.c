@@ -1,5 +1,6 @@
 // Streams on a pipe: what is in the buffer or ready gives nothing up, a line that nobody has written yet gives up everything.
-// stats: stream=6
+// stats: stream|blocked=6
+// options: inspect_ms=5
 #include "hooks.h"
 static int ends[2];
 static FILE *in;

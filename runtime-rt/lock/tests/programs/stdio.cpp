@@ -1,5 +1,6 @@
 // C++ streams: std::cin and std::cout go through C's, files of one's own through descriptors, all inside libstdc++.so.
 // stats: stream=3
+// options: inspect_ms=5
 #include <fstream>
 #include <iostream>
 #include <string>

@@ -1,7 +1,8 @@
 // Regions held across every function that reads a stream, on a pipe that is empty, while the thread that writes into it needs the lock.
 // languages: c c++
 // flags: -U_FORTIFY_SOURCE -D__NO_INLINE__
-// stats: stream=24
+// stats: stream|blocked=24
+// options: inspect_ms=5
 #include <stdarg.h>
 #include "takes_turns.h"
 #include "by_name.h"

@@ -2,7 +2,8 @@
 // reads from it needs the lock.
 // languages: c c++
 // flags: -U_FORTIFY_SOURCE -D__NO_INLINE__
-// stats: stream=27
+// stats: stream|blocked=27
+// options: inspect_ms=5
 #include <fcntl.h>
 #include <stdarg.h>
 #include "takes_turns.h"

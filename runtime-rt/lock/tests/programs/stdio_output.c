@@ -1,4 +1,4 @@
-// Streams that write to a pipe which is full: holds are given up until somebody reads. With room in it, nothing is.
+// Streams that write to a pipe which is full: holds are revoked, so that somebody can read. With room in it, none is.
 // stats: stream=3
 #include <fcntl.h>
 #include "hooks.h"

@@ -45,7 +45,7 @@ int main(void) {
     // The second half of a lock counts its revocations.
     atomfix_lock before = *LOCK(kind);
     CHECK(holding(kind, STALLING, passes));
-    CHECK(!memcmp(before.bytes + 32, LOCK(kind)->bytes + 32, 32) || !steps_back(kind));
+    CHECK(!memcmp(before.bytes + 24, LOCK(kind)->bytes + 24, 32) || !steps_back(kind));
     CHECK(kind == TAKEN || holding(kind, OTHER, is_kept_out));
   }
   for (int kind = 0; kind < KINDS; kind++) {

@@ -1,6 +1,7 @@
-// Regions held across input and output: on files, on descriptors that are ready, or that never wait, nothing is given up; on a
-// pipe and a socket that would wait, all is.
+// Regions held across input and output: on files, on descriptors that are ready, or that never wait, they keep their locks. On a
+// pipe and a socket that wait, a waiter revokes those.
 // stats: stream=2
+// options: inspect_ms=5
 #include <fcntl.h>
 #include <sys/socket.h>
 #include "hooks.h"

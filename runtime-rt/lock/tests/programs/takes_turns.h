@@ -14,7 +14,7 @@ static void *others_turns(void *calls) {
   }
   return calls;
 }
-// Runs `wait_in(1)` to `wait_in(calls)`, each with lock 0 in its hands, which it has to give up for that.
+// Runs `wait_in(1)` to `wait_in(calls)`, each with lock 0 in its hands, which it has to lose for that.
 static inline void take_turns(int calls, void (*wait_in)(int call)) {
   FRAME;
   pthread_t thread = start(others_turns, &calls);

@@ -1,6 +1,7 @@
 // Reading a terminal, by descriptor and by stream, while the thread that types needs the lock; waiting until one has sent everything,
 // which cannot be known before.
 // stats: stream=3
+// options: inspect_ms=5
 #include <fcntl.h>
 #include <termios.h>
 #include "hooks.h"

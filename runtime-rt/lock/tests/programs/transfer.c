@@ -1,5 +1,6 @@
 // Regions held across transfers between descriptors, and across the opening of a named pipe, while the other end needs the lock.
-// stats: stream=8
+// stats: stream=7 blocked=1
+// options: inspect_ms=5
 #include <fcntl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>

@@ -6,15 +6,13 @@ use atomfix_rt_lock::protocol::atomic::{AtomicU32, Ordering};
 use atomfix_rt_lock::protocol::cycle;
 use atomfix_rt_lock::protocol::entry::{Blocker, Entry};
 use atomfix_rt_lock::protocol::hold::{Bits, Index, Slot};
-use atomfix_rt_lock::protocol::keyed::fences::Fences;
 use atomfix_rt_lock::protocol::keyed::objects::{Objects, Outcome};
 use atomfix_rt_lock::protocol::lock::Me;
 use atomfix_rt_lock::protocol::scope::State;
-use atomfix_rt_lock::protocol::short::{self, FIRST, Short};
+use atomfix_rt_lock::protocol::short::{self, FIRST};
 use model::pair::Mode::{self, R, X};
 
-use super::short::ORIGIN;
-use super::{World, leaked, world};
+use super::{ORIGIN, World, leaked, world};
 
 /// One thread's view of an execution.
 #[derive(Clone, Copy)]
@@ -34,9 +32,7 @@ impl Actor {
 
     fn take(self, index: u32, line: usize, mode: Mode) -> bool {
         let (index, wanted) = (Index(index), Entry::object(line * 64, Bits::of(mode)));
-        self.objects.enter(self.me, index, wanted)
-            || self.objects.confirm(self.me, index, wanted)
-            || (0..2).any(|_| self.objects.attempt(self.me, index, wanted) == Outcome::Taken)
+        self.objects.enter(self.me, index, wanted) || (0..2).any(|_| self.objects.attempt(self.me, index, wanted) == Outcome::Taken)
     }
 
     fn region(self, index: u32, mode: Mode, inside: Body) -> bool {
@@ -49,20 +45,19 @@ impl Actor {
         }
     }
 
-    /// As hardened code: a scope with one object, by the short ways. Returns whether a bias was all that it needed.
+    /// As the hooks: the only scope, with one object. Returns whether the permit allowed it.
     fn short_region(self, mode: Mode) -> bool {
         let (Self { me, objects, world }, bits) = (self, Bits::of(mode));
-        assert_eq!(short::open(me, world.lock, bits, ORIGIN), Short::Done(()));
-        let wanted = short::begin_object(me, world.lock, 0, bits, Some(bits)).expect("its only scope");
-        let is_biased = objects.enter(me, FIRST, wanted);
-        let is_held = is_biased || objects.confirm(me, FIRST, wanted);
+        assert!(short::open(me, world.lock, bits, ORIGIN));
+        let wanted = short::begin_object(me, world.lock, 0, bits).expect("its only scope");
+        let is_held = objects.enter(me, FIRST, wanted);
         me.thread.scopes.commit(State::ONE_ENTRY);
         if is_held {
             world.touch(mode);
         }
-        assert!(short::close(me, world.lock, ORIGIN, Some(bits)));
+        assert!(short::close(me, world.lock, ORIGIN));
         objects.release(me, FIRST);
-        is_biased
+        is_held
     }
 
     /// Stalls for the line with this thread's number, which that thread holds or is about to, and searches for a cycle.
@@ -78,14 +73,8 @@ const READS: Body = |a| a.region(0, R, |_| true);
 const WRITES: Body = |a| a.region(0, X, |_| true);
 const UPGRADES: Body = |a| a.region(0, R, |a| a.region(1, X, |_| true));
 
-/// Permits to start from: unused, biased to a thread, owned, shared, biased to readers.
-const STARTS: [Body; 5] = [
-    |_| true,
-    WRITES,
-    |a| WRITES(a.other(1)) && WRITES(a),
-    |a| WRITES(a.other(1)) && READS(a),
-    |a| WRITES(a.other(1)) && READS(a) && READS(a),
-];
+/// Permits to start from: unused, owned, shared.
+const STARTS: [Body; 3] = [|_| true, WRITES, |a| WRITES(a.other(1)) && READS(a)];
 
 /// Returns the fewest and the most threads that succeeded in an execution.
 fn explore<const N: usize>(prepare: Body, bodies: [Body; N]) -> (usize, usize) {
@@ -94,8 +83,7 @@ fn explore<const N: usize>(prepare: Body, bodies: [Body; N]) -> (usize, usize) {
     model.preemption_bound = Some(2);
     model.check(move || {
         let world = world();
-        let objects =
-            Objects { permits: leaked(std::array::from_fn(|_| AtomicU32::new(0))), fences: leaked(Fences::new()), wake: |_, _| () };
+        let objects = Objects { permits: leaked(std::array::from_fn(|_| AtomicU32::new(0))), wake: |_, _| () };
         let first = Actor { world, objects, me: world.me(0) };
         assert!(prepare(first));
         let others: Vec<_> = (0..).zip(bodies).skip(1).map(|(slot, body)| loom::thread::spawn(move || body(first.other(slot)))).collect();
@@ -117,17 +105,17 @@ fn conflicting_holds_of_an_object_exclude_each_other() {
 }
 
 #[test]
-fn a_short_scope_keeps_its_object_while_the_bias_ends() {
+fn a_short_scope_keeps_its_object_while_its_permit_changes_hands() {
     for other in [READS, WRITES] {
         assert_eq!(explore(WRITES, [|a| a.short_region(X), other]).1, 2);
     }
-    assert_eq!(explore(STARTS[4], [|a| a.short_region(R), WRITES]).1, 2);
+    assert_eq!(explore(STARTS[2], [|a| a.short_region(R), WRITES]).1, 2);
 }
 
 #[test]
 fn a_third_thread_can_take_over_a_closed_permit() {
     assert_eq!(explore(WRITES, [WRITES, WRITES, READS]).1, 3);
-    assert_eq!(explore(STARTS[4], [READS, WRITES, READS]).1, 3);
+    assert_eq!(explore(STARTS[2], [READS, WRITES, READS]).1, 3);
 }
 
 #[test]
@@ -137,7 +125,7 @@ fn a_writer_that_also_reads_keeps_readers_out() {
 
 #[test]
 fn readers_of_a_shared_object_never_fail() {
-    assert_eq!(explore(STARTS[3], [READS, READS]), (2, 2));
+    assert_eq!(explore(STARTS[2], [READS, READS]), (2, 2));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Taken mutexes under loom: the table of takers with its bias, and the end of the tracking. Each thread makes one attempt.
+//! Taken mutexes under loom: the table of takers, and the end of the tracking. Each thread makes one attempt.
 
 use std::sync::atomic::AtomicUsize;
 
@@ -6,14 +6,12 @@ use atomfix_rt_lock::protocol::activity::{Activity, LIVE};
 use atomfix_rt_lock::protocol::atomic::{AtomicU32, AtomicU64, Ordering, fence_after_swap};
 use atomfix_rt_lock::protocol::entry::Entry;
 use atomfix_rt_lock::protocol::hold::{Bits, Index};
-use atomfix_rt_lock::protocol::keyed::fences::Fences;
 use atomfix_rt_lock::protocol::keyed::takers::Takers;
 use atomfix_rt_lock::protocol::scope::State;
-use atomfix_rt_lock::protocol::short::{self, FIRST, Short};
+use atomfix_rt_lock::protocol::short::{self, FIRST};
 use model::pair::Mode::X;
 
-use super::short::ORIGIN;
-use super::{World, leaked, world};
+use super::{ORIGIN, World, leaked, world};
 
 /// One thread's view of an execution.
 #[derive(Clone, Copy)]
@@ -33,13 +31,23 @@ fn reserving(a: Actor, inside: Body) -> bool {
     let me = a.world.me(a.slot);
     me.thread.scopes.cell(Index(0)).store(a.takers.wanted.0, Ordering::Release);
     me.thread.scopes.commit(State::ONE_ENTRY);
-    if !a.activity.is_fresh() {
-        a.activity.refresh();
-    }
-    let result = (a.takers.enter(me) || a.takers.join(me).is_none()) && inside(a);
+    let is_shown = a.takers.enter(me) || a.takers.join(me).is_none();
+    ask(a);
+    let result = is_shown && inside(a);
     me.thread.scopes.commit(State::IDLE);
     me.thread.scopes.cell(Index(0)).store(0, Ordering::Release);
     result
+}
+
+fn ask(a: Actor) {
+    if !a.activity.is_fresh() {
+        a.activity.refresh();
+    }
+}
+
+/// The reservation of another thread.
+fn is_reserved(a: Actor) -> bool {
+    a.takers.find(a.world.domain, Some(a.world.me(a.slot).slot())).is_some()
 }
 
 fn writes(a: Actor) -> bool {
@@ -48,16 +56,20 @@ fn writes(a: Actor) -> bool {
 }
 
 fn takes(a: Actor) -> bool {
-    reserving(a, |a| a.mutex.load(Ordering::Acquire) == 0 && writes(a))
+    reserving(a, |a| a.mutex.load(Ordering::Acquire) == 0 && !is_reserved(a) && writes(a))
 }
 
-/// As hardened code: the short ways of a scope and its take, which give up where the hook would go on.
+/// The common case of a scope and its take, which gives up where the hook would go on.
 fn takes_shortly(a: Actor) -> bool {
     let (me, lock, mode) = (a.world.me(a.slot), a.world.lock, Bits::of(X));
-    assert_eq!(short::open(me, lock, mode, ORIGIN), Short::Done(()));
+    assert!(short::open(me, lock, mode, ORIGIN));
     short::reserve(me, lock, State::ONE_SCOPE, a.takers.wanted);
-    let result = a.activity.is_fresh() && a.takers.favors(me) && a.mutex.load(Ordering::Acquire) == 0 && writes(a);
-    assert!(short::close(me, lock, ORIGIN, Some(mode)));
+    let result = a.takers.enter(me)
+        && a.activity.is_fresh()
+        && a.mutex.load(Ordering::Acquire) == 0
+        && !a.takers.may_exist(Some(me.slot()))
+        && writes(a);
+    assert!(short::close(me, lock, ORIGIN));
     me.thread.scopes.cell(FIRST).store(0, Ordering::Release);
     result
 }
@@ -70,7 +82,7 @@ fn takes_another_of_the_cell(a: Actor) -> bool {
 fn locks(a: Actor) -> bool {
     assert_eq!(a.mutex.swap(1, Ordering::SeqCst), 0, "only one thread locks");
     fence_after_swap();
-    let result = (a.activity.word() & LIVE == 0 || a.takers.find(a.world.domain, Some(a.world.me(a.slot).slot())).is_none()) && writes(a);
+    let result = (a.activity.word() & LIVE == 0 || !is_reserved(a)) && writes(a);
     a.mutex.swap(0, Ordering::Release);
     result
 }
@@ -81,13 +93,23 @@ fn ends_tracking(a: Actor) -> bool {
     a.activity.word() & LIVE == 0
 }
 
-/// A take under a bias leaves the cell as it is.
-fn gets_bias(a: Actor) -> bool {
-    let cell = || a.takers.cell.load(Ordering::Relaxed);
-    (0..3).all(|_| takes(a)) && Some(cell()).is_some_and(|before| takes(a) && cell() == before)
+/// As a split critical section: locks, reserves the mutex as it unlocks, and uses the data afterwards.
+fn keeps(a: Actor) -> bool {
+    let me = a.world.me(a.slot);
+    assert_eq!(a.mutex.swap(1, Ordering::SeqCst), 0, "only one thread locks");
+    fence_after_swap();
+    let is_kept = !is_reserved(a);
+    if is_kept {
+        me.thread.scopes.cell(FIRST).store(a.takers.wanted.0, Ordering::Release);
+        a.takers.keep(me);
+    }
+    a.mutex.swap(0, Ordering::Release);
+    let result = is_kept && writes(a);
+    me.thread.scopes.cell(FIRST).store(0, Ordering::Release);
+    result
 }
 
-const STARTS: [Body; 4] = [|_| true, takes, gets_bias, |a| gets_bias(a) && ends_tracking(a)];
+const STARTS: [Body; 3] = [|_| true, takes, |a| takes(a) && ends_tracking(a)];
 
 /// In some execution all threads must succeed.
 fn explore<const N: usize>(prepare: Body, bodies: [Body; N]) {
@@ -95,7 +117,7 @@ fn explore<const N: usize>(prepare: Body, bodies: [Body; N]) {
     let mut model = loom::model::Builder::new();
     model.preemption_bound = Some(2);
     model.check(move || {
-        let takers = Takers { cell: leaked(AtomicU64::new(0)), wanted: Entry::reservation(0), fences: leaked(Fences::new()) };
+        let takers = Takers { cell: leaked(AtomicU64::new(0)), wanted: Entry::reservation(0) };
         let first = Actor { world: world(), takers, activity: leaked(Activity::new()), mutex: leaked(AtomicU32::new(0)), slot: 0 };
         assert!(prepare(first));
         let others: Vec<_> =
@@ -119,8 +141,8 @@ fn a_taker_excludes_lockers_and_other_takers() {
 
 #[test]
 fn a_third_thread_in_the_cell_hides_no_taker() {
-    explore(gets_bias, [takes, locks, takes]);
-    explore(gets_bias, [takes, locks, takes_another_of_the_cell]);
+    explore(takes, [takes, locks, takes]);
+    explore(takes, [takes, locks, takes_another_of_the_cell]);
 }
 
 #[test]
@@ -128,12 +150,20 @@ fn the_tracking_does_not_end_over_a_take() {
     for start in STARTS {
         explore(start, [takes, |a| ends_tracking(a) && locks(a)]);
     }
-    explore(gets_bias, [takes, ends_tracking, locks]);
+    explore(takes, [takes, ends_tracking, locks]);
 }
 
 #[test]
 fn a_short_take_excludes_lockers_and_other_takers() {
-    explore(gets_bias, [|a| takes_shortly(a) && (takes_shortly(a) || takes(a)), |a| locks(a) && locks(a)]);
-    explore(gets_bias, [|a| takes_shortly(a) && (takes_shortly(a) || takes(a)), takes]);
-    explore(gets_bias, [takes_shortly, |a| ends_tracking(a) && locks(a)]);
+    explore(takes, [|a| takes_shortly(a) && (takes_shortly(a) || takes(a)), |a| locks(a) && locks(a)]);
+    explore(takes, [|a| takes_shortly(a) && (takes_shortly(a) || takes(a)), takes]);
+    explore(takes, [takes_shortly, |a| ends_tracking(a) && locks(a)]);
+}
+
+#[test]
+fn a_mutex_that_its_owner_keeps_is_not_taken() {
+    for start in STARTS {
+        explore(start, [takes, keeps]);
+    }
+    explore(takes, [takes_shortly, keeps]);
 }

@@ -35,12 +35,7 @@ pub(crate) struct Place {
     pub(crate) scratch: PathBuf,
     /// The archive.
     pub(crate) archive: PathBuf,
-    /// Without it the programs call every hook, as code that is linked by hand does.
-    pub(crate) inline: Option<Inline>,
 }
-
-/// Replaces a file of bitcode by an object that has the archive's short ways inline.
-pub(crate) type Inline = fn(&Path) -> Result<(), String>;
 
 /// How often and how.
 pub(crate) struct Extent {
@@ -194,8 +189,7 @@ fn compile(program: &Program, place: &Place) -> Result<PathBuf, String> {
         build(Command::new("clang-22").args(["-O2", "-shared", "-fPIC", "-pthread", "-o"]).arg(&made).arg(place.programs.join(library)))?;
         command.arg(format!("-DLIBRARY=\"{}\"", made.display()));
     }
-    build(command.args(place.inline.map(|_| "-emit-llvm")).args(&program.compiler[1..]).arg(&program.source).arg("-o").arg(&object))?;
-    place.inline.map_or(Ok(()), |inline| inline(&object))?;
+    build(command.args(&program.compiler[1..]).arg(&program.source).arg("-o").arg(&object))?;
     let mut link = Command::new(program.compiler[0]);
     let folder = place.scratch.join(format!("{}.link", program.name));
     let files = capture::with_lock_runtime(&[object, table], &place.archive, &folder).map_err(|error| error.to_string())?;

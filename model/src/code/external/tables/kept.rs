@@ -194,7 +194,7 @@ static KEPT: &[(&str, Kept, Rw)] = &[
     ("getttyent", Entries, Update), ("getttynam", Entries, Update), ("getusershell", Entries, Update), ("getutent", Entries, Update),
     ("getutid", Entries, Update), ("getutline", Entries, Update), ("getutxent", Entries, Update), ("getutxid", Entries, Update),
     ("getutxline", Entries, Update), ("gmtime", Times, Update), ("hcreate", Table, Update), ("hdestroy", Table, Update),
-    ("hsearch", Table, Update), ("inet_nsap_ntoa", Texts, Update), ("inet_ntoa", Texts, Update), ("initstate", Random, Update),
+    ("hsearch", Table, Update), ("inet_nsap_ntoa", Texts, Update), ("initstate", Random, Update),
     ("l64a", Texts, Update), ("lcong48", Random48, Update), ("lgamma", Sign, Update), ("lgammaf", Sign, Update), ("lgammal", Sign, Update),
     ("localeconv", Locale, Read), ("localtime", Zone, Update), ("localtime", Times, Update), ("localtime", Environment, Read),
     ("localtime_r", Zone, Read), ("localtime_r", Environment, Read), ("lrand48", Random48, Update), ("mallinfo", Heap, Read),

@@ -7,23 +7,17 @@
 //! A closed permit belongs to nobody: any thread may close it again, which makes the earlier closer start over. So a thread that stops
 //! or dies halfway blocks nobody, and releasing or revoking a hold only clears its entry. Nothing here waits.
 
-use super::fences::Fences;
 use super::permit::Permit;
-use crate::protocol::atomic::{AtomicU32, Ordering, compiler_fence, fence, fence_after_swap};
+use crate::protocol::atomic::{AtomicU32, Ordering, fence, fence_after_swap};
 use crate::protocol::entry::{Blocker, Entry, KEYS};
 use crate::protocol::hold::{Index, Slot};
 use crate::protocol::lock::Me;
-
-/// One in so many fenced acquisitions counts towards a bias.
-const SAMPLE: u32 = if cfg!(feature = "loom") { 1 } else { 64 };
 
 /// All object locks of a process.
 #[derive(Clone, Copy, Debug)]
 pub struct Objects {
     /// The permits, by key.
     pub permits: &'static [AtomicU32; KEYS],
-    /// The budget for barriers.
-    pub fences: &'static Fences,
     /// Wakes the threads that wait for a released entry, given its last value.
     pub wake: fn(&AtomicU32, Entry),
 }
@@ -47,45 +41,17 @@ impl Objects {
         Permit(self.permits[wanted.key()].load(Ordering::Acquire))
     }
 
-    /// Writes the entry, and returns whether a bias makes it a hold. If not, `confirm` must follow.
+    /// Writes the entry, and returns whether the permit makes it a hold. If not, it is withdrawn.
     #[inline(always)]
     #[must_use]
     pub fn enter(&self, me: Me, index: Index, wanted: Entry) -> bool {
         me.thread.scopes.cell(index).store(wanted.0, Ordering::Release);
-        compiler_fence(Ordering::SeqCst);
-        self.fences.are_asymmetric() && self.permit(wanted).favors(me.slot(), wanted)
-    }
-
-    /// Returns whether a fence makes the entry a hold. If not, it is withdrawn.
-    #[inline(always)]
-    #[must_use]
-    pub fn confirm(&self, me: Me, index: Index, wanted: Entry) -> bool {
         fence(Ordering::SeqCst);
-        let permit = self.permit(wanted);
-        if !permit.admits(me.slot(), wanted) {
+        let is_admitted = self.permit(wanted).admits(me.slot(), wanted);
+        if !is_admitted {
             self.release(me, index);
-            return false;
         }
-        // Random, since a counter would always pick the same objects of a loop.
-        let random = me.thread.scopes.random.load(Ordering::Relaxed).wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
-        me.thread.scopes.random.store(random, Ordering::Relaxed);
-        if random.checked_mul(SAMPLE).is_some() {
-            self.sample(me, wanted, permit);
-        }
-        true
-    }
-
-    #[cold]
-    #[inline(never)]
-    fn sample(&self, me: Me, wanted: Entry, permit: Permit) {
-        if !(me.domain.asymmetric)() {
-            return;
-        }
-        if permit.is_biased() {
-            self.fences.recover(me.domain);
-        } else {
-            self.swap(wanted, permit, permit.sampled());
-        }
+        is_admitted
     }
 
     /// Tries to take a hold into a vacant entry, whoever has the permit.
@@ -93,24 +59,16 @@ impl Objects {
     pub fn attempt(&self, me: Me, index: Index, wanted: Entry) -> Outcome {
         let permit = self.permit(wanted);
         if permit.admits(me.slot(), wanted) {
-            return if self.enter(me, index, wanted) || self.confirm(me, index, wanted) { Outcome::Taken } else { Outcome::Raced };
+            return if self.enter(me, index, wanted) { Outcome::Taken } else { Outcome::Raced };
         }
         if permit == Permit::UNUSED {
-            let first = Permit::first(me.slot());
-            return self.open(me, index, wanted, permit, if (me.domain.asymmetric)() { first } else { first.unbiased() });
+            return self.open(me, index, wanted, permit, Permit::of(me.slot()));
         }
-        let mut closed = permit.closed(me.slot());
+        let closed = permit.closed(me.slot());
         if !self.swap(wanted, permit, closed) {
             return Outcome::Raced;
         }
         fence_after_swap();
-        if closed.is_biased() {
-            self.fences.synchronize(me.domain);
-            if !self.swap(wanted, closed, closed.unbiased()) {
-                return Outcome::Raced;
-            }
-            closed = closed.unbiased();
-        }
         let blocker = match closed.owner() {
             Some(owner) => blocker_in(me, owner, wanted),
             None if wanted.is_shared() => None,

@@ -1,19 +1,17 @@
-//! Which threads may have *taken* a mutex: reserved it without locking it. The mutex may be in constant memory, so this is a separate table,
-//! hashed by address. The reservation itself is an entry in the taker's record, so mutexes that share a cell never wait for each other.
+//! Which threads may have reserved a mutex: *taken* it without locking it, or kept it as they unlocked it. The runtime writes nothing into
+//! a mutex, so this is a separate table, hashed by address. The reservation itself is an entry in its thread's record, so mutexes that share
+//! a cell never wait for each other.
 //!
 //! | bits of a cell | content |
 //! |---|---|
 //! | 0-27 | with `SOLE`, the slot of the only thread; else bit `n` for the threads whose slot is `n` modulo 28 |
 //! | 28 | `SOLE` |
-//! | 29 | `BIASED`: that thread may have written an entry with no fence, and without changing the cell |
-//! | 30 | `ENDING`: it may not do so again. After a process-wide barrier, any thread may clear both bits |
 //! | 32-63 | the number of changes, so that no thread is removed over a new take |
 //!
 //! A taker writes its entry, joins the cell, and then reads the mutex. A locker locks the mutex and then reads the cell. So one of them sees
 //! the other. A thread stays in the cell until another one finds that it has no entry there. Nothing here waits.
 
-use super::fences::Fences;
-use crate::protocol::atomic::{AtomicU64, Ordering, compiler_fence, fence_after_swap};
+use crate::protocol::atomic::{AtomicU64, Ordering, fence_after_swap};
 use crate::protocol::domain::Domain;
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Slot;
@@ -25,10 +23,6 @@ pub const CELLS: usize = if cfg!(feature = "loom") { 1 } else { 1 << CELL_BITS }
 
 const CLASSES: u32 = 28;
 const SOLE: u32 = 1 << CLASSES;
-const BIASED: u32 = SOLE << 1;
-const ENDING: u32 = SOLE << 2;
-/// A thread gets a bias after so many takes in a row in cells that it had to itself. They would have paid for the barrier that ends it.
-const STREAK: u32 = if cfg!(feature = "loom") { 2 } else { 4096 };
 
 /// The takers of one mutex.
 #[derive(Clone, Copy, Debug)]
@@ -37,8 +31,6 @@ pub struct Takers {
     pub cell: &'static AtomicU64,
     /// Its reservation.
     pub wanted: Entry,
-    /// The budget for barriers.
-    pub fences: &'static Fences,
 }
 
 /// The cell of a reservation. Objects with a mutex often lie a power of two apart.
@@ -50,49 +42,36 @@ pub fn cell_of(reservation: Entry) -> usize {
 }
 
 impl Takers {
-    /// After this thread has written its entry: whether a bias shows it to lockers. If not, `enter` must follow.
-    #[inline(always)]
-    #[must_use]
-    pub fn favors(self, me: Me) -> bool {
-        compiler_fence(Ordering::SeqCst);
-        self.fences.are_asymmetric() && threads(self.load()) == sole(me.slot()) | BIASED
-    }
-
     /// After this thread has written its entry: shows it to lockers if no other thread is in the cell. If not, `join` must follow.
     #[inline(always)]
     #[must_use]
     pub fn enter(self, me: Me) -> bool {
-        if self.favors(me) {
-            return true;
-        }
-        let (seen, own) = (self.load(), sole(me.slot()));
-        let streak = me.thread.scopes.takes.load(Ordering::Relaxed) + 1;
-        me.thread.scopes.takes.store(streak, Ordering::Relaxed);
-        threads(seen) & !BIASED == own && streak < STREAK && self.swap(seen, threads(seen))
+        let seen = self.load();
+        threads(seen) == sole(me.slot()) && self.swap(seen, threads(seen))
     }
 
     /// Shows the entry to lockers, or returns another taker's.
     #[must_use]
     pub fn join(self, me: Me) -> Option<Blocker> {
-        let earns_bias = me.thread.scopes.takes.load(Ordering::Relaxed) >= STREAK && (me.domain.asymmetric)();
-        me.thread.scopes.takes.store(0, Ordering::Relaxed);
-        if earns_bias {
-            self.fences.recover(me.domain);
-        }
         loop {
             let (seen, live, other) = self.scan(me.domain, Some(me.slot()));
-            let bias = if earns_bias && threads(seen) & !BIASED == sole(me.slot()) { BIASED } else { 0 };
-            if other.is_some() || self.swap(seen, with(live, me.slot()) | bias) {
+            if other.is_some() || self.swap(seen, with(live, me.slot())) {
                 return other;
             }
         }
+    }
+
+    /// Shows the entry of a thread that has the mutex locked. It goes before the takers that wait for it, which look again afterwards.
+    #[inline(always)]
+    pub fn keep(self, me: Me) {
+        while !Some(self.load()).is_some_and(|seen| self.swap(seen, with(threads(seen), me.slot()))) {}
     }
 
     /// False if no thread but `except` has taken the mutex.
     #[inline(always)]
     #[must_use]
     pub fn may_exist(self, except: Option<Slot>) -> bool {
-        let threads = threads(self.load()) % BIASED;
+        let threads = threads(self.load());
         threads != 0 && Some(threads) != except.map(sole)
     }
 
@@ -104,19 +83,10 @@ impl Takers {
         other
     }
 
-    /// The cell once no other thread has a bias, those of its threads that have an entry there, and another's reservation of the mutex.
+    /// The cell, those of its threads that have an entry there, and another's reservation of the mutex.
     #[inline(never)]
     fn scan(self, domain: &Domain, except: Option<Slot>) -> (u64, u32, Option<Blocker>) {
-        let mut seen = self.load();
-        while threads(seen) & BIASED != 0 && Some(threads(seen) % BIASED) != except.map(sole) {
-            if threads(seen) & ENDING == 0 {
-                self.swap(seen, threads(seen) | ENDING);
-            } else {
-                self.fences.synchronize(domain);
-                self.swap(seen, threads(seen) % BIASED);
-            }
-            seen = self.load();
-        }
+        let seen = self.load();
         let (mut live, mut other, who) = (0, None, threads(seen) % SOLE);
         let slots = if threads(seen) & SOLE != 0 { who..who + 1 } else { 0..if who == 0 { 0 } else { domain.end() } };
         let listed = classes(threads(seen));

@@ -1,1 +1,0 @@
-void bump(long *counter) { ++*counter; }

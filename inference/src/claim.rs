@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::address::Address;
 use model::evidence::Evidence;
 use model::ids::{FunctionId, VariableId};
+use model::plan::Using;
 
 use crate::held::classes::MutexId;
 use crate::observed::code::{Point, Site};
@@ -68,6 +69,8 @@ pub(crate) struct Data {
     pub(crate) is_seldom_written: bool,
     /// Where it lies, if that is in one of many objects or slots.
     pub(crate) object: Option<Object>,
+    /// The nodes that use it, with the lock or without, if they are all known.
+    pub(crate) uses: Option<BTreeSet<(Point, Using)>>,
 }
 
 /// An object, or a slot of an array, that can have a lock of its own.

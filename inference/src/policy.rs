@@ -18,6 +18,8 @@ pub(crate) const SHORT_RUN: f64 = 100_000.0;
 
 /// The precautions of one budget are taken in at most so many places. Each such function gets further bodies.
 pub(crate) const MOST_PLACES: usize = 512;
+/// A precaution lists at most so many uses of its data, for the same reason.
+pub(crate) const MOST_USES: usize = MOST_PLACES / 4;
 
 /// A site that runs less often than this in a run may have missed its conflicts by chance.
 pub(crate) const ENOUGH_EXECUTIONS: u32 = 64;

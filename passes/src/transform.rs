@@ -158,7 +158,7 @@ pub(crate) fn transform_module(module: Module<'_>, what: &Transform<'_>, extras:
         // What functions of the C library only read. Not before, since which locals are nodes depends on whether functions keep addresses.
         module.run_passes("inferattrs")?;
     }
-    let planned = match what.plan {
+    let mut planned = match what.plan {
         Some(plan) => {
             let locks = inject::beside_atomics(plan);
             let locks = locks.as_ref().unwrap_or(plan);
@@ -166,6 +166,7 @@ pub(crate) fn transform_module(module: Module<'_>, what: &Transform<'_>, extras:
         }
         None => bodies.iter().map(|_| PlannedBody::default()).collect(),
     };
+    planned.iter_mut().filter(|_| hooks.is_some()).for_each(|planned| planned.uses.clear());
     let repeated = repeated.filter(|sites| !sites.is_empty());
     let mut private = private_addresses(&bodies);
     if hooks != Some(Hooks::Gate) {
@@ -310,6 +311,7 @@ fn change<'m>(
     }
     inject::guard_accesses(body, &operations, planned, &builder)?;
     inject::restart_checks(body.function, planned, &builder);
+    inject::report_uses(body, planned, &builder)?;
     if let Some(hooks) = hooks {
         instrument_nodes(body, hooks, bare, frame, &builder)?;
     }

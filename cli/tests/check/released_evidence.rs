@@ -70,7 +70,7 @@ fn a_plan_with_evidence_is_applied_unchanged() {
 #[test]
 fn a_plan_that_names_followed_functions_opens_as_one_without_them() {
     let text = golden("66f883db/evidence.plan.toml");
-    let [with, without] = [text.replacen("evidence = ", "followed = [\"0123456789abcdef\"]\nevidence = ", 1), text]
+    let [with, without] = [text.replacen("evidence = ", "followed = [\"f0123456789abcdef\"]\nevidence = ", 1), text]
         .map(|text| toml::from_str::<Plan>(&text).expect("a plan"));
     assert_eq!(with.locks[0].followed.len(), 1);
     assert_eq!(toml::to_string(&with).expect("a text"), toml::to_string(&without).expect("a text"));

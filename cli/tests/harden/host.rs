@@ -87,6 +87,6 @@ fn a_guess_that_threads_share_an_object_can_pause() {
 #[test]
 fn a_library_loads_with_a_glibc_that_lacks_the_newer_functions_of_the_runtime() {
     let (sandbox, _) = hardened(SHELF, SHELF_TEST, "int main(void) {}");
-    let imports = sandbox.shell("nm -D --undefined-only hard/libpart.so").has(0, &["w __libc_single_threaded"]).out;
+    let imports = sandbox.shell("nm -D --undefined-only hard/libpart.so").has(0, &["v __libc_single_threaded"]).out;
     assert!(!imports.contains("stat@"), "{imports}");
 }

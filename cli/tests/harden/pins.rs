@@ -76,10 +76,13 @@ fn an_option_turns_pinning_off() {
 fn a_new_thread_finds_a_paused_lock_on() {
     let folder = crate::fixture::folder();
     copy_programs(folder.path());
-    let text = r#""$ATOMFIX" cc -g -O2 -pthread newcomer.c -o app
-"$ATOMFIX" profile ./app --no-experiments --runs 3 --seed 1
-"$ATOMFIX" harden ./app -o hard
-./hard late"#;
+    let text = r#"mkdir build hard
+echo 'void add(void *); int newcomers(void); long own[16]; int main(int count) { return count > 1 ? newcomers() : (add(own), 0); }' >main.c
+"$ATOMFIX" cc -g -O2 -pthread -fPIC -shared newcomer.c -o build/libmean.so
+"$ATOMFIX" cc -w main.c -o build/test -Lbuild -lmean -Wl,-rpath,"$PWD/build"
+"$ATOMFIX" profile --project build --no-experiments --runs 3 --seed 1 -- build/test
+"$ATOMFIX" harden build/libmean.so -o hard/libmean.so
+LD_LIBRARY_PATH=hard build/test late"#;
     assert!(script(folder.path(), text).contains("1 precaution,"));
 }
 

@@ -173,7 +173,8 @@ fn beyond_pairs(holds: &Holds<'_>, uses: &Table<'_>, repairs: &Repairs, candidat
     // A suspect excludes a repaired function only if that takes the precaution too.
     for ((guard, _), repair) in by_guard.clone().into_iter().filter(|(key, _)| key.1 == Class::Repair) {
         if let Some((_, precaution)) = by_guard.iter_mut().find(|(key, _)| key.0 == guard && key.1 == Class::Precaution) {
-            precaution.absorb(context, Group { candidates: Vec::new(), data: Data::default(), evidence: BTreeSet::new(), ..repair });
+            let data = Data { uses: repair.data.uses.clone(), ..Data::default() };
+            precaution.absorb(context, Group { candidates: Vec::new(), data, evidence: BTreeSet::new(), ..repair });
         }
     }
     // One that takes the mutex is a critical section like any other.

@@ -100,6 +100,8 @@ impl Group {
         }
         (self.key, self.is_hoisted) = (self.key.min(other.key), false);
         self.data.scratch = self.data.scratch.take().zip(other.data.scratch).map(|(own, more)| &own | &more);
+        let uses = other.data.uses.or_else(|| other.usage.is_empty().then(BTreeSet::new));
+        self.data.uses = self.data.uses.take().zip(uses).map(|(own, more)| &own | &more);
         self.data.is_seldom_written &= other.data.is_seldom_written;
         self.data.title = self.data.title.take().or(other.data.title);
         for (id, rivals) in other.data.variables {

@@ -5,14 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::evidence::Evidence;
 use model::ids::{LockId, VariableId};
 use model::pair::{Atomicity, Rw};
-use model::plan::{Class, Key, Lock, LockedAccess, Mechanism, PLAN_SCHEMA, Pair, Plan, Refused, Risk, Share, Tier};
+use model::plan::{Class, Key, Lock, LockedAccess, Mechanism, PLAN_SCHEMA, Pair, Plan, Refused, Risk, Share, Tier, Use};
 use predictor::ordered::{Arrange, Gather};
 
 use super::orders::order;
 use crate::context::Context;
 use crate::locks::select::{Chosen, Selection};
 use crate::mechanism::cost::INTERPOSED_NS;
+use crate::mechanism::group::Group;
 use crate::place::actions::{Labels, operations_of};
+use crate::policy::MOST_USES;
 use crate::regions::refusal::Refusal;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::{Candidate, Unit};
@@ -57,6 +59,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
             predicted_ns: whole(if *mechanism == Mechanism::Atomic { group.load.cost_as_atomic() } else { group.cost(context) }),
             pairs: own.into_iter().filter_map(pair).collect(),
             accesses: accesses.collect(),
+            uses: uses(context, group).filter(|_| *mechanism == Mechanism::Lock).unwrap_or_default(),
             operations,
             order: Vec::new(),
         }
@@ -118,6 +121,14 @@ pub(crate) fn name<'v>(context: &Context<'_>, variables: impl IntoIterator<Item 
         Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
         _ => names.join(", "),
     }
+}
+
+/// The uses that can pin a precaution, the strongest of each node. A lock by object needs none: only threads at one object wait for it.
+fn uses(context: &Context<'_>, group: &Group) -> Option<Vec<Use>> {
+    let can_be_pinned = group.class() == Class::Precaution && group.evidence.iter().any(|evidence| evidence.is_known_fault());
+    let all: BTreeMap<_, _> = group.data.uses.as_ref().filter(|_| can_be_pinned && group.key != Key::Object)?.iter().copied().collect();
+    let listed = |((function, node), does)| Use { function: context.code.program.function(function).key, node, does };
+    (all.len() <= MOST_USES && all.keys().all(|point| context.code.is_open(point.0))).then(|| all.into_iter().map(listed).collect())
 }
 
 /// What a candidate accesses. The data of the discipline is no variable unless the runs shared it.

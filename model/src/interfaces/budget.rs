@@ -6,13 +6,13 @@
 //! |---|---|
 //! | 1 | word 0: 1. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`]. Word 2: the number of regions |
 //! | as many as needed | a *switch* for each lock: one byte, 0 while the lock is on. Hardened code tests it before it calls a hook |
-//! | 1 for each lock | its *meter*. Word 0: 1 for a precaution, and in the upper half where its known threads are. Word 1 of a repair: a byte for each [`Pending`] |
+//! | 1 for each lock | its *meter*. Word 0: 1 for a precaution, 3 if it lists uses, and in the upper half where its known threads are. Word 1 of a repair: a byte for each [`Pending`] |
 //! | as many as needed | a *live bit* for each lock, in 32-bit words: 1 while its switch is on. One instruction tests a function's locks |
 //! | as many as needed | a byte for each lock: which calls on the program's mutexes the runtime must observe for it |
 //! | as many as needed | each [`Region`] of the precautions that have a known fault |
 //! | 5 for each of those | its known threads ([`ARRIVE`]) |
 
-use super::abi::Type::{Pointer, U32, U64, Void};
+use super::abi::Type::{Pointer, U32, Void};
 use super::abi::{self, Archive, Hook};
 
 /// The symbol, which is hidden. A program that does not define it has no precautions.
@@ -30,16 +30,18 @@ pub const PERCENT: u64 = 10_000;
 
 /// Hooks of locks, each with the one that a precaution calls in its place. That does the same, and counts the call.
 pub const METERED: [(Hook, Hook); 5] = [
-    (abi::LOCK_ACQUIRE, METERED_ACQUIRE),
+    metered(abi::LOCK_ACQUIRE, "__atomfix_metered_acquire"),
     metered(abi::LOCK_GLANCE, "__atomfix_metered_glance"),
     metered(abi::SCOPE_OPEN, "__atomfix_metered_scope_open"),
     metered(abi::SCOPE_LOCK, "__atomfix_metered_scope_lock"),
     metered(abi::SCOPE_PIN, "__atomfix_metered_scope_pin"),
 ];
 
-/// `acquire(lock, mode, label, subject, frame)`. The *subject* is the address of the object that the region begins with; 0: static data.
-pub const METERED_ACQUIRE: Hook =
-    Hook { name: "__atomfix_metered_acquire", result: Void, arguments: &[Pointer, U32, U32, U64, Pointer], archives: &[Archive::Lock] };
+/// `touch(lock, address, bytes, writes)`: the lock is on and not pinned, and a use of its data follows. A null address stands for all of it.
+pub const TOUCH: Hook =
+    Hook { name: "__atomfix_touch", result: Void, arguments: &[Pointer, Pointer, U32, U32], archives: &[Archive::Lock] };
+/// The byte of a meter that is 1 once its lock is pinned.
+pub const PINNED: usize = 62;
 
 /// `arrive(lock, known)`: the lock is not on, and this byte among its known threads is zero. The byte's place there is the lowest byte of the
 /// thread's number, plus a hash of the function from 1 to 64.

@@ -13,13 +13,14 @@ use model::abi::{
 };
 use model::address::Address;
 use model::budget::METERED;
-use model::ids::{FunctionKey, LockId};
+use model::ids::{FunctionKey, LockId, NodeId};
 use model::order::Role;
-use model::plan::{Action, At, Key, Plan};
+use model::plan::{Action, At, Key, Plan, Using};
 
 use super::accesses::{Access, guard};
 use super::address::{Found, find};
 use super::glance::{Operation, glance_at, single_reads};
+use super::meetings::{touch, with_known_fault};
 use super::place::{Rank, anchor, rank};
 use super::restart::restart;
 use super::table::address_of;
@@ -45,17 +46,20 @@ pub(crate) struct PlannedBody {
     addresses: BTreeMap<LockId, Address>,
     /// The places of injected orders, signals before waits.
     orders: BTreeSet<(Role, LockId, At)>,
+    /// The uses of precautions' data, which only a hardened build reports.
+    pub(crate) uses: Vec<(NodeId, LockId, Using)>,
 }
 
 impl PlannedBody {
     /// How many there are.
     pub(crate) fn len(&self) -> usize {
-        self.operations.len() + self.accesses.len() + self.orders.len()
+        self.operations.len() + self.accesses.len() + self.orders.len() + self.uses.len()
     }
 
-    /// The locks that it has operations or accesses of.
+    /// The locks that it has operations, accesses or uses of.
     pub(super) fn locks(&self) -> BTreeSet<LockId> {
-        self.operations.iter().map(|(_, lock, _)| lock.id).chain(self.accesses.iter().map(|access| access.lock)).collect()
+        let others = self.accesses.iter().map(|access| access.lock).chain(self.uses.iter().map(|one| one.1));
+        self.operations.iter().map(|(_, lock, _)| lock.id).chain(others).collect()
     }
 
     /// Whether any of them belongs to an activation.
@@ -81,14 +85,19 @@ pub(crate) fn operations_of(plan: &Plan, bodies: &[Body<'_>]) -> Result<Vec<Plan
             listed.entry(access.function).or_default().insert(Access { node: access.node, lock: lock.id, by: lock.by, rw: access.rw });
         }
     }
+    let mut used: BTreeMap<FunctionKey, Vec<_>> = BTreeMap::new();
+    for lock in with_known_fault(plan).filter(|lock| lock.enabled) {
+        lock.uses.iter().for_each(|one| used.entry(one.function).or_default().push((one.node, lock.id, one.does)));
+    }
     let orders: Vec<_> =
         plan.locks.iter().filter(|lock| lock.enabled).flat_map(|lock| lock.order.iter().map(|point| (lock.id, point))).collect();
     bodies
         .iter()
         .map(|body| {
             let accesses = listed.get(&body.key).cloned().unwrap_or_default();
-            for access in &accesses {
-                rank(body, At::Before(access.node))?;
+            let uses = used.get(&body.key).filter(|_| body.refused.is_none()).cloned().unwrap_or_default();
+            for node in accesses.iter().map(|access| access.node).chain(uses.iter().map(|one| one.0)) {
+                rank(body, At::Before(node))?;
             }
             let own = orders.iter().filter(|(_, point)| point.function == body.key);
             let orders: BTreeSet<_> =
@@ -109,6 +118,7 @@ pub(crate) fn operations_of(plan: &Plan, bodies: &[Body<'_>]) -> Result<Vec<Plan
                 addresses: accesses.iter().filter_map(|access| Some((access.lock, plan.lock(access.lock)?.address.clone()?))).collect(),
                 accesses,
                 orders,
+                uses,
             })
         })
         .collect()
@@ -229,6 +239,11 @@ pub(crate) fn guard_accesses<'m>(
     builder: &Builder<'m>,
 ) -> Result<(), PassError> {
     planned.accesses.iter().try_for_each(|&access| guard(body, access, anchored.addresses.get(&access).copied(), builder))
+}
+
+/// Inserts the hooks of its uses. Comes after restarts are made, for which any call is a side effect.
+pub(crate) fn report_uses<'m>(body: &Body<'m>, planned: &PlannedBody, builder: &Builder<'m>) -> Result<(), PassError> {
+    planned.uses.iter().try_for_each(|&one| touch(body, one, builder))
 }
 
 fn insert<'m>(operation: Operation<'m>, frame: Value<'m>, builder: &Builder<'m>) -> Instruction<'m> {

@@ -125,8 +125,9 @@ fn mutex_calls(function: Function<'_>) -> Vec<Instruction<'_>> {
     function.instructions().filter(|&one| locks_or_unlocks(one) && !looping.contains(&one)).collect()
 }
 
-/// The calls with which a loop may last as long as its thread: those that wait, and those of other code outside of a critical section.
-fn lasting_calls(function: Function<'_>) -> HashSet<Instruction<'_>> {
+/// The steps with which a loop may last as long as its thread: calls that wait, and outside of a critical section calls of other code and
+/// loads of a flag.
+fn lasting_steps(function: Function<'_>) -> HashSet<Instruction<'_>> {
     let known = |one: Instruction<'_>| one.is_call().then(|| external::lookup(one.called().name().trim_start_matches(ORIGINAL))).flatten();
     let does = |one: Instruction<'_>, operation| known(one).and_then(|known| known.sync).is_some_and(|(own, _)| own == operation);
     let first = function.instructions().take(1).chain(function.instructions().filter(|&one| does(one, SyncOp::Unlock))).collect();
@@ -134,7 +135,11 @@ fn lasting_calls(function: Function<'_>) -> HashSet<Instruction<'_>> {
     let unlocked: HashSet<_> = reachable(first, onward).into_iter().collect();
     let calls_out = |one: Instruction<'_>| one.is_writing_call() && !is_hook(one.called()) && !one.calls_intrinsic();
     let waits = |one| does(one, SyncOp::Wait) || known(one).is_some_and(|known| known.blocking.is_some());
-    function.instructions().filter(|&one| waits(one) || unlocked.contains(&one) && calls_out(one)).collect()
+    let is_ours = |address: Value<'_>| address.underlying_objects().iter().any(|table| [TABLE, LOCK_TABLE].contains(&&*table.name()));
+    let polls = |one: Instruction<'_>| {
+        one.opcode() == Opcode::LLVMLoad && (one.is_atomic() || one.is_volatile()) && !Value::from(one).operand(0).is_some_and(is_ours)
+    };
+    function.instructions().filter(|&one| waits(one) || unlocked.contains(&one) && (calls_out(one) || polls(one))).collect()
 }
 
 struct Unit<'a, 'm> {
@@ -149,8 +154,8 @@ struct Unit<'a, 'm> {
 impl<'m> Unit<'_, 'm> {
     /// A precaution keeps its tests in a lasting loop, so that it also resumes for a thread that never leaves the loop.
     fn idle_in(&self, function: Function<'m>) -> Vec<(Instruction<'m>, LockId, Idle)> {
-        let calls = lasting_calls(function);
-        let lasting: HashSet<_> = function.loops().into_iter().filter(|all| all.iter().any(|one| calls.contains(one))).flatten().collect();
+        let steps = lasting_steps(function);
+        let lasting: HashSet<_> = function.loops().into_iter().filter(|all| all.iter().any(|one| steps.contains(one))).flatten().collect();
         let found = function.instructions().filter_map(|one| self.classify(one).map(|(lock, idle)| (one, lock, idle)));
         found.filter(|(one, lock, _)| self.plan.class(*lock) == Class::Repair || !lasting.contains(one)).collect()
     }
@@ -213,7 +218,7 @@ impl<'m> Unit<'_, 'm> {
         if all_off.is_empty() || function.instructions().any(|one| one.opcode() == Opcode::LLVMIndirectBr) {
             return;
         }
-        let (lasting, builder, mut constants) = (lasting_calls(function), Builder::new(self.module, function), None);
+        let (lasting, builder, mut constants) = (lasting_steps(function), Builder::new(self.module, function), None);
         for body in function.natural_loops() {
             let (locks, off): (BTreeSet<_>, Vec<_>) = body.iter().copied().filter_map(test).unzip();
             if locks.is_empty() || body.iter().any(|one| lasting.contains(one)) {

@@ -1,18 +1,24 @@
-//! What the runtime needs to pin a precaution with a known fault: the test whether a thread is new to the paused lock, the object that a
-//! region by type begins with, and the place of each region for the log (`model::budget`).
+//! What the runtime needs to pin a precaution with a known fault: the test whether a thread is new to the paused lock, the addresses of its
+//! uses, and the place of each region for the log (`model::budget`).
 
-use model::budget::{self, KNOWN, LINE, Region, THREAD};
+use model::budget::{self, KNOWN, LINE, Region, THREAD, TOUCH};
 use model::evidence::Evidence;
-use model::ids::{FunctionKey, LockId};
+use model::ids::{FunctionKey, LockId, NodeId};
 use model::pair::Mode;
-use model::plan::{Action, At, Class, Lock, Operation, Plan};
+use model::plan::{Action, At, Class, Lock, Operation, Plan, Using};
 
 use super::switches::byte;
-use super::table::count;
-use crate::llvm::{Builder, Instruction, Opcode, Value, ValueKind};
+use super::table::{address_of, count};
+use super::update::is_local;
+use crate::PassError;
+use crate::extract::{Act, Body};
+use crate::llvm::{Builder, Value};
+
+/// A call counts as using so much behind each pointer that it is given.
+const GIVEN_BYTES: u32 = 64;
 
 /// The precautions that can be pinned. So can those of a plan that names no evidence.
-fn with_known_fault(plan: &Plan) -> impl Iterator<Item = &Lock> {
+pub(super) fn with_known_fault(plan: &Plan) -> impl Iterator<Item = &Lock> {
     let is_known = |lock: &&Lock| lock.evidence.is_empty() || lock.evidence.iter().copied().any(Evidence::is_known_fault);
     plan.of_class(Class::Precaution).filter(is_known)
 }
@@ -21,9 +27,10 @@ fn with_known_fault(plan: &Plan) -> impl Iterator<Item = &Lock> {
 pub(super) fn regions(plan: &Plan) -> Vec<Region> {
     let region = |lock: &Lock, &Operation { function, at, action, .. }: &Operation| {
         let (Action::Acquire(mode, label), At::Before(start) | At::Edge(_, start)) = (action, at) else { return None };
-        let first =
-            lock.accesses.iter().filter(|access| access.function == function).min_by_key(|access| (access.node < start, access.node));
-        let (node, writes) = first.map_or((start, mode != Mode::R), |access| (access.node, access.rw.writes()));
+        let uses = lock.uses.iter().map(|one| (one.function, one.node, one.does != Using::Read));
+        let accesses = lock.accesses.iter().filter(|_| lock.uses.is_empty()).map(|one| (one.function, one.node, one.rw.writes()));
+        let first = uses.chain(accesses).filter(|one| one.0 == function).min_by_key(|&(_, node, _)| (node < start, node));
+        let (_, node, writes) = first.unwrap_or((function, start, mode != Mode::R));
         Some(Region { function: function.0, lock: lock.id.0, label: label.0, node: node.0, writes: writes.into() })
     };
     with_known_fault(plan).flat_map(|lock| lock.operations.iter().filter_map(move |operation| region(lock, operation))).collect()
@@ -45,25 +52,20 @@ pub(super) fn known_byte<'m>(builder: &Builder<'m>, place: usize) -> Value<'m> {
     builder.byte_of_thread(byte(builder.module, place), THREAD)
 }
 
-/// The object with which the region of an acquire begins: that of its first access, or the first pointer that its first call gets.
-/// None for static data, and for a lock whose evidence is about that: a call's arguments then say nothing.
-pub(super) fn subject<'m>(builder: &Builder<'m>, lock: &Lock, acquire: Instruction<'m>) -> Option<Value<'m>> {
-    if lock.evidence.iter().any(|&evidence| evidence.is_of_guard() || evidence == Evidence::StaticState) {
-        return None;
+/// Reports a use of a precaution's data before it happens.
+pub(super) fn touch<'m>(body: &Body<'m>, (node, lock, does): (NodeId, LockId, Using), builder: &Builder<'m>) -> Result<(), PassError> {
+    let is_shared =
+        |pointer: &Value<'m>| !pointer.underlying_objects().into_iter().all(|object| is_local(object) || object.is_constant_global());
+    let (instruction, mut addresses, bytes) = match &body.points[node.index()].act {
+        Act::Access(access) => (access.instruction, vec![access.address], access.size),
+        Act::Call(call) => (call.instruction, call.instruction.arguments(), GIVEN_BYTES),
+        _ => return Err(body.refuse(format!("{lock} lists {node} as a use, but it is neither a memory access nor a call"))),
+    };
+    addresses.retain(|address| does != Using::Any && address.ty().is_plain_pointer() && is_shared(address));
+    addresses.extend(addresses.is_empty().then(|| builder.module.zero(builder.module.pointer())));
+    builder.before(instruction);
+    for address in addresses {
+        builder.hook(&TOUCH, &[address_of(builder.module, lock), address, builder.u32(bytes), builder.u32((does != Using::Read).into())]);
     }
-    let later = Vec::from_iter(std::iter::successors(acquire.next(), |one| one.next()));
-    let pointer = later.iter().find_map(|&one| match one.opcode() {
-        Opcode::LLVMLoad | Opcode::LLVMAtomicRMW | Opcode::LLVMAtomicCmpXchg => Some(Value::from(one).operand(0)),
-        Opcode::LLVMStore => Some(Value::from(one).operand(1)),
-        _ if one.is_call() && !one.called().name().starts_with("__atomfix_") => {
-            Some(one.arguments().into_iter().find(|argument| argument.ty().is_plain_pointer()))
-        }
-        _ => None,
-    })??;
-    let is_later = |value: Value<'m>| value.as_instruction().is_some_and(|made| later.contains(&made));
-    let base_of = |&value: &Value<'m>| value.step(builder.module).filter(|step| !step.computed || is_later(value)).map(|step| step.base);
-    let is_computed = |base: Value<'m>| matches!(base.kind(), ValueKind::LLVMArgumentValueKind | ValueKind::LLVMInstructionValueKind);
-    std::iter::successors(Some(pointer), base_of)
-        .last()
-        .filter(|&base| base.ty().is_plain_pointer() && is_computed(base) && !is_later(base))
+    Ok(())
 }

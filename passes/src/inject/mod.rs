@@ -35,7 +35,7 @@ mod update;
 
 pub(crate) use apply::{
     Glances, PlannedBody, anchored, apply, give_up_before, guard_accesses, insert_orders, keep_frames_local, listed_calls, operations_of,
-    restart_checks,
+    report_uses, restart_checks,
 };
 pub(crate) use atomics::{Atomics, beside_atomics};
 pub(crate) use copies::{Copies, beside_copies};

@@ -9,6 +9,7 @@
 //! | release, `scope_close`, degrade | the frame's hold has that label |
 //! | `scope_lock`, `scope_pin`, `scope_take` | the lock is on |
 //! | glance | the lock is on, or the frame has a hold |
+//! | touch | the lock is on and not pinned |
 //! | unwind | the frame has any hold; always in a caller of `setjmp`, since a jump may bring back older values of the locals |
 //!
 //! A precaution with a known fault that is not on first calls `arrive`, unless it knows the thread.
@@ -18,12 +19,12 @@
 use std::collections::{BTreeMap, HashMap};
 
 use model::abi::{self, Hook};
-use model::budget::{ARRIVE, METERED, METERED_ACQUIRE, Pending, SWITCHES, TABLE};
+use model::budget::{ARRIVE, LINE, METERED, PINNED, Pending, SWITCHES, TABLE, TOUCH, meters};
 use model::ids::{FunctionKey, LockId};
 use model::plan::{Class, PLAN_SCHEMA, Plan};
 
 use super::apply::PlannedBody;
-use super::meetings::{known_byte, known_threads, place_of, subject};
+use super::meetings::{known_byte, known_threads, place_of};
 use super::table::{address_of, count, joins_sections};
 use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Ordering, Value};
@@ -66,15 +67,12 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, (key, function): (FunctionKey
         locks.insert(id, Switched { id, class: plan.class(id), plan, held, known, builder });
     }
     let by_address: HashMap<Value<'m>, _> = locks.values().map(|lock| (address_of(module, lock.id), *lock)).collect();
-    let hook_of = |call: Instruction<'m>| Some(call.called().name()).and_then(|name| abi::HOOKS.iter().find(|hook| hook.name == name));
+    let hook_of = |call: Instruction<'m>| {
+        Some(call.called().name()).and_then(|name| abi::HOOKS.iter().chain([&TOUCH]).find(|hook| hook.name == name))
+    };
     let mut hooks: Vec<_> = calls.into_iter().filter_map(|call| Some((call, *hook_of(call)?))).collect();
     // A glance finds its other half in its own block, so it comes before that is split.
     hooks.sort_by_key(|&(_, hook)| hook != abi::LOCK_GLANCE);
-    let subject_of = |&(call, hook): &(Instruction<'m>, Hook)| {
-        let lock = by_address.get(&call.argument(0)?).filter(|lock| hook == abi::LOCK_ACQUIRE && lock.known.is_some())?;
-        Some((call, subject(builder, plan.lock(lock.id)?, call)?))
-    };
-    let subjects: HashMap<_, _> = hooks.iter().filter_map(subject_of).collect();
     let may_jump_back = function.calls_returning_twice();
     for (call, hook) in hooks.into_iter().filter(|&(_, hook)| !may_jump_back || hook != abi::LOCK_UNWIND) {
         builder.before(call);
@@ -83,7 +81,7 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, (key, function): (FunctionKey
             let any = locks.values().map(|lock| lock.is_held()).reduce(|any, held| builder.or(any, held));
             any.into_iter().for_each(|any| call.only_if(call, any, Odds::Unknown));
         } else if let Some(lock) = call.argument(0).and_then(|address| by_address.get(&address)) {
-            lock.guard(call, hook, subjects.get(&call).copied());
+            lock.guard(call, hook);
         }
     }
 }
@@ -118,7 +116,7 @@ pub(super) fn byte(module: Module<'_>, place: usize) -> Value<'_> {
 }
 
 impl<'m> Switched<'_, 'm> {
-    fn guard(self, call: Instruction<'m>, hook: Hook, subject: Option<Value<'m>>) {
+    fn guard(self, call: Instruction<'m>, hook: Hook) {
         if self.class == Class::Repair && [abi::LOCK_ACQUIRE, abi::LOCK_GLANCE, abi::SCOPE_OPEN].contains(&hook) {
             clear(self.builder, call, self.plan, (self.id, Pending::Entry));
         }
@@ -137,17 +135,20 @@ impl<'m> Switched<'_, 'm> {
             }
             abi::SCOPE_LOCK | abi::SCOPE_PIN | abi::SCOPE_TAKE => call.only_if(call, self.is_on(), self.odds()),
             abi::LOCK_GLANCE => self.glance(call),
+            TOUCH => self.touch(call),
             _ => return,
         }
-        if self.variant(hook) != METERED_ACQUIRE {
-            return call.redirect(Declared::new(self.builder.module).hook(&self.variant(hook)));
-        }
-        let (builder, mut arguments) = (self.builder, call.arguments());
-        builder.before(call);
-        arguments.insert(3, subject.map_or_else(|| builder.u64(0), |subject| builder.word(subject)));
-        let metered = builder.hook(&METERED_ACQUIRE, &arguments).as_instruction().expect("a call is an instruction");
-        metered.set_inline_cost(builder.module, INLINE_COST);
-        call.erase();
+        call.redirect(Declared::new(self.builder.module).hook(&self.variant(hook)));
+    }
+
+    /// Two tests, so that an idle body has neither.
+    fn touch(self, call: Instruction<'m>) {
+        let (builder, module, is_on) = (self.builder, self.builder.module, self.is_on());
+        let last = call.previous().expect("the test was just built");
+        let pinned = load(builder, byte(module, meters(count(self.plan) as usize) + self.id.index() * LINE + PINNED));
+        let is_open = builder.equals(pinned, module.zero(module.integer(8)));
+        last.next().expect("more was built").only_if(call, is_on, self.odds());
+        call.only_if(call, is_open, Odds::Unknown);
     }
 
     /// Before an acquire: tells the lock of a thread that it does not know, unless it is on.

@@ -49,7 +49,7 @@ pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
 
 #[inline(never)]
 fn queue(me: Me, lock: &Lock, request: Request, order: Order, delay: &mut Delay) {
-    if order == Order::Bound && delay.limit(lock).is_none() && lobby::pass(me, lock, request) {
+    if order == Order::Bound && meetings::limit(lock).is_none() && lobby::pass(me, lock, request) {
         return;
     }
     let stamp = Stamp(lock.stamp.fetch_add(1, Ordering::Relaxed));
@@ -123,7 +123,7 @@ fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting, delay: 
         if waiting.patience == Patience::Overdue {
             inspect_holders(me, lock, request.mode);
         }
-        deadlock::park(me, &me.thread.park, LOOKING, delay.limit(lock).map_or(MOMENT, |all| all.since(now().since(began)).min(MOMENT)));
+        deadlock::park(me, &me.thread.park, LOOKING, meetings::limit(lock).map_or(MOMENT, |all| all.since(now().since(began)).min(MOMENT)));
         if now().since(began) >= MOMENT {
             waiting.patience = Patience::Overdue;
         }

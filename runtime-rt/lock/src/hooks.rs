@@ -302,6 +302,7 @@ pub fn leave_frames(me: Me, chosen: &dyn Fn(Frame) -> bool) {
 /// Ends every hold of this thread, because it is about to block.
 #[cold]
 pub fn give_up(me: Me, cause: Cause) {
+    me.thread.touches.forget();
     held::give_up(me, cause);
     if me.thread.busy.load(Ordering::Relaxed) != 0 {
         return;

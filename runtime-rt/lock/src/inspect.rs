@@ -68,14 +68,7 @@ pub(crate) fn holder(me: Me, lock: &Lock, of: Obstructor) -> Option<Cause> {
 
 /// The same for an entry that has a waiter's mark.
 pub(crate) fn blocker(me: Me, of: Blocker) -> Option<Cause> {
-    verdict(me, of.slot, origin(me, of), watch(of.slot, of.index.0 as usize), of.entry.overdue().0)
-}
-
-/// The lock of an entry, and the label of its outermost scope.
-pub(crate) fn origin(me: Me, of: Blocker) -> (&'static Lock, Option<u32>) {
-    let scopes = &me.domain.thread(of.slot).scopes;
-    let lock = scopes.lock_of(of.index);
-    (lock, scopes.label(lock))
+    verdict(me, of.slot, of.origin(me.domain), watch(of.slot, of.index.0 as usize), of.entry.overdue().0)
 }
 
 /// Before an entry gets its first waiter: marks repeat, so an earlier hold's watch must go.

@@ -71,7 +71,7 @@ mod resume;
 pub mod scopes;
 
 #[cfg(not(feature = "loom"))]
-pub use budget::statistics;
+pub use budget::{meetings::__atomfix_touch, statistics};
 
 #[cfg(panic = "abort")]
 #[panic_handler]

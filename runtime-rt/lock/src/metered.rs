@@ -37,14 +37,14 @@ macro_rules! metered {
 }
 
 metered!(
-    __atomfix_metered_acquire(mode: u32, label: u32, subject: usize, frame: usize) -> (),
-    |lock| (tracking::ask(lock), meetings::note_subject(lock, subject)),
+    __atomfix_metered_acquire(mode: u32, label: u32, frame: usize) -> (),
+    |lock| (tracking::ask(lock), meetings::begin_region()),
     __atomfix_acquire(lock, mode, label, frame)
 );
 metered!(__atomfix_metered_glance() -> u64, |lock| {}, __atomfix_glance(lock));
 metered!(
     __atomfix_metered_scope_open(mode: u32, label: u32, frame: usize) -> (),
-    |lock| {},
+    |lock| meetings::begin_region(),
     __atomfix_scope_open(lock, mode, label, frame)
 );
 metered!(

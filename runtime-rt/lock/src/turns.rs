@@ -18,6 +18,8 @@ const WORK: u64 = 1_000;
 const MEMORY: u64 = 2_000_000;
 /// The pauses between two readings of the clock.
 const PAUSES: u32 = 32;
+/// How often a spinning thread looks, with one more pause each time.
+const LOOKS: u32 = 24;
 
 /// The conflicts of one acquisition, which ends when this is dropped.
 #[derive(Default)]
@@ -67,4 +69,14 @@ impl Drop for Conflict {
 pub(crate) fn pause(times: u32) {
     // The bound is hidden, or the loop is unrolled.
     (0..core::hint::black_box(times)).for_each(|_| core::hint::spin_loop());
+}
+
+/// Spins for some microseconds at most, and returns whether that was enough.
+#[inline(never)]
+pub(crate) fn spin(is_done: &dyn Fn() -> bool) -> bool {
+    // The bound is hidden, or the loop is unrolled.
+    (1..core::hint::black_box(LOOKS + 1)).any(|pauses| {
+        pause(pauses);
+        is_done()
+    })
 }

@@ -7,6 +7,7 @@ use model::address::Address;
 use model::evidence::Evidence;
 use model::ids::FunctionId;
 use model::plan::Class;
+use model::plan::Using;
 use predictor::ordered::{Arrange, Gather, set_of};
 use rayon::prelude::*;
 
@@ -51,6 +52,8 @@ struct Deviation<'a, 'h> {
     bare: BTreeSet<Point>,
     /// The nodes that use the same under another lock, which may be the same mutex behind another pointer.
     aliased: BTreeSet<Point>,
+    /// All uses of the same, in any function.
+    all: BTreeSet<(Point, Using)>,
 }
 
 impl Deviation<'_, '_> {
@@ -80,6 +83,7 @@ impl Deviation<'_, '_> {
             }
             if !own.is_empty() {
                 self.bare.extend(own);
+                self.all.extend(uses.sites().map(|site| (site.point, site.effect.writes().into())));
                 self.aliased.extend(contexts.bare.iter().filter(|&&other| holds.is_locked(other)));
             }
         }
@@ -143,8 +147,8 @@ fn deviations<'g, 'a>(seen: &Seen<'_>, guarded: &[Guarded<'g, 'a>]) -> Vec<Devia
         own.map(move |lack| {
             let checks = lack.points.iter().flat_map(|&check| up_to_locks(held.holds, check, &relying_locks(held, uses, check))).collect();
             let (evidence, Lack { fault, function, points: faulty, is_sole, score, .. }) = (seen.evidence(held, uses, &lack), lack);
-            let ((below, bare, aliased), rank) = (Default::default(), (uses.is_shared(), score));
-            Deviation { held, function, below, fault, is_sole, rank, evidence, uses, faulty, checks, bare, aliased }
+            let ((below, bare, aliased, all), rank) = (Default::default(), (uses.is_shared(), score));
+            Deviation { held, function, below, fault, is_sole, rank, evidence, uses, faulty, checks, bare, aliased, all }
         })
     };
     let mut found = BTreeMap::<_, Deviation<'g, 'a>>::new();
@@ -178,10 +182,12 @@ fn likeliest<'g, 'a>(context: &Context<'_>, all: Vec<Deviation<'g, 'a>>) -> Vec<
     found
 }
 
-fn data(Deviation { held, uses, .. }: &Deviation<'_, '_>) -> Data {
+fn data(Deviation { held, uses, all, .. }: &Deviation<'_, '_>) -> Data {
     let Context { code, shared, .. } = held.holds.context;
     let variables = uses.sites().flat_map(|site| shared.of_site(site)).map(|&id| (id, Rivals::All)).gather();
-    Data { variables, title: Some(format!("{}, which is locked elsewhere", source_name(code, uses.place))), ..Data::default() }
+    let title = Some(format!("{}, which is locked elsewhere", source_name(code, uses.place)));
+    let all = uses.sites().map(|site| (site.point, site.effect.writes().into())).chain(all.iter().copied());
+    Data { variables, title, uses: Some(all.gather()), ..Data::default() }
 }
 
 /// The nodes of its function that lead to some accesses with no lock.

@@ -110,10 +110,12 @@ impl Candidate {
         let others = self.variables.iter().filter(|&&id| !has(id, rivals)).flat_map(|&id| &context.shared.get(id).sites);
         let others =
             others.filter(|site| (rivals == Rivals::All || site.effect.writes()) && !context.spans.has(site.point, Does::STALLS)).copied();
-        let accesses = if key == Key::Mutex { self.firsts.iter().copied().collect() } else { others.chain(self.sites()).collect() };
+        let accesses: Vec<Site> =
+            if key == Key::Mutex { self.firsts.iter().copied().collect() } else { others.chain(self.sites()).collect() };
         let writes = self.region.iter().flat_map(Region::points).any(|point| self.is_written_at(context, point));
         let (regions, is_exclusive) = (Vec::from_iter(self.region.clone()), key == Key::Mutex || rivals == Rivals::All || writes);
-        let data = Data { variables: self.variables.iter().map(|&id| (id, rivals)).gather(), ..Data::default() };
+        let uses = (key != Key::Mutex).then(|| accesses.iter().map(|site| (site.point, site.effect.writes().into())).gather());
+        let data = Data { variables: self.variables.iter().map(|&id| (id, rivals)).gather(), uses, ..Data::default() };
         Claim { parts: vec![Part { regions, is_exclusive, accesses, ..Part::default() }], data, guard: None, evidence }
     }
 

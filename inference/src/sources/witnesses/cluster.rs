@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::Effect;
+use model::plan::Using;
 use model::program::Place;
 use predictor::ordered::{Gather, set_of};
 
@@ -267,8 +268,25 @@ impl<'a> Cluster<'a> {
         Data {
             title: Some(if is_of_load { subject } else { format!("{subject}, which overlapped calls damage") }),
             scratch,
+            uses: Some(self.uses(used)),
             ..Data::default()
         }
+    }
+
+    /// All uses of its data. A call that is in no row of the table is left to the accesses of its callee, if that has bitcode.
+    fn uses(&self, rows: &[&Uses<'_>]) -> BTreeSet<(Point, Using)> {
+        let (context, code) = (self.holds.context, &self.holds.context.code);
+        let sites = rows.iter().flat_map(|uses| uses.sites()).filter(|site| self.data.contains(&site.point));
+        let known: BTreeMap<Point, Using> = set_of(sites.map(|site| (site.point, site.effect.writes().into()))).into_iter().collect();
+        let using = |&point: &Point| match code.call(point) {
+            None => Some((point, stores(context, point).into())),
+            Some(_) if known.contains_key(&point) => Some((point, known[&point])),
+            Some(call) => {
+                let has_bitcode = code.callee(point).is_some() && !code.calls.callees_at(point.0, point.1).is_empty();
+                (call.sync.is_none() && !has_bitcode).then_some((point, Using::Any))
+            }
+        };
+        self.data.iter().filter_map(using).gather()
     }
 
     /// How a member at fault gets the mutex.

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId};
 use model::operation::is_standard_library;
+use model::plan::Using;
 use model::pointer::Called;
 use model::program::NodeKind;
 use predictor::ordered::Gather;
@@ -59,7 +60,8 @@ pub(crate) fn claims(holds: &Holds<'_>, table: &Table<'_>, is_locked: &dyn Fn(Po
     }
     let own = groups.into_iter().map(|(uses, users)| (format!("{}, which has no mutex", source_name(code, uses.place)), users));
     let claim = |(title, users): (String, Users)| {
-        let data = Data { title: Some(title), ..Data::default() };
+        let using = |(point, writes): (Point, bool)| (point, if code.call(point).is_some() { Using::Any } else { writes.into() });
+        let data = Data { title: Some(title), uses: Some(users.iter().map(using).collect()), ..Data::default() };
         Claim { parts: parts_of(holds, users), data, guard: None, evidence: Evidence::StaticState }
     };
     own.chain(libc::users(holds, is_locked)).map(claim).collect()

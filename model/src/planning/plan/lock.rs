@@ -68,6 +68,9 @@ pub struct Lock {
     /// The accesses that run under it. Empty in schema 1, where these are all accesses of `variable`.
     #[serde(default, rename = "access", skip_serializing_if = "Vec::is_empty")]
     pub accesses: Vec<LockedAccess>,
+    /// Of a precaution: where its data is used, in its regions or not. Only threads that conflict there pin it. Empty: any wait does.
+    #[serde(default, rename = "use", skip_serializing_if = "Vec::is_empty")]
+    pub uses: Vec<Use>,
     /// What to inject.
     #[serde(default, rename = "operation")]
     pub operations: Vec<Operation>,
@@ -116,6 +119,36 @@ pub struct LockedAccess {
     pub node: NodeId,
     /// What it does.
     pub rw: Rw,
+}
+
+/// A use of a precaution's data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Use {
+    /// Its function.
+    pub function: FunctionKey,
+    /// An access, or a call that is given the data.
+    pub node: NodeId,
+    /// What it does.
+    pub does: Using,
+}
+
+/// What a [`Use`] does. Each includes those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Using {
+    /// It reads at its address, or behind its arguments.
+    Read,
+    /// It writes there.
+    Write,
+    /// A call that may write any of the data.
+    Any,
+}
+
+impl From<bool> for Using {
+    fn from(writes: bool) -> Self {
+        if writes { Self::Write } else { Self::Read }
+    }
 }
 
 /// Whether a lock may pause.
@@ -171,6 +204,7 @@ impl Lock {
             predicted_ns: 0,
             pairs: Vec::new(),
             accesses: Vec::new(),
+            uses: Vec::new(),
             operations: Vec::new(),
             order: Vec::new(),
         }
@@ -198,8 +232,8 @@ impl Lock {
     /// The functions that it names, with repeats.
     pub fn functions(&self) -> impl Iterator<Item = FunctionKey> {
         let (pairs, accesses) = (self.pairs.iter().map(|pair| pair.function), self.accesses.iter().map(|access| access.function));
-        let order = self.order.iter().map(|point| point.function);
-        self.operations.iter().map(|operation| operation.function).chain(order).chain(pairs).chain(accesses)
+        let others = self.order.iter().map(|point| point.function).chain(self.uses.iter().map(|one| one.function));
+        self.operations.iter().map(|operation| operation.function).chain(others).chain(pairs).chain(accesses)
     }
 }
 

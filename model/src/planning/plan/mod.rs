@@ -11,7 +11,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use lock::is_default;
-pub use lock::{Class, Key, Lock, LockedAccess, Mechanism, OrderPoint};
+pub use lock::{Class, Key, Lock, LockedAccess, Mechanism, OrderPoint, Use, Using};
 pub use operation::{Action, At, Operation};
 pub use pair::{Pair, Refused, Risk, Share, Tier, confidence};
 use serde::{Deserialize, Serialize};

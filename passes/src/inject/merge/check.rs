@@ -111,7 +111,13 @@ fn is_known_wait(one: Instruction<'_>) -> bool {
 
 /// Any call may, except an intrinsic and a hook of an injected lock, whose wait the runtime can end.
 fn may_wait(one: Instruction<'_>) -> bool {
-    let hooks = || abi::HOOKS.iter().copied().chain(model::budget::METERED.map(|(_, metered)| metered)).chain([model::budget::ARRIVE]);
+    let hooks = || {
+        abi::HOOKS
+            .iter()
+            .copied()
+            .chain(model::budget::METERED.map(|(_, metered)| metered))
+            .chain([model::budget::ARRIVE, model::budget::TOUCH])
+    };
     let is_lock_hook = |name: &str| name != abi::ORDER.name && hooks().any(|hook| hook.name == name);
     one.is_call() && !one.called().as_function().is_some_and(|callee| callee.is_intrinsic() || is_lock_hook(&callee.name()))
 }

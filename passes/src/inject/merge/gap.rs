@@ -11,7 +11,7 @@
 use std::collections::HashSet;
 
 use model::abi;
-use model::budget::{ARRIVE, METERED, TABLE};
+use model::budget::{ARRIVE, METERED, TABLE, TOUCH};
 use model::external::{SyncOp, is_of_libraries, lookup, mutex_operation};
 
 use super::scope::{Scopes, calls};
@@ -100,7 +100,7 @@ fn is_quiet(one: Instruction<'_>) -> bool {
         _ if one.is_call() => {
             let is_hook = METERED.iter().any(|&(plain, metered)| calls(one, plain) || calls(one, metered));
             let is_other_hook =
-                [abi::SCOPE_TAKE, abi::SCOPE_CLOSE, abi::LOCK_RELEASE, abi::LOCK_DEGRADE, abi::LOCK_DEGRADE_TO_UPDATE, ARRIVE]
+                [abi::SCOPE_TAKE, abi::SCOPE_CLOSE, abi::LOCK_RELEASE, abi::LOCK_DEGRADE, abi::LOCK_DEGRADE_TO_UPDATE, ARRIVE, TOUCH]
                     .into_iter()
                     .any(|hook| calls(one, hook));
             is_hook || is_other_hook || is_note(one) || is_copy(one)

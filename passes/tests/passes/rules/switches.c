@@ -24,7 +24,7 @@ int x;
 // CHECK: call void @__atomfix_arrive(
 // CHECK: call void @__atomfix_metered_acquire(
 // CHECK-NOT: load atomic
-// CHECK: call void @__atomfix_metered_release(
+// CHECK: call void @__atomfix_release(
 void update(void) { x++; }
 
 // CHECK-LABEL: @peek(

@@ -104,7 +104,7 @@ fn entry(number: usize) -> Option<Precaution<'static>> {
 /// The lock of this number, if it is a precaution.
 #[inline(never)]
 pub(crate) fn numbered(number: usize) -> Option<Precaution<'static>> {
-    entry(number).filter(|one| one.meter.is_precaution != 0)
+    entry(number).filter(|one| one.meter.class != 0)
 }
 
 /// Whether the lock of this number pauses when it costs too much.

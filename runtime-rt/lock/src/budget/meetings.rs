@@ -1,18 +1,9 @@
-//! What a wait does to a precaution that is not pinned. A wait is a *meeting* if the lock has a known fault, both threads are at the same
-//! data, and one of them is to write. A meeting that ends in time pins the lock. Any other wait is charged, and one that reaches its limit
-//! pauses the lock.
+//! What a wait does to a precaution that is not pinned. Two threads *meet* if one waits for the other at a lock with a known fault, and then
+//! uses memory that the other has used in that region, one of them to write. That pins the lock. Any other wait is charged, and one that
+//! reaches its limit pauses the lock.
 //!
-//! | a thread waits for | the data count as the same |
-//! |---|---|
-//! | an object | always: it is one cache line |
-//! | a lock by type | unless the two regions begin with different objects, their *subjects* |
-//! | a mutex that a region has reserved | always. A critical section of the program counts as a writer |
-//! | the owner of a mutex that it takes | if the owner leaves within the shorter limit |
-//!
-//! All of this is on the slow path, except that a region by type notes its subject.
-
-use core::sync::atomic::AtomicUsize;
-use core::sync::atomic::Ordering::Relaxed;
+//! Hardened code reports the uses that the plan lists (`model::budget::TOUCH`). If it lists none, as for a lock by object or a split
+//! critical section, every wait that ends in time counts as a meeting.
 
 use model::budget::{self, Region};
 
@@ -21,35 +12,33 @@ use super::newcomers::Known;
 use super::policy::{MEETING, PATIENCE};
 use super::{live, summary, waits};
 use crate::protocol::entry::Blocker;
-use crate::protocol::hold::Bits;
 use crate::protocol::lock::{Lock, Me, Request, obstructors};
-use crate::protocol::thread::Thread;
+use crate::protocol::touches::Range;
 use crate::sys::clock::{Nanoseconds, now};
-use crate::{inspect, log, process, table};
+use crate::{log, process, table};
 
-/// A subject is noted with the number of its lock above so many bits, since several locks share a cell.
-const ADDRESS_BITS: u32 = 48;
-
+/// Before a region of a precaution.
 #[inline(always)]
-fn cell<'t>(thread: &'t Thread, lock: &Lock) -> (&'t AtomicUsize, usize) {
-    let number = lock.address() / size_of::<Lock>();
-    (&thread.subjects[number % thread.subjects.len()], number << ADDRESS_BITS)
-}
-
-/// Before this thread acquires a lock by type. 0: the region begins with static data, or it is not known with what.
-#[inline(always)]
-pub(crate) fn note_subject(lock: &Lock, subject: usize) {
-    if subject != 0
-        && let Some(me) = process::me_at_once().or_else(process::me_or_register)
-    {
-        let (cell, tag) = cell(me.thread, lock);
-        cell.store(tag ^ subject, Relaxed);
+pub(crate) fn begin_region() {
+    if let Some(me) = process::me_inline().filter(|me| !me.thread.can_block_others()) {
+        me.thread.touches.begin_region();
     }
 }
 
-fn subject(thread: &Thread, lock: &Lock) -> Option<usize> {
-    let (cell, tag) = cell(thread, lock);
-    Some(cell.load(Relaxed) ^ tag).filter(|subject| subject >> ADDRESS_BITS == 0)
+/// `model::budget::TOUCH`.
+#[cfg_attr(panic = "abort", unsafe(no_mangle))]
+pub extern "C" fn __atomfix_touch(lock: &'static Lock, address: usize, bytes: u32, writes: u32) {
+    if live::is_sampled() {
+        live::sample(lock);
+    }
+    let Some(Me { thread, domain }) = process::me_inline() else { return };
+    let range = Range::new(table::number(lock), address, bytes, writes != 0);
+    if let Some(label) = thread.touches.conflict(range, |slot| &domain.thread(slot).touches) {
+        pin(lock, Some(label));
+    }
+    if thread.can_block_others() {
+        thread.touches.note(range);
+    }
 }
 
 fn to_be_pinned(lock: &Lock) -> Option<Precaution<'static>> {
@@ -59,53 +48,63 @@ fn to_be_pinned(lock: &Lock) -> Option<Precaution<'static>> {
 /// The waits of one acquisition, which ends when this is dropped.
 #[derive(Default)]
 pub(crate) struct Delay {
-    /// The precautions at which it has met another thread, each with the label of a region: the holder's, and this thread's own.
+    /// The precautions that list no uses and at which it has met another thread, each with the label of a region: the holder's, and this
+    /// thread's own.
     met: [Option<(&'static Lock, Option<u32>)>; 2],
 }
 
 impl Delay {
-    /// It has to wait for a lock by type. Readers do not wait for each other.
+    /// It has to wait for a lock by type.
     #[inline(never)]
     pub(crate) fn at_lock(&mut self, me: Me, lock: &Lock, request: Request) {
-        let is_shared = |own| {
-            let mut holders = obstructors(me.domain, lock, me.slot(), request.mode);
-            holders.any(|holder| subject(me.domain.thread(holder.slot), lock).is_none_or(|other| other == own))
-        };
-        if self.met[0].is_none() && to_be_pinned(lock).is_some() && subject(me.thread, lock).is_none_or(is_shared) {
-            self.met[0] = meet(Lock::at(lock.address()), Some(request.origin.label));
+        if to_be_pinned(lock).is_some()
+            && let Some(holder) = obstructors(me.domain, lock, me.slot(), request.mode).next()
+        {
+            me.thread.touches.wait_for(&me.domain.thread(holder.slot).touches, request.origin.label, None);
         }
+        self.met[0] = meet(Lock::at(lock.address()), Some(request.origin.label));
     }
 
     /// It has to wait for an object or a reservation, for a lock of its `own` or else in a lock call of the program.
     #[inline(never)]
     pub(crate) fn at_entry(&mut self, me: Me, own: Option<&'static Lock>, blocker: Blocker) {
-        let (held, label) = inspect::origin(me, blocker);
-        let reads = |thread: &Thread, lock| thread.scopes.outermost(lock).and_then(|scope| scope.mode_of(lock)).is_none_or(Bits::is_read);
-        // Two takers exclude each other even if both only read.
-        if !(blocker.entry.is_reservation() && own.is_some_and(|own| reads(me.thread, own)) && reads(me.domain.thread(blocker.slot), held))
-        {
-            self.met = [meet(held, label).or(self.met[0]), own.and_then(|own| meet(own, me.thread.scopes.label(own)))];
+        let (held, label) = blocker.origin(me.domain);
+        if to_be_pinned(held).is_some() {
+            me.thread.touches.wait_for(&me.domain.thread(blocker.slot).touches, label.unwrap_or(0), Some(blocker.slot));
         }
+        self.met = [meet(held, label).or(self.met[0]), own.and_then(|own| meet(own, me.thread.scopes.label(own)))];
     }
 
-    fn has_met(&self, lock: &Lock) -> bool {
-        self.met.iter().flatten().any(|(met, _)| core::ptr::eq(*met, lock))
-    }
-
-    /// For how long it waits for this lock before it goes on without, if there is such a limit.
-    #[inline(never)]
-    pub(crate) fn limit(&self, lock: &Lock) -> Option<Nanoseconds> {
-        live::can_pause(table::number(lock)).then(|| Nanoseconds(if self.has_met(lock) { MEETING } else { PATIENCE }))
-    }
-
-    /// Whether a wait that `began` then has reached that limit. The lock then pauses, also for newcomers, or the next call would wait again.
+    /// Whether a wait that `began` then has reached its `limit`.
     #[inline(never)]
     pub(crate) fn is_too_long(&mut self, lock: &Lock, began: Nanoseconds) -> bool {
-        let Some(time) = self.limit(lock).and_then(|limit| Some(now()).filter(|now| now.since(began) >= limit)) else { return false };
-        self.met = [None; _];
-        live::of(lock).into_iter().for_each(|one| live::switch_off(one, Known::Everybody, time.0));
-        true
+        let is_over = limit(lock).is_some_and(|limit| runs_out(lock, began, limit));
+        self.met = if is_over { [None; _] } else { self.met };
+        is_over
     }
+}
+
+/// For how long a thread waits for this lock before it goes on without, if there is such a limit.
+#[inline(never)]
+pub(crate) fn limit(lock: &Lock) -> Option<Nanoseconds> {
+    live::can_pause(table::number(lock)).then(|| Nanoseconds(if to_be_pinned(lock).is_some() { MEETING } else { PATIENCE }))
+}
+
+/// Whether a thread has waited enough for the owner of a mutex that it takes. The owner may be busy with other data.
+pub(crate) fn gives_up_on_owner(lock: &Lock, began: Nanoseconds) -> bool {
+    live::can_pause(table::number(lock)) && runs_out(lock, began, Nanoseconds(PATIENCE))
+}
+
+/// That owner has left in time.
+pub(crate) fn has_outlasted_owner(lock: &Lock, label: Option<u32>) {
+    drop(Delay { met: [meet(Lock::at(lock.address()), label), None] });
+}
+
+/// The lock then pauses, also for newcomers, or the next call would wait again.
+fn runs_out(lock: &Lock, began: Nanoseconds, limit: Nanoseconds) -> bool {
+    let time = Some(now()).filter(|now| now.since(began) >= limit);
+    time.zip(live::of(lock)).into_iter().for_each(|(time, one)| live::switch_off(one, Known::Everybody, time.0));
+    time.is_some()
 }
 
 impl Drop for Delay {
@@ -117,7 +116,7 @@ impl Drop for Delay {
 
 /// A lock that is about to be pinned must not pause for its cost meanwhile.
 fn meet(lock: &'static Lock, label: Option<u32>) -> Option<(&'static Lock, Option<u32>)> {
-    to_be_pinned(lock)?.keep_until(now().0 + MEETING);
+    to_be_pinned(lock).filter(|one| !one.lists_uses())?.keep_until(now().0 + MEETING);
     Some((lock, label))
 }
 
@@ -135,7 +134,7 @@ pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
 
 /// Threads have met at this lock, one of them in the region with this label. The line in the log has no address and none of the program's data.
 #[inline(never)]
-pub(crate) fn pin(lock: &Lock, label: Option<u32>) {
+fn pin(lock: &Lock, label: Option<u32>) {
     if !to_be_pinned(lock).is_some_and(|one| one.pin(now().0)) {
         return;
     }

@@ -13,7 +13,7 @@ use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU16, AtomicU32, AtomicU64};
 
 use model::budget::{PERCENT, UNLIMITED};
 
-use super::policy::{DOUBLINGS, PATIENCE, WINDOW};
+use super::policy::{DOUBLINGS, MEETING, PATIENCE, WINDOW};
 
 pub(crate) const ON: u8 = 0;
 const PAUSED: u8 = 1;
@@ -33,8 +33,8 @@ pub(super) struct Account {
 #[derive(Debug, Default)]
 #[repr(C, align(64))]
 pub(crate) struct Meter {
-    /// 0 for a repair.
-    pub(super) is_precaution: u32,
+    /// 0 for a repair; 1 for a precaution, and 3 if the plan lists its uses.
+    pub(super) class: u32,
     /// Where the table has the threads that it knows; 0 unless it has a known fault.
     pub(super) known: u32,
     /// All its cost.
@@ -54,7 +54,7 @@ pub(crate) struct Meter {
     is_pinned: AtomicBool,
 }
 
-const _: () = assert!(size_of::<Meter>() == model::budget::LINE);
+const _: () = assert!(size_of::<Meter>() == model::budget::LINE && core::mem::offset_of!(Meter, is_pinned) == model::budget::PINNED);
 
 /// A lock that may pause.
 #[derive(Clone, Copy, Debug)]
@@ -88,6 +88,10 @@ impl Precaution<'_> {
         self.meter.known != 0
     }
 
+    pub(super) fn lists_uses(self) -> bool {
+        self.meter.class & 2 != 0
+    }
+
     pub(crate) fn is_pinned(self) -> bool {
         self.meter.is_pinned.load(SeqCst)
     }
@@ -117,9 +121,11 @@ impl Precaution<'_> {
         own.min(account.debt(now)) > limit && now >= self.meter.kept.load(Relaxed)
     }
 
-    /// What a wait counts. Time in which several threads wait counts once, and so does not that in which a waiter was descheduled.
+    /// What a wait counts. Time in which several threads wait counts once. The first wait for some time counts little: its thread may have
+    /// been descheduled, or may be about to pin the lock.
     pub(super) fn price_of_wait(self, began: u64, ended: u64) -> u64 {
-        ended.saturating_sub(self.meter.waited.fetch_max(ended, Relaxed).max(began)).min(PATIENCE)
+        let last = self.meter.waited.fetch_max(ended, Relaxed);
+        ended.saturating_sub(last.max(began)).min(if last + WINDOW < began { PATIENCE } else { MEETING })
     }
 
     pub(crate) fn cost(self) -> u64 {

@@ -13,8 +13,8 @@ use super::meter::Precaution;
 use super::policy::PATIENCE;
 use crate::held::HEAD_START;
 use crate::protocol::lock::Lock;
-use crate::scopes::wait::spin;
 use crate::sys::clock::now;
+use crate::turns::spin;
 use crate::{sys, table, tls};
 
 /// `model::budget::ARRIVE`.

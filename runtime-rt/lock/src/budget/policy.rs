@@ -8,11 +8,11 @@ pub(super) const BUDGET: u64 = 5 * PERCENT;
 pub(super) const WINDOW: u64 = 100_000_000;
 /// A pause that soon follows another is twice as long, up to so many times.
 pub(super) const DOUBLINGS: u16 = 7;
-/// The longest wait for a precaution that is not pinned.
+/// The longest wait for a precaution with no known fault, or for the owner of a mutex.
 pub(super) const PATIENCE: u64 = 1_000_000;
-/// The same for a thread that has met another at its data. A region that lasts longer may be waiting for that thread.
+/// The same where the wait may turn out to be a meeting. A region that lasts longer may be waiting for that thread.
 pub(super) const MEETING: u64 = 50_000_000;
-/// What a hook counts that begins a region or locks something, with its part of the region's end.
+/// What a hook counts that begins a region, locks something or reports a use, with its part of the region's end.
 pub(super) const HOOK_PRICE: u64 = 10;
 /// What a lock call of the program counts while the runtime tracks those.
 pub(super) const TRACKING_PRICE: u64 = 3;

@@ -23,10 +23,10 @@ use crate::protocol::entry::Entry;
 use crate::protocol::graph::Blocked;
 use crate::protocol::lock::{Cause, Me};
 use crate::revoke::revoke_entry;
-use crate::scopes::wait::{Wait, spin};
+use crate::scopes::wait::Wait;
 use crate::scopes::{reserve, stuck, takers};
 use crate::sys::mutex::Mutex;
-use crate::turns::Conflict;
+use crate::turns::{Conflict, spin};
 
 type Function = unsafe extern "C" fn(usize) -> c_int;
 

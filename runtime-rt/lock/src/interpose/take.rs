@@ -6,13 +6,13 @@
 //! one of them sees the other. An owner that reserves the mutex as it unlocks has priority, and the taker
 //! retries. Of two takers, the later to register sees the other's reservation, and withdraws its own.
 //!
-//! The owner may be busy with other data. So a precaution waits only briefly for it, and is pinned only if that was enough (`budget::meetings`).
+//! The owner may be busy with other data. So a precaution waits only briefly for it (`budget::meetings`).
 
 use core::cell::Cell;
 use core::sync::atomic::Ordering;
 
 use super::{begin_lock, end_lock};
-use crate::budget::meetings::{self, Delay};
+use crate::budget::meetings;
 use crate::budget::summary::ACTIVITY;
 use crate::budget::{live, newcomers, sleepers, stalls, tracking};
 use crate::held::{self, HEAD_START};
@@ -24,10 +24,11 @@ use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::short::{self, FIRST};
 use crate::protocol::word::PRECAUTION;
 use crate::scopes::hooks::__atomfix_scope_pin;
-use crate::scopes::wait::{Wait, spin};
+use crate::scopes::wait::Wait;
 use crate::scopes::{stuck, takers};
 use crate::sys::clock::{Nanoseconds, cpu_of, now};
 use crate::sys::mutex::Mutex;
+use crate::turns::spin;
 use crate::{events, inspect, options, process, sys};
 
 /// `model::abi::SCOPE_TAKE`.
@@ -163,7 +164,7 @@ fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
     let (has_waited_enough, mut verdict) = (Cell::new(false), None);
     let is_in_the_way = || {
         let is_owned = is_owned();
-        has_waited_enough.set(is_owned && Delay::default().is_too_long(lock, began));
+        has_waited_enough.set(is_owned && meetings::gives_up_on_owner(lock, began));
         is_owned && !has_waited_enough.get()
     };
     if is_owned() {
@@ -179,7 +180,7 @@ fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
     // That is no verdict on the owner: repairs still wait for it.
     let cause = if has_waited_enough.get() { Some(Cause::Timeout) } else { stuck::cause(mutex).filter(|_| mutex.is_locked()) };
     if cause.is_none() {
-        meetings::pin(lock, me.thread.scopes.label(lock));
+        meetings::has_outlasted_owner(lock, me.thread.scopes.label(lock));
     }
     cause
 }

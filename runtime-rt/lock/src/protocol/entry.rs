@@ -12,6 +12,7 @@
 use crate::protocol::atomic::{AtomicU32, Ordering};
 use crate::protocol::domain::Domain;
 use crate::protocol::hold::{Bits, Index, Slot};
+use crate::protocol::lock::Lock;
 
 /// How many different keys there are.
 pub const KEYS: usize = if cfg!(any(feature = "loom", miri)) { 2 } else { 1 << KEY_BITS };
@@ -133,6 +134,14 @@ impl Blocker {
     #[inline(never)]
     pub fn cell(self, domain: &Domain) -> &'static AtomicU32 {
         domain.thread(self.slot).scopes.cell(self.index)
+    }
+
+    /// Its lock, and the label of that lock's outermost scope.
+    #[must_use]
+    pub fn origin(self, domain: &Domain) -> (&'static Lock, Option<u32>) {
+        let scopes = &domain.thread(self.slot).scopes;
+        let lock = scopes.lock_of(self.index);
+        (lock, scopes.label(lock))
     }
 
     /// The same hold as it is now. `None`: it has ended, or got its first waiter.

@@ -10,6 +10,8 @@ pub mod hold;
 pub mod pins;
 pub mod scope;
 pub mod thread;
+#[cfg(not(feature = "loom"))]
+pub(crate) mod touches;
 
 pub mod domain;
 pub mod slots;

@@ -15,6 +15,8 @@ use super::hold::{Bits, Frame, Here, Hold, Index, LOW, MODE, Origin, Place, Shar
 use super::lock::Lock;
 use super::scope::Scopes;
 #[cfg(not(feature = "loom"))]
+use super::touches::Touches;
+#[cfg(not(feature = "loom"))]
 use super::watch::{Turns, WATCHES, Watch};
 
 /// How many holds a thread can have at once; more are left out.
@@ -71,9 +73,8 @@ pub struct Thread {
     pub(crate) waits_unseen: core::sync::atomic::AtomicBool,
     /// The mutex for whose reservation it stands back; 0: none.
     pub(crate) stands_back: AtomicUsize,
-    /// What its latest regions of some precautions by type began with (`budget::meetings`).
     #[cfg(not(feature = "loom"))]
-    pub(crate) subjects: [AtomicUsize; 8],
+    pub(crate) touches: Touches,
     /// Written by the threads that wait for it.
     #[cfg(not(feature = "loom"))]
     pub(crate) watches: [Watch; WATCHES],
@@ -111,7 +112,7 @@ impl Thread {
                 waits_unseen: core::sync::atomic::AtomicBool::new(false),
                 stands_back: AtomicUsize::new(0),
                 #[cfg(not(feature = "loom"))]
-                subjects: [const { AtomicUsize::new(0) }; _],
+                touches: Touches::new(),
                 #[cfg(not(feature = "loom"))]
                 watches: [const { Watch::new() }; WATCHES],
             }
@@ -441,6 +442,8 @@ impl Thread {
         self.stands_back.store(0, Ordering::Relaxed);
         #[cfg(not(feature = "loom"))]
         self.waits_unseen.store(false, Ordering::Relaxed);
+        #[cfg(not(feature = "loom"))]
+        self.touches.forget();
         self.scopes.clear();
         self.stall.blocker.store(0, Ordering::Relaxed);
         self.stall.end();

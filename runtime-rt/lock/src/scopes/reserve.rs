@@ -5,7 +5,6 @@
 
 use core::sync::atomic::Ordering;
 
-use super::wait::spin;
 use super::{stuck, takers};
 use crate::budget::summary::is_tracking;
 use crate::budget::{engaged, live};
@@ -14,6 +13,7 @@ use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::lock::{Cause, Me};
 use crate::revoke::revoke_entry;
 use crate::sys::mutex::Mutex;
+use crate::turns::spin;
 use crate::{held, options};
 
 /// This thread, if it has to track its mutex operations.
@@ -62,6 +62,7 @@ pub(crate) fn is_possible() -> bool {
 /// Whether this thread can tell without another's record that no other one has reserved a mutex, which it has just locked.
 #[inline(always)]
 pub(crate) fn is_clear(me: Option<Me>, mutex: Mutex) -> bool {
+    me.filter(|me| !me.thread.can_block_others()).inspect(|me| me.thread.touches.forget());
     !takers::exist() || !stuck::is_listed(mutex) && !takers::may_have(mutex, me.map(Me::slot))
 }
 

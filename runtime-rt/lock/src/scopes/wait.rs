@@ -14,11 +14,9 @@ use crate::protocol::keyed::objects::{Objects, Outcome, blockers};
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::revoke::revoke_entry;
 use crate::sys::clock::{Nanoseconds, now};
-use crate::turns::{Conflict, pause};
+use crate::turns::{Conflict, spin};
 use crate::{deadlock, events, inspect, options, sys};
 
-/// How often a spinning thread looks, with one more pause each time: some microseconds in all.
-const LOOKS: u32 = 24;
 /// A thread that lost the race so often stops spinning, so that it can become overdue.
 const SPINS: u32 = 16;
 
@@ -71,15 +69,6 @@ fn defer(me: Me, objects: Objects, wanted: Entry, wait: &mut Wait) {
     }
 }
 
-#[inline(never)]
-pub(crate) fn spin(is_done: &dyn Fn() -> bool) -> bool {
-    // The bound is hidden, or the loop is unrolled.
-    (1..core::hint::black_box(LOOKS + 1)).any(|pauses| {
-        pause(pauses);
-        is_done()
-    })
-}
-
 impl Wait {
     pub(crate) fn of(lock: &'static Lock) -> Self {
         Self { own: Some(lock), rounds: 0, conflict: Conflict::default(), delay: Delay::default(), parked: None, is_over: false }
@@ -107,7 +96,7 @@ impl Wait {
         let waited = self.parked.map_or(Nanoseconds(0), |first| now().since(first));
         let is_starved = waited.0 / u64::from(inspect::PATIENCE) >= options::inspection().0;
         if is_starved {
-            let (lock, label) = inspect::origin(me, blocker);
+            let (lock, label) = blocker.origin(me.domain);
             stalls::charge(lock, label, waited);
             revoke_entry(me.domain, blocker, Cause::Timeout);
         }
@@ -118,7 +107,7 @@ impl Wait {
     /// lock if that is a precaution, and else to the holder's.
     pub(crate) fn until_released(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
         self.delay.at_entry(me, self.own, blocker);
-        let charged = self.own.filter(|own| own.is_precaution()).unwrap_or_else(|| inspect::origin(me, blocker).0);
+        let charged = self.own.filter(|own| own.is_precaution()).unwrap_or_else(|| blocker.origin(me.domain).0);
         meetings::waiting(charged, &mut || self.uncharged(me, blocker, wanted));
     }
 
@@ -162,7 +151,7 @@ impl Wait {
                 }
             }
             me.thread.stall.blocker.store(blocker.pack(), Ordering::Release);
-            let patience = self.own.and_then(|own| self.delay.limit(own)).or_else(|| self.delay.limit(held));
+            let patience = self.own.and_then(meetings::limit).or_else(|| meetings::limit(held));
             let longest = time.since(began).min(options::inspection()).max(MOMENT);
             let longest = patience.map_or(longest, |all| all.since(time.since(first)).min(longest));
             deadlock::park(me, blocker.cell(me.domain), blocker.entry.0, longest);

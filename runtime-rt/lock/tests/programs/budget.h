@@ -1,14 +1,19 @@
 // What a plan adds to a program: switches and meters, and hooks behind tests. Locks 0 and 1 are precautions, with a known fault under
-// KNOWN_FAULTS.
+// KNOWN_FAULTS. Under LISTS_USES, lock 0 lists its uses.
 #pragma once
 #include "scopes.h"
 
-void __atomfix_metered_acquire(void *lock, uint32_t mode, uint32_t label, void *subject, void *frame);
+void __atomfix_metered_acquire(void *lock, uint32_t mode, uint32_t label, void *frame);
+void __atomfix_metered_scope_open(void *lock, uint32_t mode, uint32_t label, void *frame);
+void __atomfix_touch(void *lock, void *address, uint32_t bytes, uint32_t writes);
 void __atomfix_arrive(void *lock, unsigned char *known);
 
 // In words: the default budget, the switches at 8, a line for each lock from 16, the live bits at 48, the needs at 56, and the known threads.
+#ifndef LISTS_USES
+#define LISTS_USES 0
+#endif
 #ifdef KNOWN_FAULTS
-#define PRECAUTION(n) (1 | (uint64_t)(64 + 40 * n) * 8 << 32)
+#define PRECAUTION(n) (1 | (LISTS_USES && n == 0) << 1 | (uint64_t)(64 + 40 * n) * 8 << 32)
 #else
 #define PRECAUTION(n) 1
 #endif
@@ -30,7 +35,7 @@ static inline int is_pinned(int n) { return __atomic_load_n(&__atomfix_budget[16
 static inline void guarded(int n, int milliseconds) {
   FRAME;
   int held = is_on(n);
-  if (held) __atomfix_metered_acquire(LOCK(n), X, 1, 0, frame);
+  if (held) __atomfix_metered_acquire(LOCK(n), X, 1, frame);
   if (milliseconds) doze(milliseconds);
   if (held) RELEASE(n, 1);
 }

@@ -21,7 +21,7 @@ static void *has_no_hold(void *unused) {
 }
 int main(void) {
   FRAME;
-  __atomfix_metered_acquire(LOCK(0), X, 1, 0, frame);
+  __atomfix_metered_acquire(LOCK(0), X, 1, frame);
   pthread_t first = start(wants_the_precaution, 0);
   await(&has_inner);
   pthread_t second = start(has_no_hold, 0);

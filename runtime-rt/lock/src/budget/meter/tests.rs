@@ -72,10 +72,8 @@ fn a_pinned_precaution_cannot_be_paused() {
 }
 
 #[test]
-fn waits_at_the_same_time_count_once_and_a_long_one_in_part() {
+fn waits_at_the_same_time_count_once_and_the_first_long_one_in_part() {
     let one = Precaution { switch: &AtomicU8::new(ON), meter: &Meter::default() };
-    assert_eq!(
-        [(0, 100), (50, 120), (1000, 1000 * MILLISECOND)].map(|(began, ended)| one.price_of_wait(began, ended)),
-        [100, 20, PATIENCE]
-    );
+    let waits = [(0, 100), (50, 120), (2 * WINDOW, 3 * WINDOW), (3 * WINDOW, 3 * WINDOW + 20 * MILLISECOND)];
+    assert_eq!(waits.map(|(began, ended)| one.price_of_wait(began, ended)), [100, 20, PATIENCE, 20 * MILLISECOND]);
 }

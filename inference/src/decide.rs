@@ -7,7 +7,7 @@ use model::constraint::Constraint;
 use model::evidence::Evidence;
 use model::ids::{LockId, SiteKey};
 use model::observation::Observations;
-use model::plan::{Plan, Risk};
+use model::plan::{Class, Lock, Plan, Risk};
 use model::program::Program;
 use predictor::ordered::{Gather, set_of};
 
@@ -169,6 +169,8 @@ pub fn reclassify(program: &Program, plan: &mut Plan, unlowered: &[LockId]) -> O
     let is_guard = |lock: &LockId| plan.locks[lock.index()].evidence.iter().copied().any(Evidence::is_of_guard);
     let is_weak = |lock: &LockId| is_guard(lock) || (!is_demonstrated(lock) && !is_chain(lock));
     let demoted: Vec<LockId> = unlowered.iter().copied().filter(is_weak).collect();
+    let stays = |lock: &&mut Lock| lock.class == Class::Repair && !demoted.contains(&lock.id);
+    plan.locks.iter_mut().filter(stays).for_each(|lock| lock.uses.clear());
     (!demoted.is_empty()).then(|| demote(program, plan, &demoted))
 }
 

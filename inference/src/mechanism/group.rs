@@ -99,9 +99,10 @@ impl Group {
             std::mem::swap(self, &mut other);
         }
         (self.key, self.is_hoisted) = (self.key.min(other.key), false);
+        // A part without evidence has no data of its own.
+        let [own, uses] = [&mut *self, &mut other].map(|one| one.data.uses.take().or_else(|| one.evidence.is_empty().then(BTreeSet::new)));
+        self.data.uses = own.zip(uses).map(|(own, more)| &own | &more);
         self.data.scratch = self.data.scratch.take().zip(other.data.scratch).map(|(own, more)| &own | &more);
-        let uses = other.data.uses.or_else(|| other.usage.is_empty().then(BTreeSet::new));
-        self.data.uses = self.data.uses.take().zip(uses).map(|(own, more)| &own | &more);
         self.data.is_seldom_written &= other.data.is_seldom_written;
         self.data.title = self.data.title.take().or(other.data.title);
         for (id, rivals) in other.data.variables {

@@ -59,7 +59,7 @@ pub(crate) fn plan(context: &Context<'_>, locks: &[Chosen], candidates: &[Candid
             predicted_ns: whole(if *mechanism == Mechanism::Atomic { group.load.cost_as_atomic() } else { group.cost(context) }),
             pairs: own.into_iter().filter_map(pair).collect(),
             accesses: accesses.collect(),
-            uses: uses(context, group).filter(|_| *mechanism == Mechanism::Lock).unwrap_or_default(),
+            uses: uses(context, group).unwrap_or_default(),
             operations,
             order: Vec::new(),
         }
@@ -125,7 +125,8 @@ pub(crate) fn name<'v>(context: &Context<'_>, variables: impl IntoIterator<Item 
 
 /// The uses that can pin a precaution, the strongest of each node. A lock by object needs none: only threads at one object wait for it.
 fn uses(context: &Context<'_>, group: &Group) -> Option<Vec<Use>> {
-    let can_be_pinned = group.class() == Class::Precaution && group.evidence.iter().any(|evidence| evidence.is_known_fault());
+    // A guard becomes a precaution if the passes refuse its atomic instruction or its copies.
+    let can_be_pinned = group.is_guard() || group.class() == Class::Precaution && group.evidence.iter().any(|own| own.is_known_fault());
     let all: BTreeMap<_, _> = group.data.uses.as_ref().filter(|_| can_be_pinned && group.key != Key::Object)?.iter().copied().collect();
     let listed = |((function, node), does)| Use { function: context.code.program.function(function).key, node, does };
     (all.len() <= MOST_USES && all.keys().all(|point| context.code.is_open(point.0))).then(|| all.into_iter().map(listed).collect())

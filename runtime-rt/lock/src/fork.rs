@@ -2,6 +2,7 @@
 //!
 //! Not covered: a child made by a raw `clone` or `_Fork`, which run no handlers; waiters there find the old holders' threads dead.
 
+use crate::budget::live;
 use crate::process::{self, DOMAIN};
 use crate::protocol::atomic::Ordering;
 use crate::protocol::lock::{Lock, Me};
@@ -32,6 +33,7 @@ unsafe extern "C" fn in_child() {
         DOMAIN.waiting(slot).store(0, Ordering::Relaxed);
     }
     order::after_fork();
+    live::after_fork();
     for lock in table::locks() {
         lock.reset(without_others(lock, me));
     }

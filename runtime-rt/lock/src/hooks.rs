@@ -19,6 +19,7 @@ use crate::protocol::leave::{Keep, disown, drop_tenure, follow, give_back, leave
 use crate::protocol::lock::{Attempt, Cause, Lock, Me, Request, mine, tenure};
 use crate::protocol::short;
 use crate::protocol::thread::Thread;
+use crate::protocol::touches::HandOver;
 use crate::protocol::wait::Turn;
 use crate::protocol::word::{RESUMES, STEPS_BACK};
 use crate::{deadlock, hand_over, options, process, sys};
@@ -302,7 +303,7 @@ pub fn leave_frames(me: Me, chosen: &dyn Fn(Frame) -> bool) {
 /// Ends every hold of this thread, because it is about to block.
 #[cold]
 pub fn give_up(me: Me, cause: Cause) {
-    me.thread.touches.forget();
+    me.thread.touches.forget(HandOver::GiveUp);
     held::give_up(me, cause);
     if me.thread.busy.load(Ordering::Relaxed) != 0 {
         return;

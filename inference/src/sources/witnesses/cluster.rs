@@ -156,7 +156,7 @@ fn witnessed<'t, 'a>(context: &Context<'_>, table: &'t Table<'a>, nodes: &BTreeS
     table.at(nodes.iter().copied()).filter(|uses| uses.record().is_some() || uses.sites().any(takes_part)).collect()
 }
 
-fn stores(context: &Context<'_>, point: Point) -> bool {
+pub(super) fn stores(context: &Context<'_>, point: Point) -> bool {
     context.code.node(point).accesses().iter().any(|access| access.rw.writes())
 }
 

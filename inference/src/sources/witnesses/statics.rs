@@ -15,7 +15,7 @@ use model::pointer::Called;
 use model::program::NodeKind;
 use predictor::ordered::Gather;
 
-use super::cluster::parts_of;
+use super::cluster::{parts_of, stores};
 use super::libc;
 use super::parameters::passers;
 use crate::base::sets::Set;
@@ -60,7 +60,7 @@ pub(crate) fn claims(holds: &Holds<'_>, table: &Table<'_>, is_locked: &dyn Fn(Po
     }
     let own = groups.into_iter().map(|(uses, users)| (format!("{}, which has no mutex", source_name(code, uses.place)), users));
     let claim = |(title, users): (String, Users)| {
-        let using = |(point, writes): (Point, bool)| (point, if code.call(point).is_some() { Using::Any } else { writes.into() });
+        let using = |(point, _)| (point, if code.call(point).is_some() { Using::Any } else { stores(context, point).into() });
         let data = Data { title: Some(title), uses: Some(users.iter().map(using).collect()), ..Data::default() };
         Claim { parts: parts_of(holds, users), data, guard: None, evidence: Evidence::StaticState }
     };

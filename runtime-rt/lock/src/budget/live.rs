@@ -84,6 +84,11 @@ pub(crate) fn start() {
     summary::update();
 }
 
+/// A child's thread is no newcomer: the threads for which a lock has paused are gone.
+pub(crate) fn after_fork() {
+    precautions().for_each(|one| newcomers::reset(one, Known::Everybody));
+}
+
 /// Tells hardened code whether an option has disabled a lock of any class.
 pub(crate) fn show(number: usize, lock: &Lock) {
     if let Some(one) = entry(number) {

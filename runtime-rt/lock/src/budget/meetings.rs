@@ -13,7 +13,7 @@ use super::policy::{MEETING, PATIENCE};
 use super::{live, summary, waits};
 use crate::protocol::entry::Blocker;
 use crate::protocol::lock::{Lock, Me, Request, obstructors};
-use crate::protocol::touches::Range;
+use crate::protocol::touches::{HandOver, Range};
 use crate::sys::clock::{Nanoseconds, now};
 use crate::{log, process, table};
 
@@ -60,7 +60,7 @@ impl Delay {
         if to_be_pinned(lock).is_some()
             && let Some(holder) = obstructors(me.domain, lock, me.slot(), request.mode).next()
         {
-            me.thread.touches.wait_for(&me.domain.thread(holder.slot).touches, request.origin.label, None);
+            me.thread.touches.wait_for((holder.slot, &me.domain.thread(holder.slot).touches), request.origin.label, HandOver::GiveUp);
         }
         self.met[0] = meet(Lock::at(lock.address()), Some(request.origin.label));
     }
@@ -70,7 +70,7 @@ impl Delay {
     pub(crate) fn at_entry(&mut self, me: Me, own: Option<&'static Lock>, blocker: Blocker) {
         let (held, label) = blocker.origin(me.domain);
         if to_be_pinned(held).is_some() {
-            me.thread.touches.wait_for(&me.domain.thread(blocker.slot).touches, label.unwrap_or(0), Some(blocker.slot));
+            me.thread.touches.wait_for((blocker.slot, &me.domain.thread(blocker.slot).touches), label.unwrap_or(0), HandOver::Section);
         }
         self.met = [meet(held, label).or(self.met[0]), own.and_then(|own| meet(own, me.thread.scopes.label(own)))];
     }
@@ -79,7 +79,10 @@ impl Delay {
     #[inline(never)]
     pub(crate) fn is_too_long(&mut self, lock: &Lock, began: Nanoseconds) -> bool {
         let is_over = limit(lock).is_some_and(|limit| runs_out(lock, began, limit));
-        self.met = if is_over { [None; _] } else { self.met };
+        if is_over {
+            self.met = [None; _];
+            process::me().inspect(|me| me.thread.touches.forget(HandOver::GiveUp));
+        }
         is_over
     }
 }

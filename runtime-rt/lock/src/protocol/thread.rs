@@ -15,7 +15,7 @@ use super::hold::{Bits, Frame, Here, Hold, Index, LOW, MODE, Origin, Place, Shar
 use super::lock::Lock;
 use super::scope::Scopes;
 #[cfg(not(feature = "loom"))]
-use super::touches::Touches;
+use super::touches::{HandOver, Touches};
 #[cfg(not(feature = "loom"))]
 use super::watch::{Turns, WATCHES, Watch};
 
@@ -443,7 +443,7 @@ impl Thread {
         #[cfg(not(feature = "loom"))]
         self.waits_unseen.store(false, Ordering::Relaxed);
         #[cfg(not(feature = "loom"))]
-        self.touches.forget();
+        self.touches.forget(HandOver::GiveUp);
         self.scopes.clear();
         self.stall.blocker.store(0, Ordering::Relaxed);
         self.stall.end();

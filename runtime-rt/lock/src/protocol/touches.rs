@@ -2,7 +2,7 @@
 //! Only addresses are kept.
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
-use core::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
+use core::sync::atomic::{AtomicBool, AtomicU16, AtomicU32, AtomicU64};
 
 use super::hold::Slot;
 
@@ -68,17 +68,27 @@ impl Ranges {
     }
 }
 
+/// How a thread may pass its data to another.
+#[derive(Clone, Copy)]
+#[repr(u32)]
+pub(crate) enum HandOver {
+    /// It locks a mutex outside of a region. That counts against a wait at a mutex, which the thread can get ahead of.
+    Section = 1,
+    /// It gives up its holds, to wait for another thread.
+    GiveUp = 1 << 16,
+}
+
 /// A part of a thread's record.
 #[derive(Debug)]
 pub(crate) struct Touches {
     own: Ranges,
     /// Whether those are of an earlier region. They stay until the next touch, since the thread may first have to wait.
     is_stale: AtomicBool,
-    /// How often it has locked a mutex outside of a region, and so may have handed its data on.
-    sections: AtomicU32,
+    /// How often it may have handed its data on, as a sum of `HandOver`.
+    hand_overs: AtomicU32,
     awaited: Ranges,
-    /// If it waited at a mutex: the other thread's slot plus one, and above that its `sections` then.
-    behind: AtomicU64,
+    /// The other thread's slot, and the bits of its `hand_overs` that count, with their value at the wait.
+    behind: (AtomicU16, AtomicU32, AtomicU32),
     /// That of one of the two regions.
     label: AtomicU32,
 }
@@ -88,9 +98,9 @@ impl Touches {
         Self {
             own: Ranges::new(),
             is_stale: AtomicBool::new(false),
-            sections: AtomicU32::new(0),
+            hand_overs: AtomicU32::new(0),
             awaited: Ranges::new(),
-            behind: AtomicU64::new(0),
+            behind: (AtomicU16::new(0), AtomicU32::new(0), AtomicU32::new(0)),
             label: AtomicU32::new(0),
         }
     }
@@ -102,12 +112,12 @@ impl Touches {
         self.awaited.count.store(0, Relaxed);
     }
 
-    /// The thread has locked a mutex outside of a region, or waits for another thread. That may order what it did before with anything.
+    /// What the thread has done so far may be ordered with anything that follows.
     #[inline(always)]
-    pub(crate) fn forget(&self) {
+    pub(crate) fn forget(&self, by: HandOver) {
         self.own.count.store(0, Relaxed);
         self.awaited.count.store(0, Relaxed);
-        self.sections.store(self.sections.load(Relaxed).wrapping_add(1), Relaxed);
+        self.hand_overs.store(self.hand_overs.load(Relaxed).wrapping_add(by as u32), Relaxed);
     }
 
     /// In a region.
@@ -119,23 +129,21 @@ impl Touches {
         self.own.add(range);
     }
 
-    /// The thread waits for a `holder`. If that is `at_mutex`, the holder can get ahead of it and hand its data on.
+    /// The thread waits for a `holder`. It will have met nobody if that hands its data on first, in the `least` way or a stronger one.
     #[inline(never)]
-    pub(crate) fn wait_for(&self, holder: &Self, label: u32, at_mutex: Option<Slot>) {
+    pub(crate) fn wait_for(&self, (slot, holder): (Slot, &Self), label: u32, least: HandOver) {
         self.label.store(label, Relaxed);
-        let sections = u64::from(holder.sections.load(Relaxed));
-        self.behind.store(at_mutex.map_or(0, |slot| sections << 32 | (u64::from(slot.0) + 1)), Relaxed);
+        self.behind.0.store(slot.0, Relaxed);
+        self.behind.1.store((least as u32).wrapping_neg(), Relaxed);
+        self.behind.2.store(holder.hand_overs.load(Relaxed), Relaxed);
         self.awaited.count.store(0, Relaxed);
         holder.own.iter().for_each(|range| self.awaited.add(range));
     }
 
     /// The label of that wait, if this conflicts with what the awaited thread had used. `of` finds another thread's.
     pub(crate) fn conflict(&self, range: Range, of: impl Fn(Slot) -> &'static Self) -> Option<u32> {
-        let is_handed_on = || {
-            let behind = self.behind.load(Relaxed);
-            let slot = u16::try_from(behind & 0xffff).ok().and_then(|slot| slot.checked_sub(1));
-            slot.is_some_and(|slot| u64::from(of(Slot(slot)).sections.load(Relaxed)) != behind >> 32)
-        };
+        let (slot, bits, before) = &self.behind;
+        let is_handed_on = || (of(Slot(slot.load(Relaxed))).hand_overs.load(Relaxed) ^ before.load(Relaxed)) & bits.load(Relaxed) != 0;
         (self.awaited.iter().any(|other| other.conflicts(range)) && !is_handed_on()).then(|| self.label.load(Relaxed))
     }
 }

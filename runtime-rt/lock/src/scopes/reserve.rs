@@ -11,6 +11,7 @@ use crate::budget::{engaged, live};
 use crate::process::{self, DOMAIN};
 use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::lock::{Cause, Me};
+use crate::protocol::touches::HandOver;
 use crate::revoke::revoke_entry;
 use crate::sys::mutex::Mutex;
 use crate::turns::spin;
@@ -62,7 +63,7 @@ pub(crate) fn is_possible() -> bool {
 /// Whether this thread can tell without another's record that no other one has reserved a mutex, which it has just locked.
 #[inline(always)]
 pub(crate) fn is_clear(me: Option<Me>, mutex: Mutex) -> bool {
-    me.filter(|me| !me.thread.can_block_others()).inspect(|me| me.thread.touches.forget());
+    me.filter(|me| !me.thread.can_block_others()).inspect(|me| me.thread.touches.forget(HandOver::Section));
     !takers::exist() || !stuck::is_listed(mutex) && !takers::may_have(mutex, me.map(Me::slot))
 }
 

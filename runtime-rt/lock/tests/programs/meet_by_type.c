@@ -1,4 +1,4 @@
-// Threads that meet at a precaution by type pin it, unless they use different memory or only read. If the holder stays too long, the wait
+// Threads that meet at a precaution by type pin it, unless they use different memory, only read, or the holder gives up. If the holder stays too long, the wait
 // ends, and the lock pauses. A pinned lock is waited for, and stays on.
 // stats: timeout>=1
 // options: inspect_ms=100000
@@ -26,6 +26,11 @@ int main(void) {
     RELEASE(0, 1);
     CHECK(passes(apart) && !is_pinned(0));
   }
+  READ;
+  struct rival *awaited = rival(enters, &data[0]);
+  doze(5), usleep(1);
+  CHECK(passes(awaited) && !is_pinned(0));
+  RELEASE(0, 1);
   MEET(0, READ, enters, &data[0], RELEASE(0, 1));
   ACQUIRE(0, R, 1);
   struct rival *late = rival(enters, &data[1]);

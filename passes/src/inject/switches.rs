@@ -66,6 +66,11 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, (key, function): (FunctionKey
         let known = known.get(&id).map(|&place| place_of(key, place));
         locks.insert(id, Switched { id, class: plan.class(id), plan, held, known, builder });
     }
+    // A function that only uses the data must find the lock on before it chooses its body.
+    for lock in locks.values().filter(|lock| planned.operations.iter().all(|(_, own, _)| own.id != lock.id)) {
+        builder.before(start);
+        lock.known.into_iter().for_each(|place| lock.arrive(start, place));
+    }
     let by_address: HashMap<Value<'m>, _> = locks.values().map(|lock| (address_of(module, lock.id), *lock)).collect();
     let hook_of = |call: Instruction<'m>| {
         Some(call.called().name()).and_then(|name| abi::HOOKS.iter().chain([&TOUCH]).find(|hook| hook.name == name))
@@ -151,7 +156,7 @@ impl<'m> Switched<'_, 'm> {
         call.only_if(call, is_open, Odds::Unknown);
     }
 
-    /// Before an acquire: tells the lock of a thread that it does not know, unless it is on.
+    /// Before an instruction: tells the lock of a thread that it does not know, unless it is on.
     fn arrive(self, acquire: Instruction<'m>, place: usize) {
         let (builder, module) = (self.builder, self.builder.module);
         let is_off = builder.not(self.is_on());

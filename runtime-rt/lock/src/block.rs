@@ -45,6 +45,7 @@ pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
             lobby::call_next(lock);
         }
     });
+    delay.behind_holder(me, lock, request);
 }
 
 #[inline(never)]

@@ -12,8 +12,9 @@ use super::newcomers::Known;
 use super::policy::{MEETING, PATIENCE};
 use super::{live, summary, waits};
 use crate::protocol::entry::Blocker;
+use crate::protocol::hold::Slot;
 use crate::protocol::lock::{Lock, Me, Request, obstructors};
-use crate::protocol::touches::{HandOver, Range};
+use crate::protocol::touches::{Awaited, HandOver, Range};
 use crate::sys::clock::{Nanoseconds, now};
 use crate::{log, process, table};
 
@@ -36,8 +37,13 @@ pub extern "C" fn __atomfix_touch(lock: &'static Lock, address: usize, bytes: u3
     if let Some(label) = thread.touches.conflict(range, |slot| &domain.thread(slot).touches) {
         pin(lock, Some(label));
     }
-    if thread.can_block_others() {
-        thread.touches.note(range);
+    thread.touches.note(range, thread.can_block_others());
+}
+
+/// Before and after this thread waits for the one in a slot.
+pub(crate) fn behind(me: Me, slot: Slot, (lock, label): (&Lock, Option<u32>), awaited: Awaited) {
+    if to_be_pinned(lock).is_some() {
+        me.thread.touches.wait_for((slot, &me.domain.thread(slot).touches), label.unwrap_or(0), awaited);
     }
 }
 
@@ -51,27 +57,31 @@ pub(crate) struct Delay {
     /// The precautions that list no uses and at which it has met another thread, each with the label of a region: the holder's, and this
     /// thread's own.
     met: [Option<(&'static Lock, Option<u32>)>; 2],
+    /// The last thread that it has waited for at a lock by type.
+    holder: Option<Slot>,
+    /// Whether a wait has reached its limit.
+    pub(crate) has_run_out: bool,
 }
 
 impl Delay {
     /// It has to wait for a lock by type.
     #[inline(never)]
     pub(crate) fn at_lock(&mut self, me: Me, lock: &Lock, request: Request) {
-        if to_be_pinned(lock).is_some()
-            && let Some(holder) = obstructors(me.domain, lock, me.slot(), request.mode).next()
-        {
-            me.thread.touches.wait_for((holder.slot, &me.domain.thread(holder.slot).touches), request.origin.label, HandOver::GiveUp);
-        }
+        self.holder = obstructors(me.domain, lock, me.slot(), request.mode).next().map(|holder| holder.slot).or(self.holder);
+        self.behind_holder(me, lock, request);
         self.met[0] = meet(Lock::at(lock.address()), Some(request.origin.label));
+    }
+
+    /// Also when that wait has ended.
+    pub(crate) fn behind_holder(&self, me: Me, lock: &Lock, request: Request) {
+        self.holder.into_iter().for_each(|slot| behind(me, slot, (lock, Some(request.origin.label)), Awaited::Hold));
     }
 
     /// It has to wait for an object or a reservation, for a lock of its `own` or else in a lock call of the program.
     #[inline(never)]
     pub(crate) fn at_entry(&mut self, me: Me, own: Option<&'static Lock>, blocker: Blocker) {
         let (held, label) = blocker.origin(me.domain);
-        if to_be_pinned(held).is_some() {
-            me.thread.touches.wait_for((blocker.slot, &me.domain.thread(blocker.slot).touches), label.unwrap_or(0), HandOver::Section);
-        }
+        behind(me, blocker.slot, (held, label), Awaited::Reservation);
         self.met = [meet(held, label).or(self.met[0]), own.and_then(|own| meet(own, me.thread.scopes.label(own)))];
     }
 
@@ -80,8 +90,7 @@ impl Delay {
     pub(crate) fn is_too_long(&mut self, lock: &Lock, began: Nanoseconds) -> bool {
         let is_over = limit(lock).is_some_and(|limit| runs_out(lock, began, limit));
         if is_over {
-            self.met = [None; _];
-            process::me().inspect(|me| me.thread.touches.forget(HandOver::GiveUp));
+            (self.met, self.holder, self.has_run_out) = ([None; _], None, true);
         }
         is_over
     }
@@ -100,12 +109,13 @@ pub(crate) fn gives_up_on_owner(lock: &Lock, began: Nanoseconds) -> bool {
 
 /// That owner has left in time.
 pub(crate) fn has_outlasted_owner(lock: &Lock, label: Option<u32>) {
-    drop(Delay { met: [meet(Lock::at(lock.address()), label), None] });
+    meet(Lock::at(lock.address()), label).into_iter().for_each(|(lock, label)| pin(lock, label));
 }
 
 /// The lock then pauses, also for newcomers, or the next call would wait again.
 fn runs_out(lock: &Lock, began: Nanoseconds, limit: Nanoseconds) -> bool {
     let time = Some(now()).filter(|now| now.since(began) >= limit);
+    time.and_then(|_| process::me()).inspect(|me| me.thread.touches.forget(HandOver::GiveUp));
     time.zip(live::of(lock)).into_iter().for_each(|(time, one)| live::switch_off(one, Known::Everybody, time.0));
     time.is_some()
 }

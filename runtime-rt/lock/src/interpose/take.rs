@@ -22,6 +22,7 @@ use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::{Bits, Index};
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::short::{self, FIRST};
+use crate::protocol::touches::Awaited;
 use crate::protocol::word::PRECAUTION;
 use crate::scopes::hooks::__atomfix_scope_pin;
 use crate::scopes::wait::Wait;
@@ -169,7 +170,16 @@ fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
     };
     if is_owned() {
         me.thread.turns.awaits_owner.store(true, Ordering::Relaxed);
-        meetings::waiting(lock, &mut || verdict = await_owner(me, Some(lock), mutex, &is_in_the_way));
+        let owner = Some(mutex.owner()).filter(|&owner| owner != 0).and_then(process::slot_of);
+        meetings::waiting(lock, &mut || {
+            let note =
+                || owner.into_iter().for_each(|slot| meetings::behind(me, slot, (lock, me.thread.scopes.label(lock)), Awaited::Owner));
+            note();
+            verdict = await_owner(me, Some(lock), mutex, &is_in_the_way);
+            if !has_waited_enough.get() {
+                note();
+            }
+        });
         me.thread.turns.awaits_owner.store(false, Ordering::Relaxed);
     }
     if let Some((owner, cause)) = verdict {

@@ -1,4 +1,4 @@
-//! The memory that a thread has used in its latest region, and that which the thread it last waited for had used (`budget::meetings`).
+//! The memory that a thread has used in its latest region or critical section, and that which the thread it last waited for had used (`budget::meetings`).
 //! Only addresses are kept.
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
@@ -72,10 +72,19 @@ impl Ranges {
 #[derive(Clone, Copy)]
 #[repr(u32)]
 pub(crate) enum HandOver {
-    /// It locks a mutex outside of a region. That counts against a wait at a mutex, which the thread can get ahead of.
+    /// It locks a mutex outside of a region.
     Section = 1,
     /// It gives up its holds, to wait for another thread.
     GiveUp = 1 << 16,
+}
+
+/// What keeps a thread waiting.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Awaited {
+    Hold,
+    Reservation,
+    /// Of the mutex that it takes.
+    Owner,
 }
 
 /// A part of a thread's record.
@@ -84,9 +93,13 @@ pub(crate) struct Touches {
     own: Ranges,
     /// Whether those are of an earlier region. They stay until the next touch, since the thread may first have to wait.
     is_stale: AtomicBool,
+    /// Whether they are of a region, and not of a critical section or other code.
+    is_of_region: AtomicBool,
     /// How often it may have handed its data on, as a sum of `HandOver`.
     hand_overs: AtomicU32,
     awaited: Ranges,
+    /// Whether it has waited for its present region or critical section.
+    has_waited: AtomicBool,
     /// The other thread's slot, and the bits of its `hand_overs` that count, with their value at the wait.
     behind: (AtomicU16, AtomicU32, AtomicU32),
     /// That of one of the two regions.
@@ -98,8 +111,10 @@ impl Touches {
         Self {
             own: Ranges::new(),
             is_stale: AtomicBool::new(false),
+            is_of_region: AtomicBool::new(false),
             hand_overs: AtomicU32::new(0),
             awaited: Ranges::new(),
+            has_waited: AtomicBool::new(false),
             behind: (AtomicU16::new(0), AtomicU32::new(0), AtomicU32::new(0)),
             label: AtomicU32::new(0),
         }
@@ -109,42 +124,53 @@ impl Touches {
     #[inline(always)]
     pub(crate) fn begin_region(&self) {
         self.is_stale.store(true, Relaxed);
-        self.awaited.count.store(0, Relaxed);
+        self.has_waited.store(false, Relaxed);
     }
 
     /// What the thread has done so far may be ordered with anything that follows.
     #[inline(always)]
     pub(crate) fn forget(&self, by: HandOver) {
         self.own.count.store(0, Relaxed);
-        self.awaited.count.store(0, Relaxed);
+        self.has_waited.store(false, Relaxed);
         self.hand_overs.store(self.hand_overs.load(Relaxed).wrapping_add(by as u32), Relaxed);
     }
 
-    /// In a region.
-    pub(crate) fn note(&self, range: Range) {
-        if self.is_stale.load(Relaxed) {
-            self.is_stale.store(false, Relaxed);
+    pub(crate) fn note(&self, range: Range, is_in_region: bool) {
+        if self.is_stale.load(Relaxed) || self.is_of_region.load(Relaxed) != is_in_region {
             self.own.count.store(0, Relaxed);
+            self.is_stale.store(false, Relaxed);
+            self.is_of_region.store(is_in_region, Relaxed);
         }
         self.own.add(range);
     }
 
-    /// The thread waits for a `holder`. It will have met nobody if that hands its data on first, in the `least` way or a stronger one.
+    /// Before and after the thread waits for another one, which may not have got to its data yet, or may be past it.
     #[inline(never)]
-    pub(crate) fn wait_for(&self, (slot, holder): (Slot, &Self), label: u32, least: HandOver) {
+    pub(crate) fn wait_for(&self, (slot, other): (Slot, &Self), label: u32, awaited: Awaited) {
+        let hand_overs = other.hand_overs.load(Relaxed);
+        if other.own.count.load(Relaxed) == 0 || other.is_of_region.load(Relaxed) == (awaited == Awaited::Owner) {
+            return;
+        }
+        // Only the holder of a reservation can get ahead of its waiter, and pass the data on in a critical section.
+        let least = if awaited == Awaited::Reservation { HandOver::Section } else { HandOver::GiveUp };
+        // What it has used at earlier waits still counts if it has passed nothing on. So a race among many elements is found sooner.
+        if awaited != Awaited::Reservation || (self.behind.0.load(Relaxed), self.behind.2.load(Relaxed)) != (slot.0, hand_overs) {
+            self.awaited.count.store(0, Relaxed);
+        }
+        self.has_waited.store(true, Relaxed);
         self.label.store(label, Relaxed);
         self.behind.0.store(slot.0, Relaxed);
         self.behind.1.store((least as u32).wrapping_neg(), Relaxed);
-        self.behind.2.store(holder.hand_overs.load(Relaxed), Relaxed);
-        self.awaited.count.store(0, Relaxed);
-        holder.own.iter().for_each(|range| self.awaited.add(range));
+        self.behind.2.store(hand_overs, Relaxed);
+        other.own.iter().for_each(|range| self.awaited.add(range));
     }
 
     /// The label of that wait, if this conflicts with what the awaited thread had used. `of` finds another thread's.
     pub(crate) fn conflict(&self, range: Range, of: impl Fn(Slot) -> &'static Self) -> Option<u32> {
         let (slot, bits, before) = &self.behind;
         let is_handed_on = || (of(Slot(slot.load(Relaxed))).hand_overs.load(Relaxed) ^ before.load(Relaxed)) & bits.load(Relaxed) != 0;
-        (self.awaited.iter().any(|other| other.conflicts(range)) && !is_handed_on()).then(|| self.label.load(Relaxed))
+        let has_met = self.has_waited.load(Relaxed) && self.awaited.iter().any(|other| other.conflicts(range));
+        (has_met && !is_handed_on()).then(|| self.label.load(Relaxed))
     }
 }
 

@@ -12,6 +12,7 @@ use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Index;
 use crate::protocol::keyed::objects::{Objects, Outcome, blockers};
 use crate::protocol::lock::{Cause, Lock, Me};
+use crate::protocol::touches::Awaited;
 use crate::revoke::revoke_entry;
 use crate::sys::clock::{Nanoseconds, now};
 use crate::turns::{Conflict, spin};
@@ -87,7 +88,9 @@ impl Wait {
         self.rounds += 1;
         let (other, has_ended) = (me.domain.thread(taker.slot), || taker.current(me.domain).is_none());
         let waits = || other.turns.awaits_owner.load(Ordering::Relaxed) || other.blocked.load(Ordering::Relaxed) != 0;
-        meetings::waiting(other.scopes.lock_of(taker.index), &mut || _ = spin(&|| has_ended() || waits()));
+        let origin = taker.origin(me.domain);
+        meetings::waiting(origin.0, &mut || _ = spin(&|| has_ended() || waits()));
+        meetings::behind(me, taker.slot, origin, Awaited::Reservation);
         has_ended()
     }
 
@@ -107,8 +110,12 @@ impl Wait {
     /// lock if that is a precaution, and else to the holder's.
     pub(crate) fn until_released(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
         self.delay.at_entry(me, self.own, blocker);
-        let charged = self.own.filter(|own| own.is_precaution()).unwrap_or_else(|| blocker.origin(me.domain).0);
+        let origin = blocker.origin(me.domain);
+        let charged = self.own.filter(|own| own.is_precaution()).unwrap_or(origin.0);
         meetings::waiting(charged, &mut || self.uncharged(me, blocker, wanted));
+        if !self.delay.has_run_out {
+            meetings::behind(me, blocker.slot, origin, Awaited::Reservation);
+        }
     }
 
     #[inline(never)]

@@ -35,7 +35,7 @@ const SIZES: &[(&str, usize)] = &[
     ("report", 2_000),
     ("runtime-rt/archives", 300),
     ("runtime-rt/gate", 30_800),
-    ("runtime-rt/lock", 11_150),
+    ("runtime-rt/lock", 11_250),
     ("runtime-rt/monitor", 1_250),
     ("runtime-rt/record", 9_350),
     ("runtime-rt/rust", 250),

@@ -311,7 +311,8 @@ fn change<'m>(
     }
     inject::guard_accesses(body, &operations, planned, &builder)?;
     inject::restart_checks(body.function, planned, &builder);
-    inject::report_uses(body, planned, &builder)?;
+    // After the restarts, for which any call is a side effect.
+    inject::report_uses(body, &planned.uses, &builder)?;
     if let Some(hooks) = hooks {
         instrument_nodes(body, hooks, bare, frame, &builder)?;
     }

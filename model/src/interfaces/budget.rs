@@ -37,11 +37,11 @@ pub const METERED: [(Hook, Hook); 5] = [
     metered(abi::SCOPE_PIN, "__atomfix_metered_scope_pin"),
 ];
 
-/// `touch(lock, address, bytes, writes)`: the lock is on and not pinned, and a use of its data follows. A null address stands for all of it.
+/// `touch(lock, address, bytes, writes)`: the lock [wants that](WANTS_USES), and a use of its data follows. A null address stands for all of it.
 pub const TOUCH: Hook =
     Hook { name: "__atomfix_touch", result: Void, arguments: &[Pointer, Pointer, U32, U32], archives: &[Archive::Lock] };
-/// The byte of a meter that is 1 once its lock is pinned.
-pub const PINNED: usize = 62;
+/// The byte of a meter that is 1 from a wait for its lock until that pauses or is pinned.
+pub const WANTS_USES: usize = 63;
 
 /// `arrive(lock, known)`: the lock is not on, and this byte among its known threads is zero. The byte's place there is the lowest byte of the
 /// thread's number, plus a hash of the function from 1 to 64.
@@ -104,6 +104,12 @@ impl Pending {
 #[must_use]
 pub const fn meters(locks: usize) -> usize {
     SWITCHES + locks.next_multiple_of(LINE)
+}
+
+/// Where the byte [`WANTS_USES`] is for one of so many locks.
+#[must_use]
+pub const fn wants_uses(lock: usize, locks: usize) -> usize {
+    meters(locks) + lock * LINE + WANTS_USES
 }
 
 /// Where the live bits are, in bytes.

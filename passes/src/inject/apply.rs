@@ -20,7 +20,7 @@ use model::plan::{Action, At, Key, Plan, Using};
 use super::accesses::{Access, guard};
 use super::address::{Found, find};
 use super::glance::{Operation, glance_at, single_reads};
-use super::meetings::{touch, with_known_fault};
+use super::meetings::with_known_fault;
 use super::place::{Rank, anchor, rank};
 use super::restart::restart;
 use super::table::address_of;
@@ -239,11 +239,6 @@ pub(crate) fn guard_accesses<'m>(
     builder: &Builder<'m>,
 ) -> Result<(), PassError> {
     planned.accesses.iter().try_for_each(|&access| guard(body, access, anchored.addresses.get(&access).copied(), builder))
-}
-
-/// Inserts the hooks of its uses. Comes after restarts are made, for which any call is a side effect.
-pub(crate) fn report_uses<'m>(body: &Body<'m>, planned: &PlannedBody, builder: &Builder<'m>) -> Result<(), PassError> {
-    planned.uses.iter().try_for_each(|&one| touch(body, one, builder))
 }
 
 fn insert<'m>(operation: Operation<'m>, frame: Value<'m>, builder: &Builder<'m>) -> Instruction<'m> {

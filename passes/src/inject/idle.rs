@@ -42,6 +42,8 @@ enum Idle {
     Load(u64),
     /// A load of the running thread's byte among those at this place of a lock's known threads. It can be 1 if the entry tests it.
     Known(usize),
+    /// A load of the byte at this place, which is 0 unless the lock wants its uses reported. By itself it is not worth a second body.
+    Wanted(usize),
     /// A hook of a repair's scope, which may have no test.
     Hook,
 }
@@ -53,6 +55,8 @@ pub(crate) fn add_idle_bodies(module: Module<'_>, plan: &Plan, scoped: &BTreeSet
     let mut loads = HashMap::new();
     for lock in &plan.locks {
         loads.insert(SWITCHES + lock.id.index(), (lock.id, Idle::Load(1)));
+        let wanted = budget::wants_uses(lock.id.index(), count(plan) as usize);
+        loads.insert(wanted, (lock.id, Idle::Wanted(wanted)));
         loads.extend(Pending::ALL.map(|what| (what.place(lock.id.index(), count(plan) as usize), (lock.id, Idle::Load(0)))));
     }
     let unit = Unit { module, plan, loads, known: known_threads(plan).map(|(lock, place)| (place, lock)).collect() };
@@ -115,8 +119,9 @@ fn is_hook(callee: Value<'_>) -> bool {
     callee.name().starts_with("__atomfix_") && !callee.name().starts_with(ORIGINAL)
 }
 
+/// Those whose switches are tested.
 fn locks_of(idle: &[(Instruction<'_>, LockId, Idle)]) -> BTreeSet<LockId> {
-    idle.iter().map(|&(_, lock, _)| lock).collect()
+    idle.iter().filter(|(.., idle)| !matches!(idle, Idle::Wanted(_))).map(|&(_, lock, _)| lock).collect()
 }
 
 /// Those outside of loops. Within one, a lock may resume before the next call.
@@ -157,7 +162,10 @@ impl<'m> Unit<'_, 'm> {
         let steps = lasting_steps(function);
         let lasting: HashSet<_> = function.loops().into_iter().filter(|all| all.iter().any(|one| steps.contains(one))).flatten().collect();
         let found = function.instructions().filter_map(|one| self.classify(one).map(|(lock, idle)| (one, lock, idle)));
-        found.filter(|(one, lock, _)| self.plan.class(*lock) == Class::Repair || !lasting.contains(one)).collect()
+        let mut found = Vec::from_iter(found.filter(|(one, lock, _)| self.plan.class(*lock) == Class::Repair || !lasting.contains(one)));
+        let switched = locks_of(&found);
+        found.retain(|(_, lock, _)| switched.contains(lock));
+        found
     }
 
     fn classify(&self, one: Instruction<'m>) -> Option<(LockId, Idle)> {
@@ -187,13 +195,12 @@ impl<'m> Unit<'_, 'm> {
         let copy = Some(function).filter(|_| !idle.is_empty())?.copy()?;
         let (builder, start) = (Builder::new(self.module, function), function.start()?);
         builder.before(start);
-        start
-            .divert(self.is_any_live(&builder, locks, idle.iter().map(|&(.., idle)| idle))?, copy)
-            .set_inline_cost(self.module, INLINE_COST);
+        start.divert(self.is_any_live(&builder, locks, idle)?, copy).set_inline_cost(self.module, INLINE_COST);
         for &(one, _, idle) in idle {
             match idle {
                 Idle::Load(value) => one.give_way_to(self.module.constant(self.module.integer(8), value)),
                 Idle::Known(_) => one.give_way_to(self.module.constant(self.module.integer(8), 1)),
+                Idle::Wanted(_) => one.give_way_to(self.module.constant(self.module.integer(8), 0)),
                 Idle::Hook => one.erase(),
             }
         }
@@ -206,12 +213,14 @@ impl<'m> Unit<'_, 'm> {
     /// is left to release, and LLVM can delete those hooks too.
     fn add_idle_loops(&self, function: Function<'m>) {
         let test = |one| {
-            let (lock, off) = match self.classify(one)? {
-                (lock, Idle::Load(off)) if self.plan.class(lock) == Class::Precaution => (lock, off),
-                (lock, Idle::Known(_)) => (lock, 1),
-                _ => return None,
+            let (lock, idle) = self.classify(one).filter(|&(lock, _)| self.plan.class(lock) == Class::Precaution)?;
+            let off = match idle {
+                Idle::Load(off) => off,
+                Idle::Known(_) => 1,
+                Idle::Wanted(_) => 0,
+                Idle::Hook => return None,
             };
-            Some((lock, (one, self.module.constant(self.module.integer(8), off))))
+            Some(((one, lock, idle), (one, self.module.constant(self.module.integer(8), off))))
         };
         let all_off: Vec<_> = function.instructions().filter_map(test).map(|(_, off)| off).collect();
         // A copy would not have the labels whose addresses are taken.
@@ -220,8 +229,8 @@ impl<'m> Unit<'_, 'm> {
         }
         let (lasting, builder, mut constants) = (lasting_steps(function), Builder::new(self.module, function), None);
         for body in function.natural_loops() {
-            let (locks, off): (BTreeSet<_>, Vec<_>) = body.iter().copied().filter_map(test).unzip();
-            if locks.is_empty() || body.iter().any(|one| lasting.contains(one)) {
+            let (idle, off): (Vec<_>, Vec<_>) = body.iter().copied().filter_map(test).unzip();
+            if idle.is_empty() || body.iter().any(|one| lasting.contains(one)) {
                 continue;
             }
             let (header, constants) = (body[0].block(), constants.get_or_insert_with(|| function.constant_phis(&all_off)));
@@ -229,15 +238,15 @@ impl<'m> Unit<'_, 'm> {
             let branch = header.version_loop(&[&off[..], &carried[..]].concat());
             builder.before(branch);
             let differ = carried.into_iter().map(|(phi, idle)| builder.not(builder.equals(builder.frozen(phi.into()), idle)));
-            let idle = body.iter().filter_map(|&one| Some(self.classify(one)?.1));
-            if let Some(stays) = differ.chain(self.is_any_live(&builder, &locks, idle)).reduce(|any, more| builder.or(any, more)) {
+            if let Some(stays) = differ.chain(self.is_any_live(&builder, &locks_of(&idle), &idle)).reduce(|any, more| builder.or(any, more))
+            {
                 branch.set_operand(0, stays);
             }
         }
     }
 
-    /// Builds the test whether one of these locks is on, or does not know the running thread at one of these instructions.
-    fn is_any_live(&self, builder: &Builder<'m>, locks: &BTreeSet<LockId>, idle: impl Iterator<Item = Idle>) -> Option<Value<'m>> {
+    /// Builds the test whether one of these locks is on, or one of these instructions finds an unknown thread or is to report a use.
+    fn is_any_live(&self, builder: &Builder<'m>, locks: &BTreeSet<LockId>, idle: &[(Instruction<'m>, LockId, Idle)]) -> Option<Value<'m>> {
         let (word, mut masks) = (self.module.integer(32), BTreeMap::<usize, u64>::new());
         locks.iter().for_each(|lock| *masks.entry(lock.index() / 32).or_default() |= 1 << (lock.index() % 32));
         let live = masks.into_iter().map(|(number, mask)| {
@@ -246,13 +255,17 @@ impl<'m> Unit<'_, 'm> {
             bits.make_volatile();
             builder.and(bits.into(), self.module.constant(word, mask))
         });
-        let is_live = builder.is_not_null(live.reduce(|any, more| builder.or(any, more))?);
-        let places = BTreeSet::from_iter(idle.filter_map(|idle| if let Idle::Known(place) = idle { Some(place) } else { None }));
-        let is_newcomer = |place| {
-            let known = builder.load(self.module.integer(8), known_byte(builder, place));
-            known.make_volatile();
-            builder.equals(known.into(), self.module.zero(self.module.integer(8)))
+        let is_live = live.reduce(|any, more| builder.or(any, more)).map(|any| builder.is_not_null(any));
+        let places = idle.iter().filter_map(|&(_, lock, idle)| match idle {
+            Idle::Known(place) => Some((place, true)),
+            Idle::Wanted(place) if !locks.contains(&lock) => Some((place, false)),
+            _ => None,
+        });
+        let test = |(place, is_known)| {
+            let load = builder.load(self.module.integer(8), if is_known { known_byte(builder, place) } else { byte(self.module, place) });
+            load.make_volatile();
+            builder.equals(load.into(), self.module.constant(self.module.integer(8), (!is_known).into()))
         };
-        Some(places.into_iter().fold(is_live, |any, place| builder.or(any, is_newcomer(place))))
+        is_live.into_iter().chain(BTreeSet::from_iter(places).into_iter().map(test)).reduce(|any, more| builder.or(any, more))
     }
 }

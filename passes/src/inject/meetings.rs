@@ -42,6 +42,11 @@ pub(super) fn known_threads(plan: &Plan) -> impl Iterator<Item = (LockId, usize)
     with_known_fault(plan).map(|lock| lock.id).zip((first..).step_by(KNOWN))
 }
 
+/// Whether a lock's functions test for newcomers. That costs their paused code four instructions, which the weaker guesses are not worth.
+pub(super) fn expects_newcomers(lock: &Lock) -> bool {
+    lock.evidence.first().is_none_or(|&strongest| strongest < Evidence::Race)
+}
+
 /// Where a function's bytes begin among the known threads at `place`. The program's critical sections have the first place.
 pub(super) fn place_of(function: FunctionKey, place: usize) -> usize {
     place + 1 + usize::from(function.0.to_le_bytes()[0]) % (KNOWN - 256)
@@ -52,11 +57,25 @@ pub(super) fn known_byte<'m>(builder: &Builder<'m>, place: usize) -> Value<'m> {
     builder.byte_of_thread(byte(builder.module, place), THREAD)
 }
 
-/// Reports a use of a precaution's data before it happens.
-pub(super) fn touch<'m>(body: &Body<'m>, (node, lock, does): (NodeId, LockId, Using), builder: &Builder<'m>) -> Result<(), PassError> {
+/// Inserts the hooks of a body's uses. A load needs none if a store to the same address follows in its block.
+pub(crate) fn report_uses<'m>(body: &Body<'m>, uses: &[(NodeId, LockId, Using)], builder: &Builder<'m>) -> Result<(), PassError> {
+    let place = |&(node, lock, _): &(NodeId, LockId, Using)| match &body.points[node.index()].act {
+        Act::Access(access) => Some((lock, access.instruction.block(), access.address)),
+        _ => None,
+    };
+    let written = Vec::from_iter(uses.iter().filter(|one| one.2 == Using::Write).filter_map(place));
+    let is_needed = |one: &&(_, _, Using)| one.2 != Using::Read || place(one).is_none_or(|own| !written.contains(&own));
+    uses.iter().filter(is_needed).try_for_each(|&one| touch(body, one, builder))
+}
+
+fn touch<'m>(body: &Body<'m>, (node, lock, does): (NodeId, LockId, Using), builder: &Builder<'m>) -> Result<(), PassError> {
     let is_shared =
         |pointer: &Value<'m>| !pointer.underlying_objects().into_iter().all(|object| is_local(object) || object.is_constant_global());
     let (instruction, mut addresses, bytes) = match &body.points[node.index()].act {
+        // Behind a store, so that an update stays one instruction.
+        Act::Access(access) if does == Using::Write => {
+            (access.instruction.next().unwrap_or(access.instruction), vec![access.address], access.size)
+        }
         Act::Access(access) => (access.instruction, vec![access.address], access.size),
         Act::Call(call) => (call.instruction, call.instruction.arguments(), GIVEN_BYTES),
         _ => return Err(body.refuse(format!("{lock} lists {node} as a use, but it is neither a memory access nor a call"))),

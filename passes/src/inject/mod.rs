@@ -35,12 +35,13 @@ mod update;
 
 pub(crate) use apply::{
     Glances, PlannedBody, anchored, apply, give_up_before, guard_accesses, insert_orders, keep_frames_local, listed_calls, operations_of,
-    report_uses, restart_checks,
+    restart_checks,
 };
 pub(crate) use atomics::{Atomics, beside_atomics};
 pub(crate) use copies::{Copies, beside_copies};
 pub(crate) use idle::add_idle_bodies;
 pub(crate) use library_mutexes::announce_library_mutexes;
+pub(crate) use meetings::report_uses;
 pub(crate) use memory_orders::strengthen;
 pub(crate) use merge::merge_sections;
 pub(crate) use reach::{calls_outside_regions, strip_promises_of_callers};

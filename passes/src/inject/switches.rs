@@ -9,7 +9,7 @@
 //! | release, `scope_close`, degrade | the frame's hold has that label |
 //! | `scope_lock`, `scope_pin`, `scope_take` | the lock is on |
 //! | glance | the lock is on, or the frame has a hold |
-//! | touch | the lock is on and not pinned |
+//! | touch | the lock wants its uses reported |
 //! | unwind | the frame has any hold; always in a caller of `setjmp`, since a jump may bring back older values of the locals |
 //!
 //! A precaution with a known fault that is not on first calls `arrive`, unless it knows the thread.
@@ -19,12 +19,12 @@
 use std::collections::{BTreeMap, HashMap};
 
 use model::abi::{self, Hook};
-use model::budget::{ARRIVE, LINE, METERED, PINNED, Pending, SWITCHES, TABLE, TOUCH, meters};
+use model::budget::{ARRIVE, METERED, Pending, SWITCHES, TABLE, TOUCH, wants_uses};
 use model::ids::{FunctionKey, LockId};
 use model::plan::{Class, PLAN_SCHEMA, Plan};
 
 use super::apply::PlannedBody;
-use super::meetings::{known_byte, known_threads, place_of};
+use super::meetings::{expects_newcomers, known_byte, known_threads, place_of};
 use super::table::{address_of, count, joins_sections};
 use crate::instrument::Declared;
 use crate::llvm::{Builder, Function, Instruction, Module, Odds, Opcode, Ordering, Value};
@@ -63,13 +63,8 @@ pub(crate) fn add_switches<'m>(module: Module<'m>, (key, function): (FunctionKey
         let held = builder.alloca(module.integer(64));
         builder.before(start);
         builder.store(builder.u64(0), held);
-        let known = known.get(&id).map(|&place| place_of(key, place));
+        let known = known.get(&id).filter(|_| plan.lock(id).is_some_and(expects_newcomers)).map(|&place| place_of(key, place));
         locks.insert(id, Switched { id, class: plan.class(id), plan, held, known, builder });
-    }
-    // A function that only uses the data must find the lock on before it chooses its body.
-    for lock in locks.values().filter(|lock| planned.operations.iter().all(|(_, own, _)| own.id != lock.id)) {
-        builder.before(start);
-        lock.known.into_iter().for_each(|place| lock.arrive(start, place));
     }
     let by_address: HashMap<Value<'m>, _> = locks.values().map(|lock| (address_of(module, lock.id), *lock)).collect();
     let hook_of = |call: Instruction<'m>| {
@@ -140,23 +135,16 @@ impl<'m> Switched<'_, 'm> {
             }
             abi::SCOPE_LOCK | abi::SCOPE_PIN | abi::SCOPE_TAKE => call.only_if(call, self.is_on(), self.odds()),
             abi::LOCK_GLANCE => self.glance(call),
-            TOUCH => self.touch(call),
+            TOUCH => {
+                let wanted = load(self.builder, byte(self.builder.module, wants_uses(self.id.index(), count(self.plan) as usize)));
+                call.only_if(call, self.builder.is_not_null(wanted), Odds::Rarely);
+            }
             _ => return,
         }
         call.redirect(Declared::new(self.builder.module).hook(&self.variant(hook)));
     }
 
-    /// Two tests, so that an idle body has neither.
-    fn touch(self, call: Instruction<'m>) {
-        let (builder, module, is_on) = (self.builder, self.builder.module, self.is_on());
-        let last = call.previous().expect("the test was just built");
-        let pinned = load(builder, byte(module, meters(count(self.plan) as usize) + self.id.index() * LINE + PINNED));
-        let is_open = builder.equals(pinned, module.zero(module.integer(8)));
-        last.next().expect("more was built").only_if(call, is_on, self.odds());
-        call.only_if(call, is_open, Odds::Unknown);
-    }
-
-    /// Before an instruction: tells the lock of a thread that it does not know, unless it is on.
+    /// Before an acquire: tells the lock of a thread that it does not know, unless it is on.
     fn arrive(self, acquire: Instruction<'m>, place: usize) {
         let (builder, module) = (self.builder, self.builder.module);
         let is_off = builder.not(self.is_on());

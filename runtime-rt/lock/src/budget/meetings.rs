@@ -2,11 +2,12 @@
 //! uses memory that the other has used in that region, one of them to write. That pins the lock. Any other wait is charged, and one that
 //! reaches its limit pauses the lock.
 //!
-//! Hardened code reports the uses that the plan lists (`model::budget::TOUCH`). If it lists none, as for a lock by object or a split
+//! Hardened code reports the uses that the plan lists (`model::budget::TOUCH`), from the first wait or newcomer on. If it lists none, as for a lock by object or a split
 //! critical section, every wait that ends in time counts as a meeting.
 
 use model::budget::{self, Region};
 
+use super::live::ACCOUNT;
 use super::meter::Precaution;
 use super::newcomers::Known;
 use super::policy::{MEETING, PATIENCE};
@@ -42,7 +43,8 @@ pub extern "C" fn __atomfix_touch(lock: &'static Lock, address: usize, bytes: u3
 
 /// Before and after this thread waits for the one in a slot.
 pub(crate) fn behind(me: Me, slot: Slot, (lock, label): (&Lock, Option<u32>), awaited: Awaited) {
-    if to_be_pinned(lock).is_some() {
+    if let Some(one) = to_be_pinned(lock) {
+        one.ask_for_uses();
         me.thread.touches.wait_for((slot, &me.domain.thread(slot).touches), label.unwrap_or(0), awaited);
     }
 }
@@ -141,6 +143,10 @@ pub(crate) fn waiting(lock: &Lock, wait: &mut dyn FnMut()) {
     waits::end(lock, counted);
     if let Some((one, began)) = charged.filter(|(one, _)| !one.is_pinned()) {
         let ended = now().0;
+        // The waiter has yet to report its uses.
+        if one.lists_uses() && live::can_be_pinned(one) && ACCOUNT.has_reserve(began) {
+            one.keep_until(ended + PATIENCE);
+        }
         live::charge(one, one.price_of_wait(began, ended), ended);
     }
 }

@@ -52,9 +52,11 @@ pub(crate) struct Meter {
     pauses: AtomicU32,
     doublings: AtomicU16,
     is_pinned: AtomicBool,
+    /// Whether hardened code is to report the uses of its data.
+    wants_uses: AtomicBool,
 }
 
-const _: () = assert!(size_of::<Meter>() == model::budget::LINE && core::mem::offset_of!(Meter, is_pinned) == model::budget::PINNED);
+const _: () = assert!(size_of::<Meter>() == model::budget::LINE && core::mem::offset_of!(Meter, wants_uses) == model::budget::WANTS_USES);
 
 /// A lock that may pause.
 #[derive(Clone, Copy, Debug)]
@@ -96,9 +98,18 @@ impl Precaution<'_> {
         self.meter.is_pinned.load(SeqCst)
     }
 
+    /// Has its uses reported until it pauses or is pinned.
+    pub(super) fn ask_for_uses(self) {
+        if self.lists_uses() && !self.meter.wants_uses.load(Relaxed) {
+            self.meter.wants_uses.store(true, SeqCst);
+            self.meter.wants_uses.fetch_and(self.switch.load(SeqCst) == ON && !self.is_pinned(), SeqCst);
+        }
+    }
+
     /// Keeps it on for good. Returns whether that is news.
     pub(super) fn pin(self, now: u64) -> bool {
         let is_news = !self.meter.is_pinned.swap(true, SeqCst);
+        self.meter.wants_uses.store(false, SeqCst);
         self.resume(now);
         is_news
     }
@@ -157,6 +168,7 @@ impl Precaution<'_> {
         // The time comes first, or a thread that finds it paused would take itself for a newcomer.
         self.meter.since.store(now, Relaxed);
         if self.switch.compare_exchange(ON, PAUSED, SeqCst, Relaxed).is_ok() {
+            self.meter.wants_uses.store(false, SeqCst);
             self.meter.pauses.fetch_add(1, Relaxed);
             self.meter.doublings.store(if again { DOUBLINGS.min(self.meter.doublings.load(Relaxed) + 1) } else { 0 }, Relaxed);
         }

@@ -36,6 +36,7 @@ fn arrive(one: Precaution<'_>, known: &AtomicU8) {
     }
     one.keep_until(began + PATIENCE);
     live::switch_on(one);
+    one.ask_for_uses();
     // A call that began unlocked leaves no trace. But such calls were frequent, so a charge soon shows that their thread has moved on.
     let has_moved_on = || one.cost() != cost || one.is_pinned();
     while !spin(&has_moved_on) && now().0 < began + PATIENCE {

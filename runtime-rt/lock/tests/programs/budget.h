@@ -29,7 +29,7 @@ static inline int is_on(int n) { return !__atomic_load_n((unsigned char *)&__ato
 
 // How often it has paused, and whether it is pinned, from its line.
 static inline uint32_t pauses(int n) { return (uint32_t)__atomic_load_n(&__atomfix_budget[16 + 8 * n + 7], __ATOMIC_RELAXED); }
-static inline int is_pinned(int n) { return __atomic_load_n(&__atomfix_budget[16 + 8 * n + 7], __ATOMIC_RELAXED) >> 48; }
+static inline int is_pinned(int n) { return __atomic_load_n(&__atomfix_budget[16 + 8 * n + 7], __ATOMIC_RELAXED) >> 48 & 1; }
 
 // A region of a precaution that lasts so long.
 static inline void guarded(int n, int milliseconds) {

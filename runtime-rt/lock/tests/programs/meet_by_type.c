@@ -1,6 +1,6 @@
 // Threads that meet at a precaution by type pin it, unless they use different memory, only read, or the holder gives up. If the holder stays too long, the wait
 // ends, and the lock pauses. A pinned lock is waited for, and stays on.
-// stats: timeout>=1
+// stats: sleep=1 timeout>=1
 // options: inspect_ms=100000
 #define KNOWN_FAULTS
 #define LISTS_USES 1

@@ -1,7 +1,7 @@
 //! The cost model: the time that a lock adds to one run, from how often it is taken and how long it is held.
 //! It limits precautions, and never decides what is a repair.
 //!
-//! The prices are two to three times those of `atomfix-bench locks`. That is what sampling shows in memcached and redis, where holds nest,
+//! The prices are above those of `atomfix-bench locks`. That is what sampling shows in memcached and redis, where holds nest,
 //! the lock's memory is not in the cache, and a call in the middle of the code prevents optimizations.
 
 use model::plan::Key;

@@ -2,8 +2,8 @@
 //! uses memory that the other has used in that region, one of them to write. That pins the lock. Any other wait is charged, and one that
 //! reaches its limit pauses the lock.
 //!
-//! Hardened code reports the uses that the plan lists (`model::budget::TOUCH`), from the first wait or newcomer on. If it lists none, as for a lock by object or a split
-//! critical section, every wait that ends in time counts as a meeting.
+//! From the first wait or newcomer on, hardened code reports the uses that the plan lists (`model::budget::TOUCH`). If it lists none, as
+//! for a lock by object or a split critical section, every wait that ends in time counts as a meeting.
 
 use model::budget::{self, Region};
 

@@ -45,7 +45,7 @@ pub fn acquire(me: Me, lock: &Lock, mode: Mode, origin: Origin) {
             lobby::call_next(lock);
         }
     });
-    delay.behind_holder(me, lock, request);
+    delay.look(me);
 }
 
 #[inline(never)]
@@ -106,7 +106,7 @@ fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting, delay: 
             (0..DRAIN).for_each(|_| core::hint::spin_loop());
         }
         delay.at_lock(me, lock, request);
-        if delay.is_too_long(lock, began) {
+        if delay.is_too_long(me, lock, began) {
             events::note(lock, Some(request.origin.label), Cause::Timeout);
             return abandon(me, lock);
         }
@@ -122,7 +122,7 @@ fn park(me: Me, lock: &Lock, mut request: Request, mut waiting: Waiting, delay: 
             continue;
         }
         if waiting.patience == Patience::Overdue {
-            inspect_holders(me, lock, request.mode);
+            inspect_holders(me, lock, request.mode, delay);
         }
         deadlock::park(me, &me.thread.park, LOOKING, meetings::limit(lock).map_or(MOMENT, |all| all.since(now().since(began)).min(MOMENT)));
         if now().since(began) >= MOMENT {
@@ -136,7 +136,7 @@ fn is_needed_by_a_holder(me: Me, lock: &Lock) -> bool {
     obstructors(me.domain, lock, me.slot(), Mode::X).any(|holder| fate(me.domain, holder.slot, me.slot()) == Fate::Cycle)
 }
 
-fn inspect_holders(me: Me, lock: &Lock, mode: Mode) {
+fn inspect_holders(me: Me, lock: &Lock, mode: Mode, delay: &mut Delay) {
     let word = lock.word();
     if word.owner() == Some(me.slot()) && tenure(me, lock).is_none() {
         // A signal handler runs this, and interrupted its thread between two steps of leaving.
@@ -145,6 +145,7 @@ fn inspect_holders(me: Me, lock: &Lock, mode: Mode) {
     for holder in obstructors(me.domain, lock, me.slot(), mode) {
         if let Some(cause) = inspect::holder(me, lock, holder) {
             revoke(me.domain, lock, holder, cause);
+            delay.cut_short(me);
         }
     }
 }

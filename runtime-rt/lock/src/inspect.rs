@@ -3,7 +3,7 @@
 //! | the holder | verdict |
 //! |---|---|
 //! | its thread is dead | `dead-thread` |
-//! | is in I/O | `stream` |
+//! | is in I/O | `stream`; for a precaution that can pause, as soon as the waiter is overdue |
 //! | waits for something unknown, directly or not | `blocked` |
 //! | used the processor for an interval since it was first watched | `spinning` |
 //! | has hardly run, and may be in code whose waits are not seen | from the 3rd inspection: `blocked`, or `timeout` in a library |
@@ -17,7 +17,7 @@
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
-use crate::budget::{sleepers, stalls};
+use crate::budget::{meetings, sleepers, stalls};
 use crate::process::DOMAIN;
 use crate::protocol::entry::Blocker;
 use crate::protocol::graph::{Blocked, Fate, fate};
@@ -99,7 +99,8 @@ fn verdict(me: Me, holder: Slot, (lock, label): (&Lock, Option<u32>), watch: &Wa
         || judge(tid, fate(), Sight::of(thread), watch.inspections.fetch_add(1, Relaxed) + 1, Nanoseconds(watch.cpu.load(Relaxed)));
     let is_avoided = || label.is_some_and(|label| stalls::is_avoided(lock, label));
     let is_in_io = thread.blocked.load(Relaxed) == Blocked::Stream.pack();
-    if let Some(cause) = is_due.then(inspect).flatten().or_else(|| is_avoided().then_some(Cause::Timeout)) {
+    let early = || (is_in_io && meetings::can_pause(lock)).then_some(Cause::Stream).or_else(|| is_avoided().then_some(Cause::Timeout));
+    if let Some(cause) = is_due.then(inspect).flatten().or_else(early) {
         stalls::charge(lock, label, lasted);
         return Some(if cause == Cause::Blocked && is_in_io { Cause::Stream } else { cause });
     }

@@ -166,9 +166,9 @@ fn identify(me: Me) {
     BY_TID[tid as usize % BY_TID.len()].store(me.slot().0 + 1, Ordering::Release);
 }
 
-/// The slot of the thread with this id.
+/// The slot of the thread with this id. 0, as for a mutex without an owner, has none.
 pub(crate) fn slot_of(tid: u32) -> Option<Slot> {
-    slots_of(tid).next()
+    slots_of(tid).next().filter(|_| tid != 0)
 }
 
 /// In a library, that of an ended thread may have the id too.

@@ -41,11 +41,28 @@ pub extern "C" fn __atomfix_touch(lock: &'static Lock, address: usize, bytes: u3
     thread.touches.note(range, thread.can_block_others());
 }
 
-/// Before and after this thread waits for the one in a slot.
-pub(crate) fn behind(me: Me, slot: Slot, (lock, label): (&Lock, Option<u32>), awaited: Awaited) {
-    if let Some(one) = to_be_pinned(lock) {
-        one.ask_for_uses();
-        me.thread.touches.wait_for((slot, &me.domain.thread(slot).touches), label.unwrap_or(0), awaited);
+/// The thread that another one waits for, and at which region.
+#[derive(Clone, Copy)]
+pub(crate) struct Behind {
+    pub(crate) slot: Slot,
+    pub(crate) lock: &'static Lock,
+    pub(crate) label: Option<u32>,
+    pub(crate) awaited: Awaited,
+}
+
+impl Behind {
+    pub(crate) fn entry(me: Me, blocker: Blocker) -> Self {
+        let (lock, label) = blocker.origin(me.domain);
+        Self { slot: blocker.slot, lock, label, awaited: Awaited::Reservation }
+    }
+
+    /// Notes what that thread has used. This comes before and after the wait: it may not have got to its data yet, or may be past it.
+    #[inline(never)]
+    pub(crate) fn look(self, me: Me) {
+        if let Some(one) = to_be_pinned(self.lock) {
+            one.ask_for_uses();
+            me.thread.touches.wait_for((self.slot, &me.domain.thread(self.slot).touches), self.label.unwrap_or(0), self.awaited);
+        }
     }
 }
 
@@ -59,54 +76,65 @@ pub(crate) struct Delay {
     /// The precautions that list no uses and at which it has met another thread, each with the label of a region: the holder's, and this
     /// thread's own.
     met: [Option<(&'static Lock, Option<u32>)>; 2],
-    /// The last thread that it has waited for at a lock by type.
-    holder: Option<Slot>,
-    /// Whether a wait has reached its limit.
-    pub(crate) has_run_out: bool,
+    /// Its latest wait.
+    behind: Option<Behind>,
 }
 
 impl Delay {
     /// It has to wait for a lock by type.
     #[inline(never)]
     pub(crate) fn at_lock(&mut self, me: Me, lock: &Lock, request: Request) {
-        self.holder = obstructors(me.domain, lock, me.slot(), request.mode).next().map(|holder| holder.slot).or(self.holder);
-        self.behind_holder(me, lock, request);
-        self.met[0] = meet(Lock::at(lock.address()), Some(request.origin.label));
-    }
-
-    /// Also when that wait has ended.
-    pub(crate) fn behind_holder(&self, me: Me, lock: &Lock, request: Request) {
-        self.holder.into_iter().for_each(|slot| behind(me, slot, (lock, Some(request.origin.label)), Awaited::Hold));
+        let (lock, label) = (Lock::at(lock.address()), Some(request.origin.label));
+        let holder = obstructors(me.domain, lock, me.slot(), request.mode).next();
+        self.behind = holder.map(|holder| Behind { slot: holder.slot, lock, label, awaited: Awaited::Hold }).or(self.behind);
+        self.look(me);
+        self.met[0] = meet(lock, label);
     }
 
     /// It has to wait for an object or a reservation, for a lock of its `own` or else in a lock call of the program.
     #[inline(never)]
-    pub(crate) fn at_entry(&mut self, me: Me, own: Option<&'static Lock>, blocker: Blocker) {
-        let (held, label) = blocker.origin(me.domain);
-        behind(me, blocker.slot, (held, label), Awaited::Reservation);
-        self.met = [meet(held, label).or(self.met[0]), own.and_then(|own| meet(own, me.thread.scopes.label(own)))];
+    pub(crate) fn at_entry(&mut self, me: Me, own: Option<&'static Lock>, behind: Behind) {
+        self.behind = Some(behind);
+        self.look(me);
+        self.met = [meet(behind.lock, behind.label).or(self.met[0]), own.and_then(|own| meet(own, me.thread.scopes.label(own)))];
+    }
+
+    /// Also when a wait has ended.
+    pub(crate) fn look(&self, me: Me) {
+        self.behind.into_iter().for_each(|behind| behind.look(me));
+    }
+
+    /// A wait is cut short, and so is no meeting.
+    pub(crate) fn cut_short(&mut self, me: Me) {
+        (self.met, self.behind) = Default::default();
+        me.thread.touches.forget(HandOver::GiveUp);
     }
 
     /// Whether a wait that `began` then has reached its `limit`.
     #[inline(never)]
-    pub(crate) fn is_too_long(&mut self, lock: &Lock, began: Nanoseconds) -> bool {
+    pub(crate) fn is_too_long(&mut self, me: Me, lock: &Lock, began: Nanoseconds) -> bool {
         let is_over = limit(lock).is_some_and(|limit| runs_out(lock, began, limit));
         if is_over {
-            (self.met, self.holder, self.has_run_out) = ([None; _], None, true);
+            self.cut_short(me);
         }
         is_over
     }
 }
 
+/// Whether this lock is only a guess so far, and may pause.
+pub(crate) fn can_pause(lock: &Lock) -> bool {
+    live::can_pause(table::number(lock))
+}
+
 /// For how long a thread waits for this lock before it goes on without, if there is such a limit.
 #[inline(never)]
 pub(crate) fn limit(lock: &Lock) -> Option<Nanoseconds> {
-    live::can_pause(table::number(lock)).then(|| Nanoseconds(if to_be_pinned(lock).is_some() { MEETING } else { PATIENCE }))
+    can_pause(lock).then(|| Nanoseconds(if to_be_pinned(lock).is_some() { MEETING } else { PATIENCE }))
 }
 
 /// Whether a thread has waited enough for the owner of a mutex that it takes. The owner may be busy with other data.
 pub(crate) fn gives_up_on_owner(lock: &Lock, began: Nanoseconds) -> bool {
-    live::can_pause(table::number(lock)) && runs_out(lock, began, Nanoseconds(PATIENCE))
+    can_pause(lock) && runs_out(lock, began, Nanoseconds(PATIENCE))
 }
 
 /// That owner has left in time.
@@ -117,7 +145,6 @@ pub(crate) fn has_outlasted_owner(lock: &Lock, label: Option<u32>) {
 /// The lock then pauses, also for newcomers, or the next call would wait again.
 fn runs_out(lock: &Lock, began: Nanoseconds, limit: Nanoseconds) -> bool {
     let time = Some(now()).filter(|now| now.since(began) >= limit);
-    time.and_then(|_| process::me()).inspect(|me| me.thread.touches.forget(HandOver::GiveUp));
     time.zip(live::of(lock)).into_iter().for_each(|(time, one)| live::switch_off(one, Known::Everybody, time.0));
     time.is_some()
 }

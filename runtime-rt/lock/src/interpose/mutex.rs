@@ -15,6 +15,7 @@ use core::sync::atomic::Ordering;
 use super::define::{interpose, original};
 use super::take::await_owner;
 use super::{begin_lock, end_lock};
+use crate::budget::meetings::Behind;
 use crate::budget::summary::{ACTIVITY, HAS_PAUSED, NEEDS_NOTHING, SHOWS_ALL_WAITS, is_tracking};
 use crate::budget::{newcomers, tracking};
 use crate::process;
@@ -191,7 +192,7 @@ impl Family {
             return 0;
         };
         let mut wait = Wait::default();
-        wait.delay.at_entry(me, None, first);
+        wait.delay.at_entry(me, None, Behind::entry(me, first));
         let outer = me.thread.stands_back.swap(mutex.address(), Ordering::SeqCst);
         let result = self.stand_back(me, mutex, call, lock, &mut wait);
         me.thread.stands_back.store(outer, Ordering::SeqCst);

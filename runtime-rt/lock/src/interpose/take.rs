@@ -12,7 +12,7 @@ use core::cell::Cell;
 use core::sync::atomic::Ordering;
 
 use super::{begin_lock, end_lock};
-use crate::budget::meetings;
+use crate::budget::meetings::{self, Behind};
 use crate::budget::summary::ACTIVITY;
 use crate::budget::{live, newcomers, sleepers, stalls, tracking};
 use crate::held::{self, HEAD_START};
@@ -22,7 +22,7 @@ use crate::protocol::graph::{Blocked, Fate, fate};
 use crate::protocol::hold::{Bits, Index};
 use crate::protocol::lock::{Cause, Lock, Me};
 use crate::protocol::short::{self, FIRST};
-use crate::protocol::touches::Awaited;
+use crate::protocol::touches::{Awaited, HandOver};
 use crate::protocol::word::PRECAUTION;
 use crate::scopes::hooks::__atomfix_scope_pin;
 use crate::scopes::wait::Wait;
@@ -160,7 +160,7 @@ fn attempt(me: Me, lock: &'static Lock, mutex: Mutex, wait: &mut Wait) -> Outcom
 
 /// Waits until the mutex is unlocked, or says why not.
 #[cold]
-fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
+fn outlast_owner(me: Me, lock: &'static Lock, mutex: Mutex) -> Option<Cause> {
     let (began, is_owned) = (now(), || mutex.is_locked() && stuck::cause(mutex).is_none());
     let (has_waited_enough, mut verdict) = (Cell::new(false), None);
     let is_in_the_way = || {
@@ -170,16 +170,15 @@ fn outlast_owner(me: Me, lock: &Lock, mutex: Mutex) -> Option<Cause> {
     };
     if is_owned() {
         me.thread.turns.awaits_owner.store(true, Ordering::Relaxed);
-        let owner = Some(mutex.owner()).filter(|&owner| owner != 0).and_then(process::slot_of);
-        meetings::waiting(lock, &mut || {
-            let note =
-                || owner.into_iter().for_each(|slot| meetings::behind(me, slot, (lock, me.thread.scopes.label(lock)), Awaited::Owner));
-            note();
-            verdict = await_owner(me, Some(lock), mutex, &is_in_the_way);
-            if !has_waited_enough.get() {
-                note();
-            }
-        });
+        let label = me.thread.scopes.label(lock);
+        let behind = process::slot_of(mutex.owner()).map(|slot| Behind { slot, lock, label, awaited: Awaited::Owner });
+        behind.into_iter().for_each(|behind| behind.look(me));
+        meetings::waiting(lock, &mut || verdict = await_owner(me, Some(lock), mutex, &is_in_the_way));
+        if has_waited_enough.get() {
+            me.thread.touches.forget(HandOver::GiveUp);
+        } else {
+            behind.into_iter().for_each(|behind| behind.look(me));
+        }
         me.thread.turns.awaits_owner.store(false, Ordering::Relaxed);
     }
     if let Some((owner, cause)) = verdict {
@@ -214,7 +213,7 @@ pub(super) fn await_owner(me: Me, taking: Option<&Lock>, mutex: Mutex, is_in_the
         if owner != watched {
             (watched, cpu, since, inspections, was_cycle) = (owner, cpu_of(owner).unwrap_or(Nanoseconds(0)), now(), 0, false);
         }
-        let slot = process::slot_of(owner).filter(|_| owner != 0);
+        let slot = process::slot_of(owner);
         let fate = slot.map_or(Fate::Runs, |slot| fate(me.domain, slot, me.slot()));
         // One reading of the graph may be out of date.
         cause = (was_cycle && fate == Fate::Cycle).then_some(Cause::Cycle);

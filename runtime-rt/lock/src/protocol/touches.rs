@@ -1,5 +1,5 @@
-//! The memory that a thread has used in its latest region or critical section, and that which the thread it last waited for had used (`budget::meetings`).
-//! Only addresses are kept.
+//! The addresses that a thread has used in its latest region or critical section, and those of the thread that it last waited for
+//! (`budget::meetings`).
 
 use core::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use core::sync::atomic::{AtomicBool, AtomicU16, AtomicU32, AtomicU64};
@@ -100,8 +100,11 @@ pub(crate) struct Touches {
     awaited: Ranges,
     /// Whether it has waited for its present region or critical section.
     has_waited: AtomicBool,
-    /// The other thread's slot, and the bits of its `hand_overs` that count, with their value at the wait.
-    behind: (AtomicU16, AtomicU32, AtomicU32),
+    /// The slot of the thread that it waited for.
+    other: AtomicU16,
+    /// That thread's `hand_overs` then, and the bits of them that count.
+    seen_hand_overs: AtomicU32,
+    counted_hand_overs: AtomicU32,
     /// That of one of the two regions.
     label: AtomicU32,
 }
@@ -115,7 +118,9 @@ impl Touches {
             hand_overs: AtomicU32::new(0),
             awaited: Ranges::new(),
             has_waited: AtomicBool::new(false),
-            behind: (AtomicU16::new(0), AtomicU32::new(0), AtomicU32::new(0)),
+            other: AtomicU16::new(0),
+            seen_hand_overs: AtomicU32::new(0),
+            counted_hand_overs: AtomicU32::new(0),
             label: AtomicU32::new(0),
         }
     }
@@ -144,7 +149,7 @@ impl Touches {
         self.own.add(range);
     }
 
-    /// Before and after the thread waits for another one, which may not have got to its data yet, or may be past it.
+    /// Notes what a thread that this one waits for has used.
     #[inline(never)]
     pub(crate) fn wait_for(&self, (slot, other): (Slot, &Self), label: u32, awaited: Awaited) {
         let hand_overs = other.hand_overs.load(Relaxed);
@@ -154,21 +159,21 @@ impl Touches {
         // Only the holder of a reservation can get ahead of its waiter, and pass the data on in a critical section.
         let least = if awaited == Awaited::Reservation { HandOver::Section } else { HandOver::GiveUp };
         // What it has used at earlier waits still counts if it has passed nothing on. So a race among many elements is found sooner.
-        if awaited != Awaited::Reservation || (self.behind.0.load(Relaxed), self.behind.2.load(Relaxed)) != (slot.0, hand_overs) {
+        if awaited != Awaited::Reservation || (self.other.load(Relaxed), self.seen_hand_overs.load(Relaxed)) != (slot.0, hand_overs) {
             self.awaited.count.store(0, Relaxed);
         }
         self.has_waited.store(true, Relaxed);
         self.label.store(label, Relaxed);
-        self.behind.0.store(slot.0, Relaxed);
-        self.behind.1.store((least as u32).wrapping_neg(), Relaxed);
-        self.behind.2.store(hand_overs, Relaxed);
+        self.other.store(slot.0, Relaxed);
+        self.counted_hand_overs.store((least as u32).wrapping_neg(), Relaxed);
+        self.seen_hand_overs.store(hand_overs, Relaxed);
         other.own.iter().for_each(|range| self.awaited.add(range));
     }
 
     /// The label of that wait, if this conflicts with what the awaited thread had used. `of` finds another thread's.
     pub(crate) fn conflict(&self, range: Range, of: impl Fn(Slot) -> &'static Self) -> Option<u32> {
-        let (slot, bits, before) = &self.behind;
-        let is_handed_on = || (of(Slot(slot.load(Relaxed))).hand_overs.load(Relaxed) ^ before.load(Relaxed)) & bits.load(Relaxed) != 0;
+        let changed = || of(Slot(self.other.load(Relaxed))).hand_overs.load(Relaxed) ^ self.seen_hand_overs.load(Relaxed);
+        let is_handed_on = || changed() & self.counted_hand_overs.load(Relaxed) != 0;
         let has_met = self.has_waited.load(Relaxed) && self.awaited.iter().any(|other| other.conflicts(range));
         (has_met && !is_handed_on()).then(|| self.label.load(Relaxed))
     }

@@ -43,7 +43,7 @@ pub(crate) fn is_of_guess(reservation: Blocker) -> bool {
 /// so it revokes one that stays. An owner shows that it stands back before it sees the reservation, so that is read first here.
 pub(crate) fn may_stand_back(mutex: Mutex) -> bool {
     let owner = mutex.owner();
-    let known = process::slot_of(owner).filter(|_| owner != 0);
+    let known = process::slot_of(owner);
     while let Some(reservation) = takers::find(mutex, known) {
         if !is_of_guess(reservation) || spin(&|| !mutex.is_locked() || reservation.current(&DOMAIN).is_none()) {
             return true;

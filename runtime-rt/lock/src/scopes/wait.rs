@@ -4,7 +4,7 @@
 
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use crate::budget::meetings::{self, Delay};
+use crate::budget::meetings::{self, Behind, Delay};
 use crate::budget::stalls;
 use crate::held::{self, HEAD_START};
 use crate::inspect::MOMENT;
@@ -12,7 +12,6 @@ use crate::protocol::entry::{Blocker, Entry};
 use crate::protocol::hold::Index;
 use crate::protocol::keyed::objects::{Objects, Outcome, blockers};
 use crate::protocol::lock::{Cause, Lock, Me};
-use crate::protocol::touches::Awaited;
 use crate::revoke::revoke_entry;
 use crate::sys::clock::{Nanoseconds, now};
 use crate::turns::{Conflict, spin};
@@ -88,9 +87,9 @@ impl Wait {
         self.rounds += 1;
         let (other, has_ended) = (me.domain.thread(taker.slot), || taker.current(me.domain).is_none());
         let waits = || other.turns.awaits_owner.load(Ordering::Relaxed) || other.blocked.load(Ordering::Relaxed) != 0;
-        let origin = taker.origin(me.domain);
-        meetings::waiting(origin.0, &mut || _ = spin(&|| has_ended() || waits()));
-        meetings::behind(me, taker.slot, origin, Awaited::Reservation);
+        let behind = Behind::entry(me, taker);
+        meetings::waiting(behind.lock, &mut || _ = spin(&|| has_ended() || waits()));
+        behind.look(me);
         has_ended()
     }
 
@@ -109,13 +108,10 @@ impl Wait {
     /// Returns when the entry has changed, if need be by revoking it, or when the thread `gives_up`. The wait is charged to the thread's own
     /// lock if that is a precaution, and else to the holder's.
     pub(crate) fn until_released(&mut self, me: Me, blocker: Blocker, wanted: Entry) {
-        self.delay.at_entry(me, self.own, blocker);
-        let origin = blocker.origin(me.domain);
-        let charged = self.own.filter(|own| own.is_precaution()).unwrap_or(origin.0);
-        meetings::waiting(charged, &mut || self.uncharged(me, blocker, wanted));
-        if !self.delay.has_run_out {
-            meetings::behind(me, blocker.slot, origin, Awaited::Reservation);
-        }
+        let behind = Behind::entry(me, blocker);
+        self.delay.at_entry(me, self.own, behind);
+        meetings::waiting(self.own.filter(|own| own.is_precaution()).unwrap_or(behind.lock), &mut || self.uncharged(me, blocker, wanted));
+        self.delay.look(me);
     }
 
     #[inline(never)]
@@ -143,18 +139,18 @@ impl Wait {
                 blocker = blocker.replace(me.domain, blocker.entry.overdue()).unwrap_or(blocker);
             }
             let held = me.domain.thread(blocker.slot).scopes.lock_of(blocker.index);
-            self.is_over = self.own.is_some_and(|own| self.delay.is_too_long(own, first));
+            self.is_over = self.own.is_some_and(|own| self.delay.is_too_long(me, own, first));
             if self.is_over {
                 break;
             }
-            if self.delay.is_too_long(held, first) {
+            if self.delay.is_too_long(me, held, first) {
                 revoke_entry(me.domain, blocker, Cause::Timeout);
                 continue;
             }
             if time.since(began) >= MOMENT {
-                judge(me, blocker);
+                judge(me, blocker, &mut self.delay);
                 if blocker.entry.is_shared() {
-                    blockers(me, wanted).filter_map(|other| mark(me, other)).for_each(|other| judge(me, other));
+                    blockers(me, wanted).filter_map(|other| mark(me, other)).for_each(|other| judge(me, other, &mut self.delay));
                 }
             }
             me.thread.stall.blocker.store(blocker.pack(), Ordering::Release);
@@ -176,8 +172,9 @@ fn mark(me: Me, blocker: Blocker) -> Option<Blocker> {
     blocker.replace(me.domain, blocker.entry.awaited(MARKS.fetch_add(1, Ordering::Relaxed)))
 }
 
-fn judge(me: Me, blocker: Blocker) {
+fn judge(me: Me, blocker: Blocker, delay: &mut Delay) {
     if let Some(cause) = inspect::blocker(me, blocker) {
         revoke_entry(me.domain, blocker, cause);
+        delay.cut_short(me);
     }
 }

@@ -7,6 +7,7 @@ use std::sync::OnceLock;
 use model::external::{self, Attribute, Blocking, SyncOp, handed};
 use model::ids::{FunctionId, NodeId, SiteKey};
 use model::operation::{Effect, is_standard_library};
+use model::plan::Using;
 use model::program::{Call, Callee, Function, Node, NodeKind, Program};
 use model::rust;
 use model::site::Position;
@@ -27,6 +28,13 @@ pub(crate) type Loops = BTreeMap<NodeId, Set<NodeId>>;
 pub(crate) struct Site {
     pub(crate) point: Point,
     pub(crate) effect: Effect,
+}
+
+impl Site {
+    /// It as a use of a precaution's data.
+    pub(crate) fn using(self) -> (Point, Using) {
+        (self.point, self.effect.writes().into())
+    }
 }
 
 /// A program with what is looked up in it.

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | 1 | word 0: 1. Word 1: the budget in millionths of the wall time, or [`DEFAULT`] or [`UNLIMITED`]. Word 2: the number of regions |
 //! | as many as needed | a *switch* for each lock: one byte, 0 while the lock is on. Hardened code tests it before it calls a hook |
-//! | 1 for each lock | its *meter*. Word 0: 1 for a precaution, 3 if it lists uses, and in the upper half where its known threads are. Word 1 of a repair: a byte for each [`Pending`] |
+//! | 1 for each lock | its *meter*. Word 0: [`PRECAUTION`] and [`LISTS_USES`], and in the upper half where its known threads are. Word 1 of a repair: a byte for each [`Pending`] |
 //! | as many as needed | a *live bit* for each lock, in 32-bit words: 1 while its switch is on. One instruction tests a function's locks |
 //! | as many as needed | a byte for each lock: which calls on the program's mutexes the runtime must observe for it |
 //! | as many as needed | each [`Region`] of the precautions that have a known fault |
@@ -40,6 +40,10 @@ pub const METERED: [(Hook, Hook); 5] = [
 /// `touch(lock, address, bytes, writes)`: the lock [wants that](WANTS_USES), and a use of its data follows. A null address stands for all of it.
 pub const TOUCH: Hook =
     Hook { name: "__atomfix_touch", result: Void, arguments: &[Pointer, Pointer, U32, U32], archives: &[Archive::Lock] };
+/// The bit in a meter of a lock that may pause.
+pub const PRECAUTION: u32 = 1;
+/// That of one whose plan lists its uses.
+pub const LISTS_USES: u32 = 2;
 /// The byte of a meter that is 1 from a wait for its lock until that pauses or is pinned.
 pub const WANTS_USES: usize = 63;
 

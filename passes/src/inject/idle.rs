@@ -48,6 +48,19 @@ enum Idle {
     Hook,
 }
 
+impl Idle {
+    /// What it loads while its lock is off.
+    fn value(self, module: Module<'_>) -> Option<Value<'_>> {
+        let value = match self {
+            Self::Load(value) => value,
+            Self::Known(_) => 1,
+            Self::Wanted(_) => 0,
+            Self::Hook => return None,
+        };
+        Some(module.constant(module.integer(8), value))
+    }
+}
+
 /// Does that to a hardened module of a file in which only the `scoped` repairs have scopes. All handles of instructions and functions are dead afterwards.
 ///
 /// Returns the number of calls on mutexes that no lock can reach, which go straight to libc in every body.
@@ -197,12 +210,7 @@ impl<'m> Unit<'_, 'm> {
         builder.before(start);
         start.divert(self.is_any_live(&builder, locks, idle)?, copy).set_inline_cost(self.module, INLINE_COST);
         for &(one, _, idle) in idle {
-            match idle {
-                Idle::Load(value) => one.give_way_to(self.module.constant(self.module.integer(8), value)),
-                Idle::Known(_) => one.give_way_to(self.module.constant(self.module.integer(8), 1)),
-                Idle::Wanted(_) => one.give_way_to(self.module.constant(self.module.integer(8), 0)),
-                Idle::Hook => one.erase(),
-            }
+            idle.value(self.module).map_or_else(|| one.erase(), |value| one.give_way_to(value));
         }
         Some(copy)
     }
@@ -214,13 +222,7 @@ impl<'m> Unit<'_, 'm> {
     fn add_idle_loops(&self, function: Function<'m>) {
         let test = |one| {
             let (lock, idle) = self.classify(one).filter(|&(lock, _)| self.plan.class(lock) == Class::Precaution)?;
-            let off = match idle {
-                Idle::Load(off) => off,
-                Idle::Known(_) => 1,
-                Idle::Wanted(_) => 0,
-                Idle::Hook => return None,
-            };
-            Some(((one, lock, idle), (one, self.module.constant(self.module.integer(8), off))))
+            Some(((one, lock, idle), (one, idle.value(self.module)?)))
         };
         let all_off: Vec<_> = function.instructions().filter_map(test).map(|(_, off)| off).collect();
         // A copy would not have the labels whose addresses are taken.

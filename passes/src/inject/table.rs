@@ -85,7 +85,9 @@ fn define_budget(module: Module<'_>, plan: &Plan, scoped: &BTreeSet<LockId>, cou
         let place = budget::needs(count) + lock.id.index();
         words[place / WORD] |= (need(lock, scoped) as u64) << (8 * (place % WORD));
     }
-    plan.of_class(Class::Precaution).for_each(|lock| words[meter(lock.id.index())] = if lock.uses.is_empty() { 1 } else { 3 });
+    for lock in plan.of_class(Class::Precaution) {
+        words[meter(lock.id.index())] = (budget::PRECAUTION | if lock.uses.is_empty() { 0 } else { budget::LISTS_USES }).into();
+    }
     known.into_iter().for_each(|(lock, place)| words[meter(lock.index())] |= (place as u64) << 32);
     for lock in plan.locks.iter().filter(|lock| is_injected_repair(lock)) {
         for what in [Pending::Entry].into_iter().chain(joins_sections(lock).then_some(Pending::Reservation)) {

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use model::address::Address;
 use model::evidence::Evidence;
 use model::ids::FunctionId;
-use model::plan::Class;
-use model::plan::Using;
+use model::plan::{Class, Using};
 use predictor::ordered::{Arrange, Gather, set_of};
 use rayon::prelude::*;
 
@@ -22,7 +21,7 @@ use crate::context::Context;
 use crate::evidence;
 use crate::held::guard::{Contexts, Held};
 use crate::held::holds::Holds;
-use crate::observed::code::Point;
+use crate::observed::code::{Point, Site};
 use crate::observed::operands::source_name;
 use crate::policy::MOST_PLACES;
 use crate::regions::refusal::Refusal;
@@ -83,7 +82,7 @@ impl Deviation<'_, '_> {
             }
             if !own.is_empty() {
                 self.bare.extend(own);
-                self.all.extend(uses.sites().map(|site| (site.point, site.effect.writes().into())));
+                self.all.extend(uses.sites().map(Site::using));
                 self.aliased.extend(contexts.bare.iter().filter(|&&other| holds.is_locked(other)));
             }
         }
@@ -186,7 +185,7 @@ fn data(Deviation { held, uses, all, .. }: &Deviation<'_, '_>) -> Data {
     let Context { code, shared, .. } = held.holds.context;
     let variables = uses.sites().flat_map(|site| shared.of_site(site)).map(|&id| (id, Rivals::All)).gather();
     let title = Some(format!("{}, which is locked elsewhere", source_name(code, uses.place)));
-    let all = uses.sites().map(|site| (site.point, site.effect.writes().into())).chain(all.iter().copied());
+    let all = uses.sites().map(Site::using).chain(all.iter().copied());
     Data { variables, title, uses: Some(all.gather()), ..Data::default() }
 }
 

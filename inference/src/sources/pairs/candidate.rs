@@ -114,7 +114,7 @@ impl Candidate {
             if key == Key::Mutex { self.firsts.iter().copied().collect() } else { others.chain(self.sites()).collect() };
         let writes = self.region.iter().flat_map(Region::points).any(|point| self.is_written_at(context, point));
         let (regions, is_exclusive) = (Vec::from_iter(self.region.clone()), key == Key::Mutex || rivals == Rivals::All || writes);
-        let uses = (key != Key::Mutex).then(|| accesses.iter().map(|site| (site.point, site.effect.writes().into())).gather());
+        let uses = (key != Key::Mutex).then(|| accesses.iter().copied().map(Site::using).gather());
         let data = Data { variables: self.variables.iter().map(|&id| (id, rivals)).gather(), uses, ..Data::default() };
         Claim { parts: vec![Part { regions, is_exclusive, accesses, ..Part::default() }], data, guard: None, evidence }
     }

@@ -277,7 +277,7 @@ impl<'a> Cluster<'a> {
     fn uses(&self, rows: &[&Uses<'_>]) -> BTreeSet<(Point, Using)> {
         let (context, code) = (self.holds.context, &self.holds.context.code);
         let sites = rows.iter().flat_map(|uses| uses.sites()).filter(|site| self.data.contains(&site.point));
-        let known: BTreeMap<Point, Using> = set_of(sites.map(|site| (site.point, site.effect.writes().into()))).into_iter().collect();
+        let known: BTreeMap<Point, Using> = set_of(sites.map(Site::using)).into_iter().collect();
         let using = |&point: &Point| match code.call(point) {
             None => Some((point, stores(context, point).into())),
             Some(_) if known.contains_key(&point) => Some((point, known[&point])),

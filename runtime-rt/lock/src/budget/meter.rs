@@ -11,7 +11,7 @@
 use core::sync::atomic::Ordering::{Relaxed, SeqCst};
 use core::sync::atomic::{AtomicBool, AtomicU8, AtomicU16, AtomicU32, AtomicU64};
 
-use model::budget::{PERCENT, UNLIMITED};
+use model::budget::{LISTS_USES, PERCENT, UNLIMITED};
 
 use super::policy::{DOUBLINGS, MEETING, PATIENCE, WINDOW};
 
@@ -33,7 +33,7 @@ pub(super) struct Account {
 #[derive(Debug, Default)]
 #[repr(C, align(64))]
 pub(crate) struct Meter {
-    /// 0 for a repair; 1 for a precaution, and 3 if the plan lists its uses.
+    /// 0 for a repair, or else `model::budget::PRECAUTION`, perhaps with `LISTS_USES`.
     pub(super) class: u32,
     /// Where the table has the threads that it knows; 0 unless it has a known fault.
     pub(super) known: u32,
@@ -91,7 +91,7 @@ impl Precaution<'_> {
     }
 
     pub(super) fn lists_uses(self) -> bool {
-        self.meter.class & 2 != 0
+        self.meter.class & LISTS_USES != 0
     }
 
     pub(crate) fn is_pinned(self) -> bool {

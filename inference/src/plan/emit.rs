@@ -123,11 +123,12 @@ pub(crate) fn name<'v>(context: &Context<'_>, variables: impl IntoIterator<Item 
     }
 }
 
-/// The uses that can pin a precaution, the strongest of each node. A lock by object needs none: only threads at one object wait for it.
+/// The uses that can pin a precaution, the strongest of each node. A wait is evidence enough at an object, or in a split critical section.
 fn uses(context: &Context<'_>, group: &Group) -> Option<Vec<Use>> {
     // A guard becomes a precaution if the passes refuse its atomic instruction or its copies.
     let can_be_pinned = group.is_guard() || group.class() == Class::Precaution && group.evidence.iter().any(|own| own.is_known_fault());
-    let all: BTreeMap<_, _> = group.data.uses.as_ref().filter(|_| can_be_pinned && group.key != Key::Object)?.iter().copied().collect();
+    let uses = group.data.uses.as_ref().filter(|_| can_be_pinned && group.key != Key::Object && !group.only_keeps())?;
+    let all: BTreeMap<_, _> = uses.iter().copied().collect();
     let listed = |((function, node), does)| Use { function: context.code.program.function(function).key, node, does };
     (all.len() <= MOST_USES && all.keys().all(|point| context.code.is_open(point.0))).then(|| all.into_iter().map(listed).collect())
 }

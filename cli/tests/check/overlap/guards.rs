@@ -47,6 +47,18 @@ fn loses_a_hold(sandbox: &Sandbox) -> bool {
 const MEET: &str = "static _Atomic int inside; static long meet(void) { for (inside++; inside < 2;) {} return 1; }";
 
 #[test]
+fn a_guard_that_keeps_the_mutex_lists_no_uses_so_that_any_wait_pins_it() {
+    let library = "static pthread_mutex_t m; static int low, high;
+void step(void) { pthread_mutex_lock(&m); low++, high++; pthread_mutex_unlock(&m); }
+static int get(int *part) { pthread_mutex_lock(&m); int n = *part; pthread_mutex_unlock(&m); return n; }
+int sum(void) { int n = get(&low); return n + get(&high); }";
+    let sandbox = written(library, "void step(void); int sum(void); int main(void) { step(), sum(), step(); return sum() != 4; }");
+    let guess = "sed -i 's/^needs-lock.*/&\\nis-precaution = true/' build/*.atomfix/witnesses.toml";
+    sandbox.shell(&format!("{PROFILE}; {guess}; {HARDEN}")).has(0, &[GUARD, "by keeping the program's mutex"]);
+    assert!(!sandbox.read("build/libpart.so.atomfix/plan.toml").contains("[[lock.use]]"));
+}
+
+#[test]
 fn an_injected_guard_does_not_stand_in_for_a_mutex_that_can_be_taken() {
     let sandbox = written(
         "struct box { pthread_mutex_t mutex; char *text; };

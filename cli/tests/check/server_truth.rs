@@ -59,6 +59,11 @@ fn sockets_keep_their_addresses_options_and_users() {
 }
 
 #[test]
+fn clients_that_begin_alike_are_told_apart() {
+    under(&server(), TEST, "alike ./app zero none").has(0, &["PASS"]);
+}
+
+#[test]
 fn a_server_may_close_and_replace_any_descriptor() {
     let sandbox = server();
     for quirk in ["daemon_closefrom", "daemon_close_range", "daemon_close", "daemon_dup2", "raw_close"] {

@@ -1,5 +1,5 @@
 // tickets ANSWER QUIRK [PEER]: a server with a thread for each connection. It prints its port, and then what QUIRK asks about.
-// ANSWER is a `correct` ticket, one that may be `lost`, a thread's `own`, a `crash`, a racy `claim`, or a gauge that falls `early` or `late`.
+// ANSWER is a `correct` ticket, one that may be `lost`, a thread's `own`, a `crash`, a racy `claim`, `zero`, or a gauge that falls `early` or `late`.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <fcntl.h>

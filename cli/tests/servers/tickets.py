@@ -76,6 +76,15 @@ def strays():
         clients[0].recv(1)
 
 
+def alike():
+    """Its clients connect in another order each time, and differ only in their second request."""
+    clients = sorted((dial() for _ in range(6)), key=lambda _: os.urandom(8))
+    for requests in b"tttttt", b"abcdef":
+        for client, request in zip(clients, requests):
+            client.send(bytes([request]))
+        assert all(client.recv(1) == b"0" for client in clients)
+
+
 def describes():
     with dial() as client:
         seen = server.stdout.readline().decode().split()

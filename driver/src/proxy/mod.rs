@@ -8,6 +8,8 @@ mod tap;
 
 pub(crate) mod recorder;
 
+mod alike;
+
 pub(crate) mod referee;
 
 pub(crate) mod stored;

@@ -3,7 +3,7 @@
 //! A response is held until all requests that preceded it have arrived, so a test cannot reject an overlap that it would never produce. The
 //! real server also gets the requests, for its logs and files, but its responses are dropped and its peers are the recorded ones.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use explorer::runner::surroundings::Surroundings;
@@ -11,6 +11,7 @@ use sandbox::Network;
 use traffic::dialog::{Transcript, Verdict};
 use traffic::recording::{Client, Event, Recording, What};
 
+use super::alike::{History, alike};
 use super::process::Process;
 use super::tap::{Link, Mode, News, Relay, Tap};
 
@@ -30,13 +31,16 @@ struct Side {
     has_ended: bool,
     has_real_answer: bool,
     client: Option<Client>,
+    history: History,
 }
 
 struct Referee<'a> {
     recording: &'a Recording,
     /// The events that are left, of which this many end with the window's last request.
-    events: &'a [(u64, Event)],
+    events: VecDeque<Event>,
     needed: usize,
+    /// Whether a client has got answers before their turn, which the test may reject for that alone.
+    is_reordered: bool,
     /// The processes of the server's program so far.
     started: usize,
     /// By link.
@@ -60,15 +64,16 @@ struct Referee<'a> {
 /// One run of the test.
 pub(crate) fn judge(tap: &Tap, recording: &Recording, transcript: &Transcript, is_over: &dyn Fn() -> bool) -> Verdict {
     let Some(judge) = recording.judge.as_ref().filter(|_| sandbox::is_on()) else { return Verdict::Unknown };
-    let (last, events) = (Instant::now(), &transcript.events[..]);
+    let (last, events) = (Instant::now(), VecDeque::from_iter(transcript.events.iter().map(|(_, event)| event.clone())));
     let is_over = &|| is_over() || last.elapsed() > SLACK + 4 * Duration::from_nanos(judge.nanoseconds);
-    let needed = events.iter().take(transcript.window.end).rposition(|(_, event)| event.what.is_request()).map_or(0, |last| last + 1);
+    let needed = events.iter().take(transcript.window.end).rposition(|event| event.what.is_request()).map_or(0, |last| last + 1);
     let patience = PATIENCE + 2 * Duration::from_nanos(recording.events[1..].iter().map(|event| event.gap).max().unwrap_or(0));
     let (started, sides, absent, ports, bound, paths, exchanges, signals, verdict) = Default::default();
     let mut referee = Referee {
         recording,
         events,
         needed,
+        is_reordered: false,
         started,
         sides,
         absent,
@@ -84,7 +89,7 @@ pub(crate) fn judge(tap: &Tap, recording: &Recording, transcript: &Transcript, i
     };
     match tap.run(&judge.command, Surroundings::default().on(Network::Own), &mut referee) {
         Ok(Some(status)) if status.success() => Verdict::Accepted,
-        Ok(Some(_)) if referee.needed == 0 => Verdict::Rejected,
+        Ok(Some(_)) if referee.needed == 0 && !referee.is_reordered => Verdict::Rejected,
         _ => referee.verdict.unwrap_or(Verdict::Unknown),
     }
 }
@@ -144,20 +149,52 @@ impl Referee<'_> {
                 links[at].answer(&self.adapted(bytes));
             }
         }
+        let side = self.sides.iter_mut().find(|side| side.client.is_some() && side.client == event.what.client());
+        side.into_iter().for_each(|side| side.history.add(&event.what));
         Some(())
+    }
+
+    /// Whether this is what a client has done next.
+    fn is_asked(&self, side: &Side, what: &What) -> bool {
+        match what {
+            What::Sends(_, bytes) if !side.unread.is_empty() => self.adapted(bytes).iter().zip(&side.unread).all(|(a, b)| a == b),
+            What::Closes(_) => side.unread.is_empty() && side.has_ended,
+            _ => false,
+        }
+    }
+
+    /// Whether a connection has done what its client does next.
+    fn fits(&self, side: &Side) -> bool {
+        let next = self.events.iter().find(|event| event.what.client() == side.client && event.what.is_request());
+        next.is_some_and(|event| self.is_asked(side, &event.what))
+    }
+
+    /// Gives a connection the name of another client, if it has done what that one does next, and not what its own does.
+    fn identify(&mut self, at: usize) -> Option<()> {
+        let side = &self.sides[at];
+        let name = side.client.filter(|_| (side.has_ended || !side.unread.is_empty()) && !self.fits(side))?;
+        let side_of = |client| self.sides.iter().position(|other| other.client == Some(client));
+        let history = |client| match side_of(client).map(|at| &self.sides[at]) {
+            _ if client == name || self.absent.contains(&Some(client)) => None,
+            Some(other) => (other.history != side.history || !self.fits(other)).then(|| other.history.clone()),
+            None => Some(History::default()),
+        };
+        let found = alike(self.events.iter().map(|event| &event.what), &side.history, history, |what| self.is_asked(side, what))?;
+        let other = side_of(found.client);
+        found.catch_up(&mut self.events, name, |event| &mut event.what);
+        self.needed += found.lacks.iter().filter(|&&at| 0 < self.needed && self.needed <= at).count();
+        self.is_reordered |= !found.lacks.is_empty();
+        self.sides[at].client = Some(found.client);
+        self.sides[other?].client = Some(name);
+        self.identify(other?)
     }
 
     /// Whether a client has sent what the transcript has no answer to.
     fn has_strayed(&self, side: &Side) -> bool {
         let mut seen = self.absent.clone();
         seen.extend(self.sides.iter().map(|other| other.client).filter(|other| *other != side.client));
-        let mut next = self.events.iter().filter_map(|(_, event)| match &event.what {
-            What::Sends(client, bytes) if side.client.is_none_or(|own| own == *client) && seen.insert(Some(*client)) => {
-                Some(self.adapted(bytes))
-            }
-            _ => None,
-        });
-        !side.unread.is_empty() && !next.any(|bytes| bytes.starts_with(&side.unread) || side.unread.starts_with(&bytes))
+        let is_next = |what: &&What| matches!(what, What::Sends(client, _) if side.client.is_none_or(|own| own == *client) && seen.insert(Some(*client)));
+        !side.unread.is_empty() && !self.events.iter().map(|event| &event.what).filter(is_next).any(|what| self.is_asked(side, what))
     }
 
     fn answer_as_peer(&mut self, link: &mut Link, at: usize) {
@@ -211,12 +248,13 @@ impl Relay for Referee<'_> {
             News::FromServer(at, bytes) => {
                 self.sides[at].has_real_answer = true;
                 let (client, is_stopping) = (self.sides[at].client, self.events.is_empty() && self.signals > 0);
-                let is_done = || self.events.iter().all(|(_, event)| !event.what.is_answer() || event.what.client() != client);
+                let is_done = || self.events.iter().all(|event| !event.what.is_answer() || event.what.client() != client);
                 (is_stopping || (bytes.is_empty() && is_done())).then(|| links[at].answer(&bytes));
             }
             News::FromOutside(at, bytes) => {
                 self.sides[at].has_ended = bytes.is_empty();
                 self.sides[at].unread.extend(bytes);
+                self.identify(at);
                 self.verdict = self.verdict.or(self.has_strayed(&self.sides[at]).then_some(Verdict::Unknown));
             }
             News::Reset(_) => {}
@@ -224,17 +262,20 @@ impl Relay for Referee<'_> {
     }
 
     fn goes_on(&mut self, links: &mut [Link]) -> bool {
-        while let [(_, event), later @ ..] = self.events {
-            if self.play(links, event).is_none() {
+        while let Some(event) = self.events.pop_front() {
+            if self.play(links, &event).is_none() {
                 let is_late =
                     self.last.elapsed() > self.patience + Duration::from_nanos(event.gap) && links.iter().any(|link| link.is_client);
                 self.verdict = self.verdict.or((is_late && self.needed > 0).then_some(Verdict::Impossible));
                 if !is_late || self.needed > 0 {
+                    self.events.push_front(event);
                     break;
                 }
                 self.absent.insert(event.what.client());
             }
-            (self.events, self.needed, self.last) = (later, self.needed.saturating_sub(1), Instant::now());
+            (self.needed, self.last) = (self.needed.saturating_sub(1), Instant::now());
+            // It may have sent several requests at once.
+            self.sides.iter().position(|side| side.client == event.what.client()).and_then(|at| self.identify(at));
         }
         links
             .iter_mut()

@@ -35,6 +35,19 @@ fn implicated_pairs_are_repaired() {
 }
 
 #[test]
+fn a_plan_keeps_its_uses_and_the_refused_pairs_beside_it() {
+    let sandbox = Sandbox::new();
+    sandbox.write("app.c", golden("refused.c"));
+    sandbox.shell("atomfix cc -g -O2 -pthread app.c -o app; mkdir app.atomfix").good();
+    for name in ["plan.toml", "plan.refused.toml"] {
+        sandbox.write(&format!("app.atomfix/{name}"), plan_for(&sandbox, "app", &format!("1371c31b/{name}")));
+    }
+    sandbox.shell("atomfix harden ./app -o hard --plan app.atomfix/plan.toml; ./hard").good();
+    let plan = plan_in(&sandbox, "hard");
+    assert_eq!((plan.refused.len(), &*plan.locks[0].variable, plan.locks[0].uses.len()), (102, "total", 2));
+}
+
+#[test]
 fn memory_orders_are_strengthened_from_their_file_and_from_a_plan() {
     let sandbox = compiled(include_str!("golden/orders.c"));
     sandbox.write("old.toml", plan_for(&sandbox, "app", "6b490c0e/memory-orders.plan.toml"));

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use model::external::mutexes::added;
 use model::memory::ORDER_SITES;
-use model::pass::{Answer, FINISHED, HARDENED, MECHANISMS, NEWER, Order, PARTS, RUST, SANITIZED, SYMBOLS, Work};
+use model::pass::{Answer, FINISHED, Facts, HARDENED, MECHANISMS, NEWER, Order, PARTS, RUST, SANITIZED, SYMBOLS, Shipped, Work};
 use model::plan::Plan;
 use model::weave;
 use rayon::prelude::*;
@@ -65,8 +65,8 @@ pub fn serve(order: &[u8]) -> Result<Vec<u8>, PassError> {
             each(units, |unit| gate_in_parts(unit, &own))
         }
         _ if let Some(order) = order.strip_prefix(HARDENED) => {
-            let (announces, plan, units): (bool, String, Vec<&Bytes>) = read(order)?;
-            write(&hardened(&units, &parsed(Some(plan))?.unwrap_or_default(), announces))
+            let (announces, plan, units, others): (bool, String, Vec<&Bytes>, Facts) = read(order)?;
+            write(&hardened(&units, &parsed(Some(plan))?.unwrap_or_default(), announces, others))
         }
         _ if let Some(order) = order.strip_prefix(MECHANISMS) => {
             let Order { work, units } = read(order)?;
@@ -93,13 +93,16 @@ fn worked((Order { work, units }, whole): (Order<'_>, Whole)) -> Result<Answer, 
     Ok(Answer::Transformed(units.par_iter().map(rewrite).collect(), table))
 }
 
-fn hardened(units: &[&Bytes], plan: &Plan, announces_mutexes: bool) -> Answer {
-    let cancellation = cancellation(units);
-    let done: Vec<_> = units.par_iter().map(|unit| harden_unit(unit, plan, cancellation, announces_mutexes)).collect();
-    let scoped = done.iter().flatten().flat_map(|(_, scoped)| scoped).copied().collect();
-    let table = inject::table_with_scopes(plan, &scoped).map(ByteBuf::from);
-    let finished = done.into_par_iter().map(|unit| finish_hardened(unit?.0, plan, &scoped));
-    Answer::Transformed(finished.collect(), Some(table))
+fn hardened(units: &[&Bytes], plan: &Plan, announces_mutexes: bool, others: Facts) -> impl Serialize {
+    let sets = Vec::from_iter(units.iter().map(|unit| cancellation(&[unit]) == Cancellation::Asynchronous));
+    let cancellation = if others.sets_cancel_type || sets.contains(&true) { Cancellation::Asynchronous } else { Cancellation::Deferred };
+    let harden = |(unit, sets_cancel_type): (&&Bytes, bool)| -> Result<Shipped, PassError> {
+        harden_unit(unit, plan, cancellation, announces_mutexes).map(|(done, scoped)| (done, Facts { sets_cancel_type, scoped }))
+    };
+    let done: Vec<_> = units.par_iter().zip(sets).map(harden).collect();
+    let all = done.iter().flatten().fold(others, |all, (_, own)| all.and(own));
+    let finished = done.into_par_iter().map(|unit| unit.and_then(|(done, own)| Ok((finish_hardened(done, plan, &all.scoped)?, own))));
+    (finished.collect::<Vec<_>>(), all.clone(), inject::table_with_scopes(plan, &all.scoped).map(ByteBuf::from))
 }
 
 fn woven(weave::Order { pointcuts, plan, hooks, units, code, neighbors }: weave::Order) -> Result<weave::Answer, PassError> {

@@ -75,7 +75,7 @@ pub(crate) fn harden_unit(
     plan: &Plan,
     cancellation: Cancellation,
     announces_mutexes: bool,
-) -> Result<(Transformed, Vec<LockId>), PassError> {
+) -> Result<(Transformed, BTreeSet<LockId>), PassError> {
     with_module(bitcode, |module| {
         let what = Transform { plan: Some(plan), hooks: None, own: &BTreeSet::new() };
         let extras = Extras { cancellation: Some(cancellation), announces_mutexes, ..Extras::default() };

@@ -241,6 +241,25 @@ fn missing_locks_in_code_that_never_ran_fit_the_budget_and_shared_data_comes_fir
 }
 
 #[test]
+fn after_an_edit_the_cached_units_give_the_file_of_an_empty_cache() {
+    let sandbox = generated("int total; void other(void);", "int old = total; getppid(); total = old + 1; other();");
+    sandbox.write("atomfix.toml", "[[require]]\nfunction = \"work\"\n");
+    let build = |body: &str| {
+        sandbox.write("other.c", format!("#include <pthread.h>\nvoid other(void) {{}}\nvoid unused(void) {{ {body} }}\n"));
+        sandbox.shell("atomfix cc -g -O2 -pthread app.o other.c -o app").good();
+    };
+    sandbox.shell("atomfix cc -g -O2 -pthread -c app.c").good();
+    build("");
+    assert!(!plan(&sandbox, "").locks.is_empty());
+    // The second edit changes how the locks of the other unit are released.
+    for body in ["", "pthread_self();", "pthread_setcanceltype(PTHREAD_CANCEL_ASYNCHRONOUS, 0);", ""] {
+        build(body);
+        let harden = "atomfix harden ./app --no-experiments -o";
+        sandbox.shell(&format!("{harden} warm; rm -r app.atomfix/build; {harden} cold; cmp warm cold")).good();
+    }
+}
+
+#[test]
 fn a_long_list_of_refused_pairs_lies_beside_the_plan_and_is_read_with_it_and_its_copies() {
     let (declarations, work): (String, String) =
         (0..150).map(|n| (format!("int data{n};"), format!("data{n}++, getppid(), data{n}--;"))).collect();

@@ -15,6 +15,7 @@ pub(crate) mod runtime;
 pub(crate) mod rust;
 mod sanitizers;
 pub(crate) mod shared_units;
+mod shipped_units;
 pub(crate) mod source_files;
 pub(crate) mod sources;
 pub(crate) mod support;

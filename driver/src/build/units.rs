@@ -12,7 +12,7 @@ use capture::Unit;
 use capture::cache::{Cache, Entry};
 use model::external::mutexes::added;
 use model::ids::FunctionKey;
-use model::pass::{Answer, HARDENED, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
+use model::pass::{Answer, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
 use model::plan::Plan;
 use model::program::Module;
 use model::weave;
@@ -125,18 +125,7 @@ pub(super) fn transform_within<'u>(
     plan: Option<&Plan>,
     hooks: Option<Hooks>,
 ) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
-    transformed(units, plan, ask(units, whole, Work::Transform { plan: plan.map(plan_text), hooks })?)
-}
-
-/// The same for a file that ships. Calls on libraries' mutexes are announced if there are `announcing` units.
-pub(super) fn harden<'u>(planned: &[&'u Unit], announcing: &[&'u Unit], plan: &Plan) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
-    let mut seen = BTreeSet::new();
-    let units: Vec<&Unit> = planned.iter().chain(announcing).copied().filter(|unit| seen.insert(&unit.bitcode)).collect();
-    let order = (!announcing.is_empty(), plan_text(plan), bitcode_of(&units));
-    transformed(&units, Some(plan), exchange(self::order(HARDENED, &order))?)
-}
-
-fn transformed<'u>(units: &[&'u Unit], plan: Option<&Plan>, answer: Answer) -> Result<(ByOriginal<'u>, Option<Vec<u8>>), Failure> {
+    let answer = ask(units, whole, Work::Transform { plan: plan.map(plan_text), hooks })?;
     let Answer::Transformed(done, table) = answer else { return Err(of_another_build()) };
     if done.len() != units.len() || table.is_some() != plan.is_some() {
         return Err(of_another_build());
@@ -146,9 +135,22 @@ fn transformed<'u>(units: &[&'u Unit], plan: Option<&Plan>, answer: Answer) -> R
     Ok((done.collect::<Result<_, _>>()?, table.transpose()?.map(serde_bytes::ByteBuf::into_vec)))
 }
 
+/// The text of a plan without what only people read. An edit changes its build and its line numbers, which would void every cached unit.
+pub(super) fn for_passes(plan: &Plan) -> String {
+    let mut plan = plan.clone();
+    (plan.build, plan.refused, plan.shares, plan.savings, plan.baseline_ns, plan.fixed_ns) = Default::default();
+    for lock in &mut plan.locks {
+        lock.predicted_ns = 0;
+        lock.pairs.iter_mut().for_each(|pair| (pair.from, pair.to) = Default::default());
+        lock.operations.iter_mut().for_each(|operation| operation.source.clear());
+        lock.order.iter_mut().for_each(|point| point.source.clear());
+    }
+    plan_text(&plan)
+}
+
 /// The plan's locks that one of these units cannot give their mechanism.
 pub(super) fn unlowered(units: &[&Unit], plan: &Plan, cache: &Cache) -> Result<Unlowered, Failure> {
-    let text = plan_text(plan);
+    let text = for_passes(plan);
     let work = || Work::Transform { plan: Some(text.clone()), hooks: None };
     let ask = |units: &[&Unit]| exchange(order(MECHANISMS, &Order { work: work(), units: bitcode_of(units) }));
     let each: Vec<Unlowered> = cached(units, cache, blake3::hash(text.as_bytes()).as_bytes(), ask)?;

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::monitors::{Monitors, Woven};
 use super::objects::objects;
 use super::runtime::Runtime;
-use super::{sanitizers, shared_units, support, units};
+use super::{sanitizers, shared_units, shipped_units, support, units};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input::scratch;
@@ -85,12 +85,12 @@ fn with_locks(linked: &Linked, plan: &Plan, cache: &Cache, scratch: &Path, out: 
     let capture = &linked.capture;
     let runtime = Runtime::of_locks(linked);
     let planned = planned_units(capture, plan, cache)?;
-    let (transformed, table) = units::harden(&planned, &announcing_units(capture, plan, cache)?, plan)?;
+    let (transformed, table) = shipped_units::harden([&planned, &announcing_units(capture, plan, cache)?], plan, cache)?;
     // A unit in which nothing was inserted keeps the object that the user's build made.
     let changed = capture.units.iter().map(|unit| transformed.get(&*unit.bitcode).filter(|done| done.operations > 0));
     let request = Relink {
         bitcode: changed.clone().map(|done| Some(done?.bitcode.clone())).collect(),
-        extra_bitcode: table.map(|table| (TABLE.to_owned(), table)).into_iter().collect(),
+        extra_bitcode: vec![(TABLE.to_owned(), table)],
         archives: vec![runtime.unpack(scratch)?],
         link_args: Vec::new(),
         hardened: None,

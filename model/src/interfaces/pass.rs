@@ -2,7 +2,7 @@
 //!
 //! Sizes are those of whole programs; a unit is the bitcode of one compiler call.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -16,8 +16,8 @@ use crate::code::program::Module;
 /// `Vec<Result<Unlowered, PassError>>`, unit by unit.
 pub const MECHANISMS: &[u8] = b"mechanisms";
 
-/// Before whether to announce libraries' mutexes, a plan's text and all units that it changes, asks for the units
-/// as they ship. The answer is an [`Answer::Transformed`].
+/// Before whether to announce libraries' mutexes, a plan's text, some units that it changes and the [`Facts`] of the others, asks for these
+/// units as they ship. The answer is a `Vec<Result<Shipped, PassError>>`, the facts of all units, and the table of locks.
 pub const HARDENED: &[u8] = b"hardened";
 
 /// Before a list of units, asks for their [`Symbols`]. The answer is a `Vec<Result<Symbols, PassError>>`, unit by unit.
@@ -115,6 +115,26 @@ pub struct Transformed {
     /// Operations of the plan that were inserted.
     pub operations: u64,
 }
+
+/// What the hardening of a unit must know of the other units of its file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Facts {
+    /// Whether one sets the type of cancellation.
+    pub sets_cancel_type: bool,
+    /// The repairs of which one opens scopes.
+    pub scoped: BTreeSet<LockId>,
+}
+
+impl Facts {
+    /// Those of more units.
+    #[must_use]
+    pub fn and(self, other: &Self) -> Self {
+        Self { sets_cancel_type: self.sets_cancel_type || other.sets_cancel_type, scoped: &self.scoped | &other.scoped }
+    }
+}
+
+/// A hardened unit, and its own facts.
+pub type Shipped = (Transformed, Facts);
 
 /// What the passes are to do with units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -24,7 +24,7 @@ pub fn lock_table(plan: &Plan) -> Result<Vec<u8>, PassError> {
 }
 
 /// The repairs of which a module opens scopes. One whose sections are all merged has none.
-pub(crate) fn locks_with_scopes(module: Module<'_>, plan: &Plan) -> Vec<LockId> {
+pub(crate) fn locks_with_scopes(module: Module<'_>, plan: &Plan) -> BTreeSet<LockId> {
     let opens = module.function(SCOPE_OPEN.name).into_iter().flat_map(|hook| Value::from(hook).users());
     let opened: Vec<_> = opens.filter_map(|call| call.operand(0)).collect();
     plan.locks.iter().map(|lock| lock.id).filter(|&lock| opened.contains(&address_of(module, lock))).collect()

@@ -242,10 +242,10 @@ fn missing_locks_in_code_that_never_ran_fit_the_budget_and_shared_data_comes_fir
 
 #[test]
 fn after_an_edit_the_cached_units_give_the_file_of_an_empty_cache() {
-    let sandbox = generated("int total; void other(void);", "int old = total; getppid(); total = old + 1; other();");
+    let sandbox = generated("int total;", "int old = total; getppid(); total = old + 1;");
     sandbox.write("atomfix.toml", "[[require]]\nfunction = \"work\"\n");
     let build = |body: &str| {
-        sandbox.write("other.c", format!("#include <pthread.h>\nvoid other(void) {{}}\nvoid unused(void) {{ {body} }}\n"));
+        sandbox.write("other.c", format!("#include <pthread.h>\nvoid unused(void) {{ {body} }}\n"));
         sandbox.shell("atomfix cc -g -O2 -pthread app.o other.c -o app").good();
     };
     sandbox.shell("atomfix cc -g -O2 -pthread -c app.c").good();

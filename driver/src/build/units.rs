@@ -13,7 +13,7 @@ use capture::cache::{Cache, Entry};
 use model::external::mutexes::added;
 use model::ids::FunctionKey;
 use model::pass::{Answer, Hooks, MECHANISMS, Order, PassError, Transformed, Unlowered, Work};
-use model::plan::Plan;
+use model::plan::{Lock, Plan};
 use model::program::Module;
 use model::weave;
 use rayon::prelude::*;
@@ -139,13 +139,16 @@ pub(super) fn transform_within<'u>(
 pub(super) fn for_passes(plan: &Plan) -> String {
     let mut plan = plan.clone();
     (plan.build, plan.refused, plan.shares, plan.savings, plan.baseline_ns, plan.fixed_ns) = Default::default();
-    for lock in &mut plan.locks {
+    // Inference asks about addresses with a lock for each, and to write those as one document takes quadratic time.
+    let text_of = |mut lock: Lock| {
         lock.predicted_ns = 0;
         lock.pairs.iter_mut().for_each(|pair| (pair.from, pair.to) = Default::default());
         lock.operations.iter_mut().for_each(|operation| operation.source.clear());
         lock.order.iter_mut().for_each(|point| point.source.clear());
-    }
-    plan_text(&plan)
+        toml::to_string(&BTreeMap::from([("lock", [lock])])).expect("a lock has a TOML form")
+    };
+    let locks: String = std::mem::take(&mut plan.locks).into_par_iter().map(text_of).collect();
+    plan_text(&plan).replace("\nlock = []\n", "\n") + &locks
 }
 
 /// The plan's locks that one of these units cannot give their mechanism.

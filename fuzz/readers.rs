@@ -29,9 +29,10 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| match READER.as_str() {
         let file = properties::File { name: "fuzz.prop".to_owned(), text: String::from_utf8_lossy(bytes).into_owned() };
         drop(properties::compile(&[file], Default::default()));
     }
+    "reports" => drop(profiler::reports::reports(&String::from_utf8_lossy(bytes))),
     "collisions" => {
-        if let Ok(log) = inference::collision::read(&String::from_utf8_lossy(bytes)) {
-            let again = inference::collision::read(&log.text()).expect("the latest version");
+        if let Ok(log) = model::collision::read(&String::from_utf8_lossy(bytes)) {
+            let again = model::collision::read(&log.text()).expect("the latest version");
             assert!(again.collisions.keys().eq(log.collisions.keys()));
         }
     }

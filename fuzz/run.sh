@@ -3,7 +3,7 @@
 set -eu
 atomfix=$(realpath "$1")
 seconds=${2:-600}
-readers="link-record bitcode profile plan schedule checkpoint property collisions"
+readers="link-record bitcode profile plan schedule checkpoint property collisions reports"
 cd "$(dirname "$0")"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -18,7 +18,7 @@ cp "$PROGRAM.atomfix/plan.toml" ../cli/tests/harden/golden/plan-* corpus/plan
 sed '$d' ../explore/explorer/tests/golden/version-1.schedule >corpus/schedule/seed
 cp ../explore/explorer/tests/golden/*.checkpoint corpus/checkpoint
 cp ../docs/examples/*.prop corpus/property
-cp ../inference/tests/golden/collisions-*.log corpus/collisions
+cp ../model/tests/golden/collisions-*.log corpus/collisions
 
 # The readers are safe Rust, so they need no sanitizer, and so no nightly compiler.
 cargo fuzz build --fuzz-dir . --sanitizer none

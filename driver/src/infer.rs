@@ -183,7 +183,7 @@ pub(crate) struct Inputs {
     /// What overlapped calls have shown of its code.
     pub(crate) witnesses: Vec<inference::witness::Witness>,
     /// What production has logged in its code.
-    collisions: Vec<inference::collision::Collision>,
+    collisions: Vec<model::collision::Collision>,
     /// What becomes of those.
     pub(crate) examined: Vec<inference::load::collided::Examined>,
     given: Options,

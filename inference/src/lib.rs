@@ -30,8 +30,6 @@ mod observed;
 
 pub mod witness;
 
-pub mod collision;
-
 mod locate;
 
 mod context;

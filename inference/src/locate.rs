@@ -2,11 +2,11 @@
 //! sees the program's mutexes.
 
 use model::address::Address;
+use model::collision::Collision;
 use model::constraint::Constraint;
 use model::ids::{FunctionKey, NodeId};
 use model::plan::Key;
 
-use crate::collision::Collision;
 use crate::observed::code::Point;
 use crate::witness::Witness;
 

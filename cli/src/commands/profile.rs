@@ -111,6 +111,11 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     })?;
     arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;
     render::profile::show(&options, &profiled, &done, detail);
+    let repaired = progress::shown(|observer| driver::fix::load::repair_freed(&options, &profiled, observer))?;
+    if !repaired.is_empty() {
+        render::load::show_freed(&repaired);
+        return Ok(Exit::Clean.into());
+    }
     profiled.stored?;
     if let Some(left) = done.unrepaired() {
         driver::profile::store_unrepaired(&options.program, options.tree, &left)?;

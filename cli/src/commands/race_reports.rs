@@ -1,4 +1,4 @@
-//! The step before `harden` and `fix`: the races that ThreadSanitizer or a hardened program has logged become repairs.
+//! The step before `harden` and `fix`: the bugs that another tool or a hardened program has logged become repairs.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -12,7 +12,7 @@ pub(super) const OVERLAPPING: Duration = Duration::from_secs(30);
 /// The option that names the logs.
 #[derive(clap::Args)]
 pub(crate) struct RaceReports {
-    /// Repair the data races in this log of ThreadSanitizer or of a hardened program; repeatable
+    /// Repair the bugs in this output of a sanitizer, Helgrind, gdb or a hardened program; repeatable
     #[arg(long, value_name = "FILE", conflicts_with = "paper")]
     race_report: Vec<PathBuf>,
 }

@@ -82,7 +82,11 @@ pub(crate) fn show_collisions(Collisions { found, left_out, .. }: &Collisions, d
     show_rest(left_out.len().saturating_sub(detail.room(SHOWN)), "more name");
 }
 
-pub(crate) fn show_reported(Reported { races, repaired, reasons, collisions, .. }: &Reported, overlapped: &[Finding], detail: Detail) {
+pub(crate) fn show_reported(
+    Reported { races, repaired, causes, reasons, collisions, .. }: &Reported,
+    overlapped: &[Finding],
+    detail: Detail,
+) {
     if let Some(collisions) = collisions {
         println!("{} of {} in this file got a repair", collisions.repaired, counted(collisions.found.len(), "collision"));
         show_collisions(collisions, detail);
@@ -93,17 +97,24 @@ pub(crate) fn show_reported(Reported { races, repaired, reasons, collisions, .. 
     if *races == 0 {
         return;
     }
-    println!("{repaired} of {} got a repair, which only a load that fails can confirm", counted(*races, "reported race"));
-    reasons.iter().take(detail.room(SHOWN)).for_each(|reason| println!("  no repair: {reason}"));
-    show_rest(reasons.len().saturating_sub(detail.room(SHOWN)), "more place");
+    println!("{repaired} of {} got a repair, which only a load that fails can confirm", counted(*races, "reported bug"));
+    let places = Vec::from_iter(causes.iter().cloned().chain(reasons.iter().map(|reason| format!("no repair: {reason}"))));
+    places.iter().take(detail.room(SHOWN)).for_each(|place| println!("  {place}"));
+    show_rest(places.len().saturating_sub(detail.room(SHOWN)), "more place");
     for finding in overlapped.iter().take(detail.room(SHOWN)) {
-        println!(
-            "  {} by overlapping a test's calls: {}",
-            if finding.is_repaired { "found and repaired" } else { "found, but not repaired," },
-            finding.title()
-        );
+        let fate = if finding.is_repaired { "found and repaired" } else { "found, but not repaired," };
+        println!("  {fate} by overlapping a test's calls: {}", finding.title());
     }
     show_rest(overlapped.len().saturating_sub(detail.room(SHOWN)), "more failure");
+}
+
+/// The repairs of `profile` where every run has used freed memory.
+pub(crate) fn show_freed(repaired: &[(std::path::PathBuf, Reported)]) {
+    for (file, Reported { causes, .. }) in repaired {
+        println!("no run passed, so there is no profile, but the use after free got a repair");
+        causes.iter().for_each(|cause| println!("  {cause}"));
+        println!("Next: atomfix harden {} -o OUT", driver::wording::pasted(file));
+    }
 }
 
 fn line(runs: &Runs) -> String {

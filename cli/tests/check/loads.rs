@@ -172,6 +172,39 @@ fn profile_keeps_what_a_failing_load_shows_and_names_the_next_command() {
 }
 
 #[test]
+fn a_repair_covers_the_other_field_that_its_function_updates() {
+    let sandbox = library(
+        "static struct { long usual, urgent; } *counters;
+__attribute__((constructor)) static void start(void) { counters = calloc(1, sizeof *counters); }
+static long draw(int is_urgent) {
+  if (is_urgent) { long own = counters->urgent; WORK counters->urgent = own + 1; return own; }
+  long own = counters->usual; WORK counters->usual = own + 1; return own;
+}
+long take(void) { return draw(0); }
+long take_urgent(void) { return draw(1); }
+",
+    );
+    sandbox.shell(&format!("{FIX} -- ./load")).good();
+    client(&sandbox, "urgent", ["take_urgent"; 2]);
+    passes(&sandbox, "urgent");
+}
+
+#[test]
+fn a_clock_that_is_read_without_a_lock_widens_no_repair() {
+    let sandbox = library(
+        "static volatile long now;
+static long next, stamp;
+static void tick(void) { now = 1; }
+static long search(void) { long began = now; WORK return now - began; }
+static long draw(void) { long own = next; WORK next = own + 1; stamp = now; return own; }
+long take(void) { tick(), search(); return draw(); }
+",
+    );
+    let said = sandbox.shell(&format!("{FIX} -v -- ./load")).has(0, &["repaired", "(draw)"]);
+    assert!(!said.out.contains("(search)"), "{}", said.out);
+}
+
+#[test]
 fn a_race_report_from_another_folder_is_enough_for_a_repair() {
     let sandbox = library(UNLOCKED);
     let sanitized = "clang-22 -w -g -O1 -fsanitize=thread -DFIRST=take -DSECOND=take n.c ../load.c -o app";
@@ -185,7 +218,8 @@ fn a_race_report_from_another_folder_is_enough_for_a_repair() {
     let harden = |edit: &str| sandbox.shell(&format!("{edit} >edited; atomfix harden libn.so -o dist/libn.so --race-report edited"));
     harden("sed 's/n.c:/m.c:/' log").refused("is not in this file");
     harden("sed 's/n.c:/n.c:9/' log").refused("has no access in this build");
-    harden("sed -E 's/[^ ]+:[0-9:]+ /<null> /' log").refused("no source lines");
+    harden("sed -E 's/[^ ]+:[0-9:]+ /<null> /' log").has(0, &["got a repair"]);
+    harden("sed -E 's/(#[0-9]+) .*/\\1 <null> <null> (app+0x1)/' log").refused("name no functions");
     harden("echo passed").refused("no report of a data race");
     harden("truncate -s 65M edited").refused("limit of 64 MiB");
 }

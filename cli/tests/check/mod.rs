@@ -78,6 +78,7 @@ mod servers;
 mod settings;
 mod shared_options;
 mod shipped;
+mod stacks;
 mod stored;
 mod suites;
 mod system;

@@ -4,9 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use inference::collision::Collision;
 use inference::load::collided::{Examined, examine};
 use inference::load::{Subject, unjudged};
+use model::collision::Collision;
 use model::ids::{RunId, fnv1a};
 use model::observation::Observations;
 use model::operation::Effect;

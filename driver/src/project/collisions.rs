@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use inference::collision::{self, LaterVersion, Log, VERSION};
+use model::collision::{self, LaterVersion, Log, VERSION};
 
 use super::Project;
 use crate::base::error::Failure;

@@ -196,6 +196,12 @@ impl<'a> Paths<'a> {
             .any(|pointer| self.function.pointers.flows.iter().any(|flow| matches!(flow, Flow::Load { from, .. } if *from == pointer)))
     }
 
+    /// Whether what a node writes is a pointer.
+    pub(crate) fn stores_pointer(&self, node: NodeId) -> bool {
+        self.used(node)
+            .any(|pointer| self.function.pointers.flows.iter().any(|flow| matches!(flow, Flow::Store { at, .. } if *at == pointer)))
+    }
+
     /// Whether a node calls an accessor.
     pub(crate) fn only_accesses(&self, node: NodeId) -> bool {
         let own = self.function.node(node).site;
@@ -228,6 +234,12 @@ impl<'a> Paths<'a> {
     /// The nodes that use the objects of some pointers, or what is [`Self::derived`] from those.
     pub(crate) fn users(&self, pointers: impl Iterator<Item = PointerId>, leads_in: &dyn Fn(&Called, usize) -> bool) -> Set<NodeId> {
         let derived = self.derived(pointers.flat_map(|pointer| [pointer, self.origins.object(pointer)]).gather(), leads_in);
+        (0..self.function.nodes.len()).map(NodeId::new).filter(|&node| self.uses_any(node, &derived)).collect()
+    }
+
+    /// The nodes that use a global or a field, or what the function has derived from it.
+    pub(crate) fn dependents(&self, place: &Place) -> Set<NodeId> {
+        let derived = self.derived(self.pointers_to(place).gather(), &|_, _| true);
         (0..self.function.nodes.len()).map(NodeId::new).filter(|&node| self.uses_any(node, &derived)).collect()
     }
 

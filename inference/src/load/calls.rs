@@ -12,6 +12,9 @@ use crate::held::holds::Holds;
 use crate::observed::code::Point;
 use crate::uses::users::{Accesses, Users};
 
+/// A stack: the nodes that each frame may mean, the innermost first.
+pub(super) type Frames = Vec<Vec<Point>>;
+
 /// Which calls of a function count.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Callers {

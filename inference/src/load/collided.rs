@@ -1,16 +1,15 @@
 //! Says where logged collisions lie, and states one that promoted precautions leave open as a recording would, like a reported race.
 
+use model::collision::Collision;
 use model::ids::{FunctionId, NodeId};
-use model::observation::{Activity, Observations, Observed};
-use model::operation::{Effect, entry_of};
-use model::pair::{Meeting, Rw};
-use model::profile::SiteEvidence;
+use model::observation::{Observations, Observed};
+use model::operation::entry_of;
 use model::program::Program;
 
-use crate::collision::Collision;
+use super::reported;
 use crate::decide::{Target, with_locks};
 use crate::locks::promote::Located;
-use crate::observed::code::{Code, Point};
+use crate::observed::code::Code;
 use crate::options::Options;
 
 /// A collision in a program.
@@ -48,22 +47,17 @@ pub fn examine(program: &Program, observations: &Observations, options: &Options
 /// An access without a mutex counts as racing with itself, which brings in all users of its data. One with a mutex races with the writers.
 fn stated(code: &Code<'_>, one: &Located) -> Observed {
     let others = if one.is_locked && !one.writers.is_empty() { &one.writers } else { &one.accesses };
-    let key =
-        |&point: &Point| Some(if code.call(point).is_some() { Effect::Write.of(code.node(point).site?) } else { code.node(point).site? });
+    let mut observed = reported::add(
+        code,
+        Observed::default(),
+        [&one.accesses, others].map(|own| vec![Vec::from_iter(own.iter().copied())]).each_ref().map(|own| (own, true)),
+    );
     let entry = |function| entry_of(code.program.function(function).key);
-    let (mut observed, ran) = (Observed::default(), Activity { ran: 1, threaded: true, ..Activity::default() });
-    let seen = SiteEvidence { rw: Rw::Write, seen: 1, shared: 1, locks: None, concurrent: true };
-    observed.run.sites.extend(one.accesses.union(others).filter_map(key).map(|site| (site, seen.clone())));
-    for own in one.accesses.iter().filter_map(key) {
-        observed.run.met.extend(others.iter().filter_map(key).map(|other| ((own.min(other), own.max(other)), Meeting::Unordered)));
-    }
     for &point @ (function, node) in one.leading.union(others) {
         let Some(site) = code.node(point).site else { continue };
-        observed.activity.extend([(site, ran), (entry(function), ran)]);
         let leads = |callee: &&FunctionId| one.leading.range((**callee, NodeId(0))..).next().is_some_and(|inner| inner.0 == **callee);
         observed.calls.extend(code.calls.callees_at(function, node).iter().filter(leads).map(|&callee| ((site, entry(callee)), 1)));
     }
-    // Without this a program would count as a library.
-    observed.activity.extend(code.functions().filter(|&own| code.program.function(own).name == "main").map(|main| (entry(main), ran)));
+    reported::ran(code, &mut observed, one.leading.union(others).copied());
     observed
 }

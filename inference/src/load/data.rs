@@ -3,10 +3,14 @@
 use std::collections::BTreeSet;
 
 use model::external::kept::kept;
+use model::ids::FunctionId;
 use model::operation::Effect;
-use predictor::ordered::Gather;
+use model::pair::Rw;
+use model::program::{Access, Place};
+use predictor::ordered::{Gather, set_of};
 
 use crate::context::Context;
+use crate::held::holds::Holds;
 use crate::observed::code::{Point, Site};
 use crate::uses::row::Uses;
 use crate::uses::table::Table;
@@ -18,6 +22,8 @@ pub(super) enum Sharing {
     Racing,
     /// The same, but it is only initialized or freed. The fault lies with the pointer to it, or the load orders this in a way that is not seen.
     Published,
+    /// It is in a data race, but only as a number that is set by itself, such as a clock. Other data has a race too.
+    Announced,
     /// Its conflicts hold a common lock, or are atomic.
     Synchronized,
     /// It is what the calls of input and output may share: the content or position of a stream. The recorder does not see that.
@@ -58,7 +64,8 @@ pub(super) fn initializing(context: &Context<'_>) -> BTreeSet<Site> {
         .gather()
 }
 
-pub(super) fn data(context: &Context<'_>, table: &Table<'_>) -> Vec<Datum> {
+pub(super) fn data(holds: &Holds<'_>, table: &Table<'_>) -> Vec<Datum> {
+    let context = holds.context;
     let (Context { code, shared, execution, .. }, initializes) = (context, initialization(context));
     let states = |point: Point| code.callee(point).into_iter().flat_map(kept);
     let points = code.functions().flat_map(|function| code.points(function));
@@ -68,9 +75,17 @@ pub(super) fn data(context: &Context<'_>, table: &Table<'_>) -> Vec<Datum> {
         let sharing = match () {
             () if !used().any(|&site| shared.conflicts(site).races()) => Sharing::Synchronized,
             () if used().filter(|site| site.effect.writes()).all(&initializes) => Sharing::Published,
+            () if used().filter(|site| site.effect.writes()).all(|site| is_lone(holds, site)) => Sharing::Announced,
             () => Sharing::Racing,
         };
-        let same = Vec::from_iter(table.at(used().map(|site| site.point)).filter(|uses| !uses.is_generic));
+        let mut same = Vec::from_iter(table.at(used().map(|site| site.point)).filter(|uses| !uses.is_generic));
+        // A mutex in the object would also guard the other fields that these functions change, on paths that the load did not take.
+        let records = set_of(same.iter().filter_map(|uses| uses.record()).filter(|_| sharing == Sharing::Racing));
+        let untaken =
+            set_of(used().map(|site| site.point.0)).into_iter().flat_map(|own| code.points(own)).filter(|&at| !execution.at(at).ran);
+        let is_beside =
+            |uses: &&Uses<'_>| uses.record().is_some_and(|own| records.contains(own)) && !uses.points().any(|at| holds.is_locked(at));
+        same.extend(table.at(untaken).filter(|uses| is_beside(uses) && uses.updates().any(|at| used().any(|site| site.point.0 == at.0))));
         let (named, pointed) = (same.iter().flat_map(|uses| uses.sites()), same.iter().flat_map(|uses| table.of_place(uses.place)));
         let named =
             named.filter(|site| sites.contains(site) || !(initializes(site) && site.effect.writes() && execution.at(site.point).threaded));
@@ -81,11 +96,33 @@ pub(super) fn data(context: &Context<'_>, table: &Table<'_>) -> Vec<Datum> {
             sharing,
             seen: sites.iter().copied().map(of).collect(),
             named: named.map(of).chain(of_libc).collect(),
-            pointed: pointed.flat_map(Uses::sites).map(of).collect(),
+            pointed: pointed.flat_map(Uses::sites).map(of).chain(same.iter().flat_map(|uses| dependents(holds, uses))).collect(),
             is_freed: used().count() < sites.len(),
         }
     };
-    conflicting(context).map(datum).chain([streams(context)]).collect()
+    let mut all = Vec::from_iter(conflicting(context).map(datum).chain([streams(context)]));
+    if all.iter().all(|datum| datum.sharing != Sharing::Racing) {
+        all.iter_mut().filter(|datum| datum.sharing == Sharing::Announced).for_each(|datum| datum.sharing = Sharing::Racing);
+    }
+    all
+}
+
+/// Whether a write stores a global that is no pointer, and is all that its function does to shared memory.
+fn is_lone(holds: &Holds<'_>, Site { point, .. }: &Site) -> bool {
+    let (Context { code, shared, .. }, paths) = (holds.context, &holds.paths[point.0.index()]);
+    let is_number =
+        |access: &Access| matches!(access.place, Place::Global { .. }) && access.rw == Rw::Write && !paths.stores_pointer(point.1);
+    code.node(*point).accesses().first().is_some_and(is_number)
+        && code.call(*point).is_none()
+        && shared.conflicting().all(|(other, _)| other.point.0 != point.0 || other.point == *point)
+}
+
+/// The nodes that go on with what their function has read from a datum, as a walk over a list does.
+fn dependents(holds: &Holds<'_>, uses: &Uses<'_>) -> Vec<(Point, bool)> {
+    let functions: BTreeSet<_> = uses.points().map(|point| point.0).gather();
+    let own =
+        |function: FunctionId| Vec::from_iter(holds.paths[function.index()].dependents(uses.place).iter().map(|node| (function, node)));
+    functions.into_iter().flat_map(own).filter(|&point| holds.steps(point).is_empty()).map(|point| (point, false)).collect()
 }
 
 /// All such calls of the functions that made one among threads.

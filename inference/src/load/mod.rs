@@ -11,7 +11,9 @@ mod steps;
 
 pub mod causes;
 
-pub mod report;
+mod gates;
+
+mod stale;
 
 pub mod reported;
 

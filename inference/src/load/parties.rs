@@ -9,7 +9,9 @@ use predictor::ordered::Gather;
 use super::calls::{Callers, Scope};
 use super::data::{Datum, Sharing};
 use crate::base::sets::Set;
+use crate::context::Context;
 use crate::observed::code::Point;
+use crate::observed::spans::Does;
 use crate::uses::users::{Accesses, Users};
 use crate::witness::{Iterations, StoredParty, StoredWitness};
 
@@ -63,7 +65,7 @@ struct Builder<'a> {
 pub(super) fn witnesses(scope: &Scope<'_>, all: &[Datum], step: Step) -> Vec<(StoredWitness, bool)> {
     let chosen = Vec::from_iter(all.iter().filter(|datum| match datum.sharing {
         Sharing::Racing => true,
-        Sharing::Published | Sharing::Synchronized => step.0 == Data::Conflicting,
+        Sharing::Published | Sharing::Announced | Sharing::Synchronized => step.0 == Data::Conflicting,
         Sharing::Stream => step.0 == Data::Streams,
     }));
     let mut builder = Builder::new(scope, &chosen, all, step);
@@ -186,6 +188,16 @@ impl<'a> Builder<'a> {
             && self.calls_of(function).into_iter().any(|call| self.scope.holds.is_locked(call) || self.is_called_locked(call.0, seen))
     }
 
+    /// Whether a function of a report only reads, and only within the holds of its callers. It would lock again in each turn of their loops.
+    fn is_read_under_hold(&self, function: FunctionId, points: &Accesses, holders: &Set<FunctionId>) -> bool {
+        let Context { code, spans, .. } = self.scope.context;
+        let is_held =
+            |&call: &Point| call.0 != function && holders.contains(call.0) && self.leading.contains(call) && !spans.has(call, Does::WAIT);
+        let is_inner =
+            code.program.function(function).local && !code.callers(function).is_empty() && code.callers(function).iter().all(is_held);
+        self.step.1 == Extent::Reported && is_inner && !points.values().any(|&writes| writes)
+    }
+
     /// A helper that the program also calls under its mutex leaves that mutex to its callers.
     fn parties(&mut self, mut holders: Set<FunctionId>) -> Vec<(FunctionId, StoredParty)> {
         let (mut pending, mut found) = (Vec::from_iter(holders.iter()), Vec::new());
@@ -197,7 +209,8 @@ impl<'a> Builder<'a> {
                 self.joined.union(function.index(), caller.index());
                 pending.extend(holders.insert(caller).then_some(caller));
             }
-            if !points.is_empty() && (!is_helper || self.scope.is_entry(function)) {
+            if !points.is_empty() && !self.is_read_under_hold(function, &points, &holders) && (!is_helper || self.scope.is_entry(function))
+            {
                 found.extend(self.party(function, &points).into_iter().map(|party| (function, party)));
             }
         }
@@ -239,7 +252,7 @@ impl<'a> Builder<'a> {
     /// `None` if the load ran no code that this would change.
     fn finish(&self, mut witness: StoredWitness, data: &[&Datum]) -> Option<(StoredWitness, bool)> {
         let code = &self.scope.context.code;
-        let races = data.iter().any(|datum| matches!(datum.sharing, Sharing::Racing | Sharing::Published));
+        let races = data.iter().any(|datum| matches!(datum.sharing, Sharing::Racing | Sharing::Announced | Sharing::Published));
         let is_open = |party: &StoredParty| races || party.sites.len() > 1 || party.iterations == Iterations::Together;
         witness.parties.iter().find(|party| party.at_fault && !party.is_sibling && is_open(party))?;
         witness.data = self.sites(data.iter().flat_map(|datum| self.points(datum))).gather();

@@ -1,159 +1,143 @@
-//! Finds a reported race in a program, and states it as a recording would. The report may come from another folder and compiler.
+//! Says what the stacks of a report show: a race, which it states as a recording would, or a lock-order inversion.
+//!
+//! A report may lack the other party, or the access that is at fault. `stale` and `gates` find those in the code.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsStr;
-use std::path::Path;
+use std::cell::LazyCell;
 
-use model::observation::{Activity, Observed};
-use model::operation::{Effect, entry_of, is_standard_library};
+use model::ids::SiteKey;
+use model::observation::{Activity, Observations, Observed};
+use model::operation::{Effect, entry_of};
 use model::pair::{Meeting, Rw};
 use model::profile::SiteEvidence;
-use model::program::{Function, Node, NodeKind, Place, Program};
-use model::site::{Position, is_system_header};
-use predictor::ordered::Gather;
 
-use super::report::{Access, Frame, Race};
-
-#[derive(Clone, Copy)]
-struct Located<'a> {
-    function: &'a Function,
-    node: &'a Node,
-    at: &'a Position,
-}
-
-/// The accesses and calls of a program's own code, by the name of their file.
-pub struct Lines<'a> {
-    program: &'a Program,
-    by_file: BTreeMap<&'a OsStr, Vec<Located<'a>>>,
-}
-
-/// Why a race is not in a program.
-#[derive(Debug)]
-pub enum Misfit<'r> {
-    /// No frame lies in one of its functions.
-    Elsewhere,
-    /// This frame does, but that function has no such access at that line.
-    OtherVersion(&'r Frame),
-}
-
-/// A race in a program.
-pub struct Fitted<'a> {
-    pub observed: Observed,
-    /// For each access, the functions on its stack.
-    pub stacks: [Vec<&'a Function>; 2],
-}
+use super::calls::Frames;
+use super::gates::gate;
+use super::stale::stale;
+use super::steps::{Subject, finish};
+use crate::context::Context;
+use crate::held::holds::Holds;
+use crate::observed::code::{Code, Point};
+use crate::options::Options;
+use crate::pointers::analyzed::Analyzed;
+use crate::rules::Rules;
+use crate::uses::table::Table;
+use crate::witness::StoredWitness;
 
 /// The nodes that each frame may mean, the innermost first.
-type Stack<'a> = Vec<Vec<Located<'a>>>;
+type Sites = Vec<Vec<SiteKey>>;
 
-/// Keeps those that pass a test, if any does.
-fn prefer<T>(all: &mut Vec<T>, is_better: impl Fn(&T) -> bool) {
-    if all.iter().any(&is_better) {
-        all.retain(is_better);
-    }
+/// A report in a program.
+#[derive(Clone)]
+pub enum Sign {
+    /// Two accesses, each with whether it writes. If one has no frames, the other counts as racing with itself.
+    Race([(Sites, bool); 2]),
+    /// The thread that has crashed, and the others.
+    Threads(Option<Sites>, Vec<Sites>),
 }
 
-fn is_call(own: &Located<'_>) -> bool {
-    matches!(own.node.kind, NodeKind::Call(_))
+/// What a sign shows.
+pub struct Shown {
+    pub observed: Observed,
+    /// The repair of an inversion. That of a race comes from all recordings together.
+    pub gate: Option<StoredWitness>,
+    /// The functions of two calls that race.
+    pub calls: Option<[Vec<String>; 2]>,
+    /// What the code has added to the report, and how sure that is.
+    pub reasoning: Option<String>,
 }
 
-fn places<'a>(nodes: &[Located<'a>]) -> BTreeSet<&'a Place> {
-    nodes.iter().flat_map(|own| own.node.accesses()).flat_map(|access| access.places()).gather()
-}
-
-impl<'a> Lines<'a> {
-    pub fn of(program: &'a Program) -> Self {
-        let mut by_file: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for function in program.functions.iter().filter(|function| !is_standard_library(&function.name)) {
-            for node in function.nodes.iter().filter(|node| node.site.is_some()) {
-                for at in node.source.0.iter().filter(|at| !is_system_header(&at.file)) {
-                    by_file.entry(Path::new(&at.file).file_name().unwrap_or_default()).or_default().push(Located { function, node, at });
+/// For each sign, or else why it shows nothing. The subject's recordings are not used.
+#[must_use]
+pub fn shown(subject: Subject<'_>, signs: &[Sign]) -> Vec<Result<Shown, String>> {
+    let options = Options { rules: Rules { list: Vec::new(), readable: subject.plain_name }, ..Options::default() };
+    let analyzed = Analyzed::of(subject.program);
+    let context = &Context::of(&analyzed, &Observations::default(), &options);
+    let (code, holds) = (&context.code, &Holds::of(context));
+    let table = LazyCell::new(|| Table::of(holds));
+    let frames = |sites: &Sites| frames(code, sites);
+    let names =
+        |stack: &Frames| stack.iter().filter_map(|own| Some((subject.plain_name)(&code.program.function(own.first()?.0).name))).collect();
+    let race = |sides: [(&Frames, bool); 2], reasoning| Shown {
+        observed: add(code, Observed::default(), sides),
+        calls: Some(sides.map(|(stack, _)| names(stack))),
+        gate: None,
+        reasoning,
+    };
+    let show = |sign: &Sign| match sign {
+        Sign::Race([(one, _), (other, _)]) if one.is_empty() || other.is_empty() => Ok(race([(&frames(one.max(other)), true); 2], None)),
+        Sign::Race(sides) => {
+            let [(one, writes), (other, its_writes)] = sides.each_ref().map(|(sites, writes)| (frames(sites), *writes));
+            let frees = |stack: &Frames| stack[0].iter().any(|&point| code.call(point).is_some_and(|call| call.gives_back()));
+            let mut shown = race([(&one, writes), (&other, its_writes)], None);
+            // A lock around a use and a free only puts one first. The fault is that the pointer was still in use.
+            for (user, freer) in [(&one, &other), (&other, &one)].into_iter().filter(|(_, freer)| frees(freer)) {
+                if let Ok(found) = stale(holds, &table, user, std::slice::from_ref(freer)) {
+                    shown.observed = add(code, shown.observed, [(&found.reader, false), (&found.writer, true)]);
                 }
             }
+            Ok(shown)
         }
-        Self { program, by_file }
-    }
+        Sign::Threads(crashed, others) => {
+            let (crashed, others) = (crashed.as_ref().map(frames), Vec::from_iter(others.iter().map(frames)));
+            if let Some((mut witness, reasoning)) = gate(holds, &Vec::from_iter(crashed.iter().chain(&others))) {
+                let mut observed = Observed::default();
+                ran(code, &mut observed, witness.data.iter().filter_map(|&site| code.point(site)));
+                finish(context, subject, &mut witness);
+                return Ok(Shown { observed, gate: Some(witness), calls: None, reasoning: Some(reasoning) });
+            }
+            let crashed = crashed.ok_or("no thread has crashed, and none waits for a mutex that is also taken in the opposite order")?;
+            let found = stale(holds, &table, &crashed, &others)?;
+            Ok(race([(&found.reader, false), (&found.writer, true)], Some(found.reasoning)))
+        }
+    };
+    signs.iter().map(show).collect()
+}
 
-    /// The nodes of a frame's function, in the file whose path ends most like its own.
-    fn in_function(&self, frame: &Frame) -> Vec<Located<'a>> {
-        let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
-        let words: BTreeSet<&str> = frame.function.split(|letter| !is_word(letter)).gather();
-        let is_named = |own: &Located<'_>| {
-            own.at.function.split(|letter| !is_word(letter)).find(|word| !word.is_empty()).is_some_and(|name| words.contains(name))
+/// Of the calls on a frame's line, it keeps those that can enter the frame before it, if any can.
+fn frames(code: &Code<'_>, sites: &Sites) -> Frames {
+    let mut found = Frames::from_iter(sites.iter().map(|own| own.iter().filter_map(|&site| code.point(site)).collect()));
+    for depth in 1..found.len() {
+        let enters = |call: &&Point| found[depth - 1].iter().any(|inner| code.calls.callees_at(call.0, call.1).contains(&inner.0));
+        let calls = Vec::from_iter(found[depth].iter().filter(enters).copied());
+        if !calls.is_empty() {
+            found[depth] = calls;
+        }
+    }
+    found
+}
+
+/// Adds a race between the innermost frames of two stacks, each with whether it writes.
+pub(super) fn add(code: &Code<'_>, mut observed: Observed, sides: [(&Frames, bool); 2]) -> Observed {
+    let [one, other] = sides.map(|(stack, writes)| {
+        ran(code, &mut observed, stack.iter().flatten().copied());
+        for (callees, calls) in stack.iter().zip(&stack[1..]) {
+            let entries = callees.iter().map(|point| entry_of(code.program.function(point.0).key));
+            observed
+                .calls
+                .extend(entries.flat_map(|entry| calls.iter().filter_map(move |&call| Some(((code.node(call).site?, entry), 1)))));
+        }
+        let key = |&point: &Point| match code.call(point) {
+            Some(call) if call.gives_back() => code.node(point).site.map(|site| Effect::Free.of(site)),
+            Some(_) if writes => code.node(point).site.map(|site| Effect::Write.of(site)),
+            _ => code.node(point).site,
         };
-        let in_file = Path::new(&frame.file).file_name().and_then(|name| self.by_file.get(name));
-        let mut found = Vec::from_iter(in_file.into_iter().flatten().copied().filter(is_named));
-        prefer(&mut found, |own| own.at.line == frame.line);
-        let common = |own: &Located<'_>| own.at.file.rsplit('/').zip(frame.file.rsplit('/')).take_while(|(a, b)| a == b).count();
-        let most = found.iter().map(common).max();
-        found.retain(|own| Some(common(own)) == most);
-        found
-    }
+        let seen = SiteEvidence { rw: if writes { Rw::Write } else { Rw::Read }, seen: 1, shared: 1, locks: None, concurrent: true };
+        let sites = Vec::from_iter(stack[0].iter().filter_map(key));
+        observed.run.sites.extend(sites.iter().map(|&site| (site, seen.clone())));
+        sites
+    });
+    observed
+        .run
+        .met
+        .extend(one.iter().flat_map(|&one| other.iter().map(move |&other| ((one.min(other), one.max(other)), Meeting::Unordered))));
+    observed
+}
 
-    fn stack<'r>(&self, access: &'r Access) -> Result<Stack<'a>, Misfit<'r>> {
-        let mut found = Stack::new();
-        for (depth, frame) in access.stack.iter().enumerate() {
-            let mut nodes = self.in_function(frame);
-            if nodes.is_empty() {
-                continue;
-            }
-            // An optimized access may have no line, and its direction may be that of a neighbor.
-            let is_such =
-                |own: &Located<'_>| own.node.accesses().iter().any(|its| its.rw != if access.writes { Rw::Read } else { Rw::Write });
-            nodes.retain(|own| (frame.line == 0 || own.at.line == frame.line) && (found.is_empty() || is_call(own)));
-            prefer(&mut nodes, |own| own.at.column == frame.column);
-            prefer(&mut nodes, |own| if depth == 0 { is_such(own) } else { is_call(own) });
-            if nodes.is_empty() && found.is_empty() {
-                return Err(Misfit::OtherVersion(frame));
-            }
-            found.push(nodes);
-        }
-        Ok(found)
-    }
-
-    /// If only one access lies in the program, it counts as racing with itself.
-    pub fn fit<'r>(&self, race: &'r Race) -> Result<Fitted<'a>, Misfit<'r>> {
-        let mut sides = vec![(self.stack(&race[0])?, race[0].writes), (self.stack(&race[1])?, race[1].writes)];
-        sides.retain(|(stack, _)| !stack.is_empty());
-        if let [(_, writes)] = &mut sides[..] {
-            *writes = true;
-        }
-        let common = sides.iter().map(|(stack, _)| places(&stack[0])).reduce(|one, other| &one & &other).ok_or(Misfit::Elsewhere)?;
-        let (mut observed, mut sites) = (Observed::default(), Vec::new());
-        let ran = Activity { ran: 1, threaded: true, ..Activity::default() };
-        for (stack, writes) in &mut sides {
-            prefer(&mut stack[0], |own| !places(&[*own]).is_disjoint(&common));
-            let key = |own: &Located<'_>| match &own.node.kind {
-                NodeKind::Call(call) if call.gives_back() => own.node.site.map(|site| Effect::Free.of(site)),
-                NodeKind::Call(_) if *writes => own.node.site.map(|site| Effect::Write.of(site)),
-                _ => own.node.site,
-            };
-            let seen = SiteEvidence { rw: if *writes { Rw::Write } else { Rw::Read }, seen: 1, shared: 1, locks: None, concurrent: true };
-            sites.push(Vec::from_iter(stack[0].iter().filter_map(key)));
-            observed.run.sites.extend(stack[0].iter().filter_map(key).map(|site| (site, seen.clone())));
-            observed.activity.extend(
-                stack
-                    .iter()
-                    .flatten()
-                    .flat_map(|own| own.node.site.into_iter().chain([entry_of(own.function.key)]))
-                    .map(|site| (site, ran)),
-            );
-            for (callees, calls) in stack.iter().zip(&stack[1..]) {
-                for callee in callees.iter().map(|own| own.function) {
-                    let mut calls = calls.clone();
-                    prefer(
-                        &mut calls,
-                        |own| matches!(&own.node.kind, NodeKind::Call(call) if call.callee == model::program::Callee::Direct(callee.call_name())),
-                    );
-                    observed.calls.extend(calls.iter().filter_map(|call| Some(((call.node.site?, entry_of(callee.key)), 1))));
-                }
-            }
-        }
-        let pairs = sites[0].iter().flat_map(|&one| sites[sites.len() - 1].iter().map(move |&other| (one.min(other), one.max(other))));
-        observed.run.met.extend(pairs.map(|pair| (pair, Meeting::Unordered)));
-        // Without this a program would count as a library.
-        observed.activity.extend(self.program.functions.iter().filter(|own| own.name == "main").map(|main| (entry_of(main.key), ran)));
-        let stacks = [0, sides.len() - 1].map(|side| sides[side].0.iter().filter_map(|nodes| Some(nodes.first()?.function)).collect());
-        Ok(Fitted { observed, stacks })
-    }
+/// Says that some nodes have run among threads. So has `main`, without which a program would count as a library.
+pub(super) fn ran(code: &Code<'_>, observed: &mut Observed, points: impl Iterator<Item = Point>) {
+    let (entry, ran) =
+        (|function| entry_of(code.program.function(function).key), Activity { ran: 1, threaded: true, ..Activity::default() });
+    let main = code.functions().filter(|&own| code.program.function(own).name == "main").map(entry);
+    let sites = points.filter_map(|point| Some([code.node(point).site?, entry(point.0)])).flatten();
+    observed.activity.extend(sites.chain(main).map(|site| (site, ran)));
 }

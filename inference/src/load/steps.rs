@@ -102,7 +102,7 @@ fn by_steps(subject: Subject<'_>, steps: [&[Step]; 2]) -> Vec<Repair> {
     let (analyzed, options) = (Analyzed::of(subject.program), Options { rules, ..Options::default() });
     let context = &Context::of(&analyzed, subject.seen, &options);
     let holds = Holds::of(context);
-    let (data, all) = (data(context, &Table::of(&holds)), || context.code.functions());
+    let (data, all) = (data(&holds, &Table::of(&holds)), || context.code.functions());
     let of = |open, steps: &[Step]| {
         let scope = Scope::new(context, &holds, open);
         Vec::from_iter(steps.iter().map(|&step| repair(context, subject, witnesses(&scope, &data, step))))
@@ -113,25 +113,29 @@ fn by_steps(subject: Subject<'_>, steps: [&[Step]; 2]) -> Vec<Repair> {
     [tested, whole].concat()
 }
 
-/// Adds what a witness needs to be stored.
 fn repair(context: &Context<'_>, subject: Subject<'_>, found: Vec<(StoredWitness, bool)>) -> Repair {
-    let (code, mut repair) = (&context.code, Repair::default());
+    let mut repair = Repair::default();
     for (mut witness, races) in found {
-        let function = |site: &SiteKey| code.point(*site).map(|point| point.0);
-        let faulty =
-            witness.parties.iter().filter(|party| party.at_fault && !party.is_sibling).filter_map(|party| function(party.sites.first()?));
-        let names = Vec::from_iter(faulty.map(|own| (subject.plain_name)(&code.program.function(own).name)));
-        witness.functions = [names.first(), names.last()].map(|name| name.cloned().unwrap_or_default());
-        let sites = witness.parties.iter().flat_map(|party| party.sites.iter().chain(&party.callers).chain(&party.lock));
-        let sites: BTreeSet<SiteKey> = sites.chain(&witness.data).copied().gather();
-        let functions: BTreeSet<FunctionId> = sites.iter().filter_map(function).gather();
-        for (position, site) in functions.into_iter().flat_map(|own| positions(code.program.function(own), subject.plain_name)) {
-            if sites.contains(&site) {
-                witness.positions.entry(position).or_default().insert(site);
-            }
-        }
+        finish(context, subject, &mut witness);
         repair.synchronized.extend((!races).then(|| witness.data.clone()));
         repair.witnesses.push(witness);
     }
     repair
+}
+
+/// Adds what a witness needs to be stored.
+pub(super) fn finish(Context { code, .. }: &Context<'_>, subject: Subject<'_>, witness: &mut StoredWitness) {
+    let function = |site: &SiteKey| code.point(*site).map(|point| point.0);
+    let faulty =
+        witness.parties.iter().filter(|party| party.at_fault && !party.is_sibling).filter_map(|party| function(party.sites.first()?));
+    let names = Vec::from_iter(faulty.map(|own| (subject.plain_name)(&code.program.function(own).name)));
+    witness.functions = [names.first(), names.last()].map(|name| name.cloned().unwrap_or_default());
+    let sites = witness.parties.iter().flat_map(|party| party.sites.iter().chain(&party.callers).chain(&party.lock));
+    let sites: BTreeSet<SiteKey> = sites.chain(&witness.data).copied().gather();
+    let functions: BTreeSet<FunctionId> = sites.iter().filter_map(function).gather();
+    for (position, site) in functions.into_iter().flat_map(|own| positions(code.program.function(own), subject.plain_name)) {
+        if sites.contains(&site) {
+            witness.positions.entry(position).or_default().insert(site);
+        }
+    }
 }

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use model::collision::Collision;
 use model::evidence::Evidence;
 use model::ids::{FunctionId, VariableId};
 use model::plan::{Class, Key, Risk};
@@ -11,7 +12,6 @@ use predictor::ordered::{Gather, set_of};
 
 use super::ignored::Ignored;
 use crate::base::sets::Set;
-use crate::collision::Collision;
 use crate::context::Context;
 use crate::held::holds::Holds;
 use crate::held::paths::Root;

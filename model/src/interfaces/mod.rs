@@ -3,6 +3,8 @@
 pub mod abi;
 pub mod budget;
 pub mod cause;
+#[cfg(feature = "std")]
+pub mod collision;
 pub mod notice;
 #[cfg(feature = "std")]
 pub mod pass;

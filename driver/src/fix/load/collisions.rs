@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use inference::collision::{Entry, Log};
 use inference::load::collided::Examined;
+use model::collision::{Entry, Log};
 use model::program::Program;
 use report::bugs::Collided;
 
@@ -63,7 +63,7 @@ impl Logged {
         self.left_out.extend(lines.into_iter().map(sentence));
     }
 
-    pub(crate) fn keys(&self) -> Vec<inference::collision::Collision> {
+    pub(crate) fn keys(&self) -> Vec<model::collision::Collision> {
         self.log.collisions.keys().copied().collect()
     }
 

@@ -23,7 +23,10 @@ pub(crate) mod collisions;
 
 pub(crate) mod reports;
 
+mod freed;
+
 pub use collisions::Collisions;
+pub use freed::repair_freed;
 pub use outcome::{Attempt, Hotfix, Verdict};
 pub use recognized::{Load, Start};
 pub use reports::{Reported, read_race_reports};

@@ -32,37 +32,6 @@ pub fn is_quick(name: &str) -> bool {
         || (LIBRARY.iter().any(|prefix| name.starts_with(prefix)) && !READING.iter().any(|part| name.contains(part)))
 }
 
-/// Whether a function of the C++ library only reads or allocates for a string or a hash table.
-#[must_use]
-pub fn serves_a_container(name: &str) -> bool {
-    let builds = name.strip_prefix(STRING).is_some_and(|member| ["9_M_create", "12_M_construct"].iter().any(|one| member.starts_with(one)));
-    builds
-        || ["_ZNKSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEE", "_ZNKSt8__detail20_Prime_rehash_policy"]
-            .iter()
-            .any(|one| name.starts_with(one))
-}
-
-/// Whether it changes the `std::string` in its first argument. That begins with the pointer to its text, which may be freed, and its length.
-#[must_use]
-pub fn changes_a_string(name: &str) -> bool {
-    const MEMBERS: [&str; 11] = [
-        "9_M_append",
-        "9_M_assign",
-        "10_M_replace",
-        "14_M_replace_aux",
-        "9_M_mutate",
-        "8_M_erase",
-        "7reserve",
-        "6resize",
-        "6append",
-        "6assign",
-        "9push_back",
-    ];
-    name.strip_prefix(STRING).is_some_and(|member| MEMBERS.iter().any(|one| member.starts_with(one)))
-}
-
-const STRING: &str = "_ZNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEE";
-
 /// Whether a raw system call may wait for another thread or a peer, on x86-64: this number, and for `futex` this operation where it is known.
 /// Any other call that is not known to return at once may.
 #[must_use]

@@ -2,7 +2,7 @@
 
 use super::*;
 
-const GOLDEN: &str = include_str!("../../tests/golden/collisions-1.log");
+const GOLDEN: &str = include_str!("../../../tests/golden/collisions-1.log");
 const LINE: &str =
     "atomfix: 7: collision lock3 version=1 region=9f3c0a1b2c3d4e5f function=0123456789abcdef node=12 access=write (shelf.top)";
 

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::{FunctionKey, NodeId};
+use crate::base::ids::{FunctionKey, NodeId};
 
 /// The latest version that can be read.
 pub const VERSION: u32 = 1;
@@ -24,6 +24,7 @@ pub struct Collision {
     pub region: FunctionKey,
     /// That of the access: the region's, or one that it calls.
     pub function: FunctionKey,
+    /// The access.
     pub node: NodeId,
     /// Whether the lock is by object, and the other thread had not locked the same one. So it does not prevent the race.
     pub is_across_objects: bool,
@@ -34,13 +35,16 @@ pub struct Collision {
 pub struct Entry {
     /// The name of the lock, for people.
     pub lock: String,
+    /// Whether the access writes.
     pub writes: bool,
     /// Each process logs it once.
     pub lines: usize,
 }
 
+/// What hardened programs have written.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Log {
+    /// Each once.
     pub collisions: BTreeMap<Collision, Entry>,
     /// The lines, from 1, that begin a collision and lack a part of it.
     pub damaged: Vec<usize>,
@@ -51,11 +55,14 @@ pub struct Log {
 /// A line that a later release wrote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LaterVersion {
+    /// From 1.
     pub line: usize,
+    /// That of its format.
     pub version: u32,
 }
 
 impl Log {
+    /// Adds the lines of one collision.
     pub fn add(&mut self, collision: Collision, entry: Entry) {
         self.collisions.entry(collision).and_modify(|known| known.lines += entry.lines).or_insert(entry);
     }
@@ -72,6 +79,7 @@ impl Log {
     }
 }
 
+/// The collisions in a text.
 pub fn read(text: &str) -> Result<Log, LaterVersion> {
     let mut log = Log::default();
     for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| text.contains(START.trim_end())) {

@@ -113,6 +113,18 @@ fn a_hang_or_an_inversion_gets_a_gate_in_all_code_that_nests_its_mutexes() {
 }
 
 #[test]
+fn a_thread_that_only_waits_does_not_explain_the_crash_of_another() {
+    let crash = "Thread 1 received signal SIGABRT, Aborted.\n#0  take () at n.c:16\n";
+    harden(&library(INVERTED), &format!("{crash}{WAITS_UP}")).refused("depends on no global or field");
+}
+
+#[test]
+fn a_backtrace_in_the_log_of_a_hardened_program_is_no_report() {
+    let said = harden(&library(LIST), &format!("atomfix: 7: paused lock0\n{CRASH}"));
+    assert!(said.out.contains("0 of 0 collisions") && !said.out.contains("reported bug"), "{}{}", said.out, said.err);
+}
+
+#[test]
 fn a_reader_that_only_the_walk_calls_does_not_lock_again() {
     let sandbox = library(
         &LIST

@@ -14,11 +14,11 @@ use crate::witness::{StoredParty, StoredWitness};
 /// A mutex that is held, and one that is locked under it.
 type Nesting = (MutexId, MutexId);
 
-/// The witness of the gate, and how sure it is. `None` if no thread waits in an inversion.
-pub(super) fn gate(holds: &Holds<'_>, threads: &[&Frames]) -> Option<(StoredWitness, String)> {
+/// The witness of the gate, and how sure it is. `None` if no thread waits in an inversion. Beside a crash, only a whole cycle counts.
+pub(super) fn gate(holds: &Holds<'_>, crashed: Option<&Frames>, others: &[Frames]) -> Option<(StoredWitness, String)> {
     let code = &holds.context.code;
     let mut seen = BTreeMap::<Nesting, Vec<[Point; 2]>>::new();
-    for stack in threads {
+    for stack in crashed.into_iter().chain(others) {
         let acquired = |at: Point| holds.steps(at).iter().filter(|step| step.0.acquires());
         let locks = Vec::from_iter(stack[0].iter().copied().filter(|&at| acquired(at).next().is_some()));
         let frames = || [&locks].into_iter().chain(&stack[1..]).filter(|_| !locks.is_empty());
@@ -43,7 +43,7 @@ pub(super) fn gate(holds: &Holds<'_>, threads: &[&Frames]) -> Option<(StoredWitn
     };
     let mut cycle: BTreeSet<Nesting> = seen.keys().filter(is_in_cycle).copied().collect();
     let is_whole = !cycle.is_empty();
-    if !is_whole {
+    if !is_whole && crashed.is_none() {
         cycle.extend(seen.keys().filter(|own| own.0 != own.1 && !in_code((own.1, own.0)).is_empty()).flat_map(|&(a, b)| [(a, b), (b, a)]));
     }
     let each = Vec::from_iter(cycle.iter().map(|own| [seen.get(own).cloned().unwrap_or_default(), in_code(*own)].concat()));

@@ -79,7 +79,7 @@ pub fn shown(subject: Subject<'_>, signs: &[Sign]) -> Vec<Result<Shown, String>>
         }
         Sign::Threads(crashed, others) => {
             let (crashed, others) = (crashed.as_ref().map(frames), Vec::from_iter(others.iter().map(frames)));
-            if let Some((mut witness, reasoning)) = gate(holds, &Vec::from_iter(crashed.iter().chain(&others))) {
+            if let Some((mut witness, reasoning)) = gate(holds, crashed.as_ref(), &others) {
                 let mut observed = Observed::default();
                 ran(code, &mut observed, witness.data.iter().filter_map(|&site| code.point(site)));
                 finish(context, subject, &mut witness);

@@ -62,7 +62,7 @@ pub(super) fn stale(holds: &Holds<'_>, table: &Table<'_>, stack: &Frames, others
     let rank = |own: &Suspect<'_, '_>| (own.is_locked.contains(&true), own.is_seen, Reverse(own.depth));
     let (best, place) = (suspects.iter().map(rank).max(), stack[0].first().map(|&point| code.text(point)).unwrap_or_default());
     suspects.retain(|own| Some(rank(own)) == best);
-    // What is only initialized and then used is the least likely to be stale.
+    // All of them are locked. The message names a global, or else the most written field.
     let first = suspects.iter().max_by_key(|own| (own.uses.record().is_none(), own.writes.len()));
     let first = first.ok_or_else(|| format!("{place} depends on no global or field that another thread could change meanwhile"))?;
     let (name, [reader, writer]) = (source_name(code, first.uses.place), [first.reads[0], first.writes[0]].map(|point| code.text(point)));

@@ -186,7 +186,9 @@ pub(crate) fn text_of(log: &Path) -> Result<String, Failure> {
 fn read(log: &Path, logged: &mut Logged) -> Result<Vec<Report>, Failure> {
     let refused = |why: String, next| Failure::usage(format!("{}: {why}", log.display()), next);
     let text = text_of(log)?;
-    let (found, is_of_runtime) = (reports(&text), logged.add(&text, log)?);
+    let (mut found, is_of_runtime) = (reports(&text), logged.add(&text, log)?);
+    // A hardened program shares its log with whatever else production prints.
+    found.retain(|report| !is_of_runtime || matches!(report, Report::Race(..)));
     let wanted = "give the output of ThreadSanitizer, AddressSanitizer or Helgrind, gdb's backtraces, or the log of a hardened program";
     match found.len() {
         0 if is_of_runtime => Ok(found),

@@ -75,7 +75,8 @@ freed by thread T2 here:
     let without_lines = "  Read of size 8 at 0x10 by thread T1:\n    #0 walk <null> (libn.so+0x21)
   Previous write of size 8 at 0x10 by thread T2:\n    #0 renew <null> (libn.so+0x22)
   Location is global 'nodes' of size 8 at 0x10 (libn.so+0x10)";
-    for log in [CRASH, address, helgrind, without_lines] {
+    // AddressSanitizer's quick unwinder can lose the caller of a free.
+    for log in [CRASH, address, &address.replace("#1 0x23 in renew /ci/n.c:17", ""), helgrind, without_lines] {
         harden(&sandbox, log).has(0, &["1 of 1 reported bug got a repair", "by taking the program's mutex"]);
         passes(&sandbox, "load");
     }

@@ -12,7 +12,7 @@ use model::profile::SiteEvidence;
 
 use super::calls::Frames;
 use super::gates::gate;
-use super::stale::stale;
+use super::stale::{Stale, stale};
 use super::steps::{Subject, finish};
 use crate::context::Context;
 use crate::held::holds::Holds;
@@ -29,7 +29,7 @@ type Sites = Vec<Vec<SiteKey>>;
 /// A report in a program.
 #[derive(Clone)]
 pub enum Sign {
-    /// Two accesses, each with whether it writes. If one has no frames, the other counts as racing with itself.
+    /// Two accesses, each with whether it writes. If one has no frames, the other races with a writer in the code, or with itself.
     Race([(Sites, bool); 2]),
     /// The thread that has crashed, and the others.
     Threads(Option<Sites>, Vec<Sites>),
@@ -63,8 +63,13 @@ pub fn shown(subject: Subject<'_>, signs: &[Sign]) -> Vec<Result<Shown, String>>
         gate: None,
         reasoning,
     };
+    let explained = |found: Stale| race([(&found.reader, false), (&found.writer, true)], Some(found.reasoning));
     let show = |sign: &Sign| match sign {
-        Sign::Race([(one, _), (other, _)]) if one.is_empty() || other.is_empty() => Ok(race([(&frames(one.max(other)), true); 2], None)),
+        Sign::Race(sides @ [(one, _), (other, _)]) if one.is_empty() || other.is_empty() => {
+            let own = frames(one.max(other));
+            let found = stale(holds, &table, &own, &[]).ok().filter(|_| sides.iter().any(|side| !side.0.is_empty() && !side.1));
+            Ok(found.map_or_else(|| race([(&own, true); 2], None), explained))
+        }
         Sign::Race(sides) => {
             let [(one, writes), (other, its_writes)] = sides.each_ref().map(|(sites, writes)| (frames(sites), *writes));
             let frees = |stack: &Frames| stack[0].iter().any(|&point| code.call(point).is_some_and(|call| call.gives_back()));
@@ -86,8 +91,7 @@ pub fn shown(subject: Subject<'_>, signs: &[Sign]) -> Vec<Result<Shown, String>>
                 return Ok(Shown { observed, gate: Some(witness), calls: None, reasoning: Some(reasoning) });
             }
             let crashed = crashed.ok_or("no thread has crashed, and none waits for a mutex that is also taken in the opposite order")?;
-            let found = stale(holds, &table, &crashed, &others)?;
-            Ok(race([(&found.reader, false), (&found.writer, true)], Some(found.reasoning)))
+            stale(holds, &table, &crashed, &others).map(explained)
         }
     };
     signs.iter().map(show).collect()
@@ -126,10 +130,8 @@ pub(super) fn add(code: &Code<'_>, mut observed: Observed, sides: [(&Frames, boo
         observed.run.sites.extend(sites.iter().map(|&site| (site, seen.clone())));
         sites
     });
-    observed
-        .run
-        .met
-        .extend(one.iter().flat_map(|&one| other.iter().map(move |&other| ((one.min(other), one.max(other)), Meeting::Unordered))));
+    let pairs = one.iter().flat_map(|&one| other.iter().map(move |&other| (one.min(other), one.max(other))));
+    observed.run.met.extend(pairs.map(|pair| (pair, Meeting::Unordered)));
     observed
 }
 

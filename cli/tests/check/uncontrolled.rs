@@ -4,14 +4,16 @@ use crate::check::cargo;
 use crate::check::sandbox::{Sandbox, compiled};
 use crate::check::suites::statuses;
 
-/// Two threads of a grandchild, which the gate does not follow, call `work`.
+/// Two threads of a grandchild, which the gate does not follow, call `work`. Both are alive at both calls: on a busy machine,
+/// the run under ThreadSanitizer can miss the race of a thread that ends at once.
 fn forking(work: &str) -> String {
     format!(
         "{work}\n#include <pthread.h>\n#include <sys/wait.h>\n#include <unistd.h>
-static int turn; static void *start(void *no) {{ work(1), __atomic_store_n(&turn, 1, __ATOMIC_RELAXED); return no; }}
+static int turn; static void advance(int to) {{ __atomic_store_n(&turn, to, __ATOMIC_RELAXED); }}
+static void await(int wanted) {{ while (__atomic_load_n(&turn, __ATOMIC_RELAXED) < wanted) usleep(100); }}
+static void *start(void *no) {{ await(1), work(1), advance(2), await(3); return no; }}
 int main(void) {{ pthread_t t; int status; if (fork() || fork()) return wait(&status), status != 0;
-  pthread_create(&t, 0, start, 0); while (!__atomic_load_n(&turn, __ATOMIC_RELAXED)) usleep(100);
-  work(0), pthread_join(t, 0); }}\n"
+  pthread_create(&t, 0, start, 0), advance(1), await(2), work(0), advance(3), pthread_join(t, 0); }}\n"
     )
 }
 

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use model::conflict::{Conflict, Hold, Side};
 use model::constraint::Region;
 use model::external::SyncOp;
 use model::ids::{FunctionId, SiteKey, fnv1a};
@@ -37,30 +38,6 @@ pub struct Causes {
     pub bugs: Vec<Cause>,
 }
 
-#[derive(Clone)]
-pub struct Conflict {
-    pub accesses: [Access; 2],
-    pub is_locked: bool,
-}
-
-#[derive(Clone)]
-pub struct Access {
-    /// Outermost first, as are the holds.
-    pub stack: Vec<SiteKey>,
-    pub effect: Effect,
-    pub held: Vec<Hold>,
-}
-
-#[derive(Clone)]
-pub struct Hold {
-    /// Equal for mutexes with one name.
-    pub mutex: u64,
-    pub is_shared: bool,
-    /// The stack of the lock, and the unlocks in its function.
-    pub stack: Vec<SiteKey>,
-    pub releases: Vec<SiteKey>,
-}
-
 pub struct Cause {
     pub conflicts: Vec<Conflict>,
     /// What the repair makes atomic in the functions with conflicts, and in the other users of the data.
@@ -68,16 +45,6 @@ pub struct Cause {
     pub siblings: Vec<Region>,
     /// The variables that it copies for each call.
     pub copied: Vec<String>,
-}
-
-impl Conflict {
-    pub fn is_race(&self) -> bool {
-        !self.is_locked && !self.accesses.iter().all(|access| access.effect.is_atomic())
-    }
-
-    pub fn sites(&self) -> impl Iterator<Item = SiteKey> {
-        self.accesses.iter().filter_map(|access| access.stack.last().copied())
-    }
 }
 
 /// `seen` has the recordings as passing runs, and `plan` the locks of the `witnesses`.
@@ -111,7 +78,7 @@ fn conflicts(holds: &Holds<'_>, initializing: &BTreeSet<Site>) -> Vec<Conflict> 
     let (Context { shared, totals, .. }, mut found) = (holds.context, Vec::new());
     let sites = shared.conflicting().map(|(site, _)| site).filter(|site| site.effect != Effect::Free && !initializing.contains(site));
     let accesses = |site: Site| stacks(holds.context, site.point).iter().map(|stack| access(holds, stack, site.effect)).collect();
-    let all: BTreeMap<Site, Vec<Access>> = sites.map(|site| (site, accesses(site))).gather();
+    let all: BTreeMap<Site, Vec<Side>> = sites.map(|site| (site, accesses(site))).gather();
     for (&site, own) in &all {
         let is_ordered = |rival| [(site, rival), (rival, site)].iter().all(|pair| totals.conflicts.get(pair) != Some(&Meeting::Unordered));
         let rivals = shared.conflicts(site).rivals.iter().filter(|rival| all.contains_key(rival));
@@ -119,9 +86,9 @@ fn conflicts(holds: &Holds<'_>, initializing: &BTreeSet<Site>) -> Vec<Conflict> 
         for (is_ordered, rival) in rivals.into_iter().take(MOST_RIVALS) {
             let other = all[&rival].iter().min_by_key(|other| other.held.len()).expect("an access has a stack");
             let excludes = |hold: &Hold| other.held.iter().any(|its| its.mutex == hold.mutex && !(its.is_shared && hold.is_shared));
-            let is_excluded = |one: &Access| one.held.iter().any(excludes);
+            let is_excluded = |one: &Side| one.held.iter().any(excludes);
             // If no stack explains a race, it is under two mutexes of one name.
-            let is_locked = |one: &Access| is_ordered || (is_excluded(one) && !own.iter().all(is_excluded));
+            let is_locked = |one: &Side| is_ordered || (is_excluded(one) && !own.iter().all(is_excluded));
             found.extend(own.iter().map(|one| Conflict { accesses: [one.clone(), other.clone()], is_locked: is_locked(one) }));
         }
     }
@@ -142,7 +109,7 @@ fn stacks(context: &Context<'_>, point: Point) -> Vec<Vec<Point>> {
     found
 }
 
-fn access(holds: &Holds<'_>, stack: &[Point], effect: Effect) -> Access {
+fn access(holds: &Holds<'_>, stack: &[Point], effect: Effect) -> Side {
     let (code, mut held) = (&holds.context.code, Vec::new());
     let sites = |points: &[Point]| Vec::from_iter(points.iter().filter_map(|&point| code.node(point).site));
     for (depth, &frame) in stack.iter().enumerate() {
@@ -160,7 +127,7 @@ fn access(holds: &Holds<'_>, stack: &[Point], effect: Effect) -> Access {
             });
         }
     }
-    Access { stack: sites(stack), effect, held }
+    Side { stack: sites(stack), effect, held }
 }
 
 /// `builders` are the functions that were seen to initialize an object.

@@ -1,5 +1,6 @@
 //! What profiled runs are asked to do, and what they record.
 
+pub mod conflict;
 pub mod correlation;
 pub mod counters;
 pub mod delays;

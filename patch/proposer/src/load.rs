@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use model::conflict::{Hold, Side};
 use model::constraint::{self, Constraint};
 use model::ids::{SiteKey, ThreadId};
-use model::operation::Effect;
 use model::report::FailureKind;
 
 use crate::candidates::{Candidate, Evidence};
@@ -23,23 +23,6 @@ use crate::mechanisms::{publish, wrappers};
 use crate::syntax::declarations::Variable;
 use crate::syntax::edits::Edits;
 use crate::syntax::preprocessed::has_word;
-
-/// One access of a conflict. Stacks and holds have the outermost first.
-#[derive(Clone)]
-pub struct Side {
-    pub stack: Vec<SiteKey>,
-    pub effect: Effect,
-    pub held: Vec<Hold>,
-}
-
-#[derive(Clone)]
-pub struct Hold {
-    pub mutex: u64,
-    pub is_shared: bool,
-    /// The stack of the lock, and the unlocks in its function.
-    pub stack: Vec<SiteKey>,
-    pub releases: Vec<SiteKey>,
-}
 
 pub struct Repair {
     /// Each with whether one mutex is held at both sides.

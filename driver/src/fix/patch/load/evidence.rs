@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inference::load::causes::{Access, Cause, Causes, Conflict, causes};
+use inference::load::causes::{Cause, Causes, causes};
 use judge::Witness;
+use model::conflict::{Conflict, Hold, Side};
 use model::constraint::Region;
 use model::ids::SiteKey;
 use model::program::{Function, Program};
-use proposer::load::{Hold, Repair, Side};
+use proposer::load::Repair;
 
 use crate::base::error::Failure;
 use crate::base::wording::readable;
@@ -51,13 +52,8 @@ pub(super) fn repair([old, new]: [&Program; 2], cause: &Cause, ran: &BTreeSet<Si
 
     let sites = |sites: &[SiteKey]| Vec::from_iter(sites.iter().filter_map(|site| moved.get(site).copied()));
     let region = |own: &Region| Some(Region { from: *moved.get(&own.from)?, to: *moved.get(&own.to)?, ..*own });
-    let side = |Access { stack, effect, held }: &Access| {
-        let held = held.iter().map(|own| Hold {
-            mutex: own.mutex,
-            is_shared: own.is_shared,
-            stack: sites(&own.stack),
-            releases: sites(&own.releases),
-        });
+    let side = |Side { stack, effect, held }: &Side| {
+        let held = held.iter().map(|own| Hold { stack: sites(&own.stack), releases: sites(&own.releases), ..*own });
         Side { stack: sites(stack), effect: *effect, held: held.filter(|hold| !hold.stack.is_empty()).collect() }
     };
     Some(Repair {

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use inference::load::causes::{Cause, Conflict};
+use inference::load::causes::Cause;
+use model::conflict::Conflict;
 use model::report::FailureKind;
 use profiler::run::Ending;
 use proposer::Code;

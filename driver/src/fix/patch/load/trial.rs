@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use inference::load::causes::Conflict;
 use judge::{Judge, Line, Refusal, Rule};
+use model::conflict::Conflict;
 use model::ids::{SiteKey, ThreadId};
 use model::program::Program;
 use model::report::Build;

@@ -163,11 +163,9 @@ impl Calls {
 }
 
 fn components(callees: &[Callees]) -> Vec<Vec<FunctionId>> {
-    let mut graph: DiGraph<(), ()> = DiGraph::with_capacity(callees.len(), 0);
-    let indices: Vec<NodeIndex> = (0..callees.len()).map(|_| graph.add_node(())).collect();
-    for (own, &caller) in callees.iter().zip(&indices) {
-        graph.extend_with_edges(set_of(own.values().flatten()).into_iter().map(|callee| (caller, indices[callee.index()])));
-    }
+    let edges = (0..).zip(callees).flat_map(|(caller, own)| set_of(own.values().flatten()).into_iter().map(move |to| (caller, to.0)));
+    let mut graph = DiGraph::<(), ()>::from_edges(edges);
+    (graph.node_count()..callees.len()).for_each(|_| _ = graph.add_node(()));
     let members = |component: Vec<NodeIndex>| Vec::from_iter(set_of(component.into_iter().map(|index| FunctionId::new(index.index()))));
     // Kosaraju's algorithm, since it does not recurse; it lists callees before callers.
     kosaraju_scc(&graph).into_iter().map(members).collect()

@@ -85,19 +85,10 @@ fn named(call: &Call) -> &[String] {
 }
 
 /// The nodes from which a function may return or loop.
-fn continuing(function: &Function) -> BTreeSet<NodeId> {
-    let mut nodes: BTreeSet<NodeId> = (0..function.nodes.len()).map(NodeId::new).collect();
-    loop {
-        let before = nodes.len();
-        for (n, node) in function.nodes.iter().enumerate().rev() {
-            if node.kind != NodeKind::Return && !node.successors.iter().any(|next| nodes.contains(next)) {
-                nodes.remove(&NodeId::new(n));
-            }
-        }
-        if nodes.len() == before {
-            return nodes;
-        }
-    }
+fn continuing(code: &Code<'_>, function: FunctionId) -> Vec<Point> {
+    let flow = code.flow(function);
+    let ends = flow.nodes().filter(|&node| code.node((function, node)).kind == NodeKind::Return || flow.is_header(node));
+    Set::closure(ends, |node| flow.predecessors(node).iter().copied()).iter().map(|node| (function, node)).collect()
 }
 
 /// A program's code with the operations of a plan.
@@ -135,7 +126,7 @@ impl<'p> Locked<'p> {
         }
         closure(own, |point| {
             let new = self.callees(point).iter().copied().filter(|&callee| entered.insert(callee));
-            Vec::from_iter(new.flat_map(|callee| continuing(program.function(callee)).into_iter().map(move |node| (callee, node))))
+            Vec::from_iter(new.flat_map(|callee| continuing(&self.code, callee)))
         })
     }
 

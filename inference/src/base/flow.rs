@@ -6,7 +6,7 @@ use model::ids::NodeId;
 use model::program::{Function, NodeKind};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
-use predictor::ordered::Gather;
+use petgraph::visit::{DfsPostOrder, Walker};
 
 use super::sets::Set;
 
@@ -27,11 +27,7 @@ impl Flow {
     pub fn of(function: &Function) -> Self {
         let successors: Vec<Vec<NodeId>> = function.nodes.iter().map(|node| node.successors.clone()).collect();
         let mut predecessors = vec![Vec::new(); successors.len()];
-        for (n, next) in successors.iter().enumerate() {
-            for to in next {
-                predecessors[to.index()].push(NodeId::new(n));
-            }
-        }
+        (0..).map(NodeId).zip(&successors).for_each(|(from, next)| next.iter().for_each(|to| predecessors[to.index()].push(from)));
         let rank = rank(&successors);
         let returns = (0..successors.len()).map(NodeId::new).filter(|&node| function.node(node).kind == NodeKind::Return);
         let returning = Set::closure(returns, |node| predecessors[node.index()].iter().copied());
@@ -112,17 +108,14 @@ impl Flow {
         if !within.iter().any(retreats) {
             return Vec::new();
         }
-        let mut graph: DiGraph<NodeId, ()> = DiGraph::new();
-        let indices: BTreeMap<NodeId, NodeIndex> = within.iter().map(|node| (node, graph.add_node(node))).gather();
-        for (&from, &index) in &indices {
-            let inside = self.successors(from).iter().filter(|&&to| open(from, to)).filter_map(|to| indices.get(to));
-            for &to in inside {
-                graph.add_edge(index, to, ());
-            }
-        }
-        let components = kosaraju_scc(&graph).into_iter();
-        let cyclic = components.filter(|component| component.len() > 1 || graph.contains_edge(component[0], component[0]));
-        cyclic.map(|component| component.into_iter().map(|index| graph[index]).collect()).collect()
+        let nodes = Vec::from_iter(within.iter());
+        let index = |node: NodeId| nodes.binary_search(&node).ok().map(NodeIndex::new);
+        let edges = nodes.iter().flat_map(|&from| self.successors(from).iter().map(move |&to| (from, to)));
+        let graph =
+            DiGraph::<(), ()>::from_edges(edges.filter(|&(from, to)| open(from, to)).filter_map(|(from, to)| index(from).zip(index(to))));
+        let cyclic =
+            kosaraju_scc(&graph).into_iter().filter(|component| component.len() > 1 || graph.contains_edge(component[0], component[0]));
+        cyclic.map(|component| component.into_iter().map(|index| nodes[index.index()]).collect()).collect()
     }
 
     /// The loops by header: the nodes that reach an edge back to it without leaving through it.
@@ -174,28 +167,12 @@ fn walk<'a>(starts: &[NodeId], next: impl Fn(NodeId) -> &'a [NodeId], open: impl
     Set::closure(starts.iter().copied().filter(is_open), |node| next(node).iter().copied().filter(is_open))
 }
 
-/// Reverse postorder numbers from node 0, without recursion: functions of machine-made code are deep.
+/// Reverse postorder numbers from node 0.
 fn rank(successors: &[Vec<NodeId>]) -> Vec<Option<u32>> {
-    let mut seen = vec![false; successors.len()];
-    let mut postorder = Vec::new();
-    let mut stack = Vec::new();
-    if !successors.is_empty() {
-        seen[0] = true;
-        stack.push((NodeId(0), 0_usize));
-    }
-    while let Some((node, done)) = stack.pop() {
-        if let Some(&to) = successors[node.index()].get(done) {
-            stack.push((node, done + 1));
-            if !core::mem::replace(&mut seen[to.index()], true) {
-                stack.push((to, 0));
-            }
-        } else {
-            postorder.push(node);
-        }
-    }
-    let mut rank = vec![None; successors.len()];
-    for (place, node) in (0_u32..).zip(postorder.iter().rev()) {
-        rank[node.index()] = Some(place);
-    }
+    let edges = (0_u32..).zip(successors).flat_map(|(from, next)| next.iter().map(move |to| (from, to.0)));
+    // An edge to itself changes no order, and gives a function of one node its vertex.
+    let (graph, mut rank) = (DiGraph::<(), ()>::from_edges(edges.chain([(0, 0)])), vec![None; successors.len()]);
+    let postorder = Vec::from_iter(DfsPostOrder::new(&graph, NodeIndex::new(0)).iter(&graph).take(successors.len()));
+    (0..).zip(postorder.iter().rev()).for_each(|(place, node)| rank[node.index()] = Some(place));
     rank
 }

@@ -2,7 +2,6 @@
 //!
 //! Sets grow on demand, and compare by their members alone, whatever their capacity.
 
-use core::cmp::Ordering;
 use core::fmt;
 use core::marker::PhantomData;
 use std::collections::BTreeSet;
@@ -121,33 +120,13 @@ impl<I: Dense> Set<I> {
     }
 }
 
-impl<I> Set<I> {
-    /// The blocks up to the last member.
-    fn used(&self) -> &[Block] {
-        let blocks = self.bits.as_slice();
-        &blocks[..blocks.iter().rposition(|&block| block != 0).map_or(0, |last| last + 1)]
-    }
-}
-
 impl<I> PartialEq for Set<I> {
     fn eq(&self, other: &Self) -> bool {
-        self.used() == other.used()
+        self.bits.symmetric_difference_count(&other.bits) == 0
     }
 }
 
 impl<I> Eq for Set<I> {}
-
-impl<I> PartialOrd for Set<I> {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl<I> Ord for Set<I> {
-    fn cmp(&self, other: &Self) -> Ordering {
-        self.used().cmp(other.used())
-    }
-}
 
 impl<I: Dense> FromIterator<I> for Set<I> {
     fn from_iter<T: IntoIterator<Item = I>>(ids: T) -> Self {

@@ -413,10 +413,8 @@ impl Grouping {
         let is_other = |place: &Place| self.joins.contains_key(place) || self.blocks.has(place);
         members.retain(|_, places| places.len() > 1 || !places.iter().all(is_other));
         for (pointer, named) in &self.joins {
-            for place in named {
-                if let Some(root) = self.union.root_of(place) {
-                    members.entry(root).or_default().insert(pointer.clone());
-                }
+            for root in named.iter().filter_map(|place| self.union.root_of(place)) {
+                members.entry(root).or_default().insert(pointer.clone());
             }
         }
         let mut classes: Vec<(BTreeSet<Place>, PlaceId)> = members.into_iter().map(|(root, places)| (places, root)).collect();
@@ -449,14 +447,9 @@ fn is_pointer(place: &Place) -> bool {
 
 /// Elements of an array with the places of the same memory that a constant index names.
 fn elements<'a>(places: &[&'a Place]) -> Vec<(&'a Place, &'a Place)> {
-    let name = |place: &'a Place| match place {
-        Place::Global { name, .. } => Some(name),
-        _ => None,
-    };
-    let pairs = places.iter().filter_map(|&place| if let Place::GlobalElement { name, .. } = place { Some((place, name)) } else { None });
-    pairs
-        .flat_map(|(element, array)| places.iter().filter(move |&&other| name(other) == Some(array)).map(move |&other| (element, other)))
-        .collect()
+    let arrays = places.iter().copied().filter(|place| matches!(place, Place::GlobalElement { .. }));
+    let is_in = |element: &Place, other: &Place| matches!(other, Place::Global { .. }) && other.global() == element.global();
+    arrays.flat_map(|own| places.iter().filter(move |other| is_in(own, other)).map(move |&other| (own, other))).collect()
 }
 
 /// Whether two named places on one address are one variable, rather than memory that was used twice.

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use model::ids::{FunctionId, NodeId, VariableId};
 use model::pair::Rw;
-use model::program::{NodeKind, Program};
+use model::program::Program;
 
 use crate::base::sets::Set;
 use crate::calls::{Above, Calls, waits};
@@ -16,26 +16,19 @@ use crate::paper::calls::access::{Accesses, NodeAccess};
 /// Why each function may wait for another thread or a peer and then return, if it may. Indexed by `FunctionId`, as `returning` is (`ends`).
 #[must_use]
 pub(crate) fn blocking(program: &Program, calls: &Calls, returning: &[Set<NodeId>]) -> Vec<Option<String>> {
-    let mut all = vec![None; program.functions.len()];
-    let mut callers: Vec<Vec<FunctionId>> = vec![Vec::new(); all.len()];
-    let mut work = VecDeque::new();
-    for (f, function) in program.functions.iter().enumerate() {
-        let id = FunctionId::new(f);
-        // What waits elsewhere, or calls what waits, does not come back.
-        for node in returning[f].iter() {
-            calls.callees_at(id, node).iter().for_each(|callee| callers[callee.index()].push(id));
-            if let (NodeKind::Call(call), None) = (&function.node(node).kind, &all[f]) {
-                all[f] = waits(call).map(|what| format!("{what} in {}", function.name));
-            }
-        }
-        work.extend(all[f].as_ref().map(|_| id));
+    // What waits elsewhere, or calls what waits, does not come back.
+    let own = |f: FunctionId| program.function(f).calls().filter(move |(node, _)| returning[f.index()].contains(*node));
+    let why = |f| own(f).find_map(|(_, call)| waits(call)).map(|what| format!("{what} in {}", program.function(f).name));
+    let (mut all, mut callers) = (Vec::from_iter(calls.functions().map(why)), vec![Vec::new(); returning.len()]);
+    for f in calls.functions() {
+        own(f).flat_map(|(node, _)| calls.callees_at(f, node)).for_each(|callee| callers[callee.index()].push(f.index()));
     }
-    while let Some(function) = work.pop_front() {
-        let why = all[function.index()].clone();
-        for caller in &callers[function.index()] {
-            if all[caller.index()].is_none() {
-                all[caller.index()].clone_from(&why);
-                work.push_back(*caller);
+    let mut work = VecDeque::from_iter((0..all.len()).filter(|&f| all[f].is_some()));
+    while let Some(callee) = work.pop_front() {
+        for &caller in &callers[callee] {
+            if all[caller].is_none() {
+                all[caller] = all[callee].clone();
+                work.push_back(caller);
             }
         }
     }

@@ -178,6 +178,25 @@ fn no_timer_hides_a_hang() {
     sandbox.shell("for file in app.atomfix/tests/*/*.schedule; do atomfix replay $file | grep '^reproduced'; done").has(0, &[]);
 }
 
+/// As in parking_lot, a signal finds no waiter by a load, and a waiter that is woken for nothing waits again.
+#[test]
+fn no_timeout_hides_a_lost_wake_up_at_a_futex() {
+    let sandbox = compiled(
+        "#include <linux/futex.h>\n#include <pthread.h>\n#include <sys/syscall.h>\n#include <time.h>\n#include <unistd.h>
+static _Atomic int is_open, is_parked;
+static void *open_gate(void *p) { is_open = 1; if (is_parked) is_parked = 0, syscall(SYS_futex, &is_parked, FUTEX_WAKE_PRIVATE, 1); return p; }
+int main(int count, char **words) { pthread_t t; pthread_create(&t, 0, open_gate, 0);
+  while (!is_open) {
+    is_parked = 1;
+    if (words[1][0] == 'm' && is_open) break;
+    while (is_parked && !syscall(SYS_futex, &is_parked, FUTEX_WAIT_PRIVATE, 1, &(struct timespec){60})) {}
+  }
+  return pthread_join(t, 0); }\n",
+    );
+    expect(&sandbox, "lossy", 1, &["lost-wake-up", "which only its timeout ends"]);
+    expect(&sandbox, "mended", 0, &["PASS"]);
+}
+
 #[test]
 fn a_hang_that_the_time_limit_ends_is_no_clean_exit() {
     compiled(HANGS_SOMETIMES).shell("atomfix check ./app --timeout 2 --step-timeout 100").has(4, &[]);

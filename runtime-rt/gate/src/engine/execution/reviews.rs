@@ -54,9 +54,9 @@ pub(super) fn end_timer(
     let lost = is_judged.then(|| engine.liveness.suspect(model, recorder, thread)).flatten();
     match lost {
         // Its schedule ends here, since the search has tested it.
-        Some(failed) if recorder.is_done_with(thread) => return Err(Box::new(Ended::Failed(failed))),
-        Some(failed) if engine.points.habits.is_current() || !engine.search.is_replay.get() => {
-            engine.liveness.wake(model, recorder, thread, failed);
+        Some(lost) if recorder.is_done_with(thread) => return Err(Box::new(Ended::Failed(lost.failed))),
+        Some(lost) if engine.points.habits.is_current() || !engine.search.is_replay.get() => {
+            engine.liveness.wake(model, recorder, thread, lost);
         }
         _ => {}
     }

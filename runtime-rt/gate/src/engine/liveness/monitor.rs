@@ -10,7 +10,7 @@ use model::ids::{SiteKey, ThreadId};
 use model::report::FailureKind;
 
 use super::rounds::{Round, Rounds};
-use super::wake_ups::{Woken, late_wake_up};
+use super::wake_ups::{Suspected, Woken, late_wake_up};
 use crate::engine::host::failure::Failed;
 use crate::engine::record::recorder::Recorder;
 use crate::engine::record::steps::{Recorded, Steps};
@@ -43,15 +43,15 @@ impl Monitor {
     }
 
     /// The wake-up that the thread may have lost, whose timeout is the last recorded step.
-    pub(crate) fn suspect(&self, model: &Model, recorder: &Recorder, thread: ThreadId) -> Option<Failed> {
+    pub(crate) fn suspect(&self, model: &Model, recorder: &Recorder, thread: ThreadId) -> Option<Suspected> {
         late_wake_up(model, recorder, thread, Nanoseconds(self.patience.get()))
     }
 
     /// Tests that by waking the thread.
-    pub(crate) fn wake(&self, model: &mut Model, recorder: &Recorder, thread: ThreadId, failed: Failed) {
-        model.wakes_next = true;
+    pub(crate) fn wake(&self, model: &mut Model, recorder: &Recorder, thread: ThreadId, suspected: Suspected) {
+        model.wakes_next = suspected.stale.is_none();
         let blocked = model.ids().filter(|&other| other != thread && !model.is_spinning(other) && model.due(other).is_none()).collect();
-        self.woken.replace(Some(Woken { failed, thread, condition: model.event(thread).range, steps: recorder.steps.len(), blocked }));
+        self.woken.replace(Some(Woken { suspected, thread, condition: model.event(thread).range, steps: recorder.steps.len(), blocked }));
     }
 
     /// Whether such a test is under way.
@@ -67,7 +67,8 @@ impl Monitor {
         if model.found_enabled().iter().any(|other| blocked.contains(other)) {
             return self.lost_wake_up(recorder);
         }
-        let waits = |event: Event| matches!(event.kind, EventKind::WaitRelease { .. } | EventKind::WaitTimeout { .. });
+        let waits =
+            |event: Event| matches!(event.kind, EventKind::WaitRelease { .. } | EventKind::WaitTimeout { .. } | EventKind::FutexWait);
         if model.pending[thread.index()].is_some_and(|event| waits(event) && event.range == condition) {
             self.woken.take();
         }
@@ -76,7 +77,11 @@ impl Monitor {
 
     /// The program has gone on after that wake-up, if there was one. The schedule of the failure ends at the timeout.
     pub(crate) fn lost_wake_up(&self, recorder: &mut Recorder) -> Option<Failed> {
-        let Woken { failed, steps, .. } = self.woken.take()?;
+        let Woken { suspected: Suspected { failed, stale }, thread, steps, .. } = self.woken.take()?;
+        let repeats = |step: Step, read: Event| step.thread == thread && (step.event.site, step.event.range) == (read.site, read.range);
+        if stale.is_some_and(|read| !recorder.steps.since(steps).any(|recorded| repeats(recorded.step, read))) {
+            return None;
+        }
         recorder.keep(steps);
         Some(failed)
     }

@@ -70,3 +70,16 @@ int main(void) { pthread_t t; pthread_create(&t, 0, split, strdup(\"a b\")); spl
     let said = compiled(source).shell("atomfix check ./app").has(1, &["'s strtok at app.c:5"]);
     assert!(!said.out.contains("atomic-update"), "{}", said.out);
 }
+
+#[test]
+fn a_lost_wake_up_names_the_write_that_its_waiter_missed() {
+    let sandbox = compiled(
+        "#include <pthread.h>\nstatic pthread_mutex_t m; static pthread_cond_t c; static _Atomic int stops; static int turns;
+static void *work(void *p) { pthread_mutex_lock(&m), turns++, pthread_mutex_unlock(&m);
+  pthread_mutex_lock(&m); while (!stops && turns) pthread_cond_wait(&c, &m); pthread_mutex_unlock(&m); return p; }
+int main(void) { pthread_t a, b; pthread_create(&a, 0, work, 0), pthread_create(&b, 0, work, 0);
+  stops = 1;
+  pthread_cond_broadcast(&c); return pthread_join(a, 0) + pthread_join(b, 0); }\n",
+    );
+    sandbox.shell("atomfix check ./app").has(1, &["lost-wake-up", "likely cause: t0 writes at app.c:6:", "without the mutex that"]);
+}

@@ -17,6 +17,7 @@ use super::backtraces::{self, CallStacks, caller_of_abort};
 use super::callers::Callers;
 use super::diagnosis::{Critical, Diagnosis, Interleaving, Step};
 use super::failure::Explanation;
+use super::missed_write::missed_write;
 use super::passing::Passing;
 use super::tasks::{Story, cancellations};
 use super::unprotected::Protection;
@@ -93,13 +94,16 @@ pub(crate) fn diagnose<'t>(
                 (Some(story), None) => story.pairs(found.critical, sources).iter().map(|pair| Interleaving::of(pair, sources)).collect(),
                 (story, fatal) => {
                     let calls = explained.filter(|_| story.is_none()).and_then(|traced| calls_of_package(traced, shown, sources));
-                    let pairs = interleavings(shown, (traced.steps(), calls.as_deref(), fatal), (sources, &passing), protection.as_ref());
+                    let missed = (found.kind == FailureKind::LostWakeUp).then(|| missed_write(exploration::steps(shown))).flatten();
+                    let steps = (traced.steps(), calls.as_deref(), fatal.or(missed));
+                    let pairs = interleavings(shown, steps, (sources, &passing), protection.as_ref());
                     // No mutex need be what keeps freed memory from its users.
-                    if let Some(&(likeliest, _)) =
-                        pairs.first().filter(|_| is_replayed && fatal.is_none() && calls.is_none() && build == Build::Original)
-                    {
-                        diagnosis.details.extend(faulty::told(traced, exploration::steps(shown), likeliest, sources));
-                    }
+                    let is_told = is_replayed && fatal.is_none() && calls.is_none() && build == Build::Original;
+                    // A wait is no access, and its mutex was held at the read.
+                    let likeliest = missed.map(|own| Violation { second: own.first, ..own }).or(pairs.first().map(|pair| pair.0));
+                    let cause =
+                        likeliest.filter(|_| is_told).and_then(|pair| faulty::told(traced, exploration::steps(shown), pair, sources));
+                    diagnosis.details.extend(cause);
                     pairs.into_iter().map(|(_, pair)| pair).collect()
                 }
             });

@@ -5,6 +5,7 @@ mod failure;
 mod faulty;
 pub(crate) mod frames;
 pub(crate) mod holds;
+mod missed_write;
 mod passing;
 pub(crate) mod tasks;
 pub(super) mod unprotected;

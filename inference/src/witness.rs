@@ -54,6 +54,8 @@ pub enum Iterations {
     ByCode,
     /// Not those of a thread's own loops: the outermost ones, and those around all nodes of the party.
     Apart,
+    /// Those of all other loops.
+    Inner,
     Together,
 }
 

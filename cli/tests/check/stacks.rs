@@ -142,6 +142,20 @@ fn a_reader_that_only_the_walk_calls_does_not_lock_again() {
 }
 
 #[test]
+fn a_function_that_keeps_the_mutex_lists_no_access_of_one_that_takes_it() {
+    let split = "long recount(void) {\n LOCKED(struct node *own = nodes);\n LOCKED(nodes = own);\n return 0; }\n";
+    let (sandbox, line) = (library(&format!("{LIST}{split}")), 5 + LIST.lines().count() + 3);
+    let log = format!(
+        "Read of size 8 at 0x10 by thread T1:\n #0 walk n.c:9\nPrevious write of size 8 at 0x10 by thread T2:\n #0 recount n.c:{line}\n"
+    );
+    harden(&sandbox, &log).has(0, &["by keeping the program's mutex", "by taking the program's mutex"]);
+    let plan = driver::infer::plan_in(&sandbox.path("dist/libn.so")).expect("a plan");
+    let (keeping, taking): (Vec<_>, Vec<_>) = plan.locks.iter().partition(|lock| lock.address.is_none());
+    let takes = |function| taking.iter().flat_map(|lock| &lock.operations).any(|operation| operation.function == function);
+    assert!(!keeping.iter().flat_map(|lock| &lock.accesses).any(|access| takes(access.function)), "{plan:?}");
+}
+
+#[test]
 fn gcc_may_name_another_line_of_a_statement() {
     let sandbox = library(
         "static long next, spent;

@@ -20,6 +20,7 @@ mod extent;
 mod footprint;
 mod given_back;
 mod guards;
+mod guesses;
 mod harm;
 mod host;
 mod idioms;

@@ -20,7 +20,7 @@ use super::paths::{Path, Paths, Root, lock_pointer, name, record_of};
 use super::stripes::Stripes;
 use crate::base::sets::Set;
 use crate::context::Context;
-use crate::observed::code::Point;
+use crate::observed::code::{Point, descend};
 use crate::observed::once::initializers;
 use crate::observed::spans::{Does, locking};
 use crate::observed::start_up::start_up;
@@ -64,17 +64,12 @@ impl<'a> Holds<'a> {
         let functions = all.iter().map(|_| Locking::default()).collect();
         let (code, order) = (&context.code, callees_first(context));
         let paths = Paths::of_all(all, &order);
-        let mut once = initializers(code, &context.execution);
-        let mut early = Vec::from_iter(code.functions().filter(|&one| code.program.constructors.contains(&all[one.index()].call_name())));
-        while let Some(function) = early.pop() {
-            let called: Vec<FunctionId> =
-                code.points(function).filter(|&point| once.insert(point)).flat_map(|call| callees(context, call)).collect();
-            let is_early =
-                |callee: &FunctionId| all[callee.index()].local && context.known_callers(*callee).all(|call| once.contains(&call));
-            early.extend(called.into_iter().filter(is_early));
-        }
+        let loading = code.functions().filter(|&one| code.program.constructors.contains(&all[one.index()].call_name()));
+        let early = initializers(code, &context.execution).into_iter().chain(loading.flat_map(|own| code.points(own))).gather();
+        let callers = |callee: FunctionId| all[callee.index()].local.then(|| context.known_callers(callee).collect());
+        let early = descend(code, early, |call| callees(context, call), callers);
         let (early, mut once) =
-            (once.into_iter().chain(start_up(code, &context.execution, &context.spans)), vec![Set::default(); all.len()]);
+            (early.into_iter().chain(start_up(code, &context.execution, &context.spans)), vec![Set::default(); all.len()]);
         early.for_each(|(function, node)| _ = once[function.index()].insert(node));
         let mut calls = vec![Vec::new(); all.len()];
         code.functions().for_each(|callee| context.known_callers(callee).for_each(|call| calls[call.0.index()].push((call, callee))));

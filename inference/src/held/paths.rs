@@ -12,7 +12,7 @@ use predictor::ordered::Gather;
 use rayon::prelude::*;
 
 use crate::base::memo::Memo;
-use crate::base::sets::{Set, closure};
+use crate::base::sets::closure;
 use crate::context::Context;
 use crate::observed::code::Point;
 use crate::pointers::origin::{Fillings, Origins, Value};
@@ -192,14 +192,12 @@ impl<'a> Paths<'a> {
 
     /// Whether what a node reads is a pointer.
     pub(crate) fn loads_pointer(&self, node: NodeId) -> bool {
-        self.used(node)
-            .any(|pointer| self.function.pointers.flows.iter().any(|flow| matches!(flow, Flow::Load { from, .. } if *from == pointer)))
+        self.used(node).any(|own| self.function.pointers.flows.iter().any(|flow| matches!(*flow, Flow::Load { from, .. } if from == own)))
     }
 
     /// Whether what a node writes is a pointer.
     pub(crate) fn stores_pointer(&self, node: NodeId) -> bool {
-        self.used(node)
-            .any(|pointer| self.function.pointers.flows.iter().any(|flow| matches!(flow, Flow::Store { at, .. } if *at == pointer)))
+        self.used(node).any(|own| self.function.pointers.flows.iter().any(|flow| matches!(*flow, Flow::Store { at, .. } if at == own)))
     }
 
     /// Whether a node calls an accessor.
@@ -231,16 +229,20 @@ impl<'a> Paths<'a> {
         self.used(node).any(|pointer| pointers.contains(&pointer))
     }
 
-    /// The nodes that use the objects of some pointers, or what is [`Self::derived`] from those.
-    pub(crate) fn users(&self, pointers: impl Iterator<Item = PointerId>, leads_in: &dyn Fn(&Called, usize) -> bool) -> Set<NodeId> {
-        let derived = self.derived(pointers.flat_map(|pointer| [pointer, self.origins.object(pointer)]).gather(), leads_in);
-        (0..self.function.nodes.len()).map(NodeId::new).filter(|&node| self.uses_any(node, &derived)).collect()
+    /// The nodes that use some pointers, or what is [`Self::derived`] from those.
+    pub(crate) fn users(&self, pointers: impl Iterator<Item = PointerId>, leads_in: &dyn Fn(&Called, usize) -> bool) -> BTreeSet<NodeId> {
+        let derived = self.derived(pointers.gather(), leads_in);
+        (0..self.function.nodes.len()).map(NodeId::new).filter(|&node| self.uses_any(node, &derived)).gather()
+    }
+
+    /// A pointer, and the one to its whole object.
+    pub(crate) fn with_object(&self, pointer: PointerId) -> [PointerId; 2] {
+        [pointer, self.origins.object(pointer)]
     }
 
     /// The nodes that use a global or a field, or what the function has derived from it.
-    pub(crate) fn dependents(&self, place: &Place) -> Set<NodeId> {
-        let derived = self.derived(self.pointers_to(place).gather(), &|_, _| true);
-        (0..self.function.nodes.len()).map(NodeId::new).filter(|&node| self.uses_any(node, &derived)).collect()
+    pub(crate) fn dependents(&self, place: &Place) -> BTreeSet<NodeId> {
+        self.users(self.pointers_to(place), &|_, _| true)
     }
 
     /// The global or field that a pointer points to.

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use model::external::kept::kept;
-use model::ids::FunctionId;
 use model::operation::Effect;
 use model::pair::Rw;
 use model::program::{Access, Place};
@@ -96,7 +95,11 @@ pub(super) fn data(holds: &Holds<'_>, table: &Table<'_>) -> Vec<Datum> {
             sharing,
             seen: sites.iter().copied().map(of).collect(),
             named: named.map(of).chain(of_libc).collect(),
-            pointed: pointed.flat_map(Uses::sites).map(of).chain(same.iter().flat_map(|uses| dependents(holds, uses))).collect(),
+            pointed: pointed
+                .flat_map(Uses::sites)
+                .map(of)
+                .chain(same.iter().flat_map(|uses| uses.dependents(holds)).map(|point| (point, false)))
+                .collect(),
             is_freed: used().count() < sites.len(),
         }
     };
@@ -115,14 +118,6 @@ fn is_lone(holds: &Holds<'_>, Site { point, .. }: &Site) -> bool {
     code.node(*point).accesses().first().is_some_and(is_number)
         && code.call(*point).is_none()
         && shared.conflicting().all(|(other, _)| other.point.0 != point.0 || other.point == *point)
-}
-
-/// The nodes that go on with what their function has read from a datum, as a walk over a list does.
-fn dependents(holds: &Holds<'_>, uses: &Uses<'_>) -> Vec<(Point, bool)> {
-    let functions: BTreeSet<_> = uses.points().map(|point| point.0).gather();
-    let own =
-        |function: FunctionId| Vec::from_iter(holds.paths[function.index()].dependents(uses.place).iter().map(|node| (function, node)));
-    functions.into_iter().flat_map(own).filter(|&point| holds.steps(point).is_empty()).map(|point| (point, false)).collect()
 }
 
 /// All such calls of the functions that made one among threads.

@@ -231,6 +231,7 @@ impl<'a> Builder<'a> {
             at_fault: section.is_none(),
             is_sibling: !points.keys().map(|&point| context.execution.at(point)).any(|at| at.ran && at.threaded),
             iterations: match self.step {
+                (_, Extent::Operations | Extent::Calls, Guard::New) if workers.contains(function) => Iterations::Inner,
                 _ if workers.contains(function) => Iterations::Apart,
                 (_, Extent::Operations | Extent::Calls, Guard::New) => Iterations::Together,
                 _ => Iterations::ByCode,

@@ -41,7 +41,7 @@ pub(super) fn stale(holds: &Holds<'_>, table: &Table<'_>, stack: &Frames, others
         let is_under_mutex = stack[depth + 1..].iter().any(|calls| !calls.is_empty() && calls.iter().all(|&call| holds.is_locked(call)));
         for uses in table.at(code.points(function)).filter(|uses| !uses.is_generic) {
             let dependents = holds.paths[function.index()].dependents(uses.place);
-            let feeds = nodes.iter().any(|node| node.0 == function && dependents.contains(node.1));
+            let feeds = nodes.iter().any(|node| node.0 == function && dependents.contains(&node.1));
             let reads = Vec::from_iter(uses.points().filter(|point| point.0 == function && (feeds || nodes.contains(point))));
             let holds_mutex = is_under_mutex || (reads.iter().all(is_locked) && nodes.iter().all(is_locked));
             let (locked, bare): (Vec<Point>, _) = uses.writes().filter(|point| !holds.sets_up(point.0)).partition(is_locked);

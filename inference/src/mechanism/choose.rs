@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::address::Address;
+use model::evidence::Evidence;
 use model::plan::{Key, Risk};
 use predictor::ordered::{Gather, set_of};
 use rayon::prelude::*;
@@ -92,6 +93,9 @@ pub(crate) fn build<'c, 'a>(
     let locks = |claim: &Claim<'_>| match can_reserve.then(|| mutex::locks(context, claim, located)).flatten() {
         Some(by_mutex) => Ok(by_mutex),
         None if !mutex::may_stand_in(claim, located) => Err(Refusal::MutexOutOfReach),
+        None if claim.evidence == Evidence::StaticState && claim.data.object.is_some() => {
+            by_object(context, claim, located).map(|group| vec![group]).ok_or(Refusal::NoObject)
+        }
         // Atomic instructions stand in for a lock by type, and keep objects apart at less cost. But they cannot pause, and a guard only guesses
         // that threads share an object.
         None => by_type(context, claim).map(|typed| {

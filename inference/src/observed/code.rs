@@ -205,6 +205,25 @@ pub(crate) fn climb<C: Iterator<Item = Point>>(
     found.into_iter().collect()
 }
 
+/// Some nodes and the functions that only they call. `callers` is `None` for a function that unknown code may call too.
+pub(crate) fn descend(
+    code: &Code<'_>,
+    mut found: BTreeSet<Point>,
+    callees: impl Fn(Point) -> Vec<FunctionId>,
+    callers: impl Fn(FunctionId) -> Option<Vec<Point>>,
+) -> BTreeSet<Point> {
+    let (mut work, mut entered) = (Vec::from_iter(found.iter().copied()), Set::default());
+    while let Some(call) = work.pop() {
+        for callee in callees(call) {
+            if !entered.contains(callee) && callers(callee).is_some_and(|calls| calls.iter().all(|call| found.contains(call))) {
+                entered.insert(callee);
+                work.extend(code.points(callee).inspect(|&point| _ = found.insert(point)));
+            }
+        }
+    }
+    found
+}
+
 /// A position in a function's own source, and not in what was inlined into it.
 fn origin(function: &Function) -> Option<&Position> {
     function.nodes.iter().filter_map(|node| node.source.0.last()).find(|position| position.line != 0)

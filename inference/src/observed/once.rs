@@ -8,7 +8,7 @@ use model::external::{self, Attribute};
 use model::ids::{FunctionId, NodeId};
 use predictor::ordered::Gather;
 
-use super::code::{Code, Point};
+use super::code::{Code, Point, descend};
 use super::execution::Execution;
 use crate::base::sets::Set;
 
@@ -17,16 +17,7 @@ pub(crate) fn initializers(code: &Code<'_>, execution: &Execution) -> BTreeSet<P
     let is_once = |name: &str| external::has(name, Attribute::Once);
     let mut found: BTreeSet<Point> = code.functions().flat_map(|function| guarded(code, function)).gather();
     found.extend(code.all_points().filter(|&point| code.callee(point).is_some_and(is_once)));
-    let (mut work, mut entered): (Vec<Point>, Set<FunctionId>) = (found.iter().copied().collect(), Set::default());
-    while let Some(call) = work.pop() {
-        for &callee in execution.at(call).callees.keys() {
-            if execution.callers(callee).iter().all(|call| found.contains(call)) && entered.insert(callee) {
-                found.extend(code.points(callee));
-                work.extend(code.points(callee));
-            }
-        }
-    }
-    found
+    descend(code, found, |call| execution.at(call).callees.keys().copied().collect(), |callee| Some(execution.callers(callee).to_vec()))
 }
 
 /// The nodes of a function between the acquisition of a static's guard and its release.

@@ -6,7 +6,7 @@ use model::external::SyncOp;
 use model::ids::NodeId;
 use predictor::ordered::Gather;
 
-use super::code::{Code, Point};
+use super::code::{Code, Point, descend};
 use super::execution::Execution;
 use super::spans::{Does, Spans};
 use super::threads::callees;
@@ -25,17 +25,12 @@ pub(crate) fn start_up(code: &Code<'_>, execution: &Execution, spans: &Spans) ->
     let serves = |body: &&Set<NodeId>| body.iter().any(|node| spans.has((main, node), Does::WAIT | Does::WAITED | Does::CALLBACK));
     let serving = Vec::from_iter(code.loops(main).values().filter(serves));
     let is_early = |&point: &Point| !serving.iter().any(|body| body.contains(point.1)) && !spans.has(point, Does::WAIT);
-    let mut found: BTreeSet<Point> = before.iter().map(|node| (main, node)).filter(is_early).gather();
-    let (mut work, mut entered) = (Vec::from_iter(found.iter().copied()), Set::default());
-    while let Some(call) = work.pop() {
-        for callee in callees(code, execution, call) {
-            let is_taken = code.program.taken.contains(&code.program.function(callee).call_name());
-            if !entered.contains(callee) && !is_taken && code.callers(callee).iter().all(|call| found.contains(call)) {
-                entered.insert(callee);
-                found.extend(code.points(callee));
-                work.extend(code.points(callee));
-            }
-        }
-    }
-    found
+    let is_taken = |function| code.program.taken.contains(&code.program.function(function).call_name());
+    let callers = |function| (!is_taken(function)).then(|| code.callers(function).to_vec());
+    descend(
+        code,
+        before.iter().map(|node| (main, node)).filter(is_early).gather(),
+        |call| callees(code, execution, call).collect(),
+        callers,
+    )
 }

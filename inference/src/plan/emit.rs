@@ -127,7 +127,9 @@ pub(crate) fn name<'v>(context: &Context<'_>, variables: impl IntoIterator<Item 
 fn uses(context: &Context<'_>, group: &Group) -> Option<Vec<Use>> {
     // A guard becomes a precaution if the passes refuse its atomic instruction or its copies.
     let can_be_pinned = group.is_guard() || group.class() == Class::Precaution && group.evidence.iter().any(|own| own.is_known_fault());
-    let uses = group.data.uses.as_ref().filter(|_| can_be_pinned && group.key != Key::Object && !group.only_keeps())?;
+    // Threads that wait at one object have met, unless the code alone suggests that they write it.
+    let is_wait_enough = group.key == Key::Object && !group.evidence.contains(&Evidence::StaticState);
+    let uses = group.data.uses.as_ref().filter(|_| can_be_pinned && !is_wait_enough && !group.only_keeps())?;
     let all: BTreeMap<_, _> = uses.iter().copied().collect();
     let listed = |((function, node), does)| Use { function: context.code.program.function(function).key, node, does };
     (all.len() <= MOST_USES && all.keys().all(|point| context.code.is_open(point.0))).then(|| all.into_iter().map(listed).collect())

@@ -2,10 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use model::ids::FunctionId;
 use model::program::Place;
+use predictor::ordered::set_of;
 
 use super::effects::Reach;
 use crate::held::classes::MutexId;
+use crate::held::holds::Holds;
 use crate::held::paths::record_of;
 use crate::observed::code::{Point, Site};
 
@@ -64,6 +67,12 @@ impl<'a> Uses<'a> {
 
     pub(crate) fn updates(&self) -> impl Iterator<Item = Point> {
         self.after_set_up().filter(|one| one.is_update).map(|one| one.site.point)
+    }
+
+    /// The nodes that use it, or go on with what their function has read from it, as a walk over a list does.
+    pub(crate) fn dependents(&self, holds: &Holds<'_>) -> Vec<Point> {
+        let own = |function: FunctionId| holds.paths[function.index()].dependents(self.place).into_iter().map(move |node| (function, node));
+        set_of(self.points().map(|point| point.0)).into_iter().flat_map(own).filter(|&point| holds.steps(point).is_empty()).collect()
     }
 
     /// Whether the runs shared it between threads.

@@ -113,11 +113,11 @@ pub(super) fn search(holds: &Holds<'_>, function: FunctionId, uses: &BTreeSet<Po
 /// The nodes after `uses` that use the same objects, or what those point to.
 fn later(held: &Held<'_>, function: FunctionId, uses: &BTreeSet<Point>) -> Vec<Point> {
     let (code, paths) = (&held.holds.context.code, &held.holds.paths[function.index()]);
-    let mut users = paths.users(uses.iter().flat_map(|point| paths.used(point.1)), &|_, _| true);
+    let users = paths.users(uses.iter().flat_map(|point| paths.used(point.1)).flat_map(|own| paths.with_object(own)), &|_, _| true);
     let flow = code.flow(function);
     let onward = |node| flow.successors(node).iter().copied().filter(move |&next| flow.rank(next) > flow.rank(node));
-    users.intersect(&Set::closure(uses.iter().flat_map(|point| onward(point.1)), onward));
-    users.iter().map(|node| (function, node)).collect()
+    let after = Set::closure(uses.iter().flat_map(|point| onward(point.1)), onward);
+    users.into_iter().filter(|&node| after.contains(node)).map(|node| (function, node)).collect()
 }
 
 /// Where critical sections share a lock that stands in for their mutex: around their uses of its data.

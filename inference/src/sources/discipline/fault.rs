@@ -11,7 +11,7 @@ use predictor::ordered::Gather;
 use super::guard::{Guarded, Tie, functions};
 use super::recheck::relying_locks;
 use crate::context::Context;
-use crate::held::guard::Contexts;
+use crate::held::guard::{Contexts, Held};
 use crate::held::set_up::{is_set_up, may_be_new};
 use crate::observed::code::Point;
 use crate::policy::{DOUBTED, MOST_LACKING};
@@ -74,7 +74,8 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
         by_fault.entry(fault).or_default().insert(point);
     }
     let rated = |fault: Fault, points: &BTreeSet<Point>, lacking: usize, rivals: &Contexts| {
-        let doubts = [fault != Fault::Updates, fault == Fault::Other, tie != Tie::Own, tie == Tie::Loose].into_iter().filter(|&one| one);
+        let is_tied = tie == Tie::Own || (fault == Fault::UpdatesOutside && trusts_another(data, points));
+        let doubts = [fault != Fault::Updates, fault == Fault::Other, !is_tied, tie == Tie::Loose].into_iter().filter(|&one| one);
         let holders = functions(&rivals.holding).len().max(1);
         if lacking > MOST_LACKING * holders {
             return Vec::new();
@@ -107,6 +108,13 @@ pub(super) fn lacks(data @ Guarded { uses, held, tie }: Guarded<'_, '_>) -> Vec<
             .extend(rated(Fault::Updates, &helpers, functions(&helpers).len(), &all).into_iter().map(|one| Lack { is_sole: false, ..one }));
     }
     found
+}
+
+/// Whether some nodes are called under other mutexes, each of which a writer with the guard lacks. Their data is then no thread's own.
+fn trusts_another(Guarded { uses, held: held @ Held { holds, .. }, .. }: Guarded<'_, '_>, points: &BTreeSet<Point>) -> bool {
+    let always_has = |mutex, points: &BTreeSet<Point>| points.iter().all(|&at| holds.context.is_within(at, |own| holds.has(mutex, own)));
+    let others = Vec::from_iter(holds.closest(points.iter().copied()).into_keys().filter(|&mutex| always_has(mutex, points)));
+    !others.is_empty() && !others.into_iter().any(|mutex| always_has(mutex, &held.contexts(uses.writes()).holding))
 }
 
 /// Those of some nodes that lie in a function.

@@ -96,12 +96,17 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &Table<'a>) -> Vec<Claim<'a
     found
 }
 
-/// The parts that lock these nodes of some functions, as if they were parties at fault. Those that do not write share the lock.
-pub(super) fn parts_of(holds: &Holds<'_>, users: Users) -> Vec<Part> {
-    let members = users.by_function.iter().map(|(&function, own)| ((function, true), Member::unlocked(own))).gather();
+/// A guess from the code alone, which locks these nodes as if they were parties at fault. Those that do not write share the lock.
+/// `workers` are the functions in whose loops a thread spends its life.
+pub(super) fn guess(holds: &Holds<'_>, mut data: Data, users: &Users, workers: &Set<FunctionId>) -> Claim<'static> {
+    let iterations = |function| if workers.contains(function) { Iterations::Apart } else { Iterations::ByCode };
+    let member = |(&function, own)| ((function, true), Member { iterations: iterations(function), ..Member::unlocked(own) });
+    let members = users.by_function.iter().map(member).gather();
     let mut cluster = Cluster { holds, witnesses: Vec::new(), record: None, data: BTreeSet::new(), members, wide: Set::default() };
     cluster.leave_out_callbacks(&BTreeSet::new());
-    cluster.parts(false, true)
+    let using = |(at, _)| (at, if holds.context.code.call(at).is_some() { Using::Any } else { stores(holds.context, at).into() });
+    data.uses.get_or_insert_with(|| users.iter().map(using).collect());
+    Claim { parts: cluster.parts(false, data.object.is_none()), data, guard: None, evidence: Evidence::StaticState }
 }
 
 fn clusters<'a>(holds: &'a Holds<'a>, uses: &Table<'a>, witnesses: Vec<&'a Witness>) -> Vec<Cluster<'a>> {
@@ -156,7 +161,7 @@ fn witnessed<'t, 'a>(context: &Context<'_>, table: &'t Table<'a>, nodes: &BTreeS
     table.at(nodes.iter().copied()).filter(|uses| uses.record().is_some() || uses.sites().any(takes_part)).collect()
 }
 
-pub(super) fn stores(context: &Context<'_>, point: Point) -> bool {
+fn stores(context: &Context<'_>, point: Point) -> bool {
     context.code.node(point).accesses().iter().any(|access| access.rw.writes())
 }
 
@@ -292,7 +297,9 @@ impl<'a> Cluster<'a> {
     /// How a member at fault gets the mutex.
     fn entry(&self, function: FunctionId, member: &Member) -> Entry {
         if !member.may_begin_unlocked {
-            return Entry::Keeps(self.data.clone());
+            // Such a party began in a critical section of its own function. Each listed node costs all its callers a call of the runtime.
+            let own = || member.points.iter().copied().filter(|&point| self.holds.is_locked(point)).gather();
+            return Entry::Keeps(if member.is_whole { own() } else { self.data.clone() });
         }
         // A caller that keeps the mutex covers it, at less cost than an injected lock.
         let leads_here = self.holds.context.leads_to(member.points.clone());
@@ -388,12 +395,12 @@ impl<'a> Cluster<'a> {
         let synchronizes = |at: Point| !self.holds.steps(at).is_empty() || context.spans.has(at, Does::SECTION | Does::ATOMIC);
         let around = || code.loops(function).iter().filter(|(_, body)| body.contains(node));
         let ends_hold = |&(&header, body): &(&NodeId, &Set<NodeId>)| match self.members.get(&(function, true)) {
-            Some(Member { iterations: Iterations::Together, .. }) => false,
-            Some(Member { iterations: Iterations::Apart, points, .. })
+            Some(Member { iterations: Iterations::Apart | Iterations::Inner, points, .. })
                 if points.iter().all(|own| body.contains(own.1)) || around().all(|(inner, _)| body.contains(*inner)) =>
             {
                 true
             }
+            Some(Member { iterations: Iterations::Together | Iterations::Inner, .. }) => false,
             _ => !context.code.is_counted((function, header)) && body.iter().any(|at| synchronizes((function, at))),
         };
         let polling = around().filter(ends_hold).map(|(header, _)| *header);

@@ -94,7 +94,7 @@ pub(super) fn behind(holds: &Holds<'_>, party: &[Point]) -> Vec<Point> {
 }
 
 /// Whether the user's code uses a field of an object that others may have. A function that only sets fields of what a call has returned makes it.
-fn is_shared_object(holds: &Holds<'_>, uses: &Uses<'_>, (function, node): Point) -> bool {
+pub(super) fn is_shared_object(holds: &Holds<'_>, uses: &Uses<'_>, (function, node): Point) -> bool {
     let paths = &holds.paths[function.index()];
     let has_root = |is: fn(&Root) -> bool| paths.used(node).all(|pointer| is(&paths.path(pointer).root));
     let only_sets = || uses.sites().all(|site| site.point.0 != function || site.effect.writes());

@@ -7,17 +7,15 @@
 
 use std::collections::BTreeSet;
 
-use model::evidence::Evidence;
 use model::ids::{FunctionId, NodeId};
 use model::operation::is_standard_library;
-use model::plan::Using;
 use model::pointer::Called;
 use model::program::NodeKind;
 use predictor::ordered::Gather;
 
-use super::cluster::{parts_of, stores};
-use super::libc;
+use super::cluster::guess;
 use super::parameters::passers;
+use super::{fields, libc};
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data};
 use crate::held::holds::Holds;
@@ -30,9 +28,8 @@ use crate::uses::users::Users;
 /// `is_locked` says whether a node has an injected lock already, and not one for each object.
 pub(crate) fn claims(holds: &Holds<'_>, table: &Table<'_>, is_locked: &dyn Fn(Point) -> bool) -> Vec<Claim<'static>> {
     let (context, code) = (holds.context, &holds.context.code);
-    // A program has all its callers in itself.
-    let is_program = code.program.functions.iter().any(|function| function.name == "main");
-    if is_program || !code.functions().any(|function| context.execution.is_called_from_outside(function)) {
+    // A profiled program has all its callers in itself.
+    if !context.execution.is_open() || !code.functions().any(|function| context.execution.is_called_from_outside(function)) {
         return Vec::new();
     }
     let has_lock = |point: Point| is_locked(point) || holds.context.is_within(point, |own| holds.is_locked(own));
@@ -40,8 +37,9 @@ pub(crate) fn claims(holds: &Holds<'_>, table: &Table<'_>, is_locked: &dyn Fn(Po
     let is_profiled = |uses: &Uses<'_>| {
         uses.sites().map(|site| context.shared.conflicts(site)).any(|known| known.unlocked_reader || known.unlocked_writer)
     };
-    let mut unguarded = Vec::from_iter(table.rows.iter().filter(|uses| uses.record().is_none() && !is_profiled(uses)));
+    let mut unguarded = Vec::from_iter(table.rows.iter().filter(|uses| !uses.is_generic && !is_profiled(uses)));
     unguarded.retain(|own| !table.of_place(own.place).iter().flat_map(Uses::points).any(has_lock));
+    let in_objects = Vec::from_iter(unguarded.extract_if(.., |uses| uses.record().is_some()));
     let setting = holds.context.with_known_callers(unguarded.iter().flat_map(|uses| uses.writes()), |_| true);
     // Globals that one function uses share a lock.
     let mut groups = Vec::<(&Uses<'_>, Users)>::new();
@@ -59,12 +57,12 @@ pub(crate) fn claims(holds: &Holds<'_>, table: &Table<'_>, is_locked: &dyn Fn(Po
         groups.extend((!users.by_function.is_empty()).then_some((first, users)));
     }
     let own = groups.into_iter().map(|(uses, users)| (format!("{}, which has no mutex", source_name(code, uses.place)), users));
-    let claim = |(title, users): (String, Users)| {
-        let using = |(point, _)| (point, if code.call(point).is_some() { Using::Any } else { stores(context, point).into() });
-        let data = Data { title: Some(title), uses: Some(users.iter().map(using).collect()), ..Data::default() };
-        Claim { parts: parts_of(holds, users), data, guard: None, evidence: Evidence::StaticState }
-    };
-    own.chain(libc::users(holds, is_locked)).map(claim).collect()
+    // A program may have a library's code, from a header or an archive. The rest of it has never been tested.
+    let is_program = code.program.functions.iter().any(|function| function.name == "main");
+    let is_tested = |users: &Users| users.by_function.keys().any(|&function| context.execution.at((function, NodeId(0))).ran);
+    let statics = own.chain(libc::users(holds, is_locked)).filter(|(_, users)| !is_program || is_tested(users));
+    let claim = |(title, users)| guess(holds, Data { title: Some(title), ..Data::default() }, &users, &Set::default());
+    statics.map(claim).chain(fields::claims(holds, if is_program { &[] } else { &in_objects })).collect()
 }
 
 /// The functions that have a callee read a container which other callees update. No lookup survives an insertion.
@@ -128,5 +126,9 @@ fn reached(holds: &Holds<'_>, function: FunctionId, uses: &Uses<'_>) -> Vec<Poin
     let paths = &holds.paths[function.index()];
     // An iterator or an element leads into its container.
     let leads_in = |callee: &Called, argument| argument == 0 && matches!(callee, Called::Named(name) if is_standard_library(name));
-    paths.users(paths.pointers_to(uses.place), &leads_in).iter().map(|node| (function, node)).collect()
+    paths
+        .users(paths.pointers_to(uses.place).flat_map(|own| paths.with_object(own)), &leads_in)
+        .into_iter()
+        .map(|at| (function, at))
+        .collect()
 }

@@ -97,6 +97,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         if !swap && let Some(exit) = hotfix(&named, Start::Direct, &wishes, detail)? {
             return Ok(exit);
         }
+        eprintln!("atomfix: taking this for a test, and exploring its schedules; a stress load is long, and fails in its first runs");
         let timeout = wishes.time_left(timeout);
         repair(Options { timeout, ..named }, &Options { timeout, surroundings, ..options.clone() }, wishes, detail)
     })??;
@@ -145,6 +146,7 @@ fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> a
     if !wishes.wants_program && progress::repairing(verbose, |observer| load.is_short(observer))? {
         return Ok(None);
     }
+    eprintln!("atomfix: taking this for a stress load, which judges each repair on real threads");
     if let Some(file) = &wishes.tried {
         let judged = progress::repairing(verbose, |observer| driver::patch::try_under_load(&load, file, observer))?;
         return show_tried(options, file, &judged, wishes.json.as_deref()).map(Some);

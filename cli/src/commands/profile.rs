@@ -111,7 +111,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     })?;
     arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;
     render::profile::show(&options, &profiled, &done, detail);
-    let repaired = progress::shown(|observer| driver::fix::load::repair_freed(&options, &profiled, observer))?;
+    // The error that matters is that no run has passed.
+    let repaired = progress::shown(|observer| driver::fix::load::repair_freed(&options, &profiled, observer));
+    let repaired =
+        repaired.inspect_err(|failure| eprintln!("atomfix: the use after free got no repair: {}", failure.what)).unwrap_or_default();
     if !repaired.is_empty() {
         render::load::show_freed(&repaired);
         return Ok(Exit::Clean.into());

@@ -49,7 +49,7 @@ pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result
             "{output}: too little evidence: so few runs can pass by chance\n  help: raise --timeout, or make the load fail more often"
         ),
         Verdict::Hidden => println!(
-            "{output}: not confirmed: the load fails again if threads pause after releasing these locks, so they may only make the bug rare"
+            "{output}: not confirmed: the load fails again if threads pause after these locks and before their waits, so the locks may only make the bug rare"
         ),
         _ if hotfix.written.is_some() => println!(
             "{output}: not repaired: the load still fails, with this file and with {}",

@@ -189,6 +189,75 @@ long take_urgent(void) { return draw(1); }
     passes(&sandbox, "urgent");
 }
 
+/// The waiter misses a signal only if it is held up just before its wait, as it is with `SLOW`. The race on `next` is what fails the load.
+#[test]
+fn a_repair_that_leaves_a_lost_wake_up_is_not_confirmed() {
+    let sandbox = library(
+        &format!(
+            "{UNLOCKED}static pthread_cond_t opened; static _Atomic int is_open, has_looked;
+static void *enter(void *slow) {{
+  LOCKED(while (!is_open) {{ has_looked = 1; if (slow) usleep(2000); pthread_cond_wait(&opened, &mutex); }});
+  return 0;
+}}
+__attribute__((destructor)) static void meet(void) {{
+  for (int round = 0; round < 20; round++) {{
+    pthread_t other; is_open = has_looked = 0;
+    pthread_create(&other, 0, enter, getenv(\"SLOW\"));
+    while (!has_looked) sched_yield();
+    WORK is_open = 1, pthread_cond_signal(&opened), pthread_join(other, 0);
+  }}
+}}
+"
+        )
+        .replace("static long next;", "#include <unistd.h>\n#include <sched.h>\nstatic long next;"),
+    );
+    let said = sandbox.shell(&format!("{FIX} -- ./load"));
+    assert!(said.err.contains("taking this for a stress load"), "{said:?}");
+    if said.out.contains("dist/libn.so: repaired") {
+        sandbox.shell("SLOW=1 LD_LIBRARY_PATH=dist timeout 60 ./load").good();
+    } else {
+        assert!(said.code != 0 && said.out.contains("dist/libn.so: not "), "{said:?}");
+    }
+}
+
+/// The thread calls its copies of the callbacks outside the mutex. Only a hold over that whole loop keeps their owners from ending.
+#[test]
+fn a_hold_spans_the_inner_loop_of_a_thread_that_delivers_callbacks() {
+    let sandbox = Sandbox::new();
+    let code = "#include <string.h>
+#include <unistd.h>
+enum { MOST = 8 };
+struct listener { pthread_mutex_t own; long calls, is_alive; };
+static struct listener *listeners[MOST];
+static _Atomic int stops;
+static void call(struct listener *one) { pthread_mutex_lock(&one->own); if (!one->is_alive) _exit(1); WORK one->calls++; pthread_mutex_unlock(&one->own); }
+static void *deliver(void *unused) {
+  while (!stops) {
+    struct listener *copies[MOST + 1] = {0};
+    LOCKED(for (int n = 0, kept = 0; n < MOST; n++) if (listeners[n]) copies[kept++] = listeners[n]);
+    for (struct listener **next = copies; *next; next++) call(*next);
+    usleep(20);
+  }
+  return 0;
+}
+static void join(int n) { struct listener *one = calloc(1, sizeof *one); one->is_alive = 1; LOCKED(listeners[n] = one); }
+static void leave(int n) { LOCKED(struct listener *one = listeners[n]; listeners[n] = 0); one->is_alive = 0; }
+int main(void) {
+  pthread_t other; pthread_create(&other, 0, deliver, 0);
+  for (int round = 0; round < 1000; round++) {
+    for (int n = 0; n < MOST; n++) join(n);
+    usleep(round % 50);
+    for (int n = MOST; n--;) leave(n);
+  }
+  stops = 1;
+  return pthread_join(other, 0);
+}
+";
+    sandbox.write("app.c", format!("{HEAD}{code}"));
+    sandbox.shell("atomfix cc -w -g -O2 -pthread app.c -o app && atomfix fix ./app -o fixed --timeout 250").has(0, &["fixed: repaired"]);
+    sandbox.shell("for _ in 1 2 3; do ./fixed; done").good();
+}
+
 #[test]
 fn a_clock_that_is_read_without_a_lock_widens_no_repair() {
     let sandbox = library(

@@ -48,18 +48,33 @@ pub(super) fn openmp(scratch: &Path) -> Result<Vec<String>, Failure> {
     )
 }
 
-/// Those with which threads pause after they release an injected lock.
+/// The waits for a condition, in C and in both libraries of C++.
+const WAITS: [&str; 7] = [
+    "pthread_cond_wait",
+    "pthread_cond_timedwait",
+    "pthread_cond_clockwait",
+    "cnd_wait",
+    "cnd_timedwait",
+    "_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE",
+    "_ZNSt3__118condition_variable4waitERNS_11unique_lockINS_5mutexEEE",
+];
+
+/// Those with which threads pause after they release an injected lock, and before they wait for a condition.
 pub(super) fn pauses(scratch: &Path) -> Result<Vec<String>, Failure> {
-    let wraps = [model::abi::LOCK_RELEASE, model::abi::SCOPE_CLOSE].map(|hook| format!("-Wl,--wrap={}", hook.name));
-    Ok([&wraps[..], &linked(include_str!("support/pauses.c"), &[], &scratch.join("pauses.o"))?].concat())
+    pausing(&[model::abi::LOCK_RELEASE.name, model::abi::SCOPE_CLOSE.name], "", scratch)
 }
 
 /// The same for the unlocks of the program's own mutexes.
 pub(crate) fn unlock_pauses(scratch: &Path) -> Result<Vec<String>, Failure> {
     let unlocks = ["pthread_mutex_unlock", "pthread_rwlock_unlock", "pthread_spin_unlock", "mtx_unlock"];
     let wrappers = unlocks.map(|unlock| format!("PAUSE_AFTER_UNLOCK({unlock})\n")).concat();
-    let text = [include_str!("support/pauses.c"), include_str!("support/unlock_pauses.c"), &wrappers].concat();
-    Ok([&unlocks.map(|unlock| format!("-Wl,--wrap={unlock}"))[..], &linked(&text, &[], &scratch.join("pauses.o"))?].concat())
+    pausing(&unlocks, &[include_str!("support/unlock_pauses.c"), &wrappers].concat(), scratch)
+}
+
+fn pausing(releases: &[&str], wrappers: &str, scratch: &Path) -> Result<Vec<String>, Failure> {
+    let text = [include_str!("support/pauses.c"), wrappers, &WAITS.map(|wait| format!("PAUSE_BEFORE({wait})\n")).concat()].concat();
+    let wraps = releases.iter().chain(&WAITS).map(|name| format!("-Wl,--wrap={name}"));
+    Ok(wraps.chain(linked(&text, &[], &scratch.join("pauses.o"))?).collect())
 }
 
 /// Those that add ThreadSanitizer's `runtime`, and have it write its races to a file.

@@ -3,6 +3,6 @@
   int __real_##unlock(void *);                                            \
   __attribute__((visibility("hidden"))) int __wrap_##unlock(void *lock) { \
     int result = __real_##unlock(lock);                                   \
-    maybe_pause(__builtin_return_address(0), 0);                          \
+    maybe_pause(&releases, __builtin_return_address(0), 0);               \
     return result;                                                        \
   }

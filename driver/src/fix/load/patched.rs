@@ -68,7 +68,7 @@ impl Load {
     pub(crate) fn with_pauses(&self, versions: Versions<'_>, runs: &Runs, observer: Observer<'_>) -> Result<Option<Ending>, Failure> {
         let builds = self.relinked(versions, "paused", &support::unlock_pauses(self.runner.scratch.path())?)?;
         observer(Event::RunningLoad { build: "the patch and pauses", run: 1 });
-        self.runner.slowed(&builds, runs, observer)
+        self.runner.slowed(&builds, [&self.original, runs], observer)
     }
 
     /// Records the beginning of a run with a patch. A host that it changes is only rebuilt.

@@ -93,11 +93,19 @@ impl Runner {
         Ok((!was_cut && !self.interrupt.requested()).then_some(run))
     }
 
-    /// How a slower form of a build ends, which has passed its `runs`. `None` for a limit of time, which says nothing against it.
-    pub(super) fn slowed(&self, replaced: &Replaced, runs: &Runs, observer: Observer<'_>) -> Result<Option<Ending>, Failure> {
-        let run = self.once(replaced, None, patience(runs.longest()), observer)?;
-        let telling = run.filter(|run| run.deadlocked || !matches!(run.finished.ending, Ending::TimedOut | Ending::Signal(libc::SIGALRM)));
-        Ok(telling.map(|run| run.finished.ending))
+    /// How a slower form of a build ends, which has passed its `runs`. `None` for a limit of time, which says nothing against it,
+    /// unless the run was idle and has ended as the `original` does.
+    pub(super) fn slowed(
+        &self,
+        replaced: &Replaced,
+        [original, runs]: [&Runs; 2],
+        observer: Observer<'_>,
+    ) -> Result<Option<Ending>, Failure> {
+        let is_telling = |Timed { finished, time, deadlocked, .. }: &Timed| {
+            let hangs = *deadlocked || (original.failures.contains_key(&finished.ending) && time.cpu_ns < time.wall_ns / 2);
+            hangs || !matches!(finished.ending, Ending::TimedOut | Ending::Signal(libc::SIGALRM))
+        };
+        Ok(self.once(replaced, None, patience(runs.longest()), observer)?.filter(is_telling).map(|run| run.finished.ending))
     }
 
     /// Adds one run to the `runs` of a build. Returns whether it passed. The `limit` holds until one has.

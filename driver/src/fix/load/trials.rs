@@ -61,8 +61,8 @@ impl Trials<'_> {
         Ok(Some(self.candidates.len() - 1))
     }
 
-    /// Whether a candidate passes a plain run, and one in which threads pause after they release its locks. A lock that is too narrow
-    /// can pass the first, since a thread usually gets it back before any other.
+    /// Whether a candidate passes a plain run, and one in which threads pause after they release its locks and before they wait. A
+    /// lock that is too narrow can pass the first, since a thread usually gets it back before any other. So can one that only shifts a wake-up.
     pub(super) fn screen(&mut self, n: usize, limit: Duration) -> Result<bool, Failure> {
         let (runner, candidate) = (&self.load.runner, &mut self.candidates[n]);
         if !runner.passes(&candidate.builds, &mut candidate.runs, limit, self.observer)? {
@@ -71,7 +71,7 @@ impl Trials<'_> {
         let builds = self.workshop.instrumented(self.load, candidate, self.observer)?;
         let locked = builds.into_iter().zip(&candidate.decisions).filter_map(|(build, own)| has_locks(own).then_some(build));
         (self.observer)(Event::RunningLoad { build: "the repair and pauses", run: 1 });
-        let paused = runner.slowed(&Vec::from_iter(locked), &candidate.runs, self.observer)?;
+        let paused = runner.slowed(&Vec::from_iter(locked), [&self.load.original, &candidate.runs], self.observer)?;
         candidate.fails_with_pauses = paused.is_some_and(|ending| ending != Ending::Passed);
         Ok(!candidate.fails_with_pauses)
     }

@@ -57,7 +57,7 @@ pub(super) fn fit(context: &Context<'_>, lists: &mut [&mut Vec<Group>], candidat
 }
 
 /// A break is a guess if threads ran its code side by side, without a race on its data that the lock would remove. A lock by type taxes a
-/// whole program, so there it is one as soon as any threads have met.
+/// whole program, so there it is one as soon as any threads have met. Nothing shows that threads share a field without a mutex.
 fn is_guess(Context { totals, shared, execution, .. }: &Context<'_>, group @ Group { data, .. }: &Group) -> bool {
     let (sites, is_wide) = (|| group.usage.keys().flat_map(|&point| totals.recorded(point)), group.key == Key::Type);
     let is_own = |site| shared.of_site(site).iter().any(|id| data.variables.contains_key(id));
@@ -66,5 +66,5 @@ fn is_guess(Context { totals, shared, execution, .. }: &Context<'_>, group @ Gro
     let taxes_all = is_wide && !execution.is_open() && !totals.conflicts.is_empty();
     let is_tested = || taxes_all || (sites().any(|at| totals.sites[&at].concurrent) && !sites().any(races));
     let is_weak = |own| matches!(own, Evidence::Publication | Evidence::Race | Evidence::Pair) || (own == Evidence::Break && is_tested());
-    group.evidence.iter().copied().all(is_weak)
+    group.evidence.iter().all(|&own| is_weak(own) || (own == Evidence::StaticState && group.key == Key::Object))
 }

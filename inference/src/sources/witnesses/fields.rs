@@ -27,11 +27,13 @@ pub(super) fn claims(holds @ Holds { context, .. }: &Holds<'_>, fields: &[&Uses<
     });
     // Code that starts or joins a thread has the object to itself.
     let directs = |(function, _): Point| code.points(function).any(|at| matches!(code.sync(at), Some(SyncOp::Create | SyncOp::Join)));
+    // Code that callers run too may be given other objects.
+    let is_threads = |&at: &Point| inside.contains(at.0) && context.is_within(at, |own| starts.contains(&own.0));
     let mut records = BTreeMap::<&str, (&Uses<'_>, BTreeSet<FunctionId>)>::new();
     for (&uses, record) in fields.iter().filter_map(|uses| Some((uses, uses.record()?))) {
         // A lone load of a number is no evidence.
         let relies = |&at: &Point| code.call(at).is_some() || holds.paths[at.0.index()].loads_pointer(at.1);
-        let own = Vec::from_iter(uses.points().filter(relies).chain(uses.updates()).filter(|at| inside.contains(at.0)));
+        let own = Vec::from_iter(uses.points().filter(relies).chain(uses.updates()).filter(is_threads));
         let is_callers = |&at: &Point| !inside.contains(at.0) && is_shared_object(holds, uses, at) && !context.is_within(at, directs);
         let updates = Vec::from_iter(uses.updates().filter(|_| !own.is_empty()).filter(is_callers));
         let is_untested = !updates.is_empty() && [&own, &updates].iter().any(|side| !side.iter().any(ran));

@@ -25,7 +25,8 @@ static void *work(void *no) { for (int i = 0; i < 9; i++) shelf.stock(5); return
 int main() { pthread_t t; pthread_create(&t, 0, work, 0); work(0); pthread_join(t, 0); }\n";
     sandbox.write("load.cpp", load);
     let script = format!("{PROFILE}; atomfix c++ -g -O2 -pthread load.cpp build/libshelf.a -o load; atomfix infer ./load --profile build");
-    sandbox.shell(&script).has(0, &["\n1 precaution, paused", "protects Shelf.items"]);
+    let said = sandbox.shell(&script).has(0, &["\n2 precautions, paused", "protects Shelf.items", "protects notes, which has no mutex"]);
+    assert!(!said.out.contains("load.cpp"), "{}", said.out);
 }
 
 #[test]

@@ -17,6 +17,7 @@ const LAYERED: &[(&str, &[&str])] = &[
     ("inference", &["regions"]),
     ("inference", &["held"]),
     ("inference", &["uses"]),
+    ("inference", &["parties"]),
     ("inference", &["sources"]),
     ("inference", &["sources", "pairs"]),
     ("inference", &["sources", "discipline"]),

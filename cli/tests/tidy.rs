@@ -23,7 +23,7 @@ const SIZES: &[(&str, usize)] = &[
     ("explore/sandbox", 3_350),
     ("explore/scenarios", 5_350),
     ("explore/traffic", 1_550),
-    ("inference", 27_270),
+    ("inference", 27_220),
     ("model", 10_600),
     ("passes", 12_650),
     ("passes/clang", 1_300),

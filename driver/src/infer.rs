@@ -359,11 +359,6 @@ impl Inputs {
         }
     }
 
-    /// Wider ones, each for all races of one function on one variable.
-    pub(crate) fn operations(&self, constraints: &[Constraint]) -> Vec<Proposal> {
-        decide::operations(&self.program, &self.observations, &self.options(&[]), constraints)
-    }
-
     /// The pairs that experiments force, the riskiest first.
     pub(crate) fn suspects(&self) -> Vec<[SiteKey; 2]> {
         inference::pauses::suspects(&self.program, &self.observations, &self.options(&[]))

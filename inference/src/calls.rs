@@ -45,7 +45,6 @@ impl Above<'_> {
 
 impl Calls {
     /// The call graph of `program`.
-    #[must_use]
     pub(crate) fn of(program: &Program) -> Self {
         let mut by_name: BTreeMap<String, Vec<FunctionId>> = BTreeMap::new();
         let mut by_signature: BTreeMap<&str, Vec<FunctionId>> = BTreeMap::new();
@@ -69,7 +68,6 @@ impl Calls {
     }
 
     /// The same without some of the calls.
-    #[must_use]
     pub(crate) fn without(&self, is_left_out: impl Fn(FunctionId, NodeId) -> bool) -> Self {
         self.with(|function| self.callees[function.index()].clone().into_iter().filter(|own| !is_left_out(function, own.0)).collect())
     }
@@ -99,13 +97,11 @@ impl Calls {
     }
 
     /// Whether a direct call of this name calls a function of the program.
-    #[must_use]
     pub(crate) fn is_defined(&self, name: &str) -> bool {
         self.defined.contains(name)
     }
 
     /// The functions of the program that a node may call.
-    #[must_use]
     pub(crate) fn callees_at(&self, function: FunctionId, node: NodeId) -> &[FunctionId] {
         self.callees[function.index()].get(&node).map_or(&[], Vec::as_slice)
     }
@@ -121,13 +117,11 @@ impl Calls {
     }
 
     /// Functions that call each other, callees before callers.
-    #[must_use]
     pub(crate) fn components(&self) -> &[Vec<FunctionId>] {
         &self.components
     }
 
     /// The index of a function's component.
-    #[must_use]
     pub(crate) fn component_of(&self, function: FunctionId) -> usize {
         self.component_of[function.index()]
     }
@@ -138,7 +132,6 @@ impl Calls {
     }
 
     /// The functions of which something holds, and those that may call one of them, directly or not.
-    #[must_use]
     pub(crate) fn reaching(&self, own: impl Fn(FunctionId) -> bool) -> Set<FunctionId> {
         let reaches = self.may_reach(self.functions().filter(|&function| own(function)));
         self.functions().filter(|&function| reaches.any(&[function])).collect()
@@ -156,7 +149,6 @@ impl Calls {
     }
 
     /// Whether a function may call itself directly.
-    #[must_use]
     pub(crate) fn calls_itself(&self, function: FunctionId) -> bool {
         self.of_function(function).any(|(_, callees)| callees.contains(&function))
     }
@@ -172,7 +164,6 @@ fn components(callees: &[Callees]) -> Vec<Vec<FunctionId>> {
 }
 
 /// What a call itself waits for, if it waits for another thread or a peer.
-#[must_use]
 pub(crate) fn waits(call: &Call) -> Option<&str> {
     let waiting = matches!(call.sync, Some((SyncOp::Wait | SyncOp::Join | SyncOp::Meet, _)));
     (waiting || call.blocking == Some(Blocking::Peer)).then_some(match &call.callee {

@@ -89,24 +89,6 @@ pub fn proposals(program: &Program, observations: &Observations, options: &Optio
     found
 }
 
-/// Wider ways, for a failure that no few pairs exclude: all racing pairs of one function on one variable, the likeliest first.
-/// An operation that builds a message in a shared buffer has a pair for each of its steps.
-#[must_use]
-pub fn operations(program: &Program, observations: &Observations, options: &Options, constraints: &[Constraint]) -> Vec<Proposal> {
-    let analyzed = Analyzed::of(program);
-    let context = Context::of(&analyzed, observations, options);
-    let candidates = pairs::candidates(&context);
-    let mut found: Vec<Proposal> = Vec::new();
-    for mut regions in constrained::operations(&context, &candidates, constraints) {
-        regions.retain(|&region| can_enforce(&context, &Constraint::Exclusive(vec![region])));
-        let pairs: Vec<[SiteKey; 2]> = regions.iter().map(|region| [region.from, region.to]).collect();
-        if pairs.len() > 1 && found.iter().all(|known| known.pairs != pairs) {
-            found.push(Proposal { constraint: Constraint::Exclusive(regions), pairs });
-        }
-    }
-    found
-}
-
 /// Whether a result that a constraint excludes is one that no serial order gives. The options must not have the constraint yet.
 #[must_use]
 pub fn is_unserializable(program: &Program, observations: &Observations, options: &Options, constraint: &Constraint) -> bool {

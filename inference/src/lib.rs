@@ -40,6 +40,8 @@ mod held;
 
 mod uses;
 
+mod parties;
+
 mod claim;
 
 mod evidence;

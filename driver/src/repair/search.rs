@@ -37,8 +37,6 @@ use crate::project::constraints::Stored;
 
 /// An order forbids more than a lock, so that many locks are tried before each order.
 const LOCKS_FIRST: usize = 2;
-/// When no narrower lock is left against an atomicity violation, so many are tried that each cover a whole operation.
-const OPERATIONS: usize = 2;
 
 /// Which failures a search takes on.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -117,7 +115,7 @@ pub(crate) struct Search<'a> {
 impl Goal {
     /// A failure is given up after so many constraints.
     fn most_tried(self) -> usize {
-        if self == Self::Everything { 24 } else { 8 + OPERATIONS }
+        if self == Self::Everything { 24 } else { 8 }
     }
 
     /// Why a failure is not even tried.
@@ -347,10 +345,7 @@ impl<'a> Search<'a> {
                 inputs.constraints.iter().any(|old| !old.precaution && old.enforce == new.constraint && old.pairs() == new.pairs)
             };
             let is_new = |new: &Proposal| !self.tried.contains_key(new) && !is_stored(new);
-            let is_late = goal == Goal::Atomicity && tried + OPERATIONS >= goal.most_tried();
-            let narrow = if is_late { None } else { inputs.proposals(constraints.clone()).into_iter().find(is_new) };
-            let whole = || inputs.operations(&constraints).into_iter().take(OPERATIONS).find(is_new);
-            if let Some(new) = narrow.or_else(|| (goal == Goal::Atomicity).then(whole).flatten()) {
+            if let Some(new) = inputs.proposals(constraints).into_iter().find(is_new) {
                 return Ok(Ok((n, new)));
             }
         }

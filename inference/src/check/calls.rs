@@ -69,7 +69,6 @@ pub(super) type ProgramHolds = Vec<Held>;
 
 impl Effects {
     /// Computes them. Before calls of `endings` the thread gives up its injected locks.
-    #[must_use]
     pub(super) fn of(program: &Program, operations: &AllOperations, endings: &[String]) -> Self {
         let targets = resolve(program);
         let called: Vec<Vec<usize>> = targets.iter().map(|of| distinct(of.values().flatten().copied())).collect();
@@ -137,7 +136,6 @@ impl Effects {
     }
 
     /// The functions that a node may call with a lock of this kind still held.
-    #[must_use]
     pub(super) fn goes_on_to(&self, function: usize, at: NodeId, held: Kind) -> &[usize] {
         if held == Kind::Injected && self.gives_up(function, at) { &[] } else { self.targets(function, at) }
     }
@@ -148,25 +146,21 @@ impl Effects {
     }
 
     /// Whether the thread gives up its injected locks before this node, which calls what does not come back.
-    #[must_use]
     pub(super) fn gives_up(&self, function: usize, at: NodeId) -> bool {
         self.ending[function].contains(&at)
     }
 
     /// Whether control may come back from a function.
-    #[must_use]
     pub(super) fn comes_back(&self, function: usize) -> bool {
         self.ways_out.leads_out(function, NodeId(0))
     }
 
     /// The functions that take a lock themselves, at most how strongly.
-    #[must_use]
     pub(super) fn takers(&self, lock: AnyLock) -> Option<&BTreeMap<usize, Mode>> {
         self.takers.get(&lock)
     }
 
     /// Whether calls of some functions may come to one of `wanted`.
-    #[must_use]
     pub(super) fn may_come_to(&self, functions: &[usize], wanted: &BTreeSet<usize>) -> bool {
         let (mut seen, mut work) = (BTreeSet::new(), if wanted.is_empty() { Vec::new() } else { functions.to_vec() });
         while let Some(function) = work.pop_if(|function| !wanted.contains(function)) {
@@ -176,7 +170,6 @@ impl Effects {
     }
 
     /// For each function: how strongly, at most, a call of it may take a lock, if at all, with what is held of the one kind still held.
-    #[must_use]
     pub(super) fn may_take(&self, lock: AnyLock, held: Kind) -> Vec<Option<Mode>> {
         let callers = if held == Kind::Injected { &self.callers_going_on } else { &self.callers };
         let mut found = vec![None; self.of.len()];
@@ -195,13 +188,11 @@ impl Effects {
     }
 
     /// The functions of the program that a node may call.
-    #[must_use]
     pub(super) fn targets(&self, function: usize, node: NodeId) -> &[usize] {
         self.targets[function].get(&node).map_or(&[], Vec::as_slice)
     }
 
     /// Whether a node may wait for another thread or a peer.
-    #[must_use]
     pub(super) fn may_wait(&self, function: usize, at: NodeId, node: &Node) -> bool {
         let NodeKind::Call(call) = &node.kind else { return false };
         call.blocking == Some(Blocking::Peer)
@@ -224,7 +215,6 @@ impl Effects {
     }
 
     /// The program's locks that may be held at each node.
-    #[must_use]
     pub(super) fn program_holds(&self, f: usize, function: &Function) -> ProgramHolds {
         self.follow(f, function, &mut |_| ())
     }
@@ -277,13 +267,11 @@ impl Effects {
     }
 
     /// What people call a lock of the program.
-    #[must_use]
     pub(super) fn text(&self, name: Name) -> String {
         format!("lock {}", self.names[name.0])
     }
 
     /// Whether, and how, one of the program's locks may be held after a node, given how it is held before.
-    #[must_use]
     pub(super) fn program_step(&self, f: usize, at: NodeId, node: &Node, name: Name, before: Option<Mode>) -> BTreeSet<Option<Mode>> {
         let mut held = Held::from_iter(before.map(|mode| (name, mode)));
         self.step(f, at, node, &mut held, &mut |_| ());
@@ -355,7 +343,6 @@ fn resolve(program: &Program) -> Vec<BTreeMap<NodeId, Vec<usize>>> {
 }
 
 /// The modes in which a node's own operations take a lock.
-#[must_use]
 pub(super) fn acquires_at(operations: &super::machine::Operations, node: NodeId) -> Vec<Mode> {
     let actions = operations.at(At::Before(node)).iter();
     actions.filter_map(|action| if let Action::Acquire(mode, _) = action { Some(*mode) } else { None }).collect()

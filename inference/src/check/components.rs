@@ -4,7 +4,6 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 
 /// For each vertex the number of its component; an edge never leads to a component with a higher number.
-#[must_use]
 pub(super) fn components(edges: &[Vec<usize>]) -> Vec<usize> {
     // On the reversed graph, components that no path orders keep the order of their vertices. A loop makes each vertex exist.
     let reversed = edges.iter().enumerate().flat_map(|(from, all)| all.iter().copied().chain([from]).map(move |to| (to, from)));

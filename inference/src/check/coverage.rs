@@ -39,7 +39,6 @@ pub(super) struct Frame<'a> {
 }
 
 /// Everything that is wrong, one sentence each. `touchers` are those of the lock's places.
-#[must_use]
 pub(super) fn violations<'t>(frame: &Frame<'_>, touchers: impl FnOnce() -> &'t Touchers) -> Vec<Finding> {
     let mut found = Vec::new();
     let arriving = arriving(frame.function, frame.operations);

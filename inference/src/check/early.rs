@@ -19,14 +19,12 @@ pub(super) struct Early(BTreeSet<(usize, NodeId)>);
 
 impl Early {
     /// Finds them.
-    #[must_use]
     pub(super) fn of(program: &Program, effects: &Effects) -> Self {
         let search = Search { program, effects, names: program.functions.iter().map(Function::call_name).gather() };
         search.early().map(Self).unwrap_or_default()
     }
 
     /// Whether a node is one of them.
-    #[must_use]
     pub(super) fn has(&self, function: usize, node: NodeId) -> bool {
         self.0.contains(&(function, node))
     }

@@ -27,7 +27,6 @@ pub(crate) type AllOperations = BTreeMap<(LockId, FunctionKey), Operations>;
 pub(crate) type ByFunction<'a> = BTreeMap<FunctionKey, Vec<(LockId, &'a Operations)>>;
 
 /// Sorts a plan's operations by function.
-#[must_use]
 pub(crate) fn by_function(all: &AllOperations) -> ByFunction<'_> {
     let mut found = ByFunction::new();
     for ((lock, function), operations) in all {
@@ -37,7 +36,6 @@ pub(crate) fn by_function(all: &AllOperations) -> ByFunction<'_> {
 }
 
 /// Sorts a plan's operations by lock and function; switched-off locks have none.
-#[must_use]
 pub(crate) fn operations(plan: &Plan) -> AllOperations {
     let mut all = AllOperations::new();
     for lock in plan.locks.iter().filter(|lock| lock.enabled) {
@@ -55,7 +53,6 @@ pub(crate) fn operations(plan: &Plan) -> AllOperations {
 
 impl Operations {
     /// What runs at a place, in order.
-    #[must_use]
     pub(crate) fn at(&self, place: At) -> &[Action] {
         self.places.get(&place).map_or(&[], Vec::as_slice)
     }
@@ -66,7 +63,6 @@ impl Operations {
     }
 
     /// The holds before and after each operation at a place, in order, beginning with `hold`: at least one element.
-    #[must_use]
     pub(crate) fn trail(&self, place: At, hold: Hold) -> Vec<Hold> {
         let mut trail = vec![hold];
         trail.extend(self.at(place).iter().scan(hold, |hold, &action| {
@@ -77,7 +73,6 @@ impl Operations {
     }
 
     /// The hold after all operations at a place.
-    #[must_use]
     pub(crate) fn after(&self, place: At, hold: Hold) -> Hold {
         self.at(place).iter().fold(hold, |hold, &action| apply(hold, action))
     }
@@ -89,7 +84,6 @@ impl Operations {
 }
 
 /// What one operation does.
-#[must_use]
 pub(crate) fn apply(hold: Hold, action: Action) -> Hold {
     match (action, hold) {
         (Action::Acquire(mode, label), None) => Some((label, mode)),
@@ -102,7 +96,6 @@ pub(crate) fn apply(hold: Hold, action: Action) -> Hold {
 }
 
 /// The holds that can exist on arrival at each node that control can reach, before the operations there.
-#[must_use]
 pub(crate) fn arriving(function: &Function, operations: &Operations) -> BTreeMap<NodeId, BTreeSet<Hold>> {
     let mut found: BTreeMap<NodeId, BTreeSet<Hold>> = BTreeMap::new();
     if function.nodes.is_empty() {

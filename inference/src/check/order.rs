@@ -38,7 +38,6 @@ pub(super) struct Order {
 const MOST_STEPS: usize = 1_000_000;
 
 /// Looks at the whole program. A very large component is taken to be a circle, unless one of its locks `is_claimed` to be on none.
-#[must_use]
 pub(super) fn order(program: &Program, operations: &ByFunction<'_>, effects: &Effects, is_claimed: &dyn Fn(LockId) -> bool) -> Order {
     let rough = Rough::of(program, operations, effects);
     let (mut found, of_locks) = (Order::default(), &rough.edges[2 * program.functions.len()..]);

@@ -24,7 +24,6 @@ pub(super) struct Taking {
 
 impl Taking {
     /// Of one lock.
-    #[must_use]
     pub(super) fn of(effects: &Effects, lock: AnyLock) -> Self {
         let under = |held| effects.may_take(lock, held);
         Self { under_injected: under(Kind::Injected), under_program: under(Kind::Program) }
@@ -51,7 +50,6 @@ struct Taken {
 
 impl<'a> Scene<'a> {
     /// Follows every lock through the function.
-    #[must_use]
     pub(super) fn of(program: &'a Program, index: usize, operations: &ByFunction<'a>, effects: &'a Effects) -> Self {
         let function = &program.functions[index];
         let own = operations.get(&function.key).into_iter().flatten();
@@ -90,7 +88,6 @@ impl<'a> Scene<'a> {
     }
 
     /// Which locks are held when the function itself takes which others.
-    #[must_use]
     pub(super) fn pairs(&self) -> BTreeSet<(AnyLock, AnyLock)> {
         let mut found = BTreeSet::new();
         for at in (0..self.function.nodes.len()).map(NodeId::new) {
@@ -102,7 +99,6 @@ impl<'a> Scene<'a> {
     }
 
     /// Which injected locks are held when which functions are called.
-    #[must_use]
     pub(super) fn injected_at_calls(&self) -> Vec<(LockId, usize)> {
         let mut found = Vec::new();
         for (&lock, (operations, arriving)) in &self.injected {
@@ -141,7 +137,6 @@ impl<'a> Scene<'a> {
     }
 
     /// Every wait between some locks that may arise here, each lock looked at by itself.
-    #[must_use]
     pub(super) fn waits(&self, in_calls: &InCalls) -> BTreeSet<Wait> {
         let mut found = BTreeSet::new();
         let may_hold = |at: &NodeId| !self.injected.is_empty() || !self.program[at.index()].is_empty();
@@ -166,7 +161,6 @@ impl<'a> Scene<'a> {
     }
 
     /// Whether a wait can really arise here, both locks followed together.
-    #[must_use]
     pub(super) fn can_wait(&self, wait: &Wait, in_calls: &InCalls) -> bool {
         let ((held, held_mode), (wanted, wanted_mode)) = wait;
         let AnyLock::Injected(wanted) = wanted else { return true };

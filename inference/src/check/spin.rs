@@ -25,7 +25,6 @@ pub(super) struct Touchers {
 
 impl Touchers {
     /// Finds them among the functions that access each place.
-    #[must_use]
     pub(super) fn of(program: &Program, users: &BTreeMap<&Place, BTreeSet<usize>>, places: &BTreeSet<Place>) -> Self {
         let all: BTreeSet<usize> = places.iter().filter_map(|place| users.get(place)).flatten().copied().gather();
         let of = |how: fn(Rw) -> bool| {
@@ -47,7 +46,6 @@ fn touches(node: &Node, places: &BTreeSet<Place>, how: impl Fn(Rw) -> bool) -> b
 }
 
 /// A node of a loop that may wait and around which the lock is held, if there is one. `touchers` is asked only where a lock is held around a loop.
-#[must_use]
 pub(super) fn held_around_a_wait<'t>(
     frame: &Frame<'_>,
     arriving: &BTreeMap<NodeId, BTreeSet<Hold>>,

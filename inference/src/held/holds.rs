@@ -322,6 +322,11 @@ impl<'a> Holds<'a> {
         self.builders.contains_key(&function) || steps.any(|step| step.0 == Operation::Manage)
     }
 
+    /// Whether a node that no run has shown beside another thread is likely to run so.
+    pub(crate) fn is_likely_concurrent(&self, point: Point) -> bool {
+        self.has_rivals(point) && !self.sets_up(point.0) && !self.context.code.directs_threads(point.0)
+    }
+
     /// Whether a function unlocks what its caller has locked.
     pub(crate) fn inherits(&self, function: FunctionId, guard: &Address) -> bool {
         self.functions[function.index()].holds.iter().any(|(since, mutex)| *since == ENTRY && mutex.name.as_ref() == Some(guard))

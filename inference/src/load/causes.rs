@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use model::conflict::{Conflict, Hold, Side};
 use model::constraint::Region;
-use model::external::SyncOp;
 use model::ids::{FunctionId, SiteKey, fnv1a};
 use model::observation::Observations;
 use model::operation::Effect;
@@ -15,13 +14,13 @@ use model::plan::{Class, Plan};
 use model::program::Program;
 use predictor::ordered::Gather;
 
-use super::calls::Scope;
-use super::data::initializing;
 use crate::context::Context;
 use crate::held::holds::Holds;
 use crate::held::locking::Operation;
 use crate::observed::code::{Point, Site};
 use crate::options::Options;
+use crate::parties::calls::Scope;
+use crate::parties::data::initializing;
 use crate::pointers::analyzed::Analyzed;
 use crate::witness::{StoredParty, StoredWitness};
 
@@ -137,13 +136,12 @@ fn cause(scope: &Scope<'_>, all: &[Conflict], builders: &BTreeSet<FunctionId>, w
     let (code, mut regions, mut siblings) = (&scope.context.code, BTreeSet::new(), BTreeSet::new());
     for party in &witness.parties {
         let Some(first @ (function, _)) = party.sites.first().and_then(|&site| code.point(site)) else { continue };
-        let directs_threads = || code.points(function).any(|point| matches!(code.sync(point), Some(SyncOp::Create | SyncOp::Join)));
         let pairs = pairs(scope, function, party, plan);
         if !party.sites.is_disjoint(&frames) || (frames.is_empty() && !party.is_sibling) {
             let is_lone = |site: &&SiteKey| pairs.iter().all(|pair| pair.from != **site && pair.to != **site);
             let lone = party.sites.iter().filter(is_lone).filter(|site| frames.is_empty() || frames.contains(site));
             regions.extend(lone.map(|&site| Region { from: site, to: site, iterates: false }).chain(pairs.iter().copied()));
-        } else if scope.holds.has_rivals(first) && !scope.holds.sets_up(function) && !builders.contains(&function) && !directs_threads() {
+        } else if scope.holds.is_likely_concurrent(first) && !builders.contains(&function) {
             siblings.extend(pairs);
         }
     }

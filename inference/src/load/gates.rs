@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use predictor::ordered::set_of;
 
-use super::calls::Frames;
 use crate::base::sets::closure;
 use crate::held::classes::MutexId;
 use crate::held::holds::Holds;
 use crate::observed::code::Point;
+use crate::parties::calls::Frames;
 use crate::witness::{StoredParty, StoredWitness};
 
 /// A mutex that is held, and one that is locked under it.

@@ -1,12 +1,6 @@
 //! Proposes repairs from the conflicts that a failing load or a race report shows. They are witnesses, like those of overlapped calls,
 //! and become locks in the same way. Nothing here knows which one is right: the load decides.
 
-mod data;
-
-mod calls;
-
-mod parties;
-
 mod steps;
 
 pub mod causes;

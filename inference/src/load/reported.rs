@@ -10,7 +10,6 @@ use model::operation::{Effect, entry_of};
 use model::pair::{Meeting, Rw};
 use model::profile::SiteEvidence;
 
-use super::calls::Frames;
 use super::gates::gate;
 use super::stale::{Stale, stale};
 use super::steps::{Subject, finish};
@@ -18,6 +17,7 @@ use crate::context::Context;
 use crate::held::holds::Holds;
 use crate::observed::code::{Code, Point};
 use crate::options::Options;
+use crate::parties::calls::Frames;
 use crate::pointers::analyzed::Analyzed;
 use crate::rules::Rules;
 use crate::uses::table::Table;

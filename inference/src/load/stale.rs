@@ -4,10 +4,10 @@
 
 use std::cmp::Reverse;
 
-use super::calls::Frames;
 use crate::held::holds::Holds;
 use crate::observed::code::Point;
 use crate::observed::operands::source_name;
+use crate::parties::calls::Frames;
 use crate::uses::row::Uses;
 use crate::uses::table::Table;
 

@@ -5,6 +5,7 @@
 
 use model::evidence::Evidence;
 use model::plan::Risk;
+use predictor::ordered::set_of;
 
 use crate::held::holds::Holds;
 use crate::mechanism::group::Group;
@@ -13,8 +14,8 @@ use crate::sources::pairs::candidate::Candidate;
 
 /// Makes pairs without a known fault of those whose races are all removed by one of these repairs.
 pub(super) fn clear_races(holds: &Holds<'_>, repairs: &[Group], candidates: &mut [Candidate]) {
-    let context = holds.context;
-    for repair in repairs.iter().filter(|repair| repair.evidence.contains(&Evidence::ConfirmedBreak)) {
+    let (context, repaired) = (holds.context, set_of(repairs.iter().flat_map(|repair| &repair.candidates)));
+    for repair in repairs.iter().filter(|repair| repair.takes_mutex() || repair.evidence.contains(&Evidence::ConfirmedBreak)) {
         let guards = repair.address.as_ref().filter(|_| repair.takes_mutex()).map(|own| holds.classes_at(own)).unwrap_or_default();
         // The critical sections share a lock by type, so they are among its nodes.
         let has_lock = |at: Point| repair.usage.contains_key(&at) || guards.iter().any(|&id| holds.has(id, at));
@@ -25,7 +26,8 @@ pub(super) fn clear_races(holds: &Holds<'_>, repairs: &[Group], candidates: &mut
             let mut rivals = context.shared.conflicts(site).racing.iter();
             rivals.all(|&rival| is_locked(site) && is_locked(rival) && (is_at_fault(site) || is_at_fault(rival)))
         };
-        for candidate in candidates.iter_mut().filter(|own| own.risk == Risk::Race && own.sites().all(is_removed)) {
+        let others = candidates.iter_mut().enumerate().filter(|(n, _)| !repaired.contains(n)).map(|(_, own)| own);
+        for candidate in others.filter(|own| own.risk == Risk::Race && own.sites().all(is_removed)) {
             candidate.risk = Risk::Opportunity;
         }
     }

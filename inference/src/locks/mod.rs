@@ -7,10 +7,12 @@ mod grow;
 pub(crate) mod order;
 pub(crate) mod place;
 
-mod coarsen;
-mod repairs;
-
 mod budget;
+
+mod coarsen;
+mod widen;
+
+mod repairs;
 
 mod precautions;
 

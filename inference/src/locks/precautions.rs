@@ -15,6 +15,7 @@ use super::grow::Locks;
 use super::nesting::Nesting;
 use super::order::resolve;
 use super::repairs::Repairs;
+use super::widen::widen;
 use crate::mechanism::choose::keyed;
 use crate::mechanism::group::Group;
 use crate::mechanism::injected::{crosses_mutex, in_way_of_key};
@@ -23,10 +24,11 @@ use crate::regions::refusal::Refusal;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::chains::Chain;
+use crate::uses::table::Table;
 
 /// The precautions in lock order. They come before the repairs. Candidates that are too hot are refused.
 pub(super) fn precautions(
-    nesting: &Nesting<'_>,
+    (nesting, table): (&Nesting<'_>, &Table<'_>),
     candidates: &mut [Candidate],
     keys: &[Key],
     chains: &[Chain],
@@ -55,7 +57,7 @@ pub(super) fn precautions(
         for &n in left.iter().filter(|&&n| candidates[n].region.iter().flat_map(Region::points).any(|point| typed.contains(&point))) {
             keys[n] = Key::Type;
         }
-        let groups = locks_of(nesting, candidates, &keys, (evidence, &wanted), &mut left, &ordered);
+        let groups = locks_of((nesting, table), candidates, &keys, (evidence, &wanted), &mut left, &ordered);
         ordered.splice(..0, groups);
     }
     ordered.truncate(ordered.len() - repairs.locks.len());
@@ -64,7 +66,7 @@ pub(super) fn precautions(
 
 /// The locks of pairs with the same evidence in lock order, to come before `inner`. The candidates that get a lock or are refused leave `left`.
 fn locks_of(
-    nesting: &Nesting<'_>,
+    (nesting, table): (&Nesting<'_>, &Table<'_>),
     candidates: &mut [Candidate],
     keys: &[Key],
     (evidence, wanted): (Evidence, &BTreeSet<usize>),
@@ -96,6 +98,7 @@ fn locks_of(
             continue;
         }
         groups.extend(typed);
+        widen(nesting.holds, table, candidates, &mut groups);
         let groups = resolve(nesting, groups, inner, allowance);
         // Any contention would leave these unprotected, because their lock could not be hoisted above their own mutex.
         let lacking = groups.iter().filter(|group| group.lacks_hoists).flat_map(|group| &group.candidates);

@@ -17,6 +17,7 @@ use super::coarsen::coarsen;
 use super::grow::Locks;
 use super::nesting::Nesting;
 use super::order::resolve;
+use super::widen::widen;
 use crate::context::Context;
 use crate::mechanism::atomic::{is_atomic, is_free, sequences};
 use crate::mechanism::choose::addressed;
@@ -25,6 +26,7 @@ use crate::observed::spans::Does;
 use crate::regions::region::Region;
 use crate::sources::pairs::candidate::Candidate;
 use crate::sources::pairs::chains::Chain;
+use crate::uses::table::Table;
 
 /// The locks that are always on.
 #[derive(Default)]
@@ -36,7 +38,7 @@ pub(super) struct Repairs {
 }
 
 /// The repairs, in lock order.
-pub(super) fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
+pub(super) fn repairs(nesting: &Nesting<'_>, table: &Table<'_>, candidates: &[Candidate], keys: &[Key], chains: &[Chain]) -> Repairs {
     let Nesting { context, holds, .. } = nesting;
     let suspects: BTreeSet<usize> = (0..candidates.len()).filter(|&n| candidates[n].is_harmful(context)).gather();
     if suspects.is_empty() {
@@ -86,6 +88,7 @@ pub(super) fn repairs(nesting: &Nesting<'_>, candidates: &[Candidate], keys: &[K
     for group in found.atomic.iter_mut().chain(found.locks.iter_mut().filter(|group| !is_lock(group))) {
         group.usage.retain(|&point, _| !is_free(context, point));
     }
+    widen(holds, table, candidates, &mut found.locks);
     coarsen(nesting, &mut found.locks, is_lock);
     Repairs { locks: resolve(nesting, found.locks, &[], Allowance::UNLIMITED), ..found }
 }

@@ -69,7 +69,7 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>, beg
     promote::pairs(&mut ignored, &collisions, candidates);
     begins(5);
     let (keys, chains) = (keys(context, candidates), chains(context, candidates));
-    let mut repairs = repairs(&possible, candidates, &keys, &chains);
+    let mut repairs = repairs(&possible, &uses, candidates, &keys, &chains);
     add_other_updates(context, &mut repairs.atomic, candidates);
 
     begins(6);
@@ -78,15 +78,15 @@ pub(crate) fn select(context: &Context<'_>, candidates: &mut Vec<Candidate>, beg
     promote::locks(&holds, &collisions, &mut claimed);
     let (witnessed, mut suspects) = claimed.into_iter().partition(|group| group.class() == Class::Repair);
     let witnessed = resolve(&named, witnessed, &repairs.locks, Allowance::UNLIMITED);
-    clear_races(&holds, &witnessed, &mut candidates[..keys.len()]);
     let always_on = [&witnessed[..], &repairs.locks].concat();
+    clear_races(&holds, &always_on, &mut candidates[..keys.len()]);
     // Ordering only adds to a lock, so it is spared for those that do not fit already.
     fit(context, &mut [&mut suspects], candidates);
     let mut suspects =
         resolve(&named, suspects, &always_on, Allowance { limits_size: context.execution.is_closed(), ..Allowance::UNLIMITED });
     let inner = Repairs { atomic: repairs.atomic.clone(), locks: [&suspects[..], &always_on].concat() };
     begins(7);
-    let mut precautions = precautions(&executed, &mut candidates[..keys.len()], &keys, &chains, &inner);
+    let mut precautions = precautions((&executed, &uses), &mut candidates[..keys.len()], &keys, &chains, &inner);
     ignored.leave(&mut precautions, candidates);
     if context.options.max_overhead <= 0.0 {
         let unpaid = precautions.drain(..).chain(suspects.drain(..)).flat_map(|group| group.candidates);

@@ -178,6 +178,11 @@ impl<'a> Code<'a> {
         Some(self.call(point)?.sync.as_ref()?.0)
     }
 
+    /// Whether a function starts or joins a thread. It then mostly has its data to itself.
+    pub(crate) fn directs_threads(&self, function: FunctionId) -> bool {
+        self.points(function).any(|point| matches!(self.sync(point), Some(SyncOp::Create | SyncOp::Join)))
+    }
+
     /// Whether code can be inserted into a function.
     pub(crate) fn is_open(&self, function: FunctionId) -> bool {
         self.program.function(function).refused.is_none()

@@ -87,7 +87,6 @@ pub(crate) fn unknown_code(facts: &Facts<'_>, function: FunctionId, node: NodeId
 }
 
 /// Why a node may wait for another thread or a peer, if it may.
-#[must_use]
 pub(crate) fn blocks(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> Option<String> {
     let NodeKind::Call(call) = &facts.program.function(function).node(node).kind else { return None };
     let callees = facts.calls.callees_at(function, node).iter();
@@ -95,7 +94,6 @@ pub(crate) fn blocks(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> O
 }
 
 /// `file:line (function)`.
-#[must_use]
 pub(crate) fn node_text(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> String {
     facts.program.function(function).place_of(node)
 }

@@ -78,7 +78,6 @@ struct State<'a> {
 }
 
 /// Places locks for `pairs` and resolves the deadlocks that they could cause.
-#[must_use]
 pub(crate) fn resolve(facts: &Facts<'_>, order_facts: &OrderFacts<'_>, pairs: &[AdmittedPair], config: &Config) -> Resolution {
     let mut by_variable: BTreeMap<VariableId, Vec<AdmittedPair>> = BTreeMap::new();
     for pair in pairs {

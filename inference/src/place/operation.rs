@@ -104,7 +104,6 @@ pub struct Placement {
 }
 
 /// Places the operations. `updates` are labels already known to be upgraded from elsewhere.
-#[must_use]
 pub(crate) fn place(demand: &Demand<'_>, updates: &BTreeSet<NodeId>) -> Placement {
     let mut updates = updates.clone();
     loop {
@@ -374,7 +373,6 @@ fn merge(into: &mut Holds, from: &Holds) -> bool {
 }
 
 /// Which holds may arrive at and exist during each node of `within`, on paths that begin at `from` and stay in `within`.
-#[must_use]
 pub(crate) fn follow_along(flow: &Flow, placement: &Placement, from: NodeId, within: &Set<NodeId>) -> Followed {
     let start = placement.running.get(&from).cloned().unwrap_or(Holds { none: true, labels: BTreeMap::new() });
     let entering = flow.successors(from).iter().map(|&to| (to, over_edge(&start, placement.edges.get(&(from, to))))).collect();

@@ -21,7 +21,6 @@ use super::points_to::PointsTo;
 pub(super) const MOST_TARGETS: usize = 64;
 
 /// The program with calls and locks resolved.
-#[must_use]
 pub(crate) fn resolved(mut program: Program, points_to: &PointsTo, most_targets: usize) -> Program {
     let mut taken = BTreeMap::<String, BTreeSet<String>>::new();
     for function in program.functions.iter().filter(|function| program.taken.contains(&function.call_name())) {

@@ -43,7 +43,6 @@ struct Wrapper {
 }
 
 /// The program with the operations of wrappers at their calls.
-#[must_use]
 pub(crate) fn unwrapped(program: &Program) -> Program {
     let mut program = program.clone();
     let (fillings, endless) = (Fillings::of(&program), never_returning(&program));

@@ -72,7 +72,7 @@ impl fmt::Display for Evidence {
             Self::OtherResult => "a result differs, though no test fails",
             Self::HarmfulRace => "a race that can lose an update",
             Self::Publication => "it uses an object that it has handed to another thread",
-            Self::Race => "a race with no known harm",
+            Self::Race => "a data race",
             Self::StaticState => "its calls rely on static data that other threads can change",
             Self::Pair => "another thread could come between two accesses",
         })

@@ -34,7 +34,6 @@ struct Group {
 }
 
 /// Sorts the observed pairs.
-#[must_use]
 pub(crate) fn admit(facts: &Facts<'_>, config: &Config) -> Admission {
     let mut admission = Admission::default();
     let common = common_locks(facts);

@@ -68,7 +68,6 @@ fn merge(pairs: &mut Vec<AdmittedPair>) {
 }
 
 /// What a user must know about a set.
-#[must_use]
 pub(crate) fn finding(facts: &Facts<'_>, admission: &Admission, correlated: &Correlated) -> String {
     let name = facts.variables.get(correlated.variable);
     let kept = admission.pairs.iter().filter(|pair| pair.variable == correlated.variable).count();

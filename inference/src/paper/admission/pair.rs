@@ -39,13 +39,11 @@ pub(crate) struct AdmittedPair {
 
 impl AdmittedPair {
     /// What tells it from other pairs.
-    #[must_use]
     pub(crate) fn key(&self) -> (VariableId, FunctionId, NodeId, NodeId) {
         (self.variable, self.function, self.head, self.tail)
     }
 
     /// Whether its lock is to be held while `node` runs.
-    #[must_use]
     pub(crate) fn covers(&self, node: NodeId) -> bool {
         node == self.head || node == self.tail || self.interior.contains(node)
     }
@@ -94,7 +92,6 @@ impl Admission {
 }
 
 /// A pair that gets no lock, for the report.
-#[must_use]
 pub(crate) fn refusal(facts: &Facts<'_>, variable: Option<VariableId>, (from, to): (String, String), seen: u64, why: &str) -> Refused {
     let variable = variable.map_or_else(|| "?".to_owned(), |variable| facts.variables.get(variable).to_string());
     Refused { why: why.to_owned(), risk: None, variable, from, to, seen }

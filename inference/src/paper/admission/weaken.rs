@@ -18,7 +18,6 @@ use crate::paper::evidence::observed::Observed;
 use crate::paper::facts::{Facts, Place};
 
 /// Which of these observed pairs become READ.
-#[must_use]
 pub(crate) fn weakened(facts: &Facts<'_>, writing: &mut Touching<'_>, observed: &BTreeMap<Place, Atomicity>) -> BTreeSet<Place> {
     let exclusive = || observed.iter().filter(|(_, atomicity)| **atomicity == Atomicity::Exclusive).map(|(place, _)| *place);
     let mut found = BTreeSet::new();

@@ -41,7 +41,6 @@ pub(crate) struct Accesses {
 
 impl Accesses {
     /// Collects them.
-    #[must_use]
     pub(crate) fn of(program: &Program, variables: &Variables) -> Self {
         let of_node = |node: &model::program::Node| -> Vec<NodeAccess> {
             let direct = matches!(node.kind, NodeKind::Access(_));
@@ -63,7 +62,6 @@ impl Accesses {
     }
 
     /// What one node accesses itself.
-    #[must_use]
     pub(crate) fn of_node(&self, function: FunctionId, node: NodeId) -> &[NodeAccess] {
         &self.of[function.index()][node.index()]
     }
@@ -74,7 +72,6 @@ impl Accesses {
     }
 
     /// The nodes of a function that must access `variable`.
-    #[must_use]
     pub(crate) fn must(&self, function: FunctionId, variable: VariableId) -> Set<NodeId> {
         self.of_function(function).filter(|(_, access)| access.variable == variable && access.is_certain).map(|(node, _)| node).collect()
     }

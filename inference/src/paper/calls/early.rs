@@ -27,7 +27,6 @@ pub(crate) struct Early {
 
 impl Early {
     /// Finds them.
-    #[must_use]
     pub(crate) fn of(program: &Program, calls: &Calls) -> Self {
         let nothing = Self { nodes: vec![Set::default(); program.functions.len()] };
         let Some(main) = main_function(program, calls) else { return nothing };
@@ -52,7 +51,6 @@ impl Early {
     }
 
     /// Whether a node only runs before any thread is started.
-    #[must_use]
     pub(crate) fn has(&self, function: FunctionId, node: NodeId) -> bool {
         self.nodes.get(function.index()).is_some_and(|nodes| nodes.contains(node))
     }

@@ -17,7 +17,6 @@ use crate::base::sets::Set;
 use crate::calls::Calls;
 
 /// For each function, the nodes that control may pass on its way back to the caller, by return or by an exception.
-#[must_use]
 pub(crate) fn returning(program: &Program, calls: &Calls) -> Vec<Set<NodeId>> {
     let throws = throwing(program, calls);
     let mut all = vec![Set::default(); program.functions.len()];
@@ -38,7 +37,6 @@ pub(crate) fn returning(program: &Program, calls: &Calls) -> Vec<Set<NodeId>> {
 
 /// The functions, as calls name them, that are called by name, never come back, and may take one of the program's locks or `touch` what is
 /// protected.
-#[must_use]
 pub(crate) fn endings(program: &Program, calls: &Calls, returning: &[Set<NodeId>], touch: impl Fn(FunctionId) -> bool) -> BTreeSet<String> {
     let takes = |(_, call): (NodeId, &Call)| matches!(call.sync, Some((SyncOp::Lock | SyncOp::ReadLock, _)));
     let minding = calls.reaching(|function| touch(function) || program.function(function).calls().any(takes));
@@ -55,7 +53,6 @@ pub(crate) fn endings(program: &Program, calls: &Calls, returning: &[Set<NodeId>
 }
 
 /// Whether a node calls one of these.
-#[must_use]
 pub(crate) fn is_ending(program: &Program, endings: &BTreeSet<String>, function: FunctionId, node: NodeId) -> bool {
     let kind = &program.function(function).node(node).kind;
     matches!(kind, NodeKind::Call(Call { callee: Callee::Direct(name), .. }) if endings.contains(name))

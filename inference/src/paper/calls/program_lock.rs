@@ -77,13 +77,11 @@ fn step(op: SyncOp, lock: ProgramLockId) -> Option<LockStep> {
 
 impl ProgramLocks {
     /// The name of a class.
-    #[must_use]
     pub(crate) fn name(&self, lock: ProgramLockId) -> &Place {
         &self.names[lock.0 as usize]
     }
 
     /// Follows the program's locks through all functions, callees before callers.
-    #[must_use]
     pub(crate) fn of(program: &Program, calls: &Calls, flows: &[Flow]) -> Self {
         let all = program.functions.iter().flat_map(|function| &function.nodes).filter_map(named);
         let names: Vec<Place> = all.flat_map(|(_, locks)| locks).cloned().gather::<BTreeSet<_>>().into_iter().collect();

@@ -28,7 +28,6 @@ pub(crate) struct Reach<'a> {
 
 impl<'a> Reach<'a> {
     /// Nothing yet.
-    #[must_use]
     pub(crate) fn new(calls: &'a Calls) -> Self {
         Self { calls, blocks: vec![FixedBitSet::new(); calls.components().len()] }
     }
@@ -48,7 +47,6 @@ impl<'a> Reach<'a> {
     }
 
     /// Whether a call of `function` may do it.
-    #[must_use]
     pub(crate) fn has(&self, function: FunctionId, fact: usize) -> bool {
         self.blocks[self.calls.component_of(function)].contains(fact % SLOTS)
     }

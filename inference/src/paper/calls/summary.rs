@@ -14,7 +14,6 @@ use crate::calls::{Above, Calls, waits};
 use crate::paper::calls::access::{Accesses, NodeAccess};
 
 /// Why each function may wait for another thread or a peer and then return, if it may. Indexed by `FunctionId`, as `returning` is (`ends`).
-#[must_use]
 pub(crate) fn blocking(program: &Program, calls: &Calls, returning: &[Set<NodeId>]) -> Vec<Option<String>> {
     // What waits elsewhere, or calls what waits, does not come back.
     let own = |f: FunctionId| program.function(f).calls().filter(move |(node, _)| returning[f.index()].contains(*node));
@@ -46,7 +45,6 @@ pub(crate) enum Touch {
 
 impl Touch {
     /// Whether an access is such. To give an object back is neither: nobody finds another value in it.
-    #[must_use]
     pub(crate) fn is(self, access: &NodeAccess) -> bool {
         self.includes(access.rw) && !access.ends
     }

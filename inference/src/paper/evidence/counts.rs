@@ -17,7 +17,6 @@ pub(crate) struct Counts {
 
 impl Counts {
     /// Collects them.
-    #[must_use]
     pub(crate) fn of(evidence: &Evidence) -> Self {
         let mut by_site: BTreeMap<SiteKey, u64> = evidence.sites.iter().map(|(&site, known)| (site, known.seen)).gather();
         for (pair, (known, _)) in &evidence.pairs {
@@ -30,7 +29,6 @@ impl Counts {
     }
 
     /// How often a node ran; `None` if nothing tells.
-    #[must_use]
     pub(crate) fn of_node(&self, program: &Program, function: FunctionId, node: NodeId) -> Option<u64> {
         program.function(function).node(node).site.and_then(|site| self.by_site.get(&site)).copied()
     }

@@ -29,7 +29,6 @@ pub(crate) struct Exposure {
 
 impl Exposure {
     /// Collects both from what was seen of each site.
-    #[must_use]
     pub(crate) fn of(program: &Program, evidence: &Evidence, accesses: &Accesses, variables: &Variables, early: &Early) -> Self {
         let seen = |site: SiteKey| evidence.sites.get(&site).map(|site| site.concurrent);
         let (mut contended, mut written) = (Set::default(), Set::default());

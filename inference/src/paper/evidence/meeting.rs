@@ -38,7 +38,6 @@ pub(crate) struct Meetings<'a> {
 
 impl<'a> Meetings<'a> {
     /// Collects them. `trusted` leaves of each site's locks those whose names runs have in common.
-    #[must_use]
     pub(crate) fn of(evidence: &'a Evidence, variables: &Variables, trusted: impl Fn(&BTreeSet<LockName>) -> BTreeSet<LockName>) -> Self {
         let mut of_variable: BTreeMap<VariableId, Vec<(SiteKey, Held)>> = BTreeMap::new();
         for (&site, seen) in &evidence.sites {
@@ -60,14 +59,12 @@ impl<'a> Meetings<'a> {
     }
 
     /// Whether somebody else gave the object of these accesses back, though nothing put that behind them.
-    #[must_use]
     pub(crate) fn met_an_end(&self, accesses: &BTreeSet<SiteKey>) -> bool {
         self.ends.iter().any(|&end| self.worst(accesses, end).is_some())
     }
 
     /// Whether what is held over a pair with these accesses keeps out every access of the variable that could come between and matters: from
     /// what is to be kept READ, only those that write.
-    #[must_use]
     pub(crate) fn keep_out(&self, variable: VariableId, ends: &BTreeSet<SiteKey>, held: &BTreeSet<LockName>, kept: Atomicity) -> bool {
         let matters = |site: &SiteKey| kept == Atomicity::Exclusive || self.evidence.sites.get(site).is_none_or(|seen| seen.rw != Rw::Read);
         let often = |site: &SiteKey| self.evidence.sites.get(site).is_some_and(|seen| seen.seen >= ENOUGH_TO_TELL);

@@ -20,7 +20,6 @@ pub(crate) struct Observed<'a> {
 }
 
 /// What was seen of each set.
-#[must_use]
 pub(crate) fn observed<'a>(evidence: &'a Evidence, variables: &Variables, correlated: &'a [Correlated]) -> Vec<Observed<'a>> {
     correlated.iter().map(|correlated| Observed { correlated, pairs: pairs_of(evidence, variables, correlated) }).collect()
 }

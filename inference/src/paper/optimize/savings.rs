@@ -9,7 +9,6 @@ use crate::paper::evidence::counts::Counts;
 use crate::paper::placement::Placements;
 
 /// What the first two saved in the placements as they are.
-#[must_use]
 pub(crate) fn savings(program: &Program, counts: &Counts, placements: &Placements) -> Vec<Saving> {
     let mut releases = Saving { optimization: Optimization::Releases.to_string(), operations: 0, executions: 0 };
     let mut acquisitions = Saving { optimization: Optimization::Acquisitions.to_string(), operations: 0, executions: 0 };

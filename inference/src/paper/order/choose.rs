@@ -20,7 +20,6 @@ fn cost(facts: &Facts<'_>, function: FunctionId, node: NodeId) -> i64 {
 }
 
 /// The place of every variable of `tangles` in the order.
-#[must_use]
 pub(crate) fn rank(facts: &Facts<'_>, tangles: &[Tangle], graph: &OrderGraph) -> Rank {
     let mut weights: BTreeMap<(VariableId, VariableId), i64> = BTreeMap::new();
     for (edge, witnesses) in &graph.edges {

@@ -70,7 +70,6 @@ pub(crate) struct OrderFacts<'a> {
 
 impl<'a> OrderFacts<'a> {
     /// The calls during which a lock that is held before stays held.
-    #[must_use]
     pub(crate) fn calls_under(&self, held: LockKey) -> &'a Calls {
         match held {
             LockKey::Injected(_) => self.going_on,
@@ -101,7 +100,6 @@ impl OrderGraph {
     }
 
     /// The locks of each cycle of waits, largest sets that wait on each other: for each component, its edges.
-    #[must_use]
     pub(crate) fn cycles(&self) -> Vec<Vec<Edge>> {
         let edges: Vec<&Edge> = self.edges.keys().collect();
         let mut graph: DiGraph<(), ()> = DiGraph::new();

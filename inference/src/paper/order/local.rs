@@ -141,7 +141,6 @@ fn holds(placement: &Placement, moment: Moment) -> &BTreeMap<NodeId, Holds> {
 }
 
 /// The nodes at which control may arrive with `origin` held.
-#[must_use]
 pub(crate) fn region(
     facts: &OrderFacts<'_>,
     function: FunctionId,

@@ -40,7 +40,6 @@ fn program(lock: LockKey) -> Option<ProgramLockId> {
 
 impl ProgramCycle {
     /// A cycle of the full graph.
-    #[must_use]
     pub(crate) fn of(graph: &OrderGraph, cycle: &[Edge]) -> Self {
         let nesting = |edge: &Edge| {
             let at = *graph.edges.get(edge)?.first()?;
@@ -53,13 +52,11 @@ impl ProgramCycle {
     }
 
     /// As far as the skeleton of the order tells.
-    #[must_use]
     pub(crate) fn of_tangle(locks: &[LockKey]) -> Self {
         Self { locks: locks.iter().filter_map(|&lock| program(lock)).gather(), nestings: Vec::new() }
     }
 
     /// What a user must know.
-    #[must_use]
     pub(crate) fn finding(&self, names: &ProgramLocks, source: &Program) -> String {
         let sites = source.sites();
         let name = |lock: ProgramLockId| source_name(source, &sites, names.name(lock));

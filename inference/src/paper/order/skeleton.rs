@@ -30,7 +30,6 @@ impl Tangle {
     }
 
     /// Whether its locks may wait for each other, as far as the skeleton tells.
-    #[must_use]
     pub(crate) fn is_cyclic(&self) -> bool {
         self.locks.len() > 1
     }
@@ -76,7 +75,6 @@ impl Vertices {
 impl Order<'_> {
     /// All locks, tangle by tangle, those before others that are taken while they are held; ties go to the smaller ids. Where one node
     /// acquires several locks, they count as taken in the order of `rank`, if there is one yet.
-    #[must_use]
     pub(crate) fn tangles(&self, placements: &Placements, rank: Option<&Rank>) -> Vec<Tangle> {
         let calls = self.facts.calls;
         let variables = placements.spots.keys().next_back().map_or(0, |(variable, _)| variable.index() + 1);

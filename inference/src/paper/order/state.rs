@@ -23,7 +23,6 @@ pub(crate) struct Order<'a> {
 
 impl<'a> Order<'a> {
     /// Looks at all functions.
-    #[must_use]
     pub(crate) fn of(facts: &'a OrderFacts<'a>, placements: &Placements) -> Self {
         let mut takers: BTreeMap<ProgramLockId, Vec<(FunctionId, Mode)>> = BTreeMap::new();
         for (f, steps) in facts.locks.steps.iter().enumerate() {

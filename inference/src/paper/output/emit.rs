@@ -14,7 +14,6 @@ use crate::place::actions::{Labels, operations_of};
 use crate::place::operation::Placement;
 
 /// Writes the plan. `order` lists the variables that get a lock, in lock order.
-#[must_use]
 pub(crate) fn plan(facts: &Facts<'_>, admission: &Admission, placements: &Placements, order: &[VariableId], build: &str) -> Plan {
     let mut labels = Labels::default();
     let mut pairs: BTreeMap<VariableId, Vec<&AdmittedPair>> = BTreeMap::new();
@@ -72,7 +71,6 @@ fn cost_of(facts: &Facts<'_>, function: FunctionId, placement: &Placement) -> u6
 }
 
 /// How many operations of each kind a plan has.
-#[must_use]
 pub(crate) fn count(plan: &Plan) -> BTreeMap<&'static str, u64> {
     let mut counts = BTreeMap::new();
     for operation in plan.locks.iter().flat_map(|lock| &lock.operations) {

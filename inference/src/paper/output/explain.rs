@@ -13,7 +13,6 @@ use crate::variables::variable::Variables;
 const SHOWN: usize = 8;
 
 /// Explains one site.
-#[must_use]
 pub(crate) fn explain(program: &Program, site: SiteKey, variables: &Variables, points_to: &PointsTo) -> String {
     let names = Names { program, sites: program.sites() };
     let Some(places) = variables.places_of(site) else {

@@ -47,7 +47,6 @@ impl Statistics {
     }
 
     /// Counts.
-    #[must_use]
     pub(crate) fn of(facts: &Facts<'_>, admission: &Admission, resolution: &Resolution, plan: &Plan, program_locks: usize) -> Self {
         let mut rows = Vec::new();
         let mut row = |name: &str, value: String| rows.push((name.to_owned(), value));

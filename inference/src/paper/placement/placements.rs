@@ -52,7 +52,6 @@ impl Placements {
 }
 
 /// The constraints of the admitted pairs.
-#[must_use]
 pub(crate) fn constraints(pairs: &[AdmittedPair]) -> BTreeMap<Spot, Constraints> {
     let mut all: BTreeMap<Spot, Constraints> = BTreeMap::new();
     for pair in pairs {

@@ -1,8 +1,7 @@
 //! Turns the regions of each `Constraint::Exclusive` into candidate pairs that must get a lock. They are modeled as writing one synthetic
 //! variable per constraint, so that they exclude each other.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use model::constraint::{self, Constraint};
 use model::plan::Risk;
@@ -58,21 +57,6 @@ pub(crate) fn observed_pairs(context: &Context<'_>, candidates: &[Candidate], co
     };
     let found = Vec::from_iter(regions.iter().filter_map(parts).flatten().gather::<BTreeSet<_>>());
     if found.iter().any(is_wide) || !regions.iter().any(is_wide) { found } else { Vec::new() }
-}
-
-/// The racing pairs of each function on each variable: first where one is a region of these constraints, and then the most numerous.
-pub(crate) fn operations(context: &Context<'_>, candidates: &[Candidate], constraints: &[Constraint]) -> Vec<Vec<constraint::Region>> {
-    let races = |pair: &&Candidate| pair.unit != Unit::Constraint && pair.region.is_ok() && pair.races(context);
-    let mut by_subject: BTreeMap<_, BTreeSet<constraint::Region>> = BTreeMap::new();
-    for (pair, [from, to]) in candidates.iter().filter(races).filter_map(|pair| Some((pair, pair.ends(context)?))) {
-        let region = constraint::Region { from, to, iterates: false };
-        pair.variables.iter().for_each(|&id| _ = by_subject.entry((pair.frontier.function, id)).or_default().insert(region));
-    }
-    let named: Vec<_> =
-        constraints.iter().flat_map(|one| if let Constraint::Exclusive(regions) = one { &regions[..] } else { &[] }).collect();
-    let mut found = Vec::from_iter(by_subject.into_values());
-    found.sort_by_cached_key(|own| (!named.iter().any(|region| own.contains(region)), Reverse(own.len())));
-    found.into_iter().map(Vec::from_iter).collect()
 }
 
 /// `None` if a region's code is gone, waits on every path, or runs so long that a lock would serialize the threads.

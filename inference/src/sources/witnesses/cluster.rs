@@ -98,7 +98,7 @@ pub(crate) fn claims<'a>(holds: &'a Holds<'a>, uses: &Table<'a>) -> Vec<Claim<'a
 
 /// A guess from the code alone, which locks these nodes as if they were parties at fault. Those that do not write share the lock.
 /// `workers` are the functions in whose loops a thread spends its life.
-pub(super) fn guess(holds: &Holds<'_>, mut data: Data, users: &Users, workers: &Set<FunctionId>) -> Claim<'static> {
+pub(crate) fn guess(holds: &Holds<'_>, mut data: Data, users: &Users, workers: &Set<FunctionId>) -> Claim<'static> {
     let iterations = |function| if workers.contains(function) { Iterations::Apart } else { Iterations::ByCode };
     let member = |(&function, own)| ((function, true), Member { iterations: iterations(function), ..Member::unlocked(own) });
     let members = users.by_function.iter().map(member).gather();

@@ -25,8 +25,7 @@ pub(super) fn claims(holds @ Holds { context, .. }: &Holds<'_>, fields: &[&Uses<
         let calls = |function| code.points(function).filter(move |at| enters_loops || code.loop_around(function, at.1, at.1).is_none());
         Set::closure(starts.iter().copied(), |function| calls(function).flat_map(|call| callees(context, call)))
     });
-    // Code that starts or joins a thread has the object to itself.
-    let directs = |(function, _): Point| code.points(function).any(|at| matches!(code.sync(at), Some(SyncOp::Create | SyncOp::Join)));
+    let directs = |(function, _): Point| code.directs_threads(function);
     // Code that callers run too may be given other objects.
     let is_threads = |&at: &Point| inside.contains(at.0) && context.is_within(at, |own| starts.contains(&own.0));
     let mut records = BTreeMap::<&str, (&Uses<'_>, BTreeSet<FunctionId>)>::new();

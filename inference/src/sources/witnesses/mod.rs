@@ -8,4 +8,4 @@ mod parameters;
 mod siblings;
 pub(crate) mod statics;
 
-pub(crate) use cluster::{claims, leave_to_loads};
+pub(crate) use cluster::{claims, guess, leave_to_loads};

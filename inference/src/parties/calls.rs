@@ -13,50 +13,50 @@ use crate::observed::code::Point;
 use crate::uses::users::{Accesses, Users};
 
 /// A stack: the nodes that each frame may mean, the innermost first.
-pub(super) type Frames = Vec<Vec<Point>>;
+pub(crate) type Frames = Vec<Vec<Point>>;
 
 /// Which calls of a function count.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Callers {
+pub(crate) enum Callers {
     /// An access through an unnamed pointer may be to any data, so only its callers that ran have to do with this.
     Ran,
     All,
 }
 
-pub(super) struct Scope<'a> {
-    pub(super) context: &'a Context<'a>,
-    pub(super) holds: &'a Holds<'a>,
+pub(crate) struct Scope<'a> {
+    pub(crate) context: &'a Context<'a>,
+    pub(crate) holds: &'a Holds<'a>,
     /// The functions that may get locks.
-    pub(super) open: Set<FunctionId>,
+    pub(crate) open: Set<FunctionId>,
     /// Those that a thread enters once, and in whose loop it uses shared data. A lock around one would run the threads one after another.
-    pub(super) workers: Set<FunctionId>,
+    pub(crate) workers: Set<FunctionId>,
 }
 
 impl<'a> Scope<'a> {
-    pub(super) fn new(context: &'a Context<'a>, holds: &'a Holds<'a>, open: Set<FunctionId>) -> Self {
+    pub(crate) fn new(context: &'a Context<'a>, holds: &'a Holds<'a>, open: Set<FunctionId>) -> Self {
         let leading = context.execution.with_callers(context.shared.conflicting().map(|(site, _)| site.point));
         let looping: Set<FunctionId> = leading.into_iter().filter(|&point| is_in_loop(context, point)).map(|point| point.0).collect();
         let workers = looping.iter().filter(|&function| is_entered_once(context, function, &mut Set::default())).collect();
         Self { context, holds, open, workers }
     }
 
-    pub(super) fn callers(&self, function: FunctionId) -> impl Iterator<Item = Point> {
+    pub(crate) fn callers(&self, function: FunctionId) -> impl Iterator<Item = Point> {
         self.holds.context.known_callers(function).filter(move |call| !self.workers.contains(function) && self.open.contains(call.0))
     }
 
     /// The nodes that have taken the mutexes which a node's own function holds there.
-    pub(super) fn acquired(&self, point: Point) -> Vec<Point> {
+    pub(crate) fn acquired(&self, point: Point) -> Vec<Point> {
         self.holds.at(point).map(|&(since, _)| (point.0, since)).filter(|&since| self.context.code.node(since).site.is_some()).collect()
     }
 
     /// Whether code that gets no locks has called it.
-    pub(super) fn is_entry(&self, function: FunctionId) -> bool {
+    pub(crate) fn is_entry(&self, function: FunctionId) -> bool {
         let execution = &self.context.execution;
         execution.is_called_from_outside(function) || execution.callers(function).iter().any(|call| !self.open.contains(call.0))
     }
 
     /// Adds some accesses with their calls. Code that only unwinds or aborts is left out, unless it ran.
-    pub(super) fn add(&self, leading: &mut Users, accesses: impl Iterator<Item = (Point, bool)>, callers: Callers) {
+    pub(crate) fn add(&self, leading: &mut Users, accesses: impl Iterator<Item = (Point, bool)>, callers: Callers) {
         let ran = |point: Point| self.context.execution.at(point).ran;
         let counts = |point: Point| ran(point) || (callers == Callers::All && self.context.code.may_return(point));
         let (mut pending, mut entered) = (Vec::from_iter(accesses), BTreeSet::new());
@@ -71,7 +71,7 @@ impl<'a> Scope<'a> {
     }
 
     /// Whether one call of a function can pass two of its nodes, or one twice. Another thread can then come between them.
-    pub(super) fn has_pair(&self, function: FunctionId, points: &Accesses) -> bool {
+    pub(crate) fn has_pair(&self, function: FunctionId, points: &Accesses) -> bool {
         let later = |point: &Point| self.context.code.flow(function).after(point.1, |_| true);
         match points.len() {
             1 => !self.workers.contains(function) && points.keys().any(|&point| is_in_loop(self.context, point)),
@@ -80,7 +80,7 @@ impl<'a> Scope<'a> {
     }
 
     /// The accesses and calls with which a function can begin and end.
-    pub(super) fn ends(&self, function: FunctionId) -> BTreeSet<Point> {
+    pub(crate) fn ends(&self, function: FunctionId) -> BTreeSet<Point> {
         let (code, flow) = (&self.context.code, self.context.code.flow(function));
         let has_site = |node: NodeId| code.node((function, node)).site.is_some();
         let nearest = |mut pending: Vec<NodeId>, next: &dyn Fn(NodeId) -> Vec<NodeId>| {

@@ -16,7 +16,7 @@ use crate::uses::table::Table;
 use crate::uses::users::Users;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Sharing {
+pub(crate) enum Sharing {
     /// It is in a data race.
     Racing,
     /// The same, but it is only initialized or freed. The fault lies with the pointer to it, or the load orders this in a way that is not seen.
@@ -29,15 +29,15 @@ pub(super) enum Sharing {
     Stream,
 }
 
-pub(super) struct Datum {
-    pub(super) sharing: Sharing,
+pub(crate) struct Datum {
+    pub(crate) sharing: Sharing,
     /// Its conflicting accesses.
-    pub(super) seen: Users,
+    pub(crate) seen: Users,
     /// All uses of the same global, field or state of the C library, except those that were seen to initialize it.
-    pub(super) named: Users,
+    pub(crate) named: Users,
     /// The uses of what that global or field points to.
-    pub(super) pointed: Users,
-    pub(super) is_freed: bool,
+    pub(crate) pointed: Users,
+    pub(crate) is_freed: bool,
 }
 
 /// The conflicting accesses of each variable.
@@ -55,7 +55,7 @@ fn initialization(Context { code, totals, .. }: &Context<'_>) -> impl Fn(&Site) 
 }
 
 /// The conflicting writes that do.
-pub(super) fn initializing(context: &Context<'_>) -> BTreeSet<Site> {
+pub(crate) fn initializing(context: &Context<'_>) -> BTreeSet<Site> {
     conflicting(context)
         .flatten()
         .filter(|site| site.effect != Effect::Free && site.effect.writes())
@@ -63,7 +63,7 @@ pub(super) fn initializing(context: &Context<'_>) -> BTreeSet<Site> {
         .gather()
 }
 
-pub(super) fn data(holds: &Holds<'_>, table: &Table<'_>) -> Vec<Datum> {
+pub(crate) fn data(holds: &Holds<'_>, table: &Table<'_>) -> Vec<Datum> {
     let context = holds.context;
     let (Context { code, shared, execution, .. }, initializes) = (context, initialization(context));
     let states = |point: Point| code.callee(point).into_iter().flat_map(kept);

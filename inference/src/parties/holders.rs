@@ -19,7 +19,7 @@ use crate::witness::{Iterations, StoredParty, StoredWitness};
 const MOST_CALLERS: usize = 3;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Data {
+pub(crate) enum Data {
     Racing,
     Conflicting,
     /// Racing data, and all input and output.
@@ -28,7 +28,7 @@ pub(super) enum Data {
 
 /// A function holds the lock from its first use of the data to its last, in callees too.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Extent {
+pub(crate) enum Extent {
     /// The functions with the accesses, and so many levels of callers that use the data more than once.
     Levels(usize),
     /// For a race report, which names few accesses: also the uses of what the data points to. A function that only reads the data, or only
@@ -41,14 +41,14 @@ pub(super) enum Extent {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Guard {
+pub(crate) enum Guard {
     /// The program's mutex, an atomic instruction or copies, where one of these fits.
     Cheapest,
     /// A new lock, which the program's critical sections take too.
     New,
 }
 
-pub(super) type Step = (Data, Extent, Guard);
+pub(crate) type Step = (Data, Extent, Guard);
 
 struct Builder<'a> {
     scope: &'a Scope<'a>,
@@ -62,7 +62,7 @@ struct Builder<'a> {
 }
 
 /// Each with whether its data is in a race.
-pub(super) fn witnesses(scope: &Scope<'_>, all: &[Datum], step: Step) -> Vec<(StoredWitness, bool)> {
+pub(crate) fn witnesses(scope: &Scope<'_>, all: &[Datum], step: Step) -> Vec<(StoredWitness, bool)> {
     let chosen = Vec::from_iter(all.iter().filter(|datum| match datum.sharing {
         Sharing::Racing => true,
         Sharing::Published | Sharing::Announced | Sharing::Synchronized => step.0 == Data::Conflicting,

@@ -313,3 +313,28 @@ long take(void) { return 0; }
     assert!(!narrow.out.contains("(sell): implicated"));
     harden("").has(0, &["found and repaired by overlapping", "2 repairs,", "(sell): implicated"]);
 }
+
+#[test]
+fn a_race_in_a_passing_workload_gets_the_lock_of_a_load_unless_that_is_over_the_budget() {
+    let sandbox = library(UNLOCKED);
+    let light = "#include <pthread.h>
+long take(void);
+static void *draw(void *no) { return take(), take(), no; }
+int main(void) { pthread_t t; pthread_create(&t, 0, draw, 0), draw(0), pthread_join(t, 0); }";
+    sandbox.write("light.c", light);
+    sandbox.shell("gcc -pthread light.c -o light -L. -ln -Wl,-rpath,$PWD; atomfix profile libn.so --seed 1 -- ./light").good();
+    client(&sandbox, "other", ["take_two"; 2]);
+    let runs = "for _ in 1 2 3 4 5; do ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=dist ./other; done";
+    sandbox.shell(&format!("atomfix harden libn.so -o dist/libn.so; {runs}")).has(0, &["1 precaution"]);
+    sandbox.shell(&format!("atomfix harden libn.so -o dist/libn.so --max-overhead 0.0001; {runs}")).has(1, &["1 precaution"]);
+}
+
+#[test]
+fn a_repair_must_cover_a_pair_that_fails_the_load_only_with_a_pause_in_it() {
+    let code = "static long next, audits;
+static void audit(void) { long own; LOCKED(own = audits); LOCKED(if (audits != own) _Exit(1); audits = own + 1); }
+static long draw(void) { long own = next; WORK next = own + 1; return own; }
+long take(void) { static _Thread_local int calls; if (++calls % 1000 == 1) audit(); return draw(); }
+";
+    repaired(&library(code)).has(0, &["protects next", "protects audits"]);
+}

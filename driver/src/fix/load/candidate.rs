@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use inference::load::Repair;
 use inference::overlap::boundary::{Boundary, Role};
+use inference::pauses::{Place, places};
 use model::delays::Delays;
 use model::ids::FunctionKey;
 use model::plan::{Class, Key, Mechanism};
 use profiler::perturb::Seed;
 
 use super::recognized::Load;
-use super::recorder::{Recorder, Recording};
+use super::recorder::{File, Recorder, Recording};
 use super::tally::Runs;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
@@ -24,6 +25,7 @@ use crate::build::variant;
 use crate::infer::{Decision, Inputs};
 use crate::project::Project;
 use crate::project::linked::Linked;
+use crate::project::load::as_passing;
 use crate::repair::parts::for_library;
 
 /// A repair for each file of the load.
@@ -35,7 +37,7 @@ pub(super) struct Candidate {
     /// The hardened builds of the files that get a lock.
     pub(super) builds: Vec<(Project, PathBuf)>,
     pub(super) runs: Runs,
-    /// Whether the load fails if threads pause between two holds of its locks.
+    /// Whether the load fails if threads pause outside of its locks.
     pub(super) fails_with_pauses: bool,
 }
 
@@ -49,6 +51,19 @@ impl Candidate {
         self.decisions.iter().zip(&other.decisions).all(|(Decision { plan, .. }, Decision { plan: other, .. })| {
             plan.locks.len() == other.locks.len() && plan.locks.iter().zip(&other.locks).all(|(a, b)| a.is_like(b))
         })
+    }
+
+    /// The files in which it has no lock.
+    pub(super) fn unlocked<'f>(&self, files: &'f [File]) -> impl Iterator<Item = &'f File> {
+        files.iter().zip(&self.decisions).filter(|(_, own)| !has_locks(own)).map(|(file, _)| file)
+    }
+
+    /// The places within the pairs on data that it leaves alone.
+    pub(super) fn uncovered(&self, files: &[File]) -> Vec<Place> {
+        let witnesses = self.proposal.iter().flat_map(|repair| &repair.witnesses);
+        let covered = BTreeSet::from_iter(witnesses.flat_map(|own| own.parties.iter().flat_map(|party| &party.sites).chain(&own.data)));
+        let all = files.iter().flat_map(|file| places(&file.program, &as_passing(file.seen.clone()), &Default::default()));
+        all.filter(|place| !covered.contains(&place.site)).collect()
     }
 
     /// Its locks in a few words.
@@ -155,7 +170,7 @@ impl Workshop {
         observer: Observer<'_>,
     ) -> Result<Recording, Failure> {
         let builds = self.instrumented(load, candidate, observer)?;
-        let unlocked = load.files.iter().zip(&candidate.decisions).filter(|(_, own)| !has_locks(own)).map(|(file, _)| file);
-        Recorder::new(&load.runner, &builds, unlocked)?.record(&mut load.files, (delays, Seed(load.options.settings.seed)), limit, observer)
+        let recorder = Recorder::new(&load.runner, &builds, candidate.unlocked(&load.files))?;
+        recorder.record(&mut load.files, (delays, Seed(load.options.settings.seed)), limit, observer)
     }
 }

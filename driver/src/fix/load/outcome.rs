@@ -10,7 +10,7 @@ pub enum Verdict {
     Repaired,
     /// It passed every run, but these were too few, or the original fails too seldom.
     TooFewRuns,
-    /// It passed every run, but fails if threads pause between two holds of its locks. They may only make the failure rare.
+    /// It passed every run, but fails if threads pause outside of its locks. They may only make the failure rare.
     Hidden,
     /// It still fails, or no file was written.
     Left,

@@ -4,16 +4,18 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use inference::pauses::Place;
 use model::delays::Delays;
 use model::observation::{Observations, Outcome};
 use model::pass::Hooks;
+use model::pauses::MOST_PLACES;
 use model::plan::Plan;
 use model::program::Program;
 use profiler::observe::observe;
 use profiler::perturb::{Seed, Watching, record_setting};
-use profiler::run::Ending;
+use profiler::run::{Ending, Timed};
 use profiler::symbols::Symbols;
-use profiler::{ProfileError, collect};
+use profiler::{ProfileError, collect, pauses};
 
 use super::runner::{Recorded, Replaced, Runner};
 use crate::base::error::Failure;
@@ -90,12 +92,8 @@ impl<'a> Recorder<'a> {
         observer: Observer<'_>,
     ) -> Result<Recording, Failure> {
         observer(Event::RecordingLoad);
-        let folder = self.runner.scratch.path().join("recordings");
-        fs::create_dir_all(&folder).map_err(|error| ProfileError::Write { path: folder.clone(), error })?;
-        let mut setting = record_setting(&folder, seed, Watching::Nothing, &[]);
-        setting.push(format!(":operations=1:delay={}:serial={}", delays as u64, u8::from(delays == Delays::Staggered)));
-        let recorded = Recorded { setting: &setting, preload: self.preload.as_ref().map(|(library, _)| &**library) };
-        let run = self.runner.once(self.builds, Some(recorded), limit, observer)?;
+        let steering = format!(":delay={}:serial={}", delays as u64, u8::from(delays == Delays::Staggered));
+        let (run, folder) = (self.run(seed, &steering, limit, observer)?, self.folder()?);
         let frees = files.iter().flat_map(|file| frees(&file.program)).collect();
         let processes = observe(&folder, &Symbols::default(), &frees, Outcome::Failed)?;
         collect::discard(&folder)?;
@@ -112,5 +110,27 @@ impl<'a> Recorder<'a> {
             recording.has_news |= add_new(&mut file.seen, about(new.clone(), &file.program));
         }
         Ok(recording)
+    }
+
+    /// How a run ends whose threads pause at some places, each until another thread uses the same memory.
+    pub(super) fn pause(&self, places: &[Place], limit: Duration, observer: Observer<'_>) -> Result<Option<Ending>, Failure> {
+        let places =
+            places.iter().take(MOST_PLACES).map(|own| (own.site, pauses::Place { firsts: &own.firsts, count: Default::default() }));
+        let steering = format!(":delay=0{}", pauses::write(&self.folder()?, &places.collect())?);
+        let run = self.run(Seed(0), &steering, limit, observer)?;
+        collect::discard(&self.folder()?)?;
+        Ok(run.map(|run| run.finished.ending))
+    }
+
+    fn folder(&self) -> Result<PathBuf, ProfileError> {
+        let path = self.runner.scratch.path().join("recordings");
+        fs::create_dir_all(&path).map(|()| path.clone()).map_err(|error| ProfileError::Write { path, error })
+    }
+
+    fn run(&self, seed: Seed, steering: &str, limit: Duration, observer: Observer<'_>) -> Result<Option<Timed>, Failure> {
+        let mut setting = record_setting(&self.folder()?, seed, Watching::Nothing, &[]);
+        setting.push(format!(":operations=1{steering}"));
+        let recorded = Recorded { setting: &setting, preload: self.preload.as_ref().map(|(library, _)| &**library) };
+        self.runner.once(self.builds, Some(recorded), limit, observer)
     }
 }

@@ -51,6 +51,11 @@ pub(super) fn patience(passing: Duration) -> Duration {
     passing * 4 + Duration::from_secs(2)
 }
 
+/// Whether a limit of time has ended a run: ours, or the load's own alarm.
+pub(super) fn is_late(ending: Ending) -> bool {
+    matches!(ending, Ending::TimedOut | Ending::Signal(libc::SIGALRM))
+}
+
 impl Runner {
     pub(crate) fn time_left(&self) -> Duration {
         if self.interrupt.requested() { Duration::ZERO } else { self.deadline.get().saturating_duration_since(Instant::now()) }
@@ -103,7 +108,7 @@ impl Runner {
     ) -> Result<Option<Ending>, Failure> {
         let is_telling = |Timed { finished, time, deadlocked, .. }: &Timed| {
             let hangs = *deadlocked || (original.failures.contains_key(&finished.ending) && time.cpu_ns < time.wall_ns / 2);
-            hangs || !matches!(finished.ending, Ending::TimedOut | Ending::Signal(libc::SIGALRM))
+            hangs || !is_late(finished.ending)
         };
         Ok(self.once(replaced, None, patience(runs.longest()), observer)?.filter(is_telling).map(|run| run.finished.ending))
     }

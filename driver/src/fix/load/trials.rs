@@ -7,7 +7,9 @@ use profiler::run::Ending;
 
 use super::candidate::{Candidate, Proposal, Workshop, has_locks};
 use super::outcome::{Attempt, Verdict};
-use super::recognized::Load;
+use super::recognized::{Load, RECORDED};
+use super::recorder::Recorder;
+use super::runner::is_late;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::build::witnessed::is_outdated;
@@ -61,18 +63,25 @@ impl Trials<'_> {
         Ok(Some(self.candidates.len() - 1))
     }
 
-    /// Whether a candidate passes a plain run, and one in which threads pause after they release its locks and before they wait. A
-    /// lock that is too narrow can pass the first, since a thread usually gets it back before any other. So can one that only shifts a wake-up.
+    /// Whether a candidate passes a plain run, one in which threads pause after they release its locks and before they wait, and one in
+    /// which they pause within the pairs that it leaves. A lock that is too narrow, or on other data, can pass the first by its timing alone.
     pub(super) fn screen(&mut self, n: usize, limit: Duration) -> Result<bool, Failure> {
         let (runner, candidate) = (&self.load.runner, &mut self.candidates[n]);
         if !runner.passes(&candidate.builds, &mut candidate.runs, limit, self.observer)? {
             return Ok(false);
         }
         let builds = self.workshop.instrumented(self.load, candidate, self.observer)?;
-        let locked = builds.into_iter().zip(&candidate.decisions).filter_map(|(build, own)| has_locks(own).then_some(build));
+        let locked = builds.iter().cloned().zip(&candidate.decisions).filter_map(|(build, own)| has_locks(own).then_some(build));
         (self.observer)(Event::RunningLoad { build: "the repair and pauses", run: 1 });
         let paused = runner.slowed(&Vec::from_iter(locked), [&self.load.original, &candidate.runs], self.observer)?;
         candidate.fails_with_pauses = paused.is_some_and(|ending| ending != Ending::Passed);
+        let places = candidate.uncovered(&self.load.files);
+        if !candidate.fails_with_pauses && !places.is_empty() {
+            let recorder = Recorder::new(runner, &builds, candidate.unlocked(&self.load.files))?;
+            let ending = recorder.pause(&places, RECORDED * 2 + candidate.runs.longest(), self.observer)?;
+            // The recorder slows the load, so only the original's own failure counts, and no limit of time.
+            candidate.fails_with_pauses = ending.is_some_and(|own| !is_late(own) && self.load.original.failures.contains_key(&own));
+        }
         Ok(!candidate.fails_with_pauses)
     }
 

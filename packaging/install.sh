@@ -6,9 +6,9 @@ prefix=$2
 top=$(dirname "$0")/..
 
 install -D -t "$prefix/bin" "$built/atomfix" "$built/atomfix-passes"
-ln -sf atomfix "$prefix/bin/atomfix-cc"
-ln -sf atomfix "$prefix/bin/atomfix-c++"
-ln -sf atomfix "$prefix/bin/cargo-atomfix"
+for name in atomfix-cc atomfix-c++ cargo-atomfix atomfix-llvm-ar atomfix-llvm-ranlib atomfix-clang-scan-deps; do
+    ln -sf atomfix "$prefix/bin/$name"
+done
 
 data() { install -D -m 644 "$@"; }
 data -t "$prefix/lib/atomfix" "$built/libatomfix_passes.so"

@@ -10,7 +10,7 @@
 //! | anything else | the bitcode, before optimization |
 //! | it compiles, and has no `-g..` | `-gline-tables-only`, and a mark that says so |
 //! | it compiles, and has `-W..` | a copy of each such flag, which clang stores with the unit and does not read |
-//! | it has `-flto` | `-fno-lto`, and a note |
+//! | it has `-flto` | `-fno-lto`, the opposite of each option that needs it, and a note |
 
 pub(super) mod mapped;
 pub(super) mod unsanitized;
@@ -151,7 +151,7 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
     let mut only_inputs = false;
     let mut sources = Vec::new();
     let mut output = None;
-    let mut warnings = Vec::new();
+    let (mut warnings, mut without_lto) = (Vec::new(), Vec::new());
     let (mut objects, mut neither, mut preprocesses, mut unmarked) = (false, false, false, false);
     while let Some(argument) = arguments.next() {
         let text = argument.as_bytes();
@@ -173,6 +173,8 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
             b"-M" | b"-MM" | b"-fsyntax-only" | b"--analyze" | b"--precompile" => neither = true,
             b"-S" | b"--assemble" | b"-emit-llvm" | b"-emit-ast" | b"-cc1" | b"-cc1as" => untouched = true,
             b"-fno-integrated-as" | b"-no-integrated-as" | b"-save-temps" | b"--save-temps" => assembly_text = true,
+            b"-fwhole-program-vtables" => without_lto.push("-fno-whole-program-vtables"),
+            b"-fvirtual-function-elimination" => without_lto.push("-fno-virtual-function-elimination"),
             b"-fno-lto" => additions.after.clear(),
             _ if text.starts_with(b"-print-") || text.starts_with(b"--print-") => untouched = true,
             _ if text == b"-flto" || text.starts_with(b"-flto=") => additions.after = vec!["-fno-lto"],
@@ -200,6 +202,7 @@ pub(super) fn additions(arguments: &[OsString]) -> Additions {
         Stage::Link
     };
     additions.note = (!additions.after.is_empty()).then_some(LTO_NOTE);
+    additions.after.extend(without_lto.into_iter().filter(|_| additions.note.is_some()));
     additions.before = [&["--start-no-unused-arguments"][..], &EMBED].concat();
     if !sources.is_empty() && !debug {
         // Assemblers that read clang's text complain about the sums in its newest form of line tables.
@@ -246,92 +249,4 @@ pub(super) fn is_compiled(input: &OsStr, language: Option<&[u8]>) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn of(line: &str) -> Additions {
-        additions(&line.split_whitespace().map(OsString::from).collect::<Vec<_>>())
-    }
-
-    #[test]
-    fn assembly_and_bitcode_outputs_and_questions_are_left_alone() {
-        for line in [
-            "-S a.c",
-            "-emit-llvm -c a.c",
-            "-c a.c -S",
-            "-Xclang -emit-llvm -c a.c",
-            "-cc1 -emit-obj a.c",
-            "-print-prog-name=ld",
-            "--print-search-dirs",
-        ] {
-            assert_eq!(of(line), Additions { stage: Stage::Neither, ..Additions::default() }, "{line}");
-        }
-    }
-
-    #[test]
-    fn a_value_is_not_an_option() {
-        for line in ["-c a.c -o -S", "-Xlinker -S a.c", "-c a.c -D -S", "a.c -MF -S"] {
-            assert!(of(line).before.contains(&"-fembed-bitcode=all"), "{line}");
-        }
-    }
-
-    #[test]
-    fn line_tables_are_added_where_c_is_compiled_without_debug_information() {
-        for (line, expected) in [
-            ("-c a.c", true),
-            ("-x c -", true),
-            ("-xc++ -", true),
-            ("a.o b.cpp", true),
-            ("-- a.c", true),
-            ("-c -g a.c", false),
-            ("-c -ggdb3 a.c", false),
-            ("-c -g0 a.c", false),
-            ("-c a.s", false),
-            ("-c a.S", false),
-            ("-x assembler-with-cpp a.c", false),
-            ("a.o -lm", false),
-            ("-fno-integrated-as -c a.c", true),
-            ("--gcc-toolchain=/x -c a.c", true),
-        ] {
-            assert_eq!(of(line).before.contains(&"-gline-tables-only"), expected, "{line}");
-        }
-    }
-
-    #[test]
-    fn link_time_optimization_is_switched_off_with_a_note() {
-        for line in ["-flto -c a.c", "-flto=thin a.c", "-fno-lto -flto=full a.o"] {
-            let additions = of(line);
-            assert_eq!(additions.after, ["-fno-lto"], "{line}");
-            assert!(additions.note.is_some());
-        }
-        assert_eq!(of("-flto -fno-lto a.c").note, None);
-    }
-
-    #[test]
-    fn the_last_word_on_the_linker_counts() {
-        assert_eq!(of("a.o").linker, Linker::Default);
-        assert_eq!(of("-fuse-ld=gold -fuse-ld=lld a.o").linker, Linker::Named("lld".to_owned()));
-        assert_eq!(of("--ld-path=/x/ld -fuse-ld=lld a.o").linker, Linker::Path("/x/ld".into()));
-    }
-
-    #[test]
-    fn what_a_call_makes_is_known() {
-        let objects = |names: &[&str]| Stage::Objects(names.iter().map(PathBuf::from).collect());
-        for (line, stage) in [
-            ("-c a.c", objects(&["a.o"])),
-            ("-c x/a.tar.c ../b.cpp c.s", objects(&["a.tar.o", "b.o"])),
-            ("-x c -c - plain", objects(&["-.o", "plain.o"])),
-            ("a.c -c -o b.o", objects(&["b.o"])),
-            ("a.c -c -ob.o", objects(&["b.o"])),
-            ("a.c -c --output=b.o", objects(&["b.o"])),
-            ("a.c -E -c", Stage::Preprocessed(None)),
-            ("a.c -E -P", Stage::Neither),
-            ("a.c -E -M", Stage::Neither),
-            ("-c a.c -fsyntax-only", Stage::Neither),
-            ("a.c -o -c", Stage::Link),
-            ("a.c -MD", Stage::Link),
-        ] {
-            assert_eq!(of(line).stage, stage, "{line}");
-        }
-    }
-}
+mod tests;

@@ -113,6 +113,12 @@ pub fn run(language: Language, arguments: &[OsString]) -> Result<ExitStatus, Cap
     command.status().map_err(start)
 }
 
+/// Becomes another program of LLVM. Returns only if that cannot be started.
+pub fn run_tool(name: &str, arguments: &[OsString]) -> Result<ExitStatus, CaptureError> {
+    let tool = toolchain::find_named(name)?;
+    Err(CaptureError::ToolStart { source: Command::new(&tool).args(arguments).exec(), tool })
+}
+
 /// Renames the sections that clang added to a new object, and notes what its assembly embeds. What is no such object (`-o /dev/null`) stays
 /// as it is.
 pub(super) fn finish(object: &Path) {

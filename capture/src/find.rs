@@ -8,7 +8,7 @@ use object::read::elf::{Dyn, ElfFile64};
 use object::{Object, ObjectKind, ObjectSection, ReadCache, SectionFlags, elf};
 
 use super::record::{HARDENED_SECTION, LASTING_SECTION, LINK_SECTION, LinkRecord, OutputKind};
-use super::section::aside;
+use super::section::{BITCODE_SECTION, aside};
 
 /// The loaded sections that a new run path or build ID changes.
 pub(super) const REWRITTEN: [&str; 4] = [".dynamic", ".dynstr", ".dynsym", ".note.gnu.build-id"];
@@ -122,9 +122,25 @@ pub fn edited_from<'f>(files: &'f [(PathBuf, Option<Image>)], installed: &Path, 
     files.iter().filter_map(evidence).max().map(|(_, file)| file)
 }
 
-/// The files with a link record in a folder and `depth` levels below, sorted. Links, our own folders and compiler probes are left out.
+/// The files with a link record in a folder and `depth` levels below, sorted.
 #[must_use]
 pub fn linked_below(folder: &Path, depth: usize) -> Vec<(PathBuf, LinkRecord)> {
+    files_below(folder, depth).into_iter().filter_map(|path| record_of(&path).map(|record| (path, record))).collect()
+}
+
+/// The programs and shared libraries below a folder that have objects of `atomfix cc`, but that another compiler has linked.
+#[must_use]
+pub fn linked_by_others(folder: &Path) -> Vec<PathBuf> {
+    let has_bitcode = |path: &Path| {
+        let content = ReadCache::new(regular(path)?);
+        let file = ElfFile64::<object::Endianness, _>::parse(&content).ok().filter(|file| file.kind() != ObjectKind::Relocatable)?;
+        file.sections().find(|own| own.name().is_ok_and(|name| name.ends_with(BITCODE_SECTION))).map(drop)
+    };
+    files_below(folder, usize::MAX).into_iter().filter(|path| has_bitcode(path).is_some() && record_of(path).is_none()).collect()
+}
+
+/// Links, our own folders and compiler probes are left out.
+fn files_below(folder: &Path, depth: usize) -> Vec<PathBuf> {
     let mut entries: Vec<fs::DirEntry> = fs::read_dir(folder).into_iter().flatten().flatten().collect();
     entries.sort_by_key(fs::DirEntry::file_name);
     let mut found = Vec::new();
@@ -132,8 +148,8 @@ pub fn linked_below(folder: &Path, depth: usize) -> Vec<(PathBuf, LinkRecord)> {
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
         let is_skipped = name.ends_with(".atomfix") || ["CMakeFiles", "meson-private", ".git"].contains(&name.as_str());
         match entry.file_type() {
-            Ok(kind) if kind.is_dir() && depth > 0 && !is_skipped => found.extend(linked_below(&path, depth - 1)),
-            Ok(kind) if kind.is_file() => found.extend(record_of(&path).map(|record| (path, record))),
+            Ok(kind) if kind.is_dir() && depth > 0 && !is_skipped => found.extend(files_below(&path, depth - 1)),
+            Ok(kind) if kind.is_file() => found.push(path),
             _ => {}
         }
     }

@@ -5,9 +5,11 @@
 
 pub(super) mod scripts;
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use super::record::{Giver, Input, InputKind, LinkRecord, OutputKind};
+use super::response;
 
 /// A linker's command line, taken apart.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -275,6 +277,21 @@ pub(super) fn without_side_outputs(mut arguments: impl Iterator<Item = String>) 
             Some((name, _)) if side.contains(&name) => {}
             None if side.contains(&name) => _ = arguments.next(),
             _ => kept.push(argument),
+        }
+    }
+    kept
+}
+
+/// GNU's linkers refuse the options of a plugin that they were not given. Clang gives none, since `-flto` is switched off.
+pub(super) fn without_idle_plugin_options(arguments: &[OsString]) -> Vec<OsString> {
+    let is = |argument: &OsString, name| argument.to_str().and_then(long_name).and_then(|own| own.split('=').next()) == Some(name);
+    let has_plugin = response::expand(arguments).iter().any(|argument| is(argument, "plugin"));
+    let (mut rest, mut kept) = (arguments.iter(), Vec::new());
+    while let Some(argument) = rest.next() {
+        if has_plugin || !is(argument, "plugin-opt") {
+            kept.push(argument.clone());
+        } else if argument.to_str().is_some_and(takes_next) {
+            rest.next();
         }
     }
     kept

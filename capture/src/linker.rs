@@ -32,7 +32,7 @@ pub fn run(program: &OsStr, arguments: &[OsString]) -> Result<ExitStatus, Captur
     let call: Call = serde_json::from_str(&text)
         .map_err(|error| CaptureError::DamagedInput { origin: format!("the variable {CALL_VARIABLE}"), why: error.to_string() })?;
     let linker = real_linker(program, &call)?;
-    let mut command = Command::new(&linker);
+    let (mut command, arguments) = (Command::new(&linker), &link_arguments::without_idle_plugin_options(arguments));
     command.args(arguments);
     restore_environment(&mut command, &call);
     let start = |source| CaptureError::ToolStart { tool: linker.clone(), source };

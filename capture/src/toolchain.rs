@@ -74,18 +74,23 @@ pub fn find(tool: Tool) -> Result<PathBuf, CaptureError> {
 }
 
 /// The same for any program of LLVM.
-pub(crate) fn find_named(name: &str) -> Result<PathBuf, CaptureError> {
+pub fn find_named(name: &str) -> Result<PathBuf, CaptureError> {
+    candidates(name).next().ok_or_else(|| CaptureError::ToolMissing { tool: format!("{name}-{VERSION}"), looked: only_folder() })
+}
+
+fn only_folder() -> Option<PathBuf> {
+    env::var_os(FOLDER_VARIABLE).filter(|folder| !folder.is_empty()).map(PathBuf::from)
+}
+
+/// The best comes first.
+fn candidates(name: &str) -> Box<dyn Iterator<Item = PathBuf> + '_> {
     let versioned = format!("{name}-{VERSION}");
-    let folder = env::var_os(FOLDER_VARIABLE).filter(|folder| !folder.is_empty()).map(PathBuf::from);
-    let found = match &folder {
-        Some(folder) => [folder.join(&versioned), folder.join(name)].into_iter().find(|path| is_program(path)),
-        None => {
-            let named = search_path().into_iter().map(|folder| folder.join(&versioned));
-            let mut certain = named.chain(FOLDERS.map(|folder| Path::new(folder).join(name)));
-            certain.find(|path| is_program(path)).or_else(|| on_path(name).find(|path| has_our_version(path)))
-        }
-    };
-    found.ok_or(CaptureError::ToolMissing { tool: versioned, looked: folder })
+    if let Some(folder) = only_folder() {
+        return Box::new([folder.join(versioned), folder.join(name)].into_iter().filter(|path| is_program(path)));
+    }
+    let named = search_path().into_iter().map(move |folder| folder.join(&versioned));
+    let certain = named.chain(FOLDERS.map(|folder| Path::new(folder).join(name))).filter(|path| is_program(path));
+    Box::new(certain.chain(on_path(name).filter(|path| has_our_version(path))))
 }
 
 /// The programs of this name, without a version in it, on `PATH` and beside atomfix.
@@ -121,7 +126,7 @@ pub(crate) fn command(tool: impl AsRef<Path>) -> Command {
 #[must_use]
 pub fn with_llvm_library(program: &Path) -> Command {
     let mut command = command(program);
-    let own = library_folders().filter(|folder| folder.join(LIBRARY).exists());
+    let own = library_folders().find(|folder| folder.join(LIBRARY).exists());
     let given = env::var_os(LOADER_VARIABLE).filter(|given| !given.is_empty());
     if let Ok(all) = env::join_paths(given.iter().flat_map(env::split_paths).chain(own)) {
         command.env(LOADER_VARIABLE, all);
@@ -135,9 +140,10 @@ pub fn libclang() -> Option<PathBuf> {
     library_folders().flat_map(|folder| LIBCLANG.map(|name| folder.join(name))).find(|path| path.is_file())
 }
 
+/// The first clang may be a link to a launcher such as ccache, whose prefix has no LLVM.
 fn library_folders() -> impl Iterator<Item = PathBuf> {
-    let prefix = find(Tool::Clang).ok().and_then(|clang| Some(clang.canonicalize().ok()?.parent()?.parent()?.to_owned()));
-    prefix.into_iter().flat_map(|prefix| ["lib", "lib64"].map(|name| prefix.join(name)))
+    let prefixes = candidates(Tool::Clang.name()).filter_map(|clang| Some(clang.canonicalize().ok()?.parent()?.parent()?.to_owned()));
+    prefixes.flat_map(|prefix| ["lib", "lib64"].map(|name| prefix.join(name)))
 }
 
 fn search_path() -> Vec<PathBuf> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
 use object::read::elf::ElfFile64;
@@ -53,10 +54,13 @@ pub fn finish(file: &Path, like: &Path, output: &Path) -> Result<(), CaptureErro
     let _ = fs::remove_file(&mark);
     done?;
     let mut content = read(output)?;
-    let Some(place) = place_of_build_id(&content) else { return Ok(()) };
-    content[place.clone()].fill(0);
-    let mut hash = blake3::Hasher::new().update(&content).finalize_xof();
-    hash.fill(&mut content[place]);
+    // It has the mode of its input, which may be read-only.
+    let writable = fs::metadata(output).and_then(|own| fs::set_permissions(output, fs::Permissions::from_mode(own.mode() | 0o200)));
+    writable.map_err(|source| CaptureError::Write { path: output.to_owned(), source })?;
+    if let Some(place) = place_of_build_id(&content) {
+        content[place.clone()].fill(0);
+        blake3::Hasher::new().update(&content).finalize_xof().fill(&mut content[place]);
+    }
     store(output, &content)
 }
 

@@ -23,6 +23,8 @@ pub(crate) enum Request {
     Compile(Language, Vec<OsString>),
     /// To be the linker of a compiler that we run, called by this name.
     Link(OsString, Vec<OsString>),
+    /// To be this tool of LLVM. CMake takes `atomfix-cc` for a cross compiler, and looks for its tools under that prefix.
+    Tool(String, Vec<OsString>),
     /// To be cargo's wrapper around rustc.
     CompileRust(Vec<OsString>),
     /// To be the linker of that rustc.
@@ -41,6 +43,9 @@ pub(crate) fn requested(mut command_line: impl Iterator<Item = OsString>) -> Opt
     let name = std::path::Path::new(&program).file_name()?.to_str()?.to_owned();
     let language = match name.as_str() {
         capture::rust::wrapper::NAME => return Some(Request::CompileRust(command_line.collect())),
+        "atomfix-llvm-ar" | "atomfix-llvm-ranlib" | "atomfix-clang-scan-deps" => {
+            return Some(Request::Tool(name.replace("atomfix-", ""), command_line.collect()));
+        }
         "atomfix-cc" => Language::C,
         "atomfix-c++" => Language::Cxx,
         _ => {
@@ -66,6 +71,7 @@ pub(crate) fn run(request: Request) -> anyhow::Result<ExitCode> {
     let status = match request {
         Request::Compile(language, arguments) => capture::driver::run(language, &arguments),
         Request::Link(program, arguments) => capture::linker::run(&program, &arguments),
+        Request::Tool(name, arguments) => capture::driver::run_tool(&name, &arguments),
         Request::CompileRust(arguments) => Err(capture::rust::wrapper::run(&arguments)),
         Request::LinkRust(arguments) => Ok(driver::link_rust(&arguments)?),
     };

@@ -87,7 +87,9 @@ fn cmake_builds_programs_that_make_their_round_trip() {
     let sandbox = Sandbox::new(SOURCES);
     sandbox.write("CMakeLists.txt", CMAKE);
     for (folder, compilers) in [("by command", "CC='atomfix cc' CXX='atomfix c++'"), ("by name", "CC=atomfix-cc CXX=atomfix-c++")] {
-        sandbox.shell(&format!("{compilers} cmake -S . -B '{folder}' -DCMAKE_BUILD_TYPE=Release && cmake --build '{folder}'")).good();
+        // With link-time optimization, CMake looks for the archiver under the compiler's prefix.
+        let options = "-DCMAKE_BUILD_TYPE=Release -DCMAKE_INTERPROCEDURAL_OPTIMIZATION=ON";
+        sandbox.shell(&format!("{compilers} cmake -S . -B '{folder}' {options} && cmake --build '{folder}'")).good();
         sandbox.check_round_trip(&format!("{folder}/app"), &["main.c", "twice.c"]);
         sandbox.check_round_trip(&format!("{folder}/plus"), &["plus.cpp", "twice.c"]);
     }

@@ -43,7 +43,7 @@ impl Sandbox {
         for folder in ["work", "tmp", "bin"] {
             fs::create_dir(sandbox.root.path().join(folder)).expect("a folder");
         }
-        for name in ["atomfix", "atomfix-cc", "atomfix-c++"] {
+        for name in ["atomfix", "atomfix-cc", "atomfix-c++", "atomfix-llvm-ar", "atomfix-llvm-ranlib"] {
             symlink(ATOMFIX, sandbox.root.path().join("bin").join(name)).expect("a link");
         }
         for (name, text) in files {

@@ -76,3 +76,27 @@ fn a_signal_during_the_build_is_not_blamed_on_the_compiler() {
         assert!(!said.err.contains("clang"), "{}", said.err);
     }
 }
+
+#[test]
+fn the_runtime_is_not_linked_as_raw_data() {
+    let sandbox = Sandbox::new();
+    sandbox.write("app.c", LOST_UPDATE);
+    let link = "atomfix cc -pthread -Wl,-z,noexecstack,--format=binary,app.c,--format=default app.o -o app";
+    sandbox.shell(&format!("atomfix cc -g -c app.c; {link}; atomfix check ./app --until-failure")).has(1, &["failure: assert"]);
+}
+
+#[test]
+fn libclang_is_found_behind_the_links_of_ccache() {
+    let links = r#"mkdir links; ln -s "$(command -v ccache)" links/clang-22; export PATH=$PWD/links:$PATH CCACHE_DIR=$PWD/cache"#;
+    Sandbox::new().shell(&format!("{links}; atomfix doctor -v | grep libclang")).has(0, &["clang version 22"]);
+}
+
+#[test]
+fn options_that_only_tune_link_time_optimization_go_with_it() {
+    let sandbox = Sandbox::new();
+    sandbox.write("app.cpp", "struct Shape { virtual int sides() { return 0; } }; int main() { return (new Shape)->sides(); }");
+    for options in ["-fwhole-program-vtables", "-fvirtual-function-elimination", "-Wl,-plugin-opt,cache-dir=c,-z,now,--plugin-opt=O2"] {
+        sandbox.shell(&format!("atomfix c++ -O2 -flto {options} app.cpp -o app; ./app")).good();
+    }
+    sandbox.shell("readelf -d app").has(0, &["NOW"]);
+}

@@ -12,7 +12,7 @@ atomfix() { "$ATOMFIX" "$@"; }
 mkdir -p bin && ln -sf "$ATOMFIX" bin/atomfix-cc && export CC="$PWD/bin/atomfix-cc"
 cmake_build() (
   mkdir -p "$1" && cp -rn sources/. "$1" && cd "$1"
-  CFLAGS="-g -O2 -pthread -ffile-prefix-map=$PWD=." cmake -S . -B build -G Ninja -DCMAKE_INSTALL_PREFIX=/usr >&2
+  CFLAGS="-g -O2 -pthread -ffile-prefix-map=$PWD=. $MORE" cmake -S . -B build -G Ninja -DCMAKE_INSTALL_PREFIX=/usr >&2
   cmake --build build >&2 && DESTDIR=$PWD/root cmake --install build >&2
 )
 is_hardened() {
@@ -80,6 +80,37 @@ fn an_export_of_version_1_still_gives_its_repair() {
     let text =
         format!("cmake_build one; cd one; atomfix harden --project build --profile '{golden}' --require-unchanged root; is_hardened");
     assert!(script(folder.path(), &format!("{PRELUDE}{text}")).contains("usr/lib/libseats.so: 1 repair"));
+}
+
+#[test]
+fn another_path_in_the_debug_information_loses_no_repair() {
+    let text = "MORE=-fdebug-prefix-map=$PWD/one=/usr/src/seats-1.0-2 cmake_build one; cd one
+atomfix harden --project build --profile ../hardening --require-unchanged root; is_hardened";
+    assert!(script(exported().path(), &format!("{PRELUDE}{text}")).contains("usr/lib/libseats.so: 1 repair"));
+}
+
+#[test]
+fn read_only_files_keep_their_mode() {
+    let text = r#"cmake_build one; cd one; chmod 555 root/usr/lib/libseats.so root/usr/bin/tool
+[ "$(id -u)" != 0 ] || as_user="setpriv --bounding-set -dac_override --inh-caps -dac_override"
+$as_user "$ATOMFIX" harden --project build --profile ../hardening root >&2; is_hardened
+stat -c %a root/usr/lib/libseats.so root/usr/bin/tool"#;
+    assert_eq!(script(exported().path(), &format!("{PRELUDE}{text}")), "555\n555\n");
+}
+
+#[test]
+fn files_that_cannot_be_covered_are_named_and_block_no_other() {
+    let text = r#"cmake_build one; cd one; echo 'int main(void) { return 0; }' >empty.c
+atomfix cc -static empty.c -o build/rescue; cp build/rescue root/usr/bin
+atomfix cc -fPIC -c empty.c; gcc -shared empty.o -o build/module.so
+atomfix profile --project build --seed 1 -- build/booking 2>&1
+atomfix harden --project build root; is_hardened; root/usr/bin/rescue"#;
+    let folder = crate::fixture::folder();
+    copy_sources(folder.path());
+    let said = script(folder.path(), &format!("{PRELUDE}{text}"));
+    for line in ["module.so: not recorded", "build/rescue: not recorded", "linked with -static: usr/bin/rescue"] {
+        assert!(said.contains(line), "{said}");
+    }
 }
 
 #[test]

@@ -123,7 +123,7 @@ fn source_name(word: &str) -> Option<String> {
     if word.starts_with("_R") {
         return rustc_demangle::try_demangle(word).ok().map(|name| rust_name(&format!("{name:#}")));
     }
-    let name = word.starts_with("_Z").then(|| demangled(word).or_else(|| outer_name(word)))??;
+    let name = word.starts_with("_Z").then(|| demangled(word).or_else(|| outer_name(word)).or_else(|| outside_module(word)))??;
     // A type's linkage name is that of its name in the run-time type information.
     Some(without_long_arguments(name.strip_prefix("typeinfo name for ").unwrap_or(&name)))
 }
@@ -145,6 +145,20 @@ fn outer_name(word: &str) -> Option<String> {
     let name = word.strip_prefix("_Z")?.trim_start_matches('Z');
     let end = if name.starts_with('N') { "Ev" } else { "v" };
     name.rmatch_indices(['I', 'Q']).find_map(|(at, _)| demangled(&format!("_Z{}{end}", &name[..at])))
+}
+
+/// Nor does it know named modules. This is the name of a module's entity, up to its template arguments.
+fn outside_module(word: &str) -> Option<String> {
+    let (mut rest, mut names, mut has_module) = (word.strip_prefix("_Z")?.trim_start_matches(['Z', 'N', 'K', 'T', 'S']), Vec::new(), false);
+    loop {
+        let module = rest.strip_prefix('W').map(|module| module.trim_start_matches('P'));
+        let own = module.unwrap_or(rest);
+        let name = own.trim_start_matches(|letter: char| letter.is_ascii_digit());
+        let Ok(length) = own[..own.len() - name.len()].parse() else { break };
+        names.extend(module.is_none().then_some(name.get(..length)?));
+        (rest, has_module) = (&name[length..], has_module || module.is_some());
+    }
+    (has_module && !names.is_empty()).then(|| names.join("::"))
 }
 
 /// Characters of template arguments that are still shown.

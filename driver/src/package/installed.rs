@@ -27,6 +27,8 @@ pub struct Installed {
     pub files: Vec<InstalledFile>,
     /// The build's static libraries, which cannot be hardened.
     pub archives: Vec<PathBuf>,
+    /// Its static executables, which cannot either.
+    pub static_programs: Vec<PathBuf>,
     /// The programs and shared libraries that were hardened before.
     pub hardened_before: Vec<PathBuf>,
     /// Those that did not come from the build, or not from `atomfix cc`.
@@ -92,6 +94,7 @@ pub fn harden_installed(
                 done.hardened_before.push(path);
                 continue;
             }
+            Some(_) if record_of(installed).is_some_and(|record| record.is_static()) => done.static_programs.push(path),
             Some(image) => {
                 let Some(origin) = tree.origin(installed, &image) else {
                     done.foreign.push(path);

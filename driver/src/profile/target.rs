@@ -68,6 +68,7 @@ impl Target {
         let project = Project::of_tree(&options.program);
         project.undo_swaps_of_tree(observer)?;
         let linked = linked::all_of(&linked::paths_in_tree(&options.program), observer);
+        linked::warn_of_uncovered(&options.program, observer);
         if linked.is_empty() {
             let what = format!("--project {}: no program or library in this folder was built with `atomfix cc`", project.name());
             return Err(Failure::usage(what, "name the build folder, and build it first with CC=atomfix-cc CXX=atomfix-c++"));

@@ -4,7 +4,7 @@ use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use capture::find::{linked_below, record_of, run_path};
+use capture::find::{linked_below, linked_by_others, record_of, run_path};
 use capture::{Capture, InputKind, LinkRecord, OutputKind};
 
 use super::captured::captured;
@@ -124,6 +124,17 @@ fn plugins_near(program: &Path) -> Vec<PathBuf> {
 pub(crate) fn paths_in_tree(tree: &Path) -> Vec<PathBuf> {
     let is_original = |record: &LinkRecord| record.hardened.is_none() && !record.is_static();
     linked_below(tree, usize::MAX).into_iter().filter(|(_, record)| is_original(record)).map(|(path, _)| path).collect()
+}
+
+/// Names those that cannot, although `atomfix cc` has compiled their code.
+pub(crate) fn warn_of_uncovered(tree: &Path, observer: Observer<'_>) {
+    let statics = linked_below(tree, usize::MAX).into_iter().filter(|(_, record)| record.is_static()).map(|(path, _)| path).collect();
+    for (paths, why) in [(linked_by_others(tree), "another compiler; link with `atomfix cc` too"), (statics, "-static")] {
+        if let [first, others @ ..] = &paths[..] {
+            let more = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
+            observer(Event::Warning(&format!("{}{more}: not recorded, and cannot be hardened: linked with {why}", first.display())));
+        }
+    }
 }
 
 /// Opens them.

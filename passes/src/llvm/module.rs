@@ -92,7 +92,19 @@ impl<'m> Module<'m> {
     /// The source path, as the compiler was given it. An absolute one is mapped if `atomfix cc` has marked the module for that.
     pub(crate) fn source_name(self) -> String {
         let given = Text::read(|length| llvm!(core::LLVMGetSourceFileName(self.raw, length)));
-        given.starts_with('/').then(|| self.mapped_source_name()).flatten().unwrap_or(given)
+        given.starts_with('/').then(|| self.by_file_maps(&given).or_else(|| self.mapped_source_name())).flatten().unwrap_or(given)
+    }
+
+    /// As in clang, the last map that fits counts.
+    fn by_file_maps(self, path: &str) -> Option<String> {
+        const MAPS: &str = "darwin.target_variant.triple";
+
+        let flag = Some(llvm!(core::LLVMGetModuleFlag(self.raw, MAPS.as_ptr().cast(), MAPS.len()))).filter(|flag| !flag.is_null())?;
+        let (context, mut length) = (llvm!(core::LLVMGetModuleContext(self.raw)), 0);
+        let value = llvm!(core::LLVMMetadataAsValue(context, flag));
+        let data = llvm!(core::LLVMGetMDString(value, &raw mut length));
+        let maps = Text { data, size: length as usize }.to_text()?;
+        maps.lines().rev().filter_map(|map| map.split_once('=')).find_map(|(old, new)| Some(format!("{new}{}", path.strip_prefix(old)?)))
     }
 
     fn mapped_source_name(self) -> Option<String> {

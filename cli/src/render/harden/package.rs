@@ -34,6 +34,7 @@ pub(crate) fn show_installed(done: &Installed, detail: Detail) {
     let others = [
         ("hardened before", &done.hardened_before),
         ("not hardened, since a static library gets its locks in each program that links it", &done.archives),
+        ("not hardened, since it is linked with -static", &done.static_programs),
         ("left alone, since this build has not linked it with `atomfix cc`", &done.foreign),
     ];
     for (why, paths) in others.into_iter().filter(|(_, paths)| !paths.is_empty()) {
@@ -73,5 +74,6 @@ pub(crate) fn json(done: &Installed) -> Value {
         })
     };
     let files: Value = done.files.iter().map(file).collect();
-    json!({ "files": files, "archives": names(&done.archives), "hardened_before": names(&done.hardened_before), "foreign": names(&done.foreign) })
+    json!({ "files": files, "archives": names(&done.archives), "static_programs": names(&done.static_programs),
+        "hardened_before": names(&done.hardened_before), "foreign": names(&done.foreign) })
 }

@@ -42,6 +42,7 @@ fn linkage_names_in_a_text_become_names_of_the_source() {
         ),
         ("_RNvMs_NtCs1234_4bank7accountNtB4_7Account8withdraw", "bank::account::Account::withdraw"),
         ("_RINvNtCs1234_4core3mem4dropmECs99_4bank.7.std$@bank.1f-cgu.0, _Rest", "core::mem::drop::<u32>, _Rest"),
+        ("_ZW4shop5stock, _ZN5storeW4shopWP4till4Cart3addENS_S1_4ItemE, _ZW4shop9", "stock, store::Cart::add, _ZW4shop9"),
         ("", ""),
     ] {
         assert_eq!(readable(text), expected);

@@ -1,5 +1,4 @@
 # Explores the tests of a CMake project, and shows the bugs as code scanning alerts.
-# Set the repository variable ATOMFIX_DEB to the URL of a package from `make deb`.
 name: atomfix
 on: [push, pull_request]
 permissions:
@@ -17,7 +16,8 @@ jobs:
     env:
       CC: atomfix-cc
       CXX: atomfix-c++
-      ATOMFIX_DEB: ${{ vars.ATOMFIX_DEB }}
+      # Write the URL of a package from `make deb` here. A pull request from a fork gets no repository variables or secrets.
+      ATOMFIX_DEB: https://example.com/atomfix.deb
     steps:
       - name: Install atomfix
         run: |
@@ -25,18 +25,18 @@ jobs:
           apt-get install -y cmake curl git make
           curl -fsSL "$ATOMFIX_DEB" -o /tmp/atomfix.deb
           apt-get install -y /tmp/atomfix.deb
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Build
         run: |
           cmake -B build -DCMAKE_BUILD_TYPE=Debug
           cmake --build build --parallel "$(nproc)"
       - name: Explore
         run: atomfix test build -j "$(nproc)" --timeout 300 --junit atomfix.xml --sarif atomfix.sarif --html atomfix.html
-      - uses: github/codeql-action/upload-sarif@v3
+      - uses: github/codeql-action/upload-sarif@v4
         if: ${{ !cancelled() && hashFiles('atomfix.sarif') != '' }}
         with:
           sarif_file: atomfix.sarif
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: atomfix

@@ -68,10 +68,25 @@ pub fn sarif(subject: &Subject, diagnosed: &Diagnosed) -> String {
         log.add(subject, ["collision", "Two threads met at a precaution of a hardened program"], &[place], result);
     }
     add_pairs(subject, &mut log);
-    let rules: Value = log.rules.iter().map(|(id, text)| json!({ "id": id, "shortDescription": { "text": text } })).collect();
+    let rules: Value = log.rules.iter().map(|(id, title)| rule(id, title)).collect();
     let tool = json!({ "driver": { "name": "atomfix", "version": env!("CARGO_PKG_VERSION"), "rules": rules } });
     let log = json!({ "$schema": SCHEMA_URL, "version": "2.1.0", "runs": [{ "tool": tool, "results": log.results }] });
     format!("{log:#}\n")
+}
+
+/// GitHub's code scanning requires both descriptions and the help.
+fn rule(id: &str, title: &str) -> Value {
+    let [meaning, help] = match id {
+        "collision" => ["Without the lock, they would have used the same data at once", "Pass the log to `atomfix harden --race-report`"],
+        "protected-pair" => ["The source has the bug, and the hardened build hides it", "Hold one mutex over both accesses"],
+        "unprotected-pair" => ["The hardened build has no lock there", "Hold one mutex over both accesses"],
+        "listed-data-race" => ["Nothing orders them, which is undefined behavior", "Hold a common mutex at both, or make them atomic"],
+        "lock-order-inversion" => ["Threads that do so at the same time can deadlock", "Lock the mutexes in one order everywhere"],
+        "misuse" => ["POSIX leaves the result undefined", "Correct the call that the message names"],
+        _ => ["It fails again in every replay", "Run the command in the message to replay it; `atomfix fix --patch` proposes a patch"],
+    };
+    let [short, full, help] = [title.to_owned(), format!("{title}. {meaning}."), format!("{help}.")].map(|text| json!({ "text": text }));
+    json!({ "id": id, "shortDescription": short, "fullDescription": full, "help": help })
 }
 
 /// A fix is relative to the unpatched files, so it includes the earlier patches that it was verified on.

@@ -68,6 +68,9 @@ pub(crate) fn sarif(text: &str) -> Value {
     let log: Value = serde_json::from_str(text).expect("JSON");
     let typed: serde_sarif::sarif::Sarif = serde_json::from_value(log.clone()).expect("SARIF");
     assert_eq!(serde_json::to_value(typed).expect("JSON"), log);
+    for rule in log["runs"][0]["tool"]["driver"]["rules"].as_array().expect("rules") {
+        assert!(["shortDescription", "fullDescription", "help"].iter().all(|part| rule[part]["text"].is_string()), "{rule}");
+    }
     log
 }
 

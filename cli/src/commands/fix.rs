@@ -18,6 +18,7 @@ use explorer::runner::surroundings::Surroundings;
 use super::race_reports::RaceReports;
 use super::shared::{Reports, Search};
 use crate::options::{Choices, write_json};
+use crate::render::summary::Summary;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -79,7 +80,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let (interrupt, stop) = (interruption::catch()?, interruption::requested);
     let (infer, surroundings) = (choices.options(program), Surroundings::default());
     let named = Options { infer, output, arguments, schedule, timeout, settings, surroundings, interrupt, stop };
-    race_reports.repair(&named.infer, Some(timeout / 4), detail)?;
+    race_reports.repair(&mut Summary::new(detail), &named.infer, Some(timeout / 4))?;
     let mut named = Options { timeout: timeout.saturating_sub(started.elapsed()), ..named };
     let wishes = Wishes { tried, patch, wants_program, json: reports.json.clone(), started };
     if swap && let Some(exit) = hotfix(&named, Start::ByCommand, &wishes, detail)? {

@@ -7,9 +7,9 @@ use clap::{Arg, ArgAction, Command};
 /// Each heading with its commands, in the order of their use.
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Build", &["cc", "c++", "doctor"]),
-    ("Find bugs", &["test", "check", "api", "cargo", "replay"]),
-    ("Repair them", &["fix", "report"]),
-    ("Harden a program", &["profile", "infer", "harden", "export", "enforce"]),
+    ("Harden a program", &["profile", "harden", "check", "fix", "report"]),
+    ("Find bugs", &["test", "api", "cargo", "replay"]),
+    ("Edit and ship locks", &["infer", "export", "enforce"]),
     ("Improve tests", &["migrate"]),
 ];
 
@@ -69,17 +69,4 @@ pub(super) fn shortened(command: Command, path: &str) -> Command {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use clap::CommandFactory;
-
-    use super::*;
-
-    #[test]
-    fn every_visible_command_is_in_a_group() {
-        let line = crate::commands::CommandLine::command();
-        let visible: BTreeSet<&str> = line.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name).collect();
-        assert_eq!(GROUPS.iter().flat_map(|(_, names)| names.iter().copied()).collect::<BTreeSet<_>>(), visible);
-    }
-}
+mod tests;

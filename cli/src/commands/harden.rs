@@ -10,6 +10,7 @@ use driver::measure::Workload;
 use super::race_reports::{OVERLAPPING, RaceReports};
 use super::stored::Stored;
 use crate::options::{Choices, Json};
+use crate::render::summary::Summary;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::{interruption, progress};
@@ -77,9 +78,10 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         measure,
         tries: !arguments.stored.no_experiments,
     };
+    let mut out = Summary::new(detail);
     if options.plan.is_none() {
-        arguments.races.repair(&options.infer, (!arguments.stored.no_experiments).then_some(OVERLAPPING), detail)?;
-        arguments.stored.repair(&options.infer)?;
+        arguments.races.repair(&mut out, &options.infer, (!arguments.stored.no_experiments).then_some(OVERLAPPING))?;
+        arguments.stored.repair(&mut out, &options.infer)?;
     }
     if arguments.require_unchanged {
         driver::infer::refuse_changed(&options.infer)?;
@@ -89,7 +91,8 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     let (wanted, options) = (options.output, Options { output: hardened.path.clone(), ..options });
     let limits = driver::harden::limits(&options.infer.program, &hardened.plan, tried)?;
     arguments.json.write(|| render::json::hardened(&options, &hardened, &limits))?;
-    render::harden::show(&options, &hardened, &limits, detail);
+    render::harden::show(&mut out, &options, &hardened, &limits);
+    drop(out);
     if tried.is_some_and(|tried| tried.ending == Ending::Failed) {
         eprintln!(
             "atomfix: {} was not written, since the hardened file fails its test\n  \

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use super::stored::Stored;
 use crate::options::{Choices, Json};
+use crate::render::summary::Summary;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::progress;
@@ -40,11 +41,13 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     if let Some(place) = &arguments.explain {
         print!("{}", progress::shown(|observer| driver::infer::explain(&options, place, observer))?);
     } else {
-        arguments.stored.repair(&options)?;
+        let mut out = Summary::new(detail);
+        arguments.stored.repair(&mut out, &options)?;
         let planned = progress::shown(|observer| driver::infer(&options, observer))?;
         arguments.json.write(|| render::json::planned(&options, &planned))?;
         let limits = driver::harden::limits(&options.program, &planned.inferred.plan, None)?;
-        render::infer::show(&options, &planned, &limits, detail);
+        render::infer::show(&mut out, &options, &planned, &limits);
+        drop(out);
         if arguments.stats && detail == Detail::Brief {
             render::infer::show_counts(&planned.inferred);
         }

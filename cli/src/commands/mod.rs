@@ -72,13 +72,14 @@ struct Isolation {
     allow_services: bool,
 }
 
-const LONG: &str = "Finds concurrency bugs in C, C++ and Rust programs by exploring their thread schedules, and replays them. It \
-injects locks that keep them from happening, and for C and C++ it writes source patches.";
+const LONG: &str = "Removes concurrency bugs from C and C++ programs: it learns from passing runs which accesses belong together, and \
+links the program again with locks that keep them so. It also finds bugs, in Rust too, and writes source patches.";
 
 const EPILOG: &str = "Example:
   atomfix cc -g -O2 -pthread main.c -o app
-  atomfix test ./app
-  atomfix fix ./app --patch app.patch
+  atomfix profile ./app
+  atomfix harden ./app -o app.hard
+  atomfix check ./app.hard
 
 Exit codes (cc and c++ return the compiler's):
     0  success; no failure found
@@ -104,7 +105,7 @@ enum Command {
     Profile(profile::Arguments),
     /// Infer locks from the profile, and write them to an editable plan
     Infer(infer::Arguments),
-    /// Build the program with the plan's locks in it
+    /// Link the program again with locks, from its profile or a crash report
     Harden(harden::Arguments),
     /// Keep what was learned about a build folder, for package builds
     Export(export::Arguments),

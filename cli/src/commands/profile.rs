@@ -4,13 +4,12 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use driver::profile::Options;
+use driver::profile::{Done, Options};
 use driver::{Event, Failure, Observer};
 
 use crate::options::{self, Json, SetChoices};
-use crate::render::profile::Done;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::interruption;
@@ -90,6 +89,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         fuzzing: None,
         swap: arguments.swap,
         forces: !arguments.no_experiments,
+        explore: Some(arguments.explore),
         paper: arguments.paper,
         correlation: arguments.correlation.thresholds(),
         interrupt: interruption::catch()?,
@@ -98,15 +98,14 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         if arguments.no_experiments {
             return driver::profile(&options, observer).map(|profiled| (profiled, Done::default()));
         }
-        let (mut profiled, served) = driver::profile::profile_with_clients(&options, arguments.explore, interruption::requested, observer)?;
+        let (mut profiled, recorded) =
+            driver::profile::profile_with_clients(&options, arguments.explore, interruption::requested, observer)?;
         let experiments = driver::experiment(&options, &profiled, interruption::requested, observer);
-        let begin = Instant::now();
-        let recorded = driver::profile::explore_recorded(&options, &profiled, arguments.explore, interruption::requested, observer);
         // Tests with one thread leave all that time.
-        let time = arguments.explore.saturating_add(arguments.explore.saturating_sub(begin.elapsed()));
+        let spent = recorded.as_ref().map_or(Duration::ZERO, |recorded| recorded.time);
+        let time = arguments.explore.saturating_add(arguments.explore.saturating_sub(spent));
         let overlapped = or_warn(driver::profile::overlap_calls(&options, &profiled, time, interruption::requested, observer), observer);
-        let (experiments, recorded) = (or_warn(experiments, observer), served.or(or_warn(recorded, observer)));
-        let forced = profiled.forced.take();
+        let (experiments, forced) = (or_warn(experiments, observer), profiled.forced.take());
         Ok((profiled, Done { overlapped, experiments, forced, recorded, skipped: options.why_no_experiments().filter(|_| !options.paper) }))
     })?;
     arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;

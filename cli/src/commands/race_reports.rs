@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::render::{self, Detail};
+use crate::render;
+use crate::render::summary::Summary;
 use crate::terminal::{interruption, progress};
 
 /// How long `harden` overlaps the reported calls.
@@ -19,11 +20,11 @@ pub(crate) struct RaceReports {
 
 impl RaceReports {
     /// Stores the repairs, and says which races got none. With a `time`, the tests also overlap the reported calls.
-    pub(super) fn repair(&self, options: &driver::infer::Options, time: Option<Duration>, detail: Detail) -> anyhow::Result<()> {
+    pub(super) fn repair(&self, out: &mut Summary, options: &driver::infer::Options, time: Option<Duration>) -> anyhow::Result<()> {
         if !self.race_report.is_empty() {
             let reported = progress::shown(|observer| driver::fix::load::read_race_reports(options, &self.race_report, observer))?;
             let overlap = |time| progress::shown(|observer| reported.overlap(options, time, interruption::requested, observer));
-            render::load::show_reported(&reported, &time.map(overlap).transpose()?.unwrap_or_default(), detail);
+            render::load::show_reported(out, &reported, &time.map(overlap).transpose()?.unwrap_or_default());
         }
         Ok(())
     }

@@ -7,6 +7,7 @@ use driver::Failure;
 use driver::report::{self, Options};
 use driver::wording::{counted, pasted};
 
+use crate::render::summary::Summary;
 use crate::render::{self, Detail};
 use crate::terminal::exit::Exit;
 use crate::terminal::progress;
@@ -56,7 +57,7 @@ pub(crate) fn run(Arguments { program, output, format, race_report }: Arguments,
         }
         let found = collisions.insert(progress::shown(|observer| report::collisions(&program, &race_report, observer))?);
         println!("{} in {}", counted(found.found.len(), "collision"), program.display());
-        render::load::show_collisions(found, if output.is_some() { detail } else { Detail::Full });
+        render::load::show_collisions(&mut Summary::new(if output.is_some() { detail } else { Detail::Full }), found);
         if !found.found.is_empty() {
             let logs: String = race_report.iter().map(|log| format!(" --race-report {}", pasted(log))).collect();
             let original = report::original(&program);

@@ -1,6 +1,7 @@
 //! The step before `infer` and `harden`: failures that `check` and `test` have stored become repairs.
 
 use crate::render;
+use crate::render::summary::Summary;
 use crate::terminal::progress;
 
 /// The option that turns it off.
@@ -13,9 +14,13 @@ pub(crate) struct Stored {
 
 impl Stored {
     /// Stores the repairs, and prints them.
-    pub(super) fn repair(&self, options: &driver::infer::Options) -> anyhow::Result<()> {
+    pub(super) fn repair(&self, out: &mut Summary, options: &driver::infer::Options) -> anyhow::Result<()> {
         if !self.no_experiments {
-            render::infer::show_repaired(options, &progress::shown(|observer| driver::repair::repair_stored(options, || false, observer))?);
+            render::infer::show_repaired(
+                out,
+                options,
+                &progress::shown(|observer| driver::repair::repair_stored(options, || false, observer))?,
+            );
         }
         Ok(())
     }

@@ -22,10 +22,12 @@ pub(crate) fn show(options: &Options, checked: &Checked, detail: Detail) {
     say(&format!("{}{change}\n", verdict(named)));
     show_build(options, named, detail.room(1), &[], detail);
     for before in others {
-        say(&format!("\ncompared with {}\n", verdict(before)));
+        say(&format!("compared with {}\n", verdict(before)));
         show_build(options, before, detail.room(0), &named.result.notes, detail);
         let gone = absence(&before.result, named);
-        print!("\n{}", compare::table(&with_known_places(before, named), &with_known_places(named, before), gone));
+        let table = compare::table(&with_known_places(before, named), &with_known_places(named, before), gone);
+        // The head and the rows of single failures and outcomes are indented.
+        table.lines().filter(|row| detail == Detail::Full || row.starts_with(' ')).for_each(|row| println!("{row}"));
     }
 }
 
@@ -92,8 +94,7 @@ fn show_build(options: &Options, build: &CheckedBuild, explained: usize, told: &
     let bugs = build.bugs();
     for (n, bug) in bugs.iter().enumerate().take(detail.room(BUGS_SHOWN)) {
         for &index in bug.iter().take(detail.room(1)) {
-            println!();
-            say(&if n < explained { failure::long(build, index, detail) } else { failure::short(build, index) });
+            say(&if n < explained { format!("\n{}", failure::long(build, index, detail)) } else { failure::short(build, index) });
         }
         show_alike(build, bug, detail);
     }

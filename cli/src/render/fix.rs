@@ -6,6 +6,7 @@ use explorer::compare;
 
 use super::check::{change, say, show_alike, show_rest, show_search, verdict};
 use super::gains::Limits;
+use super::summary::{Rank, Summary};
 use super::{Detail, failure, infer};
 
 /// Lost outcomes in the brief form.
@@ -34,18 +35,11 @@ pub(crate) fn show(options: &Options, fixed: &Fixed, limits: &Limits, detail: De
     if let Some((path, why)) = options.schedule.as_ref().zip(fixed.given) {
         println!("\n{}: not repaired: {why}", path.display());
     }
-    println!();
+    let out = &mut Summary::new(detail);
     if let Some(inferred) = &fixed.hardened.inferred {
-        say(&infer::summary(
-            &driver::infer::repaired_failures(&options.infer.program, inferred),
-            inferred,
-            &fixed.hardened.plan,
-            limits,
-            detail,
-        ));
+        infer::show_plan(out, &driver::infer::repaired_failures(&options.infer.program, inferred), inferred, &fixed.hardened.plan, limits);
     }
-    if !fixed.added.is_empty() {
-        println!("`atomfix harden` keeps the {} from now on.", counted(fixed.added.len(), "added constraint"));
-    }
-    println!("Next: atomfix report {} -o report.html", pasted(&options.infer.program));
+    let kept = format!("`atomfix harden` keeps the {} from now on.", counted(fixed.added.len(), "added constraint"));
+    out.extend(Rank::Remark, (!fixed.added.is_empty()).then_some(kept));
+    out.add(Rank::Result, format!("Next: atomfix report {} -o report.html", pasted(&options.infer.program)));
 }

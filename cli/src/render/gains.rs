@@ -10,11 +10,13 @@ use model::evidence::Evidence;
 use model::ids::LockId;
 use model::plan::{Class, Lock, PLAN_SCHEMA, Plan, Risk};
 
+use super::summary::Rank;
+
 /// Where repairs may not hold (`driver::harden::limits`).
 pub(crate) type Limits = [(LockId, String)];
 
 /// `failures` are those that the plan's constraints were made against.
-pub(super) fn gains(failures: &[String], plan: &Plan, limits: &Limits) -> Vec<String> {
+pub(super) fn gains(failures: &[String], plan: &Plan, limits: &Limits) -> Vec<(Rank, String)> {
     // Earlier schemas may name no risk for any pair.
     let known = |risk: Option<Risk>| risk.or((plan.schema < PLAN_SCHEMA).then_some(Risk::Opportunity));
     // A global that has no mutex at all is not locked inconsistently.
@@ -32,7 +34,7 @@ pub(super) fn gains(failures: &[String], plan: &Plan, limits: &Limits) -> Vec<St
     let (limited, firm): (Vec<&Lock>, _) = plan.of_class(Class::Repair).partition(|lock| limits.iter().any(|(id, _)| *id == lock.id));
     let is_limited = limited.iter().flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none_or(Risk::ignores_budget));
     let (limited, caveat) = (of_locks(limited), if is_limited { ", within the limits below" } else { "" });
-    let mut lines: Vec<String> = failures.iter().map(|failure| format!("repaired: {failure}{caveat}")).collect();
+    let mut lines = Vec::from_iter(failures.iter().map(|failure| (Rank::Warning, format!("repaired: {failure}{caveat}"))));
     let orders = plan.of_class(Class::Repair).filter(|lock| !lock.order.is_empty()).count();
     let mut always = of_locks(firm);
     always.extend((orders > 0).then(|| counted(orders, "order")));
@@ -46,16 +48,17 @@ pub(super) fn gains(failures: &[String], plan: &Plan, limits: &Limits) -> Vec<St
         } else {
             ""
         };
-        lines.push(format!("NOTHING IS PROTECTED{why}"));
+        lines.push((Rank::Result, format!("NOTHING IS PROTECTED{why}")));
     }
     let classes = [
-        ("protected under any load", always),
-        ("protected within the limits below", limited),
-        ("covered only by precautions, which can pause", precautions),
-        ("not protected", refused),
+        (Rank::Remark, "protected under any load", always),
+        (Rank::Remark, "protected within the limits below", limited),
+        (Rank::Remark, "covered only by precautions, which can pause", precautions),
+        (Rank::Warning, "not protected", refused),
     ];
-    lines.extend(classes.into_iter().filter(|(_, parts)| !parts.is_empty()).map(|(title, parts)| format!("{title}: {}", parts.join(", "))));
-    lines.extend(limit_lines(plan, limits));
+    let classes = classes.into_iter().filter(|(.., parts)| !parts.is_empty());
+    lines.extend(classes.map(|(rank, title, parts)| (rank, format!("{title}: {}", parts.join(", ")))));
+    lines.extend(limit_lines(plan, limits).into_iter().map(|line| (Rank::Warning, line)));
     lines
 }
 

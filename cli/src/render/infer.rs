@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use driver::infer::{Inferred, Options, Planned, repaired_failures, unverified_failures};
 use driver::profile::{cut_short, unrepaired_failures};
@@ -12,20 +13,17 @@ use model::plan::{Class, Lock, PLAN_SCHEMA, Pair, Plan, Refused, Share, Tier, co
 
 use super::Detail;
 use super::gains::{Limits, gains, one_per_region};
+use super::summary::{Rank, Summary};
 
-/// Entries of each list that are shown without `-v`.
-const SHOWN: usize = 3;
-/// Without `-v`, a summary of more lines has one for each lock, and does not list the regions without a lock.
-const MOST_LINES: usize = 15;
 /// The costs of a shorter run are given as times, and not as shares of it.
 const LEAST_TIMED_NS: u64 = 60_000_000;
 
-/// Prints the plan's summary.
-pub(crate) fn show(options: &Options, Planned { inferred, plan_path, .. }: &Planned, limits: &Limits, detail: Detail) {
-    show_unrepaired(options);
-    print!("{}", summary(&repaired_failures(&options.program, inferred), inferred, &inferred.plan, limits, detail));
-    let hardened = format!("{}.hard", options.program.display());
-    println!("The plan is in {}. Next: atomfix harden {} -o {}", plan_path.display(), pasted(&options.program), pasted(hardened.as_ref()));
+/// Adds the plan's summary.
+pub(crate) fn show(out: &mut Summary, options: &Options, Planned { inferred, plan_path, .. }: &Planned, limits: &Limits) {
+    show_unrepaired(out, options);
+    show_plan(out, &repaired_failures(&options.program, inferred), inferred, &inferred.plan, limits);
+    let (program, hardened) = (pasted(&options.program), pasted(&options.program.with_added_extension("hard")));
+    out.add(Rank::Result, format!("The plan is in {}. Next: atomfix harden {program} -o {hardened}", plan_path.display()));
 }
 
 /// Prints the counts of `-v`, without its lists.
@@ -34,79 +32,75 @@ pub(crate) fn show_counts(inferred: &Inferred) {
     println!("\n{}", readable(&inferred.statistics.to_string()));
 }
 
-/// Prints the failures that `profile` could not repair, those whose repair is a guess, and what it did not finish.
-pub(crate) fn show_unrepaired(options: &Options) {
-    unrepaired_failures(&options.program).iter().for_each(|failure| println!("found by `profile`, and not repaired: {failure}"));
-    unverified_failures(&options.program)
-        .iter()
-        .for_each(|failure| println!("not verified by a search: the repair of {}", readable(failure)));
-    cut_short(&options.program, &options.profiles).iter().for_each(|what| println!("cut short by `profile`: {what}"));
+/// Adds the failures that `profile` could not repair, those whose repair is a guess, and what it did not finish.
+pub(crate) fn show_unrepaired(out: &mut Summary, Options { program, profiles, .. }: &Options) {
+    out.extend(
+        Rank::Warning,
+        unrepaired_failures(program).iter().map(|failure| format!("found by `profile`, and not repaired: {failure}")),
+    );
+    let unverified = unverified_failures(program).into_iter();
+    out.extend(Rank::Warning, unverified.map(|failure| format!("not verified by a search: the repair of {}", readable(&failure))));
+    out.extend(Rank::Remark, cut_short(program, profiles).iter().map(|what| format!("cut short by `profile`: {what}")));
 }
 
-/// Prints what the stored failures have led to, if anything.
-pub(crate) fn show_repaired(options: &Options, Repaired { added, unverified, precautions, left, .. }: &Repaired) {
-    let repairs = [("", added), (", not verified by a search", unverified)].into_iter().flat_map(|(caveat, list)| {
-        list.iter().map(move |repair| format!("  repair{caveat}: {}, against {}\n", repair.summary, repair.failure))
-    });
-    let left = left.iter().map(|failure| format!("  not repaired: {failure}; try `atomfix fix {} -o OUT`\n", pasted(&options.program)));
-    let lines: String = repairs.chain(precautions.iter().map(|one| precaution_line(one) + "\n")).chain(left).collect();
-    if !lines.is_empty() {
-        print!("stored failures:\n{lines}");
-    }
+/// Adds what the stored failures have led to, if anything.
+pub(crate) fn show_repaired(out: &mut Summary, options: &Options, Repaired { added, unverified, precautions, left, .. }: &Repaired) {
+    let repairs = Vec::from_iter(repair_lines(added, unverified).chain(precautions.iter().map(precaution_line)));
+    out.extend(if left.is_empty() { Rank::Remark } else { Rank::Warning }, (repairs.len() + left.len() > 0).then_some("stored failures:"));
+    out.extend(Rank::Remark, repairs);
+    out.extend(Rank::Warning, left.iter().map(|failure| unrepaired_line(failure, &options.program)));
+}
+
+pub(super) fn repair_lines<'r>(verified: &'r [Justified], unverified: &'r [Justified]) -> impl Iterator<Item = String> {
+    let all = verified.iter().map(|repair| ("", repair)).chain(unverified.iter().map(|repair| (", not verified by a search", repair)));
+    all.map(|(caveat, repair)| format!("  repair{caveat}: {}, against {}", repair.summary, repair.failure))
+}
+
+pub(super) fn unrepaired_line(failure: &str, program: &Path) -> String {
+    format!("  not repaired: {failure}; try `atomfix fix {} -o OUT`", pasted(program))
 }
 
 pub(super) fn precaution_line(constraint: &Justified) -> String {
     format!("  precaution: {}, against a differing result that no test has rejected", constraint.summary)
 }
 
-/// What was inferred. The plan has it in full, and `failures` are those that it repairs.
-pub(crate) fn summary(failures: &[String], inferred: &Inferred, plan: &Plan, limits: &Limits, detail: Detail) -> String {
-    let text = |is_short: bool| {
-        let first = gains(failures, plan, limits).into_iter().chain(unexplained(plan));
-        readable(&first.chain(body(inferred, plan, detail, is_short)).collect::<Vec<_>>().join("\n")) + "\n"
-    };
-    Some(text(false)).filter(|long| detail == Detail::Full || long.lines().count() <= MOST_LINES).unwrap_or_else(|| text(true))
-}
-
-fn body(inferred: &Inferred, plan: &Plan, detail: Detail, is_short: bool) -> Vec<String> {
-    let mut lines = Vec::new();
-    for class in [Class::Repair, Class::Precaution] {
+/// Adds what was inferred. The plan has it in full, and `failures` are those that it repairs.
+pub(crate) fn show_plan(out: &mut Summary, failures: &[String], inferred: &Inferred, plan: &Plan, limits: &Limits) {
+    let (detail, mut lines) = (out.detail, gains(failures, plan, limits));
+    let mut add = |rank: Rank, more: Vec<String>| lines.extend(more.into_iter().map(|line| (rank, line)));
+    add(Rank::Warning, Vec::from_iter(unexplained(plan)));
+    for (class, rank) in [(Class::Repair, Rank::Entry), (Class::Precaution, Rank::Remark)] {
         let mut locks: Vec<&Lock> = plan.of_class(class).collect();
         locks.sort_by_key(|lock| (lock.pairs.iter().filter_map(|pair| pair.risk).min(), Reverse(lock.predicted_ns)));
-        lines.extend(class_line(plan, class, locks.len()).filter(|_| !locks.is_empty()));
-        let text = |lock| if is_short { lock_line(lock) } else { lock_text(plan, lock, detail) };
-        lines.extend(listed(locks.into_iter().map(text), "", "more lock", detail));
+        add(Rank::Result, Vec::from_iter(class_line(plan, class, locks.len()).filter(|_| !locks.is_empty())));
+        for (n, lock) in locks.into_iter().enumerate() {
+            let text = if detail == Detail::Full { lock_text(plan, lock) } else { lock_line(lock) };
+            add(if n == 0 { Rank::Warning } else { rank }, vec![text]);
+        }
     }
-    if plan.schema >= PLAN_SCHEMA && plan.of_class(Class::Precaution).flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none()) {
-        lines.push("  help: if a precaution covers a real bug, keep it on: name its function under [[require]] in atomfix.toml".to_owned());
-    }
-    if !plan.memory_orders.is_empty() {
-        // Each instance of a template has an entry.
-        let mut seen = BTreeSet::new();
-        let changes: Vec<String> =
-            plan.memory_orders.iter().map(|entry| entry.summary.clone()).filter(|one| seen.insert(one.clone())).collect();
-        lines.push(format!("{} strengthened:", counted(changes.len(), "memory order")));
-        lines.extend(listed(changes.into_iter(), "    ", "more order", detail));
-    }
-    if !plan.refused.is_empty() && !is_short {
-        let regions = one_per_region(&plan.refused, |pair| ([&pair.from, &pair.to], pair.risk));
-        lines.push(format!("{} without a lock:", counted(regions.len(), "region")));
-        // Each variable of a region may have another reason.
-        let shown = if detail == Detail::Full { Vec::from_iter(&plan.refused) } else { regions };
-        lines.extend(listed(shown.into_iter().map(refusal_line), "    ", "more region", detail));
-    }
-    lines.extend(not_covered(&inferred.uncovered).into_iter().map(|(why, names)| format!("not covered: {names} ({why})")));
-    if detail == Detail::Full {
-        lines.extend(pair_counts(plan));
-    }
-    lines.extend(is_short.then(|| "  help: -v lists the regions of each lock, and why others have none".to_owned()));
-    lines.extend(overhead(plan));
-    lines.extend(listed(inferred.findings.iter().map(|finding| format!("note: {finding}")), "", "more note", detail));
-    lines.extend(inferred.certificate.wrong.iter().map(|finding| format!("the checker rejects this plan: {}", finding.text)));
-    if detail == Detail::Full {
-        lines.push(format!("\n{}", inferred.statistics));
-    }
-    lines
+    let has_guess =
+        plan.schema >= PLAN_SCHEMA && plan.of_class(Class::Precaution).flat_map(|lock| &lock.pairs).any(|pair| pair.risk.is_none());
+    let help = "  help: if a precaution covers a real bug, keep it on: name its function under [[require]] in atomfix.toml";
+    add(Rank::Remark, Vec::from_iter(has_guess.then(|| help.to_owned())));
+    // Each instance of a template has an entry.
+    let mut seen = BTreeSet::new();
+    let orders =
+        Vec::from_iter(plan.memory_orders.iter().map(|entry| format!("    {}", entry.summary)).filter(|one| seen.insert(one.clone())));
+    add(Rank::Result, Vec::from_iter((!orders.is_empty()).then(|| format!("{} strengthened:", counted(orders.len(), "memory order")))));
+    add(Rank::Entry, orders);
+    let regions = one_per_region(&plan.refused, |pair| ([&pair.from, &pair.to], pair.risk)).len();
+    let refused = (regions > 0).then(|| format!("{} without a lock:", counted(regions, "region")));
+    add(Rank::Verbose, refused.into_iter().chain(plan.refused.iter().map(refusal_line)).collect());
+    add(Rank::Remark, not_covered(&inferred.uncovered).into_iter().map(|(why, names)| format!("not covered: {names} ({why})")).collect());
+    add(Rank::Verbose, pair_counts(plan).collect());
+    add(Rank::Result, Vec::from_iter(overhead(plan)));
+    add(Rank::Entry, inferred.findings.iter().map(|finding| format!("note: {finding}")).collect());
+    add(
+        Rank::Warning,
+        inferred.certificate.wrong.iter().map(|finding| format!("the checker rejects this plan: {}", finding.text)).collect(),
+    );
+    add(Rank::Verbose, vec![format!("\n{}", inferred.statistics)]);
+    lines.into_iter().for_each(|(rank, line)| out.add(rank, readable(&line)));
 }
 
 fn unexplained(plan: &Plan) -> Option<String> {
@@ -163,11 +157,7 @@ fn cost(plan: &Plan, nanoseconds: u64) -> String {
 }
 
 fn overhead(plan: &Plan) -> Option<String> {
-    let caveat = if is_timed(plan) {
-        ""
-    } else {
-        " (the profiled runs are too short to predict a percentage; `harden --measure` times a real workload)"
-    };
+    let caveat = if is_timed(plan) { "" } else { "; --measure times a longer workload" };
     let whole = cost(plan, plan.predicted_ns());
     let costs = match plan.of_class(Class::Precaution).next() {
         Some(_) => format!("{} with the precautions paused, {whole} with all on", cost(plan, plan.repairs().predicted_ns())),
@@ -192,26 +182,26 @@ fn lock_line(lock: &Lock) -> String {
     [Some(lock_title(lock)), place, evidence].into_iter().flatten().collect()
 }
 
-fn lock_text(plan: &Plan, lock: &Lock, detail: Detail) -> String {
+fn lock_text(plan: &Plan, lock: &Lock) -> String {
     if !lock.order.is_empty() {
         return lock_title(lock);
     }
     let cost = if plan.baseline_ns > 0 { format!("; costs {}", cost(plan, lock.predicted_ns)) } else { String::new() };
     let regions = one_per_region(&lock.pairs, |pair| ([&pair.from, &pair.to], pair.risk));
     let mut lines = vec![lock_title(lock) + &cost];
-    lines.extend(listed(regions.into_iter().map(|pair| pair_line(pair, lock, lock.class, detail)), "    ", "more region", detail));
+    lines.extend(regions.into_iter().map(|pair| pair_line(pair, lock)));
     lines.extend(lock.evidence.first().copied().map(|strongest| format!("    evidence: {strongest}")));
     lines.join("\n")
 }
 
-fn pair_line(pair: &Pair, lock: &Lock, class: Class, detail: Detail) -> String {
-    let mut parts = Vec::from_iter(match (class, pair.risk) {
+fn pair_line(pair: &Pair, lock: &Lock) -> String {
+    let mut parts = Vec::from_iter(match (lock.class, pair.risk) {
         (Class::Precaution, None) => Some("no test has shown it to fail".to_owned()),
         (Class::Precaution, Some(risk)) if risk.ignores_budget() => Some("interleaving it changes a result".to_owned()),
         (_, risk) => risk.map(|risk| risk.to_string()),
     });
     // Only pairs on one address have threads and opportunities counted.
-    if pair.threads > 0 && (detail == Detail::Full || pair.risk.is_none()) {
+    if pair.threads > 0 {
         parts.push(format!("observed {} ({}, {})", counted(pair.seen, "time"), counted(pair.threads, "thread"), counted(pair.runs, "run")));
         parts.push(format!("interleaving opportunities: {}; confidence {}%", pair.near, confidence(pair.near)));
     }
@@ -219,18 +209,11 @@ fn pair_line(pair: &Pair, lock: &Lock, class: Class, detail: Detail) -> String {
     let of_region = lock.pairs.iter().filter(|other| (&other.from, &other.to) == (&pair.from, &pair.to));
     parts.extend(BTreeSet::from_iter(of_region.flat_map(|other| &other.except)).iter().map(|what| format!("not on paths through {what}")));
     let colon = if parts.is_empty() { "" } else { ": " };
-    format!("{}{colon}{}", span(&pair.from, &pair.to), parts.join("; "))
+    format!("    {}{colon}{}", span(&pair.from, &pair.to), parts.join("; "))
 }
 
 fn refusal_line(pair: &Refused) -> String {
-    format!("{}, {}: {}", data_name(&pair.variable), span(&pair.from, &pair.to), pair.why)
-}
-
-/// The first few entries of a list and how many more there are; all of them with `-v`.
-pub(super) fn listed(entries: impl ExactSizeIterator<Item = String>, indent: &str, more: &str, detail: Detail) -> Vec<String> {
-    let shown = if detail == Detail::Full || entries.len() <= SHOWN + 1 { entries.len() } else { SHOWN };
-    let rest = (entries.len() > shown).then(|| format!("… and {} (-v)", counted(entries.len() - shown, more)));
-    entries.take(shown).chain(rest).map(|line| format!("{indent}{line}")).collect()
+    format!("    {}, {}: {}", data_name(&pair.variable), span(&pair.from, &pair.to), pair.why)
 }
 
 #[cfg(test)]

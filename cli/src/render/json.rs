@@ -2,14 +2,13 @@
 
 use driver::harden::{self, Hardened};
 use driver::infer::{self, Inferred, Planned};
-use driver::profile::{self, Profiled};
+use driver::profile::{self, Done, Profiled};
 use driver::wording::readable;
 use model::plan::{Lock, Pair, Plan};
 use model::program::Uncovered;
 use serde_json::{Value, json};
 
 use super::gains::Limits;
-use super::profile::Done;
 
 pub(crate) fn profiled(
     options: &profile::Options,

@@ -12,100 +12,98 @@ use report::bugs::Collided;
 use serde_json::{Value, json};
 
 use super::Detail;
-use super::check::{say, show_rest};
 use super::gains::limit_lines;
-use super::infer::{listed, lock_title};
-
-const SHOWN: usize = 4;
+use super::infer::lock_title;
+use super::paths::relative;
+use super::summary::{Rank, Summary};
 
 pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result<(), Failure> {
+    let (out, plain) = (&mut Summary::new(detail), |line: &str| relative(&readable(line)));
     if let Some((_, Hardened { plan, .. })) = &hotfix.written {
-        for lock in plan.locks.iter().take(detail.room(SHOWN)) {
-            let starts = lock
-                .pairs
-                .iter()
-                .map(|pair| (pair.function, &pair.from))
-                .chain(lock.operations.iter().map(|own| (own.function, &own.source)));
-            let mut seen = BTreeSet::new();
-            let places = Vec::from_iter(starts.filter(|(function, _)| seen.insert(*function)).map(|(_, place)| format!("from {place}")));
-            let lines = [lock_title(lock)].into_iter().chain(listed(places.into_iter(), "    ", "more function", detail));
-            lines.for_each(|line| say(&(readable(&line) + "\n")));
+        for lock in &plan.locks {
+            let pairs = lock.pairs.iter().map(|pair| (pair.function, &pair.from));
+            let (starts, mut seen) = (pairs.chain(lock.operations.iter().map(|own| (own.function, &own.source))), BTreeSet::new());
+            out.add(Rank::Warning, plain(&lock_title(lock)));
+            out.extend(
+                Rank::Entry,
+                starts.filter(|(function, _)| seen.insert(*function)).map(|(_, place)| plain(&format!("    from {place}"))),
+            );
         }
-        show_rest(plan.locks.len().saturating_sub(detail.room(SHOWN)), "more lock");
-        limit_lines(plan, &driver::harden::limits(&options.infer.program, plan, None)?)
-            .iter()
-            .for_each(|line| say(&(readable(line) + "\n")));
+        let limits = limit_lines(plan, &driver::harden::limits(&options.infer.program, plan, None)?);
+        out.extend(Rank::Warning, limits.iter().map(|line| plain(line)));
     }
-    let shown = detail.room(if hotfix.written.is_some() { 0 } else { SHOWN });
-    for Attempt { title, runs, verdict, .. } in hotfix.others.iter().rev().take(shown).rev() {
-        say(&format!("tried {title}: {}{}\n", line(runs), if *verdict == Verdict::Hidden { "; fails with pauses" } else { "" }));
+    for Attempt { title, runs, verdict, .. } in &hotfix.others {
+        let text = format!("tried {title}: {}{}", line(runs), if *verdict == Verdict::Hidden { "; fails with pauses" } else { "" });
+        out.add(if hotfix.written.is_some() { Rank::Verbose } else { Rank::Entry }, plain(&text));
     }
-    println!("\nbefore: {}", line(&hotfix.original));
-    hotfix.written.iter().for_each(|(attempt, _)| println!("after:  {}", line(&attempt.runs)));
+    out.add(Rank::Result, format!("before: {}", line(&hotfix.original)));
+    out.extend(Rank::Result, hotfix.written.iter().map(|(attempt, _)| format!("after:  {}", line(&attempt.runs))));
     let (output, tried) = (options.output.display(), counted(hotfix.others.len(), "repair"));
-    match hotfix.verdict() {
-        Verdict::Repaired => println!("{output}: repaired. Its locks are always on, and `atomfix harden` keeps them from now on."),
-        Verdict::TooFewRuns => println!(
+    let verdict = match hotfix.verdict() {
+        Verdict::Repaired => format!("{output}: repaired. Its locks are always on, and `atomfix harden` keeps them from now on."),
+        Verdict::TooFewRuns => format!(
             "{output}: too little evidence: so few runs can pass by chance\n  help: raise --timeout, or make the load fail more often"
         ),
-        Verdict::Hidden => println!(
-            "{output}: not confirmed: the load fails again if threads pause after these locks and before their waits, so the locks may only make the bug rare"
+        Verdict::Hidden => format!(
+            "{output}: not confirmed: the load fails again if threads pause outside of these locks, so they may only make the bug rare"
         ),
-        _ if hotfix.written.is_some() => println!(
+        _ if hotfix.written.is_some() => format!(
             "{output}: not repaired: the load still fails, with this file and with {}",
             counted(hotfix.others.len(), "other repair")
         ),
-        _ if hotfix.was_stopped => println!("{output}: not written: stopped after {tried} had failed"),
+        _ if hotfix.was_stopped => format!("{output}: not written: stopped after {tried} had failed"),
         _ if hotfix.others.is_empty() => {
-            println!("{output}: not written: the load showed no conflict in this file that a lock could exclude")
+            format!("{output}: not written: the load showed no conflict in this file that a lock could exclude")
         }
-        _ => println!("{output}: not written: {tried} failed, so the bug may lie in the callers, or need more than a lock"),
-    }
+        _ => format!("{output}: not written: {tried} failed, so the bug may lie in the callers, or need more than a lock"),
+    };
+    out.add(Rank::Result, verdict);
     if hotfix.verdict() == Verdict::Left {
         let last = hotfix.written.as_ref().map(|(attempt, _)| attempt).or(hotfix.others.last()).map_or(&hotfix.original, |own| &own.runs);
-        last.complaint.lines().last().into_iter().for_each(|text| println!("  the load wrote: {}", text.replace(char::is_control, " ")));
-        if hotfix.was_stopped {
-            println!("  help: raise --timeout, or shorten the load");
-        }
+        let complaint = last.complaint.lines().last();
+        out.extend(Rank::Warning, complaint.map(|text| format!("  the load wrote: {}", text.replace(char::is_control, " "))));
+        out.extend(Rank::Result, hotfix.was_stopped.then_some("  help: raise --timeout, or shorten the load"));
     }
     Ok(())
 }
 
 /// Each with the rule that would ignore it.
-pub(crate) fn show_collisions(Collisions { found, left_out, .. }: &Collisions, detail: Detail) {
-    for Collided { place, title, rule } in found.iter().take(detail.room(SHOWN)) {
-        println!("  {place}: {title}");
-        rule.iter().for_each(|rule| println!("    if that is deliberate, add to atomfix.toml:\n      {}", rule.replace('\n', "\n      ")));
+pub(crate) fn show_collisions(out: &mut Summary, Collisions { found, left_out, .. }: &Collisions) {
+    for Collided { place, title, rule } in found {
+        out.add(Rank::Entry, format!("  {place}: {title}"));
+        let advice = |rule: &String| format!("    if that is deliberate, add to atomfix.toml:\n      {}", rule.replace('\n', "\n      "));
+        out.extend(Rank::Remark, rule.iter().map(advice));
     }
-    show_rest(found.len().saturating_sub(detail.room(SHOWN)), "more collision");
-    left_out.iter().take(detail.room(SHOWN)).for_each(|why| println!("  left out: {why}"));
-    show_rest(left_out.len().saturating_sub(detail.room(SHOWN)), "more name");
+    out.extend(Rank::Warning, left_out.iter().map(|why| format!("  left out: {why}")));
 }
 
 pub(crate) fn show_reported(
+    out: &mut Summary,
     Reported { races, repaired, causes, reasons, collisions, .. }: &Reported,
     overlapped: &[Finding],
-    detail: Detail,
 ) {
-    if let Some(collisions) = collisions {
-        println!("{} of {} in this file got a repair", collisions.repaired, counted(collisions.found.len(), "collision"));
-        show_collisions(collisions, detail);
-        if collisions.found.is_empty() && collisions.left_out.is_empty() && *races == 0 {
-            println!("  help: a bug can go unlogged; if a load shows it, give that to `atomfix fix`");
-        }
+    if let Some(collisions @ Collisions { found, left_out, repaired, .. }) = collisions {
+        out.add(Rank::Result, format!("{repaired} of {} in this file got a repair", counted(found.len(), "collision")));
+        show_collisions(out, collisions);
+        let is_empty = found.is_empty() && left_out.is_empty() && *races == 0;
+        out.extend(Rank::Warning, is_empty.then_some("  help: a bug can go unlogged; if a load shows it, give that to `atomfix fix`"));
     }
     if *races == 0 {
         return;
     }
-    println!("{repaired} of {} got a repair, which only a load that fails can confirm", counted(*races, "reported bug"));
-    let places = Vec::from_iter(causes.iter().cloned().chain(reasons.iter().map(|reason| format!("no repair: {reason}"))));
-    places.iter().take(detail.room(SHOWN)).for_each(|place| println!("  {place}"));
-    show_rest(places.len().saturating_sub(detail.room(SHOWN)), "more place");
-    for finding in overlapped.iter().take(detail.room(SHOWN)) {
-        let fate = if finding.is_repaired { "found and repaired" } else { "found, but not repaired," };
-        println!("  {fate} by overlapping a test's calls: {}", finding.title());
+    out.add(
+        Rank::Result,
+        format!("{repaired} of {} got a repair, which only a load that fails can confirm", counted(*races, "reported bug")),
+    );
+    out.extend(
+        Rank::Warning,
+        causes.iter().map(|cause| format!("  {cause}")).chain(reasons.iter().map(|why| format!("  no repair: {why}"))),
+    );
+    for finding in overlapped {
+        let (rank, fate) =
+            if finding.is_repaired { (Rank::Entry, "found and repaired") } else { (Rank::Warning, "found, but not repaired,") };
+        out.add(rank, format!("  {fate} by overlapping a test's calls: {}", finding.title()));
     }
-    show_rest(overlapped.len().saturating_sub(detail.room(SHOWN)), "more failure");
 }
 
 /// The repairs of `profile` where every run has used freed memory.

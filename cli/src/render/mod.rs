@@ -22,13 +22,14 @@ pub(crate) mod profile;
 mod recorded;
 pub(crate) mod replay;
 pub(crate) mod report;
+pub(crate) mod summary;
 pub(crate) mod test;
 pub(crate) mod tried;
 
 /// How much to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Detail {
-    /// The verdict and about a screen of explanation.
+    /// The result, and about a screen to explain a failure.
     Brief,
     /// Everything (`-v`).
     Full,

@@ -5,49 +5,45 @@ use driver::profile::{Finding, Overlapped};
 use driver::wording::counted;
 use serde_json::{Value, json};
 
-use super::Detail;
-use super::check::show_rest;
+use super::summary::{Rank, Summary};
 use super::test::{plain, some_of};
 
-/// The witnesses in the brief form.
-const SHOWN: usize = 8;
-
-pub(super) fn show(done: &Overlapped, detail: Detail) {
-    println!("overlapped calls: {}", done.counts.words());
-    if done.resumed > 0 {
-        println!("  continued from the last profile, whose results for {} stay and are not counted here", counted(done.resumed, "test"));
-    }
-    for finding in done.findings.iter().take(detail.room(SHOWN)) {
-        let witness = &finding.witness;
-        let label = match (finding.is_repaired, finding.is_precaution) {
-            (true, true) => "precaution",
-            (true, false) => "repair",
-            (false, _) => "not repaired",
+pub(super) fn show(out: &mut Summary, done: &Overlapped) {
+    out.add(Rank::Result, format!("overlapped calls: {}", done.counts.words()));
+    let resumed =
+        format!("  continued from the last profile, whose results for {} stay and are not counted here", counted(done.resumed, "test"));
+    out.extend(Rank::Warning, (done.resumed > 0).then_some(resumed));
+    for finding in &done.findings {
+        let (rank, label) = match (finding.is_repaired, finding.is_precaution) {
+            (true, true) => (Rank::Entry, "precaution"),
+            (true, false) => (Rank::Entry, "repair"),
+            (false, _) => (Rank::Warning, "not repaired"),
         };
-        println!("{}", plain(&format!("  {label}: {}", finding.title())));
-        if !finding.is_repaired {
-            println!("    the calls went wrong with each lock that was tried, so they get only a precaution");
-        }
-        println!("{}", plain(&format!("    {}", witness.advice())));
-        println!("    to reproduce: {}", finding.replay.replace(char::is_control, " "));
+        out.add(rank, plain(&format!("  {label}: {}", finding.title())));
+        out.extend(
+            rank,
+            (!finding.is_repaired).then_some("    the calls went wrong with each lock that was tried, so they get only a precaution"),
+        );
+        out.add(Rank::Remark, plain(&format!("    {}", finding.witness.advice())));
+        out.add(Rank::Remark, format!("    to reproduce: {}", finding.replay.replace(char::is_control, " ")));
     }
-    show_rest(done.findings.len().saturating_sub(detail.room(SHOWN)), "more witness");
     for (why, tests) in &done.skipped {
-        println!("{}", plain(&format!("  skipped {}, such as {}: {why}", counted(tests.len(), "test"), tests[0])));
+        out.add(Rank::Warning, plain(&format!("  skipped {}, such as {}: {why}", counted(tests.len(), "test"), tests[0])));
     }
-    if !done.cut.is_empty() {
-        println!("{}", plain(&format!("  not traced to the end: {}", some_of(done.cut.iter().map(String::as_str), detail))));
-    }
+    let [cut, names] = [&done.cut, &done.not_allowed].map(|all| plain(&some_of(all.iter().map(String::as_str), out.detail)));
+    out.extend(Rank::Remark, (!done.cut.is_empty()).then(|| format!("  not traced to the end: {cut}")));
     if done.is_unfinished {
-        println!("  help: what is left may hide a bug; run the same command to go on from here, or raise --explore");
+        out.add(Rank::Warning, "  help: what is left may hide a bug; run the same command to go on from here, or raise --explore");
     } else if done.counts.undecided > 0 {
-        println!("  help: an undecided pair may hide a bug; raise --explore, or profile fewer tests at a time");
+        out.add(Rank::Remark, "  help: an undecided pair may hide a bug; raise --explore, or profile fewer tests at a time");
     }
     if !done.not_allowed.is_empty() {
-        let names = some_of(done.not_allowed.iter().map(String::as_str), detail);
-        println!("{}", plain(&format!("  not known to be allowed: {names}")));
-        println!("  help: if threads may call some of these at the same time, add \"one|other\" = \"concurrent\" to [api] in atomfix.toml");
-        println!("  help: these pairs come last; raise --explore to run them too");
+        out.add(Rank::Remark, format!("  not known to be allowed: {names}"));
+        out.add(
+            Rank::Remark,
+            "  help: if threads may call some of these at the same time, add \"one|other\" = \"concurrent\" to [api] in atomfix.toml",
+        );
+        out.add(Rank::Remark, "  help: these pairs come last; raise --explore to run them too");
     }
 }
 

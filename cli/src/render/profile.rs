@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
 
-use driver::profile::{Experiments, Forced, Options, Overlapped, Positions, Profiled, Recorded, Steps, Tally, concerned};
+use driver::profile::{Done, Experiments, Forced, Options, Positions, Profiled, Steps, Tally, concerned};
 use driver::wording::{counted, not_covered, pasted, readable};
 use inference::paper::correlate::Candidates;
 use model::ids::SiteKey;
@@ -16,145 +16,86 @@ use model::wanted::Wanted;
 use profiler::run::Statuses;
 
 use super::Detail;
+use super::infer::{repair_lines, unrepaired_line};
 use super::paths::relative;
+use super::summary::{Rank, Summary};
 
 /// Unrecorded events that are worth a line without `-v`.
 const LOSSES: [Drop; 4] = [Drop::TableFull, Drop::OutOfMemory, Drop::TooDeep, Drop::TooManyThreads];
 
-/// The experiments that followed the runs.
-#[derive(Default)]
-pub(crate) struct Done {
-    /// On a program that ran directly.
-    pub(crate) experiments: Option<Experiments>,
-    /// On the real threads of a command.
-    pub(crate) forced: Option<Forced>,
-    /// On the processes of a command, one by one.
-    pub(crate) recorded: Option<Recorded>,
-    /// On the tests' own calls.
-    pub(crate) overlapped: Option<Overlapped>,
-    /// Why there were none, though the user has not turned them off.
-    pub(crate) skipped: Option<String>,
-}
-
-impl Done {
-    /// The failures that they found and did not repair; `None` if there were no experiments.
-    pub(crate) fn unrepaired(&self) -> Option<Vec<&String>> {
-        let lists = [
-            self.experiments.as_ref().map(|done| &done.left[..]),
-            self.forced.as_ref().map(|done| done.left.as_slice()),
-            self.recorded.as_ref().map(|done| &done.repaired.left[..]),
-            self.overlapped.as_ref().map(|done| &done.left[..]),
-        ];
-        lists.iter().any(Option::is_some).then(|| lists.into_iter().flatten().flatten().collect())
-    }
-
-    /// What they did not finish, a sentence each.
-    pub(crate) fn cut_short(&self) -> Vec<String> {
-        let mut all = Vec::from_iter(self.skipped.iter().map(|why| format!("no schedules were searched {why}")));
-        let mut add = |count: usize, noun: &str, what: &str| all.extend((count > 0).then(|| format!("{} {what}", counted(count, noun))));
-        if let Some(done) = &self.experiments {
-            add(usize::from(done.timed_out || done.schedules == 0 && !done.failed), "search", "of schedules ran out of time");
-            add(done.unreached, "pair", "of accesses could not be interleaved");
-        }
-        self.forced.iter().for_each(|done| add(done.unfinished, "place", "needed more attempts to interleave real threads"));
-        if let Some(done) = &self.recorded {
-            add(done.unexplored.values().map(Vec::len).sum(), "process", "with shared data could not be explored");
-        }
-        if let Some(done) = &self.overlapped {
-            add(done.counts.undecided, "pair", "of overlapped calls stayed undecided");
-            add(done.cut.len() + done.skipped.values().map(Vec::len).sum::<usize>(), "test", "could not be traced to the end");
-        }
-        all
-    }
-}
-
 /// Prints how the runs ended and what was learned.
 pub(crate) fn show(options: &Options, profiled: &Profiled, done: &Done, detail: Detail) {
-    let Profiled { tally, program, .. } = profiled;
-    println!("seed {}: {}", profiled.seed.0, tally.outcome());
-    if profiled.statuses == Statuses::Undefined {
-        println!("note: main returns void, so exit statuses were ignored");
-    }
+    let (Profiled { tally, program, .. }, out) = (profiled, &mut Summary::new(detail));
+    out.add(Rank::Result, format!("seed {}: {}", profiled.seed.0, tally.outcome()));
+    out.extend(
+        Rank::Warning,
+        (profiled.statuses == Statuses::Undefined).then_some("note: main returns void, so exit statuses were ignored"),
+    );
     if tally.shut_down > 0 {
-        println!("note: {} shut down, which passes unless the program crashes", counted(tally.shut_down, "run"));
+        out.add(Rank::Remark, format!("note: {} shut down, which passes unless the program crashes", counted(tally.shut_down, "run")));
     }
     if tally.left_out > 0 {
-        println!("note: left out {} of the failed runs that did not exit with 0, and kept the others", counted(tally.left_out, "process"));
+        let processes = counted(tally.left_out, "process");
+        out.add(Rank::Remark, format!("note: left out {processes} of the failed runs that did not exit with 0, and kept the others"));
     }
-    print!("{}{}", failed_directed(tally, program), used_after_free(tally, program));
+    out.extend(Rank::Warning, [failed_directed(tally, program), used_after_free(tally, program)]);
     let Ok(processes) = profiled.stored else { return };
-    if detail == Detail::Full && !tally.complaint.is_empty() {
-        println!("the last failing run wrote: {}", tally.complaint);
-    }
-    println!("{}", summary(&tally.observations, program, detail));
-    match &done.overlapped {
-        _ if options.paper => println!("{}", correlated(profiled.steps, &tally.watched)),
+    out.extend(Rank::Verbose, (!tally.complaint.is_empty()).then(|| format!("the last failing run wrote: {}", tally.complaint)));
+    show_coverage(out, &tally.observations, program);
+    let adequacy = match &done.overlapped {
+        _ if options.paper => correlated(profiled.steps, &tally.watched),
         Some(overlapped) if tally.conflicting.is_empty() && overlapped.counts.pairs + overlapped.counts.undecided > 0 => {
-            println!("no test runs this code concurrently")
+            "no test runs this code concurrently".to_owned()
         }
-        _ => println!("{}", adequacy(tally)),
-    }
-    for library in &profiled.libraries {
-        println!("recorded library: {}", relative(&pasted(library)));
-    }
-    done.skipped.iter().for_each(|why| println!("note: no schedules are searched and no calls are overlapped {why}"));
-    done.experiments.iter().for_each(|experiments| show_experiments(options, experiments));
-    done.forced.iter().for_each(show_forced);
-    done.recorded.iter().for_each(|recorded| super::recorded::show(recorded, detail));
-    done.overlapped.iter().for_each(|overlapped| super::overlapped::show(overlapped, detail));
+        _ => adequacy(tally),
+    };
+    out.add(Rank::Entry, adequacy);
+    out.extend(Rank::Remark, profiled.libraries.iter().map(|library| format!("recorded library: {}", relative(&pasted(library)))));
+    out.extend(Rank::Warning, done.skipped.iter().map(|why| format!("note: no schedules are searched and no calls are overlapped {why}")));
+    done.experiments.iter().for_each(|experiments| show_experiments(out, options, experiments));
+    done.recorded.iter().for_each(|recorded| super::recorded::show(out, recorded));
+    done.forced.iter().for_each(|forced| show_forced(out, forced));
+    done.overlapped.iter().for_each(|overlapped| super::overlapped::show(out, overlapped));
     let named = |file: &PathBuf| if *file == options.program { pasted(file) } else { relative(&pasted(file)) };
     let files = if options.tree { vec!["PROGRAM_OR_LIBRARY".to_owned()] } else { concerned(options, profiled).iter().map(named).collect() };
     let commands: Vec<String> = files.iter().map(|file| format!("atomfix harden {file} -o OUT")).collect();
-    println!("The profile has {}. Next: {}", counted(processes, "process"), commands.join("\nThen: "));
+    out.add(Rank::Result, format!("The profile has {}. Next: {}", counted(processes, "process"), commands.join("\nThen: ")));
 }
 
-fn show_experiments(options: &Options, experiments: &Experiments) {
+fn show_experiments(out: &mut Summary, options: &Options, experiments: &Experiments) {
     let verdict = match experiments {
         Experiments { schedules: 0, failed: false, .. } => {
             "the test is too long to explore; run `atomfix fix` with a shorter one".to_owned()
         }
         Experiments { schedules, failed: false, .. } => format!("no failure in {}", counted(*schedules, "forced schedule")),
-        Experiments { left, sampled, .. } if left.is_empty() => {
+        Experiments { left, sampled, unverified, .. } if left.is_empty() && unverified.is_empty() => {
             let sample = sampled.map(|count| format!(" in a sample of {}; `check` searches further", counted(count, "schedule")));
             format!("a forced interleaving fails the test, and the repairs exclude it{}", sample.unwrap_or_default())
         }
         Experiments { .. } => "a forced interleaving fails the test".to_owned(),
     };
-    println!("experiments: {verdict}");
-    if experiments.unreached > 0 {
-        let pairs = counted(experiments.pairs, "pair");
-        println!("  {} of {pairs} not reached: a bug there may get only a precaution", experiments.unreached);
-    }
-    if experiments.timed_out {
-        println!("  a search hit its time limit, so another profile may give other repairs");
-    }
-    for added in &experiments.added {
-        println!("  repair: {}, against {}", added.summary, added.failure);
-    }
-    for failure in &experiments.left {
-        println!("  not repaired: {failure}; try `atomfix fix {} -o OUT`", pasted(&options.program));
-    }
+    out.add(Rank::Result, format!("experiments: {verdict}"));
+    let Experiments { unreached, pairs, timed_out, added, unverified, left, .. } = experiments;
+    let missed = format!("  {unreached} of {} not reached: a bug there may get only a precaution", counted(*pairs, "pair"));
+    out.extend(Rank::Remark, (*unreached > 0).then_some(missed));
+    out.extend(Rank::Remark, timed_out.then_some("  a search hit its time limit, so another profile may give other repairs"));
+    out.extend(Rank::Entry, repair_lines(added, unverified));
+    out.extend(Rank::Warning, left.iter().map(|failure| unrepaired_line(failure, &options.program)));
 }
 
-fn show_forced(forced: &Forced) {
+fn show_forced(out: &mut Summary, forced: &Forced) {
     if forced.places == 0 {
-        println!("experiments: no interleaving was forced on real threads, since the command runs too long");
-        println!("  help: also profile a part of the tests that takes under 30 s");
-        return;
+        out.add(Rank::Result, "experiments: no interleaving was forced on real threads, since the command runs too long");
+        return out.add(Rank::Warning, "  help: also profile a part of the tests that takes under 30 s");
     }
     let verdict = if forced.implicated.is_empty() { "no pair fails the command" } else { "a forced interleaving fails the command" };
     let (places, runs) = (counted(forced.places, "place"), counted(forced.runs, "run"));
-    println!("experiments: {verdict} (threads were interleaved at {} of {places}, in {runs})", forced.interleaved);
-    if forced.unfinished > 0 {
-        println!(
-            "  the time ran out while {} still needed more attempts, so a bug there may be missed",
-            counted(forced.unfinished, "place")
-        );
-    }
-    for (pair, ending) in &forced.implicated {
-        println!("  repair: {pair}, against a failure ({ending})");
-    }
-    forced.left.iter().for_each(|failure| println!("  not repaired: {failure}"));
+    out.add(Rank::Result, format!("experiments: {verdict} (threads were interleaved at {} of {places}, in {runs})", forced.interleaved));
+    let unfinished = counted(forced.unfinished, "place");
+    let missed = format!("  the time ran out while {unfinished} still needed more attempts, so a bug there may be missed");
+    out.extend(Rank::Remark, (forced.unfinished > 0).then_some(missed));
+    out.extend(Rank::Entry, forced.implicated.iter().map(|(pair, ending)| format!("  repair: {pair}, against a failure ({ending})")));
+    out.extend(Rank::Warning, forced.left.iter().map(|failure| format!("  not repaired: {failure}")));
 }
 
 /// Whether the workload made threads meet, and whether more runs of it would teach more.
@@ -211,7 +152,7 @@ fn used_after_free(tally: &Tally, program: &Program) -> String {
 }
 
 /// What was learned, and how much of the program it covers.
-fn summary(profile: &Observations, program: &Program, detail: Detail) -> String {
+fn show_coverage(out: &mut Summary, profile: &Observations, program: &Program) {
     let (mut sites, mut pairs, mut dropped) = (HashSet::<&SiteKey>::new(), HashMap::new(), BTreeMap::new());
     for (_, run) in profile.passing() {
         sites.extend(run.sites.keys());
@@ -227,18 +168,22 @@ fn summary(profile: &Observations, program: &Program, detail: Detail) -> String 
     let keys: Vec<_> = accesses.filter_map(|node| node.site).collect();
     let ran = keys.iter().filter(|site| sites.contains(site)).count();
     let shared = pairs.values().filter(|&&is_shared| is_shared).count();
-    let mut text = format!(
+    let counts = format!(
         "{} recorded; {}, {shared} on shared memory; {ran} of {} executed ({}%)",
         counted(profile.passing().count(), "process"),
         counted(pairs.len(), "pair"),
         counted(keys.len(), "access"),
         ran * 100 / keys.len().max(1)
     );
-    for (why, names) in not_covered(&program.uncovered) {
-        text.push_str(&format!("\nnot covered: {} ({why})", readable(&names)));
+    out.add(Rank::Verbose, counts);
+    out.extend(
+        Rank::Remark,
+        not_covered(&program.uncovered).iter().map(|(why, names)| format!("not covered: {} ({why})", readable(names))),
+    );
+    for (cause, count) in dropped {
+        out.add(
+            if LOSSES.iter().any(|loss| loss.text() == cause) { Rank::Warning } else { Rank::Verbose },
+            format!("not recorded: {count} {cause}"),
+        );
     }
-    for (cause, count) in dropped.iter().filter(|(cause, _)| detail == Detail::Full || LOSSES.iter().any(|loss| loss.text() == *cause)) {
-        text.push_str(&format!("\nnot recorded: {count} {cause}"));
-    }
-    text
 }

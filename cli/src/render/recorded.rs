@@ -5,13 +5,15 @@ use driver::repair::Repaired;
 use driver::wording::counted;
 
 use super::Detail;
-use super::infer::precaution_line;
+use super::infer::{precaution_line, repair_lines};
+use super::summary::{Rank, Summary};
 use super::test::{plain, some_of};
 
-pub(super) fn show(recorded: &Recorded, detail: Detail) {
+pub(super) fn show(out: &mut Summary, recorded: &Recorded) {
     let Recorded { explored, compared, schedules, unexplored, failed, repaired: Repaired { added, unverified, left, .. }, .. } = recorded;
     let all = counted(explored + unexplored.values().map(Vec::len).sum::<usize>(), "invocation");
-    let mut lines = vec![match explored {
+    let (detail, mut lines) = (out.detail, Vec::new());
+    out.add(Rank::Result, match explored {
         _ if recorded.has_clients => {
             format!("explored: {} under recorded clients, in {}", counted(*explored, "server"), counted(*schedules, "schedule"))
         }
@@ -20,7 +22,7 @@ pub(super) fn show(recorded: &Recorded, detail: Detail) {
             "explored: {explored} of {all} whose threads shared data, in {}; {compared} checked against the output or files of plain runs",
             counted(*schedules, "schedule")
         ),
-    }];
+    });
     for (why, commands) in unexplored {
         let shown = if detail == Detail::Full { commands.len() } else { 1 };
         let more = Some(commands.len() - shown).filter(|&more| more > 0).map(|more| format!(", and {more} more"));
@@ -36,10 +38,10 @@ pub(super) fn show(recorded: &Recorded, detail: Detail) {
         let places = some_of(recorded.racing_writes.iter().map(String::as_str), detail);
         lines.push(format!("  data races between writes, added to the profile: {places}"));
     }
-    for (caveat, repairs) in [("", added), (", not verified by a search", unverified)] {
-        lines.extend(repairs.iter().map(|repair| format!("  repair{caveat}: {}, against {}", repair.summary, repair.failure)));
-    }
-    lines.extend(recorded.repaired.precautions.iter().map(precaution_line));
-    lines.extend(left.iter().map(|failure| format!("  not repaired: {failure}")));
-    lines.iter().for_each(|line| println!("{}", plain(line)));
+    out.extend(Rank::Warning, lines.iter().map(|line| plain(line)));
+    out.extend(
+        Rank::Entry,
+        repair_lines(added, unverified).chain(recorded.repaired.precautions.iter().map(precaution_line)).map(|line| plain(&line)),
+    );
+    out.extend(Rank::Warning, left.iter().map(|failure| plain(&format!("  not repaired: {failure}"))));
 }

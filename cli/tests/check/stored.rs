@@ -112,3 +112,11 @@ fn a_repair_that_an_edit_has_voided_stops_harden_until_the_next_profile() {
     sandbox.compile("app.c", SHOP, &[]);
     sandbox.shell(HARDEN).has(0, &["1 repair, always on"]);
 }
+
+#[test]
+fn a_failure_keeps_a_repair_when_the_search_for_one_has_no_time() {
+    let sandbox = Sandbox::new();
+    sandbox.compile("app.c", include_str!("../../../docs/examples/account.c"), &[]);
+    sandbox.shell("atomfix profile ./app --seed 1 --explore 0.001").has(0, &["repair, not verified by a search: "]);
+    sandbox.shell("atomfix harden ./app -o app.hard; atomfix check ./app.hard").has(0, &["1 repair, always on", "1 failure gone"]);
+}

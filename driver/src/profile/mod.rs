@@ -7,6 +7,7 @@
 
 mod concerned;
 mod correlation;
+mod done;
 pub(crate) mod experiments;
 mod force;
 mod fuzz;
@@ -24,6 +25,7 @@ mod target;
 pub use crate::project::unrepaired::{cut_short, store_cut_short, store_unrepaired, unrepaired_failures};
 pub use concerned::concerned;
 pub use correlation::Steps;
+pub use done::Done;
 pub use experiments::forced::{Experiments, experiment};
 pub use experiments::overlapped::{Overlapped, overlap_calls};
 pub use experiments::recorded::{Recorded, explore_recorded};

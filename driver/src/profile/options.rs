@@ -14,7 +14,7 @@ use crate::project::Project;
 pub(crate) const LEAST_RUNS: u32 = 3;
 /// The most time for experiments while none fails.
 pub(crate) const LONGEST_ROUND: Duration = Duration::from_secs(30);
-/// The search for repairs may take so many times as long.
+/// Finding the pairs that fail a command may take so many times as long.
 pub(crate) const ROUNDS: u32 = 10;
 
 /// The options of [`profile`](super::profile).
@@ -44,6 +44,8 @@ pub struct Options {
     pub swap: bool,
     /// Whether further runs of a command pause the program's threads. Pairs whose interleaving fails it become repairs.
     pub forces: bool,
+    /// The time to explore, which also limits the search for repairs; by default 30 s.
+    pub explore: Option<Duration>,
     /// Whether to record by address and track correlated sets, for the algorithm of the paper.
     pub paper: bool,
     /// When variables count as correlated, with `paper`.

@@ -1,4 +1,4 @@
-//! Derives an unverified repair from a failing schedule, when a short search cannot find the failure again.
+//! Derives an unverified repair from a failing schedule, when a search cannot find the failure again or runs out of time.
 //!
 //! Only the best proposed lock is considered, and only if it protects an atomic pair known to the profile. The pair must span the critical
 //! step and lie on a cycle of conflicting accesses.
@@ -10,7 +10,8 @@ use inference::remedy::UserCode;
 use super::differences::is_difference;
 use super::parts::Part;
 use super::proposals;
-use super::search::{Goal, schedule_name};
+use super::search::{Goal, Problem, Search, schedule_name};
+use super::unrepaired::Unrepaired;
 use crate::base::error::Failure;
 use crate::check::conclusion;
 use crate::check::explanation::Explanation;
@@ -56,6 +57,22 @@ pub(super) fn blame(original: &Runner<'_>, parts: &[Part], replayed: &Explored, 
         return Ok(Blame::Stored(entry));
     }
     Ok(Blame::NoPair)
+}
+
+/// Blames the failures that a search had no time for, and takes those that get a constraint out of the titles that it has `left`.
+pub(crate) fn blame_unfinished(search: &Search<'_>, left: &mut Vec<String>) -> Result<Vec<Stored>, Failure> {
+    let (Problem { original, parts, before: (before, _), conditions, .. }, mut stored) = (search.problem, Vec::new());
+    for found in before.found.failures.iter().filter(|found| search.reason(found) == Unrepaired::Stopped && !conditions.is_stopped()) {
+        let (title, mut alone) = (search.title(found), before.clone());
+        alone.found.failures = vec![found.clone()];
+        if left.contains(&title)
+            && let Blame::Stored(entry) = blame(original, parts, &alone, &title)?
+        {
+            left.retain(|other| *other != title);
+            stored.push(entry);
+        }
+    }
+    Ok(stored)
 }
 
 /// Whether a stored constraint excludes the schedule of a replay.

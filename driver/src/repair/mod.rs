@@ -19,7 +19,7 @@ pub(crate) mod forcing;
 
 pub(crate) mod search;
 
-mod blame;
+pub(crate) mod blame;
 
 pub(crate) mod stored;
 

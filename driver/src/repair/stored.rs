@@ -16,7 +16,7 @@ use explorer::runner::watch::Explored;
 use model::report::{Build, FailureKind};
 use model::schedule::Schedule;
 
-use super::blame::{Blame, blame, is_excluded};
+use super::blame::{Blame, blame, blame_unfinished, is_excluded};
 use super::differences::{is_difference, without_comparison};
 use super::parts::{Part, parts_without_statistics};
 use super::progress::State;
@@ -29,7 +29,7 @@ use crate::base::wording::pasted;
 use crate::build::gated::Subject;
 use crate::check::exploration::{is_failure, misses_store};
 use crate::check::runner::Runner;
-use crate::project::constraints::Justified;
+use crate::project::constraints::{Justified, Stored};
 use crate::project::failures::StoredFailure;
 use crate::project::{Project, profiles};
 use crate::suite::with_fixtures;
@@ -52,6 +52,16 @@ pub struct Repaired {
     pub precautions: Vec<Justified>,
     /// The failures that no repair excludes.
     pub left: Vec<String>,
+}
+
+impl Repaired {
+    fn add(&mut self, entry: Stored) {
+        match entry {
+            Stored { precaution: true, .. } => self.precautions.push(entry.into()),
+            Stored { unverified: true, .. } => self.unverified.push(entry.into()),
+            _ => self.added.push(entry.into()),
+        }
+    }
 }
 
 /// The stored failures of one way to run the program.
@@ -225,19 +235,15 @@ fn exclude(
     if !searched.is_empty() {
         let State { added, build: best } = search.repair_and_store()?;
         searched.extend(best.failures().map(|found| search.title(found)).chain(added.iter().map(|added| added.entry.failure.clone())));
-        let left: Vec<String> = best.failures().map(|found| search.title(found)).filter(|title| !done.left.contains(title)).collect();
+        let mut left: Vec<String> = best.failures().map(|found| search.title(found)).filter(|title| !done.left.contains(title)).collect();
+        added.into_iter().map(|added| added.entry).chain(blame_unfinished(&search, &mut left)?).for_each(|entry| done.add(entry));
         done.left.extend(left);
-        for entry in added.into_iter().map(|added| added.entry) {
-            let list = if entry.precaution { &mut done.precautions } else { &mut done.added };
-            list.push(entry.into());
-        }
     }
     for replayed in replayed {
         let title = search.title(&replayed.found.failures[0]);
         if !searched.contains(&title) {
             match blame(original, parts, replayed, &title)? {
-                Blame::Stored(entry) if entry.precaution => done.precautions.push(entry.into()),
-                Blame::Stored(entry) => done.unverified.push(entry.into()),
+                Blame::Stored(entry) => done.add(entry),
                 Blame::Repaired => {}
                 Blame::NoPair => done.left.push(title),
             }

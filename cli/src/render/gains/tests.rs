@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn a_plan_without_locks_says_so_first() {
-    assert!(gains(&[], &Plan::default(), &[])[0].starts_with("NOTHING IS PROTECTED"));
+    assert!(gains(&[], &Plan::default(), &[])[0].1.starts_with("NOTHING IS PROTECTED"));
 }
 
 #[test]

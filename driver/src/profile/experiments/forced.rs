@@ -19,10 +19,11 @@ use crate::build::gated::Subject;
 use crate::check::exploration::{fails, has_ended};
 use crate::check::isolation;
 use crate::infer;
-use crate::profile::options::{LEAST_RUNS, LONGEST_ROUND, Options, ROUNDS};
+use crate::profile::options::{LEAST_RUNS, LONGEST_ROUND, Options};
 use crate::profile::runs::run_plain;
 use crate::profile::stage::Profiled;
 use crate::project::constraints::Justified;
+use crate::repair::blame::blame_unfinished;
 use crate::repair::forcing::Forcing;
 use crate::repair::parts::parts_without_statistics;
 use crate::repair::progress::State;
@@ -33,6 +34,8 @@ use crate::repair::searches::Conditions;
 /// For each profiled run: the work of one exploration, at the prices of [`Rounds`], and its share of the time.
 const WORK_PER_RUN: Duration = Duration::from_millis(50);
 const TIME_PER_RUN: Duration = Duration::from_millis(200);
+/// The search for repairs may take so many times the time to explore.
+const REPAIR_ROUNDS: u32 = 4;
 
 /// The result of [`experiment`].
 #[derive(Clone, Debug, Default)]
@@ -43,6 +46,8 @@ pub struct Experiments {
     pub failed: bool,
     /// The constraints that were stored.
     pub added: Vec<Justified>,
+    /// Those that were stored after the time had run out. They exclude the schedule of their failure.
+    pub unverified: Vec<Justified>,
     /// The failures that no repair excludes.
     pub left: Vec<String>,
     /// The schedules that were explored with the repairs, unless that was all of them.
@@ -81,9 +86,8 @@ pub fn experiment(
     }
     let run = tally.baseline.map_or(Duration::ZERO, |baseline| Duration::from_nanos(baseline.wall_ns));
     let share = (run.max(TIME_PER_RUN) * runs).min(LONGEST_ROUND);
-    let started = Instant::now();
     subject.gated(Build::Original, observer)?;
-    let deadline = Instant::now() + (started.elapsed() + share) * ROUNDS + LONGEST_ROUND;
+    let deadline = Instant::now() + options.explore.unwrap_or(LONGEST_ROUND).saturating_mul(REPAIR_ROUNDS);
     let rounds = &Rounds::of((WORK_PER_RUN * runs).min(LONGEST_ROUND), share, deadline, observer);
     let surroundings = Surroundings::default();
     let conditions = rounds.conditions(&options.arguments, &surroundings, share, stop);
@@ -124,10 +128,11 @@ fn explore(options: &Options, subject: Subject, runs: &Observations, conditions:
     done.added = added.into_iter().map(|added| added.entry.into()).collect();
     done.sampled = (!best.explored.is_exhaustive()).then_some(best.explored.counts.schedules);
     done.left = best.failures().map(|found| search.title(found)).collect();
+    done.unverified = blame_unfinished(&search, &mut done.left)?.into_iter().map(Into::into).collect();
     let repaired: BTreeSet<_> = parts.iter().zip(&best.decisions).flat_map(|(part, decision)| part.repaired(&decision.plan)).collect();
     if !best.explored.is_exhaustive() {
         done.unreached = search.forcing.unreached().iter().filter(|pair| !repaired.contains(*pair)).count();
-    } else if done.left.is_empty() {
+    } else if best.failures().next().is_none() {
         parts.iter().try_for_each(|part| coincidences::forget(&part.project, runs, &repaired))?;
     }
     Ok(done)

@@ -47,6 +47,8 @@ pub struct Recorded {
     pub has_clients: bool,
     /// Their schedules.
     pub schedules: u64,
+    /// What exploring and repairing the invocations took.
+    pub time: Duration,
     /// The command lines of the others, by the reason.
     pub unexplored: BTreeMap<String, Vec<String>>,
     /// The command lines that a schedule fails, each with how.
@@ -71,9 +73,19 @@ pub fn explore_recorded(
     stop: fn() -> bool,
     observer: Observer<'_>,
 ) -> Result<Option<Recorded>, Failure> {
+    if profiled.stored.is_ok() { explore_invocations(options, time, stop, observer) } else { Ok(None) }
+}
+
+/// The same, once the profile is stored.
+pub(super) fn explore_invocations(
+    options: &Options,
+    time: Duration,
+    stop: fn() -> bool,
+    observer: Observer<'_>,
+) -> Result<Option<Recorded>, Failure> {
     let project = options.project()?;
     let (mut invocations, mut done) = (project.take_invocations(), Recorded::default());
-    if invocations.is_empty() || profiled.stored.is_err() || options.runs.is_some_and(|runs| runs < LEAST_RUNS) || stop() {
+    if invocations.is_empty() || options.runs.is_some_and(|runs| runs < LEAST_RUNS) || stop() {
         return Ok(None);
     }
     // Those for which the last time was not enough come first.
@@ -117,7 +129,7 @@ pub fn explore_recorded(
         done.repaired.precautions.extend(precautions);
         done.repaired.left.extend(left);
     }
-    Ok(Some(done))
+    Ok(Some(Recorded { time: begin.elapsed(), ..done }))
 }
 
 impl Recorded {

@@ -18,7 +18,7 @@ use model::profile::Run;
 use model::report::{Build, CheckResult};
 use traffic::dialog::ENV_SAME_ANSWERS;
 
-use super::recorded::Recorded;
+use super::recorded::{Recorded, explore_invocations};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
 use crate::build::gated::Subject;
@@ -32,8 +32,8 @@ use crate::repair::stored::repair_stored_or_warn;
 use crate::suite::races;
 use crate::{infer, servers};
 
-/// As [`profile`](crate::profile()). If `swap` shows the program to be a server, its clients are also
-/// explored for `time`, and failures are repaired. It then gets a profile even if no recorded run has passed.
+/// As [`profile`](crate::profile()), and then [`explore_recorded`](super::recorded::explore_recorded). If `swap` shows the program to be a
+/// server, its clients are explored for `time` instead. It then gets a profile even if no recorded run has passed.
 pub fn profile_with_clients(
     options: &Options,
     time: Duration,
@@ -42,14 +42,21 @@ pub fn profile_with_clients(
 ) -> Result<(Profiled, Option<Recorded>), Failure> {
     let is_due =
         options.swap && !options.tree && !options.paper && options.duration.is_none() && options.runs.is_none_or(|runs| runs >= LEAST_RUNS);
-    let search = || {
-        let done = (is_due && sandbox::is_on() && !stop()).then(|| explore(options, time, stop, observer))?;
-        done.inspect_err(|failure| observer(Event::Warning(&format!("its clients were not explored: {}", failure.what)))).ok()
+    let warn = |what: &str, failure: &Failure| observer(Event::Warning(&format!("{what}: {}", failure.what)));
+    let search = |is_stored: bool| {
+        let served = (is_due && sandbox::is_on() && !stop()).then(|| explore(options, time, stop, observer));
+        let served = served.and_then(|done| done.inspect_err(|failure| warn("its clients were not explored", failure)).ok());
+        served.filter(|done| done.explored > 0).or_else(|| {
+            let done = is_stored.then(|| explore_invocations(options, time, stop, observer))?;
+            done.inspect_err(|failure| warn("warning: no experiments were made", failure)).ok()?
+        })
     };
+    // Pauses on real threads would spend their time on the same failure.
+    let is_settled = |own: &Recorded| if own.has_clients { !own.failed.is_empty() } else { !own.repaired.added.is_empty() };
     let mut done = None;
-    let mut profiled =
-        profile_forcing_if(options, observer, || options.forces && done.insert(search()).iter().all(|own| own.failed.is_empty()))?;
-    let Some(mut done) = done.unwrap_or_else(search).filter(|done| done.explored > 0) else { return Ok((profiled, None)) };
+    let mut profiled = profile_forcing_if(options, observer, || options.forces && !done.insert(search(true)).iter().any(is_settled))?;
+    let mut found = done.unwrap_or_else(|| search(profiled.stored.is_ok()));
+    let Some(mut done) = found.take_if(|done| done.has_clients) else { return Ok((profiled, found)) };
     let project = Project::open(&options.program, &|_| ())?;
     project.take_invocations();
     project.take_tests();

@@ -90,8 +90,6 @@ enum Command {
     DamagedPatches(damaged::Options),
     /// Find bugs in programs on prebuilt libraries, beside ThreadSanitizer
     Libraries(libraries::Options),
-    /// Build pbzip2 with atomfix from Debian's source package, make data for it, and print the folder
-    PreparePbzip2,
     /// Measure what injected locks cost beside others
     Locks,
     /// Inject random plans into kernels, pbzip2 and memcached: every run must end with a result of the original; goes on where it was
@@ -172,7 +170,7 @@ fn run(line: &CommandLine) -> Result<Problems> {
 }
 
 fn measure(command: &Command, environment: &Environment) -> Result<Problems> {
-    if !matches!(command, Command::PreparePbzip2 | Command::Drive { .. }) {
+    if !matches!(command, Command::Drive { .. }) {
         println!("machine: {}\n", machine::describe());
     }
     match command {
@@ -199,7 +197,6 @@ fn measure(command: &Command, environment: &Environment) -> Result<Problems> {
         Command::Whole(options) => shipped::whole::run(environment, options),
         Command::DamagedPatches(options) => damaged::run(environment, options),
         Command::Libraries(options) => libraries::run(environment, options),
-        Command::PreparePbzip2 => real::pbzip2::prepare(environment),
         Command::Locks => locks::run(environment),
         Command::Campaign { short } => campaign::whole::run(environment, *short),
         Command::Robust => robust::run(environment),

@@ -36,12 +36,3 @@ pub(crate) fn build(environment: &Environment) -> Result<PathBuf> {
     debian("pbzip2", "1.1.13").build(environment, &folder, script)?;
     Ok(folder.join("pbzip2"))
 }
-
-/// Builds it, puts data beside it, and prints the folder: `small.txt` to learn from, `data.txt` to measure with.
-pub fn prepare(environment: &Environment) -> Result<Problems> {
-    let program = build(environment)?;
-    fs::copy(corpus::file(&environment.work, 2)?, program.with_file_name("small.txt"))?;
-    fs::copy(corpus::file(&environment.work, 50)?, program.with_file_name("data.txt"))?;
-    println!("{}", environment.work.join("pbzip2").display());
-    Ok(Vec::new())
-}

@@ -27,7 +27,8 @@ pub(crate) fn show(options: &Options, checked: &Checked, detail: Detail) {
         let gone = absence(&before.result, named);
         let table = compare::table(&with_known_places(before, named), &with_known_places(named, before), gone);
         // The head and the rows of single failures and outcomes are indented.
-        table.lines().filter(|row| detail == Detail::Full || row.starts_with(' ')).for_each(|row| println!("{row}"));
+        let rows = Vec::from_iter(table.lines().filter(|row| detail == Detail::Full || row.starts_with(' ')));
+        rows.iter().filter(|_| rows.len() > 1).for_each(|row| println!("{row}"));
     }
 }
 

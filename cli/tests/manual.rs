@@ -54,7 +54,7 @@ fn the_readmes_example_prints_what_it_shows() {
     let sandbox = Sandbox::new();
     assert_eq!(follow(&sandbox, &page("README.md")), 6);
     let summary = sandbox.shell("atomfix harden ./account -o account.hard").good().out;
-    assert_eq!(summary.matches("account.c:10 .. account.c:14").count(), 1, "{summary}");
+    assert!(summary.matches("from account.c:10 (withdraw)").count() == 1 && summary.lines().count() <= 10, "{summary}");
 }
 
 #[test]

@@ -36,7 +36,9 @@ pub fn finish(file: &Path, like: &Path, output: &Path) -> Result<(), CaptureErro
     if let Some(hardened) = find::record_of(file).and_then(|record| record.hardened) {
         removed.extend(edits::stripped_since(&hardened.original, like, file)?);
     }
-    let mut objcopy = toolchain::command(&toolchain::find_named("llvm-objcopy")?);
+    // LLVM's cannot read the relocations that GNU ld leaves in a static executable.
+    let is_static = find::record_of(file).is_some_and(|record| record.is_static());
+    let mut objcopy = toolchain::command(&if is_static { "objcopy".into() } else { toolchain::find_named("llvm-objcopy")? });
     objcopy.args(removed.iter().flat_map(|name| ["-R", name]));
     objcopy.args((!elf_files(like, &model).iter().any(|content| has_users_debug_information(content))).then_some("--strip-debug"));
     objcopy.args((has(&model, ".symtab") == Some(false)).then_some("--strip-all-gnu"));

@@ -1,15 +1,16 @@
 //! The output of `atomfix harden`.
 
 pub(crate) mod package;
+pub(super) mod run;
 
 use driver::harden::{Hardened, Options, profiled_arguments};
 use driver::infer::repaired_failures;
 use driver::wording::{counted, pasted, readable};
 
 use super::gains::{Limits, limit_lines};
+use super::infer;
 use super::paths::relative;
 use super::summary::{Rank, Summary};
-use super::{hardened_run, infer};
 
 const RELEASED: &str = "note: to avoid a hang, an injected lock may be released once its holder has blocked another thread for 100 ms \
                         (inspect_ms), and steps back where that keeps happening (ATOMFIX_OPTIONS=log=FILE records that)";
@@ -22,7 +23,7 @@ pub(crate) fn show(out: &mut Summary, options: &Options, hardened: &Hardened, li
     if let Some(inferred) = &hardened.inferred {
         infer::show_unrepaired(out, &options.infer);
         let mut failures = repaired_failures(&options.infer.program, inferred);
-        if hardened.tried.as_ref().is_some_and(|tried| hardened_run::puts_repairs_in_doubt(tried, plan)) {
+        if hardened.tried.as_ref().is_some_and(|tried| run::puts_repairs_in_doubt(tried, plan)) {
             out.extend(
                 Rank::Warning,
                 failures.drain(..).map(|failure| format!("not confirmed by a run of the file (see below): {failure}")),
@@ -52,7 +53,7 @@ pub(crate) fn show(out: &mut Summary, options: &Options, hardened: &Hardened, li
     }
     out.add(Rank::Verbose, format!("{} injected", counted(hardened.operations, "operation")));
     out.add(Rank::Verbose, format!("certificate {}: {}", hardened.certificate_hash, hardened.certificate_path.display()));
-    let mut tried = hardened.tried.iter().flat_map(|tried| hardened_run::lines(tried, plan));
+    let mut tried = hardened.tried.iter().flat_map(|tried| run::lines(tried, plan));
     let locks = counted(plan.locks.iter().filter(|lock| lock.enabled).count(), "lock");
     out.add(
         Rank::Result,

@@ -69,7 +69,7 @@ pub(crate) fn hardened(options: &harden::Options, hardened: &Hardened, limits: &
     result["certificate"] = json!(hardened.certificate_hash);
     result["measured_overhead"] = json!(hardened.measured.last().map(|overhead| json!({ "wall": overhead.wall, "cpu": overhead.cpu })));
     result["limits"] = limits.iter().map(|(lock, why)| json!({ "lock": lock.0, "why": readable(why) })).collect();
-    result["tried"] = json!(hardened.tried.as_ref().map(super::hardened_run::json));
+    result["tried"] = json!(hardened.tried.as_ref().map(super::harden::run::json));
     result
 }
 

@@ -11,7 +11,6 @@ pub(crate) mod fix;
 pub(crate) mod fuzzed;
 mod gains;
 pub(crate) mod harden;
-mod hardened_run;
 pub(crate) mod infer;
 pub(crate) mod json;
 pub(crate) mod load;

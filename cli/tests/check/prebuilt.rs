@@ -127,7 +127,7 @@ fn glib_is_explored() {
 #[test]
 fn a_parallel_loop_is_hardened_and_its_fork_and_join_order_accesses() {
     let sandbox = built("atomfix cc -g -O2 -fopenmp histogram.c -o app; atomfix profile ./app --no-experiments -- 4");
-    let said = sandbox.shell("atomfix harden ./app -o hard").has(0, &["protects bins[], by an atomic instruction"]);
+    let said = sandbox.shell("atomfix harden ./app -v -o hard").has(0, &["protects bins[], by an atomic instruction"]);
     assert!(!said.out.contains("protects parts"), "{}", said.out);
     sandbox.shell(&format!("./hard 1000000 && atomfix check ./hard {BOUND} -- 4")).has(0, &["1 failure found"]);
 }

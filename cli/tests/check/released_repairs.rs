@@ -29,7 +29,7 @@ pub(super) fn plan_for(sandbox: &Sandbox, file: &str, name: &str) -> String {
 fn implicated_pairs_are_repaired() {
     let sandbox = compiled(include_str!("golden/app.c"));
     sandbox.shell("atomfix profile ./app --runs 2 --seed 1 --no-experiments").has(0, &[]);
-    let script = format!("cp -r '{GOLDEN}/74368fe/implicated' app.atomfix; atomfix harden ./app -o hard --max-overhead 0");
+    let script = format!("cp -r '{GOLDEN}/74368fe/implicated' app.atomfix; atomfix harden ./app -o hard --max-overhead 0 -v");
     sandbox.shell(&script).has(0, &["implicated by failing runs"]);
     sandbox.shell("atomfix check ./hard --strategy dpor --until-failure").has(0, GONE);
 }

@@ -32,7 +32,7 @@ fn a_count_under_a_read_lock_and_one_of_several_stripes_races() {
 const POOL: &str = include_str!("shipped/pool.c");
 const TAKES: &str = "by taking the program's mutex";
 /// Races alone decide.
-const HARDEN_BY_RACES: &str = "atomfix profile ./app --seed 1 --no-experiments; atomfix harden ./app -o hard";
+const HARDEN_BY_RACES: &str = "atomfix profile ./app --seed 1 --no-experiments; atomfix harden -v ./app -o hard";
 
 #[test]
 fn a_mutex_behind_a_pointer_or_in_an_array_is_taken() {

@@ -83,9 +83,9 @@ fn a_plan_edited_into_nonsense_is_rejected_by_the_checker() {
 fn a_lock_can_be_switched_off() {
     let sandbox = Sandbox::with_project();
     fs::write(sandbox.path("edited.toml"), edited(&sandbox.plan(), "enabled = true", "enabled = false")).expect("a file");
-    let said = sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard --plan edited.toml");
+    let said = sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard --plan edited.toml -v");
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
-    assert!(said.out.contains("0 locks, 0 operations injected"), "{}", said.out);
+    assert!(said.out.starts_with("0 operations injected") && said.out.contains("app.hard: 0 locks"), "{}", said.out);
     sandbox.check_untouched(&["edited.toml", "app.hard"]);
 }
 

@@ -8,7 +8,7 @@ use crate::sandbox::Sandbox;
 #[test]
 fn the_hash_of_the_certificate_is_in_the_hardened_program() {
     let sandbox = Sandbox::with_project();
-    let said = sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard");
+    let said = sandbox.script("exec \"$ATOMFIX\" harden ./app -o app.hard -v");
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     let json = fs::read(sandbox.path("app.atomfix/certificate.json")).expect("a certificate");
     let hash = blake3::hash(&json).to_hex().to_string();

@@ -109,7 +109,7 @@ fn a_collision_makes_repairs_of_its_precaution_and_of_the_other_writers_until_th
 #[test]
 fn the_printed_rule_takes_the_precaution_off_and_keeps_the_collision_from_a_repair() {
     for (sandbox, file, left) in [(shelf(), "libshelf.so", "refill visit"), (counter(), "./app", "")] {
-        let harden = format!("atomfix harden {file} --no-experiments -o out");
+        let harden = format!("atomfix harden {file} --no-experiments -o out -v");
         let said = sandbox.shell(&format!("{harden} --race-report log")).good().out;
         let rule = said.lines().skip_while(|line| !line.ends_with("[[ignore]]")).take(3);
         sandbox.write("atomfix.toml", Vec::from_iter(rule).join("\n"));

@@ -104,7 +104,7 @@ fn files_that_cannot_be_covered_are_named_and_block_no_other() {
 atomfix cc -static empty.c -o build/rescue; cp build/rescue root/usr/bin
 atomfix cc -fPIC -c empty.c; gcc -shared empty.o -o build/module.so
 atomfix profile --project build --seed 1 -- build/booking 2>&1
-atomfix harden --project build root; is_hardened; root/usr/bin/rescue"#;
+atomfix harden --project build root; is_hardened; root/usr/bin/rescue; ! grep -qF "$PWD" root/usr/bin/rescue"#;
     let folder = crate::fixture::folder();
     copy_sources(folder.path());
     let said = script(folder.path(), &format!("{PRELUDE}{text}"));
@@ -120,8 +120,9 @@ fn an_edit_names_what_lost_its_protection_and_can_fail_without_a_change() {
     script(folder.path(), &format!("{PRELUDE}{edit}"));
     let (one, harden) = (folder.path().join("one"), r#""$ATOMFIX" harden --project build --profile ../hardening root"#);
     run(&one, &format!("{harden} --require-unchanged")).refused("libseats.so: changed code has lost its protection: take (seats.c)");
-    run(&one, harden).has(2, &["libseats.so: it has changed, and would lose these repairs", "in ../hardening/implicated/"]);
-    script(&one, "diff -r root before; rm -r ../hardening/implicated");
+    run(&one, harden)
+        .has(2, &["libseats.so: it has changed, and would lose these repairs", "in ../hardening/libseats.so.atomfix/constraints.toml"]);
+    script(&one, "diff -r root before; rm ../hardening/libseats.so.atomfix/constraints.toml");
     run(&one, harden).has(0, &["changed, and no longer protected: take (seats.c)"]);
 }
 

@@ -98,7 +98,7 @@ fn a_constraint_of_an_experiment_is_still_a_repair() {
     let folder = project.path();
     fs::write(folder.join("app.atomfix/profile"), include_bytes!("golden/profile-7")).expect("a file");
     fs::write(folder.join("app.atomfix/constraints.toml"), include_str!("golden/constraints-1-as-pairs.toml")).expect("a file");
-    assert!(succeed(folder, "harden ./app -o hard --max-overhead 0").contains("implicated by failing runs"));
+    assert!(succeed(folder, "harden ./app -o hard --max-overhead 0 -v").contains("implicated by failing runs"));
     assert_repaired(folder);
 }
 

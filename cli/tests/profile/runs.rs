@@ -90,7 +90,7 @@ int main(void) {
 #[test]
 fn a_forked_child_is_a_run_of_its_own() {
     let sandbox = Sandbox::with_program();
-    let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "1", "--", "fork"]).good();
+    let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--runs", "1", "-v", "--", "fork"]).good();
     assert!(said.out.contains("2 processes recorded"), "{}", said.out);
     let profile = sandbox.profile();
     let accesses: Vec<u64> = profile.runs.values().map(|run| run.sites.values().map(|site| site.seen).sum()).collect();
@@ -118,7 +118,7 @@ fn nothing_is_learnt_from_a_process_that_uses_freed_memory() {
     assert!(said.out.contains(&note("2 processes")), "{}", said.out);
     said.refused("0 runs passed, 2 failed (2 use after free)");
     assert!(!sandbox.path("app.atomfix/profile").exists());
-    let said = sandbox.atomfix(&["profile", "./app", "--runs", "1", "--seed", "1", "--", "stale-child"]).good();
+    let said = sandbox.atomfix(&["profile", "./app", "--runs", "1", "--seed", "1", "-v", "--", "stale-child"]).good();
     assert!(said.out.starts_with(&format!("seed 1: 1 run passed, 0 failed\n{}1 process recorded", note("1 process"))), "{}", said.out);
     assert_eq!(sandbox.profile().runs.len(), 1);
 }

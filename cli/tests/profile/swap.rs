@@ -10,7 +10,7 @@ const SUITE: &str = "./app; ./app serve fifo & read line < fifo; kill $!; wait $
 fn all_processes_of_a_passing_suite_are_merged_also_servers_that_were_signaled() {
     let sandbox = Sandbox::with_program();
     sandbox.script("mkfifo fifo").good();
-    let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--swap", "--", "sh", "-c", SUITE]).good();
+    let said = sandbox.atomfix(&["profile", "./app", "--seed", "1", "--swap", "-v", "--", "sh", "-c", SUITE]).good();
     assert!(said.out.contains("1 run passed, 0 failed\n4 processes recorded"), "{}", said.out);
     assert_eq!(sandbox.profile().runs.len(), 4);
     sandbox.check_original();

@@ -7,7 +7,7 @@ const REPAIRED: &str = "1 repair, always on";
 
 fn profile(place: &Place, target: &str, script: &str) -> Said {
     place.folder.write("test.sh", script);
-    place.shell(&format!("atomfix profile {target} --seed 1 --explore 100 -- sh -e test.sh; atomfix harden ./app -o hard"))
+    place.shell(&format!("atomfix profile {target} --seed 1 --explore 100 -- sh -e test.sh; atomfix harden -v ./app -o hard"))
 }
 
 #[test]

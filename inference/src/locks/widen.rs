@@ -1,5 +1,5 @@
-//! Widens the lock of a harmful race to the one that `fix` tries first: each function that uses the data holds it from its first use to its
-//! last. Pairs cover only the paths that ran, and only one step of an operation.
+//! Widens the lock of a harmful race to the one that `fix` tries first: the functions with the race, and the untested users of its
+//! data, hold it from their first use to their last. Pairs cover only the paths that ran, and one step of an operation.
 //!
 //! The profile's counts say what that would cost the workload. Beyond the budget, the lock stays with its pairs.
 
@@ -39,7 +39,10 @@ pub(super) fn widen(holds @ Holds { context, .. }: &Holds<'_>, table: &Table<'_>
         for party in witness.parties.iter().filter(|party| party.at_fault && party.sites.len() > 1) {
             let nodes = Vec::from_iter(party.sites.iter().filter_map(|&site| code.point(site)));
             let is_pair = own.iter().flat_map(|group| &group.regions).any(|region| nodes.iter().all(|&at| region.contains(at)));
-            let is_wanted = |at: &Point| !is_pair && (!party.is_sibling || holds.is_likely_concurrent(*at));
+            // Where threads have run a function without such a race, its pairs say what is atomic.
+            let has_race =
+                |at: &Point| own.iter().flat_map(|group| &group.candidates).any(|n| is_harmful(n) && candidates[*n].head().0 == at.0);
+            let is_wanted = |at: &Point| !is_pair && if party.is_sibling { holds.is_likely_concurrent(*at) } else { has_race(at) };
             users.extend(nodes.into_iter().filter(is_wanted).map(|at| (at, party.writes)));
         }
         let claim = guess(holds, Data::default(), &users, &scope.workers);

@@ -97,9 +97,8 @@ impl<'m> Module<'m> {
 
     /// As in clang, the last map that fits counts.
     fn by_file_maps(self, path: &str) -> Option<String> {
-        const MAPS: &str = "darwin.target_variant.triple";
-
-        let flag = Some(llvm!(core::LLVMGetModuleFlag(self.raw, MAPS.as_ptr().cast(), MAPS.len()))).filter(|flag| !flag.is_null())?;
+        let name = "darwin.target_variant.triple";
+        let flag = Some(llvm!(core::LLVMGetModuleFlag(self.raw, name.as_ptr().cast(), name.len()))).filter(|flag| !flag.is_null())?;
         let (context, mut length) = (llvm!(core::LLVMGetModuleContext(self.raw)), 0);
         let value = llvm!(core::LLVMMetadataAsValue(context, flag));
         let data = llvm!(core::LLVMGetMDString(value, &raw mut length));
@@ -108,10 +107,9 @@ impl<'m> Module<'m> {
     }
 
     fn mapped_source_name(self) -> Option<String> {
-        const MARK: &str = "SDK Version";
         const UNITS: &CStr = c"llvm.dbg.cu";
 
-        if !self.has_flag(MARK) || llvm!(core::LLVMGetNamedMetadataNumOperands(self.raw, UNITS.as_ptr())) != 1 {
+        if !self.has_flag("SDK Version") || llvm!(core::LLVMGetNamedMetadataNumOperands(self.raw, UNITS.as_ptr())) != 1 {
             return None;
         }
         let (mut unit, mut length) = (std::ptr::null_mut(), 0);

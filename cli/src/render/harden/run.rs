@@ -7,7 +7,7 @@ use model::plan::{Plan, Risk};
 use serde_json::{Value, json};
 
 /// Whether a failure that exploration no longer finds may still be in the file.
-pub(super) fn puts_repairs_in_doubt(tried: &Tried, plan: &Plan) -> bool {
+pub(crate) fn puts_repairs_in_doubt(tried: &Tried, plan: &Plan) -> bool {
     let is_against_failure = |lock: LockId| {
         let lock = &plan.locks[lock.index()];
         !lock.order.is_empty() || lock.pairs.iter().any(|pair| pair.risk.is_some_and(Risk::ignores_budget))
@@ -15,7 +15,7 @@ pub(super) fn puts_repairs_in_doubt(tried: &Tried, plan: &Plan) -> bool {
     matches!(tried.ending, Ending::Failed | Ending::Flaky) || tried.doubts.iter().any(|&(lock, _)| is_against_failure(lock))
 }
 
-pub(super) fn lines(tried: &Tried, plan: &Plan) -> Vec<String> {
+pub(crate) fn lines(tried: &Tried, plan: &Plan) -> Vec<String> {
     let named = |lock: LockId| format!("{lock} ({})", plan.locks[lock.index()].variable);
     let ending = match tried.ending {
         Ending::Passed if tried.processes == 0 => {
@@ -44,7 +44,7 @@ pub(super) fn lines(tried: &Tried, plan: &Plan) -> Vec<String> {
     [format!("tried under the profiled command: {ending}")].into_iter().chain(doubts).chain(dearest).collect()
 }
 
-pub(super) fn json(tried: &Tried) -> Value {
+pub(crate) fn json(tried: &Tried) -> Value {
     let doubt = |&(lock, doubt): &(LockId, Doubt)| {
         let why = match doubt {
             Doubt::Stalled(_) => "stalled",

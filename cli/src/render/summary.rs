@@ -47,7 +47,9 @@ impl Summary {
             ranked.sort_by_key(|&n| self.lines[n].0);
             ranked.truncate(MOST_LINES - 1);
             ranked.sort_unstable();
-            self.lines = ranked.into_iter().map(|n| self.lines[n].clone()).collect();
+            // A heading may have lost its list.
+            let text = |n: usize| self.lines[n].1.trim_end_matches(|end| end == ':' && !ranked.contains(&(n + 1))).to_owned();
+            self.lines = ranked.iter().map(|&n| (self.lines[n].0, text(n))).collect();
             self.lines.insert(MOST_LINES - 2, (Rank::Remark, format!("(-v shows {} more lines)", all + 1 - MOST_LINES)));
         }
         self.lines.drain(..).map(|(_, line)| line).collect()

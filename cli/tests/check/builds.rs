@@ -54,7 +54,7 @@ int main(void) { pthread_t t; call = FIND; pthread_create(&t, 0, work, 0); work(
         sandbox.compile("app.c", source, flags);
         sandbox.shell("atomfix check ./app --require-complete").has(4, &[note]);
     }
-    let said = sandbox.shell("atomfix check ./app --against ./app").has(0, &[]);
+    let said = sandbox.shell("atomfix check ./app --against ./app -v").has(0, &[]);
     assert!(said.out.lines().any(|line| line.starts_with("covered") && line.ends_with("modeled operations only")), "{}", said.out);
 }
 

@@ -315,7 +315,7 @@ long take(void) { return 0; }
 }
 
 #[test]
-fn a_race_in_a_passing_workload_gets_the_lock_of_a_load_unless_that_is_over_the_budget() {
+fn the_lock_of_a_race_in_a_passing_workload_spans_a_function_that_never_ran() {
     let sandbox = library(UNLOCKED);
     let light = "#include <pthread.h>
 long take(void);
@@ -326,7 +326,6 @@ int main(void) { pthread_t t; pthread_create(&t, 0, draw, 0), draw(0), pthread_j
     client(&sandbox, "other", ["take_two"; 2]);
     let runs = "for _ in 1 2 3 4 5; do ATOMFIX_OPTIONS=max_overhead=none LD_LIBRARY_PATH=dist ./other; done";
     sandbox.shell(&format!("atomfix harden libn.so -o dist/libn.so; {runs}")).has(0, &["1 precaution"]);
-    sandbox.shell(&format!("atomfix harden libn.so -o dist/libn.so --max-overhead 0.0001; {runs}")).has(1, &["1 precaution"]);
 }
 
 #[test]

@@ -40,19 +40,22 @@ impl Summary {
         texts.into_iter().for_each(|text| self.add(rank, text));
     }
 
-    fn shown(&mut self) -> Vec<String> {
-        let all = self.lines.len();
-        if all > self.detail.room(MOST_LINES) {
-            let mut ranked = Vec::from_iter(0..all);
-            ranked.sort_by_key(|&n| self.lines[n].0);
-            ranked.truncate(MOST_LINES - 1);
-            ranked.sort_unstable();
-            // A heading may have lost its list.
-            let text = |n: usize| self.lines[n].1.trim_end_matches(|end| end == ':' && !ranked.contains(&(n + 1))).to_owned();
-            self.lines = ranked.iter().map(|&n| (self.lines[n].0, text(n))).collect();
-            self.lines.insert(MOST_LINES - 2, (Rank::Remark, format!("(-v shows {} more lines)", all + 1 - MOST_LINES)));
+    fn shown(&self) -> Vec<String> {
+        let (lines, mut kept) = (&self.lines, Vec::from_iter(0..self.lines.len()));
+        if lines.len() <= self.detail.room(MOST_LINES) {
+            return lines.iter().map(|(_, line)| line.clone()).collect();
         }
-        self.lines.drain(..).map(|(_, line)| line).collect()
+        kept.sort_by_key(|&n| lines[n].0);
+        kept.truncate(MOST_LINES - 1);
+        kept.sort_unstable();
+        // A heading that has lost its list stays only if it is a result by itself.
+        let text = |&n: &usize| match lines[n].1.strip_suffix(':').filter(|_| !kept.contains(&(n + 1))) {
+            Some(heading) => (lines[n].0 == Rank::Result).then(|| heading.to_owned()),
+            None => Some(lines[n].1.clone()),
+        };
+        let mut shown = Vec::from_iter(kept.iter().filter_map(text));
+        shown.insert(shown.len().saturating_sub(1), format!("(-v shows {} more lines)", lines.len() - shown.len()));
+        shown
     }
 }
 

@@ -43,7 +43,7 @@ fn assert_repaired(sandbox: &Sandbox, plan: &Plan, evidence: &[Evidence], loads:
 #[test]
 fn each_line_of_a_log_is_read_and_its_collisions_are_repaired() {
     let sandbox = shelf();
-    let script = format!("cp old/export/profile build/libshelf.so.atomfix; {HARDEN} --race-report old/collisions.log");
+    let script = format!("cp old/export/profile build/libshelf.so.atomfix; {HARDEN} --race-report old/collisions.log -v");
     let said = sandbox.shell(&script).has(0, &["2 of 2 collisions in this file got a repair"]).out;
     assert_eq!(said.matches("(logged 8 times)").count(), 2, "{said}");
     assert_repaired(&sandbox, &plan_in(&sandbox, "hard/libshelf.so"), &[Evidence::Collision], "shelf");

@@ -108,7 +108,7 @@ fn no_lock_spans_a_barrier_of_openmp() {
 fn a_deadlock_that_the_experiments_or_check_find_is_repaired() {
     for find in ["atomfix profile ./app --seed 1", "atomfix profile ./app --seed 1 --no-experiments; ! atomfix check ./app"] {
         let sandbox = built("app.c", include_str!("shipped/crossed.c"), &[]);
-        sandbox.shell(&format!("{find}; atomfix harden ./app -o hard")).has(0, &["against deadlock-lock", "1 repair, always on"]);
+        sandbox.shell(&format!("{find}; atomfix harden -v ./app -o hard")).has(0, &["against deadlock-lock", "1 repair, always on"]);
         sandbox.shell("ATOMFIX_OPTIONS=max_overhead=0 ./hard 200000").has(0, &[]);
     }
 }

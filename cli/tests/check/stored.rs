@@ -30,7 +30,7 @@ fn shop() -> Sandbox {
     sandbox
 }
 
-const HARDEN: &str = "atomfix harden ./app -o hard";
+const HARDEN: &str = "atomfix harden ./app -o hard -v";
 const REPAIR: &str = "stored failures:\n  repair: one lock around app.c:10 (buy), against assert at app.c:9\n";
 
 #[test]

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Shows what atomfix does: a hidden bug, a bug of memcached under load, and a repair from a backtrace.
+# Shows what atomfix does: a hidden bug, a bug of memcached, and a repair from a backtrace.
 # Needs atomfix and atomfix-bench in the folder $1. With --build after that, as from `make demo`, each is built before its first use.
 set -euo pipefail
 
@@ -41,9 +41,10 @@ run atomfix check ./app.hard
 
 # The harness only fetches and starts programs here.
 build --quiet --bin atomfix-bench --config profile.release.package.atomfix-benchmarks.opt-level=0
-title "2. A real server: memcached 1.6.18 accepts wrong passwords while it reloads its users"
-say "Debian's unmodified source is profiled under a test that passes, and hardened. Both builds then get the same stress."
-run atomfix-bench memcached-reload
+title "2. A real bug: memcached 1.6.18 can refuse a valid login while it reloads its users"
+say "Its unmodified code is driven by a small client, hardened, and explored beside the original."
+say "This counts explored schedules, and says nothing about a server's failure rate or speed."
+run atomfix-bench debian-bugs memcached-authfile
 
 title "3. A repair from nothing but a crash's backtrace (docs/examples/peers.c)"
 cp "$root/docs/examples/peers.c" .

@@ -20,7 +20,7 @@ run() { printf '%s$ %s%s\n' "$dim" "$*" "$plain"; "$@"; }
 # passes COUNT COMMAND...: how many of COUNT runs end well.
 passes() {
     local count=$1 good=0; shift
-    for _ in $(seq "$count"); do if timeout 10 "$@" >/dev/null 2>&1; then good=$((good + 1)); fi; done
+    for _ in $(seq "$count"); do if timeout 10 "$@"; then good=$((good + 1)); fi; done >/dev/null 2>&1
     say "$good of $count runs pass"
 }
 

@@ -41,7 +41,7 @@ static void kernel_events(long number) {
   asked.aio_fildes = (uint32_t)ends[0];
   asked.aio_buf = POLLIN;
   int asking = context && syscall(SYS_io_submit, context, 1, &list) == 1;
-  long found = syscall(number, context, 1, 1, &event, &for_long, 0);
+  long found = syscall(number, context, 1, 1, &event, &for_long, NULL);
   CHECK(found == (asking ? 1 : -1) && syscall(SYS_read, ends[0], &byte, 1) == 1);
 }
 static void ring_events(void) {
@@ -55,7 +55,7 @@ static void ring_events(void) {
     uint32_t *tail = (uint32_t *)(queue + parameters.sq_off.tail);
     __atomic_store_n(tail, *tail + 1, __ATOMIC_RELEASE);
   }
-  long entered = syscall(SYS_io_uring_enter, ring, 1, 1, IORING_ENTER_GETEVENTS, 0, 0);
+  long entered = syscall(SYS_io_uring_enter, ring, 1, 1, IORING_ENTER_GETEVENTS, NULL, (size_t)0);
   CHECK(entered == (ring >= 0 ? 1 : -1) && syscall(SYS_read, ends[0], &byte, 1) == 1);
 }
 static void wait_in(int call) {

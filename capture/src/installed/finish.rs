@@ -33,11 +33,12 @@ pub fn finish(file: &Path, like: &Path, output: &Path) -> Result<(), CaptureErro
             Err(CaptureError::Edited { path: like.to_owned(), parts: vec![part.to_owned()] })
         };
     }
-    if let Some(hardened) = find::record_of(file).and_then(|record| record.hardened) {
+    let record = find::record_of(file);
+    if let Some(hardened) = record.as_ref().and_then(|record| record.hardened.as_ref()) {
         removed.extend(edits::stripped_since(&hardened.original, like, file)?);
     }
     // LLVM's cannot read the relocations that GNU ld leaves in a static executable.
-    let is_static = find::record_of(file).is_some_and(|record| record.is_static());
+    let is_static = record.is_some_and(|record| record.is_static());
     let mut objcopy = toolchain::command(&if is_static { "objcopy".into() } else { toolchain::find_named("llvm-objcopy")? });
     objcopy.args(removed.iter().flat_map(|name| ["-R", name]));
     objcopy.args((!elf_files(like, &model).iter().any(|content| has_users_debug_information(content))).then_some("--strip-debug"));
@@ -52,7 +53,7 @@ pub fn finish(file: &Path, like: &Path, output: &Path) -> Result<(), CaptureErro
             objcopy.arg(update);
         }
     }
-    let done = command::run(objcopy.arg(file).arg(output), "llvm-objcopy", &like.display().to_string());
+    let done = command::run(objcopy.arg(file).arg(output), if is_static { "objcopy" } else { "llvm-objcopy" }, &like.display().to_string());
     let _ = fs::remove_file(&mark);
     done?;
     let mut content = read(output)?;

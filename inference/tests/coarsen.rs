@@ -27,6 +27,17 @@ fn a_reader_that_may_not_write_stays_a_reader() {
 }
 
 #[test]
+fn a_walk_over_the_data_of_a_repair_locks_once_unless_it_calls_back() {
+    for (step, expected) in [("-", "g before 1: x[] acquire R"), ("icall t", "g before 3: x[] acquire R")] {
+        let walk = format!("fn g\n1: read n -> 2\n2: - -> 3 5\n3: read x[] -> 4\n4: {step} -> 2\n5: return\nran g 3 100000000");
+        let case = parse(&format!("fn f\n1: write x[] -> 2\n2: write x[] -> 3\n3: return\npair f 1 2 X\n{walk}"));
+        let options = Options { implicated: [[site("f", 1), site("f", 2)]].into(), ..Options::default() };
+        let all = operations(&case, &repair(&case, &[run(&case)], &options));
+        assert_eq!(Vec::from_iter(all.iter().filter(|one| one.starts_with("g before"))), [expected]);
+    }
+}
+
+#[test]
 fn no_hold_is_kept_over_a_wait_a_callback_a_mutex_or_a_loop() {
     for between in ["sleep -> 3\n3: - -> 4", "icall t -> 3\n3: - -> 4", "lock m -> 3\n3: unlock m -> 4", "- -> 3\n3: read y -> 2 4"] {
         check(&format!("1: write x -> 2\n2: {between}\n4: write x -> 5\n5: return"), &["1 X", "4 X"]);

@@ -194,6 +194,19 @@ fn a_race_that_is_too_dear_leaves_no_lock_at_its_accesses() {
 }
 
 #[test]
+fn the_lock_of_a_harmful_race_grows_over_hot_code_only_within_the_budget() {
+    let case = parse(
+        "fn f\n1: read x -> 2\n2: write x -> 3\n3: read y -> 3 4\n4: read x -> 5\n5: return\npair f 1 2 X
+         ran f 1 1000\nran f 2 1000\nran f 4 1000\nran f 3 1000000000",
+    );
+    let releases_early = |max_overhead| {
+        let all = operations(&case, &repair(&case, &[run(&case)], &Options { max_overhead, ..Options::default() }));
+        all.iter().any(|one| one.starts_with("f 2->3: x release"))
+    };
+    assert_eq!([5.0, 1e9].map(releases_early), [true, false]);
+}
+
+#[test]
 fn a_walk_acquires_once_before_its_loop() {
     let case = parse("fn f\n1: read n -> 2\n2: - -> 3 4\n3: read x[] -> 2\n4: return\nfn g\n1: write x[] -> 2\n2: return\nran f 3 100");
     let plan = repair(&case, &[run(&case)], &Options::default());

@@ -2,7 +2,7 @@
 //!
 //! A *bridge* keeps the lock held from one section to the next. It has no loop, wait, callback, I/O or other lock, and takes less time than
 //! the acquisition that it saves. It puts a read under an exclusive lock only if a write always precedes or follows that read, so readers
-//! of read-mostly data still share the lock.
+//! of read-mostly data still share the lock. A walk whose iterations are as quiet and as short locks once for all its elements.
 //!
 //! Per-address locks are not merged: a longer scope would hold two instances at once, which two threads may take in opposite orders.
 
@@ -25,9 +25,10 @@ use crate::observed::code::Point;
 use crate::observed::spans::Does;
 use crate::observed::totals::Frontier;
 use crate::regions::region::{Region, measured};
+use crate::sources::pairs::candidate::{Candidate, Unit};
 
 /// Adds the bridges of each lock that `is_wanted`.
-pub(super) fn coarsen(nesting: &Nesting<'_>, groups: &mut [Group], is_wanted: impl Fn(&Group) -> bool) {
+pub(super) fn coarsen(nesting: &Nesting<'_>, candidates: &[Candidate], groups: &mut [Group], is_wanted: impl Fn(&Group) -> bool) {
     let context = nesting.context;
     let is_one_lock = |group: &Group| group.key == Key::Type || matches!(group.address, Some(Address::Global { .. }));
     let wanted: Vec<usize> = (0..groups.len()).filter(|&n| is_one_lock(&groups[n]) && is_wanted(&groups[n])).collect();
@@ -54,6 +55,13 @@ pub(super) fn coarsen(nesting: &Nesting<'_>, groups: &mut [Group], is_wanted: im
             };
             bridges.extend(body.bridges(&body.writing(group, nodes(&|point| exclusive.contains(point)))));
         }
+        let is_tight = |walk: &&Region| {
+            let time = walk.executions.iter().map(|&(node, count)| count * context.execution.at((walk.head().0, node)).time).sum::<f64>();
+            let is_short = time <= CONTENDED_NS * context.execution.at(walk.head()).count;
+            is_short && walk.points().all(|point| is_quiet(&point) || context.walks.contains_key(&point))
+        };
+        let walks = candidates.iter().filter(|own| own.unit == Unit::Walk && group.acquires(own.head()) && !held.contains(&own.head()));
+        bridges.extend(walks.flat_map(|own| &own.region).filter(is_tight).map(|walk| (walk.clone(), false)));
         for (bridge, is_exclusive) in bridges {
             groups[n].cover(context, Part { regions: vec![bridge], is_exclusive, ..Part::default() });
         }

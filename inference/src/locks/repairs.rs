@@ -89,7 +89,7 @@ pub(super) fn repairs(nesting: &Nesting<'_>, table: &Table<'_>, candidates: &[Ca
         group.usage.retain(|&point, _| !is_free(context, point));
     }
     widen(holds, table, candidates, &mut found.locks);
-    coarsen(nesting, &mut found.locks, is_lock);
+    coarsen(nesting, candidates, &mut found.locks, is_lock);
     Repairs { locks: resolve(nesting, found.locks, &[], Allowance::UNLIMITED), ..found }
 }
 

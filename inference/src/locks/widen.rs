@@ -36,13 +36,13 @@ pub(super) fn widen(holds @ Holds { context, .. }: &Holds<'_>, table: &Table<'_>
         let is_data = |at| code.node(at).site.is_some_and(|site| witness.data.contains(&site));
         let is_own = |group: &Group| is_due(group) && group.accesses().any(is_data);
         let (own, mut users) = (Vec::from_iter(groups.iter().filter(|group| is_own(group))), Users::default());
+        let racing = set_of(own.iter().flat_map(|group| &group.candidates).filter(|n| is_harmful(n)).map(|&n| candidates[n].head().0));
         for party in witness.parties.iter().filter(|party| party.at_fault && party.sites.len() > 1) {
             let nodes = Vec::from_iter(party.sites.iter().filter_map(|&site| code.point(site)));
             let is_pair = own.iter().flat_map(|group| &group.regions).any(|region| nodes.iter().all(|&at| region.contains(at)));
             // Where threads have run a function without such a race, its pairs say what is atomic.
-            let has_race =
-                |at: &Point| own.iter().flat_map(|group| &group.candidates).any(|n| is_harmful(n) && candidates[*n].head().0 == at.0);
-            let is_wanted = |at: &Point| !is_pair && if party.is_sibling { holds.is_likely_concurrent(*at) } else { has_race(at) };
+            let is_wanted =
+                |at: &Point| !is_pair && if party.is_sibling { holds.is_likely_concurrent(*at) } else { racing.contains(&at.0) };
             users.extend(nodes.into_iter().filter(is_wanted).map(|at| (at, party.writes)));
         }
         let claim = guess(holds, Data::default(), &users, &scope.workers);
